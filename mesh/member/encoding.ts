@@ -63,6 +63,8 @@ const BODIES = {
   merge: z.object({}),
 };
 
+const LIST = z.array(z.unknown());
+
 /** `format author number time authority seen kind body`, and what later versions add. */
 const CONTENT = z.tuple([
   z.literal(FORMAT),
@@ -127,7 +129,7 @@ export function readOperation(bytes: Uint8Array): Operation {
   // Whoever handed the bytes over may use them again.
   const own = bytes.slice();
   const content = own.subarray(SIGNATURE_BYTES);
-  const values = unpack(z.array(z.unknown()), content, "An operation");
+  const values = unpack(LIST, content, "An operation");
   if (typeof values[0] === "number" && values[0] > FORMAT) {
     throw new NineError(
       "EPROTO",

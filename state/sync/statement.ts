@@ -38,7 +38,7 @@ export function isSigned(statement: Statement): boolean {
 
 /** Whose statement it is: who signs as one author may not speak for another key. */
 export function speakerOf({ key, author }: Pick<Statement, "key" | "author">): string {
-  return author + String.fromCharCode(...key);
+  return author + Reflect.apply(String.fromCharCode, undefined, key);
 }
 
 /** Whether `a` is what the incarnation said later than `b`: what a copy has only grows. */
@@ -84,6 +84,5 @@ export function unpackStatement(bytes: Uint8Array): Statement {
 function hashOf({ key, author, time, numbers }: Omit<Statement, "signature">): Uint8Array {
   const hash = createHash("sha256").update(`lux9 statement 1:${author}:${time}:`).update(key);
   const sorted = [...numbers].sort(([a], [b]) => a < b ? -1 : 1);
-  for (const [author, number] of sorted) hash.update(`${author}:${number}:`);
-  return new Uint8Array(hash.digest());
+  return hash.update(sorted.map(([author, number]) => `${author}:${number}:`).join("")).digest();
 }

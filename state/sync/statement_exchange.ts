@@ -9,6 +9,7 @@ export class Hearsay {
   readonly #store: Pick<SyncStore, "self" | "authors" | "statements" | "learn">;
   /** What this copy knew of all when it said hello. */
   #own: readonly Statement[] = [];
+  #digest: Uint8Array | undefined;
   #toSend: Statement[] = [];
   #owes = false;
   #awaits = true;
@@ -30,12 +31,12 @@ export class Hearsay {
   /** A digest of what this copy knows now. */
   digest(): Uint8Array {
     this.#own = this.#store.statements();
-    return digestOf(this.#own);
+    return this.#digest = digestOf(this.#own);
   }
 
   /** The other side told its digest: where it is another, each tells all that it knows. */
   compare(digest: Uint8Array): void {
-    this.#awaits = compareBytes(digest, digestOf(this.#own)) !== 0;
+    this.#awaits = compareBytes(digest, this.#digest ?? digestOf(this.#own)) !== 0;
     this.#owes = this.#awaits;
     if (this.#owes) this.#toSend = [...this.#own];
   }
