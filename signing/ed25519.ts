@@ -51,10 +51,27 @@ export function secretInPem(pem: string): Uint8Array {
 
 const known = new Map<string, KeyObject>();
 const KNOWN_MAX = 1024;
+let valid: Set<string> | undefined;
+const VALID_MAX = 50_000;
+
+/** From now on a valid signature is checked once. For simulations, where all nodes of one process check the same ones. */
+export function rememberValidSignatures(): void {
+  valid ??= new Set();
+}
 
 /** Whether the holder of the key signed these bytes; also false for what is no key and no signature. */
 export function verifySignature(publicKey: Uint8Array, bytes: Uint8Array, signature: Uint8Array): boolean {
   if (publicKey.length !== KEY_BYTES || signature.length !== SIGNATURE_BYTES) return false;
+  if (valid === undefined) return isValid(publicKey, bytes, signature);
+  const all = publicKey.toHex() + signature.toHex() + bytes.toHex();
+  if (valid.has(all)) return true;
+  if (!isValid(publicKey, bytes, signature)) return false;
+  if (valid.size >= VALID_MAX) valid.clear();
+  valid.add(all);
+  return true;
+}
+
+function isValid(publicKey: Uint8Array, bytes: Uint8Array, signature: Uint8Array): boolean {
   try {
     return verify(null, bytes, keyObject(publicKey), signature);
   } catch {
@@ -65,7 +82,7 @@ export function verifySignature(publicKey: Uint8Array, bytes: Uint8Array, signat
 
 /** Making one takes longer than verifying with it. */
 function keyObject(publicKey: Uint8Array): KeyObject {
-  const name = String.fromCharCode(...publicKey);
+  const name = publicKey.toHex();
   let key = known.get(name);
   if (key === undefined) {
     key = createPublicKey({ key: Buffer.concat([PUBLIC_PREFIX, publicKey]), format: "der", type: "spki" });

@@ -7,6 +7,7 @@ export {
   KEY_BYTES,
   newSecret,
   pemOf,
+  rememberValidSignatures,
   secretInPem,
   SIGNATURE_BYTES,
   type SigningKey,

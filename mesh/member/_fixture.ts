@@ -10,8 +10,11 @@ export function secretOf(name: string): Uint8Array {
   return new Uint8Array(createHash("sha256").update(name).digest().subarray(0, 16));
 }
 
+const signers = new Map<string, Signer>();
+
 export function signerNamed(name: string): Signer {
-  return signerOf(new Uint8Array(createHash("sha256").update(`member ${name}`).digest()));
+  const secret = () => new Uint8Array(createHash("sha256").update(`member ${name}`).digest());
+  return signers.getOrInsertComputed(name, () => signerOf(secret()));
 }
 
 export const PAPER = recoverySigner(recoveryText(secretOf("paper")));
@@ -27,7 +30,7 @@ export class Node {
   constructor(readonly name: string, mesh?: Operations) {
     this.signer = signerNamed(name);
     this.operations = new Operations();
-    if (mesh) { for (const { bytes } of mesh) this.operations.add(bytes); }
+    if (mesh) { for (const { bytes } of mesh) this.operations.add(bytes, mesh); }
   }
 
   get key(): Key {

@@ -152,7 +152,7 @@ function readBody(kind: string, fields: Record<string, unknown>): Body {
 }
 
 function hashOf(content: Uint8Array): OperationId {
-  return hexOf(createHash("sha256").update("lux9 operation:").update(content).digest());
+  return createHash("sha256").update("lux9 operation:").update(content).digest("hex");
 }
 
 /** What is signed: the member's key signs other things, too, and no signature may serve for another. */

@@ -15,7 +15,10 @@ export function bytes(count?: number): z.ZodType<Uint8Array, Uint8Array> {
 
 /** Bytes of one length, which travel as they are and are hexadecimal text here. */
 export function hex(count: number): z.ZodCodec<z.ZodType<Uint8Array, Uint8Array>, z.ZodString> {
-  return z.codec(bytes(count), z.string().length(count * 2).regex(HEX), { decode: hexOf, encode: bytesOf });
+  return z.codec(bytes(count), z.string().length(count * 2).regex(HEX), {
+    decode: hexOf,
+    encode: (text) => Uint8Array.fromHex(text),
+  });
 }
 
 export const KEY = hex(32);
@@ -27,7 +30,7 @@ export const NAME = z.string().regex(/^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$/);
 export const TIME = z.int().min(0).max(2 ** 40);
 
 export function hexOf(bytes: Uint8Array): string {
-  return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength).toString("hex");
+  return bytes.toHex();
 }
 
 export function bytesOf(text: string): Uint8Array {
@@ -49,7 +52,7 @@ export function unpack<T extends z.ZodType>(schema: T, bytes: Uint8Array, what: 
       allowUndefined: false,
       allowBigInt: false,
     });
-    if (!Buffer.from(encode(value)).equals(bytes)) {
+    if (Buffer.compare(encode(value), bytes) !== 0) {
       throw new Error("it could be shorter, or its keys are not in order");
     }
   } catch (thrown) {

@@ -44,9 +44,8 @@ export function authorOf(bytes: Uint8Array): Author {
   return text + DIGITS[(held << (6 - bits)) & 63] as Author;
 }
 
-/** The 8 bytes of an incarnation. */
-export function authorBytes(author: Author): Uint8Array {
-  const bytes = new Uint8Array(AUTHOR_BYTES);
+/** The 8 bytes of an incarnation, in a new array unless one is given. */
+export function authorBytes(author: Author, bytes: Uint8Array = new Uint8Array(AUTHOR_BYTES)): Uint8Array {
   let held = 0;
   let bits = 0;
   let at = 0;

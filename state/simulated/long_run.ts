@@ -7,6 +7,7 @@
  * It says how far it is, so that it can go on from there, and with `--all` it goes on after a schedule that fails. With `--on-demand` it passes over those in which all copies have all contents.
  */
 import { parseArgs } from "node:util";
+import { rememberValidSignatures } from "../../signing/mod.ts";
 import { scheduleOf, simulateMany } from "./schedule.ts";
 
 const PROGRESS_MS = 60_000;
@@ -23,6 +24,7 @@ const [first, count] = [Number(values.first), Number(values.count)];
 if (!(first >= 0 && count > 0)) throw new Error("--first and --count are numbers of schedules");
 const seeds = Array.from({ length: count }, (_, i) => first + i)
   .filter((seed) => !values["on-demand"] || scheduleOf(seed).onDemand?.length);
+rememberValidSignatures();
 const start = performance.now();
 let told = start;
 let failed = 0;

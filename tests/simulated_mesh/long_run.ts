@@ -7,6 +7,7 @@
  * It says how far it is, so that it can go on from there; with `--all` it goes on after a failure. With `--neglects rights` nobody looks at who may change the volume: that has to fail.
  */
 import { parseArgs } from "node:util";
+import { rememberValidSignatures } from "../../signing/mod.ts";
 import { simulateMany } from "./schedule.ts";
 import type { Neglect } from "./world.ts";
 
@@ -23,6 +24,7 @@ const { values } = parseArgs({
 const [first, count] = [Number(values.first), Number(values.count)];
 if (!(first >= 0 && count > 0)) throw new Error("--first and --count are numbers of schedules");
 const neglects = values.neglects as Neglect | undefined;
+rememberValidSignatures();
 const start = performance.now();
 let failed = 0;
 let told = start;

@@ -135,7 +135,9 @@ export class SimulatedNode {
     copy.restart();
     if (this.#kept < member.operations.size) {
       const operations = new Operations();
-      for (const { bytes } of [...member.operations].slice(0, this.#kept)) operations.add(bytes);
+      for (const { bytes } of [...member.operations].slice(0, this.#kept)) {
+        operations.add(bytes, member.operations);
+      }
       member.operations = operations;
     }
     return lost.map(({ token }) => token);
