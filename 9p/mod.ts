@@ -52,6 +52,7 @@ export { wallTime } from "./server/wall_clock.ts";
 export { endpoint as endpointOf, holds as isAtEndpoint } from "./server/eager/endpoint.ts";
 export type { Lent } from "./server/lent.ts";
 export { plainAttr, plainStatfs, primaryGroup } from "./server/file_server.ts";
+export { evictOldest } from "./evict_oldest.ts";
 export { TimeBudget } from "./time_budget.ts";
 export { then } from "./then.ts";
 export { Connection, type Duplex } from "./server/connection.ts";

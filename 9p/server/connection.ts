@@ -31,6 +31,12 @@ const IN_BYTES_FIRST = 16 * 1024;
  * (docs/decisions/08-batches-of-replies.md).
  */
 const FLUSH_BYTES = 500 * 1024;
+/**
+ * They also leave once their requests have taken so long, ms. The client then works while the node does; with one batch each
+ * would wait for the other. The clock is read every so many requests.
+ */
+const FLUSH_MS = 0.3;
+const FLUSH_REQUESTS = 24;
 /** What a buffer keeps between two uses, where there are few: a new one for every batch costs more than using it. */
 const KEEP_BYTES = 4 * 1024 * 1024;
 /** What it keeps when nothing has moved for a while. */
@@ -158,7 +164,7 @@ export class Connection implements Outlet {
   async #handleFrames(start: number, end: number): Promise<number> {
     this.#handling = true;
     try {
-      while (end - start >= 4) {
+      for (let count = 1; end - start >= 4; count++) {
         const size = this.#view.getUint32(start, true);
         if (size < HEADER_BYTES || size > this.session.msize) {
           this.#flush();
@@ -174,7 +180,8 @@ export class Connection implements Outlet {
         if (type !== TREAD && this.out.hasLent) this.#flush();
         this.session.receive(type, tag, this.#reader.window(start + HEADER_BYTES, start + size));
         start += size;
-        if (this.out.size > this.engine.share(FLUSH_BYTES)) {
+        const isDue = count % FLUSH_REQUESTS === 0 && performance.now() - this.#movedAt > FLUSH_MS;
+        if (isDue || this.out.size > this.engine.share(FLUSH_BYTES)) {
           // The writer is behind: taking more requests would only pile up replies.
           if (this.#writing) await this.#writing;
           this.#flush();

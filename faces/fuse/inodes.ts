@@ -1,4 +1,4 @@
-import { type Attr, type FileServer, NineError, S, type U64 } from "../../9p/mod.ts";
+import { type Attr, evictOldest, type FileServer, NineError, S, type U64 } from "../../9p/mod.ts";
 import { Fuse } from "./kernel/abi.ts";
 import type { OpenFile } from "./open_file.ts";
 
@@ -150,9 +150,7 @@ export class Inodes {
     this.server.hold?.(node);
     this.#drop(inode);
     inode.node = node;
-    if (inode.isDirectory || this.#heldFiles.add(inode).size <= HELD_FILES_MAX) return;
-    const [oldest] = this.#heldFiles;
-    this.#drop(oldest);
+    if (!inode.isDirectory) evictOldest(this.#heldFiles.add(inode), HELD_FILES_MAX, (old) => this.#drop(old));
   }
 
   #drop(inode: Inode): void {

@@ -13,6 +13,12 @@ const KEEP_ID = 0xffffffff;
 /** What a principal without a number maps to. */
 const NOBODY = 65534;
 
+/** The descriptor of the file that is changed: O_PATH unless `isOpen`. */
+interface Changed {
+  readonly fd: number;
+  readonly isOpen: boolean;
+}
+
 /**
  * Changes attributes, all or none. What cannot be undone, cutting the file, comes after everything that may be refused;
  * the owner comes before the mode, because chown(2) takes setuid and setgid away.
@@ -33,8 +39,11 @@ export function setattr(tree: Tree, place: Place, change: Change, handle: Handle
   if (setsFlags && !inode.isRegular && !inode.isDir) {
     throw new NineError("EOPNOTSUPP", `${path} is neither a file nor a directory and has no flags`);
   }
-  const fd = tree.descriptors.of(place);
-  tree.look(place);
+  // An open file is changed by its own descriptor, which spares finding it and the way through /proc.
+  const open = handle?.kind === "regular" && handle.fd >= 0 ? handle : undefined;
+  const file = { fd: open?.fd ?? tree.descriptors.of(place), isOpen: open !== undefined };
+  const { fd } = file;
+  tree.look(place, open);
   const undo: (() => void)[] = [];
   try {
     if (change.uid !== undefined || change.gid !== undefined) {
@@ -44,12 +53,12 @@ export function setattr(tree: Tree, place: Place, change: Change, handle: Handle
         chown(fd, uid, gid, path);
         if (!inode.isSymlink) tree.chmod(fd, mode & 0o7777);
       });
-      tree.look(place);
+      tree.look(place, open);
     }
     if (change.mode !== undefined) {
       const before = stat.mode & 0o7777;
-      chmod(tree, fd, change.mode & 0o7777, path);
-      undo.push(() => chmod(tree, fd, before, path));
+      chmod(tree, file, change.mode & 0o7777, path);
+      undo.push(() => chmod(tree, file, before, path));
     }
     if (setsFlags) {
       const before = inode.flags;
@@ -65,16 +74,16 @@ export function setattr(tree: Tree, place: Place, change: Change, handle: Handle
     if (setsTimes) {
       const atime = { sec: stat.atimeSec, nsec: stat.atimeNsec };
       const mtime = { sec: stat.mtimeSec, nsec: stat.mtimeNsec };
-      utimens(tree, fd, change.atime, change.mtime, path);
-      undo.push(() => utimens(tree, fd, atime, mtime, path));
+      utimens(tree, file, change.atime, change.mtime, path);
+      undo.push(() => utimens(tree, file, atime, mtime, path));
     }
     if (change.size !== undefined) {
       cut(tree, place, change.size, handle);
       inode.changed();
       // Cutting set the time of modification, and may have taken setuid and setgid away.
-      if (setsTimes) utimens(tree, fd, change.atime, change.mtime, path);
+      if (setsTimes) utimens(tree, file, change.atime, change.mtime, path);
       if (change.mode !== undefined && (change.mode & (S.ISUID | S.ISGID)) !== 0) {
-        chmod(tree, fd, change.mode & 0o7777, path);
+        chmod(tree, file, change.mode & 0o7777, path);
       }
     }
   } catch (error) {
@@ -117,8 +126,9 @@ function chown(fd: number, uid: number, gid: number, path: string): void {
   }
 }
 
-function chmod(tree: Tree, fd: number, mode: number, path: string): void {
-  if (!tree.chmod(fd, mode)) throw failure(errno(), `Set the mode of ${path} to 0o${mode.toString(8)}`);
+function chmod(tree: Tree, { fd, isOpen }: Changed, mode: number, path: string): void {
+  const isDone = isOpen ? c.fchmod(fd, mode) === 0 : tree.chmod(fd, mode);
+  if (!isDone) throw failure(errno(), `Set the mode of ${path} to 0o${mode.toString(8)}`);
 }
 
 /** `struct timespec { i64 tv_sec; i64 tv_nsec; }[2]`: access, modification. */
@@ -127,14 +137,15 @@ const timesBytes = new Uint8Array(times.buffer);
 
 function utimens(
   tree: Tree,
-  fd: number,
+  { fd, isOpen }: Changed,
   atime: Change["atime"],
   mtime: Change["mtime"],
   path: string,
 ): void {
   put(0, atime);
   put(2, mtime);
-  if (!tree.utimens(fd, timesBytes)) throw failure(errno(), `Set the times of ${path}`);
+  const isDone = isOpen ? c.futimens(fd, timesBytes) === 0 : tree.utimens(fd, timesBytes);
+  if (!isDone) throw failure(errno(), `Set the times of ${path}`);
 }
 
 function put(at: number, time: Timestamp | "now" | undefined): void {

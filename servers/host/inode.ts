@@ -1,4 +1,4 @@
-import { pathOfText, type Qid, qidType, S } from "../../9p/mod.ts";
+import { evictOldest, pathOfText, type Qid, qidType, S } from "../../9p/mod.ts";
 import type { Device } from "./device.ts";
 import { readDevice } from "./device.ts";
 import { readFlags } from "./flags.ts";
@@ -217,7 +217,7 @@ class Bounded<V> extends Map<number, V> {
   override set(key: number, value: V): this {
     this.delete(key);
     super.set(key, value);
-    if (this.size > this.#sizeMax) this.delete(this.keys().next().value!);
+    evictOldest(this, this.#sizeMax);
     return this;
   }
 }

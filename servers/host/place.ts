@@ -1,3 +1,4 @@
+import { evictOldest } from "../../9p/mod.ts";
 import type { Inode, Inodes } from "./inode.ts";
 
 /**
@@ -167,12 +168,13 @@ export class Places {
   }
 
   #trim(idleMax = this.#idleMax): void {
-    while (this.#idle.size > idleMax) {
-      const oldest = this.#idle.values().next().value!;
-      this.#leave(oldest);
-      this.#forget(oldest);
-    }
+    evictOldest(this.#idle, idleMax, this.#evict);
   }
+
+  readonly #evict = (place: Place): void => {
+    this.#leave(place);
+    this.#forget(place);
+  };
 
   #forget(place: Place): void {
     this.#release(place);

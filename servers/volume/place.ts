@@ -1,3 +1,4 @@
+import { evictOldest } from "../../9p/mod.ts";
 import type { Inode } from "./inode.ts";
 
 /**
@@ -184,12 +185,13 @@ export class Places {
   }
 
   #trim(): void {
-    while (this.#idle.size > this.#idleMax) {
-      const oldest = this.#idle.values().next().value!;
-      this.#leave(oldest);
-      this.#forget(oldest);
-    }
+    evictOldest(this.#idle, this.#idleMax, this.#evict);
   }
+
+  readonly #evict = (place: Place): void => {
+    this.#leave(place);
+    this.#forget(place);
+  };
 
   #forget(place: Place): void {
     if (!place.counted) return;

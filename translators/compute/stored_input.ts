@@ -3,6 +3,7 @@ import {
   ageMs,
   type Attr,
   type Call,
+  evictOldest,
   type FileServer,
   GRAIN_MS,
   isRacy,
@@ -30,7 +31,7 @@ export class KnownHashes {
 
   set(identity: string, hash: string): void {
     this.#hashes.set(identity, hash);
-    if (this.#hashes.size > HASHES_MAX) this.#hashes.delete(this.#hashes.keys().next().value!);
+    evictOldest(this.#hashes, HASHES_MAX);
   }
 }
 

@@ -1,3 +1,4 @@
+import { nextTick } from "node:process";
 import { Errno } from "../../errno.ts";
 import { errnoOf, NineError } from "../../error.ts";
 import { IDENTITY_XATTR, parseIdentity } from "../../identity.ts";
@@ -21,7 +22,24 @@ const LINKS_MAX = 40;
 export function serverSide(server: Server, call: Call): CopySide {
   const spare: Uint8Array[] = [];
 
+  /** The directory that was walked to last, until this turn ends: the files of a copy come directory by directory. */
+  let last: { readonly path: string; readonly node: Promise<object> } | undefined;
+
+  function directory(path: string): Promise<object> {
+    if (last === undefined) nextTick(() => last = undefined);
+    if (last?.path !== path) last = { path, node: resolve(path, true) };
+    return last.node;
+  }
+
   async function walk(path: string, follow = false): Promise<object> {
+    const cut = path.lastIndexOf("/");
+    const name = path.slice(cut + 1);
+    if (cut < 0 || name === "" || name === "." || name === "..") return await resolve(path, follow);
+    const node = await server.walk(await directory(path.slice(0, cut)), name, call);
+    return follow && (server.qid(node).type & Qt.SYMLINK) !== 0 ? await resolve(path, true) : node;
+  }
+
+  async function resolve(path: string, follow: boolean): Promise<object> {
     const root = await server.attach("", call);
     let names = namesOf(path);
     let node = root;
@@ -79,7 +97,7 @@ export function serverSide(server: Server, call: Call): CopySide {
     async create(path, mode) {
       const { dir, name } = splitPath(path);
       const what = creation(S.IFREG | mode);
-      const { node, handle } = await server.create!(await walk(dir, true), name, what, O.WRONLY, call);
+      const { node, handle } = await server.create!(await directory(dir), name, what, O.WRONLY, call);
       return new ServerFile(server, node, { handle }, call, spare);
     },
     async empty(path) {
@@ -88,17 +106,22 @@ export function serverSide(server: Server, call: Call): CopySide {
     },
     async make(path, { mode, rdev, target }) {
       const { dir, name } = splitPath(path);
-      await server.make!(await walk(dir, true), name, { ...creation(mode), rdev, target }, call);
+      await server.make!(await directory(dir), name, { ...creation(mode), rdev, target }, call);
+      last = undefined;
     },
     async link(path, newPath) {
       const { dir, name } = splitPath(newPath);
-      await server.link!(await walk(path), await walk(dir, true), name, call);
+      await server.link!(await walk(path), await directory(dir), name, call);
     },
     async rename(path, newPath) {
       const { dir, name } = splitPath(newPath);
-      await server.rename!(await walk(path), await walk(dir, true), name, false, call);
+      await server.rename!(await walk(path), await directory(dir), name, false, call);
+      last = undefined;
     },
-    remove: async (path) => await server.remove!(await walk(path), call),
+    async remove(path) {
+      await server.remove!(await walk(path), call);
+      last = undefined;
+    },
   };
 }
 

@@ -129,8 +129,8 @@ async function list(
 async function withAttributes(tree: Tree, dir: string, entries: readonly RemoteEntry[]): Promise<Listed[]> {
   await using folder = await tree.walk(dir, { follow: true });
   const stat = async (name: string) => {
-    await using file = await folder.walk([name]);
-    return await file.getattr();
+    const file = await folder.walk([name]);
+    return await file.getattr().finally(() => file.letGo());
   };
   return await mapConcurrently(entries, ASKED_MAX, async (entry) => {
     const { name } = entry;

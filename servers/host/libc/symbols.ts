@@ -72,6 +72,8 @@ export const SYMBOLS = {
   fchmodat: { parameters: ["i32", "buffer", "u32", "i32"], result: "i32" },
   /** `int fchownat(int dirfd, const char *pathname, uid_t owner, gid_t group, int flags);` */
   fchownat: { parameters: ["i32", "buffer", "u32", "u32", "i32"], result: "i32" },
+  /** `int futimens(int fd, const struct timespec times[2]);` */
+  futimens: { parameters: ["i32", "buffer"], result: "i32" },
   /** `int utimensat(int dirfd, const char *pathname, const struct timespec times[2], int flags);` */
   utimensat: { parameters: ["i32", "buffer", "buffer", "i32"], result: "i32" },
 
