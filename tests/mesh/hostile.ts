@@ -5,7 +5,9 @@ import { randomBytes } from "node:crypto";
 import { DatabaseSync } from "node:sqlite";
 import { fileURLToPath } from "node:url";
 import { Tree } from "../../9p/mod.ts";
+import { run } from "../scenarios/lux9_command.ts";
 import { until } from "../slowness.ts";
+import { allEqual } from "./files.ts";
 import { Lab, type LabNode } from "./lab.ts";
 import type { MeshCase } from "./mesh_case.ts";
 import type { Misdeed } from "./misdeeds.ts";
@@ -13,6 +15,8 @@ import type { Misdeed } from "./misdeeds.ts";
 const MODIFIED = fileURLToPath(new URL("modified_node.ts", import.meta.url));
 const WAIT_MS = 30_000;
 const FILE_BYTES = 8 << 20;
+/** Removes the files below $1 that $2 does not have. */
+const DROP_NEW_FILES = 'cd "$1"; for file in $(find . -type f); do [ -e "$2/$file" ] || rm "$file"; done';
 
 async function write(node: LabNode, name: string, bytes: Uint8Array): Promise<void> {
   await using tree = await Tree.dial(node.node.socket);
@@ -87,4 +91,40 @@ export const HOSTILE: readonly MeshCase[] = [{
     const authors = index.prepare("SELECT author FROM author").all().length;
     assert.ok(authors < 100, `alpha took ${authors} authors`);
   },
+}, {
+  name: "hostile: a member signs two different records with one number, one for each of two others",
+  async run({ tell }) {
+    await using lab = await Lab.meshed(["alpha", "beta", "hostile"]);
+    const [alpha, beta, hostile] = lab.nodes;
+    const volume = `${hostile.home}/volumes/data`;
+    await write(hostile, "before", Uint8Array.of(0));
+    await allEqual(lab.nodes, WAIT_MS, (tree) => tree.length === 1);
+    await Promise.all(lab.nodes.map((node) => node.stop()));
+    await run("cp", "-a", volume, `${hostile.home}.kept`);
+    for (const told of [alpha, beta]) {
+      // In place, so that the volume does not notice that it has gone back.
+      await run("cp", "-aT", `${hostile.home}.kept`, volume);
+      await Promise.all([told.start(), hostile.start()]);
+      await write(hostile, `for ${told.name}`, Uint8Array.of(1));
+      await arrives(told, `for ${told.name}`, Uint8Array.of(1));
+      await write(told, `after it on ${told.name}`, Uint8Array.of(2));
+      await Promise.all([told.stop(), hostile.stop()]);
+      await run("sh", "-ec", DROP_NEW_FILES, "sh", volume, `${hostile.home}.kept`);
+    }
+    const [ofAlpha, ofBeta] = [alpha, beta].map(journalOf);
+    assert.ok(
+      [...ofAlpha].some(([record, hash]) => (ofBeta.get(record) ?? hash) !== hash),
+      "alpha and beta have different records of one author and number",
+    );
+    await Promise.all([alpha.start(), beta.start()]);
+    const { ms } = await allEqual([alpha, beta], WAIT_MS, (tree) => tree.length === 5);
+    tell(`both have all five files after ${ms.toFixed(0)} ms`);
+  },
 }];
+
+/** The hashes of a stopped node's records, by author and number. */
+function journalOf({ home }: LabNode): Map<string, string> {
+  using index = new DatabaseSync(`${home}/volumes/data/index.sqlite`, { readOnly: true });
+  const rows = index.prepare("SELECT hex(author) || ' ' || number AS record, hex(hash) AS hash FROM journal");
+  return new Map(rows.all().map(({ record, hash }) => [`${record}`, `${hash}`]));
+}

@@ -97,7 +97,8 @@ export function forge(world: World, node: SimulatedNode, other: SimulatedNode, r
   const { author } = other.copy.self;
   const last = copy.authors().get(author);
   if (last === undefined || copy.journal.length > copy.durable) return;
-  const isInName = random.once(2) && other !== node;
+  // With the other one's key it would be a valid fork. Only real copies can give way to one: see tests/mesh/hostile.ts.
+  const isInName = random.once(2) && other.key !== node.key;
   const inName = { author, number: last.number + 1, previous: last.hash, seen: [], key: undefined };
   copy.forge(copy.signed(isInName ? inName : { previous: new Uint8Array(32).fill(7) }));
   world.log(`${node.name} forges a record ${isInName ? `of ${other.name}` : "that follows none"}`);
