@@ -138,6 +138,21 @@ Deno.test("a conflict file that is moved is a file of its own", () => {
   assertEquals(b.tree(), ["f = yours", "kept = mine too"]);
 });
 
+Deno.test("a name that two copies gave to one file, and that a directory won, is free once that is removed", () => {
+  const one = Copy.first(1);
+  one.write("a", "text");
+  const [two, three] = [new Copy(2), new Copy(3)];
+  for (const other of [two, three]) other.pull(one);
+  one.ln("a", "c");
+  two.mv("a", "c");
+  three.mkdir("c");
+  for (const other of [two, three]) one.pull(other);
+  const [conflict] = one.tree();
+  assertEquals(one.tree(), [conflict, "c/"]);
+  one.rm("c");
+  assertEquals(one.tree(), [conflict]);
+});
+
 Deno.test("a file that lost its name keeps the conflict name once the name is free", () => {
   const [, a, b] = meet(() => {}, (copy) => copy.write("f", "mine"), (copy) => copy.write("f", "yours"));
   const conflict = a.tree()[1].split(" ")[0];

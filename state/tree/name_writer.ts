@@ -175,7 +175,8 @@ export class NameWriter {
     if (row.conflict || !row.shown) return;
     for (const rival of this.#keys.index.conflicts(row.shown.parent)) {
       if (rival.version || rival.name !== row.name || !rival.shown) continue;
-      this.#move(rival, { parent: rival.parent, name: rival.shown.name }, time);
+      const { name } = rival.shown;
+      for (const place of this.#placesOf(rival)) this.#move(place, { parent: place.parent, name }, time);
     }
   }
 
