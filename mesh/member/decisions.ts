@@ -93,6 +93,11 @@ export class Decisions {
     return this.counts(grant) ? this.#rank({ key, grant, needs: 0 }, undefined) : NOBODY;
   }
 
+  /** What the author of an operation could do as it wrote it. */
+  rankOfAuthor(entry: Entry): number {
+    return this.#rank(this.#bases.of(entry).uses[0], entry);
+  }
+
   /** Whether a key has a right now that it used before. */
   hasNow(use: Use): boolean {
     return this.counts(use.grant) && this.#rank(use, undefined) >= use.needs;

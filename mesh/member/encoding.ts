@@ -84,6 +84,12 @@ export function signOperation({ number, time, authority, seen, body }: Unsigned,
   if (body.kind === "unknown") {
     throw new NineError("EINVAL", "An operation of a later version cannot be written");
   }
+  if (number > NUMBER_MAX) {
+    throw new NineError(
+      "EINVAL",
+      `This node has made the ${NUMBER_MAX} changes to the mesh that one key may make: join again with a new invitation`,
+    );
+  }
   const { kind, ...fields } = body;
   const encoded = z.safeEncode(BODIES[kind] as z.ZodType, fields);
   if (!encoded.success) {

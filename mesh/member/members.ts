@@ -39,7 +39,9 @@ export function membersOf(
         : {},
     });
   }
-  return { members, counts: new Map([...counts.values()].flatMap((ofMember) => [...ofMember])) };
+  // A liar may name another member's author, so the highest number holds.
+  const all = [...counts.values()].flatMap((ofMember) => [...ofMember]);
+  return { members, counts: new Map(all.sort(([, a], [, b]) => a - b)) };
 }
 
 /** What gave roles to each key, the oldest first. */
@@ -88,6 +90,8 @@ function countsOf(
     const { body } = entry.operation;
     const ofKey = counts.get(key);
     if (!ofKey || body.kind !== "remove" && body.kind !== "leave" && body.kind !== "taken") return;
+    // Everybody may leave, but only who may write can vouch for records.
+    if (body.kind === "leave" && decisions.rankOfAuthor(entry) < ROLES.indexOf("member")) return;
     for (const { author, number } of body.counts) ofKey.set(author, Math.max(ofKey.get(author) ?? 0, number));
   };
   for (const key of counts.keys()) for (const change of decisions.changesOf(key)) add(key, change);

@@ -67,8 +67,8 @@ Deno.test("Membership: who was removed may be let in again", () => {
   alpha.remove(beta);
   assert.equal(alpha.members, "alpha:admin");
   assert.equal(alpha.operations.membership.members.get(beta.key)?.removed?.by, alpha.key);
-  alpha.admit("beta", alpha.invite({ role: "reader" }));
-  assert.equal(alpha.members, "alpha:admin beta:reader");
+  alpha.admit("beta", alpha.invite({ role: "admin" }));
+  assert.equal(alpha.members, "alpha:admin beta:admin");
   meet(alpha, beta);
   beta.write({ kind: "leave", counts: [{ author: "-----------", number: 7 }] });
   meet(alpha, beta);
@@ -99,6 +99,25 @@ Deno.test("Membership: what others had taken of a removed member's work counts a
     alpha.operations.membership.members.get(beta.key)?.removed?.counts,
     new Map([[a, 8], [b, 9]]),
   );
+});
+
+Deno.test("Membership: whoever leaves cannot lower what counts of another member's work", () => {
+  const alpha = new Node("alpha").found();
+  const [beta, liar] = [alpha.join("beta"), alpha.join("liar")];
+  const author = "aaaaaaaaaaa";
+  liar.write({ kind: "leave", counts: [{ author, number: 2 }] });
+  alpha.write({ kind: "remove", member: beta.key, counts: [{ author, number: 3 }] });
+  meet(alpha, liar);
+  assert.equal(alpha.operations.membership.counts.get(author), 3);
+});
+
+Deno.test("Membership: a reader that leaves makes no record count", () => {
+  const alpha = new Node("alpha").found();
+  const [reader, member] = [alpha.join("reader", "reader"), alpha.join("member")];
+  reader.write({ kind: "leave", counts: [{ author: "aaaaaaaaaaa", number: 9 }] });
+  member.write({ kind: "leave", counts: [{ author: "bbbbbbbbbbb", number: 4 }] });
+  for (const leaver of [reader, member]) meet(alpha, leaver);
+  assert.deepEqual(alpha.operations.membership.counts, new Map([["bbbbbbbbbbb", 4]]));
 });
 
 Deno.test("Membership: a volume key is of whoever proves it, else of the first who claims it", () => {

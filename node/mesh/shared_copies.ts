@@ -53,6 +53,8 @@ export class SharedCopies implements MeshPart {
   readonly #mesh: RunningMesh;
   readonly #open = new Map<OperationId, SharedCopy>();
   readonly #coming = new Map<OperationId, Coming>();
+  /** By shared volume: what this node last said that it had taken. */
+  readonly #takenSaid = new Map<OperationId, string>();
   #isClosed = false;
 
   constructor(options: SharedCopiesOptions) {
@@ -195,8 +197,11 @@ export class SharedCopies implements MeshPart {
       const shared = kept.membership.volumes.get(id);
       if (shared === undefined) continue;
       const [taken] = takenWork(kept.membership, shared, kept.key, store.index.authors());
+      // Saying it again would not help, and a key has only so many operations.
+      if (taken === undefined || this.#takenSaid.get(id) === JSON.stringify(taken)) continue;
+      this.#takenSaid.set(id, JSON.stringify(taken));
       // This is called again when it is said.
-      if (taken !== undefined) return kept.write(taken);
+      return kept.write(taken);
     }
   }
 
