@@ -148,7 +148,10 @@ export function operate(
       const there = rows.find((other) => other.path === path);
       if (there && (there.directory || row.directory || there.node === row.node)) return;
       if (there && written.has(there.node)) return;
-      if (there) tokens.replaced(copy.read(path), "");
+      if (there) {
+        tokens.replaced(copy.read(path), "");
+        tokens.saved(copy.read(row.path));
+      }
       copy.mv(row.path, path);
       return `mv ${row.path} ${path}`;
     }
@@ -299,6 +302,8 @@ const WRITTEN_LINE = /^t\d+t$/;
 export class Tokens {
   #last = 0;
   readonly #written = new Set<string>();
+  readonly #replaced = new Set<string>();
+  readonly #saved = new Set<string>();
 
   make(): string {
     return this.made(`t${++this.#last}t\n`);
@@ -311,7 +316,16 @@ export class Tokens {
 
   /** Somebody who saw `before` put `after` in its place: what is not in `after` may be gone. */
   replaced(before: string, after: string): void {
-    for (const token of before.match(TOKEN) ?? []) if (!after.includes(token)) this.#written.delete(token);
+    for (const token of before.match(TOKEN) ?? []) {
+      if (after.includes(token)) continue;
+      this.#written.delete(token);
+      this.#replaced.add(token);
+    }
+  }
+
+  /** A file with this text was moved over another. An edit of it also replaces the same text if somebody wrote that to the other file (decision 28). */
+  saved(text: string): void {
+    for (const token of text.match(TOKEN) ?? []) this.#saved.add(token);
   }
 
   /** Nobody ever saw it. */
@@ -331,7 +345,7 @@ export class Tokens {
         for (const token of text.match(TOKEN) ?? []) there.add(token);
       }
     }
-    for (const token of this.#written) {
+    for (const token of this.#written.difference(this.#saved.intersection(this.#replaced))) {
       if (!there.has(token)) throw new Error(`${JSON.stringify(token)} is lost`);
     }
   }

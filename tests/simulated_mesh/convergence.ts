@@ -15,13 +15,13 @@ const QUIET_MS = 12 * 3600_000;
 /** Honest nodes that take themselves for members. */
 function membersOf(world: World): SimulatedNode[] {
   const members = world.honest.filter(({ isIn }) => isIn);
-  // A removed node that knows none of the remaining members has nobody to hear it from.
-  return members.filter((node) =>
-    members.some((other) => other !== node && node.allows(other)) ||
-    !members.some((other) =>
-      !other.allows(node) && other.membership.members.has(node.key) && !node.membership.members.has(other.key)
-    )
-  );
+  const isRemovedByStranger = (node: SimulatedNode, other: SimulatedNode) =>
+    !other.allows(node) && other.membership.members.has(node.key) && !node.membership.members.has(other.key);
+  // Removed nodes that know none of the remaining members have nobody to hear it from.
+  return members.filter((node) => {
+    const group = members.filter((other) => other === node || node.allows(other));
+    return !members.some((other) => group.every((each) => isRemovedByStranger(each, other)));
+  });
 }
 
 /** With the key on paper those who lied are put out. */
