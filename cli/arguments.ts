@@ -2,44 +2,54 @@
  * Arguments as people type them, turned into those that the commands take: `lux9 --home DIR ls` is `lux9 ls --home DIR`,
  * `help translator install` shows that command, and `ls -la` and `cp -av` mean what they mean elsewhere.
  */
+import type { Command } from "commander";
 
 /** Options of each command that speaks to a node; they may also stand before the command. */
 const WHERE = ["--home", "--addr", "--aname", "-a"];
 
-/** Commands that have commands of their own, to which the options belong. */
-const GROUPS = ["conflicts", "mesh", "snapshot", "translator", "volume"];
-
 /** What a letter means in a command where it is no option of its own. `undefined`: it is the default, and left out. */
 const LETTERS: Readonly<Record<string, Readonly<Record<string, string | undefined>>>> = {
   ls: { a: "--all", h: "--human-readable" },
-  cp: { a: "--archive", R: "--recursive" },
-  get: { a: "--archive", R: "--recursive" },
-  put: { a: "--archive", R: "--recursive" },
+  cp: { a: "--archive", R: "--recursive", f: undefined },
+  get: { a: "--archive", R: "--recursive", f: undefined },
+  put: { a: "--archive", R: "--recursive", f: undefined },
+  mv: { f: undefined },
   rm: { R: "--recursive" },
   tail: { f: undefined },
 };
 
-export function usualArguments(args: readonly string[]): string[] {
-  if (args.length === 0) return [];
-  const [command, ...rest] = commandFirst(args);
-  if (command === "help" && rest.length > 1) return [...rest, "--help"];
+/** The command that has to be loaded for these arguments. */
+export function commandNamed(args: readonly string[]): string | undefined {
+  const [first, second] = args.slice(whereWords(args));
+  return first === "help" ? second : first;
+}
+
+/** `program` must have the whole of the `commandNamed`. */
+export function usualArguments(args: readonly string[], program: Command): string[] {
+  const words = args.slice(whereWords(args));
+  if (words.length === 0) return [...args];
+  if (words[0] === "help") return words.length > 2 ? [...words.slice(1), "--help"] : words;
+  const [command, ...rest] = commandFirst(args, program);
   return [command, ...spelledOut(rest, LETTERS[command] ?? {}, command)];
 }
 
 /** Moves options that stand before the command behind it, and behind a command of a command: `lux9 --home DIR volume ls`. */
-function commandFirst(args: readonly string[]): readonly string[] {
-  const at = whereWords(args);
-  if (at >= args.length) return args;
-  const [command, ...rest] = args.slice(at);
-  if (!GROUPS.includes(command)) return [command, ...args.slice(0, at), ...rest];
-  const more = whereWords(rest);
-  return [
-    command,
-    ...rest.slice(more, more + 1),
-    ...args.slice(0, at),
-    ...rest.slice(0, more),
-    ...rest.slice(more + 1),
-  ];
+function commandFirst(args: readonly string[], program: Command): readonly string[] {
+  const [names, where]: string[][] = [[], []];
+  let command = program;
+  let rest = args;
+  for (;;) {
+    const at = whereWords(rest);
+    const inner = command.commands.find((one) => [one.name(), ...one.aliases()].includes(rest[at]));
+    if (!inner) break;
+    where.push(...rest.slice(0, at));
+    names.push(rest[at]);
+    [command, rest] = [inner, rest.slice(at + 1)];
+  }
+  if (names.length === 0) return args.slice(whereWords(args));
+  // With `alias lux9='lux9 --home DIR'`, commands that need no node work too.
+  const needsNode = command.options.some(({ long }) => WHERE.includes(long!));
+  return [...names, ...needsNode ? where : [], ...rest];
 }
 
 /** How many words at the beginning say which node is meant. */
@@ -65,7 +75,7 @@ function spelledOut(
     // `tail -20`
     if (command === "tail" && /^-\d+$/.test(arg)) words.push("-n", arg.slice(1));
     // `-h` alone has always shown the help.
-    else if (!/^-[A-Za-z]+$/.test(arg) || arg === "-h" || isValue(args, i)) words.push(arg);
+    else if (!/^-[A-Za-z]+$/.test(arg) || arg === "-h" || isValue(args, i, command)) words.push(arg);
     else words.push(...spelledLetters(arg.slice(1), letters, args[i + 1]));
   }
   return words;
@@ -92,6 +102,7 @@ function isAddress(word: string | undefined): boolean {
 }
 
 /** Whether a word is what the option before it takes. */
-function isValue(args: readonly string[], at: number): boolean {
-  return at > 0 && ["--home", "--addr", "--aname", "-n", "--lines"].includes(args[at - 1]);
+function isValue(args: readonly string[], at: number, command: string): boolean {
+  const before = args[at - 1];
+  return ["--home", "--addr", "--aname", "--lines"].includes(before) || command === "tail" && before === "-n";
 }

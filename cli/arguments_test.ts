@@ -1,7 +1,10 @@
 import assert from "node:assert/strict";
+import type { Command } from "commander";
 import { usualArguments } from "./arguments.ts";
+import { buildProgram } from "./program.ts";
 
-const usual = (line: string): string => usualArguments(line.split(" ")).join(" ");
+const program = await buildProgram(() => true);
+const usual = (line: string): string => usualArguments(line.split(" "), program).join(" ");
 
 Deno.test("usualArguments: letters mean what they mean in ls, cp, rm and tail", () => {
   assert.equal(usual("ls -la /data"), "ls -l --all /data");
@@ -30,10 +33,24 @@ Deno.test("usualArguments: where a node is may stand before the command", () => 
   assert.equal(usual("volume"), "volume");
 });
 
+Deno.test("usualArguments: --home may stand before every command", () => {
+  const check = (command: Command, line: string): void => {
+    if (command.commands.length > 0) {
+      return command.commands.forEach((inner) => check(inner, `${line} ${inner.name()}`));
+    }
+    const hasHome = command.options.some(({ long }) => long === "--home");
+    assert.equal(usual(`--home /h ${line}`), hasHome ? `${line} --home /h` : line);
+  };
+  for (const command of program.commands) check(command, command.name());
+  assert.equal(usual("--home /h token create"), "token create --home /h");
+  assert.equal(usual("--home /h umount dir"), "umount dir");
+  assert.equal(usual("--home /h help ls"), "help ls");
+});
+
 Deno.test("usualArguments: help of a command within a command, and what is no option", () => {
   assert.equal(usual("help translator install"), "translator install --help");
   assert.equal(usual("help ls"), "help ls");
   assert.equal(usual("rm -- -Rf"), "rm -- -Rf");
   assert.equal(usual("ls --home -la"), "ls --home -la");
-  assert.deepEqual(usualArguments([]), []);
+  assert.deepEqual(usualArguments([], program), []);
 });

@@ -248,3 +248,27 @@ Deno.test("lux9 doctor and version say how things are", async () => {
     await Deno.remove(home, { recursive: true });
   }
 });
+
+Deno.test("mv leaves a file alone that a link to it would replace", async () => {
+  await using there = await node();
+  await there.tree.writeFile("/file", "kept");
+  await there.tree.symlink("file", "/link");
+  assert.match(await there.fail(1, "mv", ["/link", "/file"]), /the same file/);
+  assert.equal(await there.run("cat", ["/link"]), "kept");
+});
+
+Deno.test("cp, mv and rm take -f, -n and -v", async () => {
+  await using there = await node();
+  const { tree, run } = there;
+  for (const path of ["/a", "/b"]) await tree.mkdir(path);
+  for (const path of ["/a/both", "/a/new", "/b/both"]) await tree.writeFile(path, path);
+  await tree.symlink("new", "/a/link");
+  await tree.writeFile("/b/link", "a file");
+  assert.equal(await run("cp", ["-nv", "/a/both", "/a/new", "/b"]), "/a/new -> /b/new\n");
+  assert.equal(await run("cp", ["-rnv", "/a/link", "/b"]), "");
+  assert.equal(await run("mv", ["-nv", "/a/both", "/b"]), "");
+  assert.equal(await run("cat", ["/a/both", "/b/both", "/b/link"]), "/a/both/b/botha file");
+  assert.equal(await run("mv", ["-fv", "/a/both", "/b"]), "/a/both -> /b/both\n");
+  assert.equal(await run("rm", ["-rv", "/b/new"]), "removed /b/new\n");
+  assert.equal(await run("cat", ["/b/both"]), "/a/both");
+});

@@ -1,6 +1,6 @@
 import { CommanderError } from "commander";
 import { errnoName, errnoOf, reasonOf } from "../9p/mod.ts";
-import { usualArguments } from "./arguments.ts";
+import { commandNamed, usualArguments } from "./arguments.ts";
 import { Exit, EXITS } from "./exit.ts";
 import { warn } from "./output.ts";
 import { buildProgram } from "./program.ts";
@@ -9,9 +9,9 @@ import { progress } from "./terminal/mod.ts";
 
 /** Runs one command and returns the exit code. Only what the command needs is loaded. */
 async function main(typed: readonly string[]): Promise<number> {
-  const args = usualArguments(typed);
-  const named = args[0] === "help" ? args[1] : args[0];
+  const named = commandNamed(typed);
   const program = await buildProgram(({ name }) => name === named);
+  const args = usualArguments(typed, program);
   if (args.length === 0) {
     program.outputHelp();
     return EXITS.usage.code;

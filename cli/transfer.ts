@@ -1,17 +1,37 @@
+import { posix } from "node:path";
+import type { Command } from "commander";
 import { type CopyOptions, copyTree, moveTree, type Place, reasonOf, S } from "../9p/mod.ts";
 import { Exit } from "./exit.ts";
-import { visible, warn } from "./output.ts";
+import { print, visible, warn } from "./output.ts";
 import { progress } from "./terminal/mod.ts";
 
 /** The path of the standard input as a source. */
 export const INPUT_PATH = "/-";
 
-export interface TransferOptions {
+export interface CopyHabits {
+  /** False with `-n`. */
+  readonly clobber?: boolean;
+  readonly verbose?: boolean;
+}
+
+export interface TransferOptions extends CopyHabits {
   readonly recursive?: boolean;
   /** Everything that a file has is kept. */
   readonly preserve?: boolean;
   /** Both. */
   readonly archive?: boolean;
+}
+
+/** Adds `-n` and `-v`, as cp(1) and mv(1) have them. */
+export function withCopyHabits(command: Command): Command {
+  return command
+    .option("-n, --no-clobber", "leave existing files as they are")
+    .option("-v, --verbose", "name each file when it is done");
+}
+
+/** The line of `-v`. */
+export function printCopied(from: string, to: string): void {
+  print(`${visible(from)} -> ${visible(to)}`);
 }
 
 /**
@@ -35,6 +55,10 @@ export async function transfer(source: Place, target: Place, options: TransferOp
       preserve: keepsAll ? "all" : recursive ? true : "mode",
       umask: Deno.umask(),
       contentsOnly: !recursive,
+      skipsExisting: options.clobber === false,
+      onCopied: options.verbose
+        ? (path) => printCopied(path, posix.join(target.path, path.slice(source.path.length)))
+        : undefined,
     });
     if (failed > 0) throw new Exit("failed", "");
   });

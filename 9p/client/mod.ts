@@ -23,7 +23,7 @@ export type { ReplyOf } from "./requests.ts";
 export { type AttachOptions, Tree } from "./tree.ts";
 export { type Source, writeAll, writeFrom } from "./writing.ts";
 export { type CopyOptions, type CopyResult, copyTree } from "./copy/copy.ts";
-export { isSamePlace, type Place } from "./copy/same.ts";
+export { isLinkTo, isSamePlace, type Place } from "./copy/same.ts";
 export { type MoveOptions, moveTree } from "./copy/move.ts";
 export { mapConcurrently, Slots } from "./copy/slots.ts";
 export { localSide } from "./copy/local_side.ts";

@@ -41,7 +41,7 @@ export function expectedAfter(program: Command, typed: readonly string[], word: 
   let command = program;
   let waiting: Option | undefined;
   let takesOptions = true;
-  for (const one of usualArguments(isHelp ? typed.slice(1) : typed)) {
+  for (const one of usualArguments(isHelp ? typed.slice(1) : typed, program)) {
     const inner = command.commands.find((inner) => [inner.name(), ...inner.aliases()].includes(one));
     if (waiting) {
       where[waiting.name()] = one;

@@ -8,7 +8,7 @@ import type { Source } from "../writing.ts";
 import { dropInherited, keepAll } from "./keep.ts";
 import { join, type Listed, listTree } from "./listed.ts";
 import type { CopyAttr, CopyFile, CopySink } from "./side.ts";
-import { isSamePlace, type Place } from "./same.ts";
+import { isLinkTo, isSamePlace, type Place } from "./same.ts";
 import { Slots } from "./slots.ts";
 
 export interface CopyOptions {
@@ -23,6 +23,8 @@ export interface CopyOptions {
   readonly contentsOnly?: boolean;
   /** What has a file's name in the target gives way to a new file, instead of getting new contents. */
   readonly replace?: boolean;
+  /** A file whose name is taken in the target is left out, as by `cp -n`. */
+  readonly skipsExisting?: boolean;
   /** Each file is made durable by itself, before it counts as copied. */
   readonly durable?: boolean;
   /** Files that are copied at a time. */
@@ -223,6 +225,8 @@ class Copy {
 
   async #leaf(below: string, attr: CopyAttr): Promise<void> {
     if (this.#isOver) return;
+    const { skipsExisting, signal } = this.#options;
+    if (skipsExisting && await this.#target.side.stat(this.#to(below), false, signal)) return;
     if (this.#keeps !== "all" || attr.nlink < 2) {
       await this.#copy(below, attr);
     } else {
@@ -361,8 +365,11 @@ class Copy {
     // What comes out of a stream is in no file yet.
     if (contentsOnly && (attr.mode & S.IFMT) !== S.IFREG) return true;
     const source = { side: this.#source.side, path: this.#from(below) };
-    const isSame = await isSamePlace(source, { side: this.#target.side, path: to }, contentsOnly, signal);
-    if (isSame) throw new NineError("EINVAL", `${shown(to)} is the same file`);
+    const target = { side: this.#target.side, path: to };
+    const isSame = await isSamePlace(source, target, contentsOnly, signal);
+    if (isSame || (attr.mode & S.IFMT) === S.IFLNK && await isLinkTo(source, target, signal)) {
+      throw new NineError("EINVAL", `${shown(to)} is the same file`);
+    }
     return isSame === false;
   }
 

@@ -39,6 +39,29 @@ Deno.test("a file is neither copied nor moved onto itself: by two mounts, a bind
   assert.equal(f.text("hard"), "kept");
 });
 
+Deno.test("a symbolic link does not take the place of the file that it leads to", async () => {
+  await using f = await folders();
+  await Deno.writeTextFile(`${f.folder}/sub/file`, "kept");
+  await Deno.mkdir(`${f.folder}/links`);
+  await Deno.symlink("../sub/file", `${f.folder}/links/file`);
+  const untold = untelling(f.side);
+  const pairs = [
+    [f.at("/top/links/file"), f.at("/sub/file")],
+    [{ side: localSide(), path: `${f.folder}/links/file` }, f.at("/sub/file")],
+    [{ side: untold, path: "/top/links/file" }, { side: untold, path: "/top/sub/file" }],
+  ] as const;
+  for (const [source, target] of pairs) {
+    await assert.rejects(copyTree(source, target), fails("EINVAL"));
+    await assert.rejects(moveTree(source, target), fails("EINVAL"));
+  }
+  await assert.rejects(copyTree(f.at("/top/links"), f.at("/sub")), fails("EINVAL"));
+  assert.equal(f.text("sub/file"), "kept");
+  // A link that leads nowhere, or elsewhere, replaces a file as before.
+  await Deno.symlink("nowhere", `${f.folder}/dangling`);
+  await copyTree(f.at("/top/dangling"), f.at("/sub/file"));
+  assert.equal(await Deno.readLink(`${f.folder}/sub/file`), "nowhere");
+});
+
 Deno.test("where nobody says which file is which, nothing is emptied and no source removed that is the target", async () => {
   await using f = await folders();
   const side = untelling(f.side);

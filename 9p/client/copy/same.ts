@@ -1,4 +1,7 @@
+import { Errno } from "../../errno.ts";
+import { errnoOf } from "../../error.ts";
 import { isSameFile } from "../../identity.ts";
+import { S } from "../../qid.ts";
 import type { CopySide } from "./side.ts";
 
 /** A path on one end of a copy. */
@@ -23,4 +26,20 @@ export async function isSamePlace(
     target.side.identity(target.path, false, signal),
   ]);
   return isSameFile(one, other);
+}
+
+const LEADS_NOWHERE: readonly number[] = [Errno.ELOOP, Errno.ENOTDIR, Errno.EACCES];
+
+/** Whether `source` is a symbolic link that leads to the file `target`. In that file's place it would destroy it. */
+export async function isLinkTo(source: Place, target: Place, signal?: AbortSignal): Promise<boolean> {
+  const link = await source.side.stat(source.path, false, signal);
+  if (!link || (link.mode & S.IFMT) !== S.IFLNK) return false;
+  const [linked, there] = await Promise.all([
+    source.side.stat(source.path, true, signal).catch((thrown) => {
+      if (!LEADS_NOWHERE.includes(errnoOf(thrown))) throw thrown;
+    }),
+    target.side.stat(target.path, false, signal),
+  ]);
+  if (!linked || !there) return false;
+  return await isSamePlace(source, target, true, signal) ?? linked.id === there.id;
 }

@@ -7,12 +7,12 @@ import { sourcePath } from "../../copy/source_path.ts";
 import { sayNotes } from "../../copy/translator_notes.ts";
 import { onPath } from "../../on_path.ts";
 import { reach, type Where, withWhere } from "../../reach.ts";
-import { into, transfer, type TransferOptions } from "../../transfer.ts";
+import { into, transfer, type TransferOptions, withCopyHabits } from "../../transfer.ts";
 import { baseName } from "../../tree_paths.ts";
 import { printFile } from "./cat.ts";
 
 export function define(command: Command): void {
-  withWhere(command)
+  withCopyHabits(withWhere(command))
     .usage("[options] <path...> [target]")
     .argument(
       "<path...>",

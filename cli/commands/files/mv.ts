@@ -1,15 +1,15 @@
 import type { Command } from "commander";
-import { Errno, errnoOf, isSamePlace, remoteSide, type Tree } from "../../../9p/mod.ts";
+import { Errno, errnoOf, isLinkTo, isSamePlace, remoteSide, type Tree } from "../../../9p/mod.ts";
 import { eachSource, operandsOf } from "../../copy/each_source.ts";
 import { Exit } from "../../exit.ts";
 import { onPath } from "../../on_path.ts";
 import { visible } from "../../output.ts";
 import { reach, type Where, withWhere } from "../../reach.ts";
-import { transferAway } from "../../transfer.ts";
+import { type CopyHabits, printCopied, transferAway, withCopyHabits } from "../../transfer.ts";
 import { baseName, cleanPath, isDirectory } from "../../tree_paths.ts";
 
 export function define(command: Command): void {
-  withWhere(command)
+  withCopyHabits(withWhere(command))
     .usage("[options] <source...> <target>")
     .argument(
       "<path...>",
@@ -28,24 +28,31 @@ Examples:
     .action(mv);
 }
 
-async function mv(paths: string[], options: Where): Promise<void> {
+async function mv(paths: string[], options: Where & CopyHabits): Promise<void> {
   const operands = operandsOf(paths);
   await using tree = await reach(options);
   await eachSource(operands, {
     isDirectory: (target) => isDirectory(tree, cleanPath(target)),
     nameOf: baseName,
-    copy: (source) => move(tree, source, operands.target),
+    copy: (source) => move(tree, source, operands.target, options),
   });
 }
 
-async function move(tree: Tree, source: string, target: string): Promise<void> {
+async function move(
+  tree: Tree,
+  source: string,
+  target: string,
+  { clobber, verbose }: CopyHabits,
+): Promise<void> {
   const from = cleanPath(source);
   const asked = cleanPath(target);
   const to = await isDirectory(tree, asked) ? `${asked === "/" ? "" : asked}/${baseName(source)}` : asked;
   const side = remoteSide(tree);
   const places = [{ side, path: from }, { side, path: to }] as const;
+  const areBothThere = await side.stat(from) && await side.stat(to);
+  if (areBothThere && clobber === false) return;
   // To rename(2) nothing is to be done then, and whoever moves something by two names of it expects more.
-  if (await side.stat(from) && await side.stat(to) && await isSamePlace(...places)) {
+  if (areBothThere && (await isSamePlace(...places) || await isLinkTo(...places))) {
     throw new Exit("failed", `${visible(from)} and ${visible(to)} are the same file`);
   }
   try {
@@ -54,4 +61,5 @@ async function move(tree: Tree, source: string, target: string): Promise<void> {
     if (errnoOf(thrown) !== Errno.EXDEV) throw thrown;
     await transferAway(...places);
   }
+  if (verbose) printCopied(from, to);
 }

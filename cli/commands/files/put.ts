@@ -11,11 +11,11 @@ import { onPath } from "../../on_path.ts";
 import { nodeRemarks } from "../../policy/node_remarks.ts";
 import { reach, type Where, withWhere } from "../../reach.ts";
 import { progress } from "../../terminal/mod.ts";
-import { INPUT_PATH, into, transfer, type TransferOptions } from "../../transfer.ts";
+import { INPUT_PATH, into, transfer, type TransferOptions, withCopyHabits } from "../../transfer.ts";
 import { cleanPath, isDirectory } from "../../tree_paths.ts";
 
 export function define(command: Command): void {
-  withWhere(command)
+  withCopyHabits(withWhere(command))
     .usage("[options] <file...> <target>")
     .argument(
       "<path...>",
@@ -49,6 +49,7 @@ async function put(paths: string[], options: Where & TransferOptions & AgreedOpt
   if (isInput && operands.sources.length > 1) {
     throw new Exit("usage", "The standard input has no name, so - must be the only source");
   }
+  const { clobber, verbose } = options;
   const isTree = options.recursive || options.archive || false;
   const waits = options.final || options.ifVersion !== undefined || options.fence !== undefined;
   if (waits && (isTree || options.preserve)) {
@@ -60,9 +61,14 @@ async function put(paths: string[], options: Where & TransferOptions & AgreedOpt
   using machine = machineSide();
   const target = { side: remoteSide(tree), path: cleanPath(operands.target) };
   const isOneChange = waits || !isTree && !options.preserve && await isAgreed(tree, target.path);
+  if (isOneChange && clobber === false) {
+    throw new Exit("usage", "In /agreed, write --if-version 0 instead of -n: all nodes then decide alike");
+  }
   await using _remarks = isOneChange ? undefined : await nodeRemarks(tree, target.path);
   if (isInput && isOneChange) return await putAgreed(tree, "-", target.path, options);
-  if (isInput) return await transfer({ side: await inputSide(machine), path: INPUT_PATH }, target, {});
+  if (isInput) {
+    return await transfer({ side: await inputSide(machine), path: INPUT_PATH }, target, { clobber, verbose });
+  }
   const isInto = () => isDirectory(tree, target.path);
   const nameOf = (file: string) => basename(resolve(file));
   await eachSource(operands, {

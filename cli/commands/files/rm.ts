@@ -1,13 +1,14 @@
 import type { Command } from "commander";
 import { Errno, errnoOf, Qt, reasonOf } from "../../../9p/mod.ts";
 import { Exit } from "../../exit.ts";
-import { visible, warn } from "../../output.ts";
+import { print, visible, warn } from "../../output.ts";
 import { reach, type Where, withWhere } from "../../reach.ts";
 import { cleanPath, removeTree } from "../../tree_paths.ts";
 
 interface Options extends Where {
   recursive?: boolean;
   force?: boolean;
+  verbose?: boolean;
 }
 
 export function define(command: Command): void {
@@ -15,6 +16,7 @@ export function define(command: Command): void {
     .argument("<path...>", "the files to remove")
     .option("-r, --recursive", "remove directories with everything in them")
     .option("-f, --force", "ignore files that do not exist")
+    .option("-v, --verbose", "name each path when it is removed")
     .addHelpText(
       "after",
       `
@@ -34,10 +36,12 @@ async function rm(paths: string[], options: Options): Promise<void> {
   };
   for (const path of paths.map(cleanPath)) {
     try {
-      if (options.recursive) await removeTree(tree, path, fail);
-      else if ((await tree.stat(path)).qid.type & Qt.DIR) {
+      if (options.recursive) {
+        if (!await removeTree(tree, path, fail)) continue;
+      } else if ((await tree.stat(path)).qid.type & Qt.DIR) {
         throw new Exit("failed", "It is a directory: add -r to remove it with everything in it");
       } else await tree.remove(path);
+      if (options.verbose) print(`removed ${visible(path)}`);
     } catch (thrown) {
       if (options.force && errnoOf(thrown) === Errno.ENOENT) continue;
       fail(path, thrown);
