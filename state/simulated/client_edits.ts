@@ -55,7 +55,7 @@ function changed(before: string, word: string, { random }: Shell): string {
   return lines.join("").length > 60_000 ? word : lines.join("");
 }
 
-/** As `sed -i`, vim, Emacs and Word do. Between two steps others may see what is there, or the power goes. */
+/** As `sed -i`, vim, Emacs, Word and `perl -i~` do. Between two steps others may see what is there, or the power goes. */
 async function save(
   { copy, random, isAlone, done }: Shell,
   path: string,
@@ -67,9 +67,17 @@ async function save(
   const pause = async () => {
     if (isAlone && random(3) === 0) await copy.catchUp();
   };
-  const how = pick(["sed", "vim", "emacs", "word"]);
+  const how = pick(["sed", "vim", "emacs", "word", "perl"]);
   if (how === "sed") {
     const ino = copy.writeNew(fresh, text);
+    await pause();
+    copy.move(ino, fresh, path, old);
+  } else if (how === "perl") {
+    const ino = copy.writeNew(fresh, text);
+    const before = copy.find(backup);
+    done.replaces(replaced, "");
+    if (before !== undefined) copy.remove(before, backup);
+    copy.ln(path, backup);
     await pause();
     copy.move(ino, fresh, path, old);
   } else if (how === "word") {

@@ -103,6 +103,17 @@ Deno.test("a file that is saved beside a backup goes on, and the backup is anoth
   assertEquals(meet([a, b]), ["d/", `d/g.md = ${NEW}`, "f.md~ = one\n2\nthree\n"]);
 });
 
+Deno.test("a file that is saved beside a hard link as its backup goes on, as with perl -i.bak", () => {
+  const [a, b] = copies(2);
+  a.write("XXtemp", NEW);
+  a.ln("f.md", "f.md.bak");
+  a.mv("XXtemp", "f.md");
+  assertEquals(a.tree(), ["d/", `f.md = ${NEW}`, `f.md.bak = ${OLD}`]);
+  b.write("f.md", "ONE\ntwo\nthree\n", true);
+  b.mv("f.md", "d/g.md");
+  assertEquals(meet([a, b]), ["d/", "d/g.md = ONE\ntwo\nTHREE\n", `f.md.bak = ${OLD}`]);
+});
+
 Deno.test("a file that another copy wrote to is one of its own when it takes a name", () => {
   const [a, b] = copies(2);
   a.write("draft.md", "draft\n", true);

@@ -2,7 +2,7 @@ import { type Candidate, creatorOf, type NodeId, type Time } from "../entries/mo
 import type { KeyWriter } from "./key_writer.ts";
 import type { NameWriter } from "./name_writer.ts";
 import type { At, NodeWriter } from "./node_writer.ts";
-import type { EdgeRow } from "./rows.ts";
+import type { EdgeRow, NodeRow } from "./rows.ts";
 
 type Name = Pick<At, "parent" | "name">;
 
@@ -36,6 +36,7 @@ const BACKUP = /^(~|\.~\d+~|\.bak|\.orig|\.old)$/;
  * 1. `tmp` is written and moved over `f`, as by `sed -i`, git and most editors.
  * 2. `f` is moved away, a new `f` made or moved there, and the old one removed, as by Word.
  * 3. `f` is moved to `f~` or `f.bak`, where it stays, and a new `f` is made or moved there, as by Emacs, `sed -i.bak`, and vim, which removes `f~` at the end.
+ * 4. As 1, after `f` got a hard link `f~` or `f.bak`, as by `perl -i.bak`.
  *
  * Only where the new file is of this copy alone: what another copy has written to is a file of its own, and its name changed.
  */
@@ -46,6 +47,8 @@ export class SaveWriter {
   readonly #options: SaveOptions;
   readonly #newNode: () => NodeId;
   #left: Left[] = [];
+  /** The last names that files got by hard links. */
+  #linked: (At & { readonly sec: number })[] = [];
 
   /** `newNode`: an id that was never used. */
   constructor(
@@ -62,12 +65,15 @@ export class SaveWriter {
     this.#newNode = newNode;
   }
 
-  /** 1. Moves a file over another one. False where it is no save, and nothing was done. */
+  /** 1 and 4. Moves a file over another one. False where it is no save, and nothing was done. */
   replace(at: At, over: At, time: Time): boolean {
     this.#keys.settle();
-    const [row, there] = [this.#names.onlyName(at), this.#names.onlyName(over)];
+    const row = this.#names.onlyName(at);
     const from = this.#keys.index.node(at.node);
-    if (!row || !there || !from || isBackup(at, over) || !this.#isOwn(at.node)) return false;
+    if (!row || !from || isBackup(at, over) || !this.#isOwn(at.node)) return false;
+    this.#separateBackup(over, time);
+    const there = this.#names.onlyName(over);
+    if (!there) return false;
     this.#names.confirm(there.parent, time);
     this.#names.separate(over.node, time);
     this.#nodes.become(over.node, from, this.#options.isText(at.node, over), time);
@@ -75,6 +81,34 @@ export class SaveWriter {
     this.#names.touch(over.parent, time);
     this.#options.goesOn(at.node, over.node);
     return true;
+  }
+
+  /** To be told of each hard link. */
+  links(at: At, time: Time): void {
+    this.#linked = [...this.#linked.slice(1 - LEFT_MAX), { ...at, sec: time.sec }];
+  }
+
+  /** Makes a file of its own of a backup that is the only other name of a file. */
+  #separateBackup(file: At, time: Time): void {
+    const link = this.#linked.findLast((one) => one.node === file.node && isBackup(file, one));
+    const { index } = this.#keys;
+    const old = index.node(file.node);
+    if (!link || !isRecent(link, time) || old?.attributes?.kind !== "file") return;
+    const rows = index.edges(file.node).filter(({ alive }) => alive);
+    const has = (name: Name) => rows.some(({ shown, conflict }) => shown && !conflict && isSame(shown, name));
+    if (rows.length !== 2 || !has(file) || !has(link)) return;
+    this.#names.unlink(link, time);
+    this.#options.goesOn(file.node, this.#copyOf(old, link, time));
+    this.#keys.settle();
+  }
+
+  /** A new file with the contents and attributes of another. `named`: the time that its folder gets. */
+  #copyOf({ content, attributes, xattrs }: NodeRow, { parent, name }: Name, named: Time): NodeId {
+    const node = this.#newNode();
+    this.#nodes.create({ node, parent, name }, attributes!, content);
+    for (const [name, value] of xattrs) this.#nodes.setxattr(node, name, value, attributes!.ctime);
+    this.#names.touch(parent, named);
+    return node;
   }
 
   /** To be told of each name before it moves. */
@@ -115,11 +149,7 @@ export class SaveWriter {
     // No name comes or goes now.
     const named = folder?.attributes?.mtime ?? time;
     this.#succeed(left, row, next, named);
-    const backup = this.#newNode();
-    const { content, attributes, xattrs } = old;
-    this.#nodes.create({ node: backup, ...left.to }, attributes!, content);
-    for (const [name, value] of xattrs) this.#nodes.setxattr(backup, name, value, attributes!.ctime);
-    this.#names.touch(left.to.parent, named);
+    const backup = this.#copyOf(old, left.to, named);
     this.#nodes.become(left.node, file, this.#options.isText(node, left.from), file.attributes!.ctime);
     this.#options.goesOn(left.node, backup);
     this.#options.goesOn(node, left.node);
@@ -160,6 +190,6 @@ function isBackup(from: Name, to: Name): boolean {
     BACKUP.test(to.name.slice(from.name.length));
 }
 
-function isRecent({ sec }: Left, time: Time): boolean {
+function isRecent({ sec }: Pick<Left, "sec">, time: Time): boolean {
   return Math.abs(time.sec - sec) <= SAVE_SEC_MAX;
 }

@@ -89,6 +89,7 @@ export class TreeWriter {
   /** A further name of a file. One that was removed elsewhere and is back keeps the name that it has. */
   link(at: At, time: Time): void {
     this.#names.link(at, time);
+    this.#saves?.links(at, time);
   }
 
   /** Removes a name; with a directory all that are one with it; of a conflict file the version that it shows. */
