@@ -18,6 +18,7 @@ const { values } = parseArgs({
 });
 const [MIB, ROUNDS, REST_SECONDS] = [values.mib, values.rounds, values.rest].map(Number);
 const MEGABYTES_MAX = 130;
+const DENO_ALONE = `${import.meta.dirname}/deno_alone.ts`;
 
 await inFolder(async (folder) => {
   const files = `${folder}/files`;
@@ -43,8 +44,9 @@ await inFolder(async (folder) => {
     "rclone",
     (port) => ["serve", "webdav", "-q", "--config=", `--addr=127.0.0.1:${port}`, files],
   );
+  await using deno = await serve(Deno.execPath(), (port) => ["run", "-A", DENO_ALONE, files, `${port}`]);
   const speeds = await compare(
-    [`${rig.url}/api/v1/files/f`, nginx.url, rclone.url],
+    [`${rig.url}/api/v1/files/f`, nginx.url, rclone.url, deno.url],
     `Authorization: Bearer ${rig.token}`,
     files,
   );
@@ -53,7 +55,7 @@ await inFolder(async (folder) => {
   weigh(`${REST_SECONDS} s later`, rig.node);
   const text = [
     `${cpuName()}, ${navigator.hardwareConcurrency} cores for server and client. Medians of ${ROUNDS} rounds.`,
-    table(["", "Lux9", "nginx", "rclone", "of nginx", "of rclone", "met"], speeds),
+    table(["", "Lux9", "nginx", "rclone", "Deno alone", "of nginx", "of rclone", "met"], speeds),
     table(["a node", "resident MB", "met"], memory),
   ].join("\n\n");
   console.log(text);

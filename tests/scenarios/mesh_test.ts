@@ -89,6 +89,14 @@ Deno.test("the commands of a mesh work on a home without a node", async () => {
     await there("mesh", "init", "lab", "--name", "alpha");
     await there("put", `${home}/lux9.yaml`, "/data/note");
     await there("share", "data");
+    // A share that cannot succeed copies nothing, so that the corrected command works.
+    await Deno.mkdir(`${home}/docs`);
+    await Deno.symlink("docs", `${home}/link`);
+    for (const words of [[`${home}/docs`, "--with", "nobody"], [`${home}/none`], [`${home}/lux9.yaml`]]) {
+      assert.equal((await lux9("share", ...words, "--home", alpha.home)).code, 1);
+    }
+    assert.equal(JSON.parse(await there("volume", "ls", "--json")).length, 1);
+    assert.match(await there("share", `${home}/link`), /volume link is shared/);
     await here("join", await there("invite", "--role", "admin"), "--name", "beta");
     assert.match(await here("subscribe", "data"), /is at \/data/);
     await here("mesh", "allow", "alpha", "/data");

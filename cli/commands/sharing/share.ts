@@ -1,8 +1,8 @@
 import { basename, resolve } from "node:path";
 import type { Command } from "commander";
-import { remoteSide, type Tree } from "../../../9p/mod.ts";
+import { remoteSide, S, type Tree } from "../../../9p/mod.ts";
 import { order, volumeOf, volumesOf } from "../../../faces/client/control/mod.ts";
-import { machineSide, machineSource } from "../../copy/machine_side.ts";
+import { machineSide } from "../../copy/machine_side.ts";
 import { Exit } from "../../exit.ts";
 import { homeOf } from "../../home.ts";
 import { isShared, markShared, replaceFolder } from "../../in_place/mod.ts";
@@ -73,11 +73,7 @@ async function shareInPlace(folder: string, options: Options): Promise<void> {
   // The working directory may be about to be set aside.
   Deno.chdir("/");
   await using tree = await reach({ home });
-  const members = (await meshStatusOf(tree)).members.map(({ name }) => name);
-  const stranger = nodes?.split(",").find((node) => !members.includes(node));
-  if (stranger !== undefined) {
-    throw new Exit("failed", `The mesh has no node ${stranger}; it has ${members.join(", ")}`);
-  }
+  await checkTerms(tree, options);
   const terms = nodes !== undefined || readOnly ? { with: nodes, readOnly } : undefined;
   const placement = await replaceFolder(tree, {
     home,
@@ -96,6 +92,23 @@ async function shareInPlace(folder: string, options: Options): Promise<void> {
   markShared(home, placement);
 }
 
+/** Throws what the mesh would refuse, before a folder is copied. */
+async function checkTerms(tree: Tree, { with: nodes }: Options): Promise<void> {
+  const { members } = await meshStatusOf(tree);
+  const role = members.find(({ way }) => way === "self")?.role;
+  if (role === "reader" || role === "relay") {
+    throw new Exit(
+      "failed",
+      `This node is a ${role} and cannot share: lux9 mesh role on an admin changes that`,
+    );
+  }
+  const names = members.map(({ name }) => name);
+  const stranger = nodes?.split(",").find((node) => !names.includes(node));
+  if (stranger !== undefined) {
+    throw new Exit("failed", `The mesh has no node ${visible(stranger)}; it has ${names.join(", ")}`);
+  }
+}
+
 async function shareVolume(tree: Tree, name: string, { with: nodes, readOnly }: Options): Promise<void> {
   const terms = [...nodes === undefined ? [] : [`with=${nodes}`], ...readOnly ? ["read-only"] : []];
   await orderMesh(tree, ["share", name, ...terms]);
@@ -112,14 +125,20 @@ function volumeNameOf(folder: string): string {
 }
 
 /** A new volume with all that is in a folder. */
-async function importFolder(tree: Tree, folder: string, { as, local }: Options): Promise<string> {
+async function importFolder(tree: Tree, folder: string, options: Options): Promise<string> {
+  const { as, local } = options;
+  await checkTerms(tree, options);
   const path = resolve(folder);
   const name = as ?? volumeNameOf(path);
   if ((await volumesOf(tree)).some((one) => one.name === name)) {
     throw new Exit("failed", `This node already has a volume ${name}: choose another name with --as`);
   }
   using machine = machineSide();
-  const source = await onPath(folder, () => machineSource(machine, path, true));
+  const attr = await onPath(folder, () => machine.stat(path, true));
+  if (!attr || (attr.mode & S.IFMT) !== S.IFDIR) {
+    throw new Exit("failed", `${visible(folder)} is not a folder: name one, or a volume without a slash`);
+  }
+  const source = { side: machine, path: realFolder(path) };
   await order(tree, ["volume", "create", name], "/ctl");
   await keepLocal(tree, name, local);
   await transfer(source, { side: remoteSide(tree), path: `/vol/${name}` }, { archive: true });
