@@ -23,7 +23,7 @@ export function temporaryFolder(): string {
 }
 
 /** "If an implementation encounters a relative path in any of these variables it should consider the path invalid and ignore it." (XDG Base Directory Specification) */
-function absolute(name: string): string | undefined {
+export function absolute(name: string): string | undefined {
   const path = Deno.env.get(name);
   return path?.startsWith("/") ? path : undefined;
 }

@@ -5,6 +5,7 @@ import type { Command } from "commander";
 import { isInMesh, volumesIn } from "../../node/home/mod.ts";
 import { userFolder } from "../../node/users/mod.ts";
 import { Exit } from "../exit.ts";
+import { absolute } from "../folders.ts";
 import { homeOf, isHome } from "../home.ts";
 import { isCommitted, readPlacements } from "../in_place/mod.ts";
 import { isWithin } from "../mount_point.ts";
@@ -84,7 +85,7 @@ function leftBehind(home: string): Item[] {
   const user = userFolder();
   if (user) {
     items.push([
-      join(Deno.env.get("XDG_CACHE_HOME") || join(user, ".cache"), "lux9"),
+      join(absolute("XDG_CACHE_HOME") ?? join(user, ".cache"), "lux9"),
       "caches, which you may delete",
     ]);
     items.push(...BY_HAND.map(([path, what]): Item => [join(user, path), what]));

@@ -97,6 +97,8 @@ Deno.test("volumes: snapshots and versions, as a person asks for them", async ()
   const versions = JSON.parse((await lux9(home, "history", "/data/file", "--json")).out);
   assert.deepEqual(versions.map(({ size }: { size: number }) => size), [6, 5]);
   assert.equal((await lux9(home, "cat", `/data/file@${versions[1].version}`)).out, "first");
+  const old = await lux9(home, "stat", "--json", `/data/file@${versions[1].version}`);
+  assert.equal(JSON.parse(old.out)[0].size, 5);
   assert.match((await lux9(home, "cat", "/data/file@999999")).err, /has no version 999999/);
   await lux9(home, "cp", `/data/file@${versions[1].version}`, "/data/copied");
   await lux9(home, "get", `/data/file@${versions[1].version}`, `${home}/copied`);

@@ -1,5 +1,6 @@
 import type { Command } from "commander";
 import { type RemoteAttr, S } from "../../../9p/mod.ts";
+import { sourcePath } from "../../copy/source_path.ts";
 import { describe, modeText, typeName } from "../../file_text.ts";
 import { print, printJson, table, visible } from "../../output.ts";
 import { onPath } from "../../on_path.ts";
@@ -20,6 +21,7 @@ export function define(command: Command): void {
       `
 Examples:
   lux9 stat /data/notes.md
+  lux9 stat /data/notes.md@1042
   lux9 stat --json / | jq .[0].qid`,
     )
     .action(stat);
@@ -29,9 +31,10 @@ async function stat(paths: string[], { follow, json, ...where }: Options): Promi
   await using tree = await reach(where);
   const all: Record<string, unknown>[] = [];
   for (const path of paths) {
-    const attr: RemoteAttr = await onPath(path, () => tree.stat(path, { follow }));
+    const found = await onPath(path, () => sourcePath(tree, path));
+    const attr: RemoteAttr = await onPath(path, () => tree.stat(found, { follow }));
     const isLink = (attr.mode & S.IFMT) === S.IFLNK && tree.client.dialect !== "9P2000";
-    const described = describe(path, attr, isLink ? await tree.readlink(path) : undefined);
+    const described = describe(path, attr, isLink ? await tree.readlink(found) : undefined);
     all.push(described);
     if (!json) show(attr, described);
   }
