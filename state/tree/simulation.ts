@@ -208,9 +208,10 @@ export function operate(
       if (there && written.has(there.node)) return;
       const before = there ? copy.read(path) : "";
       // Several copies write the same.
-      const text = random(3) === 0
-        ? tokens.made(pick(["t1000001t\n", "t1000002t\n"]))
-        : edited(before, tokens.make(), random);
+      const isShared = random(3) === 0;
+      const text = isShared ? pick(["t1000001t\n", "t1000002t\n"]) : edited(before, tokens.make(), random);
+      // A line that the file has already is not written anew, and a merge lets another copy replace it.
+      if (isShared && !before.includes(text)) tokens.made(text);
       tokens.replaced(before, text);
       const how = there && !copy.batching ? pick(["edit", "sed", "vim", "emacs", "word"]) : "edit";
       save(copy, path, text, how, there?.node, written, tokens);

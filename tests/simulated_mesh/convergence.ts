@@ -12,16 +12,27 @@ import type { World } from "./world.ts";
 /** After so long in quiet nothing more comes. */
 const QUIET_MS = 12 * 3600_000;
 
-/** Honest nodes that take themselves for members. */
+/** Honest nodes that take themselves for members, without removed ones that have nobody to hear it from. */
 function membersOf(world: World): SimulatedNode[] {
   const members = world.honest.filter(({ isIn }) => isIn);
-  const isRemovedByStranger = (node: SimulatedNode, other: SimulatedNode) =>
-    !other.allows(node) && other.membership.members.has(node.key) && !node.membership.members.has(other.key);
-  // Removed nodes that know none of the remaining members have nobody to hear it from.
-  return members.filter((node) => {
-    const group = members.filter((other) => other === node || node.allows(other));
-    return !members.some((other) => group.every((each) => isRemovedByStranger(each, other)));
-  });
+  const inTouchWith = (first: readonly SimulatedNode[]) => {
+    const found = new Set(first);
+    for (const one of found) {
+      for (const other of members) if (one.allows(other) || other.allows(one)) found.add(other);
+    }
+    return members.filter((node) => found.has(node));
+  };
+  if (inTouchWith(members.slice(0, 1)).length === members.length) return members;
+  const { membership } = unionOf(members);
+  return inTouchWith(members.filter(({ key }) => isMember(membership, key)));
+}
+
+function unionOf(nodes: readonly SimulatedNode[]): Operations {
+  const union = new Operations();
+  for (const { member: { operations } } of nodes) {
+    for (const { bytes } of operations) union.add(bytes, operations);
+  }
+  return union;
 }
 
 /** With the key on paper those who lied are put out. */
@@ -79,8 +90,7 @@ export async function allBecomeOne(world: World): Promise<void> {
   const isOne = () => new Set(membersOf(world).map(stateOf)).size <= 1;
   await until(world, "Members stay different", isOne);
   if (membersOf(world).length === 0) return;
-  const truth = new Operations();
-  for (const { member } of membersOf(world)) for (const { bytes } of member.operations) truth.add(bytes);
+  const truth = unionOf(membersOf(world));
   const remaining = world.honest.filter(({ key, hasLeft }) => !hasLeft && isMember(truth.membership, key));
   const [first] = remaining;
   const [text, tree] = [textOf(truth), treeOf(first)];

@@ -13,8 +13,8 @@ Deno.test(`members and their copies become one, whatever some say: ${count} sche
   await simulateMany(first, count);
 });
 
-Deno.test("schedules that failed once: a crash after leaving, a join at a removed admin, a new role in mid-exchange, nobody left to ask", async () => {
-  for (const seed of [200, 962, 1556, 2467, 33137, 33157]) await simulate(scheduleOf(seed));
+Deno.test("schedules that failed once: a crash after leaving, a join at a removed admin, a new role in mid-exchange, nobody left to ask, the same text twice", async () => {
+  for (const seed of [200, 962, 1556, 2467, 33137, 33157, 41738, 42233]) await simulate(scheduleOf(seed));
 });
 
 Deno.test("schedules that failed once: a leaver names another's author, a directory wins a name that one file has twice", async () => {
