@@ -1,5 +1,5 @@
 /**
- * The most that Deno's HTTP server gives: a folder without 9P, tokens, Hono or any check. Small files come from memory.
+ * Deno's HTTP server by itself: a folder without 9P, tokens, Hono, headers or any check. Small files come from memory.
  *
  *     deno run -A bench/http/deno_alone.ts FOLDER PORT
  */

@@ -1,5 +1,6 @@
 import type { Client } from "../../tests/conformance/client.ts";
 import type { Lab } from "../../tests/mesh/lab.ts";
+import { untilIdle } from "../idle.ts";
 import { type FileSet, HOSTS, type Subject, waitUntil } from "./subject.ts";
 
 /** Two nodes of a lab that share `/data`. */
@@ -28,6 +29,8 @@ export class Lux9 implements Subject {
 
   async offer({ folder }: FileSet): Promise<boolean> {
     await this.lab.node(HOSTS[0]).run("share", folder);
+    // The files are still being cut and hashed. syncthing gets that time too.
+    await untilIdle(this.lab.node(HOSTS[0]).node.pid);
     return true;
   }
 
