@@ -74,6 +74,11 @@ export class Decisions {
     return [...causes];
   }
 
+  /** What keeps removals and changes of roles from counting. Whoever lacks it may take them for valid. */
+  causesOfVoidChanges(): Entry[] {
+    return this.#ordered.flatMap((change) => this.causesOf(change));
+  }
+
   /** Takes an operation that nothing rests on yet. */
   add(entry: Entry): void {
     const { uses, rests } = this.#bases.of(entry);

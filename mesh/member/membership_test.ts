@@ -111,6 +111,23 @@ Deno.test("Membership: whoever leaves cannot lower what counts of another member
   assert.equal(alpha.operations.membership.counts.get(author), 3);
 });
 
+Deno.test("Membership: a removed member also hears what makes its removal count", () => {
+  const alpha = new Node("alpha").found();
+  const [beta, liar] = [alpha.join("beta", "admin"), alpha.join("liar", "admin")];
+  const twin = new Node("liar", liar.operations);
+  liar.remove(alpha);
+  meet(beta, liar);
+  beta.remove(liar);
+  // Without beta's removal, this one is decided first and undoes that of alpha.
+  twin.time -= 100;
+  twin.remove(liar);
+  for (const other of [liar, twin]) meet(alpha, other);
+  meet(beta, twin);
+  assert.deepEqual([alpha.members, beta.members], ["alpha:admin beta:admin", "beta:admin"]);
+  for (const message of beta.operations.tellWhy(alpha.key)) alpha.operations.receive(message);
+  assert.equal(alpha.members, "beta:admin");
+});
+
 Deno.test("Membership: a reader that leaves makes no record count", () => {
   const alpha = new Node("alpha").found();
   const [reader, member] = [alpha.join("reader", "reader"), alpha.join("member")];

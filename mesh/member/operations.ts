@@ -111,8 +111,11 @@ export class Operations implements Iterable<Operation> {
     const causes = removal
       ? [removal]
       : this.#grants.get(key)?.flatMap((grant) => this.#decisions.causesOf(grant));
-    const told = new Set(causes?.flatMap((cause) => this.#history.upTo(cause)));
-    return told.size === 0 ? [] : this.tell(Array.from(told, ({ operation }) => operation));
+    if (!causes?.length) return [];
+    // It may know a removal of its remover that does not count here.
+    const all = new Set([...causes, ...this.#decisions.causesOfVoidChanges()]);
+    const told = new Set([...all].flatMap((cause) => this.#history.upTo(cause)));
+    return this.tell(Array.from(told, ({ operation }) => operation));
   }
 
   /**

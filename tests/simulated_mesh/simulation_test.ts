@@ -17,8 +17,8 @@ Deno.test("schedules that failed once: a crash after leaving, a join at a remove
   for (const seed of [200, 962, 1556, 2467, 33137, 33157, 41738, 42233]) await simulate(scheduleOf(seed));
 });
 
-Deno.test("schedules that failed once: a leaver names another's author, a directory wins a name that one file has twice", async () => {
-  for (const seed of [13904, 14638]) await simulate(scheduleOf(seed));
+Deno.test("schedules that failed once: a leaver names another's author, a directory wins a name that one file has twice, a void removal", async () => {
+  for (const seed of [13904, 14638, 63195]) await simulate(scheduleOf(seed));
 });
 
 /** The first node is an admin. */
