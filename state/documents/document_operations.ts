@@ -115,8 +115,10 @@ export class DocumentOperations {
     const { index, writer, touched } = this.#options;
     const edge = index.edge(parentIno, name);
     const conflict = this.#conflict(ino ?? edge?.ino);
-    if (conflict) return this.#resolve(conflict, time);
     const [parent, node] = [this.#id(parentIno), edge && this.#id(edge.ino)];
+    // It may have left this directory with its file, which the index does not know yet.
+    if (conflict && parent) touched.look(parent);
+    if (conflict) return this.#resolve(conflict, time);
     if (!parent || !node) return;
     touched.took(node, parent, name);
     writer.unlink({ node, parent, name }, time);
@@ -130,7 +132,10 @@ export class DocumentOperations {
     const there = index.edge(toParent, toName)?.ino;
     const over = there === undefined ? undefined : this.#id(there);
     if (conflict || there !== undefined && over === undefined) this.#unlink(toParent, toName, time);
-    if (conflict) return void this.#adopt(ino, conflict, time, { parent: to, name: toName });
+    if (conflict) {
+      touched.look(parent);
+      return void this.#adopt(ino, conflict, time, { parent: to, name: toName });
+    }
     const node = this.#id(ino);
     if (!node) return;
     if (over) touched.took(over, to, toName);

@@ -41,6 +41,11 @@ for (const [what, steps, copies = 2] of FAILED) {
   });
 }
 
+Deno.test("copies give a directory one time where a conflict file leaves it right after its file", async () => {
+  const steps = [1854449198, 857608391, 590561297, 1095232655, 1469553167, 2118825121, 836280499];
+  await simulate({ copies: 2, steps, edits: true });
+});
+
 /** What is not done, what becomes of that, and the schedule from which on it is looked for. */
 const NEGLECTED: readonly (readonly [Neglect, string, number?])[] = [
   ["log", "operations are applied before they are durable in the log"],
