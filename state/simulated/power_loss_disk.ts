@@ -29,7 +29,7 @@ export class PoweredDisk implements Disk {
   /** One of `Negligence`, or anything else. */
   readonly #neglects: string | undefined;
   /** The database's log as it is durably. */
-  #wal: Uint8Array;
+  #wal: Uint8Array<ArrayBuffer>;
   /** What was there when the power went. */
   #left: { readonly database: Uint8Array; readonly wal: Uint8Array | undefined } | undefined;
   /** So many calls that write or sync are done before the power goes by itself. */
@@ -80,9 +80,7 @@ export class PoweredDisk implements Disk {
     const file = this.#disk(path).open(path, options);
     const neglected = path === DATABASE_LOG ? "database" : path.slice(0, path.indexOf("/"));
     const isNeglected = neglected === this.#neglects;
-    const synced = path === DATABASE_LOG && !isNeglected
-      ? () => this.#wal = this.#read(DATABASE_LOG) ?? this.#wal
-      : () => {};
+    const synced = path === DATABASE_LOG && !isNeglected ? () => this.#keepWal(file) : () => {};
     return new PoweredFile(this, file, synced, isNeglected);
   }
 
@@ -137,6 +135,14 @@ export class PoweredDisk implements Disk {
     return path === DATABASE || path === DATABASE_LOG ? this.#real : this.#simulated;
   }
 
+  /** Into the same memory where it fits: this happens at every sync. */
+  #keepWal(file: DiskFile): void {
+    const size = file.size();
+    const { buffer } = this.#wal;
+    this.#wal = new Uint8Array(size <= buffer.byteLength ? buffer : new ArrayBuffer(2 * size), 0, size);
+    file.pread(this.#wal, 0);
+  }
+
   /** All that was synced, and of the rest all, nothing, a beginning, or some pages. */
   #afterLoss(wal: Uint8Array, random: Random): Uint8Array {
     const durable = this.#wal;
@@ -155,7 +161,7 @@ export class PoweredDisk implements Disk {
     return after;
   }
 
-  #read(name: string): Uint8Array | undefined {
+  #read(name: string): Uint8Array<ArrayBuffer> | undefined {
     try {
       return Deno.readFileSync(join(this.#folder, name));
     } catch (thrown) {
