@@ -1,6 +1,6 @@
-import type { DatabaseSync } from "node:sqlite";
+import type { DatabaseSync, StatementSync } from "node:sqlite";
 import type { DatabaseGuard } from "../guard/mod.ts";
-import { type IndexWriter, run } from "../store/mod.ts";
+import { type IndexWriter, statementsOf } from "../store/mod.ts";
 import type { ContentWriter } from "../contents/mod.ts";
 
 export interface TransactionsOptions {
@@ -12,12 +12,16 @@ export interface TransactionsOptions {
   begin(): void;
 }
 
+const SQL = { begin: "BEGIN IMMEDIATE", commit: "COMMIT", rollback: "ROLLBACK" };
+
 /** The transactions of a volume's database: everything that is done in one is there, with its contents, or nothing of it. */
 export class Transactions {
   readonly #options: TransactionsOptions;
+  readonly #sql: Record<keyof typeof SQL, StatementSync>;
 
   constructor(options: TransactionsOptions) {
     this.#options = options;
+    this.#sql = statementsOf(options.db, SQL);
   }
 
   /** A transaction and a record of history. `act` tells the last operation that is applied with it. */
@@ -46,12 +50,12 @@ export class Transactions {
   write(act: () => void): void {
     const { guard, db } = this.#options;
     guard.pay();
-    run(db, "BEGIN IMMEDIATE");
+    this.#sql.begin.all();
     try {
       act();
-      run(db, "COMMIT");
+      this.#sql.commit.all();
     } catch (thrown) {
-      if (db.isTransaction) run(db, "ROLLBACK");
+      if (db.isTransaction) this.#sql.rollback.all();
       throw thrown;
     }
   }

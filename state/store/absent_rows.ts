@@ -63,6 +63,6 @@ const SQL = {
   add: "INSERT INTO absent(id, depth, size, later) VALUES(?, ?, ?, ?) " +
     "ON CONFLICT(id) DO UPDATE SET later = min(later, excluded.later)",
   take: "DELETE FROM absent WHERE id = ? RETURNING depth, size, later",
-  page: "SELECT id, depth, size FROM absent WHERE id > ? ORDER BY id LIMIT ?",
-  wanted: "SELECT id, depth, size FROM absent WHERE later = 0 AND id > ? ORDER BY id LIMIT ?",
+  page: "SELECT id, depth, size FROM absent WHERE id > ? ORDER BY id LIMIT +?",
+  wanted: "SELECT id, depth, size FROM absent WHERE later = 0 AND id > ? ORDER BY id LIMIT +?",
 } as const;

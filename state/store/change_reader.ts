@@ -104,13 +104,13 @@ const EDGE = "eid, parent, name, ino, sum";
 
 const SQL = {
   everIn:
-    "SELECT ino FROM edge WHERE parent = ? UNION ALL SELECT ino FROM edge_past WHERE parent = ? LIMIT ?",
+    "SELECT ino FROM edge WHERE parent = ? UNION ALL SELECT ino FROM edge_past WHERE parent = ? LIMIT +?",
   recordsOf: "SELECT since FROM node WHERE ino = ? UNION ALL " +
-    "SELECT * FROM (SELECT since FROM node_past WHERE ino = ? ORDER BY since DESC LIMIT ?)",
+    "SELECT * FROM (SELECT since FROM node_past WHERE ino = ? ORDER BY since DESC LIMIT +?)",
   files: "SELECT ino, since, until FROM node_past WHERE (until, ino) > (?, ?) AND until <= ? " +
-    "ORDER BY until, ino, rowid LIMIT ?",
+    "ORDER BY until, ino, rowid LIMIT +?",
   gone: `SELECT since, until, ${EDGE} FROM edge_past WHERE (until, eid) > (?, ?) AND until <= ? ` +
-    "ORDER BY until, eid LIMIT ?",
+    "ORDER BY until, eid LIMIT +?",
   come: `SELECT ${EDGE} FROM edge WHERE parent = ? AND since > ? AND since <= ? UNION ALL ` +
     `SELECT ${EDGE} FROM edge_past WHERE parent = ? AND since > ? AND since <= ? AND until > ?`,
   lastNamed: "SELECT max(until) - 1 AS seq FROM edge_past WHERE ino = ?",

@@ -41,7 +41,7 @@ export class IndexReader implements Disposable {
       "SELECT json_group_array(json_array(eid, name, ino, sum, length(data))) AS edges, " +
         "CAST(group_concat(data, '') AS BLOB) AS data " +
         "FROM (SELECT eid, name, edge.ino, sum, data FROM edge JOIN node ON node.ino = edge.ino " +
-        "WHERE parent = ? AND eid > ? ORDER BY eid LIMIT ?)",
+        "WHERE parent = ? AND eid > ? ORDER BY eid LIMIT +?)",
     );
     this.#xattr = db.prepare("SELECT value, sum FROM xattr WHERE ino = ? AND name = ?");
     this.#xattrs = db.prepare("SELECT name FROM xattr WHERE ino = ? ORDER BY name");
@@ -108,7 +108,7 @@ export class IndexReader implements Disposable {
 
   /** The files after number `ino`, at most `max`, by number. */
   nodesAfter(ino: number, max: number): NodeRow[] {
-    const rows = this.#db.prepare("SELECT ino, data FROM node WHERE ino > ? ORDER BY ino LIMIT ?").all(
+    const rows = this.#db.prepare("SELECT ino, data FROM node WHERE ino > ? ORDER BY ino LIMIT +?").all(
       ino,
       max,
     );

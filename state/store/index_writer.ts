@@ -1,6 +1,5 @@
 import type { DatabaseSync, StatementSync } from "node:sqlite";
 import type { EdgeRow } from "./edge_row.ts";
-import { run } from "./schema.ts";
 import { edgeSum, type NodeRow, packNode, unpackNode, xattrSum } from "./node_row.ts";
 import { statementsOf } from "./statements.ts";
 
@@ -49,7 +48,7 @@ export class IndexWriter {
   }
 
   begin(): void {
-    run(this.#db, "BEGIN IMMEDIATE");
+    this.#sql.begin.all();
     this.seq++;
   }
 
@@ -60,7 +59,7 @@ export class IndexWriter {
     this.setMeta("seq", this.seq);
     this.setMeta("lastIno", this.#lastIno);
     this.setMeta("lastEid", this.#lastEid);
-    run(this.#db, "COMMIT");
+    this.#sql.commit.all();
     this.#held.clear();
     this.#inos.clear();
     this.#joined.clear();
@@ -292,6 +291,8 @@ export class IndexWriter {
 }
 
 const SQL = {
+  begin: "BEGIN IMMEDIATE",
+  commit: "COMMIT",
   meta: "SELECT value FROM meta WHERE key = ?",
   setMeta: "INSERT OR REPLACE INTO meta(key, value) VALUES(?, ?)",
   removeMeta: "DELETE FROM meta WHERE key = ?",

@@ -192,15 +192,15 @@ const SQL = {
   edge: "SELECT eid, ino, sum FROM edge WHERE parent = ? AND name = ? AND since <= ?",
   pastEdge: `SELECT eid, ino, sum FROM edge_past WHERE parent = ? AND name = ? AND ${WAS} LIMIT 1`,
   list: "SELECT eid, name, ino, sum FROM edge WHERE parent = ? AND eid > ? AND since <= ? UNION ALL " +
-    `SELECT eid, name, ino, sum FROM edge_past WHERE parent = ? AND eid > ? AND ${WAS} ORDER BY eid LIMIT ?`,
+    `SELECT eid, name, ino, sum FROM edge_past WHERE parent = ? AND eid > ? AND ${WAS} ORDER BY eid LIMIT +?`,
   xattrs: "SELECT name, value FROM xattr WHERE ino = ? AND since <= ? UNION ALL " +
     `SELECT name, value FROM xattr_past WHERE ino = ? AND ${WAS} ORDER BY name`,
   led: "SELECT eid, ino, sum, since, NULL AS until FROM edge WHERE parent = ? AND name = ? UNION ALL " +
-    "SELECT eid, ino, sum, since, until FROM edge_past WHERE parent = ? AND name = ? ORDER BY since DESC LIMIT ?",
+    "SELECT eid, ino, sum, since, until FROM edge_past WHERE parent = ? AND name = ? ORDER BY since DESC LIMIT +?",
   now: "SELECT since, time, sum, data FROM node LEFT JOIN moment ON seq = since WHERE ino = ?",
   history:
     "SELECT since, time, sum, data FROM node_past LEFT JOIN moment ON seq = since WHERE ino = ? AND since <= ? " +
-    "ORDER BY since DESC, node_past.rowid DESC LIMIT ?",
+    "ORDER BY since DESC, node_past.rowid DESC LIMIT +?",
   upTo: "SELECT data FROM node_past WHERE ino = ? AND since <= ? ORDER BY since DESC, rowid DESC LIMIT 1",
   within: "SELECT data FROM node_past WHERE ino = ? AND since = ? ORDER BY rowid",
 } as const;

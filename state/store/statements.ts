@@ -1,6 +1,11 @@
 import type { DatabaseSync, StatementSync } from "node:sqlite";
 
-/** Statements by their names. Each is prepared when it is first used: of all that a start could need, it uses a third. */
+/**
+ * Statements by their names. Each is prepared when it is first used: of all that a start could need, it uses a third.
+ *
+ * Write `LIMIT +?`, not `LIMIT ?`. SQLite plans with the value of a bare parameter there, and so compiles the statement again
+ * at every call.
+ */
 export function statementsOf<Name extends string>(
   db: DatabaseSync,
   sql: Readonly<Record<Name, string>>,

@@ -310,7 +310,7 @@ const SQL = {
     "WHERE doc = ? AND change.id > ? ORDER BY change.id",
   // The primary key of `change` finds the first one that a document needs.
   needing: "SELECT doc FROM extent WHERE " +
-    "(SELECT min(change.id) FROM change WHERE change.doc = extent.doc AND change.id > extent.seq) <= ? LIMIT ?",
+    "(SELECT min(change.id) FROM change WHERE change.doc = extent.doc AND change.id > extent.seq) <= ? LIMIT +?",
   overgrown: "SELECT doc FROM extent WHERE operations - keys > max(?, keys * ?) " +
     "OR NOT EXISTS (SELECT 1 FROM node WHERE id = substr(doc, 1, instr(doc || '.', '.') - 1))",
 } as const;

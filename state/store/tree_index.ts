@@ -152,7 +152,7 @@ const SQL = {
   countConflicts: "SELECT count(*) AS count FROM tree_edge WHERE conflictIn IS NOT NULL",
   aliases: "SELECT id FROM tree_node WHERE alias = ?",
   displaced: "SELECT DISTINCT node FROM tree_edge WHERE displaced = 1",
-  after: "SELECT id FROM tree_node WHERE id > ? ORDER BY id LIMIT ?",
+  after: "SELECT id FROM tree_node WHERE id > ? ORDER BY id LIMIT +?",
   conflicted: "SELECT DISTINCT node FROM tree_edge WHERE conflictIn IS NOT NULL AND version <> ''",
   removeEdge: "DELETE FROM tree_edge WHERE node = ? AND slot = ? AND version = ?",
   kept: "SELECT id, data FROM tree_node WHERE kept IS NOT NULL",

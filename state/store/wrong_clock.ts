@@ -43,7 +43,7 @@ export function recordsByAge(db: DatabaseSync, nowSec: number): (days: number) =
 }
 
 const SQL = {
-  days: "SELECT DISTINCT time / 86400 AS day FROM moment WHERE time <= ? ORDER BY day DESC LIMIT ?",
+  days: "SELECT DISTINCT time / 86400 AS day FROM moment WHERE time <= ? ORDER BY day DESC LIMIT +?",
   later: "SELECT max(seq) AS last, count(DISTINCT time / 86400) AS days FROM moment WHERE time > ?",
   daysSince: "SELECT count(DISTINCT time / 86400) AS days FROM moment WHERE seq > ?",
   last: "SELECT max(seq) AS seq FROM moment",
