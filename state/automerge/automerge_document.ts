@@ -6,6 +6,8 @@ type Backend = ReturnType<typeof getBackend>;
 
 /** Counting keys takes time in their number, so it is done after so many new ones only. */
 const PUTS_UNCOUNTED = 512;
+/** Finding a key takes some 20 µs, and the keys of one file are read several times in a row. So many are remembered. */
+const READ_MAX = 8;
 
 /**
  * Documents as Automerge keeps them. Its backend is used directly: through a proxy a change of a map of 100,000 keys takes 121 ms, and this way 0.1 ms.
@@ -52,6 +54,8 @@ class AutomergeDocument implements TreeDocument {
   readonly #set = new Map<Key, readonly Uint8Array[]>();
   /** Of these, what Automerge does not have yet. It would keep for ever what is set again within one change. */
   readonly #unwritten = new Map<Key, Uint8Array | undefined>();
+  /** What was read last, unless it was set since. */
+  readonly #read = new Map<Key, readonly Uint8Array[]>();
 
   constructor(id: DocId, backend: Backend) {
     this.id = id;
@@ -78,15 +82,19 @@ class AutomergeDocument implements TreeDocument {
   }
 
   get(key: Key): readonly Uint8Array[] {
-    return this.#set.get(key) ?? valuesOf(this.#backend.getAll("/", key));
+    const known = this.#set.get(key) ?? this.#read.get(key);
+    if (known) return known;
+    const values = valuesOf(this.#backend.getAll("/", key));
+    if (this.#read.size >= READ_MAX) this.#read.clear();
+    this.#read.set(key, values);
+    return values;
   }
 
-  set(key: Key, values: readonly Uint8Array[]): void {
+  set(key: Key, values: readonly Uint8Array[], isNew = false): void {
     if (values.length > 1) return this.#setSeveral(key, values);
     const [value] = values;
-    const isThere = this.#set.has(key) || this.#backend.get("/", key) !== undefined;
-    if (value === undefined && !isThere) return;
-    if (!isThere) this.#putsSince++;
+    if (value !== undefined && !this.#set.has(key) && (isNew || !this.#has(key))) this.#putsSince++;
+    this.#read.delete(key);
     this.#set.set(key, values);
     this.#unwritten.set(key, value);
     this.#pending = true;
@@ -109,6 +117,11 @@ class AutomergeDocument implements TreeDocument {
     this.#backend.free();
   }
 
+  #has(key: Key): boolean {
+    const read = this.#read.get(key);
+    return read ? read.length > 0 : this.#backend.get("/", key) !== undefined;
+  }
+
   /** One of the values is set as any, and each other as if by a copy that has seen nothing: then they stand next to each other. */
   #setSeveral(key: Key, [first, ...others]: readonly Uint8Array[]): void {
     this.set(key, [first]);
@@ -127,7 +140,8 @@ class AutomergeDocument implements TreeDocument {
   #write(): void {
     for (const [key, value] of this.#unwritten) {
       if (value !== undefined) this.#backend.put("/", key, value);
-      else if (this.#backend.get("/", key) !== undefined) this.#backend.delete("/", key);
+      // For a key that is not there Automerge makes no operation.
+      else this.#backend.delete("/", key);
     }
     this.#unwritten.clear();
   }

@@ -1,4 +1,5 @@
 import {
+  CHUNK_MIN,
   type ChunkIndex,
   ChunkReader,
   ChunkStore,
@@ -97,10 +98,15 @@ export class ContentWriter {
 
   /** Of a file that shows nothing of a version. */
   #build(extents: Extents): Descriptor {
-    const builder = this.store.content();
     const source = this.#source(() => {
       throw new Error("A file without a version was read from it");
     });
+    if (extents.size > 0 && extents.size <= CHUNK_MIN) {
+      const whole = this.#block.subarray(0, extents.size);
+      extents.read(source, 0, whole);
+      return this.store.putContent(whole);
+    }
+    const builder = this.store.content();
     let at = 0;
     for (const { start, end } of extents.written) {
       builder.zeros(start - at);

@@ -149,8 +149,10 @@ export class Tidying {
     const { dead } = registered.passed;
     let isHeld = false;
     let last = 0;
+    const lasts = new Map<DocId, number>();
     const isStable = (doc: DocId) => {
-      const lastOf = journal.lastOf(doc);
+      const lastOf = lasts.get(doc) ?? journal.lastOf(doc);
+      lasts.set(doc, lastOf);
       if (lastOf <= dead) last = Math.max(last, lastOf);
       else isHeld = true;
       return lastOf <= dead;

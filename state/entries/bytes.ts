@@ -64,7 +64,18 @@ export class Packer {
   }
 
   text(text: string): this {
-    return this.bytes(encoder.encode(text));
+    // Most are short and ASCII, and the encoder makes an array for each.
+    const start = this.#length;
+    this.number(text.length).#need(text.length);
+    for (let i = 0; i < text.length; i++) {
+      const code = text.charCodeAt(i);
+      if (code >= 0x80) {
+        this.#length = start;
+        return this.bytes(encoder.encode(text));
+      }
+      this.#bytes[this.#length++] = code;
+    }
+    return this;
   }
 
   author(author: Author): this {

@@ -15,8 +15,11 @@ export interface TreeDocument {
   keys(): string[];
   /** The values of a key, in no order; none where it is not there. A value that is no bytes comes as no bytes at all. */
   get(key: Key): readonly Uint8Array[];
-  /** Sets what a key has: one value, none, or several that stand next to each other. Part of the change that the next `commit` ends. */
-  set(key: Key, values: readonly Uint8Array[]): void;
+  /**
+   * Sets what a key has: one value, none, or several that stand next to each other. Part of the change that the next `commit` ends.
+   * `isNew`: no earlier change has set the key, which saves looking for it.
+   */
+  set(key: Key, values: readonly Uint8Array[], isNew?: boolean): void;
   commit(): void;
   save(): Uint8Array;
   free(): void;

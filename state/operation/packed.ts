@@ -3,6 +3,7 @@ import { NineError } from "../../9p/mod.ts";
 const utf8 = new TextEncoder();
 const fromUtf8 = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
 const ABSENT = 0xffffffff;
+const SHORT_BYTES = 32;
 
 /** Writes values back to back: integers below 2^53 as they are, texts and bytes after their length. Little endian. */
 export class Packer {
@@ -39,7 +40,15 @@ export class Packer {
 
   text(value: string): this {
     this.#ensure(4 + value.length * 3);
-    const { written } = utf8.encodeInto(value, this.#bytes.subarray(this.#length + 4));
+    const [bytes, at] = [this.#bytes, this.#length + 4];
+    let written = 0;
+    // As in reading, a call of the encoder costs more than a short text in ASCII.
+    if (value.length < SHORT_BYTES) {
+      for (; written < value.length && value.charCodeAt(written) < 0x80; written++) {
+        bytes[at + written] = value.charCodeAt(written);
+      }
+    }
+    if (written < value.length) written = utf8.encodeInto(value, bytes.subarray(at)).written;
     this.#view.setUint32(this.#length, written, true);
     this.#length += 4 + written;
     return this;
@@ -100,7 +109,7 @@ export class Unpacker {
   text(): string {
     const length = this.u32();
     const at = this.#take(length);
-    if (length < 32) {
+    if (length < SHORT_BYTES) {
       // Short texts are mostly ASCII, and a call of the decoder costs more than a few bytes of that.
       let text = "";
       let i = at;

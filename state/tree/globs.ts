@@ -17,9 +17,14 @@ function fitting(glob: string): (path: string) => boolean {
   if (glob === "" || glob.length > GLOB_LENGTH_MAX) {
     throw new RangeError(`A glob has ${glob.length} characters, and 1 to ${GLOB_LENGTH_MAX} are allowed`);
   }
-  if (!glob.includes("/")) return (path) => fitsName(glob, path.slice(path.lastIndexOf("/") + 1));
+  // Most paths fail by the letters that the glob ends in, and a rule has a hundred globs.
+  const ending = glob.split(/[*?/]/).at(-1)!;
+  if (!glob.includes("/")) {
+    return (path) => path.endsWith(ending) && fitsName(glob, path.slice(path.lastIndexOf("/") + 1));
+  }
   const wanted = glob.split("/");
-  return (path) => fitsPath(wanted, path.split("/"));
+  const literals = wanted.filter((name) => !/[*?]/.test(name));
+  return (path) => literals.every((name) => path.includes(name)) && fitsPath(wanted, path.split("/"));
 }
 
 /** `**` is any number of names. Only the last one met is gone back to, which is enough. */

@@ -72,6 +72,8 @@ export class KeyWriter {
   /** Keys that were set since the index was last brought up to date. */
   #dirty = new Map<DocId, Set<Key>>();
   readonly #dirtyNodes = new Set<NodeId>();
+  /** Of these, files that were removed in a way that changes nothing for others. */
+  readonly #removed = new Set<NodeId>();
   #updates: Updated[] = [];
   /** Nodes that this batch made and that the index does not know yet. */
   readonly #made = new Map<NodeId, Made>();
@@ -110,6 +112,7 @@ export class KeyWriter {
     const updated = this.#view.update(this.#dirty);
     this.#dirty = new Map();
     this.#dirtyNodes.clear();
+    this.#removed.clear();
     this.#made.clear();
     this.#updates.push(updated);
     this.#clock = Math.max(this.#clock, updated.newest);
@@ -118,6 +121,16 @@ export class KeyWriter {
   /** The same, if the index does not show this node as it is. */
   settleNode(node: NodeId): void {
     if (this.#dirtyNodes.has(node)) this.settle();
+  }
+
+  /** The same, unless other files were removed and nothing else happened: so `rm -r` takes one update, not one for each file. */
+  settleButRemovals(node: NodeId): void {
+    if (this.#dirtyNodes.size > this.#removed.size || this.#dirtyNodes.has(node)) this.settle();
+  }
+
+  /** The node was removed just now, and the index shows all other names as they are. */
+  noteRemoved(node: NodeId): void {
+    this.#removed.add(node);
   }
 
   /** Brings nodes up to date of which bytes that a merge needs have come. */
@@ -157,11 +170,13 @@ export class KeyWriter {
     const keys = this.#dirty.get(doc);
     if (keys) keys.add(key);
     else this.#dirty.set(doc, new Set([key]));
-    if (node !== undefined) this.#dirtyNodes.add(node);
+    if (node === undefined) return;
+    this.#dirtyNodes.add(node);
+    this.#removed.delete(node);
   }
 
   set(doc: DocId, key: Key, payload: Uint8Array | undefined, node: NodeId): void {
-    this.#batch.set(doc, key, payload, node);
+    this.#batch.set(doc, key, payload, node, this.#made.has(node));
     this.note(doc, key, node);
   }
 

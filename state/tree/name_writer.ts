@@ -53,6 +53,12 @@ export class NameWriter {
   }
 
   unlink(at: At, time: Time): void {
+    this.#keys.settleButRemovals(at.node);
+    const plain = this.#plainRow(at);
+    if (plain) {
+      this.#take(plain, time);
+      return this.#keys.noteRemoved(at.node);
+    }
     this.#keys.settle();
     let row = this.#rowAt(at);
     if (row?.directory && this.#settleDisplaced(time)) row = this.#rowAt(at);
@@ -101,6 +107,19 @@ export class NameWriter {
       this.touch(held.parent, time);
     }
     this.#rewrite({ node, slot, parent: before.parent }, facts, back, time);
+  }
+
+  /** The row of a file whose removal changes no other name: it has one name, no rival, and is in a directory like any other. */
+  #plainRow({ node, parent, name }: At): EdgeRow | undefined {
+    const { index } = this.#keys;
+    const [row, ...others] = index.edges(node);
+    const isPlain = row !== undefined && others.length === 0 &&
+      row.alive && !row.removed && !row.directory && !row.version && !row.conflict &&
+      row.parent === parent && row.name === name && row.shown?.parent === parent && row.shown.name === name &&
+      index.named(parent, name).every((rival) => rival.node === node || !rival.alive) &&
+      index.conflicts(parent).length === 0 && index.aliases(parent).length === 0 &&
+      index.edges(parent).every(({ removed }) => !removed);
+    return isPlain ? row : undefined;
   }
 
   /** The row that a name is shown by; for one that is no longer shown so, a place of the node that comes nearest. */

@@ -52,8 +52,8 @@ export class NodeWriter {
     const home = this.#keys.placeFor(parent, name);
     const directory = attributes.kind === "directory";
     const edge = { name, directory, counter: 1, stamp, time: attributes.ctime, attributes: record };
-    this.#keys.putEdge(home, node, "", edge);
     this.#keys.noteMade(node, { home, edge, attributes: record, isWritten: false });
+    this.#keys.putEdge(home, node, "", edge);
     if (content) this.content(node, content);
   }
 

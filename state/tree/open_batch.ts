@@ -44,11 +44,11 @@ export class OpenBatch {
     return this.#changed.size === 0;
   }
 
-  /** Without a payload the key goes. */
-  set(doc: DocId, key: Key, payload: Uint8Array | undefined, node: NodeId): void {
+  /** Without a payload the key goes. `isNew`: the node was made in this batch. */
+  set(doc: DocId, key: Key, payload: Uint8Array | undefined, node: NodeId, isNew: boolean): void {
     const dot = { author: this.#author, number: this.#number };
     const values = payload === undefined ? [] : [packValue(payload, node, dot)];
-    (this.#documents.get(doc) ?? this.#documents.create(doc)).set(key, values);
+    (this.#documents.get(doc) ?? this.#documents.create(doc)).set(key, values, isNew);
     this.#changed.add(doc);
     let open = this.#open.get(doc);
     if (open === undefined) {

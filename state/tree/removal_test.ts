@@ -292,3 +292,24 @@ Deno.test("a name that is in a directory by itself, and shown in another that is
   meet([a, b]);
   assertEquals(timeOf(b, "d"), timeOf(a, "d"));
 });
+
+Deno.test("files that are removed one after the other take one update, and a conflict among them is still resolved", () => {
+  const names = Array.from({ length: 20 }, (_, i) => `d/f${i}`);
+  const [a, b] = copies(2, (copy) => {
+    copy.mkdir("d");
+    for (const name of [...names, "both"]) copy.write(name, name);
+  });
+  const removeAll = (paths: readonly string[]) => {
+    a.batching = true;
+    for (const path of paths) a.rm(path);
+    a.batching = false;
+    return a.commit()!.updates.length;
+  };
+  assertEquals(removeAll(names.slice(0, 10)), 1);
+
+  a.write("both", "here");
+  b.write("both", "there");
+  const conflict = meet([a, b]).find((line) => line.includes("conflict"))!.split(" ")[0];
+  removeAll([...names.slice(10, 15), "both", conflict, ...names.slice(15), "d"]);
+  assertEquals(meet([a, b]), []);
+});

@@ -2,16 +2,30 @@ import { compareBytes, compareStamps, compareTimes, isSameContent, type NodeId }
 import { edgeKeyOf, MemoryIndex, sameEdge } from "./memory_index.ts";
 import type { EdgeKey, EdgeRow, NodeRow, RowChanges, TreeIndex } from "./rows.ts";
 
+type Stored = Pick<TreeIndex, "node" | "edges" | "conflicts" | "aliases" | "named" | "inside" | "displaced">;
+
+/** Answers of one kind that an update keeps. It may be about all files of a volume. */
+const REMEMBERED_MAX = 16_384;
+
 /** The rows that an update changes, in front of the index that it will write them to in one go. */
 export class RowBuffer {
-  readonly #index: TreeIndex;
+  readonly #index: Stored;
   readonly #changed = new MemoryIndex();
   /** The rows of a node were all taken over from the index, as they were then. */
   readonly #before = new Map<NodeId, readonly EdgeRow[]>();
   readonly #nodes = new Set<NodeId>();
 
   constructor(index: TreeIndex) {
-    this.#index = index;
+    // The index stays as it is until the update ends, and an update asks for the same rows again and again.
+    this.#index = {
+      node: remembering((id) => index.node(id)),
+      edges: remembering((node) => index.edges(node)),
+      conflicts: remembering((parent) => index.conflicts(parent)),
+      aliases: remembering((node) => index.aliases(node)),
+      named: (parent, name) => index.named(parent, name),
+      inside: (parent) => index.inside(parent),
+      displaced: () => index.displaced(),
+    };
   }
 
   node(id: NodeId): NodeRow | undefined {
@@ -90,6 +104,18 @@ export class RowBuffer {
     for (const row of before) if (!this.#before.has(row.node)) rows.push(row);
     return rows;
   }
+}
+
+function remembering<T>(read: (id: NodeId) => T): (id: NodeId) => T {
+  const known = new Map<NodeId, T>();
+  return (id) => {
+    const before = known.get(id);
+    if (before !== undefined || known.has(id)) return before as T;
+    if (known.size >= REMEMBERED_MAX) known.clear();
+    const found = read(id);
+    known.set(id, found);
+    return found;
+  };
 }
 
 function isEmpty({ records, shows, alias, touched }: NodeRow): boolean {

@@ -124,12 +124,12 @@ export class SaveWriter {
 
   /** 2. Removes a name. False where it does not end a save, and nothing was done. */
   unlink(at: At, time: Time): boolean {
-    if (this.#left.length === 0) return false;
-    this.#keys.settle();
     const left = this.#left.findLast(({ node, to }) => node === at.node && isSame(to, at));
+    if (!left) return false;
+    this.#keys.settle();
     const row = this.#names.onlyName(at);
-    const next = left && isRecent(left, time) ? this.#fileAt(left.from) : undefined;
-    if (!left || !row || !next || !this.#isOwn(next.node)) return false;
+    const next = isRecent(left, time) ? this.#fileAt(left.from) : undefined;
+    if (!row || !next || !this.#isOwn(next.node)) return false;
     const file = this.#keys.index.node(next.node)!;
     this.#succeed(left, row, next, time);
     this.#nodes.become(at.node, file, this.#options.isText(next.node, left.from), file.attributes!.ctime);

@@ -82,6 +82,12 @@ function isPayload(value: Uint8Array, node: NodeId, payload: Uint8Array): boolea
   }
 }
 
+interface NodeRows {
+  readonly node: NodeId;
+  readonly rows: readonly EdgeRow[];
+  readonly docs: ReturnType<typeof unpackRecords>;
+}
+
 class LiveRecords {
   readonly #old: TreeDocument;
   readonly #document: (id: DocId) => TreeDocument | undefined;
@@ -94,6 +100,7 @@ class LiveRecords {
   /** The newest time that names tell which go, and the newest of those that stay. */
   #gone: Touch | undefined;
   #stays: Touch | undefined;
+  #last: NodeRows | undefined;
 
   constructor(
     old: TreeDocument,
@@ -164,9 +171,10 @@ class LiveRecords {
 
   #kept(parts: KeyParts, values: Uint8Array[]): Uint8Array[] | "all" {
     const { node } = parts;
-    const rows = this.#index.edges(node);
-    const docs = unpackRecords(this.#index.node(node)?.records ?? "");
+    const { rows, docs } = this.#rowsOf(node);
     if ([...docs.keys()].some((doc) => !this.#isStable(doc))) return "all";
+    // Gone, and no other document tells of it: what was said of it does not matter.
+    if (docs.size === 1 && rows.length > 0 && !rows.some((row) => row.alive)) return [];
     const facts = this.#factsOf(node, docs);
     const isRoot = parts.kind === "attributes" && rows.length === 0 &&
       facts.attributes?.kind === "directory" &&
@@ -208,6 +216,13 @@ class LiveRecords {
         return value ? values.filter((each) => isXattr(each, node, value)).slice(-1) : [];
       }
     }
+  }
+
+  /** The keys of a node come one after the other. */
+  #rowsOf(node: NodeId): NodeRows {
+    if (this.#last?.node === node) return this.#last;
+    const docs = unpackRecords(this.#index.node(node)?.records ?? "");
+    return this.#last = { node, rows: this.#index.edges(node), docs };
   }
 
   /** The edge of this document that the place is by, if it is by one of this document. */
