@@ -1,4 +1,11 @@
-import { Engine, formatAddress, Service } from "../9p/mod.ts";
+import {
+  type DirectSession,
+  directSession,
+  Engine,
+  formatAddress,
+  type Principals,
+  Service,
+} from "../9p/mod.ts";
 import { formatListen, type Listen, parseHttpListen, parseListen, readConfig } from "./config/mod.ts";
 import { httpFolder, prepareHome, prepareSocketFolder, socketOf, takeHome } from "./home/mod.ts";
 import { type RunningHttp, startHttp } from "./http/mod.ts";
@@ -28,6 +35,10 @@ export interface RunningNode {
   readonly urls: readonly string[];
   /** What `/data` is, unless lux9.yaml says so. */
   readonly data: DataPlace | undefined;
+  /** The numbers that users and groups have for its clients. */
+  readonly principals: Principals;
+  /** A session of the owner, for a client in this process. End it before `stop`. */
+  directSession(): DirectSession;
   /** Finishes what is in flight, syncs, and leaves no socket behind. */
   stop(): Promise<void>;
 }
@@ -112,6 +123,8 @@ export async function startNode(options: NodeOptions): Promise<RunningNode> {
       addresses,
       urls: serving.http?.urls ?? [],
       data: dataPlace(home, config),
+      principals: users.principals,
+      directSession: () => directSession(engine, users.owner),
       async stop() {
         await serving.http?.stop();
         await service.stop();

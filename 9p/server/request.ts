@@ -1,5 +1,5 @@
 import type { Body, RName } from "../wire/messages.ts";
-import type { Call, User } from "./file_server.ts";
+import type { Call, FileServer, User } from "./file_server.ts";
 import type { Fid } from "./fid.ts";
 import type { Session } from "./session.ts";
 
@@ -34,16 +34,7 @@ export class Request implements Call {
 
   /** The path that the request is about, as far as it is known. */
   get path(): string | undefined {
-    if (!this.#fid) return undefined;
-    const { server } = this.session;
-    const names: string[] = [...this.names];
-    for (let at = this.#fid.node;;) {
-      const above = server.parent(at);
-      if (above === at) break;
-      names.unshift(server.name(at));
-      at = above;
-    }
-    return "/" + names.join("/");
+    return this.#fid && pathOf(this.session.server, this.#fid.node, this.names);
   }
 
   /** Made when somebody looks at it: most requests end before that. */
@@ -74,4 +65,16 @@ export class Request implements Call {
     this.#onDone = undefined;
     if (callbacks) { for (const callback of callbacks) callback(); }
   }
+}
+
+/** The path of a node in its tree, with these names behind it. */
+export function pathOf(server: FileServer, node: unknown, more: readonly string[]): string {
+  const names = [...more];
+  for (let at = node;;) {
+    const above = server.parent(at);
+    if (above === at) break;
+    names.unshift(server.name(at));
+    at = above;
+  }
+  return "/" + names.join("/");
 }

@@ -42,6 +42,11 @@ const HARMLESS = new Set([
   "Tlock",
 ]);
 
+/** Whether the message of that name is one of them. */
+export function isHarmless(request: string): boolean {
+  return HARMLESS.has(request);
+}
+
 /** Requests of one session that may be under way at once; who pipelines has some dozens. */
 const WAITING_MAX = 1024;
 /** What is taken in any case: it ends others. */

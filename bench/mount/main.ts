@@ -23,7 +23,12 @@ const CASES: readonly { name: string; script: string; before?: string }[] = [
   { name: "git add", script: "cd t; git init -q; git add ." },
   { name: "git status, 2 s after the last", before: "git -C t status; sleep 2", script: "git -C t status" },
   { name: "rm -r", script: "rm -rf t" },
-  { name: `write ${mib} MiB and fsync`, script: 'dd if="$2.random" of=big bs=1M conv=fsync' },
+  // New bytes each time: a volume stores the same ones only once.
+  {
+    name: `write ${mib} MiB and fsync`,
+    before: `rm -f big; head -c ${mib}M /dev/urandom >"$2.random"; sync`,
+    script: 'dd if="$2.random" of=big bs=1M conv=fsync',
+  },
   { name: "read it", before: "dd if=big iflag=nocache count=0", script: "dd if=big of=/dev/null bs=1M" },
   { name: "read it again", script: "dd if=big of=/dev/null bs=1M" },
 ];
@@ -36,8 +41,6 @@ await writeSourceTar(archive, Number(files));
 const seconds = CASES.map(() => subjects.map((): number[] => []));
 for (let round = 0; round < Number(rounds); round++) {
   console.error(`Round ${round + 1} of ${rounds}`);
-  // New bytes each time: a volume stores the same ones only once.
-  await sh('head -c "$2"M /dev/urandom >"$1.random"', archive, mib);
   for (const [row, { script, before }] of CASES.entries()) {
     for (const [column, { folder }] of subjects.entries()) {
       await untilIdle(rig.node.pid);
@@ -51,12 +54,16 @@ console.log(`|---|${"---|".repeat(subjects.length)}`);
 CASES.forEach(({ name }, row) => console.log(`| ${name} | ${seconds[row].map(median).join(" | ")} |`));
 
 async function mountSubjects(): Promise<{ name: string; folder: string }[]> {
-  await sh('cd "$1"; mkdir disk host/own host/9pfuse', rig.folder);
+  await sh('cd "$1"; mkdir disk host/own host/in host/9pfuse', rig.folder);
+  const inNode = stack.use(await rig.mountInProcess()).directory;
   const { directory } = stack.use(await rig.mount());
+  await sh('cd "$1"; mkdir own in', `${directory}/volume`);
   const found = [
     { name: "disk", folder: `${rig.folder}/disk` },
-    { name: "Lux9, volume", folder: `${directory}/volume` },
-    { name: "Lux9, host folder", folder: `${directory}/host/own` },
+    { name: "in-process, volume", folder: `${inNode}/volume/in` },
+    { name: "in-process, host", folder: `${inNode}/host/in` },
+    { name: "daemon, volume", folder: `${directory}/volume/own` },
+    { name: "daemon, host", folder: `${directory}/host/own` },
   ];
   for (const [name, command] of Object.entries(SSH_COMMANDS)) {
     if (sshfsMissing()) console.error(`SKIP ${name}: ${sshfsMissing()}`);

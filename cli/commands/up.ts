@@ -2,6 +2,7 @@ import { existsSync } from "node:fs";
 import { reasonOf } from "../../9p/mod.ts";
 import { isInMesh, prepareHome } from "../../node/home/mod.ts";
 import { fillDemo, returnLargeBuffers, returnMemory, type RunningNode, startNode } from "../../node/mod.ts";
+import { Exit } from "../exit.ts";
 import { homeOf, inPlaceFolder } from "../home.ts";
 import { neededWith, suggestedMountPoint } from "../mount_point.ts";
 import { shellWord, warn } from "../output.ts";
@@ -15,6 +16,8 @@ export interface UpOptions {
   readonly http?: readonly string[];
   readonly demo?: boolean;
   readonly mount?: string;
+  readonly inProcess?: boolean;
+  readonly allowOther?: boolean;
   /** An invitation, and the name for this node in the mesh. */
   readonly join?: string;
   readonly name?: string;
@@ -27,12 +30,16 @@ const loadInPlace = (): Promise<typeof import("../in_place/mod.ts")> =>
 
 /** Runs a node in the foreground until SIGINT or SIGTERM. */
 export async function up(options: UpOptions): Promise<void> {
+  const { inProcess, allowOther } = options;
+  if ((inProcess || allowOther) && options.mount === undefined) {
+    throw new Exit("usage", "--in-process and --allow-other are options of a mount: add --mount DIR");
+  }
   returnLargeBuffers();
   const home = homeOf(options.home);
   prepareHome(home);
   const mount = options.mount === undefined
     ? undefined
-    : await (await loadMount()).nodeMount(options.mount, home);
+    : await (await loadMount()).nodeMount(options.mount, { home, inProcess, allowOther });
   const { listen = [], http } = options;
   const restMs = restMsOf(Deno.env.get("LUX9_REST_MS"));
   const node = await startNode({ home, listen, http, version: VERSION, onRested: returnMemory, restMs });
@@ -54,7 +61,7 @@ export async function up(options: UpOptions): Promise<void> {
   try {
     if (options.demo) await demonstrate(home);
     if (options.join !== undefined) await joinMesh(home, options.join, options.name);
-    if (stopping === undefined) await mount?.mount();
+    if (stopping === undefined) await mount?.mount(node);
     if (stopping === undefined) await (placing = inPlace("mountPlacements", home));
     progress.end();
     console.log(welcome(home, node, mount?.folder));

@@ -16,6 +16,8 @@ export function define(command: Command): void {
       [],
     )
     .option("--mount <dir>", "mount the tree on this folder while the node runs")
+    .option("--in-process", "serve that mount in the node: faster, but it ends if the node crashes")
+    .option("--allow-other", "let other users into that mount, as far as permission bits allow")
     .option("--demo", "add example files to /data")
     .option("--join <invitation>", "join a mesh first, with the line that lux9 invite printed")
     .option("--name <node>", "the name of this node in that mesh (default: the name of this machine)")

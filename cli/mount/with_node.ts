@@ -1,4 +1,5 @@
 import { formatAddress, reasonOf } from "../../9p/mod.ts";
+import type { RunningNode } from "../../node/mod.ts";
 import { prepareMount } from "../commands/mount.ts";
 import { unmount } from "../commands/umount.ts";
 import { mountedAt, realFolder } from "../mounts.ts";
@@ -9,23 +10,33 @@ import { clearDeadMount } from "./dead_mount.ts";
 /** The mount of `lux9 up --mount`. */
 export interface NodeMount {
   readonly folder: string;
-  mount(): Promise<void>;
+  mount(node: RunningNode): Promise<void>;
   /** Never throws: the node has to stop in any case. */
   unmount(): Promise<void>;
 }
 
+export interface NodeMountOptions {
+  readonly home: string;
+  readonly inProcess?: boolean;
+  readonly allowOther?: boolean;
+}
+
 /** Makes and checks the folder. Call it before the node starts: a node that looks at its own mount waits for itself. */
-export async function nodeMount(dir: string, home: string): Promise<NodeMount> {
+export async function nodeMount(
+  dir: string,
+  { inProcess, ...options }: NodeMountOptions,
+): Promise<NodeMount> {
   // Where the folder cannot be made, the check below says what is wrong with it.
   if (!mountedAt(realFolder(dir))) await Deno.mkdir(dir, { recursive: true }).catch(() => {});
   const folder = realFolder(dir);
+  if (inProcess) return await (await import("./in_process.ts")).inProcessMount(folder, options);
   const left = mountedAt(folder);
   // The mount of a node that was killed waits for this one.
-  const isWaiting = left?.type === "fuse.lux9" && left.source === formatAddress(addressOf({ home }));
+  const isWaiting = left?.type === "fuse.lux9" && left.source === formatAddress(addressOf(options));
   const replaceIfDead = async () => {
-    if (await clearDeadMount(folder)) await (await prepareMount(folder, { home }))();
+    if (await clearDeadMount(folder)) await (await prepareMount(folder, options))();
   };
-  const mount = isWaiting ? replaceIfDead : await prepareMount(folder, { home });
+  const mount = isWaiting ? replaceIfDead : await prepareMount(folder, options);
   let mounting: Promise<void> | undefined;
   return {
     folder,

@@ -19,8 +19,8 @@ import { Locks } from "./locks.ts";
 import type { OpenFile } from "./open_file.ts";
 import type { Owners } from "./owners.ts";
 
-/** A file server with every operation, as a remote tree is. */
-export type Server = Required<MountedServer>;
+/** A file server with every operation, as a remote tree and a direct session are. */
+export type Server = Required<FileServer<object>> & Partial<Pick<MountedServer, "unlink">>;
 /** `inode` is the one that the request's header names. What it throws is answered by its errno. */
 export type Operation = (request: Request, inode: Inode) => Later<Reply | void>;
 export type Operations = { readonly [name in keyof typeof Opcode]?: Operation };

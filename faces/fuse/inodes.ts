@@ -57,7 +57,13 @@ export class Inodes {
   readonly #heldFiles = new Set<Inode>();
   #nextId: number = Fuse.ROOT_ID;
 
-  constructor(readonly server: Pick<FileServer<object>, "hold" | "drop">, root: object, attr: Attr) {
+  /** `holdsAll`: the server cannot find a node again that nobody holds, so every name is held. */
+  constructor(
+    readonly server: Pick<FileServer<object>, "hold" | "drop">,
+    root: object,
+    attr: Attr,
+    readonly holdsAll = false,
+  ) {
     this.root = this.#add(root, attr);
   }
 
@@ -92,6 +98,7 @@ export class Inodes {
 
   /** Gives the inode a name, which it takes from whichever had it. */
   link(inode: Inode, dentry: Dentry): void {
+    if (this.holdsAll) this.server.hold?.(dentry.node);
     this.unlink(dentry.dir, dentry.name);
     (dentry.dir.children ??= new Map()).set(dentry.name, inode);
     inode.dentries.push(dentry);
@@ -103,16 +110,21 @@ export class Inodes {
     const inode = dir.children?.get(name);
     if (!inode) return undefined;
     dir.children!.delete(name);
-    inode.dentries = inode.dentries.filter((one) => one.dir !== dir || one.name !== name);
+    const gone = inode.dentries.find((one) => one.dir === dir && one.name === name)!;
+    inode.dentries = inode.dentries.filter((one) => one !== gone);
     const other = inode.dentries.at(-1);
     if (other) this.#bind(inode, other.node);
+    if (this.holdsAll) this.server.drop?.(gone.node);
     return inode;
   }
 
   forget(id: number, count: number): void {
     const inode = this.#byId.get(id);
     if (!inode || inode === this.root || (inode.lookups -= count) > 0) return;
-    for (const { dir, name } of inode.dentries) dir.children!.delete(name);
+    for (const { dir, name, node } of inode.dentries) {
+      dir.children!.delete(name);
+      if (this.holdsAll) this.server.drop?.(node);
+    }
     this.#byId.delete(id);
     this.#unindex(inode);
     this.#drop(inode);
@@ -150,7 +162,12 @@ export class Inodes {
     this.server.hold?.(node);
     this.#drop(inode);
     inode.node = node;
-    if (!inode.isDirectory) evictOldest(this.#heldFiles.add(inode), HELD_FILES_MAX, (old) => this.#drop(old));
+    if (inode.isDirectory) return;
+    evictOldest(
+      this.#heldFiles.add(inode),
+      this.holdsAll ? Infinity : HELD_FILES_MAX,
+      (old) => this.#drop(old),
+    );
   }
 
   #drop(inode: Inode): void {

@@ -9,16 +9,18 @@ export class Owners {
     readonly principals: Principals,
     /** Whom the mount is for. */
     readonly own: { readonly uid: number; readonly gid: number },
+    /** The names that this machine knows, where `principals` has more. */
+    readonly machine: Principals = principals,
   ) {}
 
   uid(user: Principal): number {
     const uid = this.principals.uid(user);
-    return this.#isStranger(user, uid) ? this.own.uid : uid;
+    return this.#isStranger(this.machine.user(uid), uid) ? this.own.uid : uid;
   }
 
   gid(group: Principal): number {
     const gid = this.principals.gid(group);
-    return this.#isStranger(group, gid) ? this.own.gid : gid;
+    return this.#isStranger(this.machine.group(gid), gid) ? this.own.gid : gid;
   }
 
   /** Root may write anyway, and nobody's file must not pass for root's. */

@@ -17,14 +17,14 @@ import { nameOperations } from "./operations/names.ts";
 import type { Owners } from "./owners.ts";
 
 export interface SessionOptions {
-  /** The tree, with every operation. It waits for its server and reconnects, as `servers/remote` does. */
+  /** The tree, with every operation. A remote one, which waits for its server and reconnects, or a direct session. */
   readonly server: FileServer<object>;
   /** The names from its root to the directory that is shown. */
   readonly root: readonly string[];
   /** Whether the server is a node, which may report what others change. */
   readonly isNode: boolean;
   readonly owners: Owners;
-  /** The one that serves the tree's socket. */
+  /** The one that serves the socket of a remote tree; a shared one for a direct session. */
   readonly poller: Poller;
   /** Called with the reason for an error whose errno does not tell it. */
   readonly log: (message: string) => void;
@@ -72,7 +72,8 @@ export class FuseSession implements Receiver {
   static async start(options: SessionOptions, mount: () => Promise<number>): Promise<FuseSession> {
     const server = options.server as Server;
     const root = await walkPath(server, options.root);
-    const inodes = new Inodes(server, root, await server.getattr(root, undefined, UNINTERRUPTED));
+    const attr = await server.getattr(root, undefined, UNINTERRUPTED);
+    const inodes = new Inodes(server, root, attr, options.poller.isShared);
     if (!inodes.root.isDirectory) {
       throw new NineError("ENOTDIR", "Only a directory of the tree can be mounted");
     }
@@ -163,6 +164,7 @@ export class FuseSession implements Receiver {
     const { unique, nodeid, opcode } = request.header;
     const { inodes, device, cache } = this.#fs;
     this.#pending.set(unique, request);
+    this.#options.poller.isAnswering = true;
     if (this.#options.isNode) request.seen = new Map();
     const { stamp } = cache;
     try {
@@ -178,6 +180,7 @@ export class FuseSession implements Receiver {
       device.reply(unique, errno);
     } finally {
       this.#pending.delete(unique);
+      this.#options.poller.isAnswering = false;
     }
   }
 

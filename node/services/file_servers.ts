@@ -1,7 +1,8 @@
-import { parseAddress } from "../../9p/mod.ts";
+import { formatAddress, parseAddress } from "../../9p/mod.ts";
 import { host, OwnMounts } from "../../servers/host/mod.ts";
 import type { Remote } from "../../servers/remote/mod.ts";
 import { processClaim, type Users } from "../users/mod.ts";
+import { dialImport } from "./dial_import.ts";
 import type { Server } from "./service.ts";
 
 /** File servers that hold something, such as descriptors or a connection, until they are closed. */
@@ -33,7 +34,9 @@ export class FileServers {
     const { remote } = await import("../../servers/remote/mod.ts");
     const { principals, owner } = this.users;
     const claim = owner.name.startsWith("uid:") ? processClaim() : { uname: owner.name };
-    return this.own(remote(parseAddress(dial), { aname, ...claim, principals }));
+    const address = parseAddress(dial);
+    const name = formatAddress(address);
+    return this.own(remote((signal) => dialImport(address, signal), { name, aname, ...claim, principals }));
   }
 
   /** The tree behind the connection, which is closed when nothing mounts the tree any more. */

@@ -1,8 +1,9 @@
 /** Runs the flows of computed files on a node of its own, with data made for it. */
+import { mountedAt } from "../../cli/mounts.ts";
 import { mustRun } from "./command.ts";
 import { type DataSize, writeData } from "./flows/computed_data.ts";
 import { flowsHere, flowsInGuest, type FlowsResult, SHORT } from "./flows/flows.ts";
-import { mountOwn } from "./fuse/rig.ts";
+import { mountOwn, until } from "./fuse/rig.ts";
 import type { Version } from "./guest/mod.ts";
 import { oneMount } from "./mounts.ts";
 import { mountFuse } from "./ninepfuse.ts";
@@ -18,23 +19,31 @@ export interface ComputedRun {
   onLine?: (line: string) => void;
 }
 
+/** Who serves the mount: plan9port, the daemon, or the node. */
+export type ComputedWay = "9pfuse" | "fuse" | "in-process";
+
 const DATA = "computed";
 const PUT_MS_MAX = 300_000;
 
 export async function computedHere(
   { size, volumeAt, ...request }: ComputedRun,
-  way: "9pfuse" | "fuse" = "9pfuse",
+  way: ComputedWay = "9pfuse",
 ): Promise<FlowsResult> {
-  await using server = await startNode({ users: "trust", computes: true, volumeAt });
+  await using stack = new AsyncDisposableStack();
+  const own = way === "in-process" ? stack.adopt(await Deno.makeTempDir(), Deno.remove) : undefined;
+  const flags = own ? ["--mount", own, "--in-process"] : [];
+  const server = stack.use(await startNode({ users: "trust", computes: true, volumeAt, flags }));
   await putData(server, size);
-  await using mount =
-    await (way === "fuse" ? mountOwn(`unix!${server.socket}`, []) : mountFuse(server.address));
+  if (own) await until(() => mountedAt(own) !== undefined, "it is mounted");
+  const root = own ??
+    stack.use(await (way === "fuse" ? mountOwn(`unix!${server.socket}`, []) : mountFuse(server.address)))
+      .directory;
   return await flowsHere({
     ...request,
-    way,
+    way: way === "9pfuse" ? way : "fuse",
     size: SHORT,
-    root: mount.directory,
-    folder: `${mount.directory}${server.folder}`,
+    root,
+    folder: `${root}${server.folder}`,
     computed: { data: `${server.folder}/${DATA}` },
   });
 }

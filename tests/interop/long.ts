@@ -2,14 +2,15 @@
  * The long form of the tests with third-party clients: 5,000 real files through Linux in each dialect and through
  * 9pfuse, the flows with the client's caches on, files computed from large data, pjdfstest, and fsx.
  *
- *     deno run -A tests/interop/long.ts [--json FILE] [volume] [flows] [caches] [9pfuse] [computed] [pjdfstest] [fsx]
+ *     deno run -A tests/interop/long.ts [--json FILE] [volume] [in-process] [flows] [caches] [9pfuse] [computed] [pjdfstest] [fsx]
  *       [fuse-flows] [fuse-computed] [fuse-pjdfstest] [fuse-fsx] [fuse-projects] [fuse-crashes]
  *
- * Without a name it runs all. With `volume`, what they work in is a volume. It prints one line for each result and ends with 1 when the server failed somewhere
+ * Without a name it runs all. With `volume`, what they work in is a volume. With `in-process`, the node serves
+ * the mount of the `fuse-` parts itself, but for `fuse-crashes`. It prints one line for each result and ends with 1 when the server failed somewhere
  * that a server can pass. The server is a node started for each part, or the one that LUX9_TEST_ADDR names.
  */
 import { exchangeRounds } from "./copies/rounds.ts";
-import { computedHere, computedInGuest } from "./computed.ts";
+import { computedHere, computedInGuest, type ComputedWay } from "./computed.ts";
 import { FULL, jqMissing, SMALL } from "./flows/computed_data.ts";
 import { flowsHere, flowsInGuest, type FlowsResult, LONG, SHORT } from "./flows/flows.ts";
 import { workThroughCrashes } from "./fuse/crashes.ts";
@@ -43,6 +44,8 @@ type Result = Omit<Report, "name" | "seconds">;
 
 const noGuest = await guestMissing();
 const VOLUME = "volume";
+const IN_PROCESS = "in-process";
+const isInProcess = Deno.args.includes(IN_PROCESS);
 const volumeAt = Deno.args.includes(VOLUME) ? "/data" : undefined;
 const judgedServer = (): Promise<TestServer> => testServer({ volumeAt });
 
@@ -55,7 +58,7 @@ const parts: Record<string, () => Promise<Report[]>> = {
   fsx: () => eachOf([runFsx]),
   copies: () => eachOf([runCopies]),
   "fuse-flows": () => onOwnMount(`${LONG.files} files`, undefined, ownFlows),
-  "fuse-computed": () => eachOf([() => fuseComputed("fuse")]),
+  "fuse-computed": () => eachOf([() => fuseComputed(isInProcess ? "in-process" : "fuse")]),
   "fuse-pjdfstest": () => onOwnMount("pjdfstest", cargoMissing(), ownPjdfstest),
   "fuse-fsx": () => onOwnMount("fsx", cargoMissing(), ownFsx),
   "fuse-projects": () => onOwnMount("projects", rigMissing("git", "npm", "cargo", "vim"), ownProjects),
@@ -68,10 +71,12 @@ async function main(args: string[]): Promise<void> {
   const words = [...args];
   const at = words.indexOf("--json");
   const [, jsonPath] = at < 0 ? [] : words.splice(at, 2);
-  const names = words.filter((word) => word !== VOLUME);
+  const names = words.filter((word) => word !== VOLUME && word !== IN_PROCESS);
   const unknown = names.filter((word) => parts[word] === undefined);
   if (unknown.length > 0) {
-    console.error(`Unknown: ${unknown.join(", ")}; there are ${[VOLUME, ...Object.keys(parts)].join(", ")}`);
+    console.error(
+      `Unknown: ${unknown.join(", ")}; there are ${[VOLUME, IN_PROCESS, ...Object.keys(parts)].join(", ")}`,
+    );
     Deno.exit(2);
   }
   if (volumeAt !== undefined && Deno.env.has("LUX9_TEST_ADDR")) {
@@ -155,8 +160,8 @@ async function runCopies(): Promise<Report> {
   });
 }
 
-async function fuseComputed(way: "9pfuse" | "fuse" = "9pfuse"): Promise<Report> {
-  const missing = computingMissing() ?? (way === "fuse" ? rigMissing() : ninepfuseMissing());
+async function fuseComputed(way: ComputedWay = "9pfuse"): Promise<Report> {
+  const missing = computingMissing() ?? (way === "9pfuse" ? ninepfuseMissing() : rigMissing());
   return await timed(
     `${way}, computed files`,
     missing,
@@ -223,9 +228,10 @@ function onOwnMount(
   missing ??= rigMissing() ?? (Deno.uid() === 0 ? undefined : "needs root");
   return eachOf(
     (volumeAt ? [VOLUME] : KINDS).map((kind) => () =>
-      timed(`fuse, ${name}, /${kind}`, missing, async () => {
+      timed(`fuse${isInProcess ? " in the node" : ""}, ${name}, /${kind}`, missing, async () => {
         await using rig = await Rig.start();
-        await using one = await rig.mount("--allow-other");
+        await using one =
+          await (isInProcess ? rig.mountInProcess("--allow-other") : rig.mount("--allow-other"));
         await using two = await rig.mount();
         return await judge({
           folder: `${one.directory}/${kind}`,

@@ -30,6 +30,8 @@ export interface TestServer extends AsyncDisposable {
 }
 
 export interface NodeOptions {
+  /** More words for `lux9 up`. */
+  flags?: string[];
   /** The node's home; a temporary one, removed with the node, unless told. */
   home?: string;
   /** What the listener makes of users. */
@@ -91,7 +93,14 @@ export async function startNode(options: NodeOptions = {}): Promise<TestServer> 
   const port = freePort();
   const address = `tcp!127.0.0.1!${port}`;
   const child = new Deno.Command(LAUNCHER, {
-    args: ["up", "--home", home, "--listen", `${address},users=${options.users ?? "trust"}`],
+    args: [
+      "up",
+      "--home",
+      home,
+      "--listen",
+      `${address},users=${options.users ?? "trust"}`,
+      ...options.flags ?? [],
+    ],
     cwd: PROJECT_ROOT,
     stdin: "null",
     stdout: "piped",

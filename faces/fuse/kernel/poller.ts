@@ -1,5 +1,6 @@
 import { nextTick } from "node:process";
 import { setImmediate } from "node:timers";
+import { nap } from "../../../9p/mod.ts";
 import { c } from "./libc.ts";
 
 export const POLLIN = 1;
@@ -31,6 +32,14 @@ export class Poller {
   #fds = new Int32Array(new ArrayBuffer(0));
   #isRunning = false;
   #rowSinceMs = 0;
+  /** Whether a node runs on this thread: its clients need their turn, and its answers may need the event loop. */
+  readonly isShared: boolean;
+  /** The last request of the kernel has no answer yet. */
+  isAnswering = false;
+
+  constructor({ isShared = false } = {}) {
+    this.isShared = isShared;
+  }
 
   add(source: Polled): void {
     this.#sources.set(source, new Map());
@@ -67,8 +76,12 @@ export class Poller {
       fds[2 * i] = sources[i].fd;
       fds[2 * i + 1] = sources[i].prepare(false);
     }
-    if (performance.now() - this.#rowSinceMs > ROW_MS_MAX) return void setImmediate(this.#resume);
-    if (c.poll(fds, sources.length, this.elsewhere > 0 ? 0 : LINGER_MS) <= 0) {
+    if (performance.now() - this.#rowSinceMs > ROW_MS_MAX) {
+      // Only a nap lets the runtime look at its sockets.
+      return void (this.isShared ? nap().then(this.#resume) : setImmediate(this.#resume));
+    }
+    const needsLoop = this.elsewhere > 0 || this.isShared && this.isAnswering;
+    if (c.poll(fds, sources.length, needsLoop ? 0 : LINGER_MS) <= 0) {
       this.#isRunning = false;
       return sources.forEach((source) => this.#watch(source, source.prepare(true)));
     }

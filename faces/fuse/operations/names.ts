@@ -39,7 +39,7 @@ export function nameOperations(fs: FileSystem): Operations {
   async function unlink(request: Request, { dir, name, node }: Dentry): Promise<void> {
     dir.changing++;
     try {
-      await server.unlink(node, request);
+      await server.unlink!(node, request);
       inodes.unlink(dir, name);
     } finally {
       dir.changing--;
@@ -49,7 +49,7 @@ export function nameOperations(fs: FileSystem): Operations {
   function remove(request: Request, dir: Inode, isDirectory: boolean): Promise<void> {
     const name = request.name();
     const cached = dir.children?.get(name)?.dentries.find((one) => one.dir === dir && one.name === name);
-    if (cached && request.seen) return unlink(request, cached);
+    if (cached && request.seen && server.unlink) return unlink(request, cached);
     return change(request, dir, name, async (node) => {
       if (isDirectory !== ((server.qid(node).type & Qt.DIR) !== 0)) throw stale();
       await server.remove(node, request);

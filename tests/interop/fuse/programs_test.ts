@@ -1,4 +1,4 @@
-/** Real programs on Lux9's own mount. */
+/** Real programs on Lux9's own mount, served by the daemon and by the node. */
 import { computedHere } from "../computed.ts";
 import { SMALL } from "../flows/computed_data.ts";
 import { flowsHere, SHORT } from "../flows/flows.ts";
@@ -13,38 +13,46 @@ const only = Deno.env.get("LUX9_TEST_FLOW");
 const noRoot = Deno.uid() === 0 ? undefined : "needs root, to be several users";
 
 // The long form has the other kinds of file servers, and all flows of computed files.
-interopTest("fuse: flows of real programs on a volume", rigMissing() ?? noRoot, async (t) => {
-  await using rig = await Rig.start();
-  await using one = await rig.mount("--allow-other");
-  await using two = await rig.mount("--aname", "/volume");
-  const folders = { folder: `${one.directory}/volume`, other: two.directory };
-  await mustPass(t, await flowsHere({ way: "fuse", size: SHORT, ...folders, only, timeoutMs: FLOWS_MS_MAX }));
-});
+for (const way of ["fuse", "in-process"] as const) {
+  const mount = (rig: Rig, ...flags: string[]) =>
+    way === "fuse" ? rig.mount(...flags) : rig.mountInProcess(...flags);
 
-interopTest("fuse: computed files are never stale", rigMissing() ?? computingMissing(), async (t) => {
-  const request = {
-    size: SMALL,
-    only: only ?? "recipes mv_of_recipes input_changes",
-    timeoutMs: FLOWS_MS_MAX,
-  };
-  await mustPass(t, await computedHere({ ...request, volumeAt: "/data" }, "fuse"));
-});
+  interopTest(`${way}: flows of real programs on a volume`, rigMissing() ?? noRoot, async (t) => {
+    await using rig = await Rig.start();
+    await using one = await mount(rig, "--allow-other");
+    await using two = await rig.mount("--aname", "/volume");
+    const folders = { folder: `${one.directory}/volume`, other: two.directory };
+    await mustPass(
+      t,
+      await flowsHere({ way: "fuse", size: SHORT, ...folders, only, timeoutMs: FLOWS_MS_MAX }),
+    );
+  });
 
-interopTest("fuse: SQLite, locks, mappings and caches", rigMissing("python3"), async (t) => {
-  await using rig = await Rig.start();
-  await using one = await rig.mount();
-  await using two = await rig.mount();
-  for (const kind of KINDS) {
-    const folders = [one, two].map(({ directory }) => `${directory}/${kind}`);
-    await t.step(kind, async () => void await sh('exec python3 "$@"', CALLS, ...folders));
-  }
-});
+  interopTest(`${way}: computed files are never stale`, rigMissing() ?? computingMissing(), async (t) => {
+    const request = {
+      size: SMALL,
+      only: only ?? "recipes mv_of_recipes input_changes",
+      timeoutMs: FLOWS_MS_MAX,
+    };
+    await mustPass(t, await computedHere({ ...request, volumeAt: "/data" }, way));
+  });
 
-interopTest("fuse: changes by others raise inotify events", rigMissing("python3"), async () => {
-  await using rig = await Rig.start();
-  await using one = await rig.mount();
-  await using two = await rig.mount();
-  for (const kind of KINDS) {
-    await sh('exec python3 "$@"', INOTIFY, `${one.directory}/${kind}`, `${two.directory}/${kind}`);
-  }
-});
+  interopTest(`${way}: SQLite, locks, mappings and caches`, rigMissing("python3"), async (t) => {
+    await using rig = await Rig.start();
+    await using one = await mount(rig);
+    await using two = await rig.mount();
+    for (const kind of KINDS) {
+      const folders = [one, two].map(({ directory }) => `${directory}/${kind}`);
+      await t.step(kind, async () => void await sh('exec python3 "$@"', CALLS, ...folders));
+    }
+  });
+
+  interopTest(`${way}: changes by others raise inotify events`, rigMissing("python3"), async () => {
+    await using rig = await Rig.start();
+    await using one = await mount(rig);
+    await using two = await rig.mount();
+    for (const kind of KINDS) {
+      await sh('exec python3 "$@"', INOTIFY, `${one.directory}/${kind}`, `${two.directory}/${kind}`);
+    }
+  });
+}

@@ -107,6 +107,16 @@ export class Rig implements AsyncDisposable {
     return mountOwn(this.address, flags);
   }
 
+  /** Starts the node anew, with a mount that it serves itself. Disposing of the mount stops the node. */
+  async mountInProcess(...flags: string[]): Promise<Mount> {
+    const directory = `${this.folder}/tree`;
+    // Other users have to get there.
+    await Deno.chmod(this.folder, 0o711);
+    await this.node.end("SIGTERM");
+    await this.up("--mount", directory, "--in-process", ...flags);
+    return { ...this.node, directory };
+  }
+
   lux9(...args: string[]): Promise<string> {
     return mustRun(LAUNCHER, ["--home", this.home, ...args]);
   }

@@ -1,0 +1,133 @@
+import { NineError } from "../../error.ts";
+import { O, Qt, type U64 } from "../../qid.ts";
+import type { Engine } from "../engine.ts";
+import { type Call, type FileLocks, type Later, type LockRequest, then } from "../file_server.ts";
+import { type Lock, LockType } from "../locks.ts";
+import type { Calls } from "./calls.ts";
+
+/** The handle of a direct session: what an open fid is to a 9P session. */
+export interface OpenFile {
+  readonly node: object;
+  /** The file server's own. */
+  readonly handle: unknown;
+  /** Its qid.path at open, by which it is locked. */
+  readonly file: U64;
+  /** What was claimed of a file for exclusive use. */
+  readonly exclusive: U64 | undefined;
+}
+
+/** What a direct session has open. Exclusive use and locks hold between it and all other sessions of the engine. */
+export class OpenFiles {
+  readonly #all = new Set<OpenFile>();
+  /** To another server all our clients are one. Sessions of 9P have a number here. */
+  readonly #name = crypto.randomUUID();
+
+  constructor(readonly engine: Engine, readonly calls: Calls) {}
+
+  open(node: object, flags: number, call: Call): Later<OpenFile> {
+    const { engine } = this;
+    const qid = engine.server.qid(node);
+    if (qid.type & Qt.SYMLINK) {
+      throw new NineError("ELOOP", "A symbolic link cannot be opened: read where it leads");
+    }
+    const kept = qid.type & Qt.APPEND ? (flags | O.APPEND) & ~O.TRUNC : flags;
+    // First, since opening may already empty it.
+    const exclusive = engine.claim(qid);
+    const opened = (handle: unknown) => this.#add(node, handle, exclusive);
+    const failed = (thrown: unknown): never => {
+      engine.unclaim(exclusive);
+      throw thrown;
+    };
+    try {
+      const later = engine.server.open?.(node, kept, call);
+      return later instanceof Promise ? later.then(opened, failed) : opened(later);
+    } catch (thrown) {
+      return failed(thrown);
+    }
+  }
+
+  /** A file that was just made. It is not for exclusive use, which no caller can ask for. */
+  made(node: object, handle: unknown): OpenFile {
+    return this.#add(node, handle, undefined);
+  }
+
+  /** After the calls on it have ended. */
+  close(open: OpenFile, call: Call): Later<void> {
+    if (!this.#all.delete(open)) return;
+    const { engine } = this;
+    const drop = () => engine.server.drop?.(open.node);
+    return then(this.calls.interrupt(open), () => {
+      engine.unclaim(open.exclusive);
+      engine.locks.releaseThrough(open.file, open);
+      let closed: Later<void> | undefined;
+      try {
+        closed = engine.server.close?.(open.node, open.handle, call);
+        return closed instanceof Promise ? closed.finally(drop) : undefined;
+      } finally {
+        if (!(closed instanceof Promise)) drop();
+      }
+    });
+  }
+
+  /** Never throws. */
+  async closeAll(call: Call): Promise<void> {
+    await Promise.all([...this.#all].map(async (open) => {
+      try {
+        await this.close(open, call);
+      } catch (thrown) {
+        this.engine.reportQuiet(thrown);
+      }
+    }));
+  }
+
+  /** None of them waits: who wants a lock that is taken asks again. */
+  locks(open: OpenFile): FileLocks {
+    const { server, locks } = this.engine;
+    const elsewhere = server.locks?.(open.node, open.handle);
+    const named = (lock: LockRequest) => ({
+      ...lock,
+      waits: false,
+      clientId: `${this.#name}:${lock.clientId}`,
+    });
+    const run = async <T>(request: string, by: Call, act: (call: Call) => Later<T>) =>
+      await this.calls.run({ request, node: open.node, open }, by, act);
+    return {
+      lock: (wanted, by) =>
+        run("Tlock", by, (call) => {
+          if (elsewhere) return elsewhere.lock(named(wanted), call);
+          if (wanted.type !== "unlock") return locks.take(open.file, this.#lockOf(open, wanted));
+          locks.release(open.file, this.#lockOf(open, wanted));
+          return true;
+        }),
+      getlock: (wanted, by) =>
+        run("Tgetlock", by, (call) => {
+          if (elsewhere) return elsewhere.getlock(named(wanted), call);
+          const held = locks.conflict(open.file, this.#lockOf(open, wanted));
+          return held && requestOf(held);
+        }),
+    };
+  }
+
+  #add(node: object, handle: unknown, exclusive: U64 | undefined): OpenFile {
+    const { server } = this.engine;
+    const open = { node, handle, exclusive, file: server.qid(node).path };
+    server.hold?.(node);
+    this.#all.add(open);
+    return open;
+  }
+
+  #lockOf(through: OpenFile, { type, start, length, procId, clientId }: LockRequest): Lock {
+    return {
+      type: type === "read" ? LockType.READ : LockType.WRITE,
+      start,
+      end: length === 0 ? Infinity : start + length,
+      owner: { session: this, procId, clientId },
+      through,
+    };
+  }
+}
+
+function requestOf({ type, start, end, owner: { procId, clientId } }: Lock): LockRequest {
+  const length = end === Infinity ? 0 : end - start;
+  return { type: type === LockType.READ ? "read" : "write", start, length, procId, clientId };
+}

@@ -1,0 +1,53 @@
+import { setTimeout as sleep } from "node:timers/promises";
+import { escapeLines, reasonOf } from "../../9p/mod.ts";
+import { FuseSession, mountDevice, type MountPoint, type SessionOptions } from "../../faces/fuse/mod.ts";
+import { unmount } from "../commands/umount.ts";
+import { Exit } from "../exit.ts";
+import { mountedAt } from "../mounts.ts";
+import { findFusermount } from "./fuse_missing.ts";
+import { startSweeper } from "./sweeper.ts";
+
+/** How long mapped pages may take to be written when a mount is stopped, ms. */
+const STOP_MS_MAX = 30_000;
+
+/** A mount that this process serves. It is removed if the process dies. */
+export interface RunningMount {
+  readonly session: FuseSession;
+  /** Writes what is mapped, unmounts unless somebody else has, and fails what still comes. */
+  stop(): Promise<void>;
+}
+
+/** `onMounting` is called once the tree has answered, right before the folder is mounted. */
+export async function startMount(
+  options: Omit<SessionOptions, "log">,
+  point: Omit<MountPoint, "fusermount">,
+  onMounting = () => {},
+): Promise<RunningMount> {
+  const { folder } = point;
+  const mount = () => {
+    onMounting();
+    return mountDevice({ ...point, fusermount: findFusermount() });
+  };
+  const session = await FuseSession.start({ ...options, log }, mount).catch((thrown) => {
+    throw new Exit("failed", `Cannot mount ${folder}: ${reasonOf(thrown)}`);
+  });
+  const mounted = mountedAt(folder)!;
+  const dismissSweeper = startSweeper(mounted);
+  session.raiseEvents(mounted);
+  return {
+    session,
+    async stop() {
+      await Promise.race([session.flush(), sleep(STOP_MS_MAX)]);
+      // The number of a mount that has ended may be that of a new one already.
+      if (!session.hasEnded && mountedAt(folder)?.device === mounted.device) await unmount(folder, true);
+      await session.stop();
+      await dismissSweeper();
+    },
+  };
+}
+
+export function log(message: string): void {
+  try {
+    Deno.stderr.writeSync(new TextEncoder().encode(`lux9: ${escapeLines(message)}\n`));
+  } catch { /* In the background nobody reads it. */ }
+}
