@@ -56,7 +56,7 @@ interface Begun {
   readonly done: Promise<void>;
 }
 
-const CONCURRENCY = 64;
+const CONCURRENCY = 128;
 /** Files of more than `FIRST_BYTES` at a time: each has megabytes under way. */
 const LARGE_MAX = 8;
 /** A new file's permissions where none are to be kept. */
