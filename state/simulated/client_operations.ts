@@ -64,7 +64,14 @@ export async function operate(shell: Shell): Promise<string | undefined> {
     copy.settleAll();
     return "settle";
   }
-  if (shell.edits && random(4) === 0) return await edit(shell, path, word, pick);
+  if (shell.edits && random(4) === 0) {
+    // A save may replace its backup, and the index goes on showing the old one.
+    const backups = namesOf(entries.filter((entry) => entry.path === `${path}~`).map(({ row }) => row.ino))
+      .filter((name) => !names.includes(name));
+    if (backups.some(isUsed)) return;
+    used.push(...backups);
+    return await edit(shell, path, word, pick);
+  }
   const isFile = any !== undefined && isRegular(any.row);
   const told = any?.path ?? "";
   const content = (row: NodeRow) => isRegular(row) ? contents.text(row) : "";
