@@ -6,16 +6,22 @@ import { mountFuse, ninepfuseMissing } from "../../tests/interop/ninepfuse.ts";
 import { untilIdle } from "../idle.ts";
 import { mountSshfs, SSH_COMMANDS, sshfsMissing } from "./sshfs.ts";
 
-const { values: { files, mib, rounds } } = parseArgs({
+const { values: { files, mib, rounds, large } } = parseArgs({
   options: {
     files: { type: "string", default: "2000" },
     mib: { type: "string", default: "1024" },
+    large: { type: "boolean", default: false },
     rounds: { type: "string", default: "3" },
   },
 });
 
 /** In this order, in one folder; $2 is the archive. `before` is not timed. */
-const CASES: readonly { name: string; script: string; before?: string }[] = [
+interface Case {
+  readonly name: string;
+  readonly script: string;
+  readonly before?: string;
+}
+const SMALL_FILES: readonly Case[] = [
   { name: `tar -x, ${files} files`, script: 'mkdir t; tar -C t --no-same-owner -xf "$2"' },
   { name: "stat of each", script: "find t -printf %s | wc -c" },
   // 9pfuse reads at most 4 KiB at a time, which tar would take for the end.
@@ -23,6 +29,8 @@ const CASES: readonly { name: string; script: string; before?: string }[] = [
   { name: "git add", script: "cd t; git init -q; git add ." },
   { name: "git status, 2 s after the last", before: "git -C t status; sleep 2", script: "git -C t status" },
   { name: "rm -r", script: "rm -rf t" },
+];
+const LARGE_FILE: readonly Case[] = [
   // New bytes each time: a volume stores the same ones only once.
   {
     name: `write ${mib} MiB and fsync`,
@@ -30,8 +38,10 @@ const CASES: readonly { name: string; script: string; before?: string }[] = [
     script: 'dd if="$2.random" of=big bs=1M conv=fsync',
   },
   { name: "read it", before: "dd if=big iflag=nocache count=0", script: "dd if=big of=/dev/null bs=1M" },
-  { name: "read it again", script: "dd if=big of=/dev/null bs=1M" },
+  // Right after the last time: a virtual machine may give back cached pages that are not used.
+  { name: "read it again", before: "dd if=big of=/dev/null bs=1M", script: "dd if=big of=/dev/null bs=1M" },
 ];
+const CASES = large ? LARGE_FILE : [...SMALL_FILES, ...LARGE_FILE];
 
 await using stack = new AsyncDisposableStack();
 const rig = stack.use(await Rig.start());
