@@ -1,5 +1,6 @@
 /** Copies whose contents come when they are read: two stores with file servers, an exchange carried between them. */
 import assert from "node:assert/strict";
+import { assertBytes } from "../../tests/assert_bytes.ts";
 import { Errno, errnoOf, O } from "../../9p/mod.ts";
 import { type Exchange, FrameReader, packFrame, type VolumeStoreOptions } from "../../state/volume/mod.ts";
 import { carry } from "../../state/simulated/carry_exchange.ts";
@@ -145,14 +146,14 @@ Deno.test("a copy on demand has the tree and texts; a first read brings contents
       const parts = await Promise.all(
         Array.from({ length: 4 }, () => b.read("large", 3 * MIB, READ_BYTES)),
       );
-      for (const part of parts) assert.deepEqual(part, large.subarray(3 * MIB, 3 * MIB + READ_BYTES));
+      for (const part of parts) assertBytes(part, large.subarray(3 * MIB, 3 * MIB + READ_BYTES));
       const { contentBytes } = store.index.counts();
       assert.ok(contentBytes > 2 * MIB && contentBytes < 3 * MIB, `${contentBytes} bytes`);
       assert.ok(carried.messages < 12, `${carried.messages} messages`);
-      assert.deepEqual(await b.read("large"), large);
+      assertBytes(await b.read("large"), large);
       assert.deepEqual(await b.read("moved"), small);
     }
-    assert.deepEqual(await b.read("large"), large);
+    assertBytes(await b.read("large"), large);
     assert.equal(verify(`${folder}/b`).absent, 0);
   });
 });
@@ -269,7 +270,7 @@ Deno.test("a node that is killed while contents come has a sound copy, and reads
     }
     await using b = await open(`${folder}/b`);
     await using _ = await stand(b, a);
-    assert.deepEqual(await b.read("large"), large);
+    assertBytes(await b.read("large"), large);
   } finally {
     await Deno.remove(folder, { recursive: true });
   }

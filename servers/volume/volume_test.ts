@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { assertBytes } from "../../tests/assert_bytes.ts";
 import { type Call, type Creation, O, S, type User } from "../../9p/mod.ts";
 import { VolumeStore } from "../../state/volume/mod.ts";
 import { verify } from "../../state/worker/mod.ts";
@@ -116,7 +117,7 @@ Deno.test("volume: a file that is written over, cut and extended reads the same 
   const expected = new Uint8Array(200_000);
   const write = (at: number, count: number, byte: number) => expected.fill(byte, at, at + count);
   const check = (server: Server, node: Place, size: number) =>
-    assert.deepEqual(get(server, node), expected.subarray(0, size));
+    assertBytes(get(server, node), expected.subarray(0, size));
   await volumes(async (server, root, store) => {
     const { node, handle } = now(server.create(root, "file", file, O.RDWR, call));
     server.hold(node);

@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { assertBytes } from "../../tests/assert_bytes.ts";
 import * as fc from "fast-check";
 import { seeded } from "../disk/mod.ts";
 import { KEY, randomBytes } from "./fixture.ts";
@@ -12,7 +13,7 @@ function pieces(bytes: Uint8Array, parts: readonly number[] = [bytes.length]): n
   let checked = 0;
   const cutter = new Cutter(gear, {
     data(piece) {
-      assert.deepEqual(piece, bytes.subarray(checked, checked += piece.length));
+      assertBytes(piece, bytes.subarray(checked, checked += piece.length));
       found.push(piece.length);
     },
     hole(length) {

@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { assertBytes } from "../../tests/assert_bytes.ts";
 import { Buffer } from "node:buffer";
 import * as fc from "fast-check";
 import { type Random, realDisk, seeded, SimulatedDisk } from "../disk/mod.ts";
@@ -51,7 +52,7 @@ Deno.test("contents of all sizes are read back, whole and in parts, by who knows
         if (offset < 0) continue;
         const count = reader.read(descriptor, offset, into);
         assert.equal(count, Math.max(0, Math.min(1000, size - offset)));
-        assert.deepEqual(into.subarray(0, count), bytes.subarray(offset, offset + count));
+        assertBytes(into.subarray(0, count), bytes.subarray(offset, offset + count));
       }
     }
     assert.ok(new Packs(disk, "packs").list().length >= 7);

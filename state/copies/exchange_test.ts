@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { assertBytes } from "../../tests/assert_bytes.ts";
 import { S } from "../../9p/mod.ts";
 import { VolumeStore } from "../volume/mod.ts";
 import { carry } from "../simulated/carry_exchange.ts";
@@ -92,7 +93,7 @@ Deno.test("two copies that meet come to one tree, with all bytes; meeting again 
     assert.deepEqual(names(a), names(b));
     assert.equal(names(a).length, 5, "with the conflict file");
     for (const name of names(a)) assert.deepEqual(get(a, name), get(b, name), name);
-    assert.deepEqual(get(b, "large"), large);
+    assertBytes(get(b, "large")!, large);
     const again = await carry(await a.exchange(), await b.exchange());
     assert.ok("ended" in again.a && again.a.ended?.kind === "done");
     assert.ok(
@@ -140,7 +141,7 @@ Deno.test("a damaged chunk is healed from the other copy", async () => {
     put(a, "file", bytes);
     await a.caughtUp();
     await carry(await a.exchange(), await b.exchange());
-    assert.deepEqual(get(b, "file"), bytes);
+    assertBytes(get(b, "file")!, bytes);
     const pack = [...Deno.readDirSync(`${folders[1]}/packs`)].map(({ name }) => name).sort().at(-1);
     using file = Deno.openSync(`${folders[1]}/packs/${pack}`, { read: true, write: true });
     file.seekSync(-100, Deno.SeekMode.End);
@@ -150,7 +151,7 @@ Deno.test("a damaged chunk is healed from the other copy", async () => {
     assert.ok("summary" in told && told.summary.received.chunks === 1, JSON.stringify(told));
     assert.equal(told.summary.absent, 0);
     assert.deepEqual(verify(folders[1]).problems, []);
-    assert.deepEqual(get(b, "file"), bytes);
+    assertBytes(get(b, "file")!, bytes);
   });
 });
 

@@ -1,5 +1,6 @@
 /** Copies of a volume as a person has them: cloned, changed apart, brought together, stopped in the middle, on a disk that is full. */
 import assert from "node:assert/strict";
+import { assertBytes } from "../assert_bytes.ts";
 import { DatabaseSync } from "node:sqlite";
 import { receiveClone, type Source, verify } from "../../state/worker/mod.ts";
 import { inFolder, LAUNCHER, lux9, ok, run } from "./lux9_command.ts";
@@ -377,13 +378,13 @@ Deno.test("sync: a copy on demand reads from the other one while lux9 sync --wat
       // Once it has said what it exchanged first, it goes on.
       await watch.stdout.getReader().read();
       assert.equal(await ok("get", "/data/film", `${folder}/back`, "--home", b), "");
-      assert.deepEqual(await Deno.readFile(`${folder}/back`), bytes);
+      assertBytes(await Deno.readFile(`${folder}/back`), bytes);
     } finally {
       watch.kill("SIGINT");
     }
     assert.equal((await watch.status).code, 130);
     await ok("get", "/data/film", `${folder}/again`, "--home", b);
-    assert.deepEqual(await Deno.readFile(`${folder}/again`), bytes);
+    assertBytes(await Deno.readFile(`${folder}/again`), bytes);
     assert.equal((await nodeA.stop()).code, 0);
     assert.equal((await nodeB.stop()).code, 0);
     for (const home of [a, b]) {

@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { assertBytes } from "../../../tests/assert_bytes.ts";
 import { hammer, pair, TGETATTR } from "./_peers.ts";
 import { Attention } from "./attention.ts";
 import { EagerSocket } from "./socket.ts";
@@ -61,7 +62,7 @@ Deno.test({
       length += count;
     }
     assert.equal(length, long.length);
-    assert.deepEqual(got, long);
+    assertBytes(got, long);
     await sending;
     await serving;
     socket.close();

@@ -1,5 +1,6 @@
 /** R26 and R27: reading and writing. */
 import assert from "node:assert/strict";
+import { assertBytes } from "../../assert_bytes.ts";
 import { IOHDRSZ } from "../../../9p/wire/codec.ts";
 import { ALL, refused, type Rule, rule } from "../rule.ts";
 import { frameOf, isError, with64 } from "../wire.ts";
@@ -146,7 +147,7 @@ export const io: Rule[] = [
     const { size } = await client.info(file);
     for (let at = 0; at < size;) {
       const part = await other.client.read(theirs, at);
-      assert.deepEqual(part, copy.slice(at, at + part.byteLength));
+      assertBytes(part, copy.slice(at, at + part.byteLength));
       at += part.byteLength;
     }
   }),
