@@ -99,14 +99,32 @@ export class NameWriter {
    */
   moveBack({ node, slot }: EdgeRow, before: Candidate, time: Time): void {
     const facts = this.#keys.factsOf(node);
-    const [held] = facts.places.get(slot) ?? [];
+    const candidates = facts.places.get(slot) ?? [];
+    const [held] = candidates;
     if (held?.stamp.author !== this.#keys.author || held.removed) return;
-    const back = (edge: Edge): Edge => ({ ...edge, name: before.name, counter: before.counter });
-    if (held.doc !== before.doc) {
-      this.#keys.set(held.doc, edgeKey(node, slot), undefined, node);
-      this.touch(held.parent, time);
+    // It may have been moved several times since.
+    const since = candidates.filter((edge) =>
+      edge.doc !== before.doc &&
+      (edge === held || edge.stamp.author === this.#keys.author && edge.counter >= before.counter)
+    );
+    for (const { doc, attributes } of since) {
+      // The edge that the file was made with has its attributes, and without these there is no file.
+      if (attributes) this.#keys.putAttributes(node, doc, facts.attributes!);
+      this.#keys.set(doc, edgeKey(node, slot), undefined, node);
     }
-    this.#rewrite({ node, slot, parent: before.parent }, facts, back, time);
+    if (held.doc !== before.doc) this.touch(held.parent, time);
+    const { name, counter, parent } = before;
+    if (candidates.some((edge) => edge.doc === before.doc)) {
+      return this.#rewrite({ node, slot, parent }, facts, (edge) => ({ ...edge, name, counter }), time);
+    }
+    // The old edge showed nothing any more, and was trimmed.
+    this.#keys.putEdge(before.doc, node, slot, {
+      name,
+      directory: false,
+      counter,
+      stamp: this.#keys.stamp(),
+      time,
+    });
   }
 
   /** The row of a file whose removal changes no other name: it has one name, no rival, and is in a directory like any other. */

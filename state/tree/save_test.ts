@@ -170,3 +170,25 @@ Deno.test("a file with other names, and what takes the place of one that was mov
     "report-1.md = one\ntwo\nTHREE\nfour\n",
   ]);
 });
+
+Deno.test("a file that is put aside in the folder that it was made in goes on with what is saved", () => {
+  const [a, b] = [Copy.first(1), new Copy(2)];
+  a.mkdir("d");
+  a.write("f", "old\n");
+  a.mv("f", "d/f");
+  a.mv("d/f", "aside");
+  a.write("d/f", "new\n");
+  const expected = a.tree().filter((line) => !line.startsWith("aside"));
+  a.rm("aside");
+  b.pull(a);
+  assertEquals([a.tree(), b.tree(), linesOf(a.shown())], [expected, expected, expected]);
+});
+
+Deno.test("a backup that went through other folders does not take the saved file there", () => {
+  const copy = Copy.first(1);
+  for (const folder of ["d", "e"]) copy.mkdir(folder);
+  copy.write("f", "old\n");
+  for (const [from, to] of [["f", "f~"], ["f~", "d/x"], ["d/x", "e/x"], ["e/x", "f~"]]) copy.mv(from, to);
+  copy.write("f", "new\n");
+  assertEquals(copy.tree(), ["d/", "e/", "f = new\n", "f~ = old\n"]);
+});
