@@ -1,10 +1,10 @@
-import { resolve } from "node:path";
 import { formatAddress, reasonOf } from "../../9p/mod.ts";
 import { Owners, Poller } from "../../faces/fuse/mod.ts";
 import type { RunningNode } from "../../node/mod.ts";
 import { machinePrincipals } from "../../node/users/mod.ts";
 import { prepareMount } from "../commands/mount.ts";
 import { Exit } from "../exit.ts";
+import { isWithin } from "../mount_point.ts";
 import { realFolder } from "../mounts.ts";
 import { warn } from "../output.ts";
 import { addressOf } from "../reach.ts";
@@ -40,6 +40,7 @@ async function serve(
     server: direct.server,
     root: [],
     isNode: true,
+    isDirect: true,
     owners: new Owners(node.principals, own, machinePrincipals()),
     poller: new Poller({ isShared: true }),
   }, { folder, source: formatAddress(addressOf({ home })), allowOther, readOnly: false });
@@ -53,7 +54,7 @@ async function serve(
 
 /** To start a program, the node looks through PATH and enters its working directory. In its own mount it would wait for itself. */
 function stayOutOf(folder: string): void {
-  const isInside = (path: string) => `${realFolder(resolve(path))}/`.startsWith(`${folder}/`);
+  const isInside = (path: string) => isWithin(realFolder(path), folder);
   if (isInside(".")) {
     throw new Exit(
       "failed",

@@ -23,6 +23,8 @@ export interface SessionOptions {
   readonly root: readonly string[];
   /** Whether the server is a node, which may report what others change. */
   readonly isNode: boolean;
+  /** Whether it is a direct session, which cannot find a node again that nobody holds. */
+  readonly isDirect?: boolean;
   readonly owners: Owners;
   /** The one that serves the socket of a remote tree; a shared one for a direct session. */
   readonly poller: Poller;
@@ -73,7 +75,7 @@ export class FuseSession implements Receiver {
     const server = options.server as Server;
     const root = await walkPath(server, options.root);
     const attr = await server.getattr(root, undefined, UNINTERRUPTED);
-    const inodes = new Inodes(server, root, attr, options.poller.isShared);
+    const inodes = new Inodes(server, root, attr, options.isDirect);
     if (!inodes.root.isDirectory) {
       throw new NineError("ENOTDIR", "Only a directory of the tree can be mounted");
     }

@@ -4,8 +4,6 @@ import type { ChunkPlace } from "./chunk_index.ts";
 const GOLDEN = 0x9e3779b1;
 const PACK_STEP = 2 ** 30;
 const WAYS = 4;
-/** For so many slots, one place is kept in a set before the table is made: most readers never see more than these. */
-const SLOTS_PER_FEW = 1024;
 
 /**
  * Which chunks were found to be as they should since start: a memory of fixed size. Each place has four slots that
@@ -13,32 +11,27 @@ const SLOTS_PER_FEW = 1024;
  * else. With a single slot, two chunks of one file that met in it were hashed anew at every read.
  */
 export class Checked {
-  /** Zero where there is none, so that pages of memory that hold none are never touched. */
+  /** Zero where there is none, so that pages of memory that hold none are never touched. Made with the first chunk: many readers never have any. */
   #slots: Float64Array | undefined;
-  readonly #few = new Set<number>();
-  readonly #fewMax: number;
   readonly #bits: number;
   readonly #shift: number;
 
   /** `bits`: there are 2^bits slots of 8 bytes. 2^18, 2 MiB, hold the chunks of some 8 GiB. */
   constructor(bits = 18) {
     this.#bits = bits;
-    this.#fewMax = Math.floor(2 ** bits / SLOTS_PER_FEW);
     this.#shift = 32 - bits;
   }
 
   has(place: ChunkPlace): boolean {
-    const key = keyOf(place);
-    if (this.#few.has(key)) return true;
     const slots = this.#slots;
     if (slots === undefined) return false;
+    const key = keyOf(place);
     const at = this.#first(place);
     return slots[at] === key || slots[at + 1] === key || slots[at + 2] === key || slots[at + 3] === key;
   }
 
   add(place: ChunkPlace): void {
     if (this.has(place)) return;
-    if (this.#few.size < this.#fewMax) return void this.#few.add(keyOf(place));
     const at = this.#first(place);
     const slots = this.#slots ??= new Float64Array(2 ** this.#bits);
     slots.copyWithin(at + 1, at, at + WAYS - 1);

@@ -6,10 +6,10 @@ import { codecOf, IOHDRSZ, NOFID } from "../../wire/codec.ts";
 import { type Dialect, DIALECTS } from "../../wire/field.ts";
 import { type Body, type Message, MESSAGES } from "../../wire/messages.ts";
 import { readDirectory } from "./classic_directory.ts";
-import { MSIZE_MIN } from "../engine.ts";
+import { type Engine, MSIZE_MIN } from "../engine.ts";
 import type { Fid } from "../fid.ts";
 import { isDirectory, listing, type OpenUse } from "../fid.ts";
-import { type Later, then } from "../file_server.ts";
+import { type Call, type Later, then } from "../file_server.ts";
 import type { Handlers } from "./handlers.ts";
 import { checkName } from "./names.ts";
 import type { Request } from "../request.ts";
@@ -383,7 +383,7 @@ export function openFid(
   removeOnClose: boolean,
   request: Request,
 ): Later<Body<"Ropen">> {
-  const opened = then(openNode(session, fid.asClosedFile().node, flags, request), (opened) => {
+  const opened = then(openNode(session.engine, fid.asClosedFile().node, flags, request), (opened) => {
     // Somebody may have opened or clunked the fid while the server was at it.
     if (fid.isOpen) {
       return then(closeOpened(session, opened, request), () => {
@@ -397,8 +397,8 @@ export function openFid(
 }
 
 /** Opens a file as its type allows; what is for exclusive use is claimed first, as opening it may already empty it. */
-export function openNode(session: Session, node: unknown, flags: number, request: Request): Later<Opened> {
-  const { server, engine } = session;
+export function openNode(engine: Engine, node: unknown, flags: number, call: Call): Later<Opened> {
+  const { server } = engine;
   const qid = server.qid(node);
   if (qid.type & Qt.SYMLINK) {
     throw new NineError("ELOOP", "A symbolic link cannot be opened: read where it leads");
@@ -411,7 +411,7 @@ export function openNode(session: Session, node: unknown, flags: number, request
     throw thrown;
   };
   try {
-    const later = server.open ? server.open(node, kept, request) : undefined;
+    const later = server.open ? server.open(node, kept, call) : undefined;
     return later instanceof Promise ? later.then(opened, failed) : opened(later);
   } catch (thrown) {
     return failed(thrown);

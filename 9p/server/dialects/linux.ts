@@ -130,7 +130,7 @@ export const linux: Handlers<
         if (isDirectory(server.qid(node))) {
           throw new NineError("EISDIR", `${JSON.stringify(name)} is a directory`);
         }
-        return then(openNode(session, node, kept, request), became);
+        return then(openNode(session.engine, node, kept, request), became);
       });
     };
     const create = (): Later<void> => {

@@ -17,7 +17,7 @@ import {
   then,
   type User,
 } from "../file_server.ts";
-import { nap } from "../nap.ts";
+import { turns } from "../turns.ts";
 import { Calls } from "./calls.ts";
 import { type OpenFile, OpenFiles } from "./open_files.ts";
 
@@ -131,7 +131,7 @@ export function directSession(engine: Engine, user: User): DirectSession {
         then(
           tree.list?.(node, open.handle, cookie, max, withAttr, call) ??
             lacks("EOPNOTSUPP", "list directories"),
-          (page: Entry[]) => page.length < LONG_PAGE ? page : nap().then(() => page),
+          (page: Entry[]) => page.length < LONG_PAGE ? page : turns.next().then(() => page),
         )),
     fsync: (node, open, dataOnly, by) =>
       calls.run(

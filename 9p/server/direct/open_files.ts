@@ -1,5 +1,5 @@
-import { NineError } from "../../error.ts";
-import { O, Qt, type U64 } from "../../qid.ts";
+import type { U64 } from "../../qid.ts";
+import { openNode } from "../dialects/common.ts";
 import type { Engine } from "../engine.ts";
 import { type Call, type FileLocks, type Later, type LockRequest, then } from "../file_server.ts";
 import { type Lock, LockType } from "../locks.ts";
@@ -25,25 +25,10 @@ export class OpenFiles {
   constructor(readonly engine: Engine, readonly calls: Calls) {}
 
   open(node: object, flags: number, call: Call): Later<OpenFile> {
-    const { engine } = this;
-    const qid = engine.server.qid(node);
-    if (qid.type & Qt.SYMLINK) {
-      throw new NineError("ELOOP", "A symbolic link cannot be opened: read where it leads");
-    }
-    const kept = qid.type & Qt.APPEND ? (flags | O.APPEND) & ~O.TRUNC : flags;
-    // First, since opening may already empty it.
-    const exclusive = engine.claim(qid);
-    const opened = (handle: unknown) => this.#add(node, handle, exclusive);
-    const failed = (thrown: unknown): never => {
-      engine.unclaim(exclusive);
-      throw thrown;
-    };
-    try {
-      const later = engine.server.open?.(node, kept, call);
-      return later instanceof Promise ? later.then(opened, failed) : opened(later);
-    } catch (thrown) {
-      return failed(thrown);
-    }
+    return then(
+      openNode(this.engine, node, flags, call),
+      ({ handle, exclusive }) => this.#add(node, handle, exclusive),
+    );
   }
 
   /** A file that was just made. It is not for exclusive use, which no caller can ask for. */
