@@ -488,3 +488,67 @@ Deno.test("snapshots and history show what was before others changed it", () =>
     copy.mkdir("d");
     copy.write("d/f", "old");
   }));
+
+Deno.test("a file that is saved from a merged folder changes the time of that folder on all copies", () =>
+  World.with(2, ([a, b]) => {
+    for (const [copy, name] of [[a, "of a"], [b, "of b"]] as const) {
+      copy.mkdir("d");
+      copy.write(`d/${name}`, name);
+    }
+    meet([a, b]);
+    for (const [copy, name] of [[a, "of a"], [b, "of b"]] as const) {
+      const { sec } = copy.clock.time();
+      copy.mv(`d/${name}`, "f");
+      meet([a, b]);
+      assert.deepEqual([a.row("d").mtime.sec, b.row("d").mtime.sec], [sec, sec]);
+    }
+  }, (copy) => copy.write("f", "old")));
+
+/** What is done to a conflict file, and which path has which text afterwards. */
+const USES: Record<string, (copy: Copy, path: string) => readonly [string, string]> = {
+  moved(copy, path) {
+    copy.mv(path, "kept");
+    return ["kept", "of a"];
+  },
+  linked(copy, path) {
+    copy.ln(path, "kept");
+    return ["kept", "of a"];
+  },
+  "written to"(copy, path) {
+    copy.append(path, ", and more");
+    return [path, "of a, and more"];
+  },
+};
+
+for (const [used, use] of Object.entries(USES)) {
+  Deno.test(`a conflict file stays that is ${used} right after its file, which another copy had removed, is removed`, () =>
+    World.with(2, ([a, b]) => {
+      a.write("d/f", "of a");
+      a.rm("d/f");
+      for (const text of ["one", "two", "of b"]) b.write("d/f", text);
+      b.mv("d/f", "f");
+      meet([a, b]);
+      const { path } = b.entries().find(({ path }) => path.startsWith("f.conflict-"))!;
+      let expected = ["", ""] as readonly string[];
+      b.batch(() => {
+        b.rm("f");
+        expected = use(b, path);
+      });
+      meet([a, b]);
+      assert.equal(a.read(expected[0]), expected[1]);
+    }, (copy) => {
+      copy.mkdir("d");
+      copy.write("d/f", "old");
+    }));
+}
+
+Deno.test("verify finds no damage where a file has lost its name to an equal one", () =>
+  World.with(2, ([a, b]) => {
+    a.write("f", "of a");
+    b.write("f", "of b");
+    meet([a, b]);
+    const { path } = a.entries().find(({ path }) => path.startsWith("f.conflict-"))!;
+    a.chmod(path, 0o600);
+    b.write("f", "of a");
+    assert.deepEqual(meet([a, b]), ["f = of a"]);
+  }));

@@ -15,6 +15,7 @@ export class Touched {
   /** Names that operations gave, and nodes that they took names from. */
   readonly #given = new Map<NodeId, Shown[]>();
   readonly #taken = new Set<NodeId>();
+  /** With the directories of all those names: their times are what other copies will read from the documents. */
   readonly #looked = new Set<NodeId>();
   /** Nodes that have conflict files, once they were asked for. */
   #conflicted: Set<NodeId> | undefined;
@@ -26,6 +27,7 @@ export class Touched {
 
   /** An operation gives the node this name, and the index shows it. */
   gave(node: NodeId, parent: NodeId, name: string): void {
+    this.#looked.add(parent);
     const given = this.#given.get(node);
     if (given) given.push({ parent, name });
     else this.#given.set(node, [{ parent, name }]);
@@ -33,6 +35,7 @@ export class Touched {
 
   /** An operation takes this name from the node, and the index does not show it. */
   took(node: NodeId, parent: NodeId, name: string): void {
+    this.#looked.add(parent);
     this.#taken.add(node);
     const given = this.#given.get(node);
     const at = given?.findIndex((other) => other.parent === parent && other.name === name) ?? -1;

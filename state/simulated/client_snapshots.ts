@@ -37,11 +37,16 @@ export async function restore(
   const wanted = copy.tree(found.seq);
   const before = texts();
   const there = new Set(copy.entries().map(({ row }) => named(row)));
+  const links = copy.entries().filter(({ row }) => row.nlink > 1);
   // Until it is done, anything may go.
   for (const text of before) done.replaces(text ?? "", "");
   copy.log("restore", { snapshot: found.name, path, held: [...copy.held] });
   await copy.catchUp();
-  for (const text of texts()) done.keeps(text ?? "");
+  // As with rm, who takes one name of a file gives it up: another copy may take the other one.
+  const unlinked = links.filter(({ path, row }) => copy.find(path) !== row.ino).map(({ row }) => row.ino);
+  for (const { row } of copy.entries()) {
+    if (isRegular(row) && !unlinked.includes(row.ino)) done.keeps(contents.text(row) ?? "");
+  }
   for (const { row } of copy.entries()) if (isRegular(row) && !there.has(named(row))) contents.restored(row);
   if (path === "") assert.deepEqual(copy.tree(), wanted, `All is as in snapshot ${found.name}`);
   return `restore ${found.name} /${path}`;

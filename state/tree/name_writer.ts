@@ -1,5 +1,6 @@
 import {
   type Candidate,
+  compareStamps,
   COUNTER_MAX,
   documentOf,
   type Edge,
@@ -14,10 +15,12 @@ import {
   packVersion,
   type Removed,
   seenIn,
+  type Stamp,
   type Stored,
   type Time,
   TOUCHED_KEY,
   type Version,
+  type VersionId,
   versionId,
 } from "../entries/mod.ts";
 import { standsFor } from "./contention.ts";
@@ -198,10 +201,30 @@ export class NameWriter {
     const seen = [...facts.versions, ...facts.lost].map(({ stamp }) => stamp)
       .filter((stamp) => !keptIds.has(versionId(stamp)));
     const others = edges.some((other) => other.alive && other.slot !== place.slot);
+    if (!others && kept.length > 0) this.#spare(facts, keptIds);
     if (as) this.#moveAndRemove(place, facts, { seen, kept, others, saved: as.saved }, as, time);
     else this.#remove(place, facts, { seen, kept, others }, time);
     // As in POSIX, it is a change of the file that it has one name less.
     if (others) this.#nodes.setattr(place.node, {}, time);
+  }
+
+  /**
+   * A removal that lost against a move counts again once the file has no name, and would take along conflict files that its remover had seen. They are shown here, so it tells of them no more.
+   */
+  #spare({ node, places }: Facts, kept: ReadonlySet<VersionId>): void {
+    const isKept = (stamp: Stamp) => kept.has(versionId(stamp));
+    for (const [slot, candidates] of places) {
+      for (const [doc, edges] of Map.groupBy(candidates, ({ doc }) => doc)) {
+        if (!edges.some(({ removed }) => removed && !removed.others && removed.seen.some(isKept))) continue;
+        // The directory's time is that of the newest.
+        const { stamp, time } = edges.reduce((a, b) => compareStamps(a.stamp, b.stamp) >= 0 ? a : b);
+        const attributes = mergeAttributes(edges.flatMap((edge) => edge.attributes ?? []));
+        const [first] = edges;
+        const removed = first.removed &&
+          { ...first.removed, seen: first.removed.seen.filter((seen) => !isKept(seen)) };
+        this.#keys.putEdge(doc, node, slot, { ...first, stamp, time, attributes, removed });
+      }
+    }
   }
 
   /**

@@ -6,11 +6,14 @@ import {
   compareTimes,
   type Content,
   documentOf,
+  type Facts,
+  isSameContent,
   newAttributes,
   type NodeId,
   packVersion,
   packXattr,
   ROOT,
+  seenIn,
   type Time,
   type Version,
   type VersionId,
@@ -139,12 +142,23 @@ export class NodeWriter {
 
   /** Versions that a new content would write over, and nobody meant to. */
   #overwritten(node: NodeId, from: readonly VersionId[] | undefined): Version[] {
-    const { versions } = this.#keys.factsOf(node);
+    const facts = this.#keys.factsOf(node);
     const losers = this.#losersOf(node);
-    return versions.filter(({ stamp }) => {
-      const id = versionId(stamp);
-      return losers.has(id) || from !== undefined && !from.includes(id);
+    const saved = this.#savedElsewhere(facts);
+    return facts.versions.filter((version) => {
+      const id = versionId(version.stamp);
+      return losers.has(id) || saved.includes(version) || from !== undefined && !from.includes(id);
     });
+  }
+
+  /**
+   * Of a file that was saved as another one and is back for what others wrote to it: the versions that were saved. They are shown in the other file only. Were they gone from this one, it would count as
+   * written by who had seen them, and hide the other file.
+   */
+  #savedElsewhere(facts: Facts): Version[] {
+    const back = this.#keys.index.edges(facts.node).find((row) => row.removed && row.alive && !row.version);
+    const saved = back && facts.places.get(back.slot)?.[0].removed?.saved;
+    return saved ? seenIn(facts).gone.filter((version) => isSameContent(version, saved)) : [];
   }
 
   /** Versions that are conflict files. */

@@ -192,3 +192,19 @@ Deno.test("a backup that went through other folders does not take the saved file
   copy.write("f", "new\n");
   assertEquals(copy.tree(), ["d/", "e/", "f = new\n", "f~ = old\n"]);
 });
+
+Deno.test("what was saved stays beside a new file that another copy wrote to without knowing it", () => {
+  const [a, b] = copies(2);
+  a.write("draft", "first\n");
+  b.pull(a);
+  a.write("draft", "saved\n");
+  a.mv("draft", "f.md");
+  b.write("draft", "of b\n");
+  const texts = () => meet([a, b]).map((line) => line.replace(/.* = /, "")).sort();
+  assertEquals(texts(), ["d/", "of b\n", "saved\n"]);
+  const path = a.tree().find((line) => line.endsWith("of b\n"))!.replace(/ = .*/s, "");
+  for (const [copy, text] of [[a, "later\n"], [b, "last\n"]] as const) {
+    copy.write(path, text);
+    assertEquals(texts(), ["d/", text, "saved\n"]);
+  }
+});

@@ -78,6 +78,8 @@ export class SaveWriter {
     this.#names.separate(over.node, time);
     this.#nodes.become(over.node, from, this.#options.isText(at.node, over), time);
     this.#names.giveUp(row, over, from.content ?? NOTHING, time);
+    // Its own edge may be in another directory that is shown as one with this one.
+    if (row.parent !== at.parent) this.#names.touch(at.parent, time);
     this.#names.touch(over.parent, time);
     this.#options.goesOn(at.node, over.node);
     return true;

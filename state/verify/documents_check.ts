@@ -63,7 +63,8 @@ export class DocumentsCheck {
         isWhole: (node, doc) => this.#isWhole(node, doc),
         take: (node) => {
           this.onFile();
-          this.#compare(node, undefined, this.#found?.row);
+          // A file without a name is its holder's, whatever the documents say of the node that it was.
+          if (this.#found?.row?.nlink) this.#compare(node, undefined, this.#found.row);
         },
         again: (node) => tree.node(node),
       });
