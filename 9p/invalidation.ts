@@ -1,11 +1,14 @@
 /** How a node tells a client that caches what others have changed. Both are ordinary 9P: a file and an attribute. */
 import type { U64 } from "./qid.ts";
-import type { Attr, Call, FileServer } from "./server/file_server.ts";
+import type { Attr, Call, FileServer, Later } from "./server/file_server.ts";
 
 /** A read waits for the next `Invalidation`s, a line of JSON each. Changes by the reader's own session are left out. */
 export const INVALIDATIONS_PATH = "/log/invalidations";
 
-/** A directory has this attribute, empty and in no list, where every change of its names and files is reported. */
+/**
+ * A directory has this attribute, in no list, where changes of its names and files are reported. It is empty where all are. Where
+ * some may be missed, it is the number of seconds after which a client is to ask again.
+ */
 export const WATCHED_XATTR = "user.lux9.watched";
 
 /** A directory has this attribute, likewise, where a file is durable once it is closed. */
@@ -20,6 +23,18 @@ export interface Invalidation {
   readonly name?: string;
 }
 
+/** Hears of changes that do not go through a file server, until its signal aborts. */
+export interface Watcher {
+  readonly signal: AbortSignal;
+  invalidate(invalidation: Invalidation): void;
+}
+
+/**
+ * Has changes in a directory of a server with global qids reported, for as long as the directory is held. Returns the seconds of
+ * `WATCHED_XATTR`; undefined where it cannot be watched.
+ */
+export type Watch<Node = object> = (dir: Node, watcher: Watcher) => Later<number | undefined>;
+
 /** A line that names nothing, as the one for dropped lines, stands for everything. Throws for what is no JSON object. */
 export function parseInvalidation(line: string): Invalidation {
   const { file, dir, name } = JSON.parse(line);
@@ -33,7 +48,7 @@ export function parseInvalidation(line: string): Invalidation {
 export interface CachingCall extends Call {
   /** Where it is there, it gets the attributes of what the call finds or changes, as far as they cost no round trip. */
   readonly seen?: Map<object, Attr>;
-  /** The data of a write stay as they are until it has ended, and need no copy. */
+  /** The buffer of a read or write is left alone until that has ended, and needs no copy. */
   readonly keepsData?: boolean;
 }
 

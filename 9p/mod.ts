@@ -24,7 +24,9 @@ export {
   INVALIDATIONS_PATH,
   type MountedServer,
   parseInvalidation,
+  type Watch,
   WATCHED_XATTR,
+  type Watcher,
 } from "./invalidation.ts";
 export { type Lock, LockTable, LockType } from "./server/locks.ts";
 export { NOBODY, NONUNAME, Principals } from "./principal.ts";

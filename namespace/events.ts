@@ -1,4 +1,4 @@
-import type { Invalidation, Later, Principal, User } from "../9p/mod.ts";
+import type { Invalidation, Later, Principal, User, Watcher } from "../9p/mod.ts";
 
 /** A change that was made through the node. */
 export interface ChangeEvent {
@@ -27,6 +27,7 @@ type CacheListener = (invalidation: Invalidation, origin: object | undefined) =>
 export class Events {
   readonly #listeners = new Set<Listener>();
   readonly #caches = new Set<CacheListener>();
+  #watching: { readonly watcher: Watcher; readonly ending: AbortController } | undefined;
 
   get isWatched(): boolean {
     return this.#listeners.size > 0 || this.isCached;
@@ -39,7 +40,24 @@ export class Events {
   /** For clients that cache: each change at once, also each single write. Returns what ends the listening. */
   listenForCache(listener: CacheListener): () => void {
     this.#caches.add(listener);
-    return () => this.#caches.delete(listener);
+    return () => {
+      this.#caches.delete(listener);
+      if (this.isCached) return;
+      this.#watching?.ending.abort();
+      this.#watching = undefined;
+    };
+  }
+
+  /** What passes changes by other programs on to the caches, until the last of them has gone; undefined while there are none. */
+  get watcher(): Watcher | undefined {
+    if (this.isCached && !this.#watching) {
+      const ending = new AbortController();
+      this.#watching = {
+        ending,
+        watcher: { signal: ending.signal, invalidate: (one) => this.invalidate(one) },
+      };
+    }
+    return this.#watching?.watcher;
   }
 
   invalidate(invalidation: Invalidation, origin?: object): void {

@@ -1,4 +1,4 @@
-import { type FileServer, pathOfText, type Qid, type U64 } from "../9p/mod.ts";
+import { type FileServer, pathOfText, type Qid, type U64, type Watch } from "../9p/mod.ts";
 import type { Origin } from "./aliases.ts";
 import { Node } from "./node.ts";
 import type { Point } from "./point.ts";
@@ -11,6 +11,7 @@ const SALTED_HIGH = 0x0fffff;
 export class Source {
   /** See `MountOptions.isExclusive`. */
   isExclusive = false;
+  watch: Watch | undefined;
   origin: Origin | undefined;
   readonly #saltLow: number;
   readonly #saltHigh: number;

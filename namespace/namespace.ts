@@ -1,4 +1,4 @@
-import { type Call, type FileServer, NineError, type User } from "../9p/mod.ts";
+import { type Call, type FileServer, NineError, type User, type Watch } from "../9p/mod.ts";
 import type { Action, Policy } from "../policies/mod.ts";
 import type { Aliases, Origin } from "./aliases.ts";
 import { audited } from "./audited.ts";
@@ -27,6 +27,8 @@ export interface MountOptions {
   readonly isExportable?: boolean;
   /** Whether the namespace hears of every change of the server's files, so that clients may cache them until it tells. */
   readonly isExclusive?: boolean;
+  /** Reports changes that do not go through the server. Those that do must all come through the namespace. */
+  readonly watch?: Watch;
   /** Where its files come from, so that a rule holds for them through every server that shows them. */
   readonly origin?: Origin;
 }
@@ -94,6 +96,7 @@ export class Namespace {
     const source = this.#source(server, at);
     // A client is not told of its own changes, and would miss them at a second place.
     source.isExclusive = isFirst && (options.isExclusive ?? false);
+    source.watch = isFirst ? options.watch : undefined;
     source.origin ??= options.origin;
     await this.#add(source, root, at, options, call);
   }

@@ -89,10 +89,16 @@ export function serve(tree: Tree, guard: Guard, sight: Sight, events: Events): F
     events.invalidate({ file: path, dir: qid(tree.holder(node)).path, name: tree.name(node) }, origin);
   }
 
-  function watched(node: Node): Uint8Array {
+  function watched(node: Node, { user }: Call): Later<Uint8Array> {
     const [first, second] = tree.backings(node);
-    if (first?.mount.source.isExclusive && !first.mount.bound && !second) return new Uint8Array();
-    throw new NineError("ENODATA", "Files may change here without an invalidation");
+    const source = first && !first.mount.bound && !second ? first.mount.source : undefined;
+    if (source?.isExclusive) return new Uint8Array();
+    // Watches are few, and only the owner reads what they report.
+    const watcher = user.standing === "owner" ? events.watcher : undefined;
+    return then(watcher && source?.watch?.(first.inner, watcher), (seconds) => {
+      if (seconds !== undefined) return new TextEncoder().encode(String(seconds));
+      throw new NineError("ENODATA", "Files may change here without an invalidation");
+    });
   }
 
   /** `node` is the file or, where a name is given, the member that the name is in. */
@@ -409,7 +415,7 @@ export function serve(tree: Tree, guard: Guard, sight: Sight, events: Events): F
       name === IDENTITY_XATTR
         ? tree.identity(node, call)
         : name === WATCHED_XATTR
-        ? watched(node)
+        ? watched(node, call)
         : then(guard.xattr(node, name, Want.READ, call), () => {
           const { mount, inner } = tree.file(node, undefined);
           if (!mount.server.getxattr) {

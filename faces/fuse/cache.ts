@@ -27,8 +27,8 @@ export class KernelCache {
   epoch = 0;
   /** Counts this mount's own changes. */
   #changes = 0;
-  /** Whether a directory is watched; undefined while the node's reports are not read. */
-  #watched: WeakMap<Inode, boolean> | undefined;
+  /** The seconds of a directory's lease, 0 where it is not watched; undefined while the node's reports are not read. */
+  #watched: WeakMap<Inode, number> | undefined;
   readonly #slots = new Slots(INVALIDATING_MAX);
   /** Directories are walked to one at a time, parents first, so that each walk starts from a fresh fid. */
   readonly #directorySlot = new Slots(1);
@@ -36,21 +36,23 @@ export class KernelCache {
 
   constructor(readonly server: FileServer<object>, readonly inodes: Inodes, readonly device: Device) {}
 
-  /** Asks the node whether it reports all changes in a directory, unless that is known. Never throws. */
+  /** Asks the node whether it reports changes in a directory, unless that is known. Never throws. */
   learn(dir: Inode, call: Call): Promise<void> | undefined {
     return this.#watched?.has(dir) === false ? this.#ask(this.#watched, dir, call) : undefined;
   }
 
-  async #ask(watched: WeakMap<Inode, boolean>, dir: Inode, call: Call): Promise<void> {
-    watched.set(dir, false);
+  async #ask(watched: WeakMap<Inode, number>, dir: Inode, call: Call): Promise<void> {
+    watched.set(dir, 0);
     try {
-      await this.server.getxattr!(dir.node, WATCHED_XATTR, call);
-      watched.set(dir, true);
+      const value = await this.server.getxattr!(dir.node, WATCHED_XATTR, call);
+      const seconds = value.length === 0 ? WATCHED_SEC : Number(new TextDecoder().decode(value));
+      if (Number.isInteger(seconds) && seconds > 0) watched.set(dir, Math.min(seconds, WATCHED_SEC));
     } catch { /* It is not watched. */ }
   }
 
-  isWatched(dir: Inode): boolean {
-    return this.#watched?.get(dir) === true;
+  /** For how many seconds what is in a directory may be cached; 0 where it is not watched. */
+  watchedSec(dir: Inode): number {
+    return this.#watched?.get(dir) ?? 0;
   }
 
   /** It is another number after anything has happened that may change attributes. */
@@ -84,8 +86,7 @@ export class KernelCache {
   /** Seconds for which the kernel may keep the inode's last name and its attributes, which were asked for in `epoch`. */
   lease(inode: Inode, epoch: number): { name: number; attr: number } {
     if (epoch !== this.epoch || isMadeUp(inode.attr)) return { name: 0, attr: 0 };
-    const secondsIn = (dir: Inode | undefined) =>
-      dir && this.#watched?.get(dir) ? WATCHED_SEC : UNWATCHED_SEC;
+    const secondsIn = (dir: Inode | undefined) => dir && this.watchedSec(dir) || UNWATCHED_SEC;
     const name = secondsIn(inode.dentries.at(-1)?.dir);
     // A change may be reported by another name of the file, which was never looked up here.
     const attr = inode.isDirectory ? secondsIn(inode) : inode.attr.nlink > 1 ? UNWATCHED_SEC : name;

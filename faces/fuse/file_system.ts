@@ -53,9 +53,9 @@ export class FileSystem {
   async lookup(dir: Inode, name: string, call: Request, retries = LOOKUP_RETRIES): Promise<Reply> {
     const { epoch } = this.cache;
     try {
-      const walking = this.server.walk(dir.node, name, call);
+      // First: a host folder is watched from that question on.
       const learning = this.cache.learn(dir, call);
-      const node = await walking;
+      const node = await this.server.walk(dir.node, name, call);
       if (learning) await learning;
       return this.entry(await this.enter({ dir, name, node }, undefined, call), epoch);
     } catch (thrown) {

@@ -34,6 +34,8 @@ export class Inode {
   changing = 0;
   /** Of a directory: how often it is open. */
   listings = 0;
+  /** Of a directory: until when the kernel may keep its listing, ms by `performance.now()`. */
+  listedUntilMs = 0;
   /** Of a directory, once it was asked: whether close(2) makes its files durable. */
   isDurable: boolean | undefined;
 

@@ -21,7 +21,7 @@ export function configuredMounts(
       const folder = resolve(home, withUserFolder(mount.host));
       const server = servers.host(folder);
       const options = { ...more, label: folder, isExportable: true, origin: folderOrigin(folder) };
-      return await namespace.mount(server, at, call, options);
+      return await namespace.mount(server, at, call, { ...options, watch: server.watch });
     }
     if ("mem" in mount) {
       const server = mem({ ...owned, ...mount.mem }) as Server;

@@ -28,7 +28,8 @@ export function data(
       if (place === undefined) return;
       if ("folder" in place) {
         const folder = { label: place.folder, isExportable: true, origin: folderOrigin(place.folder) };
-        return await namespace.mount(servers.host(place.folder), "/data", call, folder);
+        const server = servers.host(place.folder);
+        return await namespace.mount(server, "/data", call, { ...folder, watch: server.watch });
       }
       // A node that nobody asks for files is ready sooner without them, and takes less memory.
       stored.volumes.defer(place.volume);

@@ -1,4 +1,4 @@
-import { formatAddress, parseAddress } from "../../9p/mod.ts";
+import { formatAddress, parseAddress, type Watch } from "../../9p/mod.ts";
 import { host, OwnMounts } from "../../servers/host/mod.ts";
 import type { Remote } from "../../servers/remote/mod.ts";
 import { processClaim, type Users } from "../users/mod.ts";
@@ -19,13 +19,13 @@ export class FileServers {
   constructor(readonly users: Users) {}
 
   /** A folder of this machine. */
-  host(folder: string): Server {
+  host(folder: string): Server & { readonly watch: Watch } {
     const server = host(folder, { principals: this.users.principals, ownMounts: this.ownMounts });
     this.#closing.set(server as Server, async () => {
       await server.sync();
       server[Symbol.dispose]();
     });
-    return server as Server;
+    return server as Server & { watch: Watch };
   }
 
   /** The tree of another node. */

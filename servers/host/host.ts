@@ -1,15 +1,28 @@
-import { Errno, errnoOf, type FileServer, NineError, type StatFs, type U64 } from "../../9p/mod.ts";
+import {
+  canWrite,
+  Errno,
+  errnoOf,
+  type FileServer,
+  NineError,
+  O,
+  type StatFs,
+  type U64,
+  type Watch,
+  type Watcher,
+} from "../../9p/mod.ts";
 import { setattr } from "./change.ts";
 import { create, make } from "./creation.ts";
 import { fsync, read, write } from "./data.ts";
 import type { Handle } from "./handle.ts";
 import { OPEN, SIG_IGN, SIGXFSZ } from "./libc/constants.ts";
+import { Inotify } from "./libc/inotify.ts";
 import { c, errno, failure } from "./libc/libc.ts";
 import { list } from "./listing.ts";
 import { link, readlink, remove, rename, walk } from "./names.ts";
 import { closeHandle, open } from "./open.ts";
 import type { Place } from "./place.ts";
 import { type HostOptions, Tree } from "./tree.ts";
+import { type Name, Watches, watchesMax } from "./watches.ts";
 import { getxattr, listxattr, setxattr } from "./xattr.ts";
 
 /** Every function of a FileServer, and an end: disposing closes every descriptor, and nothing works afterwards. */
@@ -19,6 +32,8 @@ export type HostServer =
   & {
     /** Resolves when all that was written to the folder's filesystem is on disk. */
     sync(): Promise<void>;
+    /** Reports what other programs change, by inotify, to one watcher at a time. */
+    readonly watch: Watch<Place>;
   };
 
 /**
@@ -48,6 +63,29 @@ export function host(folder: string, options: HostOptions): HostServer {
       return operation(tree, ...args);
     };
 
+  /** `names`: all that the operation changes, which are not reported as changes by others. */
+  const changing = <A extends unknown[], R>(
+    operation: (tree: Tree, ...args: A) => R,
+    names: NoInfer<(...args: A) => Name[]>,
+  ) =>
+  (tree: Tree, ...args: A): R => {
+    const own = tree.watches && names(...args);
+    return own?.length ? tree.watches!.own(own, () => operation(tree, ...args)) : operation(tree, ...args);
+  };
+  const ownWrite = changing(write, namesOf);
+
+  function watch(tree: Tree, dir: Place, watcher: Watcher): number | undefined {
+    const fd = tree.directory(dir);
+    if (watcher.signal.aborted) return undefined;
+    if (!tree.watches) {
+      const inotify = Inotify.open();
+      if (!inotify) return undefined;
+      tree.watches = new Watches(inotify, watcher, begin(walk), options.watchesMax ?? watchesMax());
+      watcher.signal.addEventListener("abort", () => tree.stopWatching());
+    }
+    return tree.watches.watcher === watcher ? tree.watches.add(dir, fd) : undefined;
+  }
+
   return {
     hasGlobalQids: true,
 
@@ -66,30 +104,32 @@ export function host(folder: string, options: HostOptions): HostServer {
 
     walk: begin(walk),
     getattr: begin((tree, place, handle) => {
+      if (place.inode.isDir) tree.watches?.gather();
       tree.look(place, handle);
       return tree.attr(place.inode.qid());
     }),
-    setattr: begin(setattr),
+    setattr: begin(changing(setattr, namesOf)),
 
-    open: begin(open),
-    create: begin(create),
-    make: begin(make),
-    close: begin(closeHandle),
+    open: begin(changing(open, (place, flags) => flags & O.TRUNC ? namesOf(place) : [])),
+    create: begin(changing(create, (dir, name) => [[dir, name]])),
+    make: begin(changing(make, (dir, name) => [[dir, name]])),
+    close: begin(changing(closeHandle, (place, { flags }) => canWrite(flags) ? namesOf(place) : [])),
     read: (place, handle, offset, into, call) => read(tree, place, handle, offset, into, call),
     lend: (_place, handle, offset, length) => tree.windows.lend(handle, offset, length),
-    write: (place, handle, offset, data, call) => write(tree, place, handle, offset, data, call),
+    write: (place, handle, offset, data, call) => ownWrite(tree, place, handle, offset, data, call),
     list: begin(list),
     fsync: begin(fsync),
 
-    remove: begin(remove),
-    rename: begin(rename),
-    link: begin(link),
+    remove: begin(changing(remove, namesOf)),
+    rename: begin(changing(rename, (place, dir, name) => [...namesOf(place), [dir, name]])),
+    link: begin(changing(link, (_place, dir, name) => [[dir, name]])),
     readlink: begin(readlink),
     statfs: begin(statfs),
 
     getxattr: begin(getxattr),
     listxattr: begin(listxattr),
-    setxattr: begin(setxattr),
+    setxattr: begin(changing(setxattr, namesOf)),
+    watch: begin(watch),
 
     async sync() {
       descriptors.begin();
@@ -103,6 +143,11 @@ export function host(folder: string, options: HostOptions): HostServer {
     },
     [Symbol.dispose]: () => tree.close(),
   };
+}
+
+/** Where inotify reports a change of the place's file. */
+function namesOf(place: Place): Name[] {
+  return [[place.parent, place.name], [place, ""]];
 }
 
 /** Undefined where the folder has gone. syncfs(2) refuses the O_PATH descriptors that places have. */

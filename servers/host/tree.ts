@@ -18,6 +18,7 @@ import { stat, statAt, statFd } from "./libc/statx.ts";
 import { Listings } from "./listing.ts";
 import { type Place, Places } from "./place.ts";
 import type { OwnMounts } from "./own_mounts.ts";
+import type { Watches } from "./watches.ts";
 import { Windows } from "./windows.ts";
 
 export interface HostOptions {
@@ -33,6 +34,8 @@ export interface HostOptions {
   readonly placesMax?: number;
   /** Bound on entries of all cached directory listings together; 200,000. */
   readonly listedMax?: number;
+  /** Bound on watched directories; a quarter of fs.inotify.max_user_watches. */
+  readonly watchesMax?: number;
 }
 
 const folderPath = new Uint8Array(new ArrayBuffer(PATH_MAX));
@@ -50,6 +53,8 @@ export class Tree {
   readonly handles = new Set<Handle>();
   readonly windows = new Windows();
   readonly root: Place;
+  /** While a client caches. */
+  watches: Watches | undefined;
   readonly #ownMounts: OwnMounts | undefined;
   /** /proc/self/fd, where the name `N` opens anew exactly the inode that descriptor N stands for. */
   #proc: number;
@@ -64,7 +69,10 @@ export class Tree {
     this.places = new Places(
       this.inodes,
       options.placesMax ?? 16_384,
-      (place) => this.descriptors.release(place),
+      (place) => {
+        this.descriptors.release(place);
+        if (place.counted && place.inode.places === 1) this.watches?.remove(place.inode);
+      },
     );
     const fd = this.descriptors.openFolder();
     this.root = this.places.addRoot(this.inodes.intern(fd, DOT));
@@ -215,7 +223,13 @@ export class Tree {
     return this.#lastGroup;
   }
 
+  stopWatching(): void {
+    this.watches?.close();
+    this.watches = undefined;
+  }
+
   close(): void {
+    this.stopWatching();
     for (const handle of this.handles) {
       c.close(handle.fd);
       handle.fd = -1;

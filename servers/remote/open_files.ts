@@ -58,8 +58,17 @@ export class OpenFiles {
     );
   }
 
-  read(handle: Handle, offset: number, most: number, signal: AbortSignal): Promise<Uint8Array> {
-    return this.use(handle, signal, (file) => file.readBytes(offset, most, signal), inPlace(handle));
+  read(
+    handle: Handle,
+    offset: number,
+    into: Uint8Array,
+    { signal, keepsData }: CachingCall,
+  ): Promise<Uint8Array> {
+    const most = into.byteLength;
+    const read = keepsData
+      ? async (file: RemoteFile) => into.subarray(0, await file.read(offset, into, signal))
+      : (file: RemoteFile) => file.readBytes(offset, most, signal);
+    return this.use(handle, signal, read, inPlace(handle));
   }
 
   write(

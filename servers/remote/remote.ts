@@ -232,7 +232,7 @@ export function remote(to: Address | string | Client | Connect, options: RemoteO
     },
     close: (_place, handle, { signal }) => files.close(handle, signal),
 
-    read: (_place, handle, offset, into, { signal }) => files.read(handle, offset, into.byteLength, signal),
+    read: (_place, handle, offset, into, call) => files.read(handle, offset, into, call),
     write: (_place, handle, offset, data, call) => files.write(handle, offset, data, call),
     list: (dir, handle, cookie, max, _withAttr, { signal }) => {
       if (dir === known!.root && !link.isConnected) throw link.absent();

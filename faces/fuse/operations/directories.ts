@@ -70,9 +70,13 @@ export function directoryOperations(fs: FileSystem): Operations {
 
   /** The kernel keeps the listing of a watched directory for as long as each open finds the directory unchanged. */
   async function cacheFlags(dir: Inode, call: Call): Promise<number> {
-    if (!fs.cache.isWatched(dir)) return 0;
+    const seconds = fs.cache.watchedSec(dir);
+    if (seconds === 0) return 0;
     const attr = await fs.getattr(dir, undefined, call);
+    // A new listing renews the leases of all its names at once.
+    if (performance.now() > dir.listedUntilMs) dir.pagesOf = undefined;
     const isRight = fs.cache.revalidate(dir, attr);
+    if (!isRight) dir.listedUntilMs = performance.now() + seconds * 1000;
     // An older listing that is still being read would fill the cache again.
     if (!isRight && dir.listings > 0) dir.pagesOf = undefined;
     return isRight ? Fopen.CACHE_DIR | Fopen.KEEP_CACHE : dir.listings > 0 ? 0 : Fopen.CACHE_DIR;
@@ -94,7 +98,10 @@ export function directoryOperations(fs: FileSystem): Operations {
   async function read(request: Request, dir: Inode, isPlus: boolean): Promise<Reply> {
     const { fh, offset, size } = request.take(abi.read_in);
     const listing = listings.get(fh);
-    if (offset === 0 || !listing.entries) listing.entries = await list(dir, request);
+    if (offset === 0 || !listing.entries) {
+      // The attributes that go with the names get the longer lease only once that is known.
+      [, listing.entries] = await Promise.all([fs.cache.learn(dir, request), list(dir, request)]);
+    }
     const page: { entry: Listed; name: Uint8Array }[] = [];
     let room = size;
     for (let at = offset; at < listing.entries.length; at++) {

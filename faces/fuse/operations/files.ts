@@ -1,5 +1,6 @@
 import {
   type Attr,
+  type CachingCall,
   type Call,
   DURABLE_XATTR,
   Errno,
@@ -9,10 +10,11 @@ import {
   reasonOf,
   S,
 } from "../../../9p/mod.ts";
+import { Buffers } from "../buffers.ts";
 import { isMadeUp, isStream } from "../cache.ts";
 import { type FileSystem, isGone, type Operations, stale } from "../file_system.ts";
 import { type Inode, isSameFile } from "../inodes.ts";
-import { abi, Fopen, Fuse, IO_BYTES_MAX } from "../kernel/abi.ts";
+import { abi, Fopen, Fuse } from "../kernel/abi.ts";
 import { type Reply, type Request, UNINTERRUPTED } from "../kernel/request.ts";
 import { OpenFile } from "../open_file.ts";
 import { ReadAhead } from "../read_ahead.ts";
@@ -20,11 +22,12 @@ import { creationOf, handOver, isGuest } from "./creation.ts";
 
 /** The flags that are the server's affair. For O_SYNC the kernel sends FSYNC, but not with direct I/O. */
 const OPEN_FLAGS = O.ACCMODE | O.TRUNC | O.APPEND | O.SYNC | O.DSYNC;
+const AHEAD: CachingCall = { ...UNINTERRUPTED, keepsData: true };
 
 /** Opening, reading, writing and closing regular files. */
 export function fileOperations(fs: FileSystem, log: (message: string) => void): Operations {
   const { server, files, cache } = fs;
-  const scratch = new Uint8Array(IO_BYTES_MAX);
+  const buffers = new Buffers();
 
   function opened(file: OpenFile, attr: Attr, isStored: boolean): Reply {
     file.isStream = !isStored && isStream(attr);
@@ -34,20 +37,24 @@ export function fileOperations(fs: FileSystem, log: (message: string) => void): 
     const open_flags = (cache.revalidate(file.inode, attr) ? Fopen.KEEP_CACHE : 0) |
       (file.isDirect ? Fopen.DIRECT_IO : 0);
     if (!file.isDirect && (file.flags & O.ACCMODE) === O.RDONLY) {
-      file.ahead = new ReadAhead(file.inode, (offset, count) => read(file, offset, count, UNINTERRUPTED));
+      file.ahead = new ReadAhead(
+        file.inode,
+        (offset, count) => read(file, offset, new Uint8Array(count), AHEAD),
+      );
       if (!(open_flags & Fopen.KEEP_CACHE)) file.ahead.start();
     }
     return (out) => out.put(abi.open_out, { fh: files.add(file), open_flags });
   }
 
+  /** The bytes may be a part of `into`. */
   async function read(
     { node, handle }: OpenFile,
     offset: number,
-    count: number,
+    into: Uint8Array,
     call: Call,
   ): Promise<Uint8Array> {
-    const read = server.read(node, handle, offset, scratch.subarray(0, count), call);
-    return typeof read === "number" ? scratch.slice(0, read) : await read;
+    const read = server.read(node, handle, offset, into, call);
+    return typeof read === "number" ? into.subarray(0, read) : await read;
   }
 
   /** The kernel hands no error of RELEASE to the program. */
@@ -135,21 +142,25 @@ export function fileOperations(fs: FileSystem, log: (message: string) => void): 
       const { fh, offset, size } = request.take(abi.read_in);
       const file = files.get(fh);
       const { isStream, end, ahead } = file;
-      const pieces: Uint8Array[] = [];
+      const into = buffers.take(size);
+      let done = 0;
       // To the kernel a short read is the end of the file; to 9P it is not.
-      for (let done = 0; done < size;) {
+      while (done < size) {
         let piece = await ahead?.take(offset + done, size - done, request);
         if (!piece) {
           const beganMs = performance.now();
-          piece = await read(file, offset + done, size - done, request);
+          piece = await read(file, offset + done, into.subarray(done), request);
           ahead?.took(performance.now() - beganMs);
         }
-        pieces.push(piece);
+        if (piece.buffer !== into.buffer) into.set(piece, done);
         done += piece.length;
         const isAtEnd = end?.writes === inode.writes && end.offset === offset + done;
         if (piece.length === 0 || isStream || isAtEnd) break;
       }
-      return (out) => pieces.forEach((piece) => out.data(piece));
+      return (out) => {
+        out.data(into.subarray(0, done));
+        buffers.giveBack(into);
+      };
     },
 
     async WRITE(request, inode) {

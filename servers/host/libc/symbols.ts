@@ -52,6 +52,16 @@ export const SYMBOLS = {
   munmap: { parameters: ["pointer", "usize"], result: "i32" },
   /** `int poll(struct pollfd *fds, nfds_t nfds, int timeout);` */
   poll: { parameters: ["buffer", "usize", "i32"], result: "i32" },
+  /** poll on a thread of its own. */
+  pollApart: { name: "poll", parameters: ["buffer", "usize", "i32"], result: "i32", nonblocking: true },
+  /** `int eventfd(unsigned initval, int flags);` */
+  eventfd: { parameters: ["u32", "i32"], result: "i32" },
+  /** `int inotify_init1(int flags);` */
+  inotify_init1: { parameters: ["i32"], result: "i32" },
+  /** `int inotify_add_watch(int fd, const char *pathname, uint32_t mask);` */
+  inotify_add_watch: { parameters: ["i32", "buffer", "u32"], result: "i32" },
+  /** `int inotify_rm_watch(int fd, int wd);` */
+  inotify_rm_watch: { parameters: ["i32", "i32"], result: "i32" },
   /** `syscall(SYS_getdents64, int fd, void *dirp, size_t count);` */
   getdents64: { name: "syscall", parameters: ["i32", "i32", "buffer", "usize"], result: "i32" },
   /** `off_t lseek(int fd, off_t offset, int whence);` */

@@ -54,5 +54,8 @@ for (const way of ["fuse", "in-process"] as const) {
     for (const kind of KINDS) {
       await sh('exec python3 "$@"', INOTIFY, `${one.directory}/${kind}`, `${two.directory}/${kind}`);
     }
+    // Also for programs that do not go through the node, once the folder was looked into.
+    await sh('mkdir "$1/direct"; ls "$2/host/direct"', rig.hostFolder, one.directory);
+    await sh('exec python3 "$@"', INOTIFY, `${one.directory}/host/direct`, `${rig.hostFolder}/direct`);
   });
 }

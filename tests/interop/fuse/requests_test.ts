@@ -30,6 +30,22 @@ interopTest("fuse: requests to the node", rigMissing(), async (t) => {
     assert.equal(await inMount("ls volume"), "f\ng");
   });
 
+  await t.step(
+    "files of a host folder are not asked for again until another program changes them",
+    async () => {
+      const stat = "stat -c %s 1 2 3 4 5 6 7 8";
+      await sh('cd "$1"; mkdir d; cd d; touch 1 2 3 4 5 6 7 8', rig.hostFolder);
+      await inMount(`cd host/d; ls; ${stat}; sleep 1.2`);
+      // The way there is asked for: the folder's path may lead elsewhere by now.
+      assert.ok(await count("Rgetattr", `cd host/d; ${stat}`) < 8);
+      await sh('cd "$1/d"; echo more >>1; rm 2; echo replaced >new; mv new 3', rig.hostFolder);
+      const began = performance.now();
+      const shows = async () => await inMount("cd host/d; stat -c %s 1 2 3 2>/dev/null || true") === "5\n9";
+      await until(shows, "the changes show");
+      assert.ok(performance.now() - began < 50_000, "before the lease ends");
+    },
+  );
+
   await t.step("requests behind a failed walk leave no errors of their own", async () => {
     await inMount("test ! -e volume/absent");
     const errors = await rig.lux9("cat", "/log/errors");

@@ -1,0 +1,168 @@
+import { setTimeout as sleep } from "node:timers/promises";
+import type { Invalidation, Later, Watcher } from "../../9p/mod.ts";
+import type { Inode } from "./inode.ts";
+import { OVERLAYFS_SUPER_MAGIC } from "./libc/constants.ts";
+import { IN, type Inotify, type InotifyEvent } from "./libc/inotify.ts";
+import type { Place } from "./place.ts";
+
+/** A name in a directory; the empty one stands for the directory itself. */
+export type Name = readonly [dir: Place, name: string];
+
+/** inotify misses stores to a mapping, new hard links and new mounts. So clients ask again after this time, as those of NFS do, s. */
+const LEASE_SEC = 60;
+/** No event tells that the folder's path leads to another folder, s. */
+const ROOT_LEASE_SEC = 1;
+/** statfs(2) f_type of file systems that only this kernel changes: ext2 to ext4, XFS, Btrfs, F2FS, ZFS, tmpfs, overlayfs. */
+const LOCAL_MAGICS = new Set([
+  0xef53,
+  0x58465342,
+  0x9123683e,
+  0xf2f52010,
+  0x2fc12fc1,
+  0x1021994,
+  OVERLAYFS_SUPER_MAGIC,
+]);
+const OF_NAMES = IN.CREATE | IN.DELETE | IN.MOVED_FROM | IN.MOVED_TO;
+const OF_FILES = IN.MODIFY | IN.ATTRIB;
+/** Changes are gathered for so long, ms. */
+const GATHER_MS = 10;
+/** More at once are reported as a change of everything. */
+const GATHERED_MAX = 4096;
+
+interface Watched {
+  readonly place: Place;
+  /** The root's place gets another one when the folder is replaced. */
+  readonly inode: Inode;
+}
+
+interface Change extends Watched {
+  readonly name: string;
+  mask: number;
+}
+
+/** The directories of a folder in which changes by other programs are reported to one watcher. */
+export class Watches {
+  readonly #inotify: Inotify;
+  readonly #byWd = new Map<number, Watched>();
+  readonly #byInode = new Map<Inode, number>();
+  readonly #gathered = new Map<string, Change>();
+  #hasOverflowed = false;
+  #reporting: ReturnType<typeof setTimeout> | undefined;
+  /** The server has changed something since the last look at the events. */
+  #isBusy = false;
+  #isClosed = false;
+
+  /** `walk` finds the file that has a name. At most `sizeMax` directories are watched. */
+  constructor(
+    inotify: Inotify,
+    readonly watcher: Watcher,
+    readonly walk: (dir: Place, name: string) => Later<Place>,
+    readonly sizeMax: number,
+  ) {
+    this.#inotify = inotify;
+    this.#follow();
+  }
+
+  /** Watches the directory that `fd` stands for. Returns for how many seconds a client may cache it; undefined where it is not watched. */
+  add(place: Place, fd: number): number | undefined {
+    const { inode } = place;
+    if (!LOCAL_MAGICS.has(inode.device.magic)) return undefined;
+    if (!this.#byInode.has(inode) && this.#byInode.size >= this.sizeMax) return undefined;
+    const wd = this.#inotify.add(fd, OF_NAMES | OF_FILES | IN.CLOSE_WRITE | IN.ONLYDIR | IN.EXCL_UNLINK);
+    if (wd < 0) return undefined;
+    this.#byWd.set(wd, { place, inode });
+    this.#byInode.set(inode, wd);
+    return place.isRoot ? ROOT_LEASE_SEC : LEASE_SEC;
+  }
+
+  /** No client knows the directory any more. */
+  remove(inode: Inode): void {
+    const wd = this.#byInode.get(inode);
+    if (wd === undefined) return;
+    this.#inotify.remove(wd);
+    this.#byInode.delete(inode);
+    this.#byWd.delete(wd);
+  }
+
+  /** Runs a change by the server itself. inotify does not say who caused an event: so those for these names meanwhile are left out. */
+  own<T>(names: readonly Name[], change: () => T): T {
+    this.#isBusy = true;
+    this.gather();
+    try {
+      return change();
+    } finally {
+      this.#inotify.read((event) => {
+        const isOwn = ([dir, name]: Name) => name === event.name && this.#byInode.get(dir.inode) === event.wd;
+        if (event.mask & IN.IGNORED || !names.some(isOwn)) this.#note(event);
+      });
+    }
+  }
+
+  /** Takes the events that are there. A directory has a new version after each change of its names, even within one tick of the clock. */
+  gather(): void {
+    this.#inotify.read(this.#note);
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    clearTimeout(this.#reporting);
+    this.#inotify.close();
+  }
+
+  async #follow(): Promise<void> {
+    while (!this.#isClosed) {
+      // Each change by the server would wake the waiting thread.
+      if (!this.#isBusy) await this.#inotify.wait();
+      if (this.#isClosed) return;
+      this.#isBusy = false;
+      this.gather();
+      await sleep(GATHER_MS, undefined, { ref: false });
+    }
+  }
+
+  readonly #note = ({ wd, mask, name }: InotifyEvent): void => {
+    const watched = this.#byWd.get(wd);
+    if (watched && mask & IN.IGNORED) {
+      this.#byInode.delete(watched.inode);
+      return void this.#byWd.delete(wd);
+    }
+    if (watched && mask & OF_NAMES) watched.inode.changed();
+    if (mask & IN.Q_OVERFLOW || this.#gathered.size >= GATHERED_MAX) this.#hasOverflowed = true;
+    else if (watched && name !== undefined) {
+      const key = `${wd}/${name}`;
+      this.#gathered.set(key, { ...watched, name, mask: mask | (this.#gathered.get(key)?.mask ?? 0) });
+    } else return;
+    this.#reporting ??= setTimeout(() => this.#report(), GATHER_MS);
+  };
+
+  async #report(): Promise<void> {
+    const [changes, hasOverflowed] = [[...this.#gathered.values()], this.#hasOverflowed];
+    this.#gathered.clear();
+    this.#hasOverflowed = false;
+    this.#reporting = undefined;
+    if (hasOverflowed) return this.watcher.invalidate({});
+    for (const change of changes) this.watcher.invalidate(await this.#invalidationOf(change));
+  }
+
+  async #invalidationOf({ place, inode, name, mask }: Change): Promise<Invalidation> {
+    const dir = inode.path;
+    if (name === "") return { file: dir };
+    if (mask & OF_NAMES) return { dir, name };
+    try {
+      const file = (await this.walk(place, name)).inode.path;
+      // A close ends what was stored to a mapping, if anything was: it is no change that programs should hear of.
+      return mask & OF_FILES ? { file, dir, name } : { file };
+    } catch {
+      return { dir, name };
+    }
+  }
+}
+
+/** A quarter of the watches that the user may have: editors need theirs. */
+export function watchesMax(): number {
+  try {
+    return Number(Deno.readTextFileSync("/proc/sys/fs/inotify/max_user_watches")) / 4;
+  } catch {
+    return 2048;
+  }
+}
