@@ -1,4 +1,5 @@
 /** Real programs on Lux9's own mount, served by the daemon and by the node. */
+import { amount } from "../../amount.ts";
 import { computedHere } from "../computed.ts";
 import { SMALL } from "../flows/computed_data.ts";
 import { flowsHere, SHORT } from "../flows/flows.ts";
@@ -9,6 +10,7 @@ import { KINDS, Rig, rigMissing, sh } from "./rig.ts";
 const FLOWS_MS_MAX = 300_000;
 const CALLS = new URL("calls.py", import.meta.url).pathname;
 const INOTIFY = new URL("inotify.py", import.meta.url).pathname;
+const HOST_CHANGES = new URL("host_changes.py", import.meta.url).pathname;
 const only = Deno.env.get("LUX9_TEST_FLOW");
 const noRoot = Deno.uid() === 0 ? undefined : "needs root, to be several users";
 
@@ -58,4 +60,16 @@ for (const way of ["fuse", "in-process"] as const) {
     await sh('mkdir "$1/direct"; ls "$2/host/direct"', rig.hostFolder, one.directory);
     await sh('exec python3 "$@"', INOTIFY, `${one.directory}/host/direct`, `${rig.hostFolder}/direct`);
   });
+
+  interopTest(
+    `${way}: caches follow what programs do directly in a host folder`,
+    rigMissing("python3"),
+    async () => {
+      await using rig = await Rig.start();
+      await using one = await mount(rig);
+      const folders = [`${rig.hostFolder}/d`, `${one.directory}/host/d`];
+      await Deno.mkdir(folders[0]);
+      await sh('exec python3 "$@"', HOST_CHANGES, ...folders, "1", `${amount(60, 400)}`);
+    },
+  );
 }
