@@ -72,7 +72,7 @@ export function host(folder: string, options: HostOptions): HostServer {
     const own = tree.watches && names(...args);
     return own?.length ? tree.watches!.own(own, () => operation(tree, ...args)) : operation(tree, ...args);
   };
-  const ownWrite = changing(write, namesOf);
+  const ownWrite = changing(write, eventNamesOf);
 
   function watch(tree: Tree, dir: Place, watcher: Watcher): number | undefined {
     const fd = tree.directory(dir);
@@ -108,27 +108,27 @@ export function host(folder: string, options: HostOptions): HostServer {
       tree.look(place, handle);
       return tree.attr(place.inode.qid());
     }),
-    setattr: begin(changing(setattr, namesOf)),
+    setattr: begin(changing(setattr, eventNamesOf)),
 
-    open: begin(changing(open, (place, flags) => flags & O.TRUNC ? namesOf(place) : [])),
+    open: begin(changing(open, (place, flags) => flags & O.TRUNC ? eventNamesOf(place) : [])),
     create: begin(changing(create, (dir, name) => [[dir, name]])),
     make: begin(changing(make, (dir, name) => [[dir, name]])),
-    close: begin(changing(closeHandle, (place, { flags }) => canWrite(flags) ? namesOf(place) : [])),
+    close: begin(changing(closeHandle, (place, { flags }) => canWrite(flags) ? eventNamesOf(place) : [])),
     read: (place, handle, offset, into, call) => read(tree, place, handle, offset, into, call),
     lend: (_place, handle, offset, length) => tree.windows.lend(handle, offset, length),
     write: (place, handle, offset, data, call) => ownWrite(tree, place, handle, offset, data, call),
     list: begin(list),
     fsync: begin(fsync),
 
-    remove: begin(changing(remove, namesOf)),
-    rename: begin(changing(rename, (place, dir, name) => [...namesOf(place), [dir, name]])),
+    remove: begin(changing(remove, eventNamesOf)),
+    rename: begin(changing(rename, (place, dir, name) => [...eventNamesOf(place), [dir, name]])),
     link: begin(changing(link, (_place, dir, name) => [[dir, name]])),
     readlink: begin(readlink),
     statfs: begin(statfs),
 
     getxattr: begin(getxattr),
     listxattr: begin(listxattr),
-    setxattr: begin(changing(setxattr, namesOf)),
+    setxattr: begin(changing(setxattr, eventNamesOf)),
     watch: begin(watch),
 
     async sync() {
@@ -146,7 +146,7 @@ export function host(folder: string, options: HostOptions): HostServer {
 }
 
 /** Where inotify reports a change of the place's file. */
-function namesOf(place: Place): Name[] {
+function eventNamesOf(place: Place): Name[] {
   return [[place.parent, place.name], [place, ""]];
 }
 

@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Invalidation, Later, Watcher } from "../../9p/mod.ts";
 import type { Inode } from "./inode.ts";
-import { OVERLAYFS_SUPER_MAGIC } from "./libc/constants.ts";
+import { DISK_MAGICS, OVERLAYFS_SUPER_MAGIC, TMPFS_MAGIC, ZFS_SUPER_MAGIC } from "./libc/constants.ts";
 import { IN, type Inotify, type InotifyEvent } from "./libc/inotify.ts";
 import type { Place } from "./place.ts";
 
@@ -12,16 +12,8 @@ export type Name = readonly [dir: Place, name: string];
 const LEASE_SEC = 60;
 /** No event tells that the folder's path leads to another folder, s. */
 const ROOT_LEASE_SEC = 1;
-/** statfs(2) f_type of file systems that only this kernel changes: ext2 to ext4, XFS, Btrfs, F2FS, ZFS, tmpfs, overlayfs. */
-const LOCAL_MAGICS = new Set([
-  0xef53,
-  0x58465342,
-  0x9123683e,
-  0xf2f52010,
-  0x2fc12fc1,
-  0x1021994,
-  OVERLAYFS_SUPER_MAGIC,
-]);
+/** statfs(2) f_type of file systems that only this kernel changes. */
+const LOCAL_MAGICS = new Set([...DISK_MAGICS, ZFS_SUPER_MAGIC, TMPFS_MAGIC, OVERLAYFS_SUPER_MAGIC]);
 const OF_NAMES = IN.CREATE | IN.DELETE | IN.MOVED_FROM | IN.MOVED_TO;
 const OF_FILES = IN.MODIFY | IN.ATTRIB;
 /** Changes are gathered for so long, ms. */

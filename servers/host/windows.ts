@@ -1,6 +1,6 @@
 import { Errno, type Lent, NineError } from "../../9p/mod.ts";
 import type { Handle } from "./handle.ts";
-import { MAP_SHARED, PROT_READ } from "./libc/constants.ts";
+import { DISK_MAGICS, MAP_SHARED, PROT_READ } from "./libc/constants.ts";
 import { c, errno } from "./libc/libc.ts";
 import { stat, statFd } from "./libc/statx.ts";
 
@@ -10,7 +10,7 @@ import { stat, statFd } from "./libc/statx.ts";
  * it may show what the server had before; on tmpfs the look at a hole makes the page that is missing, and whoever may
  * read a file could fill the memory.
  */
-const COHERENT_MAGICS = new Set([0xef53, 0x58465342, 0x9123683e, 0xf2f52010]);
+const COHERENT_MAGICS = new Set(DISK_MAGICS);
 /** What is mapped at once, and what a read may reach beyond it, bytes: whole pages. */
 const WINDOW_BYTES = 4 * 1024 * 1024;
 const BEYOND_BYTES = 256 * 1024;

@@ -50,11 +50,16 @@ export const SIGXFSZ = 25;
 export const SIG_IGN = 1;
 export const PROT_READ = 1;
 export const MAP_SHARED = 1;
+export const POLLIN = 0x01;
 export const POLLERR = 0x08;
 export const POLLHUP = 0x10;
 /** utimensat(2): tv_nsec for "now" and for "leave it". */
 export const UTIME_NOW = 0x3fffffff;
 export const UTIME_OMIT = 0x3ffffffe;
+/** statfs(2) f_type of ext2 to ext4, XFS, Btrfs and F2FS. */
+export const DISK_MAGICS = [0xef53, 0x58465342, 0x9123683e, 0xf2f52010];
+export const ZFS_SUPER_MAGIC = 0x2fc12fc1;
+export const TMPFS_MAGIC = 0x01021994;
 /** statfs(2) f_type of overlayfs. */
 export const OVERLAYFS_SUPER_MAGIC = 0x794c7630;
 /** Longest path or symlink target that the kernel takes, with its NUL. */

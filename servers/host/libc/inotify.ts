@@ -1,5 +1,5 @@
 import { nameOfBytes } from "../../../9p/mod.ts";
-import { OPEN } from "./constants.ts";
+import { OPEN, POLLIN } from "./constants.ts";
 import { procfd } from "./cstring.ts";
 import { c } from "./libc.ts";
 
@@ -25,7 +25,6 @@ export interface InotifyEvent {
   readonly name: string | undefined;
 }
 
-const POLLIN = 1;
 /** `struct inotify_event { int wd; u32 mask; u32 cookie; u32 len; char name[len]; }` */
 const HEADER_BYTES = 16;
 const EVENT_BYTES_MAX = HEADER_BYTES + 256;
