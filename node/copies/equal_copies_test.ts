@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { until } from "../../tests/slowness.ts";
+import { flipStored } from "../../state/simulated/damaged_pack.ts";
 import type { VolumeStore } from "../../state/volume/mod.ts";
 import { verify } from "../../state/worker/mod.ts";
 import { duplexPair } from "./_duplex_pair.ts";
@@ -111,12 +112,7 @@ Deno.test("contents that are found to be damaged when somebody reads them come f
     connect(nodes, 0, 1);
     put(a, "file", noise(50_000, 9));
     await until("the other has it", () => names(b).includes("file"));
-    const pack = [...Deno.readDirSync(`${folders[1]}/packs`)].map(({ name }) => name).sort().at(-1);
-    {
-      using file = Deno.openSync(`${folders[1]}/packs/${pack}`, { read: true, write: true });
-      file.seekSync(-100, Deno.SeekMode.End);
-      file.writeSync(new Uint8Array(8));
-    }
+    flipStored(folders[1], noise(50_000, 9));
     const read = () => {
       try {
         return get(b, "file");

@@ -3,6 +3,7 @@ import { assertBytes } from "../../tests/assert_bytes.ts";
 import { S } from "../../9p/mod.ts";
 import { VolumeStore } from "../volume/mod.ts";
 import { carry } from "../simulated/carry_exchange.ts";
+import { flipStored } from "../simulated/damaged_pack.ts";
 import { copyFolder } from "../simulated/folder_exchange.ts";
 import { verify } from "../worker/mod.ts";
 
@@ -142,10 +143,7 @@ Deno.test("a damaged chunk is healed from the other copy", async () => {
     await a.caughtUp();
     await carry(await a.exchange(), await b.exchange());
     assertBytes(get(b, "file")!, bytes);
-    const pack = [...Deno.readDirSync(`${folders[1]}/packs`)].map(({ name }) => name).sort().at(-1);
-    using file = Deno.openSync(`${folders[1]}/packs/${pack}`, { read: true, write: true });
-    file.seekSync(-100, Deno.SeekMode.End);
-    file.writeSync(new Uint8Array(8));
+    flipStored(folders[1], bytes);
     assert.match(verify(folders[1]).problems.join(), /is damaged/);
     const { b: told } = await carry(await a.exchange(), await b.exchange(), { wish: { heals: true } });
     assert.ok("summary" in told && told.summary.received.chunks === 1, JSON.stringify(told));
@@ -161,17 +159,9 @@ Deno.test("what no copy can heal is told", async () => {
     put(a, "file", bytes);
     await a.caughtUp();
     await carry(await a.exchange(), await b.exchange());
-    const damage = (bytes: Uint8Array) => {
-      for (const folder of folders.slice(0, 2)) {
-        const pack = [...Deno.readDirSync(`${folder}/packs`)].map(({ name }) => name).sort().at(-1);
-        using file = Deno.openSync(`${folder}/packs/${pack}`, { read: true, write: true });
-        file.seekSync(-100, Deno.SeekMode.End);
-        file.writeSync(bytes);
-      }
-    };
-    damage(new Uint8Array(8));
+    for (const folder of folders) flipStored(folder, bytes);
     const { b: told } = await carry(await a.exchange(), await b.exchange(), { wish: { heals: true } });
     assert.ok("summary" in told && told.summary.absent === 1, JSON.stringify(told));
-    damage(bytes.subarray(-100, -92));
+    for (const folder of folders) flipStored(folder, bytes);
   });
 });

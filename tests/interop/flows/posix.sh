@@ -128,19 +128,13 @@ extended_attributes() {
 }
 
 file_locks() {
-  flock lock sleep 2 &
-  sleep 0.7
-  if flock -n lock true; then return 1; fi
-  wait
+  same "$(flock lock flock -n -E 42 lock true || echo $?)" 42
   flock -n lock true
   # flock(2), unlike fcntl(2), locks whatever the descriptor was opened for.
   (
     flock -n 9
-    sleep 1
-  ) 9<lock &
-  sleep 0.4
-  if flock -n lock true; then return 1; fi
-  wait
+    if flock -n lock true; then exit 1; fi
+  ) 9<lock
 }
 
 file_system_numbers() {

@@ -32,11 +32,9 @@ appended_from_two_clients() {
 }
 
 locked_here_refused_there() {
-  flock lock sleep 2 &
-  sleep 0.7
-  if flock -n "$OTHER/$name/lock" true; then return 1; fi
-  wait
-  flock -n "$OTHER/$name/lock" true
+  same "$(flock lock flock -n -E 42 "$OTHER/$name/lock" true || echo $?)" 42
+  # Linux tells a FUSE daemon of the last close after the program has gone on.
+  flock -w 60 "$OTHER/$name/lock" true
 }
 
 if [ -n "$OTHER" ]; then
