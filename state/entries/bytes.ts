@@ -25,6 +25,7 @@ export function compareTimes(a: Time, b: Time): number {
 
 const encoder = new TextEncoder();
 const decoder = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
+const SHORT_BYTES = 13;
 /** Packed values are short; one that is longer gets a buffer of its own. */
 const room = new Uint8Array(4096);
 const authorRoom = new Uint8Array(AUTHOR_BYTES);
@@ -144,6 +145,12 @@ export class Unpacker {
 
   text(max: number): string {
     const bytes = this.#view(this.number(max));
+    // As in packing, a call of the decoder costs more than a short text in ASCII.
+    if (bytes.length < SHORT_BYTES) {
+      let text = "";
+      for (let i = 0; i < bytes.length && bytes[i] < 0x80; i++) text += String.fromCharCode(bytes[i]);
+      if (text.length === bytes.length) return text;
+    }
     try {
       return decoder.decode(bytes);
     } catch {
@@ -174,6 +181,11 @@ export class Unpacker {
   /** What is left. */
   rest(): Uint8Array {
     return this.raw(this.#bytes.length - this.#at);
+  }
+
+  /** The same as a view, not as a copy. */
+  restView(): Uint8Array {
+    return this.#view(this.#bytes.length - this.#at);
   }
 
   end(): void {

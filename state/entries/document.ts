@@ -8,10 +8,10 @@ import type { Key } from "./key.ts";
  */
 export interface TreeDocument {
   readonly id: DocId;
-  /** How many keys there are, about: what is set again within one change may count twice. */
+  /** How many keys there are. */
   readonly size: number;
-  /** How often keys were set, ever: what is beyond the number of keys is history. */
-  readonly operations: number;
+  /** How often keys were set, ever: what is beyond the number of keys is history. A saved document may have less of that, so whoever loads one puts the count back. */
+  operations: number;
   keys(): string[];
   /** The values of a key, in no order; none where it is not there. A value that is no bytes comes as no bytes at all. */
   get(key: Key): readonly Uint8Array[];

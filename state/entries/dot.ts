@@ -16,14 +16,14 @@ export function packValue(payload: Uint8Array, node: NodeId, { author, number }:
   return new Packer().stamp({ at: number, author }, creatorOf(node)).raw(payload).take();
 }
 
-/** Throws Malformed for what packValue would not have written. */
+/** Throws Malformed for what packValue would not have written. The payload is a view of the value. */
 export function unpackValue(
   value: Uint8Array,
   node: NodeId,
 ): { readonly dot: Dot; readonly payload: Uint8Array } {
   const unpacker = new Unpacker(value);
   const { at, author } = unpacker.stamp(creatorOf(node));
-  return { dot: { author, number: at }, payload: unpacker.rest() };
+  return { dot: { author, number: at }, payload: unpacker.restView() };
 }
 
 export function payloadOf(value: Uint8Array, node: NodeId): Uint8Array {

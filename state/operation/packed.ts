@@ -1,3 +1,4 @@
+import { crc32 } from "node:zlib";
 import { NineError } from "../../9p/mod.ts";
 
 const utf8 = new TextEncoder();
@@ -68,6 +69,12 @@ export class Packer {
   /** What was written: a view that dies with the next `begin`. */
   packed(): Uint8Array<ArrayBuffer> {
     return this.#bytes.subarray(0, this.#length);
+  }
+
+  /** The same view, with a CRC-32 of all other bytes in the first four. */
+  sealed(): Uint8Array<ArrayBuffer> {
+    this.#view.setUint32(0, crc32(this.#bytes.subarray(4, this.#length)), true);
+    return this.packed();
   }
 
   #ensure(count: number): void {

@@ -131,7 +131,7 @@ export class IndexWriter {
   }
 
   addNode(row: NodeRow, id: string): void {
-    const held = this.#hold(row.ino);
+    const held = this.#hold(row.ino, row.ino > this.#lastIno);
     held.row = row;
     held.id = id;
     held.isChanged = true;
@@ -155,7 +155,7 @@ export class IndexWriter {
   changeVersion(ino: number): NodeRow | undefined {
     const held = this.#hold(ino);
     if (held.row === undefined) return undefined;
-    if (held.isVersion) held.passed.push(packNode(held.row));
+    if (held.isVersion) held.passed.push(packNode(held.row).slice());
     held.isVersion = held.isChanged = true;
     return held.row;
   }
@@ -263,10 +263,10 @@ export class IndexWriter {
     if ((this.#inos.get(id) ?? ino) === ino) this.#inos.set(id, undefined);
   }
 
-  #hold(ino: number): Held {
+  #hold(ino: number, isNew = false): Held {
     let held = this.#held.get(ino);
     if (held === undefined) {
-      const found = this.#sql.node.get(ino) as
+      const found = isNew ? undefined : this.#sql.node.get(ino) as
         | { id: string; since: number; data: Uint8Array }
         | undefined;
       held = {

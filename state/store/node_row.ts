@@ -33,16 +33,14 @@ export interface NodeRow {
 
 const packer = new Packer();
 
-/** The row's bytes after a checksum of them and of the number that they belong to. A fresh array. */
+/** The row's bytes after a checksum of them and of the number that they belong to. A view that holds until the next row or checksum. */
 export function packNode(row: NodeRow): Uint8Array {
   packer.begin().u32(0).integer(row.ino).u32(row.mode).u8(row.flags).u32(row.nlink).integer(row.size)
     .integer(row.folders).integer(row.rdev).integer(row.version)
     .integer(row.atime.sec).u32(row.atime.nsec).integer(row.mtime.sec).u32(row.mtime.nsec)
     .integer(row.ctime.sec).u32(row.ctime.nsec).integer(row.btime.sec).u32(row.btime.nsec)
     .text(row.uid).text(row.gid).text(row.muid).text(row.target).bytes(row.content);
-  const packed = packer.packed().slice();
-  new DataView(packed.buffer).setUint32(0, crc32(packed.subarray(4)), true);
-  return packed;
+  return packer.sealed();
 }
 
 /** Reads up to the mode. */

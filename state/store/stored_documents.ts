@@ -38,6 +38,7 @@ interface DocumentRow {
   readonly seq: number;
   /** Records since then that set something in it. */
   readonly changes: number;
+  readonly operations: number;
   /** Null where it was never saved. */
   readonly saved: Uint8Array | null;
   readonly sum: number | null;
@@ -270,6 +271,7 @@ export class StoredDocuments implements Documents {
       );
     }
     replay(document, changes);
+    document.operations = Math.max(document.operations, row.operations);
     const bytes = changes.reduce((sum, { bytes }) => sum + bytes.byteLength, 0);
     return { document, changes: changes.length, bytes, savedBytes: saved.byteLength };
   }
@@ -296,7 +298,7 @@ interface ChangeRow {
 
 const SQL = {
   get:
-    "SELECT extent.root, extent.seq, changes, saved, sum FROM extent LEFT JOIN document ON id = doc WHERE doc = ?",
+    "SELECT extent.root, extent.seq, changes, operations, saved, sum FROM extent LEFT JOIN document ON id = doc WHERE doc = ?",
   put: "INSERT OR REPLACE INTO document(id, saved, sum) VALUES(?, ?, ?)",
   remove: "DELETE FROM document WHERE id = ?",
   extend: "INSERT INTO extent(doc, root, seq, keys, operations, changes) VALUES(?, ?, ?, ?, ?, 1) " +

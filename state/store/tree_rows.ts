@@ -21,13 +21,6 @@ const KINDS: readonly Kind[] = ["file", "directory", "symlink", "fifo", "charact
 const MERGED = 2;
 const packer = new Packer();
 
-/** What was packed, after its checksum. A fresh array. */
-function sealed(): Uint8Array {
-  const packed = packer.packed().slice();
-  new DataView(packed.buffer).setUint32(0, crc32(packed.subarray(4)), true);
-  return packed;
-}
-
 /** EIO where the bytes are not those that were packed. */
 function unsealed(packed: Uint8Array, what: string): Unpacker {
   const from = new Unpacker(packed);
@@ -40,6 +33,7 @@ function unsealed(packed: Uint8Array, what: string): Unpacker {
   return from;
 }
 
+/** A view that holds until the next row is packed. */
 export function packTreeNode(row: NodeRow): Uint8Array {
   const { records, home, attributes, content, isMerged, kept, xattrs, nlink, shows, touched } = row;
   packer.begin().u32(0).text(records).text(home ?? "").u32(nlink).u32(shows);
@@ -56,7 +50,7 @@ export function packTreeNode(row: NodeRow): Uint8Array {
     packer.integer(touched.stamp.at).text(touched.stamp.author).text(touched.doc).text(touched.key);
     timeInto(touched.time);
   }
-  return sealed();
+  return packer.sealed();
 }
 
 /** The records of a node, as `packRecords` packs them, without the rest of its row. */
@@ -93,6 +87,7 @@ export function unpackTreeNode(id: NodeId, alias: NodeId | undefined, packed: Ui
 
 const FLAGS = ["directory", "removed", "displaced", "alive", "conflict"] as const;
 
+/** A view that holds until the next row is packed. */
 export function packTreeEdge(row: EdgeRow): Uint8Array {
   let flags = 0;
   FLAGS.forEach((flag, i) => flags |= row[flag] ? 1 << i : 0);
@@ -102,7 +97,7 @@ export function packTreeEdge(row: EdgeRow): Uint8Array {
   packer.u8(row.version ? 1 : 0);
   if (row.version) versionInto(row.version);
   if (row.saved) packer.integer(row.saved.size).bytes(row.saved.descriptor);
-  return sealed();
+  return packer.sealed();
 }
 
 export interface TreeEdgeColumns {

@@ -7,9 +7,14 @@ const GLOB_LENGTH_MAX = 255;
 export function matcher(globs: readonly string[]): (path: string) => boolean {
   const rules = globs.map((glob) => {
     const matches = !glob.startsWith("!");
-    return { matches, fits: fitting(matches ? glob : glob.slice(1)) };
+    return { matches, last: glob.at(-1)!, fits: fitting(matches ? glob : glob.slice(1)) };
   });
-  return (path) => rules.findLast(({ fits }) => fits(path))?.matches ?? false;
+  // A rule has a hundred globs, and most of them end in another letter than a path does.
+  const open = rules.filter(({ last }) => "*?".includes(last));
+  const byLast = new Map(
+    rules.map(({ last }) => [last, rules.filter((rule) => rule.last === last || open.includes(rule))]),
+  );
+  return (path) => (byLast.get(path.at(-1)!) ?? open).findLast(({ fits }) => fits(path))?.matches ?? false;
 }
 
 /** A glob as a test of its own rather than a regular expression, which takes exponential time for some globs. */
@@ -17,7 +22,7 @@ function fitting(glob: string): (path: string) => boolean {
   if (glob === "" || glob.length > GLOB_LENGTH_MAX) {
     throw new RangeError(`A glob has ${glob.length} characters, and 1 to ${GLOB_LENGTH_MAX} are allowed`);
   }
-  // Most paths fail by the letters that the glob ends in, and a rule has a hundred globs.
+  // Most paths fail by the letters that the glob ends in.
   const ending = glob.split(/[*?/]/).at(-1)!;
   if (!glob.includes("/")) {
     return (path) => path.endsWith(ending) && fitsName(glob, path.slice(path.lastIndexOf("/") + 1));

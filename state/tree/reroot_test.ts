@@ -13,7 +13,7 @@ Deno.test("trimming and re-rooting keep what is live and nothing else", () => {
   for (let i = 0; i < 300; i++) copy.write("f", `version ${i}`);
   copy.mkdir("d");
   copy.mv("f", "d/g");
-  for (let i = 0; i < 50; i++) {
+  for (let i = 0; i < 100; i++) {
     copy.write("x", "x");
     copy.rm("x");
   }
