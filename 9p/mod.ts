@@ -70,6 +70,7 @@ export { major, makedev, minor, qidType } from "./server/modes.ts";
 export { type Address, formatAddress, parseAddress, PORT_9P } from "./address.ts";
 export { type Codec, codecOf, HEADER_BYTES, typeName } from "./wire/codec.ts";
 export { type Dialect, DIALECTS } from "./wire/field.ts";
+export { ioBuffer } from "./wire/io_buffer.ts";
 export type { Message, MessageName } from "./wire/messages.ts";
 export { Reader } from "./wire/reader.ts";
 export * from "./client/mod.ts";

@@ -2,6 +2,7 @@ import process from "node:process";
 import { NineError, reasonOf } from "../error.ts";
 import type { Duplex } from "../server/connection.ts";
 import { HEADER_BYTES } from "../wire/codec.ts";
+import { ioBuffer } from "../wire/io_buffer.ts";
 import { Reader } from "../wire/reader.ts";
 import { Writer } from "../wire/writer.ts";
 
@@ -132,10 +133,10 @@ export class Frames {
     let start = 0;
     let end = 0;
     const grow = (size: number) => {
-      const larger = new Uint8Array(size);
+      const larger = ioBuffer(size);
       larger.set(bytes.subarray(start, end));
       bytes = larger;
-      view = new DataView(larger.buffer);
+      view = new DataView(larger.buffer, larger.byteOffset);
       reader = new Reader(larger, true);
       end -= start;
       start = 0;

@@ -1,3 +1,4 @@
+import { ioBuffer } from "../wire/io_buffer.ts";
 import type { RemoteFile } from "./file.ts";
 import { requestsAhead } from "./reading.ts";
 
@@ -57,7 +58,7 @@ export async function writeFrom(
   try {
     while (true) {
       signal?.throwIfAborted();
-      const into = spare.pop() ?? new Uint8Array(size);
+      const into = spare.pop() ?? ioBuffer(size);
       const count = await source.read(into);
       if (count === null) break;
       if (count === 0) continue;
@@ -80,9 +81,9 @@ export async function writeFrom(
   return at - offset;
 }
 
-/** Whether the first `count` bytes are zeros. `bytes` begins where its buffer does. */
+/** Whether the first `count` bytes are zeros. `bytes` begins at a multiple of 4 in its buffer. */
 export function isZero(bytes: Uint8Array, count: number): boolean {
-  const words = new Uint32Array(bytes.buffer, 0, count >>> 2);
+  const words = new Uint32Array(bytes.buffer, bytes.byteOffset, count >>> 2);
   for (let i = 0; i < words.length; i++) if (words[i] !== 0) return false;
   for (let i = words.length * 4; i < count; i++) if (bytes[i] !== 0) return false;
   return true;

@@ -1,6 +1,7 @@
 import { NineError } from "../error.ts";
 import { HEADER_BYTES } from "../wire/codec.ts";
 import { MESSAGES } from "../wire/messages.ts";
+import { ioBuffer } from "../wire/io_buffer.ts";
 import { Reader } from "../wire/reader.ts";
 import { release } from "../wire/release.ts";
 import { Ahead } from "./ahead.ts";
@@ -304,7 +305,7 @@ export class Connection implements Outlet {
     }
     this.#movedAt = performance.now();
     const before = this.#in;
-    this.#useIn(new Uint8Array(wanted), kept);
+    this.#useIn(ioBuffer(wanted), kept);
     if (wanted > free && !this.#small) this.#small = before;
     else release(before);
   }
@@ -336,7 +337,7 @@ export class Connection implements Outlet {
   #useIn(bytes: Uint8Array<ArrayBuffer>, kept: Uint8Array): void {
     bytes.set(kept);
     this.#in = bytes;
-    this.#view = new DataView(bytes.buffer);
+    this.#view = new DataView(bytes.buffer, bytes.byteOffset);
     this.#reader = new Reader(bytes);
   }
 

@@ -1,3 +1,4 @@
+import { ioBuffer } from "../wire/io_buffer.ts";
 import { Writer } from "../wire/writer.ts";
 import type { Gathered, Lent } from "./lent.ts";
 
@@ -8,6 +9,11 @@ import type { Gathered, Lent } from "./lent.ts";
 export class Replies extends Writer {
   readonly #pieces: { at: number; lent: Lent }[] = [];
   #lentBytes = 0;
+
+  /** Files are read straight into it. */
+  protected override allocate(bytes: number): Uint8Array<ArrayBuffer> {
+    return ioBuffer(bytes);
+  }
 
   /** Bytes to send, lent ones included. */
   get size(): number {

@@ -25,8 +25,12 @@ export class Writer {
   #view: DataView;
 
   constructor(capacity = 4096) {
-    this.#bytes = new Uint8Array(capacity);
-    this.#view = new DataView(this.#bytes.buffer);
+    this.#bytes = this.allocate(capacity);
+    this.#view = new DataView(this.#bytes.buffer, this.#bytes.byteOffset);
+  }
+
+  protected allocate(bytes: number): Uint8Array<ArrayBuffer> {
+    return new Uint8Array(bytes);
   }
 
   get capacity(): number {
@@ -41,14 +45,14 @@ export class Writer {
   /** Forgets everything, and gives back memory beyond `keep` bytes. */
   clear(keep = Infinity): void {
     this.length = 0;
-    if (this.#bytes.byteLength > keep) this.#replace(new Uint8Array(keep));
+    if (this.#bytes.byteLength > keep) this.#replace(this.allocate(keep));
   }
 
   /** Makes room for `count` more bytes and slack behind them. */
   ensure(count: number): void {
     const wanted = this.length + count + SLACK;
     if (wanted <= this.#bytes.byteLength) return;
-    const larger = new Uint8Array(Math.max(wanted, this.#bytes.byteLength * 2));
+    const larger = this.allocate(Math.max(wanted, this.#bytes.byteLength * 2));
     larger.set(this.#bytes.subarray(0, this.length));
     this.#replace(larger);
   }
@@ -56,7 +60,7 @@ export class Writer {
   #replace(bytes: Uint8Array<ArrayBuffer>): void {
     release(this.#bytes);
     this.#bytes = bytes;
-    this.#view = new DataView(bytes.buffer);
+    this.#view = new DataView(bytes.buffer, bytes.byteOffset);
   }
 
   /** Starts a message and returns its start, which `end` or `cancel` needs. */

@@ -1,19 +1,21 @@
+import { ioBuffer } from "../../9p/mod.ts";
+
 /** Smaller ones are cheap to make. */
 const POOLED_BYTES_MIN = 32 * 1024;
 const FREE_MAX = 4;
 
 /** Memory for replies to large reads, used again: the page faults of a new buffer cost more than filling it. */
 export class Buffers {
-  readonly #free: ArrayBuffer[] = [];
+  readonly #free: Uint8Array<ArrayBuffer>[] = [];
 
-  /** It may hold the bytes of an earlier read. */
+  /** At least so many bytes, which may be those of an earlier read. */
   take(bytes: number): Uint8Array<ArrayBuffer> {
     const free = bytes < POOLED_BYTES_MIN ? undefined : this.#free.pop();
-    return free && free.byteLength >= bytes ? new Uint8Array(free, 0, bytes) : new Uint8Array(bytes);
+    return free && free.length >= bytes ? free : ioBuffer(bytes);
   }
 
   /** Nobody reads or writes it any more. */
-  giveBack({ buffer }: Uint8Array<ArrayBuffer>): void {
-    if (buffer.byteLength >= POOLED_BYTES_MIN && this.#free.length < FREE_MAX) this.#free.push(buffer);
+  giveBack(buffer: Uint8Array<ArrayBuffer>): void {
+    if (buffer.length >= POOLED_BYTES_MIN && this.#free.length < FREE_MAX) this.#free.push(buffer);
   }
 }

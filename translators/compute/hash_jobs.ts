@@ -1,5 +1,5 @@
 import { createHash } from "node:crypto";
-import { type Later, turns } from "../../9p/mod.ts";
+import { ioBuffer, type Later, turns } from "../../9p/mod.ts";
 
 /** Bytes that are read and hashed in one turn: 0.2 ms. */
 export const PIECE_BYTES = 256 * 1024;
@@ -66,7 +66,7 @@ export class HashJobs {
       if (!holder) return;
       const { file } = holder;
       if (at >= file.size) break;
-      piece ??= new Uint8Array(Math.min(PIECE_BYTES, file.size));
+      piece ??= ioBuffer(Math.min(PIECE_BYTES, file.size));
       const into = piece.subarray(0, Math.min(piece.byteLength, file.size - at));
       try {
         const coming = file.read(at, into);

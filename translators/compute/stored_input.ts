@@ -6,6 +6,7 @@ import {
   evictOldest,
   type FileServer,
   GRAIN_MS,
+  ioBuffer,
   isRacy,
   type Later,
   NineError,
@@ -306,7 +307,7 @@ class StoredInput implements Input {
   /** Of what was read, and what comes behind it now. */
   async #hashOfRest(): Promise<string> {
     const { call } = this.#options;
-    const piece = new Uint8Array(Math.min(PIECE_BYTES, this.size));
+    const piece = ioBuffer(Math.min(PIECE_BYTES, this.size));
     for (;;) {
       await turns.next();
       call.signal.throwIfAborted();

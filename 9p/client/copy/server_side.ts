@@ -4,6 +4,7 @@ import { errnoOf, NineError } from "../../error.ts";
 import { IDENTITY_XATTR, parseIdentity } from "../../identity.ts";
 import { O, Qt, S, type U64 } from "../../qid.ts";
 import type { Call, Creation, FileServer, Later } from "../../server/file_server.ts";
+import { ioBuffer } from "../../wire/io_buffer.ts";
 import { namesOf, splitPath } from "../path.ts";
 import { HOLE_BYTES, isZero, type Source } from "../writing.ts";
 import { copyAttr, type CopyEntry, type CopyFile, type CopySide, type CopySink } from "./side.ts";
@@ -214,7 +215,7 @@ class ServerFile implements CopySink, Source {
     source: Source,
     { isSparse, onWritten, signal }: Parameters<CopySink["write"]>[1],
   ): Promise<void> {
-    const buffer = this.spare.pop() ?? new Uint8Array(PART_BYTES);
+    const buffer = this.spare.pop() ?? ioBuffer(PART_BYTES);
     const part = isSparse ? buffer.subarray(0, HOLE_BYTES) : buffer;
     try {
       for (let count = await source.read(part); count !== null; count = await source.read(part)) {

@@ -6,6 +6,8 @@ import type { Reply } from "./request.ts";
 import { Packet } from "./struct.ts";
 
 const ECONNABORTED = 103;
+/** Two of `struct iovec { void *iov_base; size_t iov_len; }`. */
+const iovecs = new BigUint64Array(new ArrayBuffer(32));
 
 export interface Receiver {
   /** The bytes die when this returns. */
@@ -43,9 +45,12 @@ export class Device implements Polled {
 
   /** `error` is an errno, or 0. */
   reply(unique: number, error: number, body?: Reply): void {
-    const { bytes, length } = pack(this.#out, unique, -error, body);
+    const { bytes, length, tail } = pack(this.#out, unique, -error, body);
     // The kernel fails the request itself if it refuses the reply, and the next read tells of an unmount.
-    c.write(this.fd, bytes, length);
+    if (tail) {
+      iovecs.set([addressOf(bytes), BigInt(length), addressOf(tail), BigInt(tail.length)]);
+      c.writev(this.fd, iovecs, 2);
+    } else c.write(this.fd, bytes, length);
     this.poller.wake();
   }
 
@@ -110,7 +115,12 @@ export class Device implements Polled {
 
 function pack(out: Packet, unique: number, error: number, body: Reply | undefined): Packet {
   out.length = abi.out_header.bytes;
+  out.tail = undefined;
   body?.(out);
-  abi.out_header.write(out.view, 0, { len: out.length, error, unique });
+  abi.out_header.write(out.view, 0, { len: out.wholeLength, error, unique });
   return out;
+}
+
+function addressOf(bytes: Uint8Array<ArrayBuffer>): bigint {
+  return Deno.UnsafePointer.value(Deno.UnsafePointer.of(bytes));
 }

@@ -22,6 +22,8 @@ export const { symbols: c } = Deno.dlopen("libc.so.6", {
   /** `ssize_t write(int fd, const void *buf, size_t count);` */
   write: WRITE,
   writeInThread: { ...WRITE, name: "write", nonblocking: true },
+  /** `ssize_t writev(int fd, const struct iovec *iov, int iovcnt);` */
+  writev: { parameters: ["i32", "buffer", "i32"], result: "i32" },
   /** `int poll(struct pollfd *fds, nfds_t nfds, int timeout);` */
   poll: POLL,
   pollInThread: { ...POLL, name: "poll", nonblocking: true },

@@ -1,6 +1,8 @@
 /** `u64` and `i64` are numbers, exact below 2^53; `bits64` is a bigint, for values that use all bits. */
 const BYTES = { u16: 2, u32: 4, i32: 4, u64: 8, i64: 8, bits64: 8 } as const;
 const LOW = 2 ** 32;
+/** Less is copied faster than the kernel is told where it is. */
+const TAIL_BYTES_MIN = 16 * 1024;
 
 type Scalar = keyof typeof BYTES;
 export type Fields = Readonly<Record<string, Scalar>>;
@@ -65,10 +67,16 @@ export class Packet {
   readonly bytes: Uint8Array<ArrayBuffer>;
   readonly view: DataView;
   length = 0;
+  /** What comes behind those bytes, and is sent from where it is. */
+  tail: Uint8Array<ArrayBuffer> | undefined;
 
   constructor(capacity: number) {
     this.bytes = new Uint8Array(capacity);
     this.view = new DataView(this.bytes.buffer);
+  }
+
+  get wholeLength(): number {
+    return this.length + (this.tail?.length ?? 0);
   }
 
   /** Absent fields are 0. */
@@ -83,6 +91,12 @@ export class Packet {
     this.bytes.set(bytes, this.length);
     this.length += bytes.length;
     return this;
+  }
+
+  /** As `data`, for the last bytes of a reply. They must stay as they are until it is sent. */
+  endWith(bytes: Uint8Array<ArrayBuffer>): void {
+    if (bytes.length < TAIL_BYTES_MIN) this.data(bytes);
+    else this.tail = bytes;
   }
 
   zeros(count: number): this {

@@ -149,7 +149,7 @@ export function fileOperations(fs: FileSystem, log: (message: string) => void): 
         let piece = await ahead?.take(offset + done, size - done, request);
         if (!piece) {
           const beganMs = performance.now();
-          piece = await read(file, offset + done, into.subarray(done), request);
+          piece = await read(file, offset + done, into.subarray(done, size), request);
           ahead?.took(performance.now() - beganMs);
         }
         if (piece.buffer !== into.buffer) into.set(piece, done);
@@ -158,7 +158,7 @@ export function fileOperations(fs: FileSystem, log: (message: string) => void): 
         if (piece.length === 0 || isStream || isAtEnd) break;
       }
       return (out) => {
-        out.data(into.subarray(0, done));
+        out.endWith(into.subarray(0, done));
         buffers.giveBack(into);
       };
     },
