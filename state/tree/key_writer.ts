@@ -79,6 +79,8 @@ export class KeyWriter {
   readonly #made = new Map<NodeId, Made>();
   /** Nodes that were looked up, with what this batch has set since: they can be set again without bringing the index up to date. */
   readonly #known = new Map<NodeId, Known>();
+  /** The directory that was last found to be plain, until the index changes. */
+  #plain: NodeId | undefined;
 
   constructor({ documents, index, merge, author, clock, number }: KeyWriterOptions) {
     this.documents = documents;
@@ -108,6 +110,7 @@ export class KeyWriter {
   /** Brings the index up to date with what was set so far. */
   settle(): void {
     this.#known.clear();
+    this.#plain = undefined;
     if (this.#dirty.size === 0) return;
     const updated = this.#view.update(this.#dirty);
     this.#dirty = new Map();
@@ -126,6 +129,16 @@ export class KeyWriter {
   /** The same, unless other files were removed and nothing else happened: so `rm -r` takes one update, not one for each file. */
   settleButRemovals(node: NodeId): void {
     if (this.#dirtyNodes.size > this.#removed.size || this.#dirtyNodes.has(node)) this.settle();
+  }
+
+  /** Whether the index shows a directory as one that was not removed, is not made of several, and has no conflict files. */
+  isPlainDirectory(node: NodeId): boolean {
+    if (node === this.#plain) return true;
+    const { index } = this;
+    const isPlain = index.conflicts(node).length === 0 && index.aliases(node).length === 0 &&
+      index.edges(node).every(({ removed }) => !removed);
+    if (isPlain) this.#plain = node;
+    return isPlain;
   }
 
   /** The node was removed just now, and the index shows all other names as they are. */

@@ -59,7 +59,7 @@ export class NameWriter {
     this.#keys.settleButRemovals(at.node);
     const plain = this.#plainRow(at);
     if (plain) {
-      this.#take(plain, time);
+      this.#take(plain, time, undefined, [plain]);
       return this.#keys.noteRemoved(at.node);
     }
     this.#keys.settle();
@@ -138,8 +138,7 @@ export class NameWriter {
       row.alive && !row.removed && !row.directory && !row.version && !row.conflict &&
       row.parent === parent && row.name === name && row.shown?.parent === parent && row.shown.name === name &&
       index.named(parent, name).every((rival) => rival.node === node || !rival.alive) &&
-      index.conflicts(parent).length === 0 && index.aliases(parent).length === 0 &&
-      index.edges(parent).every(({ removed }) => !removed);
+      this.#keys.isPlainDirectory(parent);
     return isPlain ? row : undefined;
   }
 
@@ -192,10 +191,8 @@ export class NameWriter {
   }
 
   /** Removes a place of a node, and tells what was seen of that. */
-  #take(place: EdgeRow, time: Time, as?: SavedAs): void {
-    const { index } = this.#keys;
+  #take(place: EdgeRow, time: Time, as?: SavedAs, edges = this.#keys.index.edges(place.node)): void {
     const facts = this.#keys.factsOf(place.node);
-    const edges = index.edges(place.node);
     const kept = edges.flatMap(({ version }) => version ? [version.stamp] : []);
     const keptIds = new Set(kept.map(versionId));
     const seen = [...facts.versions, ...facts.lost].map(({ stamp }) => stamp)
