@@ -6,6 +6,10 @@ const GATHER_MS = 50;
 const QUIET_MS = 3;
 /** But not more often than this: each end of it is a transaction. */
 const HURRIED_MS = 20;
+/** So many operations in one gathering are a burst, as of `tar -x`. They are made durable as any, and applied when it ends. */
+const BURST_OPERATIONS = 50;
+/** Or after so long, ms. */
+const BURST_MS_MAX = 2000;
 /** Until the log is synced again where that failed. */
 const RETRY_MS = 500;
 
@@ -13,7 +17,7 @@ export interface GatheringOptions {
   readonly log: Log;
   /** How long an operation waits for others; 50 ms. */
   readonly gatherMs: number | undefined;
-  /** Told up to which operation all are durable. */
+  /** Told up to which operation all are durable, and are to be applied. */
   onSynced(last: number): void;
   onTrouble(error: NineError): void;
 }
@@ -28,9 +32,14 @@ export class Gathering {
   #beganMs = 0;
   #lastMs = 0;
   #flushedMs = 0;
+  /** The last operation of the last gathering. */
+  #gathered: number;
+  /** When the burst began that is going on. */
+  #burstMs: number | undefined;
 
   constructor(options: GatheringOptions) {
     this.#options = options;
+    this.#gathered = options.log.last;
   }
 
   /** An operation was appended. */
@@ -41,7 +50,7 @@ export class Gathering {
     this.#beganMs = this.#lastMs;
     this.#timer = this.isHurried
       ? setTimeout(() => this.#whenQuiet(), Math.min(QUIET_MS, gatherMs))
-      : setTimeout(() => this.flush(), gatherMs);
+      : setTimeout(() => this.#whenGathered(), gatherMs);
   }
 
   /** A file that is saved is some operations, one close after the other. */
@@ -55,15 +64,29 @@ export class Gathering {
     else this.#timer = setTimeout(() => this.#whenQuiet(), dueMs - nowMs);
   }
 
+  /** Applying takes more time than the operations did, and would take it from the program that makes them. */
+  #whenGathered(): void {
+    const { log } = this.#options;
+    const nowMs = performance.now();
+    const isBurst = !this.isHurried && log.last - this.#gathered >= BURST_OPERATIONS;
+    this.#gathered = log.last;
+    this.#burstMs = isBurst ? this.#burstMs ?? nowMs : undefined;
+    void this.#sync(!isBurst || nowMs - this.#burstMs! > BURST_MS_MAX);
+  }
+
   /** Waits for no others. */
-  async flush(): Promise<void> {
+  flush(): Promise<void> {
+    return this.#sync(true);
+  }
+
+  async #sync(applies: boolean): Promise<void> {
     const { log, onSynced, onTrouble } = this.#options;
     clearTimeout(this.#timer);
     if (this.isHurried) this.#flushedMs = performance.now();
     let nextMs = this.isHurried ? HURRIED_MS : this.#options.gatherMs ?? GATHER_MS;
     try {
       await log.sync();
-      onSynced(log.synced);
+      if (applies) onSynced(log.synced);
     } catch (thrown) {
       // `close` syncs as well, and says what fails; what was abandoned meanwhile is no trouble.
       if (this.#isClosed) return;
@@ -72,8 +95,9 @@ export class Gathering {
     }
     if (this.#isClosed) return;
     // What was appended meanwhile had no timer of its own.
-    const isLeft = log.synced < log.last;
-    this.#timer = isLeft ? setTimeout(() => this.flush(), nextMs) : undefined;
+    const isLeft = log.synced < log.last || !applies;
+    clearTimeout(this.#timer);
+    this.#timer = isLeft ? setTimeout(() => this.#whenGathered(), nextMs) : undefined;
   }
 
   close(): void {

@@ -1,0 +1,41 @@
+import assert from "node:assert/strict";
+import { until } from "../../tests/slowness.ts";
+import type { Log } from "../log/mod.ts";
+import { Gathering } from "./group_commit.ts";
+
+/** What happens after so many operations at once, until they are to be applied. */
+async function eventsAfter(operations: number, act: (gathering: Gathering) => unknown = () => {}) {
+  const events: string[] = [];
+  const log = {
+    last: 0,
+    synced: 0,
+    sync() {
+      log.synced = log.last;
+      events.push("gathered");
+      return Promise.resolve();
+    },
+  };
+  const gathering = new Gathering({
+    log: log as unknown as Log,
+    gatherMs: 1,
+    onSynced: (last) => events.push(`apply ${last}`),
+    onTrouble: assert.ifError,
+  });
+  log.last = operations;
+  gathering.begin();
+  await act(gathering);
+  await until("they are to be applied", () => events.includes(`apply ${operations}`));
+  gathering.close();
+  return events;
+}
+
+Deno.test("a few operations are applied once they are durable, and a burst when it has ended", async () => {
+  assert.deepEqual(await eventsAfter(3), ["gathered", "apply 3"]);
+  assert.deepEqual(await eventsAfter(500), ["gathered", "gathered", "apply 500"]);
+});
+
+Deno.test("a burst is applied at once for other copies, and for whoever waits for the index", async () => {
+  const atOnce = ["gathered", "apply 500"];
+  assert.deepEqual(await eventsAfter(500, (gathering) => gathering.isHurried = true), atOnce);
+  assert.deepEqual(await eventsAfter(500, (gathering) => gathering.flush()), atOnce);
+});
