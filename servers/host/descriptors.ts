@@ -1,5 +1,6 @@
 import { Errno, NineError, type User } from "../../9p/mod.ts";
 import { resolve } from "node:path";
+import { closeApart } from "./last_close.ts";
 import { AT, F_DUPFD_CLOEXEC, OPEN, RLIMIT_NOFILE } from "./libc/constants.ts";
 import { component, path } from "./libc/cstring.ts";
 import { c, errno, failure } from "./libc/libc.ts";
@@ -36,8 +37,8 @@ export class Descriptors {
   readonly #limit = descriptorLimit();
   readonly #reserve = Math.min(this.#limit / 2, Math.max(32, Math.floor(this.#limit / 16)));
   readonly #cached = new Set<Place>();
-  /** Of removed places, outside the bound: they cannot be found again. */
-  readonly #pinned = new Set<Place>();
+  /** Of removed places, outside the bound: they cannot be found again. True for those to be closed on another thread. */
+  readonly #pinned = new Map<Place, boolean>();
   #operation = 0;
   #sweep: ReturnType<typeof setInterval> | undefined;
   #closed = false;
@@ -76,15 +77,16 @@ export class Descriptors {
   }
 
   /** The place's name is about to go through us: its descriptor stays open until `release`. */
-  pin(place: Place): void {
+  pin(place: Place, closesApart: boolean): void {
     this.#cached.delete(place);
-    this.#pinned.add(place);
+    this.#pinned.set(place, closesApart);
   }
 
   /** Closes the place's descriptor, if it has one. */
   release(place: Place): void {
     if (place.fd < 0 || place.isRoot) return;
-    c.close(place.fd);
+    if (this.#pinned.get(place) && !this.#closed) closeApart(place.fd);
+    else c.close(place.fd);
     place.fd = -1;
     this.#cached.delete(place);
     this.#pinned.delete(place);
@@ -138,7 +140,7 @@ export class Descriptors {
     this.#closed = true;
     if (root.fd >= 0) c.close(root.fd);
     root.fd = -1;
-    for (const place of [...this.#cached, ...this.#pinned]) this.release(place);
+    for (const place of [...this.#cached, ...this.#pinned.keys()]) this.release(place);
     this.#rest();
   }
 

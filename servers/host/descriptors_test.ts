@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { asUser, UNPRIVILEGED } from "../../tests/scenarios/privileges.ts";
 import { skipUnless } from "../../tests/scenarios/skip.ts";
+import { until } from "../../tests/slowness.ts";
 import { descriptorCount, fails, Fixture, isRoot, owner, run, sleep } from "./fixture.ts";
 import type { Place } from "./place.ts";
 
@@ -8,7 +9,7 @@ import type { Place } from "./place.ts";
 const SEEDS = Deno.env.has("LUX9_SEED") ? [Number(Deno.env.get("LUX9_SEED"))] : [1, 1_318_134_536];
 
 for (const seed of SEEDS) {
-  Deno.test(`a random workload leaves no descriptor and no place behind, seed ${seed}`, () => {
+  Deno.test(`a random workload leaves no descriptor and no place behind, seed ${seed}`, async () => {
     let state = seed;
     const random = (below: number) => (state = Math.imul(state, 48271) >>> 0) % below;
     const before = descriptorCount();
@@ -68,19 +69,19 @@ for (const seed of SEEDS) {
           assert.equal((error as Error).name, "NineError", `seed ${seed}: ${(error as Error).stack}`);
           assert.notEqual((error as { code: string }).code, "EBADF", `seed ${seed}: ${error}`);
         }
-        // The root, the table of mounts, eight in the cache, and one for each removed place that is held.
+        // The root, the table of mounts, eight in the cache, and one for each removed place that is held, and eight that are being closed.
         const pinned = new Set(held.filter((place) => place.removed)).size;
         if (i % 100 === 0) {
           const open = descriptorCount();
           assert.ok(
-            open <= before + 2 + 8 + pinned,
+            open <= before + 2 + 8 + pinned + 8,
             `seed ${seed}: ${open}, ${before} before, ${pinned} pinned`,
           );
         }
       }
       for (const place of held) if (place !== f.root) f.drop(place);
     }
-    assert.equal(descriptorCount(), before, `seed ${seed}`);
+    await until(`all descriptors are closed, seed ${seed}`, () => descriptorCount() <= before);
   });
 }
 

@@ -1,4 +1,5 @@
 import { Errno, NineError, pathOfBytes, S } from "../../9p/mod.ts";
+import { mayCloseApart } from "./last_close.ts";
 import { AT, OPEN, PATH_MAX, RENAME_NOREPLACE, SYS } from "./libc/constants.ts";
 import { component, EMPTY } from "./libc/cstring.ts";
 import { c, errno, failure } from "./libc/libc.ts";
@@ -140,12 +141,15 @@ function renameat(
 
 /** The place has lost its name through us. */
 function removed(tree: Tree, place: Place, fd: number): void {
-  retireIfGone(tree, fd);
-  tree.descriptors.pin(place);
+  const isGone = retireIfGone(tree, fd);
+  tree.descriptors.pin(place, isGone && place.inode.isRegular && mayCloseApart(place.inode.device));
   place.removed = true;
   tree.places.detach(place);
 }
 
-function retireIfGone(tree: Tree, fd: number): void {
-  if (statFd(fd) && (stat.nlink === 0 || (stat.mode & S.IFMT) === S.IFDIR)) tree.inodes.retire();
+/** Whether the file has no name any more. `stat` then shows it. */
+function retireIfGone(tree: Tree, fd: number): boolean {
+  const isGone = statFd(fd) && (stat.nlink === 0 || (stat.mode & S.IFMT) === S.IFDIR);
+  if (isGone) tree.inodes.retire();
+  return isGone;
 }

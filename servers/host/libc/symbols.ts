@@ -23,6 +23,8 @@ export const SYMBOLS = {
   openat: { parameters: ["i32", "buffer", "i32", "u32"], result: "i32" },
   /** `int close(int fd);` */
   close: { parameters: ["i32"], result: "i32" },
+  /** close on a thread of its own. */
+  closeApart: { name: "close", parameters: ["i32"], result: "i32", nonblocking: true },
   /** `int fcntl(int fd, int cmd, ... int arg);` */
   fcntl: { parameters: ["i32", "i32", "i32"], result: "i32" },
 
