@@ -127,10 +127,7 @@ export class OutputListing<N extends object = object> {
     const from = (cookie: U64): Later<string[]> =>
       then(this.#page(cookie, call), (entries) => {
         for (const { name } of entries) if (outputName(name) !== undefined) recipes.push(name);
-        // Copies: where V8 sees objects live long, it makes all later ones in its old generation, a third as fast.
-        for (const { name, qid, cookie, mode } of entries) {
-          scanned.push({ name, qid: { ...qid }, cookie, mode });
-        }
+        for (const entry of entries) scanned.push(entry);
         if (entries.length === 0 || scanned.length >= SCANNED_MAX) {
           return recipes;
         }

@@ -6,13 +6,63 @@ import type { Tree } from "./tree.ts";
 
 type Row = ReturnType<IndexReader["list" | "listHeads"]>[number];
 
+/** A directory all of whose names were in memory when its listing began: their places, oldest first, and their numbers then. */
+interface Known {
+  readonly dir: Place;
+  readonly places: readonly Place[];
+  readonly eids: readonly number[];
+}
+
+/** Of the listing that began last, until it ends. */
+const lastKnown = new WeakMap<Tree, Known>();
+
 /**
- * The names after number `cookie`, oldest first: those of the index that are still there, and those that it does not have
- * yet. A name's number stays while the name does, so a listing goes on where it was whatever comes and goes (rule R29).
+ * The names after number `cookie`, oldest first. A name's number stays while the name does, so a listing goes on where it was
+ * whatever comes and goes (rule R29).
  */
 export function list(tree: Tree, dir: Place, cookie: number, max: number, withAttr: boolean): Entry[] {
   if (!dir.inode.isDirectory) throw new NineError("ENOTDIR", `${dir.path} is not a directory`);
   if (dir.removed) return [];
+  const { isAhead } = tree.store;
+  if (cookie === 0 || isAhead) lastKnown.delete(tree);
+  if (cookie === 0 && !isAhead && dir.isComplete) lastKnown.set(tree, knownIn(dir));
+  const known = lastKnown.get(tree);
+  if (known?.dir === dir) {
+    const entries = fromMemory(known, cookie, max, withAttr);
+    if (entries.length > 0) return entries;
+    lastKnown.delete(tree);
+  }
+  return fromIndex(tree, dir, cookie, max, withAttr);
+}
+
+function knownIn(dir: Place): Known {
+  const places = [...dir.children?.values() ?? []].sort((a, b) => a.eid - b.eid);
+  return { dir, places, eids: places.map(({ eid }) => eid) };
+}
+
+/** They end before the first name that has changed, or has left memory. */
+function fromMemory({ dir, places, eids }: Known, cookie: number, max: number, withAttr: boolean): Entry[] {
+  const entries: Entry[] = [];
+  for (let at = firstAbove(eids, cookie); at < places.length && entries.length < max; at++) {
+    const place = places[at];
+    if (!place.inTable || place.parent !== dir || place.eid !== eids[at]) break;
+    entries.push(placeEntry(place, withAttr));
+  }
+  return entries;
+}
+
+function firstAbove(sorted: readonly number[], value: number): number {
+  let [low, high] = [0, sorted.length];
+  while (low < high) {
+    const middle = (low + high) >>> 1;
+    if (sorted[middle] <= value) low = middle + 1;
+    else high = middle;
+  }
+  return low;
+}
+
+/** Those of the index that are still there, and those that it does not have yet. */
+function fromIndex(tree: Tree, dir: Place, cookie: number, max: number, withAttr: boolean): Entry[] {
   for (let after = cookie;;) {
     const rows = tree.store.index[withAttr ? "list" : "listHeads"](dir.inode.ino, after, max);
     const isEnd = rows.length < max;
