@@ -74,6 +74,14 @@ export const CASES: readonly Case[] = [
   ...newFiles("host", 1.2),
   ...newFiles("volume", 1),
   {
+    name: "volume-list-1",
+    what: "list 10,000 entries from the index",
+    tree: "volume",
+    op: "ls",
+    depth: 1,
+    target: 1,
+  },
+  {
     name: "volume-write64k-1",
     what: "64 KiB write",
     tree: "volume",

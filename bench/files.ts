@@ -8,10 +8,13 @@ const BIG_BYTES = 32 << 20;
 const OUT_BYTES = 64 << 20;
 const SMALL_FILES = 10_000;
 const SMALL_BYTES_MAX = 2048;
+/** More than a volume keeps in memory: after them, each listing of the small files reads the index, as after a start. */
+const LATER_FILES = 33_000;
 
 const BIG = "big";
 const OUT = "out";
 const SMALL = "small";
+const LATER = "later";
 const NEW = "new";
 const LIST = "small.list";
 
@@ -42,6 +45,10 @@ export async function makeMemFiles(program: string, place: Place): Promise<void>
 export async function makeVolumeFiles(program: string, place: Place): Promise<void> {
   await load9p(program, place, ["-o", "put", "-f", OUT, "-s", `${OUT_BYTES}`]);
   await load9p(program, place, ["-o", "mkdir", "-f", `${NEW}-lux9`]);
+  for (const [folder, files] of [[SMALL, SMALL_FILES], [LATER, LATER_FILES]] as const) {
+    await load9p(program, place, ["-o", "mkdir", "-f", folder]);
+    await load9p(program, place, ["-o", "fill", "-d", "16", "-f", folder, "-s", "1", "-n", `${files}`]);
+  }
 }
 
 /** load9p's arguments for a case. */

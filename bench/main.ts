@@ -57,6 +57,7 @@ try {
   subjects.push(lux9, await startEcho());
   await makeMemFiles(program, lux9.place("mem"));
   await makeVolumeFiles(program, lux9.place("volume"));
+  await untilIdle(lux9.pid);
   if (values.engine) {
     for (const tree of ["host", "mem"] as const) {
       const engine = await startEngine(folder, tree);
