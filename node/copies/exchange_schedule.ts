@@ -42,6 +42,8 @@ interface Peer {
   from: string | undefined;
   /** Until then the same one may tell it here, too. */
   toComeMs: number;
+  /** Until then at most, while the end of that is not known. What is new here may be hidden by the other's larger number of records. */
+  promiseEndMs: number;
   /** What it was told last of this side. */
   told: string | undefined;
   /** Something is missing here, or there, that the other side may have. */
@@ -95,7 +97,7 @@ export class ExchangeSchedule {
   met(key: string, leads: boolean, nowMs: number): void {
     this.#peers.set(key, {
       ...{ leads, has: undefined, from: undefined, toComeMs: 0, told: undefined, lacks: this.#lacks },
-      ...{ before: undefined, startedMs: 0, isStill: false },
+      ...{ promiseEndMs: 0, before: undefined, startedMs: 0, isStill: false },
       ...{ failures: 0, notBeforeMs: 0, refused: undefined },
       checkMs: this.#later(nowMs, CHECK_MS),
       statementMs: this.#later(nowMs, STATEMENT_MS),
@@ -143,6 +145,8 @@ export class ExchangeSchedule {
     for (const other of told) {
       const found = this.#peers.get(other);
       if (found === undefined || found === peer || found.before !== undefined) continue;
+      const isWaiting = found.toComeMs === Infinity && recordsIn(found.has!) > recordsIn(this.#own);
+      if (!isWaiting) found.promiseEndMs = nowMs + BRINGS_MS;
       found.has = has;
       found.from = key;
       found.toComeMs = Infinity;
@@ -257,25 +261,28 @@ export class ExchangeSchedule {
   }
 
   /** When to exchange with a peer, by what is known now. */
-  #exchangeMs({ leads, has, toComeMs, lacks, notBeforeMs, refused, statementMs }: Peer): number {
+  #exchangeMs(peer: Peer): number {
+    const { leads, has, lacks, notBeforeMs, refused, statementMs } = peer;
     if (!leads) return Infinity;
     if (lacks) return notBeforeMs;
     if (has === undefined || has === this.#own) return Math.max(notBeforeMs, statementMs);
     const isRefused = refused?.pair === `${this.#own} ${has}`;
-    return Math.max(notBeforeMs, this.#waitsUntil(has, toComeMs), isRefused ? refused.untilMs : 0);
+    return Math.max(notBeforeMs, this.#waitsUntil(peer), isRefused ? refused.untilMs : 0);
   }
 
   /** When a peer has to hear of something without an exchange. */
-  #tellMs({ leads, has, toComeMs, lacks, told }: Peer): number {
+  #tellMs(peer: Peer): number {
+    const { leads, has, lacks, told } = peer;
     // Where both have the same no exchange says so.
     if (leads) return has === this.#own && told === undefined ? 0 : Infinity;
     if (lacks) return 0;
-    return told === this.#own || has === this.#own ? Infinity : this.#waitsUntil(has, toComeMs);
+    return told === this.#own || has === this.#own ? Infinity : this.#waitsUntil(peer);
   }
 
   /** Whoever promised to tell a peer promised what was known then: what has come since is for this copy to tell. */
-  #waitsUntil(has: string | undefined, toComeMs: number): number {
-    return has !== undefined && recordsIn(has) < recordsIn(this.#own) ? 0 : toComeMs;
+  #waitsUntil({ has, toComeMs, promiseEndMs }: Peer): number {
+    if (has !== undefined && recordsIn(has) < recordsIn(this.#own)) return 0;
+    return toComeMs === Infinity ? promiseEndMs : toComeMs;
   }
 
   #later(nowMs: number, ms: number): number {

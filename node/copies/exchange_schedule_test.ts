@@ -76,6 +76,23 @@ Deno.test("ExchangeSchedule: waits for nobody's promise to tell a peer what that
   assert.deepEqual(schedule.due(1).now.map(({ peer }) => peer), ["b", "c"]);
 });
 
+Deno.test("ExchangeSchedule: a change here reaches a peer though another one, who is far ahead, never keeps its promise", () => {
+  for (const [leads, act] of [[true, "exchange"], [false, "tell"]] as const) {
+    const schedule = new ExchangeSchedule({ random: () => 0.5 });
+    schedule.changed("1-a", false);
+    schedule.met("stuck", true, 0);
+    schedule.met("c", leads, 0);
+    schedule.heard("stuck", "9-s", ["c"], false, 0);
+    schedule.began("stuck", 0);
+    schedule.changed("2-a", false);
+    const { nextMs } = schedule.due(1);
+    // To promise it again makes nobody wait longer.
+    schedule.heard("stuck", "10-s", ["c"], false, 14_000);
+    assert.equal(nextMs, 15_000);
+    assert.deepEqual(schedule.due(nextMs).now, [{ peer: "c", act }]);
+  }
+});
+
 Deno.test("ExchangeSchedule: soon asks a peer itself of whom another says no more that he tells it", () => {
   const schedule = new ExchangeSchedule({ random: () => 0.5 });
   schedule.changed("1-a", false);
