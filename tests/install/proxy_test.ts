@@ -12,42 +12,70 @@ const PROGRAM = `cd "$1"; cp "$2" .; mkdir cli package
   echo '{"name": "one", "version": "1.0.0"}' >package/package.json
   echo 'console.log("it runs")' >package/index.js
   tar -czf one.tgz package`;
+const CERTIFICATES =
+  `cd "$1"; new='openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 2'
+  $new -subj /CN=authority -keyout ca.key -out ca.crt
+  $new -subj /CN=mirror -keyout mirror.key -out mirror.crt -CA ca.crt -CAkey ca.key \\
+    -addext subjectAltName=IP:127.0.0.1 -addext basicConstraints=CA:FALSE`;
 const LOOPBACK = { hostname: "127.0.0.1", port: 0, onListen() {} };
+const refusal = () => new Response("", { status: 403 });
+
+/** Puts a program with one package beside the launcher. Returns what answers with that package at `registry`. */
+async function writeProgram(folder: string): Promise<(registry: string, request: Request) => Response> {
+  await sh(PROGRAM, folder, LAUNCHER);
+  const tarball = await Deno.readFile(`${folder}/one.tgz`);
+  const integrity = `sha512-${createHash("sha512").update(tarball).digest("base64")}`;
+  const lock = {
+    version: "5",
+    specifiers: { "npm:one@1.0.0": "1.0.0" },
+    npm: { "one@1.0.0": { integrity } },
+    workspace: { dependencies: ["npm:one@1.0.0"] },
+  };
+  await Deno.writeTextFile(`${folder}/deno.lock`, JSON.stringify(lock));
+  return (registry, { url }) => url === `${registry}one/-/one-1.0.0.tgz` ? new Response(tarball) : refusal();
+}
+
+async function start(folder: string, registry: string, npmrc: string) {
+  await Deno.writeTextFile(`${folder}/.npmrc`, `registry=${registry}\n${npmrc}\n`);
+  const env = [
+    `PATH=${Deno.env.get("PATH")}`,
+    `HOME=${folder}`,
+    `LUX9_DENO=${Deno.execPath()}`,
+    "LUX9_WASMTIME=none",
+  ];
+  return await run("env", ["-i", ...env, `${folder}/lux9`], { timeoutMs: 300_000 });
+}
 
 interopTest(
   "the first start uses npm's mirror and proxy",
   which("npm") ? undefined : "needs npm",
   () =>
     inFolder(async (folder) => {
-      await sh(PROGRAM, folder, LAUNCHER);
-      const tarball = await Deno.readFile(`${folder}/one.tgz`);
-      const integrity = `sha512-${createHash("sha512").update(tarball).digest("base64")}`;
-      const lock = {
-        version: "5",
-        specifiers: { "npm:one@1.0.0": "1.0.0" },
-        npm: { "one@1.0.0": { integrity } },
-        workspace: { dependencies: ["npm:one@1.0.0"] },
-      };
-      await Deno.writeTextFile(`${folder}/deno.lock`, JSON.stringify(lock));
-      const refusal = () => new Response("", { status: 403 });
+      const answer = await writeProgram(folder);
       await using mirror = Deno.serve(LOOPBACK, refusal);
       const registry = `http://127.0.0.1:${mirror.addr.port}/`;
-      await using proxy = Deno.serve(
-        LOOPBACK,
-        ({ url }) => url === `${registry}one/-/one-1.0.0.tgz` ? new Response(tarball) : refusal(),
+      await using proxy = Deno.serve(LOOPBACK, (request) => answer(registry, request));
+      assert.match((await start(folder, registry, "")).stderr, /403.*For a proxy set HTTPS_PROXY/s);
+      const { stdout, stderr } = await start(folder, registry, `proxy=http://127.0.0.1:${proxy.addr.port}`);
+      assert.equal(stdout, "it runs\n", stderr);
+    }),
+);
+
+interopTest(
+  "the first start trusts the authority that npm has for a mirror, and no other",
+  which("npm") && which("openssl") ? undefined : "needs npm and openssl",
+  () =>
+    inFolder(async (folder) => {
+      const answer = await writeProgram(folder);
+      await sh(CERTIFICATES, folder);
+      const [cert, key] = ["mirror.crt", "mirror.key"].map((name) =>
+        Deno.readTextFileSync(`${folder}/${name}`)
       );
-      const start = async (npmrc: string) => {
-        await Deno.writeTextFile(`${folder}/.npmrc`, `registry=${registry}\n${npmrc}\n`);
-        const env = [
-          `PATH=${Deno.env.get("PATH")}`,
-          `HOME=${folder}`,
-          `LUX9_DENO=${Deno.execPath()}`,
-          "LUX9_WASMTIME=none",
-        ];
-        return await run("env", ["-i", ...env, `${folder}/lux9`], { timeoutMs: 300_000 });
-      };
-      assert.match((await start("")).stderr, /403.*For a proxy set HTTPS_PROXY/s);
-      const { stdout, stderr } = await start(`proxy=http://127.0.0.1:${proxy.addr.port}`);
+      await using mirror = Deno.serve({ ...LOOPBACK, cert, key }, (request) =>
+        answer(new URL("/", request.url).href, request));
+      const registry = `https://127.0.0.1:${mirror.addr.port}/`;
+      assert.match((await start(folder, registry, "")).stderr, /UnknownIssuer.*cafile/s);
+      const { stdout, stderr } = await start(folder, registry, `cafile=${folder}/ca.crt`);
       assert.equal(stdout, "it runs\n", stderr);
     }),
 );
