@@ -2,15 +2,18 @@ import { type CopySide, type FileServer, type Place, S, serverSide, type Source 
 import { loadUsers } from "../../node/users/mod.ts";
 import { host } from "../../servers/host/mod.ts";
 
+/** A copy needs no file again, and what is remembered is work for the garbage collector. */
+const PLACES_MAX = 256;
+
 /** The files of this machine as one end of a copy, with all that the file server of host folders can keep of them. */
 export function machineSide(): CopySide & Disposable {
   const { principals, owner } = loadUsers({ users: {}, groups: {} });
-  const server = host("/", { principals });
+  const server = host("/", { principals, placesMax: PLACES_MAX });
   const side = serverSide(server as FileServer<object>, {
     user: owner,
     signal: new AbortController().signal,
   });
-  return { ...side, [Symbol.dispose]: () => server[Symbol.dispose]() };
+  return Object.assign(side, { [Symbol.dispose]: () => server[Symbol.dispose]() });
 }
 
 /** What a copy takes from a path of this machine. Without `isTree` a link stands for the file that it leads to. */

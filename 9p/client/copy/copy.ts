@@ -10,6 +10,7 @@ import { join, type Listed, listTree } from "./listed.ts";
 import type { CopyAttr, CopyFile, CopySink } from "./side.ts";
 import { isLinkTo, isSamePlace, type Place } from "./same.ts";
 import { Slots } from "./slots.ts";
+import { type FolderPair, SmallFiles } from "./small_files.ts";
 
 export interface CopyOptions {
   /**
@@ -83,6 +84,7 @@ class Copy {
   readonly #result: CopyResult = { files: 0, directories: 0, others: 0, bytes: 0, failed: 0, lacking: 0 };
   readonly #slots: Slots;
   readonly #largeSlots = new Slots(LARGE_MAX);
+  readonly #smallFiles: SmallFiles | undefined;
   readonly #source: Place;
   readonly #target: Place;
   readonly #options: CopyOptions;
@@ -100,6 +102,8 @@ class Copy {
     this.#options = options;
     this.#keeps = options.preserve ?? true;
     this.#slots = new Slots(options.concurrency ?? CONCURRENCY);
+    const isPlain = this.#keeps !== "all" && !options.durable && !options.contentsOnly;
+    this.#smallFiles = isPlain ? new SmallFiles(source.side, target.side, options.signal) : undefined;
   }
 
   async run(): Promise<CopyResult> {
@@ -151,8 +155,11 @@ class Copy {
   /** Starts on what is at `below`, once there is a free slot for it. */
   async #visit(below: string, attr: CopyAttr): Promise<Begun> {
     if (isDirectory(attr)) return await this.#directory(below, attr);
-    const free = await this.#slots.take();
-    return { done: this.#guard(below, () => this.#leaf(below, attr)).finally(free) };
+    return this.#inSlot(await this.#slots.take(), below, () => this.#leaf(below, attr));
+  }
+
+  #inSlot(free: () => void, below: string, action: () => Promise<void>): Begun {
+    return { done: this.#guard(below, action).finally(free) };
   }
 
   async #directory(below: string, attr: CopyAttr): Promise<Begun> {
@@ -161,20 +168,27 @@ class Copy {
     const to = this.#to(below);
     const under = new Set<Promise<void>>();
     let isMade = false;
+    let pair: FolderPair | undefined;
     await this.#guard(below, async () => {
       const { names, failure } = this.#listed.get(below)!;
       if (failure && names.length === 0) throw failure.thrown;
-      await this.#makeDirectory(to, attr);
+      const isNew = await this.#makeDirectory(to, attr);
       isMade = true;
+      // In a directory that was there, most names are taken.
+      if (isNew && names.length > 1) pair = await this.#smallFiles?.open(this.#from(below), to);
       for (const name of names) {
         if (this.#isOver) return;
-        const { done } = await this.#child(`${below}/${name}`);
+        const path = `${below}/${name}`;
+        const { done } = this.#listed.has(path)
+          ? await this.#subdirectory(path)
+          : this.#inSlot(await this.#slots.take(), path, () => this.#entry(pair, path, name));
         const kept: Promise<void> = done.then(() => void under.delete(kept));
         under.add(kept);
       }
       if (failure) throw failure.thrown;
     });
-    const done = Promise.all(under).then(() => {
+    const done = Promise.all(under).then(async () => {
+      await pair?.[Symbol.asyncDispose]();
       if (this.#isOver || !isMade) return;
       return this.#guard(below, async () => {
         await using made = await side.file(to, false, signal);
@@ -187,28 +201,42 @@ class Copy {
     return { done };
   }
 
-  /** Makes the directory so that we can write in it; one that is there is taken. A link there is not. */
-  async #makeDirectory(to: string, { mode }: CopyAttr): Promise<void> {
+  /** Makes the directory so that we can write in it; one that is there is taken, a link is not. Whether it is new. */
+  async #makeDirectory(to: string, { mode }: CopyAttr): Promise<boolean> {
     const { signal, umask = 0 } = this.#options;
     const { side } = this.#target;
     const first = this.#keeps === "all" ? 0o700 : this.#keeps ? mode & 0o7777 : DIRECTORY_MODE & ~umask;
     try {
       await on(to, side.make(to, { mode: S.IFDIR | first | 0o700 }, signal));
+      return true;
     } catch (thrown) {
       if (errnoOf(thrown) !== Errno.EEXIST) throw thrown;
       const there = await side.stat(to, false, signal);
       if (!there || !isDirectory(there)) throw inTheWay(to, "not a directory");
+      return false;
     }
   }
 
-  /** Files are looked at in their slots, many at a time. */
-  async #child(path: string): Promise<Begun> {
-    if (!this.#listed.has(path)) {
-      const free = await this.#slots.take();
-      return {
-        done: this.#guard(path, async () => await this.#leaf(path, await this.#attrOf(path))).finally(free),
-      };
+  /** What was listed as no directory. It is looked at in its slot, many at a time. */
+  async #entry(pair: FolderPair | undefined, below: string, name: string): Promise<void> {
+    const small = await pair?.copy(name, this.#keptOfSmall);
+    if (!small?.isCopied) {
+      return await this.#leaf(
+        below,
+        small && !isDirectory(small.attr) ? small.attr : await this.#attrOf(below),
+      );
     }
+    this.#result.bytes += small.attr.size;
+    this.#result.files++;
+    this.#copied(below, small.attr);
+  }
+
+  readonly #keptOfSmall = (attr: CopyAttr) => ({
+    mode: this.#modeOf(attr) | 0o200,
+    change: this.#changeOf(attr),
+  });
+
+  async #subdirectory(path: string): Promise<Begun> {
     let begun: Begun = { done: Promise.resolve() };
     await this.#guard(path, async () => void (begun = await this.#visit(path, await this.#attrOf(path))));
     return begun;
@@ -392,10 +420,14 @@ class Copy {
       const onLost = (what: string, reason: string) => this.#lost(below, what, reason);
       return await keepAll(made, source, attr, onLost, signal);
     }
+    await made.change(this.#changeOf(attr), signal);
+  }
+
+  #changeOf(attr: CopyAttr): Change {
     const { atime, mtime } = attr;
     const mode = isDirectory(attr) && this.#keeps ? attr.mode & 0o7777 : this.#modeOf(attr);
     const change: Change = (attr.mode & S.IFMT) === S.IFLNK ? {} : { mode };
-    await made.change(this.#keeps === true ? { ...change, atime, mtime } : change, signal);
+    return this.#keeps === true ? { ...change, atime, mtime } : change;
   }
 
   #lost(below: string, what: string, thrown: unknown): void {

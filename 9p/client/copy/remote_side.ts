@@ -1,15 +1,18 @@
 import { Errno } from "../../errno.ts";
 import { errnoOf } from "../../error.ts";
-import { O, Qt } from "../../qid.ts";
+import { O, Qt, S } from "../../qid.ts";
 import type { RemoteFile } from "../file.ts";
 import { pieces } from "../reading.ts";
 import type { Tree } from "../tree.ts";
 import { type Source, writeFrom } from "../writing.ts";
 import { copyAttr, type CopyFile, type CopySide, type CopySink, type WriteOptions } from "./side.ts";
+import { type Folder, isSmall, withFolders } from "./small_files.ts";
 
 /** A 9P tree as one end of a copy. */
 export function remoteSide(tree: Tree): CopySide {
-  return {
+  const open = async (path: string, signal?: AbortSignal) =>
+    remoteFolder(await tree.walk(path, { follow: true }, signal));
+  return withFolders(open, {
     async stat(path, follow, signal) {
       try {
         return copyAttr(await tree.stat(path, { follow }, signal));
@@ -55,6 +58,41 @@ export function remoteSide(tree: Tree): CopySide {
     link: (path, newPath, signal) => tree.link(path, newPath, signal),
     rename: (path, newPath, signal) => tree.rename(path, newPath, signal),
     remove: (path, signal) => tree.remove(path, signal),
+  });
+}
+
+function remoteFolder(dir: RemoteFile): Folder {
+  return {
+    async read(name, into, signal) {
+      const file = await dir.walk([name], signal);
+      try {
+        const attr = copyAttr(await file.getattr(signal));
+        if (!isSmall(attr)) return { attr };
+        await file.open(O.RDONLY, signal);
+        // A read that fills the request would not show that the file has grown.
+        if (attr.size >= file.iounit) return { attr };
+        return { attr, count: await file.read(0, into.subarray(0, attr.size + 1), signal) };
+      } finally {
+        file.letGo();
+      }
+    },
+    async write(name, { mode, bytes, change }, signal) {
+      const file = await dir.clone(signal);
+      try {
+        await file.create(name, { mode: S.IFREG | mode }, O.WRONLY | O.EXCL, signal);
+        for (let done = 0; done < bytes.byteLength;) {
+          done += await file.write(done, bytes.subarray(done), signal);
+        }
+        await file.setattr(change, signal);
+      } catch (thrown) {
+        file.letGo();
+        if (file.isOpen) throw thrown;
+        return false;
+      }
+      await file.close();
+      return true;
+    },
+    [Symbol.asyncDispose]: () => dir.close().catch(() => {}),
   };
 }
 

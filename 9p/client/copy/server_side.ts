@@ -3,11 +3,12 @@ import { Errno } from "../../errno.ts";
 import { errnoOf, NineError } from "../../error.ts";
 import { IDENTITY_XATTR, parseIdentity } from "../../identity.ts";
 import { O, Qt, S, type U64 } from "../../qid.ts";
-import type { Call, Creation, FileServer, Later } from "../../server/file_server.ts";
+import type { Call, Created, Creation, FileServer, Later } from "../../server/file_server.ts";
 import { ioBuffer } from "../../wire/io_buffer.ts";
 import { namesOf, splitPath } from "../path.ts";
 import { HOLE_BYTES, isZero, type Source } from "../writing.ts";
 import { copyAttr, type CopyEntry, type CopyFile, type CopySide, type CopySink } from "./side.ts";
+import { type Folder, isSmall, withFolders } from "./small_files.ts";
 
 type Server = FileServer<object, unknown>;
 
@@ -63,7 +64,7 @@ export function serverSide(server: Server, call: Call): CopySide {
     new ServerFile(server, await walk(path, follow), undefined, call, spare);
   const creation = (mode: number): Creation => ({ mode, uid: call.user.name });
 
-  return {
+  return withFolders(async (path) => serverFolder(server, await walk(path, true), call), {
     async stat(path, follow) {
       try {
         return copyAttr(await server.getattr(await walk(path, follow), undefined, call));
@@ -123,6 +124,55 @@ export function serverSide(server: Server, call: Call): CopySide {
       await server.remove!(await walk(path), call);
       last = undefined;
     },
+  });
+}
+
+function serverFolder(server: Server, dir: object, call: Call): Folder {
+  server.hold?.(dir);
+  return {
+    async read(name, into) {
+      const node = await server.walk(dir, name, call);
+      server.hold?.(node);
+      try {
+        const attr = copyAttr(await server.getattr(node, undefined, call));
+        if (!isSmall(attr)) return { attr };
+        const handle = await server.open?.(node, O.RDONLY, call);
+        try {
+          const read = await server.read!(node, handle, 0, into.subarray(0, attr.size + 1), call);
+          if (typeof read === "number") return { attr, count: read };
+          into.set(read);
+          return { attr, count: read.byteLength };
+        } finally {
+          await server.close?.(node, handle, call);
+        }
+      } finally {
+        server.drop?.(node);
+      }
+    },
+    async write(name, { mode, bytes, change }) {
+      let made: Created<object, unknown>;
+      try {
+        made = await server.create!(dir, name, { mode: S.IFREG | mode, uid: call.user.name }, O.WRONLY, call);
+      } catch {
+        return false;
+      }
+      const { node, handle } = made;
+      server.hold?.(node);
+      try {
+        try {
+          for (let done = 0; done < bytes.byteLength;) {
+            done += await server.write!(node, handle, done, bytes.subarray(done), call);
+          }
+          await server.setattr?.(node, change, handle, call);
+        } finally {
+          await server.close?.(node, handle, call);
+        }
+      } finally {
+        server.drop?.(node);
+      }
+      return true;
+    },
+    [Symbol.asyncDispose]: () => Promise.resolve(server.drop?.(dir)),
   };
 }
 

@@ -1,0 +1,99 @@
+/** A short way for the small files of a tree: by their names in a directory that is held, and each in one piece. */
+import { S } from "../../qid.ts";
+import type { Change } from "../../server/file_server.ts";
+import type { CopyAttr, CopySide } from "./side.ts";
+
+/** Bytes of the buffer that such a file goes through. */
+const BUFFER_BYTES = 32 * 1024;
+
+/** A directory of one side, held until it is disposed of. */
+export interface Folder extends AsyncDisposable {
+  /**
+   * The attributes of what has the name. Where `isSmall` holds of them, it is also read into `into`, by one request for a
+   * byte more than its size, and `count` is how many came.
+   */
+  read(name: string, into: Uint8Array, signal?: AbortSignal): Promise<{ attr: CopyAttr; count?: number }>;
+  /** Makes a regular file with these bytes, and then changes it. False where it could not be made. */
+  write(name: string, file: SmallFile, signal?: AbortSignal): Promise<boolean>;
+}
+
+export interface SmallFile {
+  /** Permission bits until `change`. */
+  readonly mode: number;
+  readonly bytes: Uint8Array;
+  readonly change: Change;
+}
+
+type OpenFolder = (path: string, signal?: AbortSignal) => Promise<Folder>;
+
+/** Not a member of the side: one that is derived from it by `{ ...side }` would be passed by. */
+const openers = new WeakMap<CopySide, OpenFolder>();
+
+/** Gives a side the short way, and returns it. */
+export function withFolders(open: OpenFolder, side: CopySide): CopySide {
+  openers.set(side, open);
+  return side;
+}
+
+/** Without a size or a version, only reading to the end tells what a file holds. */
+export function isSmall({ mode, size, version, isSparse }: CopyAttr): boolean {
+  return (mode & S.IFMT) === S.IFREG && size > 0 && size < BUFFER_BYTES && version !== 0 && !isSparse;
+}
+
+/** The directories and buffers of one copy. */
+export class SmallFiles {
+  readonly #buffers: Uint8Array[] = [];
+
+  constructor(readonly from: CopySide, readonly to: CopySide, readonly signal: AbortSignal | undefined) {}
+
+  /** Holds a directory of each side. Undefined where a side has no short way, or its directory cannot be had. */
+  async open(source: string, target: string): Promise<FolderPair | undefined> {
+    const [openSource, openTarget] = [openers.get(this.from), openers.get(this.to)];
+    if (!openSource || !openTarget) return undefined;
+    const [from, to] = await Promise.all(
+      [openSource(source, this.signal), openTarget(target, this.signal)].map((one) => one.catch(nothing)),
+    );
+    if (from && to) return new FolderPair(from, to, this.#buffers, this.signal);
+    await (from ?? to)?.[Symbol.asyncDispose]();
+    return undefined;
+  }
+}
+
+export class FolderPair implements AsyncDisposable {
+  constructor(
+    readonly from: Folder,
+    readonly to: Folder,
+    readonly buffers: Uint8Array[],
+    readonly signal: AbortSignal | undefined,
+  ) {}
+
+  /**
+   * Copies a small file, with what `kept` says of its attributes. Whatever else has the name or is in the way, and a failure
+   * before the new file is made, is left to the caller's longer way, which knows what to do and to say. Undefined where not even the
+   * attributes are known.
+   */
+  async copy(
+    name: string,
+    kept: (attr: CopyAttr) => Omit<SmallFile, "bytes">,
+  ): Promise<{ attr: CopyAttr; isCopied: boolean } | undefined> {
+    const buffer = this.buffers.pop() ?? new Uint8Array(BUFFER_BYTES);
+    try {
+      const found = await this.from.read(name, buffer, this.signal).catch(nothing);
+      if (!found) return undefined;
+      const { attr, count } = found;
+      if (count !== attr.size) return { attr, isCopied: false };
+      const { mode, change } = kept(attr);
+      const file = { mode, change, bytes: buffer.subarray(0, count) };
+      return { attr, isCopied: await this.to.write(name, file, this.signal) };
+    } finally {
+      this.buffers.push(buffer);
+    }
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.from[Symbol.asyncDispose]();
+    await this.to[Symbol.asyncDispose]();
+  }
+}
+
+const nothing = () => undefined;
