@@ -1,4 +1,5 @@
 import { createHash } from "node:crypto";
+import { crc32 } from "node:zlib";
 
 /** Bytes of a chunk's id. */
 export const ID_BYTES = 32;
@@ -18,6 +19,14 @@ export function chunkIds(key: Uint8Array): IdOf {
   before.set(key.subarray(0, BLOCK));
   // digest() gives a Buffer, whose slice() is a view: whoever wants to keep an id would be surprised.
   return (bytes) => new Uint8Array(createHash("sha256").update(before).update(bytes).update(key).digest());
+}
+
+/**
+ * A CRC-32 of a chunk's id and bytes, signed so that SQLite needs four bytes for it. It tells damage on the disk many times
+ * faster than the id does. It tells nothing of bytes that somebody else has sent.
+ */
+export function chunkSum(id: Uint8Array, bytes: Uint8Array): number {
+  return crc32(bytes, crc32(id)) | 0;
 }
 
 export function isSameId(one: Uint8Array, other: Uint8Array): boolean {

@@ -8,6 +8,8 @@ export interface ChunkPlace {
   readonly length: number;
   /** With which key it is encrypted; 0: with none. */
   readonly keyId: number;
+  /** `chunkSum` of bytes that were found to have its id. Chunks that were stored before format 7 have none. */
+  readonly sum?: number | null;
 }
 
 /** Who knows where chunks are: state/store keeps it in SQLite. */

@@ -51,8 +51,7 @@ export function copyLive(
       collected.damaged.push({ chunk, reason });
       continue;
     }
-    const place = { ...store.packs.append(bytes), length: chunk.length, keyId: chunk.keyId };
-    collected.moved.push({ id: chunk.id, ...place });
+    collected.moved.push({ id: chunk.id, ...store.append(chunk.id, bytes), keyId: chunk.keyId });
   }
   return collected;
 }

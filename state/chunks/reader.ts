@@ -1,6 +1,6 @@
 import { Errno, errnoOf, NineError, reasonOf } from "../../9p/mod.ts";
 import { Checked } from "./checked.ts";
-import { chunkIds, hex, type IdOf, isSameId } from "./chunk_id.ts";
+import { chunkIds, chunkSum, hex, type IdOf, isSameId } from "./chunk_id.ts";
 import type { ChunkIndex, ChunkPlace } from "./chunk_index.ts";
 import { CHUNK_MAX } from "./cut.ts";
 import type { Descriptor } from "./descriptor.ts";
@@ -68,7 +68,7 @@ export class ChunkReader {
     const place = this.place(id);
     const bytes = new Uint8Array(place.length);
     this.packs.read(place.pack, place.offset, bytes);
-    this.check(id, place, bytes, anew);
+    if (anew || !this.checked.has(place)) this.#checkId(id, place, bytes);
     return bytes;
   }
 
@@ -205,9 +205,14 @@ export class ChunkReader {
     return this.#lists.get(String.fromCharCode(...id));
   }
 
-  /** Throws EIO if the bytes of a chunk are not what its id says. */
-  check(id: Uint8Array, place: ChunkPlace, bytes: Uint8Array, anew = false): void {
-    if (!anew && this.checked.has(place)) return;
+  /** Throws EIO if the bytes of a chunk are not those that were written. Where the sum is missing or wrong, the id decides. */
+  check(id: Uint8Array, place: ChunkPlace, bytes: Uint8Array): void {
+    if (this.checked.has(place)) return;
+    if (place.sum === chunkSum(id, bytes)) this.checked.add(place);
+    else this.#checkId(id, place, bytes);
+  }
+
+  #checkId(id: Uint8Array, place: ChunkPlace, bytes: Uint8Array): void {
     if (!isSameId(this.#idOf(bytes), id)) {
       this.#onDamaged?.();
       throw new NineError(

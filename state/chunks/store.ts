@@ -1,7 +1,7 @@
 import { Buffer } from "node:buffer";
 import { CHUNK_MAX, CHUNK_MIN, type GearTable, gearTable } from "./cut.ts";
 import { Checked } from "./checked.ts";
-import { chunkIds, type IdOf } from "./chunk_id.ts";
+import { chunkIds, chunkSum, type IdOf } from "./chunk_id.ts";
 import type { ChunkIndex, ChunkPlace } from "./chunk_index.ts";
 import { Cutter } from "./cutter.ts";
 import type { Descriptor } from "./descriptor.ts";
@@ -33,10 +33,16 @@ export class ChunkStore {
     const id = this.idOf(bytes);
     const known = this.index.find(id);
     if (known !== undefined && this.#holds(known, bytes)) return id;
-    const place = { ...this.packs.append(bytes), length: bytes.length, keyId: 0 };
+    const place = this.append(id, bytes);
     this.index.add(id, place);
     this.checked.add(place);
     return id;
+  }
+
+  /** Writes bytes that are known to have this id. The index is not told. */
+  append(id: Uint8Array, bytes: Uint8Array): ChunkPlace {
+    const { pack, offset } = this.packs.append(bytes);
+    return { pack, offset, length: bytes.length, keyId: 0, sum: chunkSum(id, bytes) };
   }
 
   /** A content that comes as a stream: cut as it comes, so that it may be of any size. */

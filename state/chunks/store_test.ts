@@ -4,7 +4,7 @@ import { Buffer } from "node:buffer";
 import * as fc from "fast-check";
 import { type Random, realDisk, seeded, SimulatedDisk } from "../disk/mod.ts";
 import { chunkStore, KEY, MemoryIndex, randomBytes } from "./fixture.ts";
-import { hex } from "./chunk_id.ts";
+import { chunkSum, hex } from "./chunk_id.ts";
 import { ListBuilder } from "./list.ts";
 import {
   CHUNK_MAX,
@@ -207,6 +207,30 @@ Deno.test("a flipped bit anywhere is EIO that names chunk, pack and place, and n
     flip();
     assert.ok(Buffer.compare(readAll(reader, descriptor, 10_000), bytes) === 0);
   }
+});
+
+Deno.test("a read checks a chunk by its sum, and by its id where that is missing or wrong", () => {
+  const { store, disk, index } = chunkStore();
+  const bytes = randomBytes(1000);
+  const descriptor = store.putContent(bytes);
+  const id = descriptor.id!;
+  const place = index.find(id)!;
+  const reader = (key = KEY) => new ChunkReader({ packs: new Packs(disk, "packs"), index, key });
+  // With another key no id is right.
+  const otherKey = new Uint8Array(32);
+  assertBytes(readAll(reader(otherKey), descriptor), bytes);
+  for (const sum of [null, place.sum! ^ 1]) {
+    index.add(id, { ...place, sum });
+    assertBytes(readAll(reader(), descriptor), bytes);
+    assert.throws(() => readAll(reader(otherKey), descriptor), { code: "EIO" });
+  }
+
+  const otherBytes = randomBytes(1000, seeded(2));
+  const other = index.find(store.put(otherBytes))!;
+  index.add(id, other);
+  assert.throws(() => readAll(reader(), descriptor), { code: "EIO" }, "the row of another chunk");
+  index.add(id, { ...other, sum: chunkSum(id, otherBytes) });
+  assert.throws(() => reader().chunk(id), { code: "EIO" }, "what verify and other copies get goes by the id");
 });
 
 Deno.test("a chunk that is damaged is not relied on: storing it again heals it wherever it is used", () => {

@@ -84,6 +84,8 @@ const EARLIER = "earlier";
 const CHECKED_AT_ONCE = 8 * 1024 * 1024;
 /** A list of chunks is no longer than that, either. */
 const CHUNK_BYTES_MAX = 16 * CHUNK_MAX;
+/** No pack is so long. Checks keep offsets in 30 bits. */
+const OFFSET_END = 2 ** 30;
 /** Few bytes, and small chunks, come sooner in the source's one stream than by asking for each chunk. */
 const SWARM_BYTES_MIN = 16 * 1024 * 1024;
 const SWARM_MEAN_BYTES_MIN = 16 * 1024;
@@ -395,12 +397,13 @@ export class Clone implements Disposable {
     if (this.contents === "whole") this.#check.begin(this.#work);
   }
 
-  /** What is said of chunks is of the kind that it has to be. What is in them is held against their names when they are read, as always. */
+  /** What is said of chunks is of the kind that it has to be. Their bytes are checked against their ids as they come, whatever their sums say. */
   #checkChunks(db: DatabaseSync): void {
     const { wrong } = db.prepare(
       "SELECT count(*) AS wrong FROM chunk WHERE typeof(id) <> 'blob' OR length(id) <> ? OR typeof(offset) <> 'integer' " +
-        "OR typeof(length) <> 'integer' OR offset < 0 OR length <= 0 OR length > ? OR typeof(pack) <> 'integer' OR keyId <> 0",
-    ).get(ID_BYTES, CHUNK_BYTES_MAX) as { wrong: number };
+        "OR typeof(length) <> 'integer' OR offset < 0 OR length <= 0 OR length > ? OR typeof(pack) <> 'integer' OR keyId <> 0 " +
+        "OR offset >= ? OR typeof(sum) NOT IN ('integer', 'null') OR sum NOT BETWEEN -2147483648 AND 2147483647",
+    ).get(ID_BYTES, CHUNK_BYTES_MAX, OFFSET_END) as { wrong: number };
     if (wrong > 0) throw new NineError("EINVAL", `The other copy sent ${wrong} invalid chunk entries`);
   }
 

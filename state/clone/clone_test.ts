@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";
 import { existsSync } from "node:fs";
 import { DatabaseSync } from "node:sqlite";
+import { chunkSum } from "../chunks/chunk_id.ts";
 import { FRAME } from "../volume/mod.ts";
 import { carry } from "../simulated/carry_exchange.ts";
 import { noise, Volume } from "../simulated/volume_client.ts";
@@ -282,5 +283,27 @@ Deno.test("a clone of a copy with damaged contents is there without them, says o
       assert.deepEqual(clone.tree(), whole.tree());
     }
     assert.deepEqual(verify(`${folder}/b`), verify(`${folder}/whole`));
+  });
+});
+
+Deno.test("a clone takes no other bytes for a chunk because their sum is right, and no sum that is none", async () => {
+  await withFolder(async (folder) => {
+    await using source = await made(`${folder}/a`);
+    await source.store.caughtUp();
+    using db = new DatabaseSync(`${folder}/a/index.sqlite`);
+    const { id, offset, length } = db.prepare("SELECT * FROM chunk ORDER BY length DESC").get() as {
+      id: Uint8Array;
+      offset: number;
+      length: number;
+    };
+    const forged = noise(length, 9);
+    using pack = Deno.openSync(`${folder}/a/packs/000001`, { write: true });
+    pack.seekSync(offset, Deno.SeekMode.Start);
+    pack.writeSync(forged);
+    const setSum = db.prepare("UPDATE chunk SET sum = ? WHERE id = ?");
+    setSum.run(chunkSum(id, forged), id);
+    assert.equal((await receiveClone(`${folder}/b`, await source.source())).damaged, 1);
+    setSum.run("text", id);
+    await assert.rejects(receiveClone(`${folder}/c`, await source.source()), /1 invalid chunk entries/);
   });
 });

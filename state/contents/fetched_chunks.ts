@@ -46,7 +46,7 @@ export class FetchedChunks {
     if (by && spared) spared.by.add(by);
     else if (by) this.#spared.set(name, { id: id.slice(), by: new Set([by]) });
     if (this.#pending.has(name)) return true;
-    const place = { ...store.packs.append(bytes), length: bytes.length, keyId: 0 };
+    const place = store.append(id, bytes);
     this.#pending.set(name, { id: id.slice(), place });
     this.#pendingBytes += bytes.length;
     if (this.#pendingBytes >= PENDING_BYTES) this.flush();

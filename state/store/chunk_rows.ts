@@ -1,5 +1,8 @@
 import type { DatabaseSync, StatementSync } from "node:sqlite";
 import { AbsentRows, type FoundRow } from "./absent_rows.ts";
+import { formatOf } from "./schema.ts";
+
+const FORMAT_WITH_SUMS = 7;
 
 /** Where a chunk is: see state/chunks. */
 export interface ChunkRow {
@@ -7,6 +10,7 @@ export interface ChunkRow {
   readonly offset: number;
   readonly length: number;
   readonly keyId: number;
+  readonly sum?: number | null;
 }
 
 /** Finds chunks by their ids. */
@@ -18,7 +22,9 @@ export class ChunkRows {
 
   constructor(db: DatabaseSync) {
     this.db = db;
-    this.#find = db.prepare("SELECT pack, offset, length, keyId FROM chunk WHERE id = ?");
+    // `verify` also reads volumes of older formats.
+    const sum = formatOf(db) < FORMAT_WITH_SUMS ? "" : ", sum";
+    this.#find = db.prepare(`SELECT pack, offset, length, keyId${sum} FROM chunk WHERE id = ?`);
   }
 
   find(id: Uint8Array): ChunkRow | undefined {
@@ -51,14 +57,14 @@ export class ChunkRowsWriter extends ChunkRows {
     super(db);
     this.absent = new AbsentRows(db);
     this.#add = db.prepare(
-      "INSERT OR REPLACE INTO chunk(id, pack, offset, length, keyId) VALUES(?, ?, ?, ?, ?)",
+      "INSERT OR REPLACE INTO chunk(id, pack, offset, length, keyId, sum) VALUES(?, ?, ?, ?, ?, ?)",
     );
     this.#remove = db.prepare("DELETE FROM chunk WHERE id = ?");
     this.#inPack = db.prepare("SELECT id, pack, offset, length, keyId FROM chunk WHERE pack = ?");
   }
 
-  add(id: Uint8Array, { pack, offset, length, keyId }: ChunkRow): void {
-    this.#add.run(id, pack, offset, length, keyId);
+  add(id: Uint8Array, { pack, offset, length, keyId, sum = null }: ChunkRow): void {
+    this.#add.run(id, pack, offset, length, keyId, sum);
     const found = this.absent.take(id);
     if (found) this.onFound?.(found);
   }

@@ -3,7 +3,7 @@ import { DatabaseSync } from "node:sqlite";
 import { Moments } from "./record_times.ts";
 
 /** The format that this version writes. A store with a higher number is of a newer version, and refused. */
-export const FORMAT = 6;
+export const FORMAT = 7;
 
 /** What takes a store of format N to N + 1, from 0, which is an empty database. */
 const MIGRATIONS: readonly (string | ((db: DatabaseSync) => void))[] = [
@@ -153,6 +153,8 @@ const MIGRATIONS: readonly (string | ((db: DatabaseSync) => void))[] = [
   -- Copies merge texts, and tell conflicts, by other rules: see state/documents/migrate_format_5.ts.
   INSERT INTO meta(key, value) SELECT 'isOfFormat5', 1 WHERE EXISTS (SELECT 1 FROM extent);
   `,
+  // What reads check a chunk by: see chunkSum in state/chunks.
+  "ALTER TABLE chunk ADD COLUMN sum INTEGER",
 ];
 
 /** Opens the database for writing, in today's format. EINVAL for one of a newer version. */
