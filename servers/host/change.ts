@@ -55,7 +55,10 @@ export function setattr(tree: Tree, place: Place, change: Change, handle: Handle
       });
       tree.look(place, open);
     }
-    if (change.mode !== undefined) {
+    // With a given time, which needs the same right and moves ctime as well, the mode that it has needs no call.
+    const hasMode = change.mode === (stat.mode & 0o7777) && change.mode <= 0o777 &&
+      typeof change.mtime === "object";
+    if (change.mode !== undefined && !hasMode) {
       const before = stat.mode & 0o7777;
       chmod(tree, file, change.mode & 0o7777, path);
       undo.push(() => chmod(tree, file, before, path));

@@ -20,15 +20,15 @@ export function create(
   call: Call,
 ): Created<Place, Handle> {
   const dirfd = tree.directory(dir);
-  const gid = groupOf(tree, dirfd, what, call);
+  const gid = groupOf(tree, what, call);
   // O_EXCL follows no symlink by itself, and 9pfuse refuses O_NOFOLLOW for a new file.
   const wanted = systemFlags(flags, what.flags ?? 0) & ~OPEN.NOFOLLOW | OPEN.CREAT | OPEN.EXCL;
   let fd = tree.descriptors.openat(dirfd, component(name), wanted, what.mode & 0o777);
   if (fd < 0) throw failure(openErrno(), `Create ${tree.pathOf(dir, name)}`);
   try {
     fd = tree.descriptors.lower(fd, call.user);
-    endow(tree, tree.pathOf(dir, name), fd, what, gid, call);
-    const place = settle(tree, dir, dirfd, name, fd, what.flags ?? 0);
+    endow(tree, { dir, dirfd, name, fd }, what, gid, call);
+    const place = settle(tree, dir, dirfd, name, what.flags ?? 0);
     return { node: place, handle: keep(tree, new Handle(fd, flags, "regular", true)) };
   } catch (error) {
     retract(dirfd, name, fd);
@@ -42,7 +42,7 @@ export function make(tree: Tree, dir: Place, name: string, what: Creation, call:
   const dirfd = tree.directory(dir);
   const type = what.mode & S.IFMT;
   const path = tree.pathOf(dir, name);
-  const gid = groupOf(tree, dirfd, what, call);
+  const gid = groupOf(tree, what, call);
   if (makeName(dirfd, name, what, type) < 0) throw failure(errno(), `Make ${path}`);
   const child = tree.descriptors.openat(dirfd, component(name), OPEN.PATH | OPEN.NOFOLLOW, 0);
   if (child < 0) throw failure(openErrno(), `Find ${path} after making it`);
@@ -51,8 +51,8 @@ export function make(tree: Tree, dir: Place, name: string, what: Creation, call:
       throw new NineError("ESTALE", `${path} was replaced by another program while it was made`);
     }
     try {
-      endow(tree, path, child, what, gid, call);
-      return settle(tree, dir, dirfd, name, child, what.flags ?? 0);
+      endow(tree, { dir, dirfd, name, fd: child }, what, gid, call);
+      return settle(tree, dir, dirfd, name, what.flags ?? 0);
     } catch (error) {
       retract(dirfd, name, child);
       throw error;
@@ -83,56 +83,64 @@ function makeName(dirfd: number, name: string, what: Creation, type: number): nu
   }
 }
 
-/**
- * Gives the new file its owner, its mode (whatever the process's umask took, and after chown(2), which clears setuid
- * and setgid) and its flags. `fd` may be O_PATH.
- */
-function endow(
-  tree: Tree,
-  path: string,
-  fd: number,
-  what: Creation,
-  gid: number | undefined,
-  call: Call,
-): void {
-  if (!statFd(fd)) throw failure(errno(), `Look at ${path}`);
-  const isOwner = call.user.standing === "owner";
-  // The owner makes files as the node's process would.
-  const uid = isOwner && what.uid === call.user.name ? stat.uid : tree.principals.uid(what.uid);
-  const type = stat.mode & S.IFMT;
-  const inherited = type === S.IFDIR ? stat.mode & S.ISGID : 0;
-  const changesUid = uid !== stat.uid;
-  const changesGid = gid !== undefined && gid !== stat.gid;
-  if (changesUid || changesGid) {
-    const result = c.fchownat(fd, EMPTY, uid, gid ?? stat.gid, AT.EMPTY_PATH);
-    // A group that the owner's process is not in is a wish: over a mount every client names one.
-    if (result < 0 && (changesUid || !isOwner || errno() !== Errno.EPERM)) {
-      throw failure(
-        errno(),
-        `Change the owner of ${path} to ${what.uid} (user ${uid}, group ${gid ?? stat.gid})`,
-      );
-    }
-  }
-  if (type === S.IFLNK) return;
-  const mode = (what.mode & 0o7777) | inherited;
-  if ((changesUid || changesGid || (stat.mode & 0o7777) !== mode) && !tree.chmod(fd, mode)) {
-    throw failure(errno(), `Set the mode of ${path} to 0o${mode.toString(8)}`);
-  }
-  if (what.flags !== undefined && what.flags !== 0) writeFlags(fd, what.flags, path);
+/** A file that was just made. `fd` may be O_PATH. */
+interface Made {
+  readonly dir: Place;
+  readonly dirfd: number;
+  readonly name: string;
+  readonly fd: number;
 }
 
-/** The group for a new file in the directory, or undefined for what the kernel gives it. */
-function groupOf(tree: Tree, dirfd: number, what: Creation, call: Call): number | undefined {
-  if (!statFd(dirfd) || (stat.mode & S.ISGID) !== 0) return undefined;
+/**
+ * Gives the new file its owner, its mode (whatever the process's umask took, and after chown(2), which clears setuid
+ * and setgid) and its flags. `stat` then shows it.
+ */
+function endow(tree: Tree, made: Made, what: Creation, wantedGid: number | undefined, call: Call): void {
+  const { fd } = made;
+  const path = () => tree.pathOf(made.dir, made.name);
+  if (!statFd(fd)) throw failure(errno(), `Look at ${path()}`);
+  const { uid: hasUid, gid: hasGid, mode: hasMode } = stat;
+  const isOwner = call.user.standing === "owner";
+  // The owner makes files as the node's process would.
+  const uid = isOwner && what.uid === call.user.name ? hasUid : tree.principals.uid(what.uid);
+  const type = hasMode & S.IFMT;
+  const mode = (what.mode & 0o7777) | (type === S.IFDIR ? hasMode & S.ISGID : 0);
+  const isOtherGroup = wantedGid !== undefined && wantedGid !== hasGid;
+  if (uid === hasUid && !isOtherGroup && (hasMode & 0o7777) === mode && !what.flags) return;
+
+  const gid = isOtherGroup && !givesGroup(made.dirfd) ? wantedGid : hasGid;
+  const changesOwner = uid !== hasUid || gid !== hasGid;
+  if (changesOwner) {
+    const result = c.fchownat(fd, EMPTY, uid, gid, AT.EMPTY_PATH);
+    // A group that the owner's process is not in is a wish: over a mount every client names one.
+    if (result < 0 && (uid !== hasUid || !isOwner || errno() !== Errno.EPERM)) {
+      throw failure(errno(), `Change the owner of ${path()} to ${what.uid} (user ${uid}, group ${gid})`);
+    }
+  }
+  if (type !== S.IFLNK) {
+    if ((changesOwner || (hasMode & 0o7777) !== mode) && !tree.chmod(fd, mode)) {
+      throw failure(errno(), `Set the mode of ${path()} to 0o${mode.toString(8)}`);
+    }
+    if (what.flags) writeFlags(fd, what.flags, path());
+  }
+  if (!statFd(fd)) throw failure(errno(), `Look at ${path()}`);
+}
+
+/** Whether new files get the directory's group, whatever their maker wants. */
+function givesGroup(dirfd: number): boolean {
+  return !statFd(dirfd) || (stat.mode & S.ISGID) !== 0;
+}
+
+/** The group that the maker wants for a new file, or undefined for what the kernel gives it. */
+function groupOf(tree: Tree, what: Creation, call: Call): number | undefined {
   if (what.gid !== undefined) return tree.principals.gid(what.gid);
   if (call.user.standing === "owner") return undefined;
   for (const group of call.user.groups) return tree.principals.gid(group);
   return undefined;
 }
 
-/** Makes the new file, of which `fd` is a descriptor, known. */
-function settle(tree: Tree, dir: Place, dirfd: number, name: string, fd: number, flags: number): Place {
-  if (!statFd(fd)) throw failure(errno(), `Look at ${tree.pathOf(dir, name)}`);
+/** Makes the new file known, which `stat` shows. */
+function settle(tree: Tree, dir: Place, dirfd: number, name: string, flags: number): Place {
   const before = dir.children?.get(name);
   if (before !== undefined) tree.places.detach(before);
   tree.listings.drop(dir.inode.path);

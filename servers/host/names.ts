@@ -41,8 +41,10 @@ export function walk(tree: Tree, dir: Place, name: string): Place {
  */
 export function remove(tree: Tree, place: Place): void {
   if (place.isRoot) throw new NineError("EBUSY", `${tree.folder} is the root and cannot be removed`);
+  // A descriptor that is opened now is checked against the name by that.
+  const isChecked = place.fd < 0 && !place.removed;
   const fd = tree.descriptors.of(place);
-  const dirfd = tree.lookByName(place);
+  const dirfd = isChecked ? tree.descriptors.of(place.parent) : tree.lookByName(place);
   if (c.unlinkat(dirfd, component(place.name), place.inode.isDir ? AT.REMOVEDIR : 0) < 0) {
     throw failure(errno(), `Remove ${tree.pathOf(place)}`);
   }
