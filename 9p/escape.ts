@@ -5,18 +5,20 @@
 const OBEYED = /[\p{C}\u2028\u2029]/gu;
 /** The same without the newline. */
 const OBEYED_IN_LINES = /(?!\n)[\p{C}\u2028\u2029]/gu;
+/** Most text is printable ASCII, which this finds out much faster. */
+const BEYOND_ASCII = /[^ -~]/;
 
 /**
  * Text of users, guests and peers, as it may be shown in one line: what must not be shown raw is `\uXXXX`. This and the
  * two below are the only places where that is decided.
  */
 export function escapeText(text: string): string {
-  return text.replace(OBEYED, escapeChar);
+  return BEYOND_ASCII.test(text) ? text.replace(OBEYED, escapeChar) : text;
 }
 
 /** The same for text that has lines. */
 export function escapeLines(text: string): string {
-  return text.replace(OBEYED_IN_LINES, escapeChar);
+  return BEYOND_ASCII.test(text) ? text.replace(OBEYED_IN_LINES, escapeChar) : text;
 }
 
 /** JSON that may be shown, and is read back as the same value. A bigint becomes a string. */

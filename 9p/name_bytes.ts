@@ -13,6 +13,8 @@ const SLASH = 0x2f;
 
 const utf8 = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
 const encoder = new TextEncoder();
+/** An array of each length for `shortAscii`. A string that grows by characters would be a chain of as many pieces. */
+const CODES = Array.from({ length: 49 }, (_, length) => new Array<number>(length).fill(0));
 
 /** A byte that is written, and a backslash that would be taken for the start of one. */
 const BYTE = /\\x([89a-f][0-9a-f]|5c)/g;
@@ -24,7 +26,7 @@ const PACKED = /^\\x\+([\w-]+)(\.[A-Za-z0-9]{1,10})?$/;
 /** The text for a name, of at most 255 bytes; undefined where there is none. */
 export function nameOfBytes(bytes: Uint8Array): string | undefined {
   if (bytes.length > NAME_BYTES_MAX) return undefined;
-  const text = textOf(bytes);
+  const text = shortAscii(bytes, 0, bytes.length) ?? textOf(bytes);
   if (text !== undefined && !standsForBytes(text)) return text;
   const written = write(bytes);
   return fits(written) ? written : pack(bytes);
@@ -62,6 +64,14 @@ export function bytesOfPath(text: string): Uint8Array<ArrayBuffer> {
     at += name.length + 1;
   }
   return bytes;
+}
+
+/** The text of up to 48 bytes of ASCII, without a call into the runtime; undefined for all others. */
+export function shortAscii(bytes: Uint8Array, at: number, length: number): string | undefined {
+  const codes = CODES[length];
+  if (codes === undefined) return undefined;
+  for (let i = 0; i < length; i++) if ((codes[i] = bytes[at + i]) >= 0x80) return undefined;
+  return String.fromCharCode.apply(null, codes);
 }
 
 /** Undefined for what is not UTF-8. */

@@ -1,11 +1,9 @@
-import { pathOfBytes } from "../name_bytes.ts";
+import { pathOfBytes, shortAscii } from "../name_bytes.ts";
 import type { Qid, U64 } from "../qid.ts";
 
 const TWO_32 = 2 ** 32;
 /** The high half of the first number that a double cannot hold exactly. */
 const HIGH_INEXACT = 2 ** 21;
-/** Names up to this length are decoded without a call into the runtime. */
-const SHORT = 24;
 const utf8 = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
 
 /**
@@ -92,10 +90,8 @@ export class Reader {
     const length = this.u16();
     const at = this.#take(length);
     if (at < 0 || length === 0) return "";
-    if (length <= SHORT) {
-      const text = shortAscii(this.#bytes, at, length);
-      if (text !== undefined) return text;
-    }
+    const text = shortAscii(this.#bytes, at, length);
+    if (text !== undefined) return text;
     try {
       return utf8.decode(this.#bytes.subarray(at, at + length));
     } catch {
@@ -114,14 +110,4 @@ export class Reader {
   qid(): Qid {
     return { type: this.u8(), version: this.u32(), path: this.exact64() };
   }
-}
-
-function shortAscii(bytes: Uint8Array, at: number, length: number): string | undefined {
-  let text = "";
-  for (let i = at; i < at + length; i++) {
-    const byte = bytes[i];
-    if (byte >= 0x80) return undefined;
-    text += String.fromCharCode(byte);
-  }
-  return text;
 }

@@ -139,7 +139,7 @@ export class FuseSession implements Receiver {
   }
 
   receive(bytes: Uint8Array, view: DataView): void {
-    const request = new Request(bytes, view, new AbortController());
+    const request = new Request(bytes, view);
     const { opcode, unique, nodeid } = request.header;
     const { inodes, device } = this.#fs;
     switch (opcode) {
@@ -199,11 +199,11 @@ export class FuseSession implements Receiver {
 
   #interrupt(unique: number): void {
     const request = this.#pending.get(unique);
-    if (request?.header.opcode === Opcode.SETLKW) return request.aborter.abort();
+    if (request?.header.opcode === Opcode.SETLKW) return request.abort();
     // Most requests end by themselves before that, and then nobody has to wonder whether they took effect.
     setTimeout(() => {
       if (!request || !this.#pending.has(unique)) return;
-      if (isToldToStop(request.header.pid)) request.aborter.abort();
+      if (isToldToStop(request.header.pid)) request.abort();
       else this.#interrupt(unique);
     }, SIGNALS_MS);
   }

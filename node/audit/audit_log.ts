@@ -29,7 +29,7 @@ export class AuditLog implements Auditor {
   #writing: Promise<unknown> = Promise.resolve();
   #state: "idle" | "due" | "failing" | "closed" = "idle";
   #chain: ChainFiles | undefined;
-  #clock = { ms: 0, text: "" };
+  #second = { sinceMs: -Infinity, text: "" };
 
   constructor(readonly folder: string, readonly options: AuditOptions = {}) {
     this.recordsOwner = options.owner ?? true;
@@ -125,8 +125,11 @@ export class AuditLog implements Auditor {
   /** Formatting a time costs more than all the rest of a record. */
   #time(): string {
     const ms = Date.now();
-    if (ms !== this.#clock.ms) this.#clock = { ms, text: new Date(ms).toISOString() };
-    return this.#clock.text;
+    const sinceMs = ms - ms % 1000;
+    if (sinceMs !== this.#second.sinceMs) {
+      this.#second = { sinceMs, text: new Date(ms).toISOString().slice(0, -4) };
+    }
+    return `${this.#second.text}${String(1000 + ms - sinceMs).slice(1)}Z`;
   }
 }
 

@@ -120,8 +120,9 @@ export class Inode {
 export function qidOf(
   { mode, flags, version, ino }: Pick<NodeRow, "mode" | "flags" | "version" | "ino">,
 ): Qid {
-  // Rule R20: 32 bits, never 0.
-  return { type: qidType(mode) | flags, version: version % 0xffff_ffff + 1, path: STORED + ino };
+  // Rule R20: 32 bits, never 0. The remainder of a double is slow, and seldom needed.
+  const folded = version < 0xffff_ffff ? version : version % 0xffff_ffff;
+  return { type: qidType(mode) | flags, version: folded + 1, path: STORED + ino };
 }
 
 /** What stat(2) tells of a file of the index or one in memory. */

@@ -17,7 +17,10 @@ export interface Receiver {
 /** The descriptor of one mount: requests in, replies and notifications out. */
 export class Device implements Polled {
   #in = new Packet(IO_BYTES_MAX + PAGE_BYTES);
-  #spare: Packet | undefined = new Packet(IO_BYTES_MAX + PAGE_BYTES);
+  /** While a request is kept, this has its bytes. */
+  #spare = new Packet(IO_BYTES_MAX + PAGE_BYTES);
+  #isKeeping = false;
+  readonly #keeping: Disposable = { [Symbol.dispose]: () => void (this.#isKeeping = false) };
   readonly #out = new Packet(IO_BYTES_MAX + PAGE_BYTES);
   /** Buffers that another thread reads must not be collected. */
   readonly #lent = new Map<Packet, Promise<unknown>>();
@@ -36,11 +39,10 @@ export class Device implements Polled {
 
   /** Keeps the bytes of the request that is being received, until this is disposed of. Undefined while others are kept. */
   keepRequest(): Disposable | undefined {
-    if (!this.#spare) return undefined;
-    const kept = this.#in;
-    this.#in = this.#spare;
-    this.#spare = undefined;
-    return { [Symbol.dispose]: () => void (this.#spare = kept) };
+    if (this.#isKeeping) return undefined;
+    [this.#in, this.#spare] = [this.#spare, this.#in];
+    this.#isKeeping = true;
+    return this.#keeping;
   }
 
   /** `error` is an errno, or 0. */

@@ -25,13 +25,19 @@ export class Request implements CachingCall {
   seen: Map<object, Attr> | undefined;
   readonly header: ReturnType<typeof abi.in_header.read>;
   #at = abi.in_header.bytes;
+  #aborter: AbortController | undefined;
 
-  constructor(readonly bytes: Uint8Array, readonly view: DataView, readonly aborter: AbortController) {
+  constructor(readonly bytes: Uint8Array, readonly view: DataView) {
     this.header = abi.in_header.read(view, 0);
   }
 
+  /** Made when somebody looks at it: many requests end before that. */
   get signal(): AbortSignal {
-    return this.aborter.signal;
+    return (this.#aborter ??= new AbortController()).signal;
+  }
+
+  abort(): void {
+    (this.#aborter ??= new AbortController()).abort();
   }
 
   take<F extends Fields>(struct: Struct<F>): Values<F> {

@@ -8,10 +8,19 @@ type Scalar = keyof typeof BYTES;
 export type Fields = Readonly<Record<string, Scalar>>;
 export type Values<F extends Fields> = { [K in keyof F]: F[K] extends "bits64" ? bigint : number };
 
+interface Field {
+  readonly name: string;
+  readonly type: Scalar;
+  readonly offset: number;
+  readonly bytes: number;
+}
+
 /** A C struct without holes, little-endian. */
 export class Struct<F extends Fields> {
-  readonly fields: { name: string; type: Scalar; offset: number; bytes: number }[] = [];
+  readonly fields: Field[] = [];
   readonly bytes: number;
+  #read: Read | undefined;
+  #write: Write | undefined;
 
   /** `restBytes` follow the fields: padding, or what is of no use here. */
   constructor(fields: F, restBytes = 0) {
@@ -24,43 +33,57 @@ export class Struct<F extends Fields> {
   }
 
   read(view: DataView, at: number): Values<F> {
-    const values: Record<string, number | bigint> = {};
-    for (const { name, type, offset } of this.fields) values[name] = readScalar(view, at + offset, type);
-    return values as Values<F>;
+    return (this.#read ??= compileRead(this.fields))(view, at) as Values<F>;
   }
 
   /** Leaves the bytes of absent fields as they are. */
   write(view: DataView, at: number, values: Partial<Values<F>>): void {
-    for (const { name, type, offset } of this.fields) {
-      const value = values[name];
-      if (value !== undefined) writeScalar(view, at + offset, type, value);
-    }
+    (this.#write ??= compileWrite(this.fields))(view, at, values);
   }
 }
 
-function readScalar(view: DataView, at: number, type: Scalar): number | bigint {
-  switch (type) {
-    case "u16":
-      return view.getUint16(at, true);
-    case "u32":
-      return view.getUint32(at, true);
-    case "i32":
-      return view.getInt32(at, true);
-    case "u64":
-      return view.getUint32(at + 4, true) * LOW + view.getUint32(at, true);
-    case "i64":
-      return view.getInt32(at + 4, true) * LOW + view.getUint32(at, true);
-    case "bits64":
-      return view.getBigUint64(at, true);
-  }
+/*
+ * Each struct gets straight-line functions of its own, as each message of 9P does: a loop over the fields would see every shape
+ * of object in one place. The text is made of the table in abi.ts only.
+ */
+
+type Read = (view: DataView, at: number) => object;
+type Write = (view: DataView, at: number, values: object) => void;
+
+function compileRead(fields: readonly Field[]): Read {
+  const parts = fields.map(({ name, type, offset }) => `"${name}": read.${type}(view, at + ${offset})`);
+  return new Function("read", `return (view, at) => ({ ${parts.join(", ")} });`)(READ);
 }
 
-function writeScalar(view: DataView, at: number, type: Scalar, value: number | bigint): void {
-  if (typeof value === "bigint") return view.setBigUint64(at, value, true);
-  if (type === "u16") return view.setUint16(at, value, true);
+function compileWrite(fields: readonly Field[]): Write {
+  const lines = fields.map(({ name, type, offset }) =>
+    `if (values["${name}"] !== undefined) write.${type}(view, at + ${offset}, values["${name}"]);`
+  );
+  return new Function("write", `return (view, at, values) => { ${lines.join("\n")} };`)(WRITE);
+}
+
+const READ: Record<Scalar, (view: DataView, at: number) => number | bigint> = {
+  u16: (view, at) => view.getUint16(at, true),
+  u32: (view, at) => view.getUint32(at, true),
+  i32: (view, at) => view.getInt32(at, true),
+  u64: (view, at) => view.getUint32(at + 4, true) * LOW + view.getUint32(at, true),
+  i64: (view, at) => view.getInt32(at + 4, true) * LOW + view.getUint32(at, true),
+  bits64: (view, at) => view.getBigUint64(at, true),
+};
+
+function write64(view: DataView, at: number, value: number): void {
   view.setUint32(at, value, true);
-  if (type === "u64" || type === "i64") view.setUint32(at + 4, Math.floor(value / LOW), true);
+  view.setUint32(at + 4, Math.floor(value / LOW), true);
 }
+
+const WRITE: Record<Scalar, (view: DataView, at: number, value: never) => void> = {
+  u16: (view, at, value: number) => view.setUint16(at, value, true),
+  u32: (view, at, value: number) => view.setUint32(at, value, true),
+  i32: (view, at, value: number) => view.setInt32(at, value, true),
+  u64: write64,
+  i64: write64,
+  bits64: (view, at, value: bigint) => view.setBigUint64(at, value, true),
+};
 
 /** One message to the kernel, put together from structs and bytes. */
 export class Packet {

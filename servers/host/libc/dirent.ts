@@ -1,4 +1,4 @@
-import { nameOfBytes, type U64 } from "../../../9p/mod.ts";
+import { nameOfBytes, shortAscii, type U64 } from "../../../9p/mod.ts";
 
 /** One record of getdents64(2). `name` is undefined where 9P has no text for it. */
 export interface Dirent {
@@ -46,15 +46,9 @@ function isDots(at: number): boolean {
   return DIRENTS[at + 1] === 0 || (DIRENTS[at + 1] === 0x2e && DIRENTS[at + 2] === 0);
 }
 
-/** Short ASCII names, nearly all there are, are three times as fast without TextDecoder. */
 function decode(at: number): string | undefined {
-  let name = "";
   let end = at;
-  for (; DIRENTS[end] !== 0; end++) {
-    if (DIRENTS[end] > 0x7f || DIRENTS[end] === 0x5c) {
-      return nameOfBytes(DIRENTS.subarray(at, DIRENTS.indexOf(0, at)));
-    }
-    name += String.fromCharCode(DIRENTS[end]);
-  }
-  return name;
+  while (DIRENTS[end] !== 0) end++;
+  const name = shortAscii(DIRENTS, at, end - at);
+  return name === undefined || name.includes("\\") ? nameOfBytes(DIRENTS.subarray(at, end)) : name;
 }
