@@ -7,6 +7,7 @@ import { median, table } from "../report.ts";
 import { LAUNCHER } from "../subjects.ts";
 
 const FILE_BYTES_MAX = 2048;
+const VOLUME = "Lux9, volume";
 const ROWS = ["put -r", "ls -l", "get -r", "rm -r"];
 
 const { values: { files, rounds } } = parseArgs({
@@ -25,7 +26,7 @@ const subjects = new Map([
     "rm -r t",
   ]],
   ["Lux9, host folder", ours("/host/t")],
-  ["Lux9, volume", ours("/volume/t")],
+  [VOLUME, ours("/volume/t")],
 ]);
 if (which("rclone")) {
   subjects.set(
@@ -37,6 +38,8 @@ if (which("rclone")) {
 await using rig = await Rig.start();
 await Deno.mkdir(`${rig.folder}/in`);
 const seconds = ROWS.map(() => [...subjects].map((): number[] => []));
+/** On the volume, with what its Worker does afterwards. */
+const secondsToIdle = ROWS.map((): number[] => []);
 for (let round = 0; round < Number(rounds); round++) {
   // New bytes each time: a volume stores the same ones only once.
   for (let i = 0; i < Number(files); i++) {
@@ -45,17 +48,23 @@ for (let round = 0; round < Number(rounds); round++) {
       crypto.getRandomValues(new Uint8Array(i * 37 % FILE_BYTES_MAX)),
     );
   }
-  for (const [column, scripts] of [...subjects.values()].entries()) {
+  for (const [column, [subject, scripts]] of [...subjects].entries()) {
     for (const [row, script] of scripts.entries()) {
       await untilIdle(rig.node.pid);
       const began = performance.now();
       await sh(`cd "$1"; ${script} >/dev/null`, rig.folder, LAUNCHER);
       seconds[row][column].push((performance.now() - began) / 1000);
+      if (subject !== VOLUME) continue;
+      await untilIdle(rig.node.pid);
+      secondsToIdle[row].push((performance.now() - began) / 1000);
     }
     await sh('cd "$1"; diff -r in out; rm -r out', rig.folder);
   }
 }
 console.log(table(
-  [`seconds, ${Number(files).toLocaleString("en")} files`, ...subjects.keys()],
-  ROWS.map((name, row) => [name, ...seconds[row].map((all) => median(all).toFixed(2))]),
+  [`seconds, ${Number(files).toLocaleString("en")} files`, ...subjects.keys(), "volume, until idle"],
+  ROWS.map((
+    name,
+    row,
+  ) => [name, ...[...seconds[row], secondsToIdle[row]].map((all) => median(all).toFixed(2))]),
 ));
