@@ -219,6 +219,7 @@ class Copy {
 
   /** What was listed as no directory. It is looked at in its slot, many at a time. */
   async #entry(pair: FolderPair | undefined, below: string, name: string): Promise<void> {
+    if (this.#isOver) return;
     const small = await pair?.copy(name, this.#keptOfSmall);
     if (!small?.isCopied) {
       return await this.#leaf(
