@@ -6,7 +6,7 @@
 export { concatenate } from "./concatenate.ts";
 export { Errno, type ErrnoName, errnoName, errnoOfPhrase, phraseOf } from "./errno.ts";
 export { errnoOf, NineError, reasonOf, withoutStack } from "./error.ts";
-export { bytesOfName, bytesOfPath, nameOfBytes, pathOfBytes, shortAscii } from "./name_bytes.ts";
+export { bytesOfName, bytesOfPath, nameOfBytes, pathOfBytes } from "./name_bytes.ts";
 export { escapeJson, escapeLines, escapeText } from "./escape.ts";
 export {
   formatIdentity,

@@ -1,4 +1,4 @@
-import { nameOfBytes, shortAscii, type U64 } from "../../../9p/mod.ts";
+import { nameOfBytes, type U64 } from "../../../9p/mod.ts";
 
 /** One record of getdents64(2). `name` is undefined where 9P has no text for it. */
 export interface Dirent {
@@ -49,6 +49,5 @@ function isDots(at: number): boolean {
 function decode(at: number): string | undefined {
   let end = at;
   while (DIRENTS[end] !== 0) end++;
-  const name = shortAscii(DIRENTS, at, end - at);
-  return name === undefined || name.includes("\\") ? nameOfBytes(DIRENTS.subarray(at, end)) : name;
+  return nameOfBytes(DIRENTS.subarray(at, end));
 }
