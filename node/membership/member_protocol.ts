@@ -17,12 +17,22 @@ export const MEMBER = {
 export const MEMBER_PROTOCOL = 1;
 export const MESSAGE_BYTES_MAX = 1024 * 1024;
 
+/**
+ * Rules and messages that this version knows beyond `MEMBER_PROTOCOL`. A node uses one only with members that name it, so versions mix without a
+ * new protocol number.
+ */
+export const ABILITIES = [] as const;
+
+export type Ability = typeof ABILITIES[number];
+
 export const aboutSchema = z.object({
   protocol: z.number().int().min(1),
   /** Of lux9. */
   version: z.string().max(64),
   /** Where the speaker may be reached, best first. */
   addresses: z.array(z.string().max(300)).max(32),
+  /** The speaker's `ABILITIES`; absent from nodes of the first mesh release. Unknown names are ignored. */
+  abilities: z.array(z.string().max(64)).max(256).optional(),
 });
 
 export type About = z.infer<typeof aboutSchema>;

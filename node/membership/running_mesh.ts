@@ -6,7 +6,7 @@ import { joinBy, letIn } from "./join.ts";
 import { askWhyRefused } from "./refusal.ts";
 import type { KeptMembership } from "./kept_membership.ts";
 import type { LocalSettings } from "./local_settings.ts";
-import { type About, MEMBER_PROTOCOL } from "./member_protocol.ts";
+import { ABILITIES, type Ability, type About, MEMBER_PROTOCOL } from "./member_protocol.ts";
 import { MemberTalks, type MemberTalksOptions } from "./member_talks.ts";
 import type { MeshFolder } from "./mesh_folder.ts";
 import { openNet } from "./open_net.ts";
@@ -130,6 +130,12 @@ export class RunningMesh {
   /** What a member says of itself, if it was there since this node started. */
   about(key: Key): About | undefined {
     return this.#abouts.get(key);
+  }
+
+  /** Whether a member has an ability; undefined if it has not been connected since this node started. */
+  isAble(key: Key, ability: Ability): boolean | undefined {
+    const about = this.about(key);
+    return about && (about.abilities?.includes(ability) ?? false);
   }
 
   nameOf(key: Key): string {
@@ -299,6 +305,7 @@ export class RunningMesh {
     return {
       protocol: MEMBER_PROTOCOL,
       version: this.#options.version,
+      abilities: [...ABILITIES],
       addresses: this.addresses.slice(0, ADDRESSES_MAX),
     };
   }

@@ -8,12 +8,13 @@ import { CHUNK_MAX, chunkIds, ID_BYTES, type IdOf, PACK_BYTES } from "../chunks/
 import { type Disk, realDisk } from "../disk/mod.ts";
 import { DATABASE, DatabaseGuard, PACKS, placeOf } from "../guard/mod.ts";
 import { copyKey, KEY_BYTES } from "../record/mod.ts";
-import { columnsOf, FORMAT, openDatabase, RowsReader, run, type Value } from "../store/mod.ts";
+import { openDatabase, RowsReader, run, type Value } from "../store/mod.ts";
 import { cloningFolder, FRAME, type Frame, lockFolder } from "../volume/mod.ts";
 import { noteContents } from "./absent_contents.ts";
 import { type LackingFiles, lackingFiles, letGoOf } from "./lacking_contents.ts";
 import { type ClonedChunk, ClonedPacks } from "./cloned_packs.ts";
 import {
+  agreedColumns,
   CHOICE,
   CLONED,
   CLONED_META,
@@ -325,20 +326,8 @@ export class Clone implements Disposable {
   }
 
   #begin(head: Head): void {
-    if (head.format !== FORMAT) {
-      const newer = head.format > FORMAT ? "upgrade lux9 on this side" : "upgrade lux9 on the other side";
-      throw new NineError(
-        "EINVAL",
-        `The other copy has format ${head.format}, and this one makes ${FORMAT}: ${newer}`,
-      );
-    }
+    const columns = agreedColumns(head, CLONED);
     const db = this.#db = openDatabase(join(this.#work, DATABASE));
-    const columns = CLONED.map((table) => columnsOf(db, table));
-    const isSame = head.tables.length === CLONED.length &&
-      head.tables.every(({ name, columns: told }, i) =>
-        name === CLONED[i] && told.join() === columns[i].join()
-      );
-    if (!isSame) throw new NineError("EINVAL", "The tables of the other copy are not those of this program");
     this.#head = head;
     // It is thrown away if this does not end well.
     run(db, "PRAGMA journal_mode = OFF");

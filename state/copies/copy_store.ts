@@ -1,6 +1,6 @@
 import { decodeDescriptor } from "../chunks/mod.ts";
 import { type Authors, packRecord, packSeen, type SignedRecord } from "../record/mod.ts";
-import { type AbsentRows, type Copies, FORMAT, type IndexWriter, type StatementRow } from "../store/mod.ts";
+import type { AbsentRows, Copies, IndexWriter, StatementRow } from "../store/mod.ts";
 import {
   isNewer,
   type Numbers,
@@ -17,6 +17,7 @@ import {
 } from "../sync/mod.ts";
 import { type Author, authorBytes, compareBytes } from "../tree/mod.ts";
 import { type Rights, STATEMENT_SEC } from "../volume/mod.ts";
+import { EXCHANGE_FORMAT } from "./exchange_format.ts";
 import { whyRefused } from "./rights.ts";
 import type { ContentWriter, FetchedChunks } from "../contents/mod.ts";
 import { type DocumentKeeper, numbersOf } from "../documents/mod.ts";
@@ -67,7 +68,7 @@ export class CopyStore implements SyncStore, Disposable {
     const { index, documents, name } = options;
     this.self = {
       volume: new TextEncoder().encode(String(index.meta("volume"))),
-      format: FORMAT,
+      format: EXCHANGE_FORMAT,
       author: documents.author,
       key: documents.key.publicKey,
       name,

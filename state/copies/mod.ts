@@ -16,4 +16,5 @@ export {
 export { Exchanges } from "./exchanges.ts";
 export { removeRejoin } from "./rejoin.ts";
 export { type Head, packFrom, type PackPlace, parseHead, parsePack, STATE } from "./state_messages.ts";
-export { CLONED, CLONED_META, StateSource } from "./state_source.ts";
+export { agreedColumns, CLONED } from "./exchange_format.ts";
+export { CLONED_META, StateSource } from "./state_source.ts";

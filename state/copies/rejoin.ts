@@ -3,7 +3,7 @@ import { join } from "node:path";
 import type { DatabaseSync, StatementSync } from "node:sqlite";
 import { NineError } from "../../9p/mod.ts";
 import type { CopyKey } from "../record/mod.ts";
-import { columnsOf, FORMAT, type Journal, openDatabase, RowsReader, run } from "../store/mod.ts";
+import { type Journal, openDatabase, RowsReader, run } from "../store/mod.ts";
 import {
   contentsIn,
   Fetching,
@@ -14,6 +14,7 @@ import {
 } from "../sync/mod.ts";
 import type { Author } from "../tree/mod.ts";
 import { OtherState } from "../documents/mod.ts";
+import { agreedColumns } from "./exchange_format.ts";
 import { parseHead, STATE, stateMessage } from "./state_messages.ts";
 
 /** What documents and their authors are in. */
@@ -89,12 +90,7 @@ export class Rejoin implements Disposable {
   #begin(message: Uint8Array): void {
     const head = parseHead(message);
     const db = this.#db;
-    const columns = STATE_TABLES.map((table) => columnsOf(db, table));
-    const isSame = head.format === FORMAT && head.tables.length === STATE_TABLES.length &&
-      head.tables.every(({ name, columns: told }, i) =>
-        name === STATE_TABLES[i] && told.join() === columns[i].join()
-      );
-    if (!isSame) throw new NineError("EINVAL", "The other copy belongs to another version of this program");
+    const columns = agreedColumns(head, STATE_TABLES);
     if (head.volume !== this.#options.volume) {
       throw new NineError("EINVAL", "The other side has another volume");
     }

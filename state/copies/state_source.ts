@@ -3,27 +3,11 @@ import { NineError } from "../../9p/mod.ts";
 import { Packs } from "../chunks/mod.ts";
 import { realDisk } from "../disk/mod.ts";
 import { DATABASE, PACKS } from "../guard/mod.ts";
-import { columnsOf, FORMAT, packRows } from "../store/mod.ts";
+import { packRows } from "../store/mod.ts";
+import { CLONED, EXCHANGE_FORMAT, EXCHANGED_COLUMNS, type ExchangedTable } from "./exchange_format.ts";
 import { STATE_TABLES } from "./rejoin.ts";
 import { newPackMessage, packHead, type PackPlace, STATE, stateMessage } from "./state_messages.ts";
 
-/** Tables that are the same on a new copy. What is not here a copy has for itself, or it is told anew. */
-export const CLONED = [
-  ...["meta", "node", "edge", "xattr", "orphan", "node_past", "edge_past", "xattr_past", "chunk", "moment"],
-  ...[
-    "snapshot",
-    "journal",
-    "change",
-    "document",
-    "extent",
-    "tree_node",
-    "tree_edge",
-    "author",
-    "copy",
-    "absent",
-    "untrimmed",
-  ],
-] as const;
 /** Entries of `meta` that are the same on a new copy: never its name, its key or its place. */
 export const CLONED_META = [
   ...[
@@ -104,13 +88,13 @@ export class StateSource implements Disposable {
   }
 
   /** The rows of these tables, after what they are; of chunks only where their bytes come as well. */
-  *rows(tables: readonly string[], bytes: number, hasChunks = true): Generator<Uint8Array> {
-    const columns = tables.map((name) => columnsOf(this.#db, name));
+  *rows(tables: readonly ExchangedTable[], bytes: number, hasChunks = true): Generator<Uint8Array> {
+    const columns = tables.map((name) => [...EXCHANGED_COLUMNS[name]]);
     const { volume, files } = this.#db.prepare(
       "SELECT (SELECT value FROM meta WHERE key = 'volume') AS volume, (SELECT count(*) FROM node) AS files",
     ).get() as { volume: string; files: number };
     yield packHead({
-      ...{ format: FORMAT, volume, files, bytes },
+      ...{ format: EXCHANGE_FORMAT, volume, files, bytes },
       tables: tables.map((name, i) => ({ name, columns: columns[i] })),
     });
     const keys = CLONED_META.map((key) => `'${key}'`).join(", ");

@@ -2,7 +2,10 @@ import { NineError } from "../../9p/mod.ts";
 import { DatabaseSync } from "node:sqlite";
 import { Moments } from "./record_times.ts";
 
-/** The format that this version writes. A store with a higher number is of a newer version, and refused. */
+/**
+ * The storage format that this version writes. A store with a higher number is of a newer version, and refused. Other copies never see this
+ * number: see state/copies/exchange_format.ts.
+ */
 export const FORMAT = 7;
 
 /** What takes a store of format N to N + 1, from 0, which is an empty database. */

@@ -8,7 +8,7 @@ import type { Numbers } from "./vector.ts";
 export interface Self {
   /** At most 64 bytes that all copies of a volume have, and no other. */
   readonly volume: Uint8Array;
-  /** The format of its database. */
+  /** The format in which it exchanges records and chunks, which is not that of its database. */
   readonly format: number;
   /** Who it writes as. */
   readonly author: Author;
