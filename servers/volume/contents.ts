@@ -46,6 +46,11 @@ export class Contents {
     return this.#changes.length;
   }
 
+  /** How many bytes these changes wrote; no more than the file has. */
+  get changedBytes(): number {
+    return Math.min(this.size, this.#changes.reduce((sum, { start, end }) => sum + end - (start ?? end), 0));
+  }
+
   write({ number, segment, position }: Logged, start: number, end: number, lost?: string): void {
     this.#changes.push({ number, start, end, segment, position, lost });
     this.#bytesSince += end - start;

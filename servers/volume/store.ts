@@ -85,6 +85,8 @@ export interface VolumeStore {
   onLost: ((ino: number, number: number, reason: string) => void) | undefined;
   /** Who tells which files somebody holds. */
   heldFiles: (() => number[]) | undefined;
+  /** Counts the files whose changes are in no record yet, and the bytes written to them. */
+  unrecorded: (() => { files: number; bytes: number }) | undefined;
   /** Bytes for contents: all that there can be, and how many of them are free. */
   space(): { readonly bytes: number; readonly free: number };
 }

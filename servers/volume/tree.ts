@@ -84,6 +84,7 @@ export class Tree {
       this.#usage?.reloaded(changed);
     };
     store.onLost = (ino, number, reason) => this.places.inode(ino)?.contents?.lose(number, reason);
+    store.unrecorded = () => this.#unrecorded();
     store.heldFiles = () =>
       [...this.places.inodes()].flatMap(({ ino, holds }) => holds > 0 && ino !== ROOT_INO ? [ino] : []);
   }
@@ -242,6 +243,15 @@ export class Tree {
   /** What was written before a snapshot is in it, whoever has it open. */
   #settleAll(): void {
     for (const { place } of [...this.#written.values()]) this.settle(place);
+  }
+
+  /** No other copy can have these changes. Files without a name never travel, and do not count. */
+  #unrecorded(): { files: number; bytes: number } {
+    const inodes = new Set(this.#written.keys());
+    for (let i = this.#pendingFrom; i < this.#pending.length; i++) inodes.add(this.#pending[i].place.inode);
+    const files = [...inodes].filter(({ nlink, isDirectory }) => nlink > 0 && !isDirectory);
+    const bytes = files.reduce((sum, { contents }) => sum + (contents?.changedBytes ?? 0), 0);
+    return { files: files.length, bytes };
   }
 
   #renewed(): void {

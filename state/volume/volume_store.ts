@@ -52,6 +52,8 @@ export class VolumeStore {
   /** Told that contents are damaged that somebody reads: other copies may have them. */
   onDamaged: (() => void) | undefined;
   heldFiles: (() => number[]) | undefined;
+  /** Counts the files whose changes are in no record yet, and the bytes written to them. */
+  unrecorded: (() => { files: number; bytes: number }) | undefined;
   readonly contents: ChunkReader;
   readonly log: Log;
   readonly left: readonly LeftFile[];
