@@ -1,5 +1,6 @@
 import { CommanderError } from "commander";
 import { errnoName, errnoOf, reasonOf } from "../9p/mod.ts";
+import { surviveAbandonedPromises } from "../os/mod.ts";
 import { commandNamed, usualArguments } from "./arguments.ts";
 import { Exit, EXITS } from "./exit.ts";
 import { warn } from "./output.ts";
@@ -34,4 +35,7 @@ async function main(typed: readonly string[]): Promise<number> {
   }
 }
 
-if (import.meta.main) Deno.exit(await main(readArguments(Deno.args)));
+if (import.meta.main) {
+  surviveAbandonedPromises();
+  Deno.exit(await main(readArguments(Deno.args)));
+}

@@ -21,6 +21,11 @@ export const IMPORT_RULES: readonly ImportRule[] = [
     reason: "the protocol stands alone, so that anybody can serve 9P with it",
   },
   {
+    part: "os",
+    mayImport: [],
+    reason: "a process sets itself up before anything else is loaded",
+  },
+  {
     part: "policies/text",
     mayImport: ["9p", "yaml", "policies"],
     reason: "every node of a mesh must judge a policy's text alike, so it knows no node",
@@ -57,7 +62,7 @@ export const IMPORT_RULES: readonly ImportRule[] = [
   },
   {
     part: "mesh/relay",
-    mayImport: ["9p", "mesh/member", "mesh/tls"],
+    mayImport: ["9p", "os", "mesh/member", "mesh/tls"],
     reason: "relaying takes streams whose ends are proven, and gives such streams",
   },
   {
@@ -295,7 +300,7 @@ export const IMPORT_RULES: readonly ImportRule[] = [
   },
   {
     part: "translators/engine",
-    mayImport: ["9p", "translators/wasi", "translators/wasmtime"],
+    mayImport: ["9p", "os", "translators/wasi", "translators/wasmtime"],
     reason:
       "the engine gives guests WASI and takes files from whatever serves them; node/ wires it to the tree",
   },
@@ -380,6 +385,11 @@ export const IMPORT_RULES: readonly ImportRule[] = [
     reason: "an agent's session is the same in a node and in a command",
   },
   {
+    part: "faces/fuse",
+    mayImport: ["9p", "os"],
+    reason: "a mount shows any file server, and starts a process of its own",
+  },
+  {
     part: "faces/*",
     mayImport: ["9p"],
     reason: "a way in shows a tree that is handed to it",
@@ -456,6 +466,7 @@ export const IMPORT_RULES: readonly ImportRule[] = [
     part: "cli",
     mayImport: [
       "9p",
+      "os",
       "yaml",
       "mesh/member",
       "servers/*",

@@ -6,7 +6,7 @@ import { sh } from "../interop/fuse/rig.ts";
 import { interopTest } from "../interop/interop_test_case.ts";
 import { inFolder, LAUNCHER } from "../scenarios/lux9_command.ts";
 
-const PROGRAM = `cd "$1"; cp "$2" .; mkdir cli package
+const PROGRAM = `cd "$1"; cp "$2" .; mkdir cli os package; : >os/no_inspector.ts
   echo 'import "npm:one@1.0.0"' >cli/main.ts
   echo '{"nodeModulesDir": "none", "imports": {"one": "npm:one@1.0.0"}}' >deno.json
   echo '{"name": "one", "version": "1.0.0"}' >package/package.json

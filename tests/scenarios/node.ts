@@ -1,6 +1,7 @@
 /** Nodes for the scenarios: `./lux9 up` as anybody starts it, on a home that is gone afterwards. */
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
+import { ABANDONED } from "../../os/mod.ts";
 import { within } from "../slowness.ts";
 import { openDescriptors, rssBytes } from "./process.ts";
 import { connect, type ConnectOptions } from "./connect.ts";
@@ -179,6 +180,8 @@ export class TestNode implements AsyncDisposable {
     if (!this.#isGone) this.#child.kill("SIGKILL");
     await this.ended;
     if (this.ownsHome) await Deno.remove(this.home, { recursive: true });
+    // The node survives an abandoned promise, but it is a fault.
+    if (this.stderr.includes(ABANDONED)) throw new Error(this.stderr);
   }
 }
 

@@ -1,6 +1,7 @@
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { reasonOf } from "../../9p/mod.ts";
+import { NO_INSPECTOR } from "../../os/mod.ts";
 import { type CompileAnswer, type CompileOrder, COMPILING } from "./compile_process.ts";
 import { FairQueue } from "./fair_queue.ts";
 import { failure } from "./failure.ts";
@@ -121,6 +122,7 @@ export class Compiler {
         // Else Deno runs no TypeScript in an installed package, which is below node_modules/.
         "--node-modules-dir=none",
         "--cached-only",
+        ...NO_INSPECTOR,
         PROGRAM,
         JSON.stringify(order),
       ],

@@ -18,13 +18,14 @@ async function installed(program = `console.log("it runs")`, { ownDeno = false }
   if (ownDeno) await Deno.link(Deno.execPath(), deno).catch(() => Deno.copyFile(Deno.execPath(), deno));
   const root = join(folder, "lux9");
   const bin = join(root, "bin");
-  for (const dir of [bin, join(root, "cli"), join(root, ".lux9/deno-dir/npm")]) {
+  for (const dir of [bin, join(root, "cli"), join(root, "os"), join(root, ".lux9/deno-dir/npm")]) {
     await Deno.mkdir(dir, { recursive: true });
   }
   await Deno.copyFile(LAUNCHER, join(root, "lux9"));
   await Deno.writeTextFile(join(root, "deno.json"), "{}");
   await Deno.writeTextFile(join(root, "deno.lock"), "{}");
   await Deno.writeTextFile(join(root, "cli/main.ts"), program);
+  await Deno.writeTextFile(join(root, "os/no_inspector.ts"), "");
   const stamp = `
     for tool in ${TOOLS}; do ln -s "$(command -v $tool)" bin/; done
     { sha256sum <deno.lock; echo https://mirror.invalid/; } >.lux9/deno-dir/npm/lux9-packages

@@ -1,3 +1,4 @@
+import { NO_INSPECTOR } from "../../../os/mod.ts";
 import type { Order } from "./replayer.ts";
 
 const FLAGS = ["--quiet", "-A", "--no-config", "--no-lock", "--node-modules-dir=none"];
@@ -7,7 +8,7 @@ export class ReplayerProcess implements AsyncDisposable {
   /** The attribute by which it recognises this mount. */
   readonly xattr = `user.lux9.${crypto.randomUUID()}`;
   readonly #child = new Deno.Command(Deno.execPath(), {
-    args: ["run", ...FLAGS, import.meta.resolve("./replayer.ts")],
+    args: ["run", ...FLAGS, ...NO_INSPECTOR, import.meta.resolve("./replayer.ts")],
     env: { LUX9_REPLAY_XATTR: this.xattr },
     stdin: "piped",
     stdout: "piped",
