@@ -69,10 +69,13 @@ export async function transferAway(source: Place, target: Place): Promise<void> 
   await shown(async (common) => {
     if (await moveTree(source, target, common)) return;
     throw new Exit("failed", `${visible(source.path)} is kept, as it was not copied completely`);
-  });
+  }, "Stopped: the source is removed only after the whole copy has arrived");
 }
 
-async function shown(copy: (common: CopyOptions) => Promise<void>): Promise<void> {
+async function shown(
+  copy: (common: CopyOptions) => Promise<void>,
+  stopped = "Stopped: everything copied so far is kept",
+): Promise<void> {
   const aborter = new AbortController();
   const stop = () => aborter.abort();
   Deno.addSignalListener("SIGINT", stop);
@@ -86,7 +89,7 @@ async function shown(copy: (common: CopyOptions) => Promise<void>): Promise<void
       onLost: (path, what, reason) => warn(`${visible(path)}: copied without ${what}: ${reason}`),
     });
   } catch (thrown) {
-    if (aborter.signal.aborted) throw new Exit("interrupted", "Stopped: everything copied so far is kept");
+    if (aborter.signal.aborted) throw new Exit("interrupted", stopped);
     throw thrown;
   } finally {
     Deno.removeSignalListener("SIGINT", stop);

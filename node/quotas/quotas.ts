@@ -139,7 +139,8 @@ export class Quotas {
       ...disk,
       ...bytes &&
         {
-          blocks: blocks(bytes.limit),
+          // No blocks at all would mean a file server without a disk.
+          blocks: Math.max(1, blocks(bytes.limit)),
           bfree: blocks(bytes.free),
           bavail: Math.min(disk.bavail, blocks(bytes.free)),
         },

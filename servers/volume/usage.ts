@@ -1,4 +1,4 @@
-import { type Principal, S, Slice, type StatFs } from "../../9p/mod.ts";
+import { type Principal, S, Slice, type StatFs, type User } from "../../9p/mod.ts";
 import type { Operation } from "../../state/operation/mod.ts";
 import type { NodeRow } from "../../state/store/mod.ts";
 import { type Inode, ROOT_INO } from "./inode.ts";
@@ -31,6 +31,8 @@ export class Usage {
   readonly total: Amount = { bytes: 0, files: 0 };
   readonly #accounts = new Map<Principal, Amount>();
   #charged: Map<number, { readonly account: Amount; readonly bytes: number }> | undefined;
+  /** Bytes that a file is charged at least, by its number, and for how many open files. */
+  readonly #reserved = new Map<number, { bytes: number; holders: number }>();
   #scanned: Promise<void> = Promise.resolve();
   #tree!: Tree;
 
@@ -66,8 +68,34 @@ export class Usage {
     const change = this.#changeBy(operation);
     if (change === undefined) return;
     const { inode, uid, bytes } = change;
-    const growth = { bytes: bytes - bytesOf(inode), files: 0 };
+    const growth = { bytes: bytes - this.#atLeastReserved(inode.ino, bytesOf(inode)), files: 0 };
     this.limiter.admit(uid, uid === inode.uid ? growth : { bytes, files: 1 }, growth);
+  }
+
+  /**
+   * A file that was emptied at open keeps the room of its old `bytes` until the result is disposed of. So it can be saved
+   * again under a limit that is used up, or was lowered.
+   */
+  reserve({ ino }: Inode, bytes: number): Disposable | undefined {
+    if (this.#charged === undefined || bytes === 0) return undefined;
+    const reserved = this.#reserved.get(ino) ?? { bytes, holders: 0 };
+    reserved.bytes = Math.max(reserved.bytes, bytes);
+    reserved.holders++;
+    this.#reserved.set(ino, reserved);
+    this.#recount(ino);
+    return {
+      [Symbol.dispose]: () => {
+        if (--reserved.holders > 0) return;
+        this.#reserved.delete(ino);
+        if (this.#charged) this.#recount(ino);
+      },
+    };
+  }
+
+  /** A file grows at its owner's cost, so those who may write it are shown that user's room. */
+  statfs(disk: StatFs, { type, mode, uid }: Inode, user: User): StatFs | undefined {
+    const isWritable = type === S.IFREG && (user.standing === "owner" || (mode & 0o022) !== 0);
+    return this.limiter?.statfs(disk, isWritable ? uid : user.name);
   }
 
   /** The operation is in the log, and is about to change its inode. */
@@ -132,8 +160,13 @@ export class Usage {
       : { inode, uid: operation.uid, bytes: operation.size ?? bytesOf(inode) };
   }
 
-  #charge(ino: number, user: Principal, bytes: number): void {
+  #atLeastReserved(ino: number, bytes: number): number {
+    return Math.max(bytes, this.#reserved.get(ino)?.bytes ?? 0);
+  }
+
+  #charge(ino: number, user: Principal, size: number): void {
     if (ino === ROOT_INO) return;
+    const bytes = this.#atLeastReserved(ino, size);
     const before = this.#charged!.get(ino);
     if (before) this.#add(before.account, -before.bytes, -1);
     let account = this.#accounts.get(user);

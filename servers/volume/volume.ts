@@ -33,6 +33,8 @@ export interface Handle {
   readonly writes: boolean;
   /** Something was changed through it. */
   changed: boolean;
+  /** The quota that the file's old contents took, where they were cut at open. */
+  reserved?: Disposable;
 }
 
 const FLAGS = Qt.APPEND | Qt.EXCL | Qt.TMP;
@@ -146,13 +148,19 @@ export function volume(
         throw new NineError("ENXIO", `The special file ${place.path} has no device behind it`);
       }
       const truncates = (flags & O.TRUNC) !== 0 && inode.contents !== undefined;
-      const handle = { append: (flags & O.APPEND) !== 0, writes: canWrite(flags), changed: truncates };
+      const handle: Handle = {
+        append: (flags & O.APPEND) !== 0,
+        writes: canWrite(flags),
+        changed: truncates,
+      };
       if (!truncates && !handle.writes) return handle;
       return whenReady(() => {
         if (inode.isForgotten) {
           throw new NineError("ENOENT", `${place.path} was removed: nothing can be written to it`);
         }
+        const { size } = inode;
         if (truncates) cut(tree, place, 0, {}, call);
+        if (truncates && handle.writes) handle.reserved = options.usage?.reserve(inode, size);
         if (truncates && !handle.writes) tree.settle(place, call.user.name);
         return handle;
       });
@@ -173,6 +181,7 @@ export function volume(
       return whenReady(() => make(dir, name, what, call));
     },
     close(place, handle, call) {
+      handle.reserved?.[Symbol.dispose]();
       if (handle.writes) tree.settle(place, call.user.name);
       // What others wait for at this moment is made durable together.
       if (options.durable === "clunk" && handle.changed) return store.sync();
@@ -220,12 +229,12 @@ export function volume(
       return inode.target;
     },
 
-    statfs(_place, { user }) {
+    statfs({ inode }, { user }) {
       const { bytes, free } = store.space();
       const blocks = Math.floor(bytes / 4096);
       const bfree = Math.floor(free / 4096);
       const disk = { ...plainStatfs(), blocks, bfree, bavail: bfree, files: 2 ** 32, ffree: 2 ** 32 };
-      return options.usage?.limiter?.statfs(disk, user.name) ?? disk;
+      return options.usage?.statfs(disk, inode, user) ?? disk;
     },
 
     getxattr: (place, name, call) =>

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { O, S, type Tree } from "../../9p/mod.ts";
+import { type CopySide, copyTree, O, remoteSide, S, type Tree } from "../../9p/mod.ts";
 import { parseLimit } from "../../node/quotas/limits.ts";
 import { Random } from "../fuzz/random.ts";
 import { fill, outcome, ruledNode, tempFolder } from "./ruled_node.ts";
@@ -41,6 +41,45 @@ Deno.test("quotas: limits hold to the byte, over all volumes of a user, and afte
     await is("EDQUOT", held.write(4096, new Uint8Array(1)));
   }
   await is("ok", eve.writeFile("/more/d/b", "x"));
+});
+
+Deno.test("quotas: an overwrite that fits the old room is taken, and a refused one leaves the old contents", async () => {
+  await using node = await ruledNode("mounts: [{ at: /mem, mem: {} }]");
+  const { owner } = node;
+  const side = remoteSide(owner);
+  /** A source that does not know its size, as a pipe. */
+  const stream: CopySide = {
+    ...side,
+    stat: async (path) => ({ ...(await side.stat(path))!, size: 0, version: 0 }),
+  };
+  const put = async (from: CopySide, text: string, path = "/data/doc") => {
+    await owner.writeFile("/mem/new", text);
+    return await outcome(copyTree({ side: from, path: "/mem/new" }, { side, path }, { preserve: "mode" }));
+  };
+  await owner.writeFile("/data/doc", "a".repeat(1000));
+  await owner.link("/data/doc", "/data/link");
+  await owner.setattr("/data/doc", { uid: "uid:7003", mtime: { sec: 1e9, nsec: 0 } });
+  for (const quota of ["users/eve", "volumes/data"]) {
+    await owner.writeFile(`/quota/${quota}/bytes`, "500");
+    for (const from of [side, stream]) {
+      for (const size of [1001, 2_000_000]) {
+        assert.equal(await put(from, "b".repeat(size)), "EDQUOT");
+        assert.equal(await node.text("/data/link"), "a".repeat(1000));
+        assert.equal((await owner.stat("/data/doc")).mtimeSec, 1e9);
+      }
+    }
+  }
+  assert.equal(await put(side, "new", "/data/other"), "EDQUOT");
+  await is("ENOENT", owner.stat("/data/other"));
+  assert.equal(await put(side, "c".repeat(900)), "ok");
+  assert.equal(await put(stream, "d".repeat(800)), "ok");
+  assert.equal(await node.text("/data/link"), "d".repeat(800));
+  {
+    // As an editor in a mount saves. Meanwhile no other file gets the room.
+    await using _emptied = await owner.open("/data/doc", O.WRONLY | O.TRUNC);
+    await is("EDQUOT", owner.writeFile("/data/other", "x"));
+  }
+  assert.equal(await node.text("/quota/volumes/data/bytes"), "used 0\nlimit 500\n");
 });
 
 Deno.test("quotas: what is counted is what a listing adds up to, through random changes and restores", async () => {

@@ -7,6 +7,7 @@ import { splitPath } from "../path.ts";
 import type { Source } from "../writing.ts";
 import { dropInherited, keepAll } from "./keep.ts";
 import { join, type Listed, listTree } from "./listed.ts";
+import { FIRST_BYTES, overwrite } from "./overwrite.ts";
 import type { CopyAttr, CopyFile, CopySink } from "./side.ts";
 import { isLinkTo, isSamePlace, type Place } from "./same.ts";
 import { Slots } from "./slots.ts";
@@ -33,6 +34,8 @@ export interface CopyOptions {
   readonly onProgress?: (progress: Readonly<CopyResult>, path: string) => void;
   /** Told of each file that has arrived with everything; of a directory after all that is in it. */
   readonly onCopied?: (path: string, attr: CopyAttr) => void;
+  /** Told of each directory that is new in the target, before anything is in it. */
+  readonly onDirectory?: (path: string) => void;
   /** Told of each file that could not be copied; the others go on. Absent: the first failure ends the copy. */
   readonly onError?: (path: string, thrown: unknown) => void;
   /** Told of what the copy of a file lacks of what was to be kept, as `its owner alice`. */
@@ -57,6 +60,7 @@ interface Begun {
   readonly done: Promise<void>;
 }
 
+const RECIPE_SUFFIX = ".fn";
 const CONCURRENCY = 128;
 /** Files of more than `FIRST_BYTES` at a time: each has megabytes under way. */
 const LARGE_MAX = 8;
@@ -65,12 +69,10 @@ const FILE_MODE = 0o666;
 const DIRECTORY_MODE = 0o777;
 /** What a server says of a new name that may be there already: some look for the right to make one first. */
 const MAY_BE_THERE: ReadonlySet<number> = new Set([Errno.EEXIST, Errno.EROFS, Errno.EACCES, Errno.EPERM]);
-/** What is read of a source before a file gives up its contents for it, bytes. */
-const FIRST_BYTES = 512 * 1024;
 
 /**
  * Copies a file, or a directory with all that is in it, to the path `target`. Directories that are there are filled up, files
- * get new contents. Links are copied as links. A directory gets its own permissions and times once it is full.
+ * get new contents, and keep their old ones if a quota refuses. A new file that fails is removed. Links are copied as links. A directory gets its own permissions and times once it is full.
  *
  * No file is copied onto itself and no directory into itself, by whatever names: that is EINVAL. Where it is not known whether
  * a file in the way is the source, it is replaced by a new one and never emptied.
@@ -174,11 +176,14 @@ class Copy {
       if (failure && names.length === 0) throw failure.thrown;
       const isNew = await this.#makeDirectory(to, attr);
       isMade = true;
+      if (isNew) this.#options.onDirectory?.(this.#from(below));
+      const recipes = new Set(names.filter((name) => name.endsWith(RECIPE_SUFFIX)));
       // In a directory that was there, most names are taken.
       if (isNew && names.length > 1) pair = await this.#smallFiles?.open(this.#from(below), to);
       for (const name of names) {
         if (this.#isOver) return;
         const path = `${below}/${name}`;
+        if (recipes.has(name + RECIPE_SUFFIX) && await this.#isComputedAgain(path)) continue;
         const { done } = this.#listed.has(path)
           ? await this.#subdirectory(path)
           : this.#inSlot(await this.#slots.take(), path, () => this.#entry(pair, path, name));
@@ -201,6 +206,13 @@ class Copy {
     return { done };
   }
 
+  /** Within one tree, the copy of a recipe makes its output again. A stored copy would hide that output for ever. */
+  async #isComputedAgain(below: string): Promise<boolean> {
+    const { side } = this.#source;
+    return side === this.#target.side &&
+      await side.isComputed?.(this.#from(below), this.#options.signal) === true;
+  }
+
   /** Makes the directory so that we can write in it; one that is there is taken, a link is not. Whether it is new. */
   async #makeDirectory(to: string, { mode }: CopyAttr): Promise<boolean> {
     const { signal, umask = 0 } = this.#options;
@@ -220,7 +232,9 @@ class Copy {
   /** What was listed as no directory. It is looked at in its slot, many at a time. */
   async #entry(pair: FolderPair | undefined, below: string, name: string): Promise<void> {
     if (this.#isOver) return;
-    const small = await pair?.copy(name, this.#keptOfSmall);
+    const small = await pair?.copy(name, this.#keptOfSmall).catch((thrown) =>
+      this.#discard(this.#to(below), thrown)
+    );
     if (!small?.isCopied) {
       return await this.#leaf(
         below,
@@ -311,10 +325,17 @@ class Copy {
     await using source = await this.#source.side.source(this.#from(below), attr.size, signal);
     const first = this.#keeps === "all" ? 0o600 : this.#modeOf(attr) | 0o200;
     const fill = async (path: string) => {
-      await using made = await on(path, side.create(path, first, signal));
-      await this.#write(made, source, below, attr);
-      await this.#keep(made, below, attr);
-      if (this.#options.durable) await made.sync(signal);
+      const made = await on(path, side.create(path, first, signal));
+      try {
+        await using _closed = made;
+        await this.#write(made, source, below, attr);
+        await this.#keep(made, below, attr);
+        if (this.#options.durable) await made.sync(signal);
+      } catch (thrown) {
+        // What came out of a stream cannot be had again.
+        if (attr.version === 0 && !replace) throw thrown;
+        await this.#discard(path, thrown);
+      }
     };
     try {
       await fill(to);
@@ -325,7 +346,7 @@ class Copy {
       const isOther = await this.#isOther(below, attr, to);
       if (replace && !isDirectory(there)) await this.#beside(to, fill);
       else if ((there.mode & S.IFMT) !== S.IFREG) throw inTheWay(to, "not a regular file");
-      else if (isOther || there.size === 0) await this.#overwrite(to, source, below, attr);
+      else if (isOther || there.size === 0) await this.#overwrite(to, there, source, below, attr);
       else {
         await this.#beside(to, async (path) => {
           await fill(path);
@@ -339,13 +360,21 @@ class Copy {
     this.#result.files++;
   }
 
-  /** Gives a file that is there new contents. The beginning of them has come before the old ones go. */
-  async #overwrite(to: string, source: Source, below: string, attr: CopyAttr): Promise<void> {
+  #overwrite(to: string, old: CopyAttr, source: Source, below: string, attr: CopyAttr): Promise<void> {
+    const fill = async (made: CopySink, begun: Source) => {
+      await this.#write(made, begun, below, attr);
+      if (this.#keeps === true || this.#keeps === "all") await this.#keep(made, below, attr);
+    };
+    const { side } = this.#target;
     const { signal } = this.#options;
-    const begun = await begin(source, attr.size);
-    await using made = await on(to, this.#target.side.empty(to, signal));
-    await this.#write(made, begun, below, attr);
-    if (this.#keeps === true || this.#keeps === "all") await this.#keep(made, below, attr);
+    const empty = () => on(to, side.empty(to, signal));
+    return overwrite({ side: { ...side, empty }, path: to }, old, { source, size: attr.size, fill, signal });
+  }
+
+  /** Removes a new file that is not whole, and throws the reason. */
+  async #discard(path: string, thrown: unknown): Promise<never> {
+    await this.#target.side.remove(path).catch(() => {});
+    throw thrown;
   }
 
   async #write(made: CopySink, source: Source, below: string, { size, isSparse }: CopyAttr): Promise<void> {
@@ -383,8 +412,7 @@ class Copy {
       await make(path);
       await side.rename(path, to, this.#options.signal);
     } catch (thrown) {
-      await side.remove(path).catch(() => {});
-      throw thrown;
+      await this.#discard(path, thrown);
     }
   }
 
@@ -466,28 +494,6 @@ class Copy {
   }
 }
 
-/** The source once more, of which the beginning has come: all of a small file. */
-async function begin(source: Source, size: number): Promise<Source> {
-  const first = new Uint8Array(size > 0 ? Math.min(size + 1, FIRST_BYTES) : FIRST_BYTES);
-  let count = 0;
-  let isEnded = false;
-  do {
-    const more = await source.read(first.subarray(count));
-    isEnded = more === null;
-    count += more ?? 0;
-  } while (!isEnded && count < Math.min(size, first.byteLength));
-  let given = 0;
-  return {
-    read(into) {
-      if (given === count) return isEnded ? Promise.resolve(null) : source.read(into);
-      const part = first.subarray(given, Math.min(count, given + into.byteLength));
-      into.set(part);
-      given += part.byteLength;
-      return Promise.resolve(part.byteLength);
-    },
-  };
-}
-
 function inTheWay(path: string, what: string): NineError {
   return new NineError("EEXIST", `${shown(path)} exists and is ${what}: remove it first`);
 }
@@ -497,7 +503,9 @@ async function on<T>(path: string, making: Promise<T>): Promise<T> {
   try {
     return await making;
   } catch (thrown) {
-    throw new NineError(errnoOf(thrown), `${shown(path)}: ${reasonOf(thrown)}`);
+    throw Object.assign(new NineError(errnoOf(thrown), `${shown(path)}: ${reasonOf(thrown)}`), {
+      cause: thrown,
+    });
   }
 }
 

@@ -5,12 +5,18 @@ import { splitPath } from "../path.ts";
 import { type CopyOptions, type CopyResult, copyTree } from "./copy.ts";
 import { isSamePlace, type Place } from "./same.ts";
 import type { CopyAttr } from "./side.ts";
-import { Slots } from "./slots.ts";
+import { mapConcurrently, Slots } from "./slots.ts";
 
-export type MoveOptions = Pick<
-  CopyOptions,
-  "concurrency" | "onProgress" | "onError" | "onLost" | "signal"
->;
+export interface MoveOptions
+  extends Pick<CopyOptions, "concurrency" | "onProgress" | "onError" | "onLost" | "signal"> {
+  /** Awaited when the copy is whole and durable. If it throws, the source stays. */
+  readonly onArrived?: () => Promise<void>;
+}
+
+interface Copied {
+  readonly path: string;
+  readonly attr: CopyAttr;
+}
 
 /** Files that are removed at a time. */
 const CONCURRENCY = 16;
@@ -19,26 +25,35 @@ const CONCURRENCY = 16;
  * Moves a file or directory where no rename can: copies it with everything, and removes the source after all of it has arrived
  * and is durable. What could not be copied whole, and what was changed or added meanwhile, stays. Whether nothing stayed.
  *
- * What is at the target gives way as it does to rename(2): a file, or an empty directory.
+ * What is at the target gives way as it does to rename(2): a file, or an empty directory. If a file cannot be copied, the
+ * target is left as it was.
  */
 export async function moveTree(source: Place, target: Place, options: MoveOptions = {}): Promise<boolean> {
   const { signal, onError } = options;
   await checkTarget(source, target, signal);
   // Of a server that says which file is which it is known that one sync is enough for a whole directory.
   const isTelling = await target.side.identity(splitPath(target.path).dir, true, signal) !== undefined;
-  const copied: { readonly path: string; readonly attr: CopyAttr }[] = [];
+  const copied: Copied[] = [];
+  const directories: string[] = [];
+  const takeBack = () => removeCopies(source, target, directories, copied);
   const result = await copyTree(source, target, {
     ...options,
     preserve: "all",
     replace: true,
     durable: !isTelling,
     onCopied: (path, attr) => copied.push({ path, attr }),
+    onDirectory: (path) => directories.push(path),
+  }).catch(async (thrown) => {
+    await takeBack();
+    throw thrown;
   });
+  if (result.failed > 0) await takeBack();
   if (!isWhole(result)) return false;
   await sync(target, signal);
+  await options.onArrived?.();
 
   let stayed = 0;
-  const remove = async ({ path, attr }: typeof copied[number]) => {
+  const remove = async ({ path, attr }: Copied) => {
     try {
       const now = await source.side.stat(path, false, signal);
       if (!now) return;
@@ -54,7 +69,6 @@ export async function moveTree(source: Place, target: Place, options: MoveOption
     }
   };
   const slots = new Slots(CONCURRENCY);
-  const isFolder = ({ attr }: typeof copied[number]) => (attr.mode & S.IFMT) === S.IFDIR;
   await Promise.all(
     copied.filter((one) => !isFolder(one)).map(async (one) => {
       const free = await slots.take();
@@ -66,6 +80,30 @@ export async function moveTree(source: Place, target: Place, options: MoveOption
   return stayed === 0;
 }
 
+function isFolder({ attr }: Pick<Copied, "attr">): boolean {
+  return (attr.mode & S.IFMT) === S.IFDIR;
+}
+
+/** Removes what a failed move has made in a directory, and nothing else. The paths are those of the source. */
+async function removeCopies(
+  source: Place,
+  { side, path: top }: Place,
+  directories: readonly string[],
+  copied: readonly Copied[],
+): Promise<void> {
+  const copyOf = (path: string) => top + path.slice(source.path.length);
+  const remove = (path: string) => side.remove(copyOf(path)).catch(() => {});
+  const unlock = async ({ path }: Copied) => {
+    await using dir = await side.file(copyOf(path));
+    await dir.change({ mode: 0o700 });
+  };
+  // A single file may have replaced another one already.
+  const inside = copied.filter(({ path }) => path !== source.path || directories.includes(path));
+  for (const one of inside.filter(isFolder).reverse()) await unlock(one).catch(() => {});
+  await mapConcurrently(inside.filter((one) => !isFolder(one)), CONCURRENCY, ({ path }) => remove(path));
+  for (const path of directories.toReversed()) await remove(path);
+}
+
 async function checkTarget(source: Place, target: Place, signal?: AbortSignal): Promise<void> {
   const [from, to] = await Promise.all([
     source.side.stat(source.path, false, signal),
@@ -75,11 +113,11 @@ async function checkTarget(source: Place, target: Place, signal?: AbortSignal): 
   const isSame = await isSamePlace(source, target, false, signal);
   const [path, there] = [JSON.stringify(source.path), JSON.stringify(target.path)];
   if (isSame) throw new NineError("EINVAL", `${path} and ${there} are the same file`);
-  const isFolder = (to.mode & S.IFMT) === S.IFDIR;
-  if (isFolder !== ((from.mode & S.IFMT) === S.IFDIR)) {
-    throw new NineError(isFolder ? "EISDIR" : "ENOTDIR", `${there} is ${isFolder ? "a" : "not a"} directory`);
+  const isDir = isFolder({ attr: to });
+  if (isDir !== isFolder({ attr: from })) {
+    throw new NineError(isDir ? "EISDIR" : "ENOTDIR", `${there} is ${isDir ? "a" : "not a"} directory`);
   }
-  if (!isFolder) return;
+  if (!isDir) return;
   for await (const _ of target.side.entries(target.path, signal)) {
     throw new NineError("ENOTEMPTY", `${there} is a directory with files in it`);
   }

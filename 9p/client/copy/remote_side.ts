@@ -8,6 +8,9 @@ import { type Source, writeFrom } from "../writing.ts";
 import { copyAttr, type CopyFile, type CopySide, type CopySink, type WriteOptions } from "./side.ts";
 import { type Folder, isSmall, withFolders } from "./small_files.ts";
 
+/** Only the output of a recipe has it. */
+const EXPLAIN_XATTR = "user.lux9.explain";
+
 /** A 9P tree as one end of a copy. */
 export function remoteSide(tree: Tree): CopySide {
   const open = async (path: string, signal?: AbortSignal) =>
@@ -51,6 +54,19 @@ export function remoteSide(tree: Tree): CopySide {
     },
     readlink: (path, signal) => tree.readlink(path, signal),
     file: async (path, follow, signal) => new File(await tree.walk(path, { follow }, signal)),
+    async freeBytes(path, signal) {
+      const space = await tree.statfs(path, signal).catch(() => undefined);
+      return space?.blocks ? space.bavail * space.bsize : undefined;
+    },
+    async isComputed(path, signal) {
+      await using file = await tree.walk(path, {}, signal);
+      const stored: number[] = [Errno.ENODATA, Errno.EOPNOTSUPP, Errno.EACCES];
+      return await file.getxattr(EXPLAIN_XATTR, signal).then(() => true, (thrown) => {
+        if (signal?.aborted || tree.client.end) throw thrown;
+        // Any other error is that of a recipe which does not work.
+        return !stored.includes(errnoOf(thrown));
+      });
+    },
 
     create: async (path, mode, signal) => new File(await tree.create(path, mode, O.WRONLY, signal)),
     empty: async (path, signal) => new File(await tree.open(path, O.WRONLY | O.TRUNC, signal)),

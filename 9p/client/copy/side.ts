@@ -93,6 +93,10 @@ export interface CopySide {
   source(path: string, size: number, signal?: AbortSignal): Promise<Source & AsyncDisposable>;
   readlink(path: string, signal?: AbortSignal): Promise<string>;
   file(path: string, follow?: boolean, signal?: AbortSignal): Promise<CopyFile>;
+  /** By how many bytes the file may surely grow; undefined where its server does not say. */
+  freeBytes?(path: string, signal?: AbortSignal): Promise<number | undefined>;
+  /** Whether a recipe makes the file. */
+  isComputed?(path: string, signal?: AbortSignal): Promise<boolean>;
 
   /** Makes a regular file. */
   create(path: string, mode: number, signal?: AbortSignal): Promise<CopySink>;

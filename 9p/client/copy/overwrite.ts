@@ -1,0 +1,123 @@
+/** Gives a file new contents in place, so that it keeps its owner and its other names, and its old contents if there is no room. */
+import { Errno } from "../../errno.ts";
+import { errnoOf } from "../../error.ts";
+import type { Source } from "../writing.ts";
+import type { Place } from "./same.ts";
+import type { CopyAttr, CopySink } from "./side.ts";
+
+/** What is read of a source before a file gives up its contents for it, bytes. */
+export const FIRST_BYTES = 512 * 1024;
+/** A stream that pauses for longer is written while it comes. */
+const PAUSE_MS_MAX = 100;
+const NO_ROOM: ReadonlySet<number> = new Set([Errno.EDQUOT, Errno.ENOSPC, Errno.EFBIG]);
+
+export interface Overwriting {
+  readonly source: Source;
+  /** Of the source, bytes; 0 where it is not known. */
+  readonly size: number;
+  /** Writes the new contents to the emptied file. */
+  fill(file: CopySink, source: Source): Promise<void>;
+  readonly signal: AbortSignal | undefined;
+}
+
+/**
+ * `old` is the file at `target`. Where the new contents may not fit, the file is first made to grow, which a quota refuses.
+ * Where that cannot tell, as for a stream or on a full disk, the old contents wait in a temporary file, and are put back.
+ */
+export async function overwrite(target: Place, old: CopyAttr, overwriting: Overwriting): Promise<void> {
+  const { side, path } = target;
+  const { fill, signal } = overwriting;
+  const { source, size } = await begin(overwriting.source, overwriting.size);
+  const mayGrow = old.size > 0 && old.version !== 0 && (size ?? Infinity) > old.size;
+  const free = mayGrow ? await side.freeBytes?.(path, signal) : undefined;
+  const isTight = free !== undefined && (size ?? Infinity) - old.size > free;
+  if (isTight && size !== undefined) await checkGrowth(target, old, size);
+  using saved = isTight ? await save(target, old, signal) : undefined;
+  await using file = await side.empty(path, signal);
+  try {
+    await fill(file, source);
+  } catch (thrown) {
+    // Interrupting is the usual way to end an endless stream.
+    if (saved && !signal?.aborted) await putBack(file, old, saved).catch(() => {});
+    throw thrown;
+  }
+}
+
+/** The source once more, of which the beginning has come, and its size if that is known. */
+async function begin(source: Source, size: number): Promise<{ source: Source; size?: number }> {
+  const first = new Uint8Array(size > 0 ? Math.min(size + 1, FIRST_BYTES) : FIRST_BYTES);
+  let count = 0;
+  let isEnded = false;
+  let reading: Promise<void> | undefined;
+  do {
+    reading = source.read(first.subarray(count)).then((more) => {
+      isEnded = more === null;
+      count += more ?? 0;
+    });
+    if (size === 0 && count > 0 && await pauses(reading)) break;
+    await reading;
+  } while (!isEnded && count < Math.min(size || Infinity, first.byteLength));
+  let given = 0;
+  async function read(into: Uint8Array): Promise<number | null> {
+    if (given === count) await reading;
+    if (given === count) return isEnded ? null : await source.read(into);
+    const part = first.subarray(given, Math.min(count, given + into.byteLength));
+    into.set(part);
+    given += part.byteLength;
+    return part.byteLength;
+  }
+  return { source: { read }, size: isEnded ? count : size || undefined };
+}
+
+function pauses(reading: Promise<void>): Promise<boolean> {
+  return new Promise((resolve) => {
+    const timer = setTimeout(resolve, PAUSE_MS_MAX, true);
+    reading.catch(() => {}).then(() => {
+      clearTimeout(timer);
+      resolve(false);
+    });
+  });
+}
+
+async function checkGrowth({ side, path }: Place, old: CopyAttr, size: number): Promise<void> {
+  await using file = await side.file(path);
+  try {
+    await file.change({ size });
+  } catch (thrown) {
+    if (NO_ROOM.has(errnoOf(thrown))) throw thrown;
+    return;
+  }
+  await file.change({ size: old.size });
+}
+
+/** Undefined where the file cannot be read, or this machine has no room for it: it is then overwritten as by cp(1). */
+async function save(
+  { side, path }: Place,
+  { size }: CopyAttr,
+  signal?: AbortSignal,
+): Promise<Deno.FsFile | undefined> {
+  using stack = new DisposableStack();
+  try {
+    await using source = await side.source(path, size, signal);
+    const name = await Deno.makeTempFile({ prefix: "lux9-" });
+    const saved = stack.use(
+      await Deno.open(name, { read: true, write: true }).finally(() => Deno.remove(name)),
+    );
+    const buffer = new Uint8Array(Math.min(size, FIRST_BYTES));
+    for (let count; (count = await source.read(buffer)) !== null;) {
+      for (let done = 0; done < count;) done += await saved.write(buffer.subarray(done, count));
+    }
+    await saved.seek(0, Deno.SeekMode.Start);
+    stack.move();
+    return saved;
+  } catch {
+    signal?.throwIfAborted();
+    return undefined;
+  }
+}
+
+async function putBack(file: CopySink, { size, atime, mtime }: CopyAttr, saved: Source): Promise<void> {
+  await file.change({ size: 0 });
+  await file.write(saved, { size, isSparse: false, onWritten() {} });
+  await file.change({ atime, mtime });
+}
