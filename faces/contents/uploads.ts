@@ -1,4 +1,4 @@
-import { NineError } from "../../9p/mod.ts";
+import { Errno, errnoOf, NineError, type RemoteFile, splitPath } from "../../9p/mod.ts";
 import { ConditionFailed, type Contents, Draft } from "../files/mod.ts";
 import { type Caller, HttpError, type PartNote, type PartNotes } from "../http/mod.ts";
 
@@ -11,11 +11,15 @@ export interface Progress extends Upload {
 const LIFE_MS = 7 * 86_400_000;
 /** Unfinished ones of a user, and finished ones that are remembered. */
 const UPLOADS_MAX = 1000;
+/** An upload that fails so cannot go on. Its hidden part would take room that the user cannot find. */
+const HOPELESS: ReadonlySet<number> = new Set([Errno.ENOSPC, Errno.EDQUOT, Errno.EFBIG, Errno.ENOENT]);
 
 /** Resumable uploads. An upload's offset is the size of its part, so no crash can set the two apart. */
 export class Uploads {
   /** For a client that missed the last answer. */
   readonly #finished = new Map<string, PartNote>();
+  /** The directories of unfinished ones, which somebody may move between two requests. */
+  readonly #dirs = new Map<string, RemoteFile>();
   readonly #busy = new Map<string, { stop: AbortController; done: Promise<unknown> }>();
 
   constructor(readonly notes: PartNotes) {}
@@ -29,10 +33,12 @@ export class Uploads {
     const upload = { ...wanted, path: draft.path, expiresMs: Date.now() + LIFE_MS };
     const id = this.notes.add({ part: draft.part, grant, upload });
     try {
+      for (const other of this.#dirs.keys()) if (!this.notes.all.has(other)) this.#forget(other);
+      this.#dirs.set(id, await files.tree.walk(splitPath(draft.part).dir, { follow: true }));
       await (await draft.create(old)).close();
       return id;
     } catch (thrown) {
-      this.notes.delete(id);
+      this.#forget(id);
       throw thrown;
     }
   }
@@ -76,7 +82,7 @@ export class Uploads {
         if (thrown instanceof ConditionFailed) await this.#discard(id, draft);
         throw thrown;
       });
-      this.notes.delete(id);
+      this.#forget(id);
       this.#finished.set(id, note);
       if (this.#finished.size > UPLOADS_MAX) this.#finished.delete(this.#finished.keys().next().value!);
     }
@@ -84,9 +90,16 @@ export class Uploads {
   }
 
   async #discard(id: string, draft: Draft): Promise<void> {
-    await draft.discard();
-    this.notes.delete(id);
+    const dir = this.#dirs.get(id);
+    await draft.discard(dir?.client.end ? undefined : dir);
+    this.#forget(id);
     this.#finished.delete(id);
+  }
+
+  #forget(id: string): void {
+    this.notes.delete(id);
+    this.#dirs.get(id)?.letGo();
+    this.#dirs.delete(id);
   }
 
   /** A new request ends the one before it, whose connection may be dead without anybody knowing. */
@@ -103,7 +116,13 @@ export class Uploads {
     const before = this.#busy.get(id);
     before?.stop.abort(new NineError("EBUSY", "A later request took over this upload"));
     const stop = new AbortController();
-    const run = () => act(new Draft(files.tree, upload.path, note.part), { ...note, upload }, stop.signal);
+    const draft = new Draft(files.tree, upload.path, note.part);
+    const run = () =>
+      act(draft, { ...note, upload }, stop.signal).catch(async (thrown) => {
+        const isBadRequest = thrown instanceof HttpError;
+        if (!isBadRequest && HOPELESS.has(errnoOf(thrown))) await this.#discard(id, draft).catch(() => {});
+        throw thrown;
+      });
     const done = before?.done.then(run, run) ?? run();
     this.#busy.set(id, { stop, done });
     try {

@@ -5,7 +5,8 @@ import { type FileInfo, find, stat } from "./info.ts";
 import { type Found, list, type Listing, search } from "./listing.ts";
 import { OpenFile } from "./open_file.ts";
 import type { PartJournal } from "./part.ts";
-import { copy, move, removeAll, type TransferOptions } from "./transfer.ts";
+import { removeAll } from "./remove.ts";
+import { copy, move, type TransferOptions } from "./transfer.ts";
 import { unless } from "./unless.ts";
 import { type Contents, write, type WriteOptions, type Written } from "./write.ts";
 
@@ -85,7 +86,7 @@ export class Files {
   }
 
   move(from: string, to: string, options: TransferOptions = {}): Promise<Written> {
-    return move(this.tree, from, to, options);
+    return move(this.tree, this.journal, from, to, options);
   }
 
   copy(from: string, to: string, options: TransferOptions = {}): Promise<Written> {

@@ -1,10 +1,10 @@
 import {
-  mapConcurrently,
+  errnoOf,
   moveTree,
   NineError,
   O,
   pieces,
-  Qt,
+  reasonOf,
   remoteSide,
   splitPath,
   type Tree,
@@ -14,7 +14,8 @@ import { copyAttributes, timestampOf } from "./attributes.ts";
 import { checkCondition, type Condition, inTurn } from "./condition.ts";
 import { childPath, type FileInfo, find, stat } from "./info.ts";
 import { checkRegular } from "./open_file.ts";
-import { isPartName, partBeside, type PartJournal } from "./part.ts";
+import { isPartName, Part, type PartJournal } from "./part.ts";
+import { eachChild, removeAll } from "./remove.ts";
 import { unless } from "./unless.ts";
 import type { Written } from "./write.ts";
 
@@ -26,24 +27,45 @@ export interface TransferOptions extends Condition {
   readonly shallow?: boolean;
 }
 
-const FILES_AT_ONCE = 8;
-
-/** Renames. Between two mounts it copies, and removes the source when all has arrived. */
-export function move(tree: Tree, from: string, to: string, options: TransferOptions): Promise<Written> {
+/** Renames. Between two mounts it copies under a hidden name, and removes the source when the target is whole. */
+export function move(
+  tree: Tree,
+  journal: PartJournal | undefined,
+  from: string,
+  to: string,
+  options: TransferOptions,
+): Promise<Written> {
   return inTurn(to, async () => {
     const source = await stat(tree, from, false);
     const old = await checkTransfer(tree, source, to, options);
-    await replacing(tree, source, old, async () => {
-      if (await unless(["EXDEV"], tree.rename(from, to).then(() => true))) return;
-      const side = remoteSide(tree);
-      if (await moveTree({ side, path: from }, { side, path: to })) return;
-      throw new NineError(
-        "EBUSY",
-        `${from} was copied to ${to}, but stays: it changed meanwhile, or the copy lacks its owner or attributes`,
-      );
-    });
+    const renamed = replacing(tree, source, old, () => tree.rename(from, to)).then(() => true);
+    if (!await unless(["EXDEV"], renamed)) await moveAcross(tree, journal, source, to, options);
     return { info: await stat(tree, to, false), created: !old };
   });
+}
+
+async function moveAcross(
+  tree: Tree,
+  journal: PartJournal | undefined,
+  source: FileInfo,
+  to: string,
+  { overwrite }: TransferOptions,
+): Promise<void> {
+  const from = source.path;
+  const side = remoteSide(tree);
+  await using part = await Part.beside(tree, journal, to);
+  let lost = "";
+  const isMoved = await moveTree({ side, path: from }, { side, path: part.path }, {
+    onLost: (path, what, reason) => lost ||= `${path} would lose ${what}: ${reason}`,
+    async onArrived() {
+      const old = await checkTransfer(tree, source, to, { overwrite });
+      await replacing(tree, source, old, () => part.commit(to));
+    },
+  }).catch((thrown) => {
+    if (!part.isCommitted) throw thrown;
+    throw new NineError(errnoOf(thrown), `${from} was copied to ${to}, but not removed: ${reasonOf(thrown)}`);
+  });
+  if (!isMoved) throw new NineError("EBUSY", `Nothing was moved, since ${lost}. Copy it instead`);
 }
 
 /** Copies under a hidden name, so that the target appears whole or not at all. */
@@ -56,26 +78,13 @@ export async function copy(
 ): Promise<Written> {
   const source = await stat(tree, from, true);
   await checkTransfer(tree, source, to, options);
-  const part = partBeside(to);
-  using _noted = journal?.note(part);
-  try {
-    await copyEntry(tree, source, part, options.shallow);
-    return await inTurn(to, async () => {
-      const old = await checkTransfer(tree, source, to, options);
-      await replacing(tree, source, old, () => tree.rename(part, to));
-      return { info: await stat(tree, to, false), created: !old };
-    });
-  } catch (thrown) {
-    await removeAll(tree, part).catch(() => {});
-    throw thrown;
-  }
-}
-
-/** Removes a file, or a directory with all in it. A mount point is EBUSY, and keeps what is in it. */
-export async function removeAll(tree: Tree, path: string): Promise<void> {
-  if (await unless(["ENOTEMPTY"], tree.remove(path).then(() => true))) return;
-  await eachChild(tree, path, (name) => unless(["ENOENT"], removeAll(tree, childPath(path, name))));
-  await tree.remove(path);
+  await using part = await Part.beside(tree, journal, to);
+  await copyEntry(tree, source, part.path, options.shallow);
+  return await inTurn(to, async () => {
+    const old = await checkTransfer(tree, source, to, options);
+    await replacing(tree, source, old, () => part.commit(to));
+    return { info: await stat(tree, to, false), created: !old };
+  });
 }
 
 /** Returns what is at the target. */
@@ -161,23 +170,6 @@ function copyChildren(tree: Tree, from: string, to: string): Promise<void> {
 }
 
 /** Whether a recipe makes the file. */
-export async function isOutput(tree: Tree, path: string): Promise<boolean> {
-  await using file = await tree.walk(path);
-  return await unless(["ENODATA", "EOPNOTSUPP"], file.getxattr("user.lux9.explain")) !== undefined;
-}
-
-/** Several files at a time, then one directory after the other. */
-async function eachChild(
-  tree: Tree,
-  dir: string,
-  act: (name: string, names: ReadonlySet<string>) => Promise<void>,
-): Promise<void> {
-  const entries = await Array.fromAsync(tree.list(dir));
-  const names = new Set(entries.map(({ name }) => name));
-  await mapConcurrently(
-    entries.filter(({ qid }) => !(qid.type & Qt.DIR)),
-    FILES_AT_ONCE,
-    ({ name }) => act(name, names),
-  );
-  for (const { name, qid } of entries) if (qid.type & Qt.DIR) await act(name, names);
+export function isOutput(tree: Tree, path: string): Promise<boolean> {
+  return remoteSide(tree).isComputed!(path);
 }

@@ -16,7 +16,7 @@ import { copyAttributes, timestampOf } from "./attributes.ts";
 import { checkCondition, type Condition, inTurn } from "./condition.ts";
 import { type FileInfo, find, stat } from "./info.ts";
 import { checkRegular } from "./open_file.ts";
-import { partBeside, type PartJournal } from "./part.ts";
+import { partBeside, type PartJournal, removePart } from "./part.ts";
 import { unless } from "./unless.ts";
 
 /** A piece has to stay as it is only until the next one is asked for. */
@@ -61,12 +61,15 @@ export async function write(
     const bytes = await gather(tree, contents, path);
     return await inTurn(draft.path, () => writeInPlace(tree, draft.path, bytes, options));
   }
+  const dir = await tree.walk(splitPath(draft.part).dir, { follow: true }).catch(() => undefined);
   try {
     await pour(file, 0, contents);
     return await draft.commit(options);
   } catch (thrown) {
-    await draft.discard().catch(() => {});
+    await draft.discard(dir).catch(() => {});
     throw thrown;
+  } finally {
+    dir?.letGo();
   }
 }
 
@@ -156,11 +159,11 @@ export class Draft {
     await tree.rename(part, path);
   }
 
-  async discard(): Promise<void> {
+  /** `dir` is a fid of the part's directory, which finds it also after somebody has moved that. */
+  async discard(dir?: RemoteFile): Promise<void> {
+    const removing = dir ? removePart(dir, splitPath(this.part).name) : this.tree.remove(this.part);
     // Where a policy forbids removing, the part is at least emptied.
-    await unless(["ENOENT"], this.tree.remove(this.part)).catch(() =>
-      this.tree.setattr(this.part, { size: 0 })
-    );
+    await unless(["ENOENT"], removing).catch(() => this.tree.setattr(this.part, { size: 0 }));
   }
 }
 
@@ -234,7 +237,7 @@ async function writeInPlace(
   tree: Tree,
   path: string,
   bytes: Uint8Array,
-  { mode = FILE_MODE, ...condition }: WriteOptions,
+  { mode = FILE_MODE, modified, ...condition }: WriteOptions,
 ): Promise<Written> {
   const old = await find(tree, path, false);
   checkCondition(condition, path, old);
@@ -248,6 +251,10 @@ async function writeInPlace(
     });
     await writeAll(file, 0, bytes.subarray(0, old.size));
     await file.setattr({ size: bytes.length });
+  }
+  // Only a file's owner may set its time.
+  if (modified && !WHOLE_AT_CLOSE.test(path)) {
+    await unless(REFUSALS, tree.setattr(path, { mtime: timestampOf(modified) }));
   }
   return { info: await stat(tree, path, false), created: !old };
 }

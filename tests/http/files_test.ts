@@ -1,8 +1,10 @@
 import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";
 import { Tree } from "../../9p/mod.ts";
+import { lux9, ok } from "../scenarios/lux9_command.ts";
+import { skipUnless, WASMTIME } from "../scenarios/skip.ts";
 import { until } from "../slowness.ts";
-import { expect, FILES, get, names, parts, put, raw } from "./requests.ts";
+import { answerOf, expect, FILES, get, names, parts, put, raw } from "./requests.ts";
 import { HttpRig } from "./rig.ts";
 
 for (const data of ["volume", "folder"] as const) {
@@ -104,3 +106,73 @@ for (const data of ["volume", "folder"] as const) {
     assert.equal(rig.node.stderr, "");
   });
 }
+
+Deno.test("moves and uploads between mounts", async (t) => {
+  await using rig = await HttpRig.start({ yaml: "mounts: [{at: /mem, mem: {}}]" });
+  await using tree = await Tree.dial(rig.node.socket);
+  const post = (verb: string, from: string, to: string) =>
+    rig.fetch(`/api/v1/${verb}`, { json: { from, to, overwrite: true } });
+  const stored = async (dir: string) =>
+    (await Array.fromAsync(tree.list(dir))).map(({ name }) => name).sort();
+  const tus = (path: string, method: string, headers: object, body?: string) =>
+    rig.fetch(path, { method, body, headers: { "tus-resumable": "1.0.0", ...headers } });
+  async function beginUpload(path: string, length: number): Promise<() => Promise<Response>> {
+    const begun = await tus("/api/v1/uploads", "POST", {
+      "upload-length": length,
+      "upload-metadata": `path ${btoa(path)}`,
+    });
+    await expect(201, begun);
+    const headers = { "upload-offset": 0, "content-type": "application/offset+octet-stream" };
+    return () => tus(begun.headers.get("location")!, "PATCH", headers, "x".repeat(length));
+  }
+
+  await t.step("one that runs out of room leaves the target as it was, and no part", async () => {
+    await expect(201, put(rig, "/data/trip/old", "old"));
+    await tree.writeFile("/quota/volumes/data/bytes", "20000");
+    for (let i = 0; i < 12; i++) {
+      await expect(201, put(rig, `/mem/trip/day/${i}`, "x".repeat(i < 2 ? 1 : 30_000)));
+    }
+    for (
+      const [from, to] of [["trip", "trip"], ["trip", "new"], ["trip/day/9", "trip/old"], [
+        "trip/day/9",
+        "new",
+      ]]
+    ) {
+      for (const verb of ["move", "copy"]) {
+        assert.match(await expect(507, post(verb, `/mem/${from}`, `/data/${to}`)), /allows 20000/);
+      }
+    }
+    assert.match((await lux9("mv", "/mem/trip", "/data/new", "--home", rig.node.home)).err, /quota/);
+    await expect(507, (await beginUpload("/data/trip/old", 30_000))());
+    assert.deepEqual([await stored("/data"), await stored("/data/trip")], [["trip"], ["old"]]);
+    assert.equal(await get(rig, "/data/trip/old"), "old");
+    assert.equal((await stored("/mem/trip/day")).length, 12);
+  });
+
+  await t.step("an upload whose folder is moved away leaves no part", async () => {
+    const finish = await beginUpload("/data/trip/a", 1);
+    const putting = await raw(rig, `PUT ${FILES}/data/trip/b`, { "content-length": 2 }, "x");
+    await until("both have begun", async () => (await parts(rig, "/data/trip")).join() === "0,1");
+    await tree.rename("/data/trip", "/data/moved");
+    await putting.write(new Uint8Array(1));
+    assert.match(await answerOf(putting), /^HTTP.1.1 404/);
+    await expect(404, finish());
+    assert.deepEqual(await stored("/data/moved"), ["old"]);
+  });
+
+  await t.step("a recipe goes on computing, and a broken one is no obstacle", async ({ name }) => {
+    if (!skipUnless(name, WASMTIME)) return;
+    await expect(201, put(rig, "/data/r/t.csv", "a\nold\n"));
+    await expect(201, put(rig, "/data/r/t.json.fn", "from: t.csv\npipe: [csv2json]\n"));
+    await expect(201, put(rig, "/data/r/broken.fn", "from: absent\npipe: [csv2json]\n"));
+    await expect(200, post("move", "/data/r", "/mem/r"));
+    await expect(200, post("copy", "/mem/r", "/mem/copy"));
+    await ok("mv", "/mem/copy", "/data/back", "--home", rig.node.home);
+    await ok("cp", "-r", "/mem/r", "/data/copy", "--home", rig.node.home);
+    for (const dir of ["/mem/r", "/data/back", "/data/copy"]) {
+      await expect(200, put(rig, `${dir}/t.csv`, "a\nnew\n"));
+      assert.match(await get(rig, `${dir}/t.json`), /new/);
+    }
+    assert.deepEqual(await stored("/data"), ["back", "copy", "moved"]);
+  });
+});
