@@ -10,6 +10,8 @@ type Server = FileServer<Node, Handle>;
 
 /** Events and errors are filtered by the reader's scopes. A module's log is left out, as it may quote others' files. */
 const ALWAYS_READ = /^\/log\/(events|errors)$|^\/translators(?!.*\/log$)(\/|$)/s;
+/** It follows a file through all its paths. `lux9.history@0` names no version, and only waits for the index. */
+const VERSIONS_XATTR = /^lux9\.history(?!@0$)/;
 const ALWAYS_PASS = /^\/(log|snap)$/;
 
 /**
@@ -132,6 +134,12 @@ export function scoped(server: Server, tree: Tree, positions: Positions): Server
     },
     getxattr(node, name, call) {
       need(Access.READ, node, call);
+      if (call.user.scopes && VERSIONS_XATTR.test(name)) {
+        throw new NineError(
+          "EACCES",
+          "The versions of a file may be from outside the token's scopes: read its moments",
+        );
+      }
       return server.getxattr!(node, name, call);
     },
     listxattr(node, call) {

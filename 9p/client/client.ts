@@ -57,6 +57,8 @@ export class Client implements AsyncDisposable {
   /** Counts replies, other than to reads and clunks, that came after the reply to a later request. */
   overtaken = 0;
   #lastSent = 0;
+  /** Each error has its count as `replyNumber`, by which a Lux9 node finds its reason. */
+  #errorReplies = 0;
   #lastAnswered = 0;
   #codec: Codec = codecOf("9P2000");
   #msize: number;
@@ -341,6 +343,7 @@ export class Client implements AsyncDisposable {
     if (!reply || from.malformed || from.left > 0) {
       return this.#broken(`A malformed ${typeName(type)}, ${from.left} bytes are left`);
     }
+    if (reply.kind === "Rerror" || reply.kind === "Rlerror") this.#errorReplies++;
     if (isFlush) return this.#flushed(tag - FLUSH_TAG, waiting);
     if (waiting.number > this.#lastAnswered) this.#lastAnswered = waiting.number;
     else if (waiting.expected !== "Rread" && waiting.expected !== "Rclunk") this.overtaken++;
@@ -351,8 +354,9 @@ export class Client implements AsyncDisposable {
     // Its caller was told that nobody knows, and has gone.
     if (waiting.owed) return;
     if (reply.kind === waiting.expected) waiting.take(reply);
-    else if (reply.kind === "Rerror" || reply.kind === "Rlerror") waiting.fail(errorOf(reply, waiting));
-    else this.#broken(`${reply.kind} instead of ${waiting.expected}`, waiting);
+    else if (reply.kind === "Rerror" || reply.kind === "Rlerror") {
+      waiting.fail(Object.assign(errorOf(reply, waiting), { replyNumber: this.#errorReplies }));
+    } else this.#broken(`${reply.kind} instead of ${waiting.expected}`, waiting);
   }
 
   /** An error reply to a Tflush, which the manual does not know, counts as one: the request is over. */
@@ -406,7 +410,10 @@ export class Client implements AsyncDisposable {
   }
 
   #versionReply(type: number, tag: number, from: Reader): void {
-    if (ERROR_TYPES.includes(type)) return this.#negotiation!.resolve(undefined);
+    if (ERROR_TYPES.includes(type)) {
+      this.#errorReplies++;
+      return this.#negotiation!.resolve(undefined);
+    }
     const reply = this.#codec.decode(type, tag, from);
     if (reply?.kind !== "Rversion" || from.malformed || from.left > 0 || tag !== NOTAG) {
       return this.#broken(`${typeName(type)} instead of Rversion`);

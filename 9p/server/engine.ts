@@ -38,6 +38,8 @@ export interface ErrorReport {
   readonly errno: number;
   readonly reason: string;
   readonly thrown: unknown;
+  /** Which error reply of which session it is, counted from 1. Its client counts alike, and so can ask for this reason. */
+  readonly reply?: { readonly session: object; readonly number: number } | undefined;
 }
 
 /**

@@ -79,6 +79,7 @@ export class Session {
   /** The newfid of the last walk, until it is bound. */
   unboundFid: number | undefined;
   readonly server: FileServer;
+  #errorReplies = 0;
   readonly #waiting = new Map<number, Request>();
   /** Fids that have left the table, until what they stood for is closed. */
   readonly #closing = new Set<Promise<void>>();
@@ -184,8 +185,10 @@ export class Session {
     const errno = errnoOf(thrown);
     // Its client has gone or has clunked it: giving up is what was asked for, and no reason for anything.
     if (request.dropped && errno === Errno.EINTR) return;
+    const reply = request.dropped ? undefined : { session: this, number: ++this.#errorReplies };
     if (thrown !== NOT_WALKED) {
       this.engine.report({
+        reply,
         user: request.user,
         request: request.name,
         path: cut(request.path),

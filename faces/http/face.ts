@@ -50,7 +50,7 @@ export function faceApp(): Hono<FaceEnv> {
 
 export function withErrors<App extends Hono<FaceEnv>>(app: App): App {
   app.onError(async (thrown, { env: { caller } }) =>
-    errorResponse(caller ? await explained(thrown, caller.files.tree, caller.user) : thrown)
+    errorResponse(caller ? await explained(thrown, caller.files.tree) : thrown)
   );
   app.notFound(({ req }) =>
     errorResponse(

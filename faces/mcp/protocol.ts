@@ -163,7 +163,7 @@ async function call(tool: Tool, args: unknown, server: Server, signal: AbortSign
     const run = READING_TOOLS.includes(tool) ? withDeadline : inTurn;
     const agent = await server.agent();
     const content = await run(tool, args, agent, signal).catch(async (thrown) => {
-      throw await explained(thrown, agent.files.tree, agent.session.user);
+      throw await explained(thrown, agent.files.tree);
     });
     return { content };
   } catch (thrown) {

@@ -1,7 +1,7 @@
-import { Errno, errnoName } from "../../9p/mod.ts";
+import { Errno, errnoName, NineError } from "../../9p/mod.ts";
 import type { ChangeEvent, View } from "../../namespace/mod.ts";
 import { eventInScopes } from "../../policies/mod.ts";
-import { type Log, log as logServer } from "../../servers/log/mod.ts";
+import { type Log, log as logServer, Reasons } from "../../servers/log/mod.ts";
 import type { Server, Service, ServiceContext } from "./service.ts";
 
 export interface LogService extends Service, Pick<Log, "event" | "error"> {
@@ -38,6 +38,17 @@ export function log({ namespace, owned, call, audit }: ServiceContext): LogServi
     },
   });
 
+  const reasons = new Reasons();
+  const files = logs.server as Server;
+  const server: Server = {
+    ...files,
+    getxattr(node, name, call) {
+      const value = reasons.attribute(name, call) ?? files.getxattr?.(node, name, call);
+      if (value) return value;
+      throw new NineError("EOPNOTSUPP", "The files of /log have no extended attributes");
+    },
+  };
+
   audit.onTrouble = (code, reason) =>
     logs.error({ user: owned.uid, request: "audit", path: "/log/audit", code, reason });
 
@@ -46,10 +57,12 @@ export function log({ namespace, owned, call, audit }: ServiceContext): LogServi
     error: logs.error,
     follow: (listener) => void followers.push(listener),
     onWatched: (listener) => void watching.push(listener),
-    start: () => namespace.mount(logs.server as Server, "/log", call, { label: "log", isExportable: true }),
-    onError({ user, request, path, errno, reason }) {
+    start: () => namespace.mount(server, "/log", call, { label: "log", isExportable: true }),
+    onError(report) {
+      const { user, request, path, errno, reason } = report;
       // That a file lacks an attribute is an answer: Linux asks before each write, and would push out all else.
       if (request === "Txattrwalk" && errno === Errno.ENODATA) return;
+      if (errno !== Errno.ENOENT) reasons.add(report);
       logs.error(
         { user: user.name, request, ...(path ? { path } : {}), code: errnoName(errno), reason },
         user.scopes,

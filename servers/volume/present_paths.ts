@@ -1,3 +1,4 @@
+import type { NodeRow } from "../../state/store/mod.ts";
 import { ROOT_INO } from "./inode.ts";
 import { Past } from "./snapshots.ts";
 import type { VolumeStore } from "./store.ts";
@@ -7,8 +8,13 @@ type Names = readonly string[];
 /** Bounds on the hard links of one file that are followed, and on the depth of a damaged index. */
 const NAMES_MAX = 64;
 const DEPTH_MAX = 1000;
+/** Of one version: each change of an attribute or a name makes one. */
+const ROWS_MAX = 64;
 
-/** Tells where a file of a snapshot is in the volume today, or would be, after it or a directory above it was moved. */
+/**
+ * Tells where a file of a snapshot is in the volume today, or would be, after it or a directory above it was moved. A single
+ * version, `@INODE.VERSION`, has the paths at which it was the file's contents.
+ */
 export function presentPaths(store: VolumeStore): (node: object) => Names[] {
   const known = new WeakMap<Past, { seq: number; paths: Names[] }>();
 
@@ -18,16 +24,25 @@ export function presentPaths(store: VolumeStore): (node: object) => Names[] {
     return edges.flatMap(({ parent, name }) => ofFile(parent, seq, depth + 1).map((dir) => [...dir, name]));
   }
 
+  function ofVersion({ ino, version }: NodeRow, seq: number): Names[] {
+    const { past, changes } = store.index;
+    const began = past.history(ino, ROWS_MAX, { before: version + 1 }).filter(({ node }) =>
+      node.version === version
+    );
+    const records = new Set([...began.map(({ since }) => since), changes.lastNamed(ino) ?? seq, seq]);
+    // Within one record a file may be moved and written in any order, so only the state after a record counts.
+    return [...records].filter((record) => past.node(ino, record)?.version === version)
+      .flatMap((record) => ofFile(ino, record));
+  }
+
   function ofPast(node: Past, seq: number): Names[] {
     if (node.row === undefined) return [];
     if (known.get(node)?.seq !== seq) {
-      const all = [
+      const isVersion = node.parent!.row === undefined && node.row.ino !== ROOT_INO;
+      const all = isVersion ? ofVersion(node.row, seq) : [
         ...ofPast(node.parent!, seq).map((dir) => [...dir, node.name]),
         ...ofFile(node.row.ino, seq),
       ];
-      // One version of a removed file has no directory above it, so its last path counts.
-      const last = all.length === 0 ? store.index.changes.lastNamed(node.row.ino) : undefined;
-      if (last !== undefined) all.push(...ofFile(node.row.ino, last));
       known.set(node, { seq, paths: [...new Map(all.map((path) => [path.join("/"), path])).values()] });
     }
     return known.get(node)!.paths;

@@ -96,6 +96,15 @@ Deno.test("who is asking by HTTP", async (t) => {
     const replaced = await version("/data/inbox/b");
     await expect(200, put(rig, "/data/inbox/b", "new", scoped));
     assert.equal(await get(rig, replaced, scoped), "inbox/b");
+    await expect(201, put(rig, "/data/photos2/report", "draft"));
+    const draft = await version("/data/photos2/report");
+    await tree.writeFile("/data/photos2/report", "cleaned");
+    const cleaned = await version("/data/photos2/report");
+    await tree.rename("/data/photos2/report", "/data/photos/report");
+    assert.equal(await get(rig, cleaned, scoped), "cleaned");
+    await expect(403, rig.fetch(FILES + draft, scoped));
+    await tree.remove("/data/photos/report");
+    await expect(403, rig.fetch(FILES + draft, scoped));
     assert.deepEqual(await names(rig, "/", scoped), ["data"]);
     for (const dir of ["/data", "/snap/data/s"]) {
       assert.deepEqual(await names(rig, dir, scoped), ["inbox", "photos"]);
@@ -103,6 +112,15 @@ Deno.test("who is asking by HTTP", async (t) => {
     assert.doesNotMatch(await expect(200, rig.fetch("/api/v1/search?path=/&name=secret", scoped)), /secret/);
     await expect(404, rig.fetch(`${FILES}/data/owners-slip`));
     assert.doesNotMatch(await get(rig, "/log/errors", scoped), /owners-slip/);
+  });
+
+  await t.step("requests that fail at the same time each get their own reason", async () => {
+    await Promise.all(Array.from({ length: 40 }, async (_, i) => {
+      assert.match(
+        await expect(403, rig.fetch(`${FILES}/zone${i}/f`, scoped)),
+        new RegExp(`read /zone${i}:`),
+      );
+    }));
   });
 
   await t.step("a scope holds for events", async () => {
