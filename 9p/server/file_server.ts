@@ -237,8 +237,11 @@ export interface FileServer<N = unknown, H = unknown> {
    */
   fsync?(node: N, handle: H | undefined, dataOnly: boolean, call: Call): Later<void>;
 
-  /** At once: who keeps the locks of an open file. Absent or undefined: the engine does, by the file's qid. */
-  locks?(node: N, handle: H): FileLocks | undefined;
+  /**
+   * At once: who keeps the locks of an open file. Absent or undefined: the engine does, by the file's qid. It is asked before each
+   * request for a lock. `isLocked` says, whenever it is called, whether the engine has any lock on the file.
+   */
+  locks?(node: N, handle: H, isLocked?: () => boolean): FileLocks | undefined;
 
   /** Removes the place: a name of a file, or an empty directory (ENOTEMPTY). Allowed. */
   remove?(node: N, call: Call): Later<void>;

@@ -75,6 +75,10 @@ export class LockQueue {
     return this.#held.conflict(file, lock);
   }
 
+  isLocked(file: U64): boolean {
+    return this.#held.on(file).length > 0;
+  }
+
   /** Gives back the owner's locks in the range. */
   release(file: U64, range: { start: number; end: number; owner: LockOwner }): void {
     this.#held.release(file, range);

@@ -20,7 +20,7 @@ import type { LocalRule } from "./local_rule.ts";
 /** A file of the volume, or a local one. */
 type Node = Place | HostPlace;
 type Server = Required<
-  Omit<FileServer<Node, object>, "removable" | "holderOfNew" | "locks" | "hasGlobalQids">
+  Omit<FileServer<Node, object>, "removable" | "holderOfNew" | "hasGlobalQids">
 >;
 
 /**
@@ -148,6 +148,8 @@ export function withLocalFolders(annexes: Annexes, rule: () => LocalRule | undef
       node instanceof Place
         ? renameShared(node, dir, name, noReplace, call)
         : renameLocal(node, dir, name, noReplace, call),
+    locks: (node, handle, isLocked) =>
+      node instanceof Place ? volume.locks?.(node, handle, isLocked) : undefined,
     fsync(node, handle, dataOnly, call) {
       const synced = of(node).fsync(node, handle, dataOnly, call);
       // A local file is found through directories of the volume, and a directory may have local entries.

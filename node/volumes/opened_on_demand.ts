@@ -87,6 +87,7 @@ export function openedOnDemand(begin: () => Promise<Server>, options: OnDemandOp
     make: (dir, name, what, call) => on(dir, (server, dir) => server.make!(dir, name, what, call)),
     write: (node, handle, offset, data, call) =>
       begun!.server.write!(inner(node), handle, offset, data, call),
+    locks: (node, handle, isLocked) => begun!.server.locks?.(inner(node), handle, isLocked),
     remove: (node, call) => on(node, (server, node) => server.remove!(node, call)),
     rename: (node, dir, name, noReplace, call) =>
       on(node, (server, node) => server.rename!(node, inner(dir), name, noReplace, call)),

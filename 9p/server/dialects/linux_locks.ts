@@ -31,11 +31,11 @@ export const linuxLocks: Handlers<"Tlock" | "Tgetlock"> = {
     }
     const type = typeOf(message);
     const waits = (message.flags & BLOCK) !== 0 && type !== LockType.UNLOCK;
-    const elsewhere = session.server.locks?.(fid.node, fid.use.handle);
+    const { file, handle } = fid.use;
+    const elsewhere = session.server.locks?.(fid.node, handle, () => locks.isLocked(file));
     if (elsewhere) {
       return session.during(fid, request, lockElsewhere(session, elsewhere, message, waits, request));
     }
-    const { file } = fid.use;
     if (type === LockType.UNLOCK) {
       locks.release(file, lockRange(session, message));
       return request.reply("Rlock", { status: LockStatus.SUCCESS });

@@ -68,7 +68,7 @@ export class OpenFiles {
   /** None of them waits: who wants a lock that is taken asks again. */
   locks(open: OpenFile): FileLocks {
     const { server, locks } = this.engine;
-    const elsewhere = server.locks?.(open.node, open.handle);
+    const elsewhere = server.locks?.(open.node, open.handle, () => locks.isLocked(open.file));
     const named = (lock: LockRequest) => ({
       ...lock,
       waits: false,
