@@ -57,26 +57,47 @@ function grantsOf(history: History, counting: Counting): Map<Key, Entry[]> {
  * A name belongs to the first who had it, until an admin gives it to somebody else: of those the last one has it. Removed members keep theirs,
  * so that nobody takes another one's place.
  */
-function namesOf(history: History, counting: Counting): Map<Key, string> {
+function namesOf(history: History, counting: Counting, before?: Entry): Map<Key, string> {
   const [first] = history.entries;
+  const isEarlier = (at: Entry) => before === undefined || compareAge(at, before) < 0;
   const given: (Wish<Key> & { readonly at: Entry })[] = [];
   const wished: Wish<Key>[] = [];
   if (first.operation.body.kind === "found") {
     wished.push({ of: first.operation.author, name: first.operation.body.founder });
   }
-  for (const at of counting.of("admit")) {
+  for (const at of counting.of("admit").filter(isEarlier)) {
     const { key, name, invitation } = at.operation.body;
     const terms = history.get(invitation)?.operation.body;
     if (terms?.kind === "invite" && terms.replaces) given.push({ of: key, name: terms.replaces, at });
     else wished.push({ of: key, name });
   }
-  for (const at of counting.of("rename")) {
+  for (const at of counting.of("rename").filter(isEarlier)) {
     given.push({ of: at.operation.body.member, name: at.operation.body.name, at });
   }
   given.sort((a, b) => compareAge(b.at, a.at));
   const last = new Map<Key, Wish<Key>>();
   for (const wish of [...given, ...wished]) if (!last.has(wish.of)) last.set(wish.of, wish);
   return uniqueNames(last.values());
+}
+
+/** For each removed member whose name was given away by `invite --replace`: the member that joined by that invitation. */
+export function successorsOf(
+  history: History,
+  counting: Counting,
+  members: ReadonlyMap<Key, Member>,
+): Map<Key, Key> {
+  const successors = new Map<Key, Key>();
+  for (const at of counting.of("admit")) {
+    const { key, invitation } = at.operation.body;
+    const terms = history.get(invitation)?.operation.body;
+    if (terms?.kind !== "invite" || terms.replaces === undefined) continue;
+    for (const [former, name] of namesOf(history, counting, at)) {
+      if (name === terms.replaces && former !== key && members.get(former)?.removed) {
+        successors.set(former, key);
+      }
+    }
+  }
+  return successors;
 }
 
 /** Up to which records the work of members counts, where that was said. */

@@ -2,7 +2,7 @@ import type { Bases } from "./basis.ts";
 import { Counting } from "./counting.ts";
 import type { Decisions } from "./decisions.ts";
 import { compareAge, type History } from "./history.ts";
-import { membersOf } from "./members.ts";
+import { membersOf, successorsOf } from "./members.ts";
 import { sharedVolumesOf } from "./shared_volumes.ts";
 import type { BeginEra, Found, Invitation, Key, Member, Membership, OperationId } from "./types.ts";
 
@@ -16,7 +16,7 @@ export function membershipOf(history: History, bases: Bases, decisions: Decision
     ...{ id, name, founder: author, recovery, members },
     invitations: invitationsOf(bases, decisions, counting),
     volumeKeys: volumeKeysOf(counting, members),
-    volumes: sharedVolumesOf(counting, members),
+    volumes: sharedVolumesOf(counting, members, successorsOf(history, counting, members)),
     counts,
     ...erasOf(history, decisions),
     refused: new Map(Array.from(decisions.refused, ([{ operation }, reason]) => [operation.id, reason])),

@@ -197,6 +197,43 @@ Deno.test("Membership: who may have a shared volume", () => {
   assert.equal(access(id), undefined);
 });
 
+Deno.test("Membership: a node that replaces a removed one takes its place in shared volumes", () => {
+  const alpha = new Node("alpha").found();
+  const [server, laptop] = [alpha.join("server"), alpha.join("laptop")];
+  meet(alpha, server);
+  const [{ id }] = server.write({
+    kind: "share",
+    volume: "v",
+    name: "v",
+    with: [laptop.key],
+    isReadOnly: true,
+  });
+  meet(alpha, server);
+  const joins = (name: string, machine: string, replaces?: string) => {
+    alpha.admit(name, alpha.invite({ replaces }), signerNamed(machine));
+    return new Node(machine, alpha.operations);
+  };
+  const access = ({ key }: Node) => {
+    const { volumes, members } = alpha.operations.membership;
+    return accessTo(volumes.get(id)!, members.get(key)!);
+  };
+  alpha.remove(server);
+  assert.equal(access(joins("server", "namesake")), undefined, "a wish for the name is not enough");
+  const second = joins("server", "second", "server");
+  assert.equal(access(second), "write");
+  alpha.remove(second);
+  assert.deepEqual([joins("x", "third", "server"), second, server].map(access), [
+    "write",
+    undefined,
+    undefined,
+  ]);
+  alpha.remove(laptop);
+  const newLaptop = joins("laptop", "new laptop", "laptop");
+  assert.equal(access(newLaptop), "read");
+  assert.deepEqual([joins("laptop", "one more", "laptop"), newLaptop].map(access), [undefined, "read"]);
+  assert.deepEqual(alpha.operations.membership.volumes.get(id)!.holders, new Set());
+});
+
 Deno.test("Operations: more than 64 newest ones are seen by several that say nothing", () => {
   const alpha = new Node("alpha").found();
   const secret = alpha.invite({ uses: 70 });

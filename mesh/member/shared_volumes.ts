@@ -3,11 +3,21 @@ import { compareAge } from "./history.ts";
 import type { Key, Member, OperationId, SharedVolume } from "./types.ts";
 import { uniqueNames } from "./unique_names.ts";
 
-/** Volumes that are shared now, by the operation that first shared each. What was said last of one holds. */
+/**
+ * Volumes that are shared now, by the operation that first shared each. What was said last of one holds. A member that replaces
+ * another one takes its place, as the sharer and among those who may have the volume.
+ */
 export function sharedVolumesOf(
   counting: Counting,
   members: ReadonlyMap<Key, Member>,
+  successors: ReadonlyMap<Key, Key>,
 ): Map<OperationId, SharedVolume> {
+  const latest = (key: Key) => {
+    // A set, as a key that was let in twice could close a circle.
+    const line = new Set([key]);
+    for (const each of line) line.add(successors.get(each) ?? each);
+    return [...line].at(-1)!;
+  };
   const standing = new Map<OperationId, Of<"share">>();
   const firsts = counting.of("share").filter(({ operation }) => operation.body.changes === undefined);
   for (const first of firsts) standing.set(first.operation.id, first);
@@ -34,8 +44,8 @@ export function sharedVolumesOf(
       id,
       volume,
       name: names.get(id) as string,
-      sharer: author,
-      ...said.with ? { with: new Set(said.with) } : {},
+      sharer: latest(author),
+      ...said.with ? { with: new Set(said.with.map(latest)) } : {},
       isReadOnly: said.isReadOnly,
       holders: new Set([...held].flatMap(([key, isHeld]) => isHeld ? [key] : [])),
     });

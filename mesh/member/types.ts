@@ -255,6 +255,7 @@ export interface SharedVolume {
   /** The volume's own id. */
   readonly volume: string;
   readonly name: string;
+  /** The member that shared it, or the one that has replaced that member. */
   readonly sharer: Key;
   /** All members where it is absent. */
   readonly with?: ReadonlySet<Key>;
