@@ -42,7 +42,7 @@ export async function serveMount(
   });
   const own = ownerOf(address);
   const source = formatAddress(address);
-  const owners = new Owners(principals, own);
+  const owners = new Owners(principals, { ...own, ownsNode: isOurs && address.net === "unix" });
   const allowOther = options.allowOther ?? own.uid !== Deno.uid();
   const catchSignals = () => {
     for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"] as const) {

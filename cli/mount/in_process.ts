@@ -35,7 +35,7 @@ async function serve(
   { home, allowOther = false }: NodeMountOptions,
 ): Promise<() => Promise<void>> {
   const direct = node.directSession();
-  const own = { uid: Deno.uid()!, gid: Deno.gid()! };
+  const own = { uid: Deno.uid()!, gid: Deno.gid()!, ownsNode: true };
   const mount = await startMount({
     server: direct.server,
     root: [],
