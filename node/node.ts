@@ -84,6 +84,7 @@ export async function startNode(options: NodeOptions): Promise<RunningNode> {
         home,
         listen: listens.map(formatListen),
         ...serving.http && { http: serving.http.urls },
+        ...serving.http?.troubles().length && { httpTrouble: serving.http.troubles().join("; ") },
         connections: serving.service?.connections.size ?? 0,
         fids: serving.engine?.fids ?? 0,
         bytesInFlight: serving.engine?.budget.used ?? 0,
@@ -103,6 +104,13 @@ export async function startNode(options: NodeOptions): Promise<RunningNode> {
           believes === "owner" && delegatedUser(uname, users) || users.identify(believes, uname, nUname),
       }))
     );
+    if (http.some(({ tls }) => tls.by === "acme")) {
+      // The first use of TLS settles whom the whole process trusts, and a mesh must trust no authority. ACME brings its own roots.
+      const { trustNoAuthority }: typeof import("../mesh/tls/mod.ts") = await import(
+        import.meta.resolve("../mesh/tls/mod.ts")
+      );
+      trustNoAuthority();
+    }
     if (http.length > 0) {
       const start = {
         listens: http,

@@ -14,6 +14,7 @@ export interface AcmeOrder {
   readonly names: readonly string[];
   /** Gets the text that port 80 has to answer at each path. */
   readonly answers: Map<string, string>;
+  readonly client?: Deno.HttpClient;
 }
 
 interface Problem {
@@ -33,14 +34,35 @@ const ORDER_MS_MAX = 90_000;
 const NONCE_TRIES = 20;
 const POLL_MS_FIRST = 100;
 const POLL_MS_MAX = 3000;
+/** A `Retry-After` up to this is waited out within the order, so many times for one request. */
+const BUSY_MS_MAX = 10_000;
+const BUSY_TRIES = 3;
+const ANSWER_BYTES_MAX = 1024 * 1024;
+
+/** The authority's refusal. EACCES means that it could not validate a name. */
+export class AcmeError extends NineError {
+  /** `retryAfterMs`: how long the authority wants no new order. */
+  constructor(errno: "EPROTO" | "EACCES", message: string, readonly retryAfterMs?: number) {
+    super(errno, message);
+  }
+}
+
+interface Answer {
+  readonly status: number;
+  readonly headers: Headers;
+  readonly text: string;
+  readonly retryAfterMs: number | undefined;
+}
 
 /** A new key with its chain. It accepts the authority's terms, and throws the authority's reason for a refusal. */
 export async function orderCertificate(
-  { directory, accountKey, email, names, answers }: AcmeOrder,
+  { directory, accountKey, email, names, answers, client }: AcmeOrder,
 ): Promise<CertifiedKey> {
   const signal = AbortSignal.timeout(ORDER_MS_MAX);
-  const { newNonce, newAccount, newOrder } = await (await fetch(directory, { signal })).json();
-  const account = new Account(accountKey, newNonce, signal);
+  const init = { signal, client };
+  const listed = await patiently(directory, () => request(directory, init));
+  const { newNonce, newAccount, newOrder } = JSON.parse(listed.text);
+  const account = new Account(accountKey, newNonce, init);
   const contact = email === undefined ? [] : [`mailto:${email}`];
   account.url = (await account.post(newAccount, { termsOfServiceAgreed: true, contact })).location;
   const identifiers = names.map((value) => ({ type: isIPv4(value) ? "ip" : "dns", value }));
@@ -71,43 +93,46 @@ class Account {
   readonly jwk: object;
   #nonce: string | null = null;
 
-  constructor(readonly key: string, readonly newNonce: string, readonly signal: AbortSignal) {
+  constructor(readonly key: string, readonly newNonce: string, readonly init: RequestInit) {
     const { crv, kty, x, y } = createPublicKey(key).export({ format: "jwk" });
     this.jwk = { crv, kty, x, y };
   }
 
   /** Without a payload it only reads (6.3). */
-  async post(url: string, payload?: object): Promise<{ text: string; location: string }> {
-    const { signal } = this;
+  async post(url: string, payload?: object): Promise<Answer & { location: string }> {
+    const { init, newNonce } = this;
     const headers = { "content-type": "application/jose+json" };
-    for (let tries = 1;; tries++) {
-      this.#nonce ??= (await fetch(this.newNonce, { method: "HEAD", signal })).headers.get("replay-nonce");
-      const response = await fetch(url, {
-        method: "POST",
-        headers,
-        body: this.#signed(url, payload),
-        signal,
-      });
-      this.#nonce = response.headers.get("replay-nonce");
-      if (response.ok) {
-        return { text: await response.text(), location: response.headers.get("location") ?? url };
+    const answer = await patiently(url, async () => {
+      for (let tries = 1;; tries++) {
+        this.#nonce ??= (await patiently(newNonce, () => request(newNonce, { ...init, method: "HEAD" })))
+          .headers.get("replay-nonce");
+        const answer = await request(url, {
+          ...init,
+          method: "POST",
+          headers,
+          body: this.#signed(url, payload),
+        });
+        this.#nonce = answer.headers.get("replay-nonce");
+        if (tries >= NONCE_TRIES || !problemOf(answer).type?.endsWith(":badNonce")) return answer;
       }
-      const problem: Problem = await response.json().catch(() => ({}));
-      if (problem.type?.endsWith(":badNonce") && tries < NONCE_TRIES) continue;
-      throw new NineError("EPROTO", problem.detail ?? `${url} answered ${response.status}`);
-    }
+    });
+    return { ...answer, location: answer.headers.get("location") ?? url };
   }
 
   async until(wanted: string, url: string): Promise<Resource> {
     for (let ms = POLL_MS_FIRST;; ms = Math.min(2 * ms, POLL_MS_MAX)) {
-      const resource: Resource = JSON.parse((await this.post(url)).text);
+      const { text, retryAfterMs = 0 } = await this.post(url);
+      const resource: Resource = JSON.parse(text);
       const { status, challenges = [] } = resource;
       if (status === wanted) return resource;
       if (!["pending", "ready", "processing"].includes(status)) {
         const problem = resource.error ?? challenges.find(({ error }) => error)?.error;
-        throw new NineError("EACCES", problem?.detail ?? `${url} is ${status}`);
+        throw new AcmeError("EACCES", problem?.detail ?? `${url} is ${status}`);
       }
-      await sleep(ms);
+      if (retryAfterMs > ORDER_MS_MAX) {
+        throw new AcmeError("EPROTO", `${url} is still ${status}`, retryAfterMs);
+      }
+      await sleep(Math.max(ms, retryAfterMs));
     }
   }
 
@@ -126,5 +151,49 @@ class Account {
       dsaEncoding: "ieee-p1363",
     });
     return JSON.stringify({ protected: header, payload, signature: signature.toString("base64url") });
+  }
+}
+
+/** Repeats a request to which a busy authority says so (6.6). Throws any other refusal. */
+async function patiently(url: string, send: () => Promise<Answer>): Promise<Answer> {
+  for (let tries = 1;; tries++) {
+    const answer = await send();
+    const { status, retryAfterMs } = answer;
+    if (status < 300) return answer;
+    if (retryAfterMs === undefined || retryAfterMs > BUSY_MS_MAX || tries >= BUSY_TRIES) {
+      throw new AcmeError("EPROTO", problemOf(answer).detail ?? `${url} answered ${status}`, retryAfterMs);
+    }
+    await sleep(retryAfterMs);
+  }
+}
+
+async function request(url: string, init: RequestInit): Promise<Answer> {
+  const { status, headers, body } = await fetch(url, init);
+  const parts: Uint8Array[] = [];
+  let bytes = 0;
+  for await (const part of body ?? []) {
+    bytes += part.byteLength;
+    if (bytes > ANSWER_BYTES_MAX) {
+      throw new AcmeError("EPROTO", `${url} answered more than ${ANSWER_BYTES_MAX} bytes`);
+    }
+    parts.push(part);
+  }
+  return { status, headers, text: Buffer.concat(parts).toString(), retryAfterMs: retryAfterMsOf(headers) };
+}
+
+/** `Retry-After` has seconds or a date (RFC 9110, 10.2.3). A date counts by the authority's clock. */
+function retryAfterMsOf(headers: Headers): number | undefined {
+  const said = headers.get("retry-after") ?? "";
+  const nowMs = Date.parse(headers.get("date") ?? "") || Date.now();
+  const ms = /^\d+$/.test(said) ? Number(said) * 1000 : Date.parse(said) - nowMs;
+  return Number.isNaN(ms) ? undefined : Math.max(ms, 0);
+}
+
+function problemOf({ status, text }: Answer): Problem {
+  try {
+    const { type, detail } = status < 300 ? {} as Problem : JSON.parse(text);
+    return { type: type && String(type), detail: detail && String(detail) };
+  } catch {
+    return {};
   }
 }

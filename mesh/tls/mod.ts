@@ -11,4 +11,5 @@ export { Lobby } from "./lobby.ts";
 export { answer, type Refusal } from "./proof.ts";
 export { splice } from "./splice.ts";
 export type { MemberStream } from "./stream.ts";
+export { trustNoAuthority } from "./tls_roots.ts";
 export { readExactly, writeAll } from "./tls_stream.ts";

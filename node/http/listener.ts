@@ -6,8 +6,13 @@ import { Connections, tuneListener } from "./connections.ts";
 import { serveConnection } from "./serve_connection.ts";
 
 type Certificate = Awaited<ReturnType<CertificateSource>>;
+type OnTrouble = (reason: string | undefined) => void;
 
 const RETRY_MS = 50;
+/** How long the node's start waits for a first order, ms. */
+const ORDER_MS = 10_000;
+/** How often the source of certificates is asked while it fails, ms. It paces its own orders. */
+const ASK_MS = 1000;
 
 /** One address that serves HTTP. It opens its socket anew for a new certificate. */
 export class Listener implements Site {
@@ -20,6 +25,7 @@ export class Listener implements Site {
   readonly #connections: Connections;
   #isClosed = false;
   #isLocalhost = false;
+  #trouble: string | undefined;
 
   private constructor(readonly wanted: HttpListen, readonly gate: Gate, certificate?: Certificate) {
     this.isSecure = wanted.tls.by !== "nobody";
@@ -30,13 +36,21 @@ export class Listener implements Site {
     this.#connections = new Connections(addr);
   }
 
-  /** Throws if the address or the certificate cannot be had. */
-  static async open(wanted: HttpListen, gate: Gate): Promise<Listener> {
+  /**
+   * Throws if the address or the certificate cannot be had, unless an authority is to issue it: then the listener turns clients away
+   * until it has one. `onTrouble` hears why a certificate is missing or not renewed, and undefined when that is over.
+   */
+  static async open(wanted: HttpListen, gate: Gate, onTrouble: OnTrouble): Promise<Listener> {
     if (wanted.tls.by === "nobody" || wanted.tls.by === "proxy") return new Listener(wanted, gate);
     const { certificateSource } = await import(import.meta.resolve("../certificates/mod.ts"));
     const source: CertificateSource = certificateSource(wanted, gate.node.folder);
-    const listener = new Listener(wanted, gate, await source());
-    listener.#renew(source);
+    const listener = new Listener(wanted, gate, wanted.tls.by === "acme" ? undefined : await source());
+    if (wanted.tls.by === "acme") {
+      onTrouble(`The certificate for ${wanted.names.join(", ")} is being ordered`);
+    }
+    const first = listener.#renew(source, onTrouble);
+    first.then(() => listener.#keepRenewing(source, onTrouble));
+    await Promise.race([first, sleep(ORDER_MS)]);
     return listener;
   }
 
@@ -96,9 +110,15 @@ export class Listener implements Site {
   }
 
   async #accept(socket: Deno.Listener): Promise<void> {
+    // This socket only holds the port: nothing may pass it in the clear.
+    const isWaiting = this.wanted.tls.by === "acme" && this.#certificate === undefined;
     while (this.#socket === socket && !this.#isClosed) {
       try {
         const conn = await socket.accept();
+        if (isWaiting) {
+          conn.close();
+          continue;
+        }
         const peer = conn.remoteAddr as Deno.NetAddr;
         serveConnection(conn, (request) => this.gate.answer(request, this, peer), this.#underWay);
         this.#connections.accepted();
@@ -124,14 +144,26 @@ export class Listener implements Site {
     }
   }
 
-  async #renew(source: CertificateSource): Promise<void> {
-    while (!this.#isClosed) {
-      const next = await source().catch(logFault);
-      if (next && next.cert !== this.#certificate?.cert) {
-        this.#certificate = next;
-        this.#reopen();
-      }
-      await sleep(PATIENCE_MS);
+  async #keepRenewing(source: CertificateSource, onTrouble: OnTrouble): Promise<void> {
+    // The first certificate may have been an old one.
+    for (let ms = 0; !this.#isClosed; ms = Math.min(this.#trouble ? ASK_MS : Infinity, PATIENCE_MS)) {
+      await sleep(ms);
+      await this.#renew(source, onTrouble);
+    }
+  }
+
+  /** Never throws. */
+  async #renew(source: CertificateSource, onTrouble: OnTrouble): Promise<void> {
+    try {
+      const next = await source();
+      onTrouble(this.#trouble = undefined);
+      if (next.cert === this.#certificate?.cert) return;
+      this.#certificate = next;
+      await this.#reopen();
+    } catch (thrown) {
+      if (reasonOf(thrown) === this.#trouble) return;
+      onTrouble(this.#trouble = reasonOf(thrown));
+      logFault(thrown);
     }
   }
 }

@@ -4,6 +4,8 @@ import type { Report, Start } from "./messages.ts";
 export interface RunningHttp {
   /** One for each listener. */
   readonly urls: readonly string[];
+  /** Why listeners lack a certificate or cannot renew it. */
+  troubles(): readonly string[];
   stop(): Promise<void>;
 }
 
@@ -14,9 +16,11 @@ export async function startHttp(start: Start, onRested?: () => void): Promise<Ru
   const worker = new Worker(new URL("./worker.ts", import.meta.url), { type: "module", name: "http" });
   const listening = Promise.withResolvers<readonly string[]>();
   const stopped = Promise.withResolvers<void>();
+  let troubles: readonly string[] = [];
   worker.onmessage = ({ data }: MessageEvent<Report>) => {
     if (data.kind === "listening") listening.resolve(data.urls);
     else if (data.kind === "failed") listening.reject(new NineError(data.errno, data.message));
+    else if (data.kind === "troubles") troubles = data.troubles;
     else if (data.kind === "rested") onRested?.();
     else stopped.resolve();
   };
@@ -35,7 +39,7 @@ export async function startHttp(start: Start, onRested?: () => void): Promise<Ru
   }
   worker.postMessage(start);
   try {
-    return { urls: await listening.promise, stop };
+    return { urls: await listening.promise, troubles: () => troubles, stop };
   } catch (thrown) {
     worker.terminate();
     throw thrown;

@@ -43,7 +43,15 @@ async function serve({ listens, home, socket, folder, version, users }: Start): 
   const gate = new Gate(FACES, { version, home, folder, parts }, callers);
   reportRests(gate);
   const listeners: Listener[] = [];
-  for (const wanted of listens) listeners.push(await Listener.open(wanted, gate));
+  const troubles: (string | undefined)[] = [];
+  for (const [i, wanted] of listens.entries()) {
+    const listener = await Listener.open(wanted, gate, (reason) => {
+      if (troubles[i] === reason) return;
+      troubles[i] = reason;
+      port.postMessage({ kind: "troubles", troubles: troubles.filter((each) => each !== undefined) });
+    });
+    listeners.push(listener);
+  }
   const all = listeners.flatMap((listener) => [listener, ...listener.claimLocalhost()]);
   port.onmessage = async () => {
     const late = new Promise((resolve) => setTimeout(resolve, DRAIN_MS));

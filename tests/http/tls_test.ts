@@ -115,7 +115,19 @@ Deno.test("ACME: a certificate is ordered, renewed, and kept while the authority
         httpOptions:
           `,acme=https://127.0.0.1:${acme}/dir,name=files.test,name=dav.test,email=a@files.test,challenge=${challenge}`,
       });
-    await assert.rejects(start(freePort()), /No certificate for files.test.*connection refused/);
+    {
+      await using unreached = await start(freePort());
+      await until(
+        "the failure is reported",
+        () => /No certificate for files.test.*refused/.test(unreached.node.stderr),
+        30_000,
+      );
+      assert.match(
+        JSON.stringify(await unreached.node.status()),
+        /"httpTrouble":"No certificate.*challenge=PORT/,
+      );
+      await assert.rejects(fetch(`http://127.0.0.1:${unreached.port}/`), "nothing is served in the clear");
+    }
 
     await using rig = await start(httpPort);
     const serves = () =>
