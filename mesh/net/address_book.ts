@@ -52,7 +52,7 @@ export function tcpAddresses(texts: readonly string[]): TcpAddress[] {
 }
 
 /** Addresses that are nobody's: unspecified, link-local (where clouds have services of their own), multicast. */
-const NOBODYS = /^(?:0\.|169\.254\.|2(?:2[4-9]|[345]\d)\.|::$|fe[89ab]|ff)/i;
+const NOBODYS = /^(?:0\.|169\.254\.|2(?:2[4-9]|[345]\d)\.|::$|(?:fe[89ab]|ff[\da-f])[\da-f]:)/i;
 
 function normal(text: string): string | undefined {
   if (text.length > LENGTH_MAX) return undefined;

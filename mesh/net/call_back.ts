@@ -18,13 +18,13 @@ export class CallBacks {
 
   /** Throws EHOSTUNREACH where the member cannot either, what it answers, and the reason of `signal`. */
   async ask(key: Key, link: HeldLink, kind: string, signal: AbortSignal): Promise<MemberStream> {
+    signal.throwIfAborted();
     const id = randomBytes(16).toString("hex");
     const answered = Promise.withResolvers<MemberStream>();
     const abort = () => answered.reject(signal.reason);
     signal.addEventListener("abort", abort, { once: true });
     this.#calls.set(id, { key, answered });
     try {
-      signal.throwIfAborted();
       link.call(id, kind);
       return await answered.promise;
     } finally {

@@ -2,7 +2,7 @@ import { formatAddress, parseAddress } from "../../9p/mod.ts";
 import { isKey, type TcpAddress } from "../tls/mod.ts";
 import { tcpAddresses } from "./address_book.ts";
 import type { HeldLink } from "./held_link.ts";
-import { isPublic } from "./own_addresses.ts";
+import { isIPv6, isPublic } from "./own_addresses.ts";
 import type { Key } from "./types.ts";
 
 /** A member through whom somebody can join who does not reach the one that has invited them. */
@@ -16,9 +16,13 @@ const ENTRANCES_MAX = 2;
 /** Members that relay and can be reached from everywhere, as invitations have them: `tcp!HOST!PORT!KEY`. */
 export function entrancesBy(links: Iterable<readonly [Key, HeldLink]>): string[] {
   return [...links].flatMap(([key, { about }]) => {
-    const open = tcpAddresses(about?.relays ? about.addresses : []).find(({ host }) => isPublic(host));
-    return open ? [`${formatAddress(open)}!${key}`] : [];
-  }).slice(0, ENTRANCES_MAX);
+    const open = tcpAddresses(about?.relays ? about.addresses : []).filter(({ host }) => isPublic(host));
+    const address = open.find(({ host }) => !isIPv6(host)) ?? open.at(0);
+    return address ? [{ key, address }] : [];
+  })
+    // A home router gives public addresses of IPv6 too, but lets nobody in.
+    .sort((a, b) => Number(isIPv6(a.address.host)) - Number(isIPv6(b.address.host)))
+    .slice(0, ENTRANCES_MAX).map(({ key, address }) => `${formatAddress(address)}!${key}`);
 }
 
 /** Those among addresses that are entrances. */
@@ -31,10 +35,15 @@ export function readEntrances(texts: readonly string[]): Entrance[] {
   }).slice(0, ENTRANCES_MAX);
 }
 
-/** Whether somebody who is everywhere could reach one of these. */
+/** Whether one of these is a public address. */
 export function isOpen(addresses: readonly string[]): boolean {
   return addresses.some((text) => {
     const address = parseAddress(text);
     return address.net === "tcp" && isPublic(address.host);
   });
+}
+
+/** Whether every network reaches one of these: many have no IPv6. */
+export function isOpenToAll(addresses: readonly string[]): boolean {
+  return isOpen(addresses.filter((text) => !isIPv6(text)));
 }

@@ -64,6 +64,8 @@ export async function readHeldFrame(from: Duplex): Promise<HeldFrame> {
 
 const addresses = z.array(z.string().max(300)).max(16);
 
+export const TWINS_MAX = 16;
+
 const about = z.object({
   /** Where others may reach the sender. */
   addresses,
@@ -73,6 +75,10 @@ const about = z.object({
   relays: z.boolean(),
   /** Whom else the sender is directly connected with, and where they are. */
   others: z.record(z.string().regex(/^[0-9a-f]{64}$/), addresses),
+  /** A random name for the sender's process. The first mesh release sends neither this nor `twins`. */
+  run: z.string().max(64).optional(),
+  /** Members of whom the sender sees two runs at once. */
+  twins: z.array(z.string().max(64)).max(TWINS_MAX).optional(),
 });
 
 export type About = z.infer<typeof about>;

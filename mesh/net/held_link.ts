@@ -15,6 +15,8 @@ import {
 export interface HeldLinkOptions {
   onHint(bytes: Uint8Array): void;
   onAbout(about: About): void;
+  /** The ping that left at that time is answered. */
+  onPong?(sentAt: number): void;
   /** Says at which of these addresses, which are the other end's, this node reaches it. */
   onTry(addresses: readonly string[]): Promise<string[]>;
   /** Opens a stream that the other end asks for. What it throws is told there. */
@@ -143,7 +145,9 @@ export class HeldLink {
       const sentAt = new DataView(body.buffer).getFloat64(0, true);
       const latencyMs = performance.now() - sentAt;
       // Only a number of this end's own clock makes sense here.
-      if (latencyMs >= 0 && latencyMs < 60_000) this.latencyMs = latencyMs;
+      if (!(latencyMs >= 0 && latencyMs < 60_000)) return;
+      this.latencyMs = latencyMs;
+      this.options.onPong?.(sentAt);
     }
   }
 
@@ -163,6 +167,8 @@ export class HeldLink {
     this.#isTrying = true;
     try {
       this.#send(Held.Reached, writeJson(await this.options.onTry(addresses)));
+    } catch {
+      this.#send(Held.Reached, writeJson([]));
     } finally {
       this.#isTrying = false;
     }

@@ -1,13 +1,14 @@
-import { type Duplex, formatAddress, NineError, parseAddress } from "../../9p/mod.ts";
+import { type Duplex, formatAddress, NineError, parseAddress, reasonOf } from "../../9p/mod.ts";
 import { Identity, isKey, Listener, Lobby } from "../tls/mod.ts";
 import { AddressBook } from "./address_book.ts";
 import { Admission } from "./admission.ts";
 import { CallBacks } from "./call_back.ts";
 import { Detours } from "./detours.ts";
 import { Discovery } from "./discovery.ts";
-import { type Entrance, entrancesBy, isOpen, readEntrances } from "./entrances.ts";
-import { type About, HINT_BYTES_MAX } from "./held_frames.ts";
+import { type Entrance, entrancesBy, isOpenToAll, readEntrances } from "./entrances.ts";
+import { type About, HINT_BYTES_MAX, TWINS_MAX } from "./held_frames.ts";
 import type { AnyKind } from "./kinds.ts";
+import { Listeners } from "./listeners.ts";
 import { Pair } from "./pair.ts";
 import { Reachability } from "./reachability.ts";
 import { Routes } from "./routes.ts";
@@ -20,6 +21,8 @@ const LOBBY = { total: 256, perHost: 32 };
 const BEAT_MS = 1000;
 /** Members that are away are looked for in the network every so many beats. */
 const ASK_BEATS = 30;
+/** An address that could not be listened at is tried every so many beats. */
+const LISTEN_BEATS = 2;
 /** Others than members whose addresses are kept. */
 const STRANGERS_MAX = 64;
 /** Members are told of changed addresses every so many beats. */
@@ -31,11 +34,10 @@ const OTHERS_MAX = 200;
 const OTHERS_ADDRESSES_MAX = 4;
 const ADDRESSES_MAX = 16;
 
-/** Listens, and connects to the members that are allowed. Throws EINVAL for what is no address, EBUSY where a port is taken. */
+/** Listens, and connects to the members that are allowed. Throws EINVAL for what is no address. */
 export async function startNet(options: NetOptions): Promise<Net> {
   const net = new MeshNet(options);
   try {
-    for (const address of options.listen) net.listen(address);
     await net.discover();
     return net;
   } catch (thrown) {
@@ -47,7 +49,8 @@ export async function startNet(options: NetOptions): Promise<Net> {
 class MeshNet implements Net {
   readonly #identity: Identity;
   readonly #lobby = new Lobby(LOBBY);
-  readonly #listeners: Listener[] = [];
+  readonly #listeners: Listeners;
+  readonly #run = crypto.randomUUID();
   readonly #book = new AddressBook();
   readonly #pairs = new Map<Key, Pair>();
   readonly #admission: Admission;
@@ -67,6 +70,20 @@ class MeshNet implements Net {
 
   constructor(readonly options: NetOptions) {
     this.#identity = new Identity(options.secret);
+    this.#listeners = new Listeners({
+      listen: options.listen,
+      port: options.port,
+      open: (host, port) =>
+        new Listener(host, port, {
+          identity: this.#identity,
+          proofMs: PROOF_MS,
+          lobby: this.#lobby,
+          judge: (key, kind) => this.#admission.judge(key, kind),
+          take: (key, kind, stream) => this.#admission.take(key, kind as AnyKind, stream),
+          report: (report) => options.onReport?.(report),
+        }),
+      report: (message) => options.onReport?.({ message }),
+    });
     this.#admission = new Admission({
       relays: options.relay !== false,
       pairs: this.#pairs,
@@ -108,7 +125,8 @@ class MeshNet implements Net {
       listeners: this.#listeners,
       links: () => this.#direct().map(({ link }) => link!),
     });
-    this.#beating = setInterval(() => this.#beat(), this.#beatMs);
+    this.#listeners.open();
+    this.#beating = setInterval(() => this.#reporting(() => this.#beat()), this.#beatMs);
   }
 
   get key(): Key {
@@ -119,21 +137,17 @@ class MeshNet implements Net {
     return this.options.beatMs ?? BEAT_MS;
   }
 
-  listen(text: string): void {
-    const address = parseAddress(text);
-    if (address.net !== "tcp") {
-      throw new NineError("EINVAL", `Members connect by TCP, and ${text} is a socket`);
-    }
-    this.#listeners.push(
-      new Listener(address.host, address.port, {
-        identity: this.#identity,
-        proofMs: PROOF_MS,
-        lobby: this.#lobby,
-        judge: (key, kind) => this.#admission.judge(key, kind),
-        take: (key, kind, stream) => this.#admission.take(key, kind as AnyKind, stream),
-        report: (report) => this.options.onReport?.(report),
-      }),
-    );
+  get chosenPort(): number | undefined {
+    return this.#listeners.chosenPort;
+  }
+
+  get listenFailure(): string | undefined {
+    return this.#listeners.failure;
+  }
+
+  twins(): Set<Key> {
+    const told = [...this.#pairs.values()].flatMap((pair) => pair.toldTwins);
+    return new Set([...this.#twinsSeen(), ...told]);
   }
 
   async discover(): Promise<void> {
@@ -188,7 +202,7 @@ class MeshNet implements Net {
   }
 
   entrances(): string[] {
-    if (isOpen(this.addresses())) return [];
+    if (isOpenToAll(this.addresses())) return [];
     return entrancesBy(this.#direct().map(({ key, link }) => [key, link!] as const));
   }
 
@@ -215,7 +229,7 @@ class MeshNet implements Net {
     this.#lobby.closeAll();
     this.#admission.close();
     for (const pair of this.#pairs.values()) pair.close("The node stops");
-    await Promise.all(this.#listeners.map((listener) => listener.close()));
+    await this.#listeners.close();
   }
 
   [Symbol.asyncDispose](): Promise<void> {
@@ -237,7 +251,7 @@ class MeshNet implements Net {
       onPeer: (peer) => {
         // Others may need this node to reach that member, or do so no more.
         this.#isAboutDue = true;
-        this.options.onPeer?.(peer);
+        this.#reporting(() => this.options.onPeer?.(peer));
       },
     });
   }
@@ -256,11 +270,24 @@ class MeshNet implements Net {
     }
   }
 
+  /** For work that a timer begins: an exception there would end the process. */
+  #reporting(work: () => void): void {
+    try {
+      work();
+    } catch (thrown) {
+      this.options.onReport?.({ message: reasonOf(thrown) });
+    }
+  }
+
+  #twinsSeen(): Key[] {
+    return [...this.#pairs.values()].filter(({ hasTwin }) => hasTwin).map(({ key }) => key);
+  }
+
   #beat(): void {
     const sleptMs = Date.now() - performance.now();
     const hasSlept = sleptMs - this.#sleptMs > SLEPT_MS;
     this.#sleptMs = sleptMs;
-    this.#beats++;
+    if (++this.#beats % LISTEN_BEATS === 0) this.#listeners.open();
     for (const pair of this.#pairs.values()) {
       if (hasSlept) pair.retry();
       pair.beat();
@@ -286,6 +313,8 @@ class MeshNet implements Net {
       seen: pair.link?.isRelayed === false ? hostOf(pair.link.stream.address) : "",
       relays: this.options.relay !== false,
       others: Object.fromEntries(others),
+      run: this.#run,
+      twins: this.#twinsSeen().slice(0, TWINS_MAX),
     };
   }
 

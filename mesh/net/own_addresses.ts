@@ -9,16 +9,23 @@ export function addressesOf(
   interfaces: readonly Deno.NetworkInterfaceInfo[] = Deno.networkInterfaces(),
 ): string[] {
   const hosts = WILDCARDS.has(host) ? interfaces.filter(isShared).map(({ address }) => address) : [host];
-  return hosts.filter((address) => host !== "0.0.0.0" || !address.includes(":"))
+  const v4 = hosts.filter((address) => !isIPv6(address));
+  const v6 = host === "0.0.0.0" ? [] : hosts.filter(isIPv6);
+  // Lists of addresses are cut short, and must keep one of each family.
+  return [...v4.slice(0, 2), ...v6.slice(0, 1), ...v4.slice(2), ...v6.slice(1)]
     .map((host) => formatAddress({ net: "tcp", host, port }));
 }
 
-/** Whether a host may be reached from everywhere: an address that is none of a private network (RFC 1918, 4193, 6598). */
+/** Whether a host may be reached from everywhere: an address that is none of a private network (RFC 1918, 6598), or in 2000::/3. */
 export function isPublic(host: string): boolean {
-  return /^[\d.]+$|:/.test(host) &&
+  if (isIPv6(host)) return /^[23][0-9a-f]{3}:/i.test(host);
+  return /^[\d.]+$/.test(host) &&
     !/^(?:0\.|10\.|127\.|169\.254\.|192\.168\.|172\.(?:1[6-9]|2\d|3[01])\.|100\.(?:6[4-9]|[7-9]\d|1[01]\d|12[0-7])\.)/
-      .test(host) &&
-    !/^(?:::1?$|f[cd]|fe[89ab])/i.test(host);
+      .test(host);
+}
+
+export function isIPv6(host: string): boolean {
+  return host.includes(":");
 }
 
 /** Not the loopback, and not an IPv6 address that means something on one link only. */

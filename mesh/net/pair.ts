@@ -3,6 +3,7 @@ import type { MemberStream } from "../tls/mod.ts";
 import type { About } from "./held_frames.ts";
 import { HeldLink } from "./held_link.ts";
 import { redialMs } from "./redial.ts";
+import { Twins } from "./twins.ts";
 import type { Key, Peer } from "./types.ts";
 
 export interface PairOptions {
@@ -21,6 +22,9 @@ export interface PairOptions {
 
 /** Beats without any byte from a member, after which it is away. */
 const SILENT_BEATS = 3;
+/** A link may be silent for so many beats while other streams move: its pings may wait behind their bytes. */
+const CROWDED_BEATS = 20;
+const SPARES_MAX = 4;
 /** A link that held for so long was a good one: when it ends, it is made again at once, ms. */
 const GOOD_MS = 5000;
 
@@ -29,11 +33,19 @@ const GOOD_MS = 5000;
  *
  * 1. While there is no link, it is dialled for ever. While it is relayed, a direct way is looked for.
  * 2. Of two links at once, both ends keep the one that the lesser key has dialled; of two by the same end, the newer one.
- * 3. When nothing has come on any stream for three beats, all of them end.
+ * 3. When nothing has come on any stream for three beats, all of them end. A link that alone is silent ends after 20.
+ * 4. Whatever ended a link, as a router's new address, may have ended the other streams without a word. Those on which nothing comes
+ *    for three more beats end, even if there is a new link by then.
  */
 export class Pair {
   readonly streams = new Set<MemberStream>();
   #link: HeldLink | undefined;
+  /** Links that have lost against `#link`, and end soon. Their bytes say nothing about that one. */
+  readonly #spares = new Set<HeldLink>();
+  /** Streams that have outlived a link, and when that ended. */
+  readonly #doubted = new WeakMap<MemberStream, number>();
+  readonly #twins = new Twins();
+  #toldTwins: readonly Key[] = [];
   /** Who has dialled `#link`. */
   #dialler: Key | undefined;
   #since = Date.now();
@@ -61,6 +73,16 @@ export class Pair {
     return this.#link?.isRelayed === false && this.#dialler === this.key;
   }
 
+  /** Whether two processes answer with the member's key. */
+  get hasTwin(): boolean {
+    return this.#twins.areSeen(performance.now());
+  }
+
+  /** Keys that the member says have twins. A twin's own link keeps breaking, so this outlasts the link for a while. */
+  get toldTwins(): readonly Key[] {
+    return this.#link || performance.now() - this.#lostAt < GOOD_MS ? this.#toldTwins : [];
+  }
+
   get peer(): Peer {
     const way = !this.#link ? "away" : this.#link.isRelayed ? "relayed" : "direct";
     return {
@@ -83,23 +105,20 @@ export class Pair {
   /** Takes a link that the other end has dialled, or this one. */
   adopt(stream: MemberStream, dialler: Key): void {
     const before = this.#link;
-    if (before && !this.#isBetter(stream, dialler, before)) return this.#closeLater(stream);
-    const link: HeldLink = new HeldLink(stream, {
-      onHint: (bytes) => this.options.onHint(bytes),
-      onAbout: (about) => this.options.onAbout(about),
-      onTry: (addresses) => this.options.onTry(addresses),
-      onCall: (id, kind) => this.options.onCall(id, kind),
-      onDecline: (id, reason) => this.options.onDecline(id, reason),
-      onEnd: (reason) => this.#lost(link, reason),
-    });
+    const link = this.#linkOn(stream);
+    if (before && !this.#isBetter(stream, dialler, before)) {
+      this.#greet(link);
+      return this.#closeLater(link);
+    }
+    // An end dials a second link of the same kind only after it has lost the first.
+    if (dialler === this.#dialler && stream.isRelayed === before?.isRelayed) this.#doubtStreams();
     this.#link = link;
     this.#dialler = dialler;
     this.#failures = 0;
-    if (before) this.#closeLater(before.stream);
+    if (before) this.#closeLater(before);
     if (!stream.isRelayed) this.#address = stream.address;
     if (!before || before.isRelayed !== stream.isRelayed) this.#changed();
-    link.ping();
-    link.tell(this.options.about(this));
+    this.#greet(link);
     this.#schedule();
   }
 
@@ -110,6 +129,10 @@ export class Pair {
     // Whoever had no processor for a while has not read what came: silence counts from now.
     if (now - this.#beatAt > 2 * this.options.beatMs) this.#awakeAt = now;
     this.#beatAt = now;
+    this.#closeStreams((stream) => {
+      const doubtedAt = this.#doubted.get(stream) ?? -Infinity;
+      return stream.heardAt <= doubtedAt && now - Math.max(doubtedAt, this.#awakeAt) > deadMs;
+    });
     if (!this.#link) {
       // What is left of a connection that has gone would wait for minutes.
       if (now - this.#lostAt > deadMs) this.#closeStreams((stream) => now - stream.heardAt > deadMs);
@@ -119,19 +142,18 @@ export class Pair {
     if (!this.#link.isRelayed) {
       this.#closeStreams((stream) => stream.isRelayed && now - stream.heardAt > this.options.beatMs);
     }
-    const heardAt = Math.max(
-      this.#awakeAt,
-      this.#link.stream.heardAt,
-      ...[...this.streams].map((stream) => stream.heardAt),
-    );
-    const silentMs = now - heardAt;
+    const linkHeardAt = Math.max(this.#awakeAt, this.#link.stream.heardAt);
+    const silentMs = now - Math.max(linkHeardAt, ...[...this.streams].map((stream) => stream.heardAt));
     if (silentMs > deadMs) return this.cut(`Nothing came for ${Math.round(silentMs)} ms`);
+    if (now - linkHeardAt > CROWDED_BEATS * this.options.beatMs) {
+      return this.#link.close(`No ping was answered for ${Math.round(now - linkHeardAt)} ms`);
+    }
     this.#link.ping();
   }
 
   /** Ends all there is between the two; it is dialled again. */
   cut(reason: string): void {
-    this.#link?.close(reason);
+    for (const link of [this.#link, ...this.#spares]) link?.close(reason);
     this.#closeStreams(() => true);
   }
 
@@ -142,14 +164,46 @@ export class Pair {
     this.cut(reason);
   }
 
+  #linkOn(stream: MemberStream): HeldLink {
+    const link: HeldLink = new HeldLink(stream, {
+      onHint: (bytes) => this.options.onHint(bytes),
+      onAbout: (about) => {
+        if (about.run !== undefined) this.#twins.met(about.run, performance.now());
+        this.#toldTwins = about.twins ?? [];
+        // If both of two links answer from now on, and name different runs, the member has a twin.
+        if (this.#spares.size > 0) { for (const each of [this.#link, ...this.#spares]) each?.ping(); }
+        this.options.onAbout(about);
+      },
+      onPong: (sentAt) => link.about?.run !== undefined && this.#twins.answered(link.about.run, sentAt),
+      onTry: (addresses) => this.options.onTry(addresses),
+      onCall: (id, kind) => this.options.onCall(id, kind),
+      onDecline: (id, reason) => this.options.onDecline(id, reason),
+      onEnd: (reason) => this.#lost(link, reason),
+    });
+    return link;
+  }
+
+  #greet(link: HeldLink): void {
+    link.ping();
+    link.tell(this.options.about(this));
+  }
+
   /** Of two links: the other end may not have the better one yet, and would take this member for away. */
-  #closeLater(stream: MemberStream): void {
-    this.streams.add(stream);
-    const timer = setTimeout(() => stream.close(), this.options.beatMs);
-    stream.onClose = () => {
+  #closeLater(link: HeldLink): void {
+    if (this.#spares.size >= SPARES_MAX) return link.close("There is a better link");
+    this.#spares.add(link);
+    const timer = setTimeout(() => link.close("There is a better link"), this.options.beatMs);
+    link.stream.onClose = () => {
       clearTimeout(timer);
-      this.streams.delete(stream);
+      this.#spares.delete(link);
     };
+  }
+
+  #doubtStreams(): void {
+    const now = performance.now();
+    for (const stream of this.streams) {
+      if (stream.heardAt > (this.#doubted.get(stream) ?? -Infinity)) this.#doubted.set(stream, now);
+    }
   }
 
   #closeStreams(which: (stream: MemberStream) => boolean): void {
@@ -166,6 +220,7 @@ export class Pair {
     if (this.#link !== link) return;
     this.#link = this.#dialler = undefined;
     this.#reason = reason;
+    this.#doubtStreams();
     this.#lostAt = performance.now();
     this.#failures = performance.now() - link.startedAt > GOOD_MS ? 0 : 1;
     this.#changed();

@@ -135,6 +135,92 @@ Deno.test("Pair: the direct way replaces a detour, and who still uses that is mo
   assert.equal(late.isClosed, true);
 });
 
+function quietPair(beatMs: number): Pair & Disposable {
+  const pair = new Pair("b", {
+    own: "a",
+    beatMs,
+    dial: () => new Promise(() => {}),
+    about: () => ({ addresses: [], seen: "", relays: false, others: {} }),
+    ...{ onHint() {}, onAbout() {}, onDecline() {}, onPeer() {} },
+    onTry: () => Promise.resolve([]),
+    onCall: () => Promise.resolve(),
+  });
+  return Object.assign(pair, { [Symbol.dispose]: () => pair.close("The test is over") });
+}
+
+/** Lets beats pass on a clock of the test's own; `between` runs before each. */
+function beats(pair: Pair, clock: { ms: number }, count: number, between: () => void): void {
+  for (let i = 0; i < count; i++) {
+    clock.ms += pair.options.beatMs;
+    between();
+    pair.beat();
+  }
+}
+
+function ownClock(): { ms: number } & Disposable {
+  const { now } = performance;
+  const clock = { ms: performance.now(), [Symbol.dispose]: () => void (performance.now = now) };
+  performance.now = () => clock.ms;
+  return clock;
+}
+
+const hear = (stream: MemberStream) => Object.assign(stream, { heardAt: performance.now() });
+
+Deno.test("Pair: a dead link is kept alive neither by the member's new links nor for long by other streams", () => {
+  using clock = ownClock();
+  using pair = quietPair(60_000);
+  const dead = silent(false);
+  pair.adopt(dead, "a");
+  beats(pair, clock, 4, () => pair.adopt(silent(false), "b"));
+  assert.equal(dead.isClosed, true);
+
+  const [crowded, bulk] = [silent(false), silent(false)];
+  pair.adopt(crowded, "a");
+  pair.streams.add(bulk);
+  beats(pair, clock, 15, () => hear(bulk));
+  assert.equal(crowded.isClosed, false, "its pings may wait behind the bulk");
+  beats(pair, clock, 10, () => hear(bulk));
+  assert.deepEqual([crowded.isClosed, bulk.isClosed], [true, false]);
+});
+
+for (const how of ["is replaced", "ends"]) {
+  Deno.test(`Pair: streams that stay silent after their link ${how} end, although there is a new link`, () => {
+    using clock = ownClock();
+    using pair = quietPair(60_000);
+    const [dead, moving, link, later] = Array.from({ length: 4 }, () => silent(false));
+    pair.adopt(silent(false), "b");
+    pair.streams.add(dead).add(moving);
+    if (how === "ends") pair.link!.close("It was reset");
+    pair.adopt(link, "b");
+    pair.streams.add(later);
+    beats(pair, clock, 1, () => hear(moving));
+    beats(pair, clock, 4, () => hear(link));
+    assert.deepEqual([dead, moving, link, later].map(({ isClosed }) => isClosed), [
+      true,
+      false,
+      false,
+      false,
+    ]);
+  });
+}
+
+Deno.test("two processes with one key are reported to all members, and to both of them", async () => {
+  const secrets = [newSecretKey(), newSecretKey()];
+  // Which link stays depends on the order of the keys.
+  for (const [own, secret] of [secrets, secrets.toReversed()]) {
+    await using a = await testNet({ beatMs: 300, secret: own });
+    await using b = await testNet({ beatMs: 300, secret });
+    introduce(a.net, b.net);
+    await until("they are connected", () => wayTo(a.net, b.net) === "direct");
+    assert.equal(a.net.twins().size, 0);
+    await using copy = await testNet({ beatMs: 300, secret });
+    copy.net.allow([a.net.key]);
+    copy.net.learn(a.net.key, a.net.addresses());
+    await until("all know", () => [a, b, copy].every(({ net }) => net.twins().has(b.net.key)), 30_000);
+    assert.equal(a.net.twins().size, 1);
+  }
+});
+
 Deno.test("a member that was away is found at its old address, by whoever dials first", async () => {
   await using a = await testNet({ beatMs: BEAT_MS });
   const secret = newSecretKey();
@@ -149,5 +235,6 @@ Deno.test("a member that was away is found at its old address, by whoever dials 
     b.net.allow([a.net.key]);
   }
   await until("they are connected", () => wayTo(a.net, b.net) === "direct");
+  assert.equal(a.net.twins().size, 0, "restarts are no twins");
   await b.net.close();
 });

@@ -1,16 +1,17 @@
-import { formatAddress, parseAddress } from "../../9p/mod.ts";
-import { dialDirect, type Identity, type TcpAddress } from "../tls/mod.ts";
+import { formatAddress } from "../../9p/mod.ts";
+import { dialDirect, type Identity } from "../tls/mod.ts";
 import { tcpAddresses } from "./address_book.ts";
+import { isOpen, isOpenToAll } from "./entrances.ts";
 import type { HeldLink } from "./held_link.ts";
-import { addressesOf, isPublic } from "./own_addresses.ts";
+import type { Listeners } from "./listeners.ts";
+import { isIPv6, isPublic } from "./own_addresses.ts";
 import type { Key, NetCheck } from "./types.ts";
 
 export interface ReachabilityOptions {
   readonly identity: Identity;
   readonly closing: AbortSignal;
   readonly announce: readonly string[];
-  /** Where this node listens. */
-  readonly listeners: readonly { readonly host: string; readonly port: number }[];
+  readonly listeners: Listeners;
   /** Links to members that are directly connected. */
   links(): HeldLink[];
 }
@@ -31,8 +32,7 @@ export class Reachability {
 
   get addresses(): string[] {
     const { listeners, announce } = this.options;
-    const listening = listeners.flatMap(({ host, port }) => addressesOf(host, port));
-    return [...new Set([...listening, ...announce, ...this.#found])];
+    return [...new Set([...listeners.addresses, ...announce, ...this.#found])];
   }
 
   /** Asks members to try the addresses of this node. */
@@ -43,11 +43,12 @@ export class Reachability {
     const answers = await Promise.all(links.map((link) => link.askReached(asked, 2 * TRY_MS)));
     const reached = new Set(answers.flat());
     this.#found = seen.filter((address) => reached.has(address));
-    const isOpen = [...reached].some((address) => isPublic(hostOf(address)));
+    // A neighbour reaches an address of IPv6 that the router closes to all others.
+    const isReached = (this.addresses.every(isIPv6) ? isOpen : isOpenToAll)([...reached]);
     return {
       reachable: asked.filter((address) => reached.has(address)),
       unreachable: this.addresses.filter((address) => !reached.has(address)),
-      forward: isOpen ? undefined : this.options.listeners[0]?.port,
+      forward: isReached ? undefined : this.options.listeners.ports[0],
     };
   }
 
@@ -67,11 +68,7 @@ export class Reachability {
   #seen(): string[] {
     const hosts = new Set(this.options.links().map(({ about }) => about?.seen ?? ""));
     return [...hosts].filter(isPublic).slice(0, SEEN_MAX).flatMap((host) =>
-      this.options.listeners.map(({ port }) => formatAddress({ net: "tcp", host, port }))
+      this.options.listeners.ports.map((port) => formatAddress({ net: "tcp", host, port }))
     );
   }
-}
-
-function hostOf(address: string): string {
-  return (parseAddress(address) as TcpAddress).host;
 }

@@ -103,7 +103,10 @@ export class Routes {
 
   async #callBack(key: Key, kind: AnyKind, signal: AbortSignal): Promise<MemberStream> {
     const link = this.options.callable(key);
-    if (!link) throw new NineError("EHOSTUNREACH", `${key.slice(0, 8)} is not connected directly`);
+    // A link that came by a call would count as dialled from here, and no further stream could be asked for.
+    if (!link || kind === "hold") {
+      throw new NineError("EHOSTUNREACH", `${key.slice(0, 8)} is not connected directly`);
+    }
     const late = this.#within(signal, AbortSignal.timeout(DIAL_MS));
     return this.#checked(key, kind, await this.options.callBacks.ask(key, link, kind, late));
   }

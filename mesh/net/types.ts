@@ -26,8 +26,10 @@ export interface NetOptions {
   readonly secret: string;
   /** The id of the mesh. Hints and discovery stay within it. */
   readonly mesh: string;
-  /** Where members can connect: `tcp!host!port`, port 0 for any. None: this node only dials. */
-  readonly listen: readonly string[];
+  /** Where members can connect: `tcp!host!port`, port 0 for any. None: this node only dials. Default: all addresses, any port */
+  readonly listen?: readonly string[];
+  /** The port to try first where any will do. */
+  readonly port?: number;
   /** Further addresses that members are told, as that of a router which forwards a port. */
   readonly announce?: readonly string[];
   /** Whether members who cannot reach each other may do so through this node, once others can reach it. Default: true */
@@ -96,6 +98,12 @@ export interface Net extends AsyncDisposable {
   peers(): Peer[];
   /** Where others may reach this node: `tcp!host!port`, best first. */
   addresses(): string[];
+  /** The port that was taken where any would do. */
+  readonly chosenPort: number | undefined;
+  /** Why this node does not listen at an address. It keeps trying. */
+  readonly listenFailure: string | undefined;
+  /** Keys that two processes use at once, as this node or a connected member sees it. This node's key may be among them. */
+  twins(): Set<Key>;
   /**
    * Members through whom somebody can join who cannot reach this node, as `learn` takes them: `tcp!HOST!PORT!KEY`. None where this
    * node can be reached from everywhere, or nobody relays.

@@ -3,6 +3,7 @@ import { certificate, SERVER_NAME } from "./certificate.ts";
 import type { Identity } from "./identity.ts";
 import { readAnswer } from "./kind_request.ts";
 import { GREETING_BYTES, proof, readGreeting, VERSION } from "./proof.ts";
+import { tuneSocket } from "./sockets.ts";
 import { trustNoAuthority } from "./tls_roots.ts";
 import { readExactly, TlsStream, writeAll } from "./tls_stream.ts";
 import type { Key } from "../member/mod.ts";
@@ -64,6 +65,7 @@ async function startTls(
     },
   );
   tcp.setNoDelay(true);
+  tuneSocket(tcp.localAddr, tcp.remoteAddr);
   trustNoAuthority();
   return new TlsStream(
     await Deno.startTls(tcp, { hostname: SERVER_NAME, caCerts: [certificate(key)] }),

@@ -1,5 +1,5 @@
 import { randomBytes } from "node:crypto";
-import { escapeText, formatAddress, NineError, reasonOf } from "../../9p/mod.ts";
+import { type ErrnoName, escapeText, formatAddress, NineError, reasonOf } from "../../9p/mod.ts";
 import type { Identity } from "./identity.ts";
 import type { Lobby } from "./lobby.ts";
 import {
@@ -12,7 +12,7 @@ import {
   type Refusal,
   VERSION,
 } from "./proof.ts";
-import { setNoDelay } from "./sockets.ts";
+import { tuneSocket } from "./sockets.ts";
 import { readExactly, TlsStream, writeAll } from "./tls_stream.ts";
 import type { Key } from "../member/mod.ts";
 
@@ -47,7 +47,7 @@ export class Listener {
   readonly port: number;
   #isClosed = false;
 
-  /** Throws EACCES for a port that this user may not take, else EBUSY with the reason. */
+  /** Throws EBUSY for a port that is taken, EACCES for one that this user may not take, else EINVAL with the reason. */
   constructor(readonly host: string, port: number, readonly options: ListenOptions) {
     const { identity } = options;
     try {
@@ -58,14 +58,11 @@ export class Listener {
         key: identity.pem,
       });
     } catch (thrown) {
-      const errno = thrown instanceof Deno.errors.PermissionDenied ? "EACCES" : "EBUSY";
-      throw new NineError(
-        errno,
-        `Cannot listen for members at tcp!${host}!${port}: ${reasonOf(thrown)}`,
-      );
+      const [errno, reason] = whyNotBound(thrown);
+      throw new NineError(errno, `Cannot listen for members at tcp!${host}!${port}: ${reason}`);
     }
     this.port = (this.#listener.addr as Deno.NetAddr).port;
-    setNoDelay(this.#listener.addr);
+    tuneSocket(this.#listener.addr);
     this.#accepting = this.#accept();
   }
 
@@ -88,7 +85,9 @@ export class Listener {
   }
 
   #receive(conn: Deno.TlsConn): void {
-    const { hostname, port } = conn.remoteAddr;
+    const { port } = conn.remoteAddr;
+    // A listener for both families shows an IPv4 address as one of IPv6 (RFC 4291, 2.5.5.2).
+    const hostname = conn.remoteAddr.hostname.replace(/^::ffff:(?=\d+\.)/, "");
     const stream = new TlsStream(conn, formatAddress({ net: "tcp", host: hostname, port }));
     const leave = this.options.lobby.enter(hostname, () => stream.close());
     if (!leave) return stream.close();
@@ -132,4 +131,11 @@ export class Listener {
 async function refuse(stream: TlsStream, refusal: Refusal, reason?: string): Promise<void> {
   await writeAll(stream, answer(refusal, reason));
   stream.close();
+}
+
+function whyNotBound(thrown: unknown): [ErrnoName, string] {
+  if (thrown instanceof Deno.errors.AddrInUse) return ["EBUSY", "another program uses that port"];
+  if (thrown instanceof Deno.errors.PermissionDenied) return ["EACCES", "this user may not use that port"];
+  if (thrown instanceof Deno.errors.AddrNotAvailable) return ["EINVAL", "this machine has no such address"];
+  return ["EINVAL", reasonOf(thrown)];
 }

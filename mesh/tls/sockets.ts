@@ -16,23 +16,37 @@ const SYMBOLS = {
   close: { parameters: ["i32"], result: "i32" },
 } as const;
 
+const SOL_SOCKET = 1;
 const IPPROTO_TCP = 6;
-const TCP_NODELAY = 1;
+/** `[level, name, value]`, as in socket(7) and tcp(7). */
+const OPTIONS = [
+  // TCP_NODELAY: else a handshake takes 44 ms instead of 1, and so does every second reply that meets no request.
+  [IPPROTO_TCP, 1, 1],
+  // SO_KEEPALIVE, TCP_KEEPIDLE and TCP_KEEPINTVL (seconds): a router would forget an idle stream, and neither end would notice.
+  [SOL_SOCKET, 9, 1],
+  [IPPROTO_TCP, 4, 25],
+  [IPPROTO_TCP, 5, 10],
+  // TCP_USER_TIMEOUT (ms): Linux would repeat unanswered bytes for 15 minutes.
+  [IPPROTO_TCP, 18, 60_000],
+] as const;
 const F_DUPFD_CLOEXEC = 1030;
 const SHUT_RDWR = 2;
 /** Descriptors that are looked at: about a millisecond at worst. */
 const DESCRIPTORS_MAX = 4096;
 
 /**
- * Turns Nagle's delay off for all that connect to this listener, and says whether it could. Deno has no such setting for
- * TLS; a handshake then takes 44 ms instead of 1, and so does every second reply that meets no request. A socket has what its
- * listener had (`inet_csk_clone_lock` in Linux).
+ * Sets the options that Deno has no settings for, on a connection or, without `remote`, on a listener, and says whether it could.
+ * An accepted socket has its listener's options (`inet_csk_clone_lock` in Linux).
  */
-export function setNoDelay(listener: Deno.Addr): boolean {
-  return withSocket(listener, undefined, (libc, fd) => {
-    const on = new Int32Array([1]);
-    return libc.setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, on, on.byteLength) === 0;
-  });
+export function tuneSocket(local: Deno.Addr, remote?: Deno.Addr): boolean {
+  return withSocket(
+    local,
+    remote,
+    (libc, fd) =>
+      OPTIONS.every(([level, name, value]) =>
+        libc.setsockopt(fd, level, name, Int32Array.of(value), 4) === 0
+      ),
+  );
 }
 
 /**

@@ -1,6 +1,6 @@
 import { type Duplex, NineError, reasonOf } from "../../9p/mod.ts";
 import type { Count, InvitationLine, Key, Member, Operation } from "../../mesh/member/mod.ts";
-import type { Net, NetCheck, Peer, PeerStream } from "../../mesh/net/mod.ts";
+import { type Net, type NetCheck, type Peer, type PeerStream, startNet } from "../../mesh/net/mod.ts";
 import type { MeshConfig } from "../config/mod.ts";
 import { joinBy, letIn } from "./join.ts";
 import { askWhyRefused } from "./refusal.ts";
@@ -9,8 +9,10 @@ import type { LocalSettings } from "./local_settings.ts";
 import { ABILITIES, type Ability, type About, MEMBER_PROTOCOL } from "./member_protocol.ts";
 import { MemberTalks, type MemberTalksOptions } from "./member_talks.ts";
 import type { MeshFolder } from "./mesh_folder.ts";
-import { openNet } from "./open_net.ts";
 import { Redial } from "./redial.ts";
+
+/** Where a node listens for members, unless lux9.yaml says else. */
+const MESH_PORT = 5641;
 
 /** Of a key, in messages of connections. */
 const KEY_DIGITS = 8;
@@ -123,6 +125,22 @@ export class RunningMesh {
     return this.#net?.addresses() ?? [];
   }
 
+  /** Why other nodes cannot connect to this one, or not at every address, with what helps. */
+  get listenTrouble(): string | undefined {
+    if (this.#net === undefined) return undefined;
+    const failure = this.#net.listenFailure;
+    if (failure !== undefined) {
+      return `${failure}. The node keeps trying; mesh.listen in lux9.yaml sets another address`;
+    }
+    if (this.addresses.length > 0 || this.#options.config?.listen?.length === 0) return undefined;
+    return "This machine has no address that other nodes could connect to: connect it to a network";
+  }
+
+  /** Members whose key two running homes use. */
+  get twins(): ReadonlySet<Key> {
+    return this.#net?.twins() ?? new Set();
+  }
+
   get entrances(): readonly string[] {
     return this.#net?.entrances() ?? [];
   }
@@ -202,7 +220,8 @@ export class RunningMesh {
 
   async netcheck(): Promise<NetCheck> {
     if (this.#net !== undefined) return await this.#net.netcheck();
-    throw new NineError("ENOTCONN", "The mesh is paused here: lux9 mesh resume");
+    const why = this.isPaused ? "is paused here: lux9 mesh resume" : "has not started here: lux9 why /mesh";
+    throw new NineError("ENOTCONN", `The mesh ${why}`);
   }
 
   async close(): Promise<void> {
@@ -215,20 +234,25 @@ export class RunningMesh {
 
   async #open(mesh: string): Promise<void> {
     const { config, onTrouble } = this.#options;
-    const { net, port } = await openNet(
-      {
-        secret: this.kept.secret,
-        mesh,
-        onStream: (stream) => this.#take(stream),
-        onPeer: (peer) => this.#moved(peer),
-        onReport: ({ message, key }) => onTrouble(key === undefined ? "mesh" : this.nameOf(key), message),
-      },
-      config,
-      this.#settings,
-    );
+    const net = await startNet({
+      secret: this.kept.secret,
+      mesh,
+      listen: config?.listen,
+      // Others know the port of the last time.
+      port: this.#settings.port ?? (config?.listen ? undefined : MESH_PORT),
+      announce: config?.announce,
+      relay: config?.relay,
+      mdns: config?.discover,
+      onStream: (stream) => this.#take(stream),
+      onPeer: (peer) => this.#moved(peer),
+      onReport: ({ message, key }) => onTrouble(key === undefined ? "mesh" : this.nameOf(key), message),
+    });
+    // The node may have stopped meanwhile.
+    if (this.#isClosed) return await net.close();
     this.#net = net;
     this.#asking = setInterval(() => void this.#askWhyRefused(), LOOK_MS);
-    if (port !== undefined && port !== this.#settings.port) this.settings = { ...this.#settings, port };
+    const port = net.chosenPort;
+    if (port !== undefined && port !== this.#settings.port) this.#remember({ port });
     for (const [key, addresses] of Object.entries(this.#settings.addresses)) net.learn(key, addresses);
   }
 
@@ -295,10 +319,17 @@ export class RunningMesh {
   #knowAddresses(key: Key, addresses: readonly string[]): void {
     const known = this.#settings.addresses[key] ?? [];
     if (known.join() === addresses.join()) return;
-    this.settings = {
-      ...this.#settings,
-      addresses: { ...this.#settings.addresses, [key]: [...addresses] },
-    };
+    this.#remember({ addresses: { ...this.#settings.addresses, [key]: [...addresses] } });
+  }
+
+  /** Keeps what only helps the next start. A full disk must not cost a connection. */
+  #remember(hints: Partial<LocalSettings>): void {
+    this.#settings = { ...this.#settings, ...hints };
+    try {
+      this.#options.folder.keepSettings(this.#settings);
+    } catch (thrown) {
+      this.#options.onTrouble("mesh", reasonOf(thrown));
+    }
   }
 
   #about(): About {

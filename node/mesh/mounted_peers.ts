@@ -1,3 +1,4 @@
+import { reasonOf } from "../../9p/mod.ts";
 import type { Key, Member } from "../../mesh/member/mod.ts";
 import type { PeerStream } from "../../mesh/net/mod.ts";
 import type { Exports } from "../exports/exports.ts";
@@ -11,6 +12,7 @@ export class MountedPeers implements MeshPart {
   readonly #mesh: RunningMesh;
   readonly #exports: Exports;
   readonly #trees: PeerTrees;
+  readonly #onTrouble: (about: string, reason: string) => void;
   readonly #shown = new Set<Key>();
 
   constructor(
@@ -22,6 +24,7 @@ export class MountedPeers implements MeshPart {
     this.#node = node;
     this.#mesh = mesh;
     this.#exports = exports;
+    this.#onTrouble = onTrouble;
     this.#trees = peerTrees(node, (name, by) => {
       onTrouble(name, `/n/${name} is ${by}, as lux9.yaml says: the tree of the node ${name} is not shown`);
     });
@@ -36,7 +39,8 @@ export class MountedPeers implements MeshPart {
     for (const key of this.#shown) if (!others.some((one) => one.key === key)) this.#remove(key);
     for (const { key, name } of others) {
       this.#shown.add(key);
-      void this.#trees.add({ key, name, connect: (signal) => this.#mesh.connect(key, "9p", signal) });
+      this.#trees.add({ key, name, connect: (signal) => this.#mesh.connect(key, "9p", signal) })
+        .catch((thrown) => this.#onTrouble(name, `/n/${name} cannot be mounted: ${reasonOf(thrown)}`));
     }
   }
 
