@@ -67,7 +67,8 @@ function bySocket(
     const { socket, response } = Deno.upgradeWebSocket(request);
     socket.onclose = socket.onerror = () => left.abort();
     socket.onmessage = () => socket.close(1003, "This socket takes no messages");
-    socket.onopen = () => send(socket, batches, ended);
+    socket.onopen = () =>
+      send(socket, batches, ended).catch(() => socket.close(1011, "The events cannot be read"));
     return response;
   } catch (thrown) {
     left.abort();
