@@ -1,17 +1,21 @@
-import { type Duplex, Errno, errnoOf, reasonOf } from "../../9p/mod.ts";
+import { type Duplex, Errno, errnoOf, NineError, reasonOf } from "../../9p/mod.ts";
 import type { Rights, VolumeStore } from "../../state/volume/mod.ts";
 import type { Wish } from "../../state/worker/mod.ts";
 import { ExchangeSchedule } from "./exchange_schedule.ts";
 import { Healing } from "./healing.ts";
+import { OwnHolding } from "./holding/own_holding.ts";
+import { type PeerState, peerStates } from "./holding/standing.ts";
 import { leadExchange } from "./lead_exchange.ts";
-import { type CopyPeer, type Met, MetPeers, type PeerState, toldOf } from "./met_peers.ts";
+import { type CopyPeer, type Met, MetPeers, toldOf } from "./met_peers.ts";
 import { StateConfirmation } from "./state_confirmation.ts";
 import type { Unconfirmed } from "./unconfirmed.ts";
 import { isDone, whyNotDone } from "./outcome.ts";
 import { type Outcome, type Part, PeerCopy } from "./peer_copy.ts";
-import type { PeerOpen } from "./peer_frames.ts";
+import type { Amount, Holding, PeerKnown, PeerOpen } from "./peer_frames.ts";
 import { isGone, PeerRequests } from "./peer_requests.ts";
 import { PeerLink } from "./peer_link.ts";
+import { Stalls } from "./stalls.ts";
+import { within } from "./within.ts";
 
 export interface EqualCopiesOptions {
   readonly store: VolumeStore;
@@ -23,12 +27,19 @@ export interface EqualCopiesOptions {
   confirms?(peer: CopyPeer): boolean;
   /** What is sent to each peer at most; as fast as it goes if not given. */
   readonly bytesPerSecond?: number;
+  /** An exchange in which nothing moves for so long is started again, over a new connection; 60 s. */
+  readonly stallMs?: number;
   /** Told of what goes wrong with a peer, once. */
   onTrouble?(peer: CopyPeer, reason: string): void;
 }
 
 /** When nobody has read for so long what is elsewhere, nobody is asked any more. */
 const FETCH_MS = 30_000;
+/** How long a status waits for the index and for the answers of peers. */
+const SURVEY_MS = 1500;
+/** How long a command waits for an answer before it gives up contents. */
+const KEPT_MS = 10_000;
+
 /** Keeps the copy of a volume on this node equal to those on other nodes, over a stream to each. */
 export class EqualCopies implements Disposable {
   readonly #options: EqualCopiesOptions;
@@ -38,6 +49,11 @@ export class EqualCopies implements Disposable {
   readonly #confirmation: StateConfirmation;
   readonly #requests: PeerRequests;
   readonly #healing = new Healing();
+  readonly #holding: OwnHolding;
+  readonly #stalls: Stalls;
+  /** How many commands are about to give up the contents here. */
+  #leaving = 0;
+  #lacking = 0;
   #rights: Rights | undefined;
   #has = "";
   #seq = -1;
@@ -48,6 +64,11 @@ export class EqualCopies implements Disposable {
     this.#options = options;
     const { store } = options;
     this.#volume = String(store.index.meta("volume"));
+    this.#holding = new OwnHolding(store);
+    this.#stalls = new Stalls({
+      ...{ met: this.#met, stallMs: options.stallMs, has: () => this.#has },
+      onSilent: (met, reason) => this.#trouble(met, reason),
+    });
     this.#confirmation = new StateConfirmation({
       store,
       onAgain: () => {
@@ -68,6 +89,7 @@ export class EqualCopies implements Disposable {
     });
     this.#now();
     store.onRecords = () => {
+      this.#holding.renewed();
       if (store.index.seq === this.#seq) return;
       this.#now();
       this.#look();
@@ -111,6 +133,15 @@ export class EqualCopies implements Disposable {
     const copy: PeerCopy = new PeerCopy({
       ...{ link, store: this.#options.store, volume: this.#volume, isFirst: leads },
       has: () => this.#now(),
+      holding: async () => {
+        await this.#holding.count();
+        if (this.#isClosed) throw new NineError("EBADF", "The copy was closed");
+        return { ...this.holding, ...this.#leaving > 0 && { hasAll: false } };
+      },
+      onHas: (has) => {
+        // Hints leave out what a third peer promised to tell, so this may be the first news.
+        if (met.has !== has) this.#heard(met, { has, told: [], lacks: false });
+      },
       onHello: ({ isNew }) => {
         // It only takes a copy.
         if (isNew) return;
@@ -118,16 +149,12 @@ export class EqualCopies implements Disposable {
         // What went on over another connection is over.
         met.turn++;
         met.isExchanging = false;
+        met.reason ??= this.#stalls.reasonOf(peer);
         this.#schedule.met(peer.key, leads, performance.now());
         this.#options.store.isHurried = true;
         this.#look();
       },
-      onKnown: ({ has, told, lacks }) => {
-        met.has = has;
-        this.#schedule.heard(peer.key, has, this.#met.keysOf(told), lacks, performance.now());
-        this.#confirm(met);
-        this.#look();
-      },
+      onKnown: (known) => this.#heard(met, known),
       onTree: (tree) => {
         this.#confirmation.heard(met.asked, tree, this.#counts(peer)).catch((thrown) =>
           this.#trouble(met, reasonOf(thrown))
@@ -151,9 +178,58 @@ export class EqualCopies implements Disposable {
     return this.#confirmation.unconfirmed;
   }
 
-  /** How each peer that is connected is. */
+  /** What this copy holds, as of the last `survey`. Contents that were found to be damaged are not held. */
+  get holding(): Holding {
+    return { ...this.#holding.now(), ...this.#healing.isWanted && { hasAll: false } };
+  }
+
+  /** How each peer that is connected is, by its answer to the last `survey`. */
   peers(): PeerState[] {
-    return this.#met.states(this.#has);
+    return this.#isClosed ? [] : peerStates(this.holding, this.#met.facts());
+  }
+
+  /** Counts the contents here and asks the peers for theirs. Does not wait long, and not again for a peer that is late. */
+  async survey(): Promise<void> {
+    const answers = [...this.#met].map(({ copies }) => {
+      const questions = copies.at(-1)?.questions;
+      return questions !== undefined && questions.waitedMs < SURVEY_MS ? questions.ask() : undefined;
+    });
+    await within(SURVEY_MS, Promise.all([this.#holding.count(), ...answers]));
+  }
+
+  /** The changed files that the copy with these keys has not got. */
+  async unseenBy(keys: readonly Uint8Array[]): Promise<Amount | undefined> {
+    return this.#isClosed ? undefined : await this.#holding.unseenBy(keys);
+  }
+
+  /**
+   * Calls `act` at a moment at which a peer has all changes and all current contents of this copy, and returns whether there was one.
+   * Meanwhile peers hear that this copy holds nothing, so two copies never give up their contents for each other.
+   */
+  async ifKeptElsewhere(act: () => Promise<void>): Promise<boolean> {
+    this.#leaving++;
+    try {
+      const { store } = this.#options;
+      await within(SURVEY_MS, Promise.resolve(store.lag()));
+      const answers = await Promise.all([...this.#met].map(({ copies }) => {
+        const questions = copies.at(-1)?.questions;
+        return questions && within(KEPT_MS, questions.askAnew());
+      }));
+      if (this.#isClosed || store.log.last > store.index.applied) return false;
+      const { has, unsent } = this.holding;
+      if (unsent.files > 0 || !answers.some((answer) => answer?.hasAll && answer.has === has)) return false;
+      await act();
+      return true;
+    } finally {
+      this.#leaving--;
+    }
+  }
+
+  /** Asks all peers for the contents that are to be here and are not. */
+  wantContents(): void {
+    this.#seq = -1;
+    this.#now();
+    this.#look();
   }
 
   /** Ends the connections. What was acknowledged stays. */
@@ -161,6 +237,8 @@ export class EqualCopies implements Disposable {
     this.#isClosed = true;
     clearTimeout(this.#timer);
     this.#confirmation[Symbol.dispose]();
+    this.#holding.close();
+    this.#stalls[Symbol.dispose]();
     const { store } = this.#options;
     store.onRecords =
       store.onWanted =
@@ -170,9 +248,19 @@ export class EqualCopies implements Disposable {
     for (const { open } of this.#met) for (const copy of open) copy.close();
   }
 
+  #heard(met: Met, { has, told, lacks }: PeerKnown): void {
+    met.has = has;
+    this.#schedule.heard(met.peer.key, has, this.#met.keysOf(told), lacks, performance.now());
+    this.#confirm(met);
+    this.#look();
+  }
+
   #left(met: Met, copy: PeerCopy): void {
+    const wasInUse = met.copies.at(-1) === copy;
     this.#met.left(met, copy);
     if (met.copies.length === 0) this.#schedule.left(met.peer.key, performance.now());
+    // The last hint may have been lost with it.
+    else if (wasInUse) met.copies.at(-1)!.tell({ ...this.#hint(met.peer.key), lacks: true });
     if (this.#met.size === 0) this.#options.store.isHurried = false;
     this.#look();
   }
@@ -184,7 +272,10 @@ export class EqualCopies implements Disposable {
     if (index.seq !== this.#seq) {
       this.#seq = index.seq;
       this.#has = index.heads();
-      this.#schedule.changed(this.#has, index.lacking() > 0);
+      const lacking = index.lacking();
+      this.#schedule.changed(this.#has, lacking > 0);
+      if (lacking > this.#lacking) this.#schedule.want();
+      this.#lacking = lacking;
     }
     return this.#has;
   }
@@ -193,15 +284,13 @@ export class EqualCopies implements Disposable {
   #look(): void {
     if (this.#isClosed) return;
     const { now, nextMs } = this.#schedule.due(performance.now());
-    for (const { peer: key, act } of now) {
+    for (const { peer: key, act, lacks } of now) {
       const met = this.#met.get(key);
       const copy = met.copies.at(-1)!;
       if (act === "exchange") void this.#exchange(met, copy);
-      else {copy.tell({
-          ...this.#hint(key),
-          lacks: this.#healing.isWanted || this.#options.store.index.lacking() > 0,
-        });}
+      else copy.tell({ ...this.#hint(key), lacks: lacks ?? this.#healing.isWanted });
     }
+    this.#stalls.watch();
     clearTimeout(this.#timer);
     if (nextMs === Infinity) return;
     this.#timer = setTimeout(() => this.#look(), Math.min(Math.max(1, nextMs - performance.now()), 2 ** 30));
@@ -220,6 +309,7 @@ export class EqualCopies implements Disposable {
     const turn = this.#began(met);
     return {
       wish: this.#sync(met),
+      ...this.#stalls.limitsFor(met.peer),
       onStill: () => this.#still(met),
       onDone: (outcome) => this.#ended(met, outcome, turn),
     };
@@ -288,7 +378,11 @@ export class EqualCopies implements Disposable {
       if (has === now) met.equalMs = Date.now();
     }
     const reason = whyNotDone(outcome);
-    if (reason !== undefined && met.copies.some(({ isGone }) => !isGone)) this.#trouble(met, reason);
+    const isStalled = outcome.stalledMs !== undefined;
+    const isConnected = met.copies.some(({ isGone }) => !isGone);
+    if (reason !== undefined && (isConnected || isStalled)) this.#trouble(met, reason);
+    if (isStalled) this.#stalls.restart(met);
+    else if (has !== undefined) this.#stalls.forget(met.peer);
     this.#confirm(met);
     this.#schedule.ended(met.peer.key, has, performance.now());
     this.#look();
@@ -298,6 +392,7 @@ export class EqualCopies implements Disposable {
     const turn = this.#began(met);
     const outcome = await leadExchange(copy, {
       next: () => ({ open: { do: "sync", ...this.#hint(met.peer.key) }, wish: this.#sync(met) }),
+      limits: this.#stalls.limitsFor(met.peer),
       mayRejoin: this.#isTrusted(met.peer),
       onRejoined: (outcome) => this.#rejoined(met, outcome),
       onStill: () => this.#still(met),
@@ -309,12 +404,11 @@ export class EqualCopies implements Disposable {
   async #fetch(): Promise<void> {
     await Promise.all([...this.#met].map((met) => {
       const copy = met.copies.at(-1);
-      if (copy === undefined || met.isFetching) return;
-      met.isFetching = true;
-      return new Promise<void>((begun) => {
+      if (copy === undefined) return;
+      return met.fetching ??= new Promise<void>((begun) => {
         copy.exchange({ do: "fetch" }, { wish: { do: "fetch" }, onBegun: begun, silentMs: FETCH_MS })
           .finally(() => {
-            met.isFetching = false;
+            met.fetching = undefined;
             begun();
           });
       });

@@ -6,7 +6,10 @@ const UNSURE_MS = 2000;
 const STATEMENT_MS = 20 * 3600_000;
 /** Until an exchange that failed is tried again: doubled each time. */
 const AGAIN_MS = 1000;
-const AGAIN_MS_MAX = 5 * 60_000;
+/** Nothing tells when the cause is gone, as when a full disk has room again. */
+const AGAIN_MS_MAX = 15_000;
+/** Until a peer is asked again for contents that it had not got: doubled each time, up to CHECK_MS. */
+const WANT_MS = 5000;
 /** After so many in a row the others hear that a peer does not hear from here. */
 const FAILURES_TOLD = 2;
 /** Meanwhile others are asked, one after the other. */
@@ -31,6 +34,8 @@ export interface Due {
   readonly peer: string;
   /** `tell`: the peer is to hear what is here. */
   readonly act: "tell" | "exchange";
+  /** With `tell`: the peer is to begin an exchange even if both have the same records, or the last one led to nothing. */
+  readonly lacks?: true;
 }
 
 interface Peer {
@@ -48,6 +53,13 @@ interface Peer {
   told: string | undefined;
   /** Something is missing here, or there, that the other side may have. */
   lacks: boolean;
+  /** The exchange that goes on was to bring it. */
+  wasLacking: boolean;
+  /** When to ask again for contents that are still missing here, and how often that was done. */
+  wantMs: number;
+  wants: number;
+  /** What it said to have while the exchange went on, which may be newer than what it says at the end. */
+  heardMeanwhile: string | undefined;
   /** What both had before the exchange that goes on. */
   before: string | undefined;
   startedMs: number;
@@ -86,12 +98,19 @@ export class ExchangeSchedule {
 
   /** Something is wanted of whichever peer has it. */
   want(): void {
-    for (const peer of this.#peers.values()) peer.lacks = true;
+    for (const peer of this.#peers.values()) {
+      peer.lacks = true;
+      peer.wants = 0;
+    }
   }
 
   /** Others may write from now on: what was refused may be taken. */
   allowed(): void {
-    for (const peer of this.#peers.values()) peer.refused = undefined;
+    for (const peer of this.#peers.values()) {
+      peer.refused = undefined;
+      // A peer that leads is waiting out the refusal, and cannot know that it is over.
+      if (!peer.leads && peer.has !== undefined && peer.has !== this.#own) peer.lacks = true;
+    }
   }
 
   met(key: string, leads: boolean, nowMs: number): void {
@@ -99,6 +118,7 @@ export class ExchangeSchedule {
       ...{ leads, has: undefined, from: undefined, toComeMs: 0, told: undefined, lacks: this.#lacks },
       ...{ promiseEndMs: 0, before: undefined, startedMs: 0, isStill: false },
       ...{ failures: 0, notBeforeMs: 0, refused: undefined },
+      ...{ wasLacking: false, wantMs: Infinity, wants: 0, heardMeanwhile: undefined },
       checkMs: this.#later(nowMs, CHECK_MS),
       statementMs: this.#later(nowMs, STATEMENT_MS),
     });
@@ -137,7 +157,8 @@ export class ExchangeSchedule {
     peer.has = has;
     peer.from = undefined;
     peer.toComeMs = 0;
-    peer.lacks ||= lacks;
+    peer.lacks ||= lacks && peer.leads;
+    peer.heardMeanwhile = has;
     // It may have asked.
     if (has !== this.#own) peer.told = undefined;
     // Whoever is behind knows little of others.
@@ -173,6 +194,8 @@ export class ExchangeSchedule {
     if (peer === undefined) return;
     peer.before = `${this.#own} ${peer.has}`;
     peer.startedMs = nowMs;
+    peer.wasLacking = peer.lacks;
+    peer.heardMeanwhile = undefined;
     peer.isStill = peer.lacks = false;
   }
 
@@ -196,16 +219,22 @@ export class ExchangeSchedule {
     }
     if (has === undefined) {
       peer.failures++;
+      peer.lacks ||= peer.wasLacking;
       const ms = Math.min(AGAIN_MS * 2 ** Math.min(peer.failures - 1, 20), AGAIN_MS_MAX);
       peer.notBeforeMs = this.#later(nowMs, ms);
       if (peer.failures === FAILURES_TOLD) this.#takeBack(nowMs);
       return;
     }
+    if (peer.heardMeanwhile !== undefined && recordsIn(peer.heardMeanwhile) > recordsIn(has)) {
+      has = peer.heardMeanwhile;
+    }
     peer.has = has;
     peer.from = undefined;
     peer.toComeMs = 0;
-    // Each side says at the end what it has.
-    peer.told = this.#own;
+    // Each side says at the end what it has, but this copy may have changed since it did.
+    peer.told = has === this.#own ? this.#own : undefined;
+    const waitMs = Math.min(WANT_MS * 2 ** Math.min(peer.wants, 20), CHECK_MS);
+    peer.wantMs = this.#lacks ? this.#later(nowMs, waitMs) : Infinity;
     peer.statementMs = this.#later(nowMs, STATEMENT_MS);
     const pair = `${this.#own} ${has}`;
     if (has !== this.#own && pair === before) {
@@ -234,6 +263,12 @@ export class ExchangeSchedule {
     }
     for (const [key, peer] of this.#peers) {
       if (peer.before !== undefined) continue;
+      if (peer.wantMs <= nowMs) {
+        peer.lacks ||= this.#lacks;
+        peer.wantMs = Infinity;
+        peer.wants++;
+      }
+      nextMs = Math.min(nextMs, peer.wantMs);
       const dueMs = this.#exchangeMs(peer);
       if (dueMs <= nowMs) {
         // When another one ends it is asked again.
@@ -245,7 +280,7 @@ export class ExchangeSchedule {
       }
       const tellMs = Math.min(this.#tellMs(peer), peer.checkMs);
       if (tellMs <= nowMs) {
-        now.push({ peer: key, act: "tell" });
+        now.push({ peer: key, act: "tell", ...peer.lacks && { lacks: true } });
         peer.told = this.#own;
         peer.lacks &&= peer.leads;
         peer.checkMs = this.#later(nowMs, CHECK_MS);

@@ -103,3 +103,48 @@ Deno.test("ExchangeSchedule: soon asks a peer itself of whom another says no mor
   schedule.heard("b", "2-b", [], false, 10_000);
   assert.deepEqual(schedule.due(13_000).now, [{ peer: "c", act: "tell" }]);
 });
+
+/** A schedule with one peer, in an exchange that began at 0 ms. */
+function exchanging(leads: boolean, has: string, lacks = false): ExchangeSchedule {
+  const schedule = new ExchangeSchedule({ random: () => 0.5 });
+  schedule.changed("1-a", lacks);
+  schedule.met("b", leads, 0);
+  schedule.heard("b", has, [], false, 0);
+  schedule.due(0);
+  schedule.began("b", 0);
+  return schedule;
+}
+
+Deno.test("ExchangeSchedule: a change that comes while an exchange ends is not lost, on either side", () => {
+  const follower = exchanging(false, "0-b");
+  follower.changed("2-a", false);
+  follower.ended("b", "1-a", 0);
+  assert.deepEqual(follower.due(0).now, [{ peer: "b", act: "tell" }]);
+
+  const leader = exchanging(true, "0-b");
+  leader.heard("b", "2-b", [], false, 0);
+  leader.ended("b", "1-a", 0);
+  assert.deepEqual(leader.due(0).now, [{ peer: "b", act: "exchange" }]);
+});
+
+Deno.test("ExchangeSchedule: a peer that leads hears at once when its refused records may be taken", () => {
+  const schedule = exchanging(false, "2-b");
+  schedule.ended("b", "2-b", 0);
+  schedule.due(0);
+  schedule.allowed();
+  assert.deepEqual(schedule.due(1).now, [{ peer: "b", act: "tell", lacks: true }]);
+});
+
+Deno.test("ExchangeSchedule: missing contents are asked for again, after a failure and after the peer had none", () => {
+  for (const has of [undefined, "1-a"]) {
+    const schedule = exchanging(true, "1-a", true);
+    schedule.ended("b", has, 0);
+    assert.deepEqual(schedule.due(5000).now, [{ peer: "b", act: "exchange" }]);
+  }
+});
+
+Deno.test("ExchangeSchedule: an exchange that has failed for hours is still tried within seconds", () => {
+  const schedule = exchanging(true, "2-b");
+  for (let i = 0; i < 1000; i++) schedule.ended("b", undefined, 0);
+  assert.deepEqual(schedule.due(15_000).now, [{ peer: "b", act: "exchange" }]);
+});

@@ -1,6 +1,6 @@
 import type { Told, Wish } from "../../state/worker/mod.ts";
 import { isDone } from "./outcome.ts";
-import type { Outcome, PeerCopy } from "./peer_copy.ts";
+import type { Outcome, Part, PeerCopy } from "./peer_copy.ts";
 import type { PeerOpen } from "./peer_frames.ts";
 
 /** What two copies do one after the other until they are one; more leads nowhere. */
@@ -9,6 +9,8 @@ const STEPS_MAX = 6;
 export interface LeadOptions {
   /** What the peer is to know, as of now, and what is wanted here. */
   next(): { readonly open: PeerOpen; readonly wish: Partial<Wish> };
+  /** When a session counts as stalled. */
+  readonly limits: Pick<Part, "silentMs" | "patienceMs">;
   /** Whether this copy may take the peer's state. */
   readonly mayRejoin: boolean;
   /** One of both took the other one's state, or tried to. */
@@ -20,11 +22,11 @@ export interface LeadOptions {
 /** Exchanges with a peer, and goes on with what that leads to where two copies cannot go on as they are: another session, or one of them takes the state of the other. */
 export async function leadExchange(
   copy: PeerCopy,
-  { next, mayRejoin, onRejoined, onStill }: LeadOptions,
+  { next, limits, mayRejoin, onRejoined, onStill }: LeadOptions,
 ): Promise<Outcome> {
   for (let steps = 1;; steps++) {
     const { open, wish } = next();
-    const outcome = await copy.exchange(open, { wish, onStill });
+    const outcome = await copy.exchange(open, { wish, onStill, ...limits });
     if (isDone(outcome) || steps >= STEPS_MAX || outcome.peer.failed || copy.isGone) return outcome;
     // Most exchanges do without all that comes with it.
     const { nextStep }: typeof import("../../state/worker/mod.ts") = await import(

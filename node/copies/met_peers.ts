@@ -1,4 +1,4 @@
-import { recordsIn } from "./exchange_schedule.ts";
+import type { PeerFacts } from "./holding/standing.ts";
 import type { PeerCopy } from "./peer_copy.ts";
 import { TOLD_MAX } from "./peer_frames.ts";
 import type { AskedPeer } from "./state_confirmation.ts";
@@ -9,19 +9,6 @@ export interface CopyPeer {
   readonly key: string;
   /** For people. */
   readonly name: string;
-}
-
-/** How one peer's copy is, as far as this one knows. */
-export interface PeerState {
-  readonly peer: CopyPeer;
-  /** `equal`: both have the same records. */
-  readonly state: "equal" | "differs" | "exchanging" | "failed";
-  /** How many records it lacks, at least; negative where this copy lacks some of its own. 0 also where each lacks as many. */
-  readonly behind: number;
-  /** Why the last exchange did not come to its end. */
-  readonly reason?: string;
-  /** When both had the same last, ms since 1970. */
-  readonly equalMs?: number;
 }
 
 /** A peer that is connected. */
@@ -37,7 +24,8 @@ export interface Met {
   isExchanging: boolean;
   /** Goes up with each exchange and each connection. */
   turn: number;
-  isFetching: boolean;
+  /** While contents can be asked of it: resolves when that has begun. */
+  fetching?: Promise<void>;
   /** It makes its first copy. */
   isCloning: boolean;
   /** All contents here are looked through in the exchange that goes on. */
@@ -82,7 +70,6 @@ export class MetPeers {
         ...{
           isExchanging: false,
           turn: 0,
-          isFetching: false,
           isCloning: false,
           isHealing: false,
           isGone: false,
@@ -101,21 +88,13 @@ export class MetPeers {
     if (met.open.size === 0) this.#met.delete(met.peer.key);
   }
 
-  /** How each is, where this copy has `own`. */
-  states(own: string): PeerState[] {
+  /** Of each that exchanges. */
+  facts(): PeerFacts[] {
     return [...this.#met.values()].filter(({ copies }) => copies.length > 0)
-      .map(({ peer, isExchanging, has, reason, equalMs }) => ({
-        ...{ peer, behind: has === undefined ? 0 : recordsIn(own) - recordsIn(has) },
-        state: isExchanging
-          ? "exchanging"
-          : has === own
-          ? "equal"
-          : reason !== undefined
-          ? "failed"
-          : "differs",
-        ...reason !== undefined && { reason },
-        ...equalMs !== undefined && { equalMs },
-      }));
+      .map(({ peer, copies, isExchanging, has, reason, equalMs }) => {
+        const { questions } = copies.at(-1)!;
+        return { peer, has, isExchanging, reason, equalMs, holding: questions?.last, isOutdated: !questions };
+      });
   }
 
   /** Of those that a hint names, the ones that are connected here as well. */

@@ -4,7 +4,9 @@
  * @module
  */
 export { EqualCopies, type EqualCopiesOptions } from "./equal_copies.ts";
-export type { CopyPeer, PeerState } from "./met_peers.ts";
+export type { CopyPeer } from "./met_peers.ts";
+export type { PeerState } from "./holding/standing.ts";
+export type { Amount, Holding } from "./peer_frames.ts";
 export type { Unconfirmed } from "./unconfirmed.ts";
 export { type AuthorHere, isWordFinal, takenWork, volumeRights, workOf } from "./volume_rights.ts";
 export { firstCopy, type FirstCopyOptions } from "./first_copy.ts";

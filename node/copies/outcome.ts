@@ -7,7 +7,10 @@ export function isDone({ own, peer }: Outcome): boolean {
 }
 
 /** Why an exchange led to nothing, and will not the next time; undefined where it did, or something else comes next. */
-export function whyNotDone({ own, peer }: Outcome): string | undefined {
+export function whyNotDone({ own, peer, stalledMs }: Outcome): string | undefined {
+  if (stalledMs !== undefined) {
+    return `The exchange made no progress for ${Math.round(stalledMs / 1000)} s: it is started again`;
+  }
   if (own !== undefined && "failed" in own) return own.failed;
   if (own !== undefined && "ended" in own && own.ended?.kind === "refused") return own.ended.reason;
   if (peer.failed === "later") return undefined;

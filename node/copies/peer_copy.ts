@@ -1,10 +1,13 @@
-import { NineError, reasonOf, TimeBudget } from "../../9p/mod.ts";
+import { Errno, errnoOf, NineError, reasonOf, TimeBudget } from "../../9p/mod.ts";
 import type { VolumeStore } from "../../state/volume/mod.ts";
 import type { Told, Wish } from "../../state/worker/mod.ts";
+import { HoldingQuestions } from "./holding/holding_questions.ts";
 import { OwnExchange } from "./own_exchange.ts";
 import {
+  answerSchema,
   closeSchema,
   freePayload,
+  type Holding,
   knownSchema,
   openSchema,
   parseHello,
@@ -17,6 +20,7 @@ import {
   type PeerKnown,
   type PeerOpen,
   type PeerTree,
+  questionSchema,
   treeSchema,
 } from "./peer_frames.ts";
 import type { PeerLink } from "./peer_link.ts";
@@ -29,7 +33,7 @@ const WATCH_MS = 500;
 /** How often a peer hears that this side is at work, where it has nothing to say. */
 const ALIVE_MS = 10_000;
 /** For so long that alone is enough. */
-const ALIVE_MS_MAX = 10 * 60_000;
+const PATIENCE_MS = 10 * 60_000;
 /** Channels that a peer may open in a second, and at once after a rest. */
 const OPENS_PER_SEC = 20;
 const OPENS_AT_ONCE = 100;
@@ -40,6 +44,8 @@ const CHANNELS_MAX = 8;
 export interface Outcome {
   readonly own: Told | undefined;
   readonly peer: PeerClose;
+  /** It was ended here, as nothing had come or gone for so long. */
+  readonly stalledMs?: number;
 }
 
 /** What this side does in a channel, and who is told of it. */
@@ -52,6 +58,8 @@ export interface Part {
   onDone?(outcome: Outcome): void;
   /** It ends when nothing came or went for so long; 60 s. */
   readonly silentMs?: number;
+  /** The peer's word that it is at work puts that off until nothing has moved for so long; 10 min. */
+  readonly patienceMs?: number;
 }
 
 interface Channel {
@@ -72,7 +80,11 @@ export interface PeerCopyOptions {
   readonly isFirst: boolean;
   /** What this copy has now. */
   has(): string;
+  /** What this copy holds, for a peer that asks. */
+  holding(): Promise<Holding>;
   onHello(hello: PeerHello): void;
+  /** A question or an answer told which records the peer has. */
+  onHas(has: string): void;
   /** The peer told what it has. */
   onKnown(known: PeerKnown): void;
   /** The peer asks for this copy's tree, or answers. */
@@ -94,6 +106,7 @@ export class PeerCopy {
   #opensMs = -Infinity;
   /** What the peer has closed ends here, too, before it begins anything else. */
   #ending: Promise<unknown> = Promise.resolve();
+  #questions: HoldingQuestions | undefined;
 
   constructor(options: PeerCopyOptions) {
     this.#options = options;
@@ -104,17 +117,25 @@ export class PeerCopy {
     return this.#options.link.isClosed;
   }
 
+  /** Undefined for a peer of a version that answers none. */
+  get questions(): HoldingQuestions | undefined {
+    return this.#questions;
+  }
+
   /** Takes what the peer says until it is gone. Throws EINVAL for what no peer says. */
   async serve(): Promise<void> {
     const { link, volume } = this.#options;
     let isGreeted = false;
-    link.sendJson(PEER.hello, 0, { protocol: PEER_PROTOCOL, volume }).catch(() => link.close());
+    link.sendJson(PEER.hello, 0, { protocol: PEER_PROTOCOL, volume, answers: true }).catch(() =>
+      link.close()
+    );
     try {
       for await (const frame of link.frames()) {
         if (isGreeted) await this.#take(frame);
         else {
           const hello = parseHello(frame, volume);
           this.#isNew = hello.isNew;
+          if (hello.answers) this.#questions = this.#newQuestions();
           this.#options.onHello(hello);
           isGreeted = true;
         }
@@ -150,6 +171,15 @@ export class PeerCopy {
     this.#options.link.close();
   }
 
+  #newQuestions(): HoldingQuestions {
+    const { link, has, holding } = this.#options;
+    return new HoldingQuestions({
+      ask: (number) => void link.sendJson(PEER.question, 0, { number, has: has() }).catch(() => link.close()),
+      answer: (answer) => link.sendJson(PEER.answer, 0, answer),
+      own: holding,
+    });
+  }
+
   async #take(frame: PeerFrame): Promise<void> {
     const found = frame.kind === PEER.message && this.#channels.get(frame.channel);
     if (found) return await found.take(frame.payload);
@@ -162,6 +192,16 @@ export class PeerCopy {
     if (kind === PEER.known) return this.#options.onKnown(parseJson(knownSchema, frame));
     if (kind === PEER.tree) return this.#options.onTree(parseJson(treeSchema, frame));
     if (kind === PEER.open) return this.#opened(channel, parseJson(openSchema, frame));
+    if (kind === PEER.question && this.#questions !== undefined) {
+      const question = parseJson(questionSchema, frame);
+      this.#options.onHas(question.has);
+      return void this.#questions.heardQuestion(question).catch(() => this.close());
+    }
+    if (kind === PEER.answer && this.#questions !== undefined) {
+      const answer = parseJson(answerSchema, frame);
+      this.#questions.heardAnswer(answer);
+      return this.#options.onHas(answer.has);
+    }
     // Of one that has ended here something may still be under way.
     if (kind === PEER.message) return;
     const found = this.#channels.get(channel);
@@ -214,12 +254,16 @@ export class PeerCopy {
 
   async #carry(
     channel: number,
-    { wish, onBegun, onStill, silentMs = SILENT_MS }: Part,
+    { wish, onBegun, onStill, silentMs = SILENT_MS, patienceMs = PATIENCE_MS }: Part,
     over: Promise<void>,
   ): Promise<Outcome> {
     const { link, store, has } = this.#options;
     const closed = Promise.withResolvers<PeerClose>();
-    const begun = OwnExchange.begin(store, wish);
+    const beginning = OwnExchange.begin(store, wish);
+    // A store that never gets ready must not keep the channel, and the frames behind it, for ever.
+    const givenUp = Promise.withResolvers<never>();
+    const begun = Promise.race([beginning, givenUp.promise]);
+    let stalledMs: number | undefined;
     let movedMs = performance.now();
     let [aliveMs, saidMs] = [movedMs, movedMs];
     let isStill = false;
@@ -228,17 +272,21 @@ export class PeerCopy {
         movedMs = performance.now();
         await (await begun.catch(() => undefined))?.take(message);
       },
-      isAlive: () => void (aliveMs = Math.min(performance.now(), movedMs + ALIVE_MS_MAX)),
+      isAlive: () => void (aliveMs = Math.min(performance.now(), movedMs + patienceMs - silentMs)),
       closed: closed.resolve,
       over,
     });
     const end = () => {
       closed.resolve({ failed: "error" });
-      begun.then((own) => own.close(), () => {});
+      givenUp.reject(new NineError("EINTR", "The exchange ended before the volume was ready for it"));
+      beginning.then((own) => own.close(), () => {});
     };
     const watch = setInterval(() => {
       const nowMs = performance.now();
-      if (nowMs - Math.max(movedMs, aliveMs) > silentMs) return end();
+      if (nowMs - Math.max(movedMs, aliveMs) > silentMs) {
+        stalledMs ??= nowMs - movedMs;
+        return end();
+      }
       if (nowMs - movedMs > STILL_MS && !isStill) {
         isStill = true;
         onStill?.();
@@ -261,15 +309,16 @@ export class PeerCopy {
       own = exchange.told;
       exchange.close();
     } catch (thrown) {
-      own = { failed: reasonOf(thrown) };
+      // Why it was given up is told by the peer's outcome, or as a stall.
+      if (errnoOf(thrown) !== Errno.EINTR) own = { failed: reasonOf(thrown) };
       end();
     }
     try {
       await link.sendJson(PEER.close, channel, closeOf(own, has()));
-      return { own, peer: await closed.promise };
+      return { own, peer: await closed.promise, stalledMs };
     } catch {
       // The connection is gone.
-      return { own, peer: { failed: "error" } };
+      return { own, peer: { failed: "error" }, stalledMs };
     } finally {
       clearInterval(watch);
     }

@@ -20,6 +20,10 @@ export const PEER = {
   alive: 6,
   /** JSON: asks what the receiver's tree is, or answers. */
   tree: 7,
+  /** JSON: asks what the receiver's copy holds. Only to a peer whose hello has `answers`. */
+  question: 8,
+  /** JSON: the answer to it. */
+  answer: 9,
 } as const;
 
 export const PEER_PROTOCOL = 1;
@@ -48,6 +52,8 @@ export const helloSchema = z.object({
   volume: z.string().min(1).max(64),
   /** The sender has no copy yet, and wants one. */
   isNew: z.boolean().default(false),
+  /** The sender knows the frames `question` and `answer`. */
+  answers: z.boolean().default(false),
 });
 export const knownSchema = z.object({
   has,
@@ -88,6 +94,27 @@ export const treeSchema = z.object({
   tree: z.string().regex(/^[0-9a-f]{64}$/).optional(),
 });
 
+const count = z.number().min(0);
+const amount = z.object({ files: count, bytes: count });
+const holding = z.object({
+  has,
+  contents: z.enum(["whole", "on-demand"]),
+  /** Writes that are in no record yet. */
+  unsent: amount,
+  /** Current files whose contents are not wholly there; absent until they are counted. */
+  missing: amount.optional(),
+  /** It has the contents of all current files, and is not about to give them up. */
+  hasAll: z.boolean(),
+});
+export const questionSchema = z.object({ number: count, has });
+export const answerSchema = holding.extend({ number: count });
+
+/** So many files, and their bytes. */
+export type Amount = z.infer<typeof amount>;
+/** What a copy holds. */
+export type Holding = z.infer<typeof holding>;
+export type PeerQuestion = z.infer<typeof questionSchema>;
+export type PeerAnswer = z.infer<typeof answerSchema>;
 export type PeerTree = z.infer<typeof treeSchema>;
 export type PeerHello = z.infer<typeof helloSchema>;
 export type PeerKnown = z.infer<typeof knownSchema>;
@@ -187,10 +214,10 @@ export class PeerFrameReader {
   #length(): number {
     const [length, kind] = [new DataView(this.#head.buffer).getUint32(0, true), this.#head[4]];
     const max = kind === PEER.message ? PEER_FRAME_BYTES_MAX : JSON_BYTES_MAX;
-    if (kind >= PEER.hello && kind <= PEER.tree && length <= max) return length;
+    if (kind >= PEER.hello && kind <= PEER.answer && length <= max) return length;
     throw new NineError(
       "EINVAL",
-      `A frame of ${length} bytes of kind ${kind} arrived; the limit is ${max} bytes of kinds 1 to ${PEER.tree}`,
+      `A frame of ${length} bytes of kind ${kind} arrived; the limit is ${max} bytes of kinds 1 to ${PEER.answer}`,
     );
   }
 }

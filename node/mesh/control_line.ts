@@ -83,7 +83,7 @@ const USAGES = {
   share: "share VOLUME [with=NODE,NODE] [read-only]",
   unshare: "unshare VOLUME",
   subscribe: "subscribe VOLUME [at=PATH] [as=NAME] [contents=whole|on-demand] [merge=NAME]",
-  unsubscribe: "unsubscribe VOLUME [drop]",
+  unsubscribe: "unsubscribe VOLUME [drop] [if-kept]",
 } as const;
 
 export const MESH_USAGE = Object.values(USAGES).join("; ");

@@ -8,7 +8,7 @@ export interface MeshFilesOptions {
   status(): Later<MeshStatus>;
   members(): readonly MemberStatus[];
   /** How the copies that both nodes have are to each other, by the volume's name. */
-  copiesWith(node: string): Readonly<Record<string, CopyStatus>>;
+  copiesWith(node: string): Later<Readonly<Record<string, CopyStatus>>>;
   /** How long a member takes to answer now, ms. */
   ping(node: string, call: Call): Promise<number>;
   voters(): Promise<object>;

@@ -93,7 +93,7 @@ export class NodeMesh {
       case "subscribe":
         return await copies.subscribe(line, by);
       case "unsubscribe":
-        return await copies.unsubscribe(line.at(0), line.has("drop"), by);
+        return await copies.unsubscribe(line, by);
     }
   }
 

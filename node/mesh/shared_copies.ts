@@ -1,4 +1,5 @@
 import { Buffer } from "node:buffer";
+import { setTimeout as sleep } from "node:timers/promises";
 import { type Call, NineError, reasonOf } from "../../9p/mod.ts";
 import {
   accessTo,
@@ -26,6 +27,8 @@ import type { CopyStatus, VolumeStatus } from "./status.ts";
 
 /** Where a node has the volume `data`, without being told. */
 const DATA = "/data";
+const OPENING_MS = 5000;
+const LOOK_MS = 100;
 
 type Wanted = LocalSettings["copies"][string];
 
@@ -117,14 +120,25 @@ export class SharedCopies implements MeshPart {
     });
   }
 
-  async unsubscribe(name: string, isDropped: boolean, by: Call): Promise<void> {
-    const { id } = this.#named(name);
+  /** With `drop` the copy is deleted; with `if-kept` too, only if nothing is lost by that. EBUSY otherwise. */
+  async unsubscribe(line: ControlLine, by: Call): Promise<void> {
+    const { home, volumes } = this.#options;
+    const { id, name } = this.#named(line.at(0));
     const own = this.#mesh.settings.copies[id];
     if (own === undefined) throw new NineError("ENOENT", `This node has no copy of ${name}`);
-    this.#letGo(id);
-    if (!isDropped) return;
-    await this.#options.volumes.drop(own.name, by);
-    changeConfig(this.#options.home, (text) => unmountedIn(text, own.name));
+    if (!line.has("drop")) return this.#letGo(id);
+    const drop = async () => {
+      this.#letGo(id);
+      await volumes.drop(own.name, by);
+      changeConfig(home, (text) => unmountedIn(text, own.name));
+    };
+    // A first copy that is still on its way has nothing of its own.
+    if (!line.has("if-kept") || !volumes.volumes.names().includes(own.name)) return await drop();
+    if (
+      await volumes.volumes.hasLocalFiles(own.name) || !await (await this.#opened(id))?.ifKeptElsewhere(drop)
+    ) {
+      throw new NineError("EBUSY", `No other node is known to have all of ${name}`);
+    }
   }
 
   /** Up to which record what a member wrote in volumes counts, as far as it is here. */
@@ -165,21 +179,23 @@ export class SharedCopies implements MeshPart {
     return copy !== undefined;
   }
 
-  status(): VolumeStatus[] {
+  status(): Promise<VolumeStatus[]> {
     const { members, volumes } = this.#mesh.kept.membership;
     const nameOf = (key: Key) => members.get(key)?.name ?? key;
-    return [...volumes.values()].map(({ id, volume, name, sharer, with: others, isReadOnly, holders }) => ({
-      ...{ name, volume, sharer: nameOf(sharer), isReadOnly, holders: [...holders].map(nameOf) },
-      ...others !== undefined && { with: [...others].map(nameOf) },
-      ...this.#accessTo(id) !== undefined && { access: this.#accessTo(id) },
-      ...this.#here(id),
-    }));
+    return Promise.all(
+      [...volumes.values()].map(async ({ id, volume, name, sharer, with: others, isReadOnly, holders }) => ({
+        ...{ name, volume, sharer: nameOf(sharer), isReadOnly, holders: [...holders].map(nameOf) },
+        ...others !== undefined && { with: [...others].map(nameOf) },
+        ...this.#accessTo(id) !== undefined && { access: this.#accessTo(id) },
+        ...await this.#here(id),
+      })),
+    );
   }
 
   /** How the copies here are to those of a member, by the volume's name. */
-  copiesWith(node: string): Record<string, CopyStatus> {
+  async copiesWith(node: string): Promise<Record<string, CopyStatus>> {
     return Object.fromEntries(
-      this.status().flatMap(({ name, here }) =>
+      (await this.status()).flatMap(({ name, here }) =>
         here?.copies.filter((copy) => copy.node === node).map((copy) => [name, copy]) ?? []
       ),
     );
@@ -236,17 +252,26 @@ export class SharedCopies implements MeshPart {
     return (await volumes.store(name)).index.meta("volume") === volume;
   }
 
-  #here(id: OperationId): Pick<VolumeStatus, "here"> {
+  /** The open copy, after a short wait for one that is being opened, as when the node has just started. */
+  async #opened(id: OperationId): Promise<SharedCopy | undefined> {
+    for (let ms = 0; this.#coming.has(id) && ms < OPENING_MS; ms += LOOK_MS) await sleep(LOOK_MS);
+    return this.#open.get(id);
+  }
+
+  async #here(id: OperationId): Promise<Pick<VolumeStatus, "here">> {
     const own = this.#mesh.settings.copies[id];
     if (own === undefined) return {};
     const copy = this.#open.get(id);
     const { reason, progress } = this.#coming.get(id) ?? {};
+    const { volumes } = this.#options;
+    const hasLocalFiles = copy !== undefined && await volumes.volumes.hasLocalFiles(own.name);
     return {
       here: {
-        ...{ name: own.name, at: this.#options.volumes.placesOf(own.name), copies: copy?.status() ?? [] },
+        ...{ name: own.name, at: volumes.placesOf(own.name) },
+        ...await copy?.status() ?? { copies: [] },
+        ...hasLocalFiles && { hasLocalFiles },
         state: this.#accessTo(id) === undefined ? "alone" : copy !== undefined ? "whole" : "arriving",
         ...(reason ?? copy?.concern) !== undefined && { reason: reason ?? copy?.concern },
-        ...copy?.conflicts !== undefined && { conflicts: copy.conflicts },
         ...progress !== undefined && { bytes: progress.bytes, bytesAll: progress.bytesAll },
       },
     };

@@ -1,9 +1,17 @@
+import { Buffer } from "node:buffer";
+import { setTimeout as sleep } from "node:timers/promises";
 import { type Duplex, reasonOf } from "../../9p/mod.ts";
 import { accessTo, type Key, type Member, type Membership, type OperationId } from "../../mesh/member/mod.ts";
 import type { VolumeStore } from "../../state/volume/mod.ts";
-import { EqualCopies, isWordFinal, volumeRights } from "../copies/mod.ts";
+import { type Amount, EqualCopies, isWordFinal, type PeerState, volumeRights } from "../copies/mod.ts";
 import { Redial, type RunningMesh } from "../membership/mod.ts";
-import type { CopyStatus } from "./status.ts";
+import type { CopyStatus, VolumeStatus } from "./status.ts";
+
+/** How long changes that are on their way to another node are waited for. */
+const KEPT_MS = 5000;
+const LOOK_MS = 100;
+
+type CopyReport = Omit<NonNullable<VolumeStatus["here"]>, "name" | "at" | "state">;
 
 export interface SharedCopyOptions {
   /** The shared volume. */
@@ -72,27 +80,52 @@ export class SharedCopy {
     }
   }
 
-  /** How it is to the copies of others. */
-  status(): CopyStatus[] {
+  /** How it is, and how it is to the copies of others, who are asked for that. */
+  async status(): Promise<CopyReport> {
     const { mesh, id } = this.#options;
-    const met = new Map(this.#equal.peers().map((one) => [one.peer.key, one]));
     const holders = mesh.kept.membership.volumes.get(id)?.holders;
-    return mesh.kept.members.filter(({ key }) => key !== mesh.kept.key && holders?.has(key))
-      .map(({ key, name }) => {
-        const one = met.get(key);
-        const behind = one?.behind ?? this.#behindWhenSeen(key);
-        return {
-          ...{ node: name, state: one?.state ?? "away" },
-          ...behind !== undefined && { behind },
-          ...one?.equalMs !== undefined && { equalAt: new Date(one.equalMs).toISOString() },
-          ...one?.reason !== undefined && { reason: one.reason },
-        };
-      });
+    const others = mesh.kept.members.filter(({ key }) => key !== mesh.kept.key && holders?.has(key));
+    await this.#equal.survey();
+    const lacks = new Map<Key, Amount | undefined>();
+    const same = this.#equal.peers().flatMap(({ peer, hasSameRecords }) => hasSameRecords ? [peer.key] : []);
+    for (const { key } of others) {
+      if (!same.includes(key)) lacks.set(key, await this.#equal.unseenBy(this.#keysOf(key).map(bytesOf)));
+    }
+    if (this.#equal.isClosed) return { copies: [] };
+    // Nothing is awaited from here on, so that all is of one moment.
+    const peers = this.#equal.peers();
+    const { contents, unsent, missing, hasAll } = this.#equal.holding;
+    const copies = others.map(({ key, name }): CopyStatus => {
+      const met = peers.find(({ peer }) => peer.key === key);
+      const behind = met === undefined ? this.#behindWhenSeen(key) : undefined;
+      const lacking = !met?.hasSameRecords && lacks.get(key);
+      return {
+        node: name,
+        ...met === undefined ? { state: "away" } : connectedStatus(met),
+        ...behind !== undefined && { behind },
+        ...lacking && { lacks: lacking },
+      };
+    });
+    const connected = copies.filter(({ state }) => state !== "away");
+    return {
+      ...{ copies, contents, unsent, conflicts: this.store.index.conflicts() },
+      ...missing && { missing },
+      isEqual: connected.length > 0 && connected.every(({ state }) => state === "equal"),
+      complete: [
+        ...hasAll ? [mesh.kept.self!.name] : [],
+        ...peers.flatMap(({ peer, isComplete }) => isComplete && unsent.files === 0 ? [peer.name] : []),
+      ],
+    };
   }
 
-  /** Files that are shown under a conflict name; undefined once the volume is closed. */
-  get conflicts(): number | undefined {
-    return this.#equal.isClosed ? undefined : this.store.index.conflicts();
+  /** Calls `act` as soon as another node has all changes and contents of this copy. False, without calling it, if none has within seconds. */
+  async ifKeptElsewhere(act: () => Promise<void>): Promise<boolean> {
+    for (const untilMs = performance.now() + KEPT_MS; performance.now() < untilMs;) {
+      if (await this.#equal.ifKeptElsewhere(act)) return true;
+      // Two nodes that try at the same time do not keep each other from it for ever.
+      await sleep(LOOK_MS * (1 + Math.random()));
+    }
+    return false;
   }
 
   /** What is to be known of the copy here, as nobody has confirmed yet what it began with. */
@@ -112,12 +145,16 @@ export class SharedCopy {
 
   /** How many of the records that are here a member's copy lacked when it last said so to anybody. */
   #behindWhenSeen(member: Key): number | undefined {
-    if (this.#equal.isClosed) return undefined;
-    const keys = [...this.#options.mesh.kept.membership.volumeKeys]
-      .flatMap(([key, whose]) => whose === member ? [key] : []);
+    const keys = this.#keysOf(member);
     const seen = this.store.index.copies(Math.floor(Date.now() / 1000), Infinity)
       .filter((copy) => keys.some((key) => key.startsWith(copy.key)));
     return seen.sort((a, b) => a.seen < b.seen ? 1 : -1).at(0)?.behind;
+  }
+
+  /** The keys with which a member writes in volumes. */
+  #keysOf(member: Key): string[] {
+    return [...this.#options.mesh.kept.membership.volumeKeys]
+      .flatMap(([key, whose]) => whose === member ? [key] : []);
   }
 
   /** Tells who may change the volume, where that may be somebody else than before. */
@@ -145,4 +182,21 @@ export class SharedCopy {
       throw thrown;
     }
   }
+}
+
+function connectedStatus(
+  { state, behind, hasSameRecords, equalMs, reason, holding, isOutdated }: PeerState,
+): Omit<CopyStatus, "node"> {
+  return {
+    ...{ state, behind, hasSameRecords },
+    ...equalMs !== undefined && { equalAt: new Date(equalMs).toISOString() },
+    ...reason !== undefined && { reason },
+    ...holding && { contents: holding.contents, unsent: holding.unsent },
+    ...holding?.missing && { missing: holding.missing },
+    ...isOutdated && { isOutdated },
+  };
+}
+
+function bytesOf(hex: string): Uint8Array {
+  return Buffer.from(hex, "hex");
 }

@@ -139,6 +139,12 @@ export class Volumes {
     return (await this.#opened(name)).usage;
   }
 
+  /** Whether an open volume has local folders, whose files are on this node only. */
+  async hasLocalFiles(name: string): Promise<boolean> {
+    const open = await this.#open.get(name)?.catch(() => undefined);
+    return open?.local.annexes.isEmpty === false;
+  }
+
   /** Reads `localGlobs` again. */
   async renewLocal(name: string): Promise<void> {
     const open = await this.#open.get(name);

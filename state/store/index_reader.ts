@@ -8,6 +8,7 @@ import { type NodeHead, type NodeRow, unpackHead, unpackNode, xattrSum } from ".
 import { PastReader } from "./past_reader.ts";
 import { type Author, authorOf } from "../tree/mod.ts";
 import { countLacking, headsOf } from "./sync_state.ts";
+import { unseenFiles } from "./unseen_files.ts";
 
 /**
  * The index as it was at one moment, the last `renew`: a reader sees all of an operation or nothing of it, and that
@@ -65,6 +66,11 @@ export class IndexReader implements Disposable {
   /** The copies of the volume, and how far each is. Those that were not heard of for `retentionSec` are not waited for. */
   copies(nowSec: number, retentionSec: number): CopySeen[] {
     return copiesSeen(this.#db, nowSec, retentionSec);
+  }
+
+  /** Pages of the files that changed since the copy with these keys last had all records. */
+  unseenBy(keys: readonly Uint8Array[]): Generator<NodeHead[]> {
+    return unseenFiles(this.#db, keys);
   }
 
   /** Whose records are here, as which key each writes, and how many there are. */

@@ -1,8 +1,9 @@
 import type { Command } from "commander";
-import type { MeshStatus, VolumeStatus } from "../../../node/mod.ts";
+import type { MeshStatus } from "../../../node/mod.ts";
 import { meshStatusOf } from "../../mesh/order_mesh.ts";
+import { volumeRow } from "../../mesh/volume_row.ts";
 import { withMesh } from "../../mesh/with_mesh.ts";
-import { plural, print, printJson, table, visible } from "../../output.ts";
+import { print, printJson, table, visible } from "../../output.ts";
 import { type Where, withWhere } from "../../reach.ts";
 import { peerRow } from "./peers.ts";
 
@@ -50,42 +51,4 @@ function statusLines({ mesh, node, role, state, members, volumes, agreed }: Mesh
 function agreedText({ trouble, height, voters }: NonNullable<MeshStatus["agreed"]>): string {
   const names = voters.map(({ name, isReached }) => isReached ? name : `${name} (missing)`);
   return trouble ?? `final up to height ${height}; voters: ${names.join(", ")}`;
-}
-
-function volumeRow({ name, holders, here, access }: VolumeStatus): string[] {
-  const missing = access === undefined ? "not shared with this node" : `not here: lux9 subscribe ${name}`;
-  const copies = `${holders.length === 1 ? "1 copy" : `${holders.length} copies`}: ${holders.join(", ")}`;
-  return [name, here === undefined ? missing : hereText(here), copies].map(
-    visible,
-  );
-}
-
-function hereText(here: NonNullable<VolumeStatus["here"]>): string {
-  const { state, at, copies, reason, bytes, bytesAll, conflicts = 0 } = here;
-  if (state === "arriving") {
-    const done = bytesAll ? ` ${Math.floor((bytes ?? 0) / bytesAll * 100)} %` : "";
-    return `arriving${done}${reason === undefined ? "" : ` (${reason})`}`;
-  }
-  if (state === "alone") return `${at.join(" ")} no longer shared with this node`;
-  const apart = copies.filter(({ state }) => state !== "equal" && state !== "away");
-  const away = copies.length > 0 && copies.every(({ state }) => state === "away");
-  const how = apart.length === 0
-    ? away ? "no other copy is connected" : "equal"
-    : apart.map(apartText).join(", ");
-  const inConflict = conflicts > 0 ? `, ${plural(conflicts, "conflict")}: lux9 conflicts ls` : "";
-  return `${at.join(" ")} ${how}${inConflict}${reason === undefined ? "" : ` (${reason})`}`;
-}
-
-type CopyStatus = NonNullable<VolumeStatus["here"]>["copies"][number];
-
-/** What keeps the copy here and that of another node apart. */
-function apartText({ node, state, behind = 0, reason }: CopyStatus): string {
-  const how = behind > 0
-    ? `${node} is ${plural(behind, "record")} behind`
-    : behind < 0
-    ? `${plural(-behind, "record")} behind ${node}`
-    : state === "differs"
-    ? `differs from ${node}`
-    : `${state} with ${node}`;
-  return reason === undefined ? how : `${how} (${reason})`;
 }

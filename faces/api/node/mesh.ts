@@ -19,18 +19,31 @@ const Member = z.looseObject({
   trouble: text.optional(),
 }).openapi("Member");
 
+const Amount = z.object({ files: z.int(), bytes: z.int() }).openapi("FilesAndBytes");
+
 const Copy = z.looseObject({
   node: text,
   state: z.enum(["equal", "differs", "exchanging", "failed", "away"]),
   equalAt: text.optional(),
   behind: z.int().optional().describe("Records that it lacks; negative where this node lacks some"),
+  lacks: Amount.optional().describe("The changed files in these records"),
+  missing: Amount.optional().describe("Current files whose contents it has not got"),
   reason: text.optional(),
 }).openapi("VolumeCopy");
 
 const SharedVolume = z.looseObject({
   name: text,
   holders: z.array(text),
-  here: z.looseObject({ state: text, reason: text.optional(), copies: z.array(Copy) }).optional(),
+  here: z.looseObject({
+    state: text,
+    reason: text.optional(),
+    isEqual: z.boolean().optional().describe(
+      "This node could be destroyed without the loss of a current file",
+    ),
+    unsent: Amount.optional().describe("Writes that no other node can have yet"),
+    complete: z.array(text).optional().describe("Nodes that have the contents of all current files"),
+    copies: z.array(Copy),
+  }).optional(),
 }).openapi("SharedVolume");
 
 const Mesh = z.looseObject({

@@ -1,0 +1,78 @@
+import type { VolumeStatus } from "../../node/mod.ts";
+import { plural, visible } from "../output.ts";
+import { bytesText } from "../transfer.ts";
+
+type Here = NonNullable<VolumeStatus["here"]>;
+type Copy = Here["copies"][number];
+type Amount = NonNullable<Here["unsent"]>;
+
+/** A shared volume in `lux9 mesh status`. The word "equal" stands in it only where that is true. */
+export function volumeRow({ name, holders, here, access }: VolumeStatus): string[] {
+  const missing = access === undefined ? "not shared with this node" : `not here: lux9 subscribe ${name}`;
+  const copies = `${holders.length === 1 ? "1 copy" : `${holders.length} copies`}: ${holders.join(", ")}`;
+  return [name, here === undefined ? missing : hereText(here), copies].map(visible);
+}
+
+function hereText(here: Here): string {
+  const { state, at, copies, reason, bytes, bytesAll, conflicts = 0, isEqual, hasLocalFiles } = here;
+  const why = reason === undefined ? "" : ` (${reason})`;
+  if (state === "arriving") {
+    return `arriving${bytesAll ? ` ${Math.floor((bytes ?? 0) / bytesAll * 100)} %` : ""}${why}`;
+  }
+  if (state === "alone") return `${at.join(" ")} no longer shared with this node`;
+  const how = isEqual ? ["equal"] : shortfalls(here);
+  const notes = [
+    ...isEqual && [here, ...copies].some(({ missing }) => missing?.files) ? [completeText(here)] : [],
+    ...isEqual ? copies.filter(({ isOutdated }) => isOutdated).map(outdatedText) : [],
+    ...hasLocalFiles ? ["local folders are on this node only"] : [],
+    ...conflicts > 0 ? [`${plural(conflicts, "conflict")}: lux9 conflicts ls`] : [],
+  ];
+  return `${at.join(" ")} ${[...how, ...notes].join(", ")}${why}`;
+}
+
+/** All that keeps a copy from being equal to the others. */
+export function shortfalls(here: Here): string[] {
+  const { copies, unsent, missing, complete = [] } = here;
+  const connected = copies.filter(({ state }) => state !== "away");
+  const isKept = connected.some(({ node }) => complete.includes(node));
+  return [
+    ...copies.length === 0 ? ["no other node has a copy"] : [],
+    ...copies.length > 0 && connected.length === 0 ? ["no other copy is connected"] : [],
+    ...unsent?.files ? [`${amountText(unsent)} not sent yet`] : [],
+    ...copies.flatMap((copy) => copyShortfalls(copy, isKept)),
+    ...missing?.files && !isKept ? [`the contents of ${amountText(missing)} are not here`] : [],
+    ...here.complete === undefined ? [] : [completeText(here)],
+  ];
+}
+
+function copyShortfalls(copy: Copy, isKept: boolean): string[] {
+  const { node, state, behind = 0, lacks, unsent, missing, reason, isOutdated, hasSameRecords } = copy;
+  const lacking = lacks?.files ? ` and lacks ${amountText(lacks)}` : "";
+  if (state === "away") return lacking === "" ? [] : [`${node} is away${lacking}`];
+  const found = [
+    ...behind > 0 ? [`${node} is ${plural(behind, "record")} behind${lacking}`] : [],
+    ...behind < 0 ? [`${plural(-behind, "record")} behind ${node}`] : [],
+    ...behind === 0 && state === "differs" && !hasSameRecords ? [`differs from ${node}`] : [],
+    ...behind === 0 && (state === "exchanging" || state === "failed") ? [`${state} with ${node}`] : [],
+    ...unsent?.files ? [`${node} has not sent ${amountText(unsent)}`] : [],
+    ...missing?.files && !isKept ? [`${node} lacks the contents of ${amountText(missing)}`] : [],
+    ...isOutdated ? [outdatedText(copy)] : [],
+  ];
+  if (found.length === 0 && missing === undefined) found.push(`${node} has not confirmed its contents`);
+  if (reason !== undefined && found.length > 0) found[0] += ` (${reason})`;
+  return found;
+}
+
+function outdatedText({ node }: Copy): string {
+  return `${node} runs an older version: upgrade it`;
+}
+
+function completeText({ complete = [] }: Here): string {
+  return complete.length === 0
+    ? "no connected node has all contents"
+    : `all contents are on ${complete.join(" and ")}`;
+}
+
+function amountText({ files, bytes }: Amount): string {
+  return `${plural(files, "file")} (${bytesText(bytes)})`;
+}

@@ -1,0 +1,40 @@
+import assert from "node:assert/strict";
+import type { VolumeStatus } from "../../node/mod.ts";
+import { volumeRow } from "./volume_row.ts";
+
+type Here = NonNullable<VolumeStatus["here"]>;
+
+const SOME = { files: 2, bytes: 3_000_000 };
+const SAME = { node: "beta", state: "differs", behind: 0, hasSameRecords: true } as const;
+
+Deno.test("volumeRow: says what is missing in files and bytes, and which nodes have all contents", () => {
+  const cases: [Partial<Here>, string][] = [
+    [{ isEqual: true, copies: [{ ...SAME, state: "equal" }] }, "equal"],
+    [
+      { isEqual: true, missing: SOME, complete: ["beta"], copies: [{ ...SAME, state: "equal" }] },
+      "equal, all contents are on beta",
+    ],
+    [{}, "no other node has a copy, all contents are on alpha"],
+    [
+      { missing: SOME, complete: [] },
+      "no other node has a copy, the contents of 2 files (3.0 MB) are not here, no connected node has all contents",
+    ],
+    [
+      { copies: [{ ...SAME, missing: SOME }] },
+      "beta lacks the contents of 2 files (3.0 MB), all contents are on alpha",
+    ],
+    [
+      { unsent: SOME, copies: [{ ...SAME, missing: { files: 0, bytes: 0 } }] },
+      "2 files (3.0 MB) not sent yet, all contents are on alpha",
+    ],
+    [
+      { copies: [{ node: "beta", state: "away", lacks: SOME }] },
+      "no other copy is connected, beta is away and lacks 2 files (3.0 MB), all contents are on alpha",
+    ],
+  ];
+  for (const [more, text] of cases) {
+    const here: Here = { name: "v", at: ["/v"], state: "whole", complete: ["alpha"], copies: [], ...more };
+    const volume = { name: "v", volume: "", sharer: "alpha", isReadOnly: false, holders: ["alpha"], here };
+    assert.equal(volumeRow(volume)[1], `/v ${text}`);
+  }
+});

@@ -1,0 +1,90 @@
+import { S, Slice } from "../../../9p/mod.ts";
+import type { VolumeStore } from "../../../state/volume/mod.ts";
+import type { Amount, Holding } from "../peer_frames.ts";
+
+const FILES_AT_ONCE = 500;
+
+export const NOTHING: Amount = { files: 0, bytes: 0 };
+
+/** Finds out which contents of the current files this copy has, while clients go on. */
+export class OwnHolding {
+  readonly #store: VolumeStore;
+  #counting: Promise<void> | undefined;
+  #counted: { readonly missing: Amount; readonly renewals: number } | undefined;
+  #renewals = 0;
+  #isClosed = false;
+
+  constructor(store: VolumeStore) {
+    this.#store = store;
+  }
+
+  /** The index was renewed: files and contents may have come or gone. */
+  renewed(): void {
+    this.#renewals++;
+  }
+
+  close(): void {
+    this.#isClosed = true;
+  }
+
+  /** As far as it was counted. A count that is out of date never says that all is here. */
+  now(): Holding {
+    const { index, hasAbsent } = this.#store;
+    const missing = hasAbsent ? this.#counted?.missing : NOTHING;
+    return {
+      has: index.heads(),
+      contents: index.meta("contents") === "on-demand" ? "on-demand" : "whole",
+      unsent: this.#store.unrecorded?.() ?? NOTHING,
+      ...missing !== undefined && { missing },
+      hasAll: missing?.files === 0 && this.#isCounted,
+    };
+  }
+
+  /** Brings `now` up to date. Callers at the same time share one walk through the tree. */
+  async count(): Promise<void> {
+    if (this.#isClosed || this.#isCounted) return;
+    await (this.#counting ??= this.#walk().finally(() => this.#counting = undefined));
+  }
+
+  /** The changed files that another copy has not got; `keys` are those that it writes with. */
+  async unseenBy(keys: readonly Uint8Array[]): Promise<Amount> {
+    const { index } = this.#store;
+    const slice = new Slice();
+    const unseen = { files: 0, bytes: 0 };
+    for (const page of index.unseenBy(keys)) {
+      for (const { mode, nlink, size } of page) {
+        if (nlink === 0 || (mode & S.IFMT) === S.IFDIR) continue;
+        unseen.files++;
+        unseen.bytes += size;
+      }
+      await slice.breathe();
+      // The store closes its view of the index when its Worker exits.
+      if (this.#isClosed || this.#store.index !== index) break;
+    }
+    return unseen;
+  }
+
+  get #isCounted(): boolean {
+    return !this.#store.hasAbsent || this.#counted?.renewals === this.#renewals;
+  }
+
+  async #walk(): Promise<void> {
+    const renewals = this.#renewals;
+    const slice = new Slice();
+    const missing = { files: 0, bytes: 0 };
+    for (let after = 0;;) {
+      const rows = this.#store.index.nodesAfter(after, FILES_AT_ONCE);
+      for (const { nlink, content, size } of rows) {
+        if (nlink > 0 && content !== null && this.#store.lacks(content, 0, size)) {
+          missing.files++;
+          missing.bytes += size;
+        }
+        await slice.breathe();
+        if (this.#isClosed) return;
+      }
+      if (rows.length < FILES_AT_ONCE) break;
+      after = rows[rows.length - 1].ino;
+    }
+    this.#counted = { missing, renewals };
+  }
+}

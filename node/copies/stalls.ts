@@ -1,0 +1,82 @@
+import type { CopyPeer, Met, MetPeers } from "./met_peers.ts";
+import type { Part } from "./peer_copy.ts";
+
+const STALL_MS = 60_000;
+/** The limit doubles so often at most: a step of an exchange may be slow, and not stuck. */
+const DOUBLINGS_MAX = 4;
+/** Peers are looked at so often within the limit. */
+const LOOKS = 4;
+
+export interface StallsOptions {
+  readonly met: MetPeers;
+  readonly stallMs: number | undefined;
+  /** The records that are here. */
+  has(): string;
+  /** Called before the connection to a peer that does not answer is closed. */
+  onSilent(met: Met, reason: string): void;
+}
+
+/** Notices peers with which nothing moves, and closes their connections: the mesh makes new ones, and both sides begin afresh. */
+export class Stalls implements Disposable {
+  readonly #options: StallsOptions;
+  readonly #stallMs: number;
+  /** By the peer's key, since its last exchange that came to an end. It outlives connections. */
+  readonly #stalled = new Map<string, { readonly times: number; readonly reason: string | undefined }>();
+  #timer: ReturnType<typeof setTimeout> | undefined;
+
+  constructor(options: StallsOptions) {
+    this.#options = options;
+    this.#stallMs = options.stallMs ?? STALL_MS;
+  }
+
+  limitsFor({ key }: CopyPeer): Required<Pick<Part, "silentMs" | "patienceMs">> {
+    const ms = this.#stallMs * 2 ** Math.min(this.#stalled.get(key)?.times ?? 0, DOUBLINGS_MAX);
+    return { silentMs: ms, patienceMs: ms };
+  }
+
+  /** Why the last connection to that peer was closed here. */
+  reasonOf({ key }: CopyPeer): string | undefined {
+    return this.#stalled.get(key)?.reason;
+  }
+
+  restart({ peer: { key }, copies, reason }: Met): void {
+    this.#stalled.set(key, { times: (this.#stalled.get(key)?.times ?? 0) + 1, reason });
+    for (const copy of [...copies]) copy.close();
+  }
+
+  forget({ key }: CopyPeer): void {
+    this.#stalled.delete(key);
+  }
+
+  /** As long as a peer seems to differ and no exchange runs, it is asked from time to time: a hint may have been lost. */
+  watch(): void {
+    if (this.#timer !== undefined || this.#waiting().length === 0) return;
+    this.#timer = setTimeout(() => {
+      this.#timer = undefined;
+      for (const met of this.#waiting()) this.#ask(met);
+      this.watch();
+    }, this.#stallMs / LOOKS);
+    Deno.unrefTimer(this.#timer as unknown as number);
+  }
+
+  [Symbol.dispose](): void {
+    clearTimeout(this.#timer);
+  }
+
+  #waiting(): Met[] {
+    const own = this.#options.has();
+    return [...this.#options.met].filter(({ copies, has, isExchanging }) =>
+      copies.length > 0 && has !== own && !isExchanging
+    );
+  }
+
+  #ask(met: Met): void {
+    const copy = met.copies.at(-1)!;
+    const { questions } = copy;
+    if (questions === undefined) return copy.tell({ has: this.#options.has(), told: [], lacks: false });
+    if (questions.waitedMs < this.limitsFor(met.peer).silentMs) return void questions.ask();
+    const seconds = Math.round(questions.waitedMs / 1000);
+    this.#options.onSilent(met, `The peer did not answer for ${seconds} s: it is connected again`);
+    this.restart(met);
+  }
+}
