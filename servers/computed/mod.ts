@@ -7,3 +7,4 @@ export { type Computed, EXPLAIN_XATTR, type Look, NOTES_XATTR, type Opened, STDI
 export { type WithOutputs, withOutputs } from "./outputs.ts";
 export { outputName, recipeName } from "./recipe_name.ts";
 export { paths, type PathsOptions, pathTarget } from "./paths.ts";
+export { looksLikeRecipe, RECIPE_HEAD_BYTES } from "./recipe_text.ts";

@@ -27,7 +27,7 @@ const KNOWN_MAX = 1000;
 
 export interface ListedOutputs<N extends object> {
   /** Whether the node is a recipe whose output is there. */
-  makes(node: object): boolean;
+  makes(node: object, call: Call): Later<boolean>;
   output(recipe: object): N;
   qid(output: N): Qid;
   isUnion(dir: object): boolean;
@@ -162,7 +162,7 @@ export class OutputListing<N extends object = object> {
       const name = outputName(recipeName)!;
       if (await this.#walk(name, call)) continue;
       const recipe = await this.#walk(recipeName, call);
-      if (!recipe || !this.listed.makes(recipe)) continue;
+      if (!recipe || !await this.listed.makes(recipe, call)) continue;
       const qid = this.listed.qid(this.listed.output(recipe));
       entries.push({ name, qid, cookie: entries.length + 1, mode: S.IFREG });
     }

@@ -13,6 +13,7 @@ import {
   NineError,
   O,
   Qt,
+  READS_XATTR,
   then,
   type U64,
 } from "../../9p/mod.ts";
@@ -30,6 +31,7 @@ import {
 import { Arriving } from "./arriving.ts";
 import { OutputListing } from "./output_listing.ts";
 import { outputName, recipeName } from "./recipe_name.ts";
+import { RecipeTexts } from "./recipe_text.ts";
 import { Removed } from "./removed.ts";
 
 type Server = FileServer<object, unknown>;
@@ -71,6 +73,7 @@ export function withOutputs(inner: Server, options: OutputsOptions): WithOutputs
   const nodes = new WeakMap<object, OutputNode>();
   const removed = new Removed();
   const arriving = new Arriving();
+  const texts = new RecipeTexts(inner);
 
   function outputNode(recipe: object): OutputNode {
     let node = nodes.get(recipe);
@@ -82,7 +85,7 @@ export function withOutputs(inner: Server, options: OutputsOptions): WithOutputs
   function recipeOf(dir: object, name: string, call: Call): Later<object | undefined> {
     const wanted = recipeName(name);
     if (wanted === undefined) return undefined;
-    const found = (node: object) => isRecipe(node) ? node : undefined;
+    const found = (node: object) => mayBeRecipe(node) ? node : undefined;
     try {
       const recipe = inner.walk(dir, wanted, call);
       return recipe instanceof Promise ? recipe.then(found, () => undefined) : found(recipe);
@@ -95,7 +98,7 @@ export function withOutputs(inner: Server, options: OutputsOptions): WithOutputs
   function find(dir: object, name: string, call: Call): Later<OutputNode | undefined> {
     return then(
       recipeOf(dir, name, call),
-      (recipe) => recipe && makes(recipe) ? outputNode(recipe) : undefined,
+      (recipe) => recipe && then(makes(recipe, call), (isMade) => isMade ? outputNode(recipe) : undefined),
     );
   }
 
@@ -109,15 +112,15 @@ export function withOutputs(inner: Server, options: OutputsOptions): WithOutputs
   }
 
   /** Recipes are stored files: a control file that is called like one is none. */
-  function isRecipe(node: object): boolean {
+  function mayBeRecipe(node: object): boolean {
     const { type, version } = inner.qid(node);
     return (type & (Qt.DIR | Qt.SYMLINK)) === 0 && version !== 0;
   }
 
   /** Whether the node is a recipe whose output is there. */
-  function makes(node: object): boolean {
+  function makes(node: object, call: Call): Later<boolean> {
     const qid = inner.qid(node);
-    return isRecipe(node) && !removed.has(qid) && !arriving.has(qid.path);
+    return mayBeRecipe(node) && !removed.has(qid) && !arriving.has(qid.path) && texts.isRecipe(node, call);
   }
 
   function created(node: object, dir: object, name: string, { user }: Call): void {
@@ -294,6 +297,7 @@ export async function explained(
   if (attribute === IDENTITY_XATTR) {
     return utf8.encode(formatIdentity({ store: STORE, file: `${qidPath}`, isRelayed: true }));
   }
+  if (attribute === READS_XATTR) return utf8.encode("finite");
   if (attribute === NOTES_XATTR) return utf8.encode((await computed.notes?.(call) ?? []).join("\n"));
   if (attribute !== EXPLAIN_XATTR) {
     throw new NineError("ENODATA", `${name} is computed and has no attribute ${attribute}`);

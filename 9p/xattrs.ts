@@ -1,0 +1,58 @@
+/** Extended attributes by which a mount asks what 9P has no message for, and the limit that keeps stored ones listable. */
+import { NineError } from "./error.ts";
+import { bytesOfName } from "./name_bytes.ts";
+
+/**
+ * How a file without a version is read. `finite`: each open has fixed contents, at fixed offsets. `waiting`: a read waits for
+ * the next bytes and consumes them. It is in no list.
+ */
+export const READS_XATTR = "user.lux9.reads";
+
+/** SEEK_DATA and SEEK_HOLE of lseek(2). */
+export type Whence = "data" | "hole";
+
+/** XATTR_LIST_MAX of Linux: listxattr(2) fails for a file with more, bytes. */
+const LIST_BYTES_MAX = 64 * 1024;
+const NAME_BYTES_MAX = 255;
+const SEEK = /^user\.lux9\.seek\.(data|hole)@(\d{1,16})$/;
+const utf8 = new TextEncoder();
+
+/** The attribute whose value is the result of lseek(2), in decimal. It is in no list. */
+export function seekXattr(whence: Whence, offset: number): string {
+  return `user.lux9.seek.${whence}@${offset}`;
+}
+
+/**
+ * The value of a `seekXattr`; undefined for other names. `find` gives the first offset of that kind from `offset` on, or
+ * undefined where lseek(2) says ENXIO.
+ */
+export function answerSeek(
+  name: string,
+  find: (whence: Whence, offset: number) => number | undefined,
+): Uint8Array | undefined {
+  const [, whence, offset] = SEEK.exec(name) ?? [];
+  if (whence === undefined) return undefined;
+  // Not an error: each copy of a sparse file ends so, and errors are logged.
+  return utf8.encode(`${find(whence as Whence, Number(offset)) ?? "none"}`);
+}
+
+/** Throws where Linux could not list or read a file's attributes with one more of that name, and so could not copy the file. */
+export function checkListable(names: Iterable<string>, added: string): void {
+  const { length } = bytesOfName(added);
+  if (length > NAME_BYTES_MAX) {
+    throw new NineError(
+      "ERANGE",
+      `An attribute with a name of ${length} bytes; the limit is ${NAME_BYTES_MAX}`,
+    );
+  }
+  let bytes = utf8.encode(added).length + 1;
+  for (const name of names) {
+    if (name === added) return;
+    bytes += utf8.encode(name).length + 1;
+  }
+  if (bytes <= LIST_BYTES_MAX) return;
+  throw new NineError(
+    "ENOSPC",
+    `The names of the file's attributes would take ${bytes} bytes, and Linux lists ${LIST_BYTES_MAX}: remove some`,
+  );
+}
