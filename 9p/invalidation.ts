@@ -21,6 +21,10 @@ export interface Invalidation {
   /** `name` in this directory, and the file that had the name. Beside `file`, they only say where that is. */
   readonly dir?: U64;
   readonly name?: string;
+  /** The name was made, or a file was moved there. A cache needs no more than the name; inotify does. */
+  readonly isNew?: boolean;
+  /** The file that had the name was moved away, not removed. */
+  readonly isMoved?: boolean;
 }
 
 /** Hears of changes that do not go through a file server, until its signal aborts. */
@@ -37,9 +41,9 @@ export type Watch<Node = object> = (dir: Node, watcher: Watcher) => Later<number
 
 /** A line that names nothing, as the one for dropped lines, stands for everything. Throws for what is no JSON object. */
 export function parseInvalidation(line: string): Invalidation {
-  const { file, dir, name } = JSON.parse(line);
+  const { file, dir, name, isNew, isMoved } = JSON.parse(line);
   const place = typeof dir === "number" && typeof name === "string" && !name.includes("/")
-    ? { dir, name }
+    ? { dir, name, ...isNew === true && { isNew }, ...isMoved === true && { isMoved } }
     : {};
   return typeof file === "number" ? { file, ...place } : place;
 }
@@ -56,4 +60,6 @@ export interface CachingCall extends Call {
 export interface MountedServer<Node = object, Handle = unknown> extends FileServer<Node, Handle> {
   /** unlinkat(2) of the name that led to `node`, whichever file has it by now. Nodes can do it, diod cannot. */
   unlink(node: Node, call: CachingCall): Promise<void>;
+  /** Somebody else has moved the directory `former`, and a walk has found it as `node`: the nodes below it follow. */
+  moved?(former: Node, node: Node): void;
 }

@@ -1,4 +1,11 @@
-import { type Call, type FileServer, NineError, type User, type Watch } from "../9p/mod.ts";
+import {
+  type Call,
+  type FileServer,
+  type Invalidation,
+  NineError,
+  type User,
+  type Watch,
+} from "../9p/mod.ts";
 import type { Action, Policy } from "../policies/mod.ts";
 import type { Aliases, Origin } from "./aliases.ts";
 import { audited } from "./audited.ts";
@@ -206,8 +213,12 @@ export class Namespace {
       if (!this.events.isWatched) return;
       const { path, from, user } = change;
       const [to, before] = [await above(path), from === undefined ? undefined : await above(from)];
-      this.#invalidate(to, path);
-      if (from !== undefined) this.#invalidate(before, from);
+      this.#invalidate(
+        to,
+        path,
+        change.event === "create" || change.event === "rename" ? { isNew: true } : {},
+      );
+      if (from !== undefined) this.#invalidate(before, from, { isMoved: true });
       const sees = (dir: Node | undefined, reader: User) =>
         dir !== undefined && this.#sight.lists(dir, reader);
       this.events.tell(change, (reader) => {
@@ -220,10 +231,9 @@ export class Namespace {
     }
   }
 
-  #invalidate(dir: Node | undefined, path: string): void {
-    if (dir) {
-      this.events.invalidate({ dir: this.server.qid(dir).path, name: path.slice(path.lastIndexOf("/") + 1) });
-    }
+  #invalidate(dir: Node | undefined, path: string, how: Invalidation): void {
+    const name = path.slice(path.lastIndexOf("/") + 1);
+    if (dir) this.events.invalidate({ dir: this.server.qid(dir).path, name, ...how });
   }
 
   #letGo(gone: readonly Mount[]): void {

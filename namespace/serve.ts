@@ -4,6 +4,7 @@ import {
   type Created,
   type FileServer,
   IDENTITY_XATTR,
+  type Invalidation,
   type Later,
   NineError,
   O,
@@ -80,12 +81,12 @@ export function serve(tree: Tree, guard: Guard, sight: Sight, events: Events): F
   }
 
   /** Tells caches of a change of a file or, where a name is given, of that name in a member. */
-  function invalidate(node: Node, name: string | undefined, call: Call): void {
+  function invalidate(node: Node, name: string | undefined, call: Call, how?: Invalidation): void {
     if (!events.isCached) return;
     const { path, type } = qid(node);
     // The client has a directory that it changed through a bind a second time, at its own place.
     const origin = type & Qt.DIR && tree.backing(node, undefined)?.mount.bound ? undefined : call.session;
-    if (name !== undefined) return events.invalidate({ dir: path, name }, origin);
+    if (name !== undefined) return events.invalidate({ dir: path, name, ...how }, origin);
     events.invalidate({ file: path, dir: qid(tree.holder(node)).path, name: tree.name(node) }, origin);
   }
 
@@ -104,7 +105,7 @@ export function serve(tree: Tree, guard: Guard, sight: Sight, events: Events): F
   /** `node` is the file or, where a name is given, the member that the name is in. */
   function tell(event: ChangeEvent["event"], node: Node, name: string | undefined, call: Call): void {
     if (!events.isWatched) return;
-    if (event !== "write") invalidate(node, name, call);
+    if (event !== "write") invalidate(node, name, call, event === "create" ? { isNew: true } : undefined);
     const change = { event, path: tree.path(node, name), user: call.user.name };
     const dir = name === undefined ? tree.holder(node) : node;
     if (event === "setattr") sight.forget();
@@ -114,8 +115,8 @@ export function serve(tree: Tree, guard: Guard, sight: Sight, events: Events): F
   /** To who sees one of the two directories only, a name has come or gone. */
   function tellRename(from: { dir: Node; path: string }, dir: Node, name: string, call: Call): void {
     const { user } = call;
-    invalidate(from.dir, from.path.slice(from.path.lastIndexOf("/") + 1), call);
-    invalidate(dir, name, call);
+    invalidate(from.dir, from.path.slice(from.path.lastIndexOf("/") + 1), call, { isMoved: true });
+    invalidate(dir, name, call, { isNew: true });
     const path = tree.path(dir, name);
     const change: ChangeEvent = { event: "rename", path, user: user.name, from: from.path };
     sight.forget();
@@ -417,11 +418,11 @@ export function serve(tree: Tree, guard: Guard, sight: Sight, events: Events): F
         : name === WATCHED_XATTR
         ? watched(node, call)
         : then(guard.xattr(node, name, Want.READ, call), () => {
-          const { mount, inner } = tree.file(node, undefined);
-          if (!mount.server.getxattr) {
+          const backing = tree.backing(node, undefined);
+          if (!backing?.mount.server.getxattr) {
             throw new NineError("EOPNOTSUPP", "The file server does not support extended attributes");
           }
-          return mount.server.getxattr(inner, name, call);
+          return backing.mount.server.getxattr(backing.inner, name, call);
         }),
     listxattr: (node, call) => {
       guard.checkRules(node, "read", call);

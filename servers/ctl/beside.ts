@@ -7,13 +7,14 @@ import {
   NineError,
   pathOfText,
   plainAttr,
+  plainStatfs,
   Qt,
   SplicedListing,
   then,
   type U64,
 } from "../../9p/mod.ts";
 import type { CtlOptions } from "./ctl.ts";
-import { type CtlFile, type CtlHandle, ctlMode, openCtl, readCtl, writeCtl } from "./ctl_file.ts";
+import { type CtlFile, type CtlHandle, ctlMode, ctlXattr, openCtl, readCtl, writeCtl } from "./ctl_file.ts";
 
 type Server = FileServer<object, unknown>;
 
@@ -129,7 +130,7 @@ export function besides(
     write: (node, handle, offset, data, call) =>
       node instanceof Beside
         ? writeCtl(node.file, node.name, data, call)
-        : inner.write!(node, handle, offset, data, call),
+        : (inner.write ?? refused)(node, handle, offset, data, call),
     list: (dir, handle, cookie, max, withAttr, call) =>
       list(dir, handle as Listing, cookie, max, withAttr, call),
     locks: (node, handle) => node instanceof Beside ? undefined : inner.locks?.(node, passed(handle)),
@@ -144,15 +145,16 @@ export function besides(
     link: (node, dir, name, call) =>
       node instanceof Beside ? fixed(node) : (inner.link ?? refused)(node, dir, name, call),
     readlink(node, call) {
-      if (node instanceof Beside) throw new NineError("EINVAL", `${node.name} is not a symbolic link`);
-      return inner.readlink!(node, call);
+      if (node instanceof Beside || !inner.readlink) throw new NineError("EINVAL", "Not a symbolic link");
+      return inner.readlink(node, call);
     },
-    statfs: (node, call) => inner.statfs!(node instanceof Beside ? node.dir : node, call),
+    statfs: (node, call) => inner.statfs?.(node instanceof Beside ? node.dir : node, call) ?? plainStatfs(),
     getxattr(node, name, call) {
-      if (node instanceof Beside) throw new NineError("ENODATA", `${node.name} has no attribute ${name}`);
-      return inner.getxattr!(node, name, call);
+      const value = node instanceof Beside ? ctlXattr(node.file, name) : inner.getxattr?.(node, name, call);
+      if (!value) throw new NineError("ENODATA", `No attribute ${JSON.stringify(name)}`);
+      return value;
     },
-    listxattr: (node, call) => node instanceof Beside ? [] : inner.listxattr!(node, call),
+    listxattr: (node, call) => node instanceof Beside ? [] : inner.listxattr?.(node, call) ?? [],
     setxattr: (node, name, value, flags, call) =>
       node instanceof Beside ? fixed(node) : (inner.setxattr ?? refused)(node, name, value, flags, call),
   };

@@ -1,5 +1,5 @@
 import { type Attr, type FileServer, NineError, plainAttr, type Principal, Qt, S } from "../../9p/mod.ts";
-import { type CtlFile, type CtlHandle, ctlMode, openCtl, readCtl, writeCtl } from "./ctl_file.ts";
+import { type CtlFile, type CtlHandle, ctlMode, ctlXattr, openCtl, readCtl, writeCtl } from "./ctl_file.ts";
 
 /** Names to files and folders; a function is a folder that has other files as time goes by. */
 export interface CtlTree {
@@ -84,6 +84,11 @@ export function ctl(tree: CtlTree, options: CtlOptions): FileServer<object, CtlH
     close: (_node, handle) => handle?.stream?.close(),
     read: (_node, handle, offset, into, call) => readCtl(handle!, offset, into, call),
     write: ({ file, name }, _handle, _offset, data, call) => writeCtl(file!, name, data, call),
+    getxattr({ file }, name) {
+      const value = file && ctlXattr(file, name);
+      if (!value) throw new NineError("EOPNOTSUPP", "Control files have no extended attributes");
+      return value;
+    },
     list(dir, _handle, cookie, max) {
       const from = Number(cookie);
       const listed = childrenOf(dir).filter(({ file }) => file?.isListed !== false);

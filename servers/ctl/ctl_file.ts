@@ -1,4 +1,4 @@
-import { type Call, type Later, NineError, O, S, then } from "../../9p/mod.ts";
+import { type Call, type Later, NineError, O, READS_XATTR, S, then } from "../../9p/mod.ts";
 
 /** What a control file does. Leave out what it does not do: its permission bits follow from that. */
 export interface CtlFile {
@@ -39,6 +39,11 @@ export function ctlMode(file: CtlFile): number {
   const reads = file.text || file.stream ? 0o444 : 0;
   const writes = file.command ? 0o200 : 0;
   return S.IFREG | (file.mode ?? reads | writes);
+}
+
+/** The one attribute of control files; undefined for other names. */
+export function ctlXattr(file: CtlFile, name: string): Uint8Array | undefined {
+  return name === READS_XATTR ? utf8.encode(file.stream ? "waiting" : "finite") : undefined;
 }
 
 export function openCtl(file: CtlFile, name: string, flags: number, call: Call): Later<CtlHandle> {

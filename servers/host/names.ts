@@ -1,4 +1,4 @@
-import { Errno, NineError, pathOfBytes, S } from "../../9p/mod.ts";
+import { Errno, errnoOf, NineError, pathOfBytes, S } from "../../9p/mod.ts";
 import { mayCloseApart } from "./last_close.ts";
 import { AT, OPEN, PATH_MAX, RENAME_NOREPLACE, SYS } from "./libc/constants.ts";
 import { component, EMPTY } from "./libc/cstring.ts";
@@ -9,7 +9,7 @@ import type { Tree } from "./tree.ts";
 
 /**
  * The child of that name. A name that has another file than it had is another place; whoever holds the one before gets
- * ESTALE, never the other file's bytes.
+ * ESTALE, never the other file's bytes. A directory that another program has moved here keeps its place, and all below it.
  */
 export function walk(tree: Tree, dir: Place, name: string): Place {
   const dirfd = tree.directory(dir);
@@ -31,7 +31,22 @@ export function walk(tree: Tree, dir: Place, name: string): Place {
     tree.descriptors.release(known);
     tree.places.detach(known);
   }
-  return tree.places.add(dir, name, tree.inodes.intern(dirfd, child));
+  const inode = tree.inodes.intern(dirfd, child);
+  const former = inode.isDir ? tree.places.ofDirectory(inode) : undefined;
+  if (former === undefined || !wasMoved(tree, former, dir)) return tree.places.add(dir, name, inode);
+  tree.places.move(former, dir, name);
+  return former;
+}
+
+/** Whether a directory that was found in `dir` has left its place. With a bind mount it is at both. */
+function wasMoved(tree: Tree, place: Place, dir: Place): boolean {
+  for (let above = dir; !above.isRoot; above = above.parent) if (above === place) return false;
+  try {
+    tree.lookByName(place);
+    return false;
+  } catch (thrown) {
+    return errnoOf(thrown) === Errno.ESTALE;
+  }
 }
 
 /**

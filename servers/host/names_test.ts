@@ -174,3 +174,15 @@ Deno.test("R39 a file that a rename replaced goes on for those who hold it", () 
   assert.equal(Deno.readTextFileSync(f.at("unknown")), "new");
   fails("EISDIR", () => f.server.rename(source, f.root, f.server.name(f.mkdir(f.root, "d")), false, owner));
 });
+
+Deno.test("a directory that another program has moved keeps its place once it is found, and so does all below it", () => {
+  using f = new Fixture();
+  Deno.mkdirSync(f.at("old/below"), { recursive: true });
+  Deno.mkdirSync(f.at("other"));
+  const below = f.walk("old/below");
+  Deno.renameSync(f.at("old"), f.at("other/new"));
+  Deno.mkdirSync(f.at("old"));
+  assert.notEqual(f.walk("old"), below.parent);
+  assert.equal(f.walk("other/new/below"), below);
+  assert.equal(below.path, "/other/new/below");
+});

@@ -64,6 +64,7 @@ export class Places {
   readonly #release: (place: Place) => void;
   /** Neither held nor with places below, the longest unused first. */
   readonly #idle = new Set<Place>();
+  readonly #directories = new Map<Inode, Place>();
 
   /** `release` gives up what a place keeps of the system when it leaves the table for good. */
   constructor(inodes: Inodes, idleMax: number, release: (place: Place) => void) {
@@ -93,6 +94,11 @@ export class Places {
     this.#enter(place);
     this.#trim();
     return place;
+  }
+
+  /** The place at which a directory was found last. */
+  ofDirectory(inode: Inode): Place | undefined {
+    return this.#directories.get(inode);
   }
 
   /** The place was walked to again. */
@@ -141,6 +147,7 @@ export class Places {
   #count(place: Place): void {
     if (place.counted) return;
     place.counted = true;
+    if (place.inode.isDir && !place.isRoot) this.#directories.set(place.inode, place);
     this.#inodes.use(place.inode);
   }
 
@@ -180,6 +187,7 @@ export class Places {
     this.#release(place);
     if (!place.counted) return;
     place.counted = false;
+    if (this.#directories.get(place.inode) === place) this.#directories.delete(place.inode);
     this.#inodes.unuse(place.inode);
   }
 }

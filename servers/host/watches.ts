@@ -139,7 +139,10 @@ export class Watches {
   async #invalidationOf({ place, inode, name, mask }: Change): Promise<Invalidation> {
     const dir = inode.path;
     if (name === "") return { file: dir };
-    if (mask & OF_NAMES) return { dir, name };
+    if (mask & OF_NAMES) {
+      const [isNew, isMoved] = [(mask & (IN.CREATE | IN.MOVED_TO)) !== 0, (mask & IN.MOVED_FROM) !== 0];
+      return { dir, name, ...isNew && { isNew }, ...isMoved && { isMoved } };
+    }
     try {
       const file = (await this.walk(place, name)).inode.path;
       // A close ends what was stored to a mapping, if anything was: it is no change that programs should hear of.

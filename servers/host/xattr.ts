@@ -1,6 +1,8 @@
 import {
+  answerSeek,
   bytesOfName,
   type Call,
+  checkListable,
   Errno,
   formatIdentity,
   IDENTITY_XATTR,
@@ -9,6 +11,8 @@ import {
   machineIdentity,
   nameOfBytes,
   NineError,
+  O,
+  type Whence,
 } from "../../9p/mod.ts";
 import { FLAGS_XATTR } from "./flags.ts";
 import { XATTR_LIST_MAX, XATTR_SIZE_MAX } from "./libc/constants.ts";
@@ -18,6 +22,8 @@ import { stat } from "./libc/statx.ts";
 import type { Place } from "./place.ts";
 import type { Tree } from "./tree.ts";
 
+const SEEK_DATA = 3;
+const SEEK_HOLE = 4;
 const TRUSTED = "trusted.";
 /** What the server says itself, or keeps for itself. */
 const OWN = [FLAGS_XATTR, IDENTITY_XATTR];
@@ -25,7 +31,19 @@ const buffer = new Uint8Array(new ArrayBuffer(Math.max(XATTR_SIZE_MAX, XATTR_LIS
 
 /** The value of an extended attribute, at most 64 KiB. */
 export function getxattr(tree: Tree, place: Place, name: string, call: Call): Later<Uint8Array> {
-  return name === IDENTITY_XATTR ? identity(tree, place, call) : stored(tree, place, name, call);
+  if (name === IDENTITY_XATTR) return identity(tree, place, call);
+  const sought = place.inode.isRegular &&
+    answerSeek(name, (whence, offset) => seek(tree, place, whence, offset));
+  return sought || stored(tree, place, name, call);
+}
+
+function seek(tree: Tree, place: Place, whence: Whence, offset: number): number | undefined {
+  const { fd } = tree.borrow(place, undefined, O.RDONLY);
+  const found = Number(c.lseek(fd, BigInt(offset), whence === "data" ? SEEK_DATA : SEEK_HOLE));
+  const number = errno();
+  c.close(fd);
+  if (found >= 0) return found;
+  if (number !== Errno.ENXIO) throw failure(number, `Look for holes in ${tree.pathOf(place)}`);
 }
 
 /** Who keeps the file knows best which one it is: another node, whose tree is mounted in this folder. */
@@ -96,6 +114,8 @@ export function setxattr(
   if (value !== null && value.length > XATTR_SIZE_MAX) {
     throw new NineError("E2BIG", `${what}: ${value.length} bytes; at most ${XATTR_SIZE_MAX}`);
   }
+  // XFS and tmpfs take more names than they can list.
+  if (value !== null) checkListable(listxattr(tree, place, call), name);
   const path = procfd(tree.descriptors.of(place));
   const result = value === null
     ? c.removexattr(path, attribute(name))

@@ -9,6 +9,7 @@ import {
   plainAttr,
   type Principal,
   Qt,
+  READS_XATTR,
   S,
   type User,
 } from "../../9p/mod.ts";
@@ -201,6 +202,12 @@ export function log(options: LogOptions): Log {
       if (next instanceof Promise) return next;
       into.set(next);
       return next.byteLength;
+    },
+    getxattr(node, name) {
+      if (node === ROOT || name !== READS_XATTR) {
+        throw new NineError("EOPNOTSUPP", "The log has no extended attributes");
+      }
+      return new TextEncoder().encode(node.blocks ? "waiting" : "finite");
     },
     list(_dir, _handle, cookie) {
       return listed.slice(Number(cookie)).map((node, i) => ({

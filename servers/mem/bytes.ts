@@ -1,4 +1,4 @@
-import type { Lent } from "../../9p/mod.ts";
+import type { Lent, Whence } from "../../9p/mod.ts";
 import type { Space } from "./space.ts";
 
 const PAGE_BYTES = 64 * 1024;
@@ -31,6 +31,23 @@ export class Bytes {
       done += part;
     }
     return count;
+  }
+
+  /** lseek(2); undefined for ENXIO. A page that was never written is a hole. */
+  seek(whence: Whence, offset: number): number | undefined {
+    if (offset >= this.size) return undefined;
+    const first = Math.floor(offset / PAGE_BYTES);
+    let page = first;
+    if (whence === "hole") { while (this.#pages.has(page)) page++; }
+    else if (!this.#pages.has(page)) {
+      page = this.#pages.keys().reduce((next, one) => one > first ? Math.min(next, one) : next, Infinity);
+    }
+    return page === Infinity ? undefined : Math.min(Math.max(offset, page * PAGE_BYTES), this.size);
+  }
+
+  /** The bytes of the file that are in no hole, about. */
+  get dataBytes(): number {
+    return Math.min(this.size, this.#pages.size * PAGE_BYTES);
   }
 
   /** As many bytes from `offset` on, where they are; undefined at the end and where there are holes. */

@@ -85,7 +85,7 @@ export class Inode {
       rdev: this.rdev,
       size,
       blksize: 4096,
-      blocks: Math.ceil(size / 512),
+      blocks: Math.ceil((this.bytes?.dataBytes ?? size) / 512),
       atimeSec: this.atime.sec,
       atimeNsec: this.atime.nsec,
       mtimeSec: this.mtime.sec,

@@ -1,5 +1,7 @@
 import {
+  answerSeek,
   type Change,
+  checkListable,
   type Created,
   type Creation,
   type FileServer,
@@ -268,8 +270,9 @@ export function mem(options: MemOptions = {}): FileServer<Place, Handle> {
       return { ...plainStatfs(), blocks, bfree: free, bavail: free, files: lastPath, ffree: 2 ** 32 };
     },
 
-    getxattr({ inode }, name) {
-      const value = inode.xattrs.get(name);
+    getxattr({ inode: { bytes, xattrs } }, name) {
+      const value = (bytes && answerSeek(name, (whence, offset) => bytes.seek(whence, offset))) ??
+        xattrs.get(name);
       if (!value) throw new NineError("ENODATA", `No attribute ${JSON.stringify(name)}`);
       return value;
     },
@@ -292,6 +295,7 @@ export function mem(options: MemOptions = {}): FileServer<Place, Handle> {
         inode.xattrs.delete(name);
         inode.take(-bytesBefore);
       } else {
+        checkListable(inode.xattrs.keys(), name);
         let held = name.length + value.byteLength;
         for (const [other, bytes] of inode.xattrs) {
           if (other !== name) held += other.length + bytes.byteLength;

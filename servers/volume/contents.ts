@@ -1,4 +1,4 @@
-import type { Lent } from "../../9p/mod.ts";
+import type { Lent, Whence } from "../../9p/mod.ts";
 import { Extents, type ExtentSource } from "../../state/operation/mod.ts";
 import type { Logged, StoredContent, VolumeStore } from "./store.ts";
 
@@ -106,6 +106,25 @@ export class Contents {
     if (this.#base !== undefined && this.#changes.length === 0) return this.#base.read(offset, into);
     if (this.#content === undefined) this.#reload(store);
     return this.#extents.read(this.#source(store), offset, into);
+  }
+
+  /** lseek(2); undefined for ENXIO. */
+  seek(store: VolumeStore, whence: Whence, offset: number): number | undefined {
+    const content = this.settledContent(store);
+    const { size, baseEnd, written } = this.#extents;
+    if (offset >= size) return undefined;
+    const inBase = (at: number): number => {
+      if (content === null || at >= baseEnd) return whence === "hole" ? at : size;
+      const found = (this.#base ??= store.openContent(content)).seek(whence, at);
+      return found < baseEnd ? found : whence === "hole" ? baseEnd : size;
+    };
+    let at = inBase(offset);
+    if (whence === "data") {
+      at = Math.min(at, Math.max(offset, written.find(({ end }) => end > offset)?.start ?? size));
+      return at < size ? at : undefined;
+    }
+    for (const { start, end } of written) if (start <= at && at < end) at = inBase(end);
+    return at;
   }
 
   /** The version that changes come on top of; null where there is none. */

@@ -15,6 +15,8 @@ export interface Logged {
 export interface StoredContent {
   /** Fills `into` and returns how many bytes there were. */
   read(offset: number, into: Uint8Array): number;
+  /** The first offset from this one on that is in data, or in a hole; the size where there is none. */
+  seek(whence: "data" | "hole", offset: number): number;
   /** Where bytes of it lie in memory until the turn ends: address, length, address, length, … */
   spans(offset: number, count: number): number[] | undefined;
 }

@@ -1,4 +1,4 @@
-import { type Call, type Later, NineError } from "../../9p/mod.ts";
+import { answerSeek, type Call, checkListable, type Later, NineError } from "../../9p/mod.ts";
 import { historyAsked, historyBelow, historyOf } from "./history.ts";
 import type { Inode } from "./inode.ts";
 import { MOMENTS_XATTR, momentsOf } from "./moments.ts";
@@ -24,7 +24,10 @@ export function getxattr(tree: Tree, place: Place, name: string, call: Call): La
     if (path === undefined) return historyOf(tree, place, before, call);
     return historyBelow(tree, place, path, before, call);
   }
-  const value = isShown(name, call) ? find(tree, place.inode, name) : undefined;
+  const { contents } = place.inode;
+  const value =
+    (contents && answerSeek(name, (whence, offset) => contents.seek(tree.store, whence, offset))) ??
+      (isShown(name, call) ? find(tree, place.inode, name) : undefined);
   if (!value) throw new NineError("ENODATA", `No attribute ${JSON.stringify(name)}`);
   return value;
 }
@@ -106,8 +109,10 @@ function checkRoom(tree: Tree, inode: Inode, name: string, value: Uint8Array): v
       `An attribute of ${value.byteLength} bytes; the limit is ${VALUE_BYTES_MAX}`,
     );
   }
+  const names = namesOf(tree, inode);
+  checkListable(names, name);
   let held = name.length + value.byteLength;
-  for (const other of namesOf(tree, inode)) {
+  for (const other of names) {
     if (other !== name) held += other.length + (find(tree, inode, other)?.byteLength ?? 0);
   }
   if (held > XATTRS_BYTES_MAX) {

@@ -333,6 +333,34 @@ export class Content {
     return true;
   }
 
+  /** The first offset from this one on that is in a chunk, or in a hole; the size where there is none. Only lists are read. */
+  seek(whence: "data" | "hole", offset: number): number {
+    const { size, depth, id } = this.descriptor;
+    return this.#seek(whence === "hole", offset, size, depth, id) ?? size;
+  }
+
+  #seek(
+    wantsHole: boolean,
+    offset: number,
+    length: number,
+    depth: number,
+    id: Uint8Array | undefined,
+  ): number | undefined {
+    if (depth === 0 || id === undefined) return wantsHole === (id === undefined) ? offset : undefined;
+    const { list } = this.#reader.list(id, length);
+    for (let i = list.at(offset); i < list.count; i++) {
+      const start = list.start(i);
+      const found = this.#seek(
+        wantsHole,
+        Math.max(0, offset - start),
+        list.ends[i] - start,
+        depth - 1,
+        list.id(i),
+      );
+      if (found !== undefined) return start + found;
+    }
+  }
+
   /** Each chunk and hole in order. The id is a view that goes with the next one. */
   *entries(): Generator<{ length: number; id: Uint8Array | undefined }> {
     const { size, depth, id } = this.descriptor;
