@@ -342,9 +342,9 @@ export function serve(tree: Tree, guard: Guard, sight: Sight, events: Events): F
       );
     },
 
-    locks: (node, handle) => {
+    locks: (node, handle, isLocked) => {
       const backing = tree.backing(node, handle);
-      return backing?.mount.server.locks?.(backing.inner, part(handle));
+      return backing?.mount.server.locks?.(backing.inner, part(handle), isLocked);
     },
 
     fsync: (node, handle, dataOnly, call) => {

@@ -243,7 +243,8 @@ export function withOutputs(inner: Server, options: OutputsOptions): WithOutputs
       node instanceof OutputNode ? undefined : inner.lend?.(node, handle, offset, length, call),
     list: (_dir, handle, cookie, max, withAttr, call): Later<Entry[]> =>
       (handle as OutputListing).list(cookie, max, withAttr, call),
-    locks: (node, handle) => node instanceof OutputNode ? undefined : inner.locks?.(node, passed(handle)),
+    locks: (node, handle, isLocked) =>
+      node instanceof OutputNode ? undefined : inner.locks?.(node, passed(handle), isLocked),
     fsync: (node, handle, dataOnly, call) =>
       node instanceof OutputNode ? undefined : inner.fsync?.(node, passed(handle), dataOnly, call),
     removable: (node, call) => inner.removable?.(node instanceof OutputNode ? node.recipe : node, call),

@@ -133,7 +133,8 @@ export function besides(
         : (inner.write ?? refused)(node, handle, offset, data, call),
     list: (dir, handle, cookie, max, withAttr, call) =>
       list(dir, handle as Listing, cookie, max, withAttr, call),
-    locks: (node, handle) => node instanceof Beside ? undefined : inner.locks?.(node, passed(handle)),
+    locks: (node, handle, isLocked) =>
+      node instanceof Beside ? undefined : inner.locks?.(node, passed(handle), isLocked),
     fsync: (node, handle, dataOnly, call) =>
       node instanceof Beside ? undefined : inner.fsync?.(node, passed(handle), dataOnly, call),
     remove(node, call) {
