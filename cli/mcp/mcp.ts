@@ -45,7 +45,7 @@ Examples:
     .option("--json", "as JSON")
     .action(list);
   add("undo", "take back a session's changes, and name the files that others changed since", "last")
-    .argument("<session>", "an id, or last for the newest session that changed something")
+    .argument("<session>", "an id, or last for the session that made the latest change, which may be an undo")
     .option("--json", "as JSON")
     .action(takeBack);
   add("forget", "delete a session's record and undo data; its changes stay", "3f9c01b2d4e6")
@@ -99,12 +99,13 @@ async function takeBack(id: string, options: Options): Promise<void> {
   const session = sessionOf(journal, id);
   // With the session's own rights, a link that was put in the way cannot lead the undo elsewhere.
   await using connection = new Connection(homeOf(options.home), session);
-  const { undone, kept } = await undo({ session, journal, files: await connection.files() });
-  if (options.json) printJson({ undone, kept });
+  const { undone, kept, session: own } = await undo({ session, journal, files: await connection.files() });
+  if (options.json) printJson({ undone, kept, session: own });
   else if (undone.length + kept.length === 0) print("Nothing is left to undo");
   else {
     printLines(undone.map((path) => `undone  ${visible(path)}`));
     printLines(kept.map(({ path, reason }) => `kept    ${visible(`${path}: ${reason}`)}`));
+    if (own) note(`To take this undo back: lux9 mcp undo ${own}`);
   }
   if (kept.length > 0) throw new Exit("failed", `${plural(kept.length, "path")} could not be undone`);
 }
@@ -116,9 +117,7 @@ function journalOf(options: Options): Journal {
 }
 
 function sessionOf(journal: Journal, id: string): Session {
-  const session = id === "last"
-    ? journal.sessions().findLast(({ id }) => journal.changes(id).length > 0)
-    : journal.find(id);
+  const session = id === "last" ? journal.lastWriter() : journal.find(id);
   if (session) return session;
   throw new NineError("ENOENT", `There is no session ${id}: lux9 mcp sessions lists them`);
 }

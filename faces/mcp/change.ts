@@ -86,7 +86,8 @@ async function changeable(files: Files, path: string): Promise<Found> {
   throw new NineError("EPERM", `${path} ${reason}`);
 }
 
-async function journaled<T>(
+/** Makes a change that leaves `after` at the path, and keeps what takes it back. */
+export async function journaled<T>(
   { session, files, journal }: Agent,
   found: Found,
   after: State,

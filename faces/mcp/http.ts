@@ -8,10 +8,12 @@ import {
   Code,
   failure,
   HANDSHAKE_REVISIONS,
+  lackingMeta,
   type Message,
   MESSAGE_BYTES_MAX,
   parseMessage,
   revisionOf,
+  STATELESS_REVISION,
 } from "./protocol.ts";
 
 /** Revision 2026-07-28 has no sessions. The requests of one token and client count as one, until such a pause. */
@@ -33,6 +35,10 @@ async function post(request: Request, caller: Caller, journal: Journal, version:
   const message = parseMessage(await readBody(request, MESSAGE_BYTES_MAX));
   if (!("method" in message)) return Response.json(message, { status: 400 });
   if (message.id === undefined) return new Response(null, { status: 202 });
+  const isNewest = request.headers.get("MCP-Protocol-Version") === STATELESS_REVISION &&
+    message.method !== "initialize";
+  const malformed = isNewest && lackingMeta(message);
+  if (malformed) return Response.json(malformed, { status: 400 });
   const header = mismatchedHeader(request.headers, message);
   if (header) {
     return Response.json(
@@ -74,5 +80,17 @@ function mismatchedHeader(headers: Headers, message: Message): string | undefine
   }
   if (said !== revision) return "MCP-Protocol-Version";
   if (headers.get("Mcp-Method") !== message.method) return "Mcp-Method";
-  if (message.method === "tools/call" && headers.get("Mcp-Name") !== message.params.name) return "Mcp-Name";
+  if (message.method === "tools/call" && decoded(headers.get("Mcp-Name")) !== message.params.name) {
+    return "Mcp-Name";
+  }
+}
+
+/** A value may be sent as `=?base64?…?=`. Null if that is not base64. */
+function decoded(value: string | null): string | null {
+  const [, base64] = /^=\?base64\?(.*)\?=$/.exec(value ?? "") ?? [];
+  try {
+    return base64 === undefined ? value : new TextDecoder().decode(Uint8Array.fromBase64(base64));
+  } catch {
+    return null;
+  }
 }

@@ -13,6 +13,8 @@ export interface Session {
   readonly tokenId?: string;
   /** What the agent calls itself. */
   readonly client: string;
+  /** An undo is a session too: the id of the one that it takes back. */
+  readonly undoes?: string;
 }
 
 /** What is at a path. A file is known by its contents, so that sessions can be undone one after the other. */
@@ -94,6 +96,11 @@ export class Journal implements Disposable {
     return this.#sessions("WHERE id = ?", id)[0];
   }
 
+  /** The session that made the latest change. */
+  lastWriter(): Session | undefined {
+    return this.#sessions("WHERE id = (SELECT session FROM changes ORDER BY number DESC LIMIT 1)")[0];
+  }
+
   /** The session of that token and client that has started or changed something since `sinceMs`. */
   recent(tokenId: string, client: string, sinceMs: number): Session | undefined {
     const same = "json ->> 'tokenId' = ? AND json ->> 'client' = ?";
@@ -121,7 +128,8 @@ export class Journal implements Disposable {
       const { used } = this.#db.prepare(
         "SELECT total(cost) AS used FROM changes JOIN sessions ON session = id WHERE user = ?",
       ).get(session.user)!;
-      if (Number(used) + cost > this.bytesPerUserMax) {
+      // An agent that has filled the room must still be undone.
+      if (!session.undoes && Number(used) + cost > this.bytesPerUserMax) {
         throw new NineError(
           "EDQUOT",
           `The undo data of ${session.user} would exceed ${this.bytesPerUserMax} bytes: lux9 mcp forget makes room`,

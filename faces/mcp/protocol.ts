@@ -11,7 +11,7 @@ import { READING_TOOLS } from "./reading_tools.ts";
 import type { Content, Tool } from "./tool.ts";
 import { WRITING_TOOLS } from "./writing_tools.ts";
 
-const STATELESS_REVISION = "2026-07-28";
+export const STATELESS_REVISION = "2026-07-28";
 export const HANDSHAKE_REVISIONS = ["2025-11-25", "2025-06-18", "2025-03-26", "2024-11-05"];
 const REVISIONS = [STATELESS_REVISION, ...HANDSHAKE_REVISIONS];
 
@@ -43,6 +43,7 @@ const Message = z.object({
     _meta: z.object({
       "io.modelcontextprotocol/protocolVersion": z.string().max(64),
       "io.modelcontextprotocol/clientInfo": ClientInfo,
+      "io.modelcontextprotocol/clientCapabilities": z.unknown(),
     }).partial(),
   }).partial().default({}),
 });
@@ -89,6 +90,17 @@ export function clientOf({ params }: Message): string {
     "unknown";
 }
 
+/** The reply to a request of the revision without a handshake whose `_meta` lacks a required field. */
+export function lackingMeta(message: Message): Reply | undefined {
+  const capabilities = message.params._meta?.["io.modelcontextprotocol/clientCapabilities"];
+  const field = revisionOf(message) === undefined
+    ? "protocolVersion"
+    : !z.object({}).safeParse(capabilities).success && "clientCapabilities";
+  return field
+    ? failure(message.id, Code.INVALID_PARAMS, `_meta lacks io.modelcontextprotocol/${field}`)
+    : undefined;
+}
+
 /** Answers a request. It does not throw. */
 export async function answer(message: Message, server: Server, signal: AbortSignal): Promise<Reply> {
   const { id, method, params } = message;
@@ -99,6 +111,8 @@ export async function answer(message: Message, server: Server, signal: AbortSign
       requested,
     });
   }
+  const malformed = requested === STATELESS_REVISION && lackingMeta(message);
+  if (malformed) return malformed;
   const serverInfo = { name: "lux9", version: server.version };
   const about = { capabilities: { tools: {} }, instructions: instructions(server) };
   const cache = requested && { ttlMs: 0, cacheScope: "private" };

@@ -1,17 +1,15 @@
 /** The tools that change nothing. Their answers are short, as they go into a model's context. */
 import { z } from "zod";
-import { concatenate, NineError, O } from "../../9p/mod.ts";
 import { historyOf } from "../client/history/mod.ts";
 import type { FileInfo, Files } from "../files/mod.ts";
-import { mediaType } from "../http/mod.ts";
-import { type Content, json, textOf, type Tool, tool, TreePath } from "./tool.ts";
+import { read, WHOLE_BYTES_MAX } from "./read.ts";
+import { linesOf, textOf } from "./text.ts";
+import { json, type Tool, tool, TreePath } from "./tool.ts";
 import { changedPaths } from "./undo.ts";
 
 const ENTRIES_MAX = 200;
 const READ_BYTES_DEFAULT = 64 * 1024;
 const READ_BYTES_MAX = 1024 * 1024;
-/** Of a picture that is shown, and of a file that is searched. */
-const WHOLE_BYTES_MAX = 3 * 1024 * 1024;
 const SEARCHED_FILES_MAX = 10_000;
 const SEARCH_MS_MAX = 15_000;
 /** Characters on each side of the start of a match. */
@@ -35,8 +33,9 @@ export const READING_TOOLS: readonly Tool[] = [
       path: TreePath,
       offset: z.int().min(0).default(0).describe("In bytes"),
       length: z.int().min(4).max(READ_BYTES_MAX).default(READ_BYTES_DEFAULT).describe("In bytes"),
+      encoding: z.literal("base64").optional().describe("Gives the exact bytes of any file"),
     },
-    ({ path, offset, length }, { files }, signal) => read(files, path, offset, length, signal),
+    (wanted, { files }, signal) => read(files, wanted, signal),
   ),
   tool(
     "search",
@@ -81,40 +80,6 @@ function brief({ path, type, size, modified, target }: FileInfo): object {
   return { path, type, size: type === "file" ? size : undefined, modified, target };
 }
 
-async function read(
-  files: Files,
-  path: string,
-  offset: number,
-  length: number,
-  signal: AbortSignal,
-): Promise<Content[]> {
-  const { type, etag, size } = await files.stat(path);
-  if (type === "directory") throw new NineError("EISDIR", `${path} is a folder: list it`);
-  if (type !== "file") throw new NineError("EINVAL", `${path} is not a regular file`);
-  const mimeType = mediaType(path);
-  if (/^image\/(png|jpeg|gif|webp)$/.test(mimeType) && offset === 0 && size > 0 && size <= WHOLE_BYTES_MAX) {
-    const data = (await files.tree.readFile(path, WHOLE_BYTES_MAX, signal)).toBase64();
-    return [{ type: "image", data, mimeType }, json({ etag })];
-  }
-  await using file = await files.tree.open(path, O.RDONLY, signal);
-  const parts: Uint8Array[] = [];
-  let count = 0;
-  // One byte more shows whether the file goes on: a computed one may not know its size.
-  while (count <= length) {
-    const part = await file.readBytes(offset + count, length + 1 - count, signal);
-    if (part.length === 0) break;
-    parts.push(part);
-    count += part.length;
-  }
-  const bytes = concatenate(parts).subarray(0, length);
-  const text = textOf(bytes, count > length);
-  const end = offset + (text === undefined ? bytes : new TextEncoder().encode(text)).length;
-  return [
-    { type: "text", text: text ?? bytes.toBase64() },
-    json({ etag, encoding: text === undefined ? "base64" : "utf-8", next: count > length ? end : undefined }),
-  ];
-}
-
 async function grep(
   files: Files,
   entries: readonly FileInfo[],
@@ -122,7 +87,8 @@ async function grep(
   deadline: number,
   signal: AbortSignal,
 ) {
-  const pattern = new RegExp(RegExp.escape(wanted), "iu");
+  const forms = [...new Set([wanted, wanted.normalize("NFC"), wanted.normalize("NFD")])];
+  const pattern = new RegExp(forms.map((form) => RegExp.escape(form)).join("|"), "iu");
   const matches: { path: string; line: number; text: string }[] = [];
   /** Too large or unreadable. */
   const skipped: string[] = [];
@@ -132,8 +98,8 @@ async function grep(
     const bytes = size <= WHOLE_BYTES_MAX &&
       await files.tree.readFile(path, WHOLE_BYTES_MAX, signal).catch(() => {});
     if (!bytes && skipped.length < ENTRIES_MAX) skipped.push(path);
-    if (!bytes || bytes.includes(0)) continue;
-    for (const [index, line] of new TextDecoder().decode(bytes).split("\n").entries()) {
+    const text = bytes ? textOf(bytes)?.text : undefined;
+    for (const [index, line] of linesOf(text ?? "").entries()) {
       const at = line.search(pattern);
       if (at < 0) continue;
       if (matches.length === ENTRIES_MAX) return { matches, skipped, complete: false };

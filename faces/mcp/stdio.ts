@@ -1,6 +1,7 @@
 /** The transport stdio: one message a line. A process is one session. */
 import { concatenate, Slots } from "../../9p/mod.ts";
 import type { Agent } from "./change.ts";
+import { Outline } from "./outline.ts";
 import {
   answer,
   clientOf,
@@ -42,10 +43,10 @@ export async function serveStdio(
   }
 
   for await (const line of lines(input)) {
-    if (line?.every((byte) => byte <= 0x20)) continue;
-    const message = line
-      ? parseMessage(line)
-      : failure(undefined, Code.INVALID_REQUEST, `A message may have ${MESSAGE_BYTES_MAX} bytes`);
+    if (line instanceof Uint8Array && line.every((byte) => byte <= 0x20)) continue;
+    const message = line instanceof Outline
+      ? failure(line.id, Code.INVALID_REQUEST, `A message may have ${MESSAGE_BYTES_MAX} bytes`)
+      : parseMessage(line);
     if (!("method" in message)) send(message);
     else if (message.method === "notifications/cancelled") running.get(message.params.requestId)?.abort();
     else if (message.id !== undefined) {
@@ -56,20 +57,24 @@ export async function serveStdio(
   for (let taken = 0; taken < REQUESTS_MAX; taken++) await slots.take();
 }
 
-/** Undefined stands for a line that is too long; it is not kept in memory. */
-async function* lines(input: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array | undefined> {
+/** Of a line that is too long only the outline is kept in memory. */
+async function* lines(input: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array | Outline> {
   let parts: Uint8Array[] = [];
   let length = 0;
+  let outline: Outline | undefined;
   const add = (part: Uint8Array) => {
     length += part.length;
-    if (length <= MESSAGE_BYTES_MAX) parts.push(part);
+    parts.push(part);
+    if (length <= MESSAGE_BYTES_MAX) return;
+    outline ??= new Outline();
+    for (const one of parts.splice(0)) outline.add(one);
   };
-  const line = () => length <= MESSAGE_BYTES_MAX ? concatenate(parts) : undefined;
+  const line = () => outline ?? concatenate(parts);
   for await (let piece of input) {
     for (let end = piece.indexOf(NEWLINE); end >= 0; end = piece.indexOf(NEWLINE)) {
       add(piece.subarray(0, end));
       yield line();
-      [parts, length, piece] = [[], 0, piece.subarray(end + 1)];
+      [parts, length, outline, piece] = [[], 0, undefined, piece.subarray(end + 1)];
     }
     add(piece);
   }

@@ -44,13 +44,3 @@ export function tool<Shape extends z.ZodRawShape>(
 export function json(value: unknown): Content {
   return { type: "text", text: JSON.stringify(value) };
 }
-
-/** Undefined for what is not text in UTF-8. With `isPart`, a character that is cut off at the end is left out. */
-export function textOf(bytes: Uint8Array, isPart = false): string | undefined {
-  if (bytes.includes(0)) return undefined;
-  try {
-    return new TextDecoder("utf-8", { fatal: true, ignoreBOM: true }).decode(bytes, { stream: isPart });
-  } catch {
-    return undefined;
-  }
-}

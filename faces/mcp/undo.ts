@@ -1,8 +1,8 @@
 /** Takes back a session's changes, and nobody else's. */
 import { Errno, errnoOf, reasonOf } from "../../9p/mod.ts";
 import { ConditionFailed } from "../files/mod.ts";
-import { type Agent, type Found, inspect, unchanged } from "./change.ts";
-import type { Change, State } from "./journal.ts";
+import { type Agent, type Found, inspect, journaled, unchanged } from "./change.ts";
+import { type Change, type Journal, newSession, type Session, type State } from "./journal.ts";
 
 export interface ChangedPath {
   readonly path: string;
@@ -11,6 +11,8 @@ export interface ChangedPath {
 }
 
 export interface Undone {
+  /** The session of the undo itself, if it changed something. */
+  readonly session?: string;
   /** Paths that are as they were before the session. */
   readonly undone: string[];
   readonly kept: { readonly path: string; readonly reason: string }[];
@@ -46,19 +48,26 @@ export function planUndo(changes: readonly Change[], now: State): { from: number
   return { from, restore: restore?.before === now ? undefined : restore };
 }
 
-/** A path that fails is reported, and the others go on. It can be run again. */
+/** A path that fails is reported, and the others go on. It can be run again, and be undone itself. */
 export async function undo(agent: Agent): Promise<Undone> {
   const { session, files, journal } = agent;
   const open = journal.changes(session.id).filter(({ status }) => status !== "undone");
   const result: Undone = { undone: [], kept: [] };
+  const { user, scopes, id } = session;
+  const undoing = {
+    files,
+    journal,
+    session: newSession({ user, scopes, client: `undo of ${id}`, undoes: id }),
+  };
   // Newest first: files go before the folders that were made for them.
   for (const [path, newestFirst] of Map.groupBy(open.toReversed(), ({ path }) => path)) {
     const changes = newestFirst.toReversed();
     try {
       const found = await inspect(files, path);
       const { from, restore } = planUndo(changes, found.state);
-      if (restore) await putBack(agent, found, restore);
+      if (restore) await journaled(undoing, found, restore.before, () => putBack(agent, found, restore));
       journal.mark(changes.slice(from).map(({ number }) => number), "undone");
+      if (from === 0) markEarlier(journal, session, path);
       if (from === 0) result.undone.push(path);
       else result.kept.push({ path, reason: restore ? CHANGED_BETWEEN : CHANGED });
     } catch (thrown) {
@@ -71,12 +80,26 @@ export async function undo(agent: Agent): Promise<Undone> {
       result.kept.push({ path, reason });
     }
   }
-  return result;
+  return journal.changes(undoing.session.id).length > 0 ? { ...result, session: undoing.session.id } : result;
+}
+
+/** Once an undo is undone at a path, the changes that it took back hold again, and so on down the chain of undos. */
+function markEarlier(journal: Journal, { undoes }: Session, path: string): void {
+  for (let holds = true; undoes !== undefined; holds = !holds, undoes = journal.find(undoes)?.undoes) {
+    const numbers = journal.changes(undoes).filter((change) => change.path === path).map(({ number }) =>
+      number
+    );
+    journal.mark(numbers, holds ? "done" : "undone");
+  }
 }
 
 async function putBack({ files, journal }: Agent, found: Found, { number, before }: Change): Promise<void> {
   const { path } = found;
   if (before === "absent") return await files.remove(path, unchanged(found));
+  if (before === "directory") {
+    if (found.info) await files.remove(path, unchanged(found));
+    return void await files.mkdir(path);
+  }
   const { bytes, mode, owner, group, xattrs } = journal.backup(number);
   // A file keeps its attributes when it is written. Its time is now, so that make and rsync see the change.
   if (found.bytes) return void await files.write(path, bytes, unchanged(found));

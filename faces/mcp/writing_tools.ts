@@ -1,10 +1,9 @@
 /** The tools that change files. */
 import { z } from "zod";
-import { NineError } from "../../9p/mod.ts";
+import { concatenate, NineError } from "../../9p/mod.ts";
 import { type Found, removeFile, writeFile } from "./change.ts";
-import { json, textOf, type Tool, tool, TreePath } from "./tool.ts";
-
-const utf8 = new TextEncoder();
+import { canEncode, encode, placesOf, replaced, textOf } from "./text.ts";
+import { json, type Tool, tool, TreePath } from "./tool.ts";
 
 export const WRITING_TOOLS: readonly Tool[] = [
   tool(
@@ -13,25 +12,27 @@ export const WRITING_TOOLS: readonly Tool[] = [
     {
       path: TreePath,
       content: z.string(),
-      encoding: z.enum(["utf-8", "base64"]).default("utf-8"),
+      encoding: z.enum(["utf-8", "base64"]).optional().describe(
+        "Without it a text keeps the encoding that its file has",
+      ),
       etag: z.string().optional().describe(
         "From read: the write fails if somebody has changed the file since",
       ),
     },
     async ({ path, content, encoding, etag }, agent) => {
-      const written = await writeFile(agent, path, ({ info }) => {
+      const written = await writeFile(agent, path, ({ info, bytes }) => {
         // Models often drop the quotes.
         if (etag !== undefined && etag !== info?.etag && `"${etag}"` !== info?.etag) {
           throw new NineError("ESTALE", `${path} has changed since you read it: read it again`);
         }
-        return encoding === "base64" ? fromBase64(content) : utf8.encode(content);
+        return encoding === "base64" ? fromBase64(content) : inFormOf(encoding ? undefined : bytes, content);
       });
       return [json({ path, size: written.size, etag: written.etag })];
     },
   ),
   tool(
     "edit",
-    "Replace a passage of a text file. `old` must occur exactly once.",
+    "Replace a passage of a text file. `old` must occur exactly once. The file keeps its encoding and line ends.",
     { path: TreePath, old: z.string().min(1), new: z.string() },
     async ({ path, old, new: replacement }, agent) => {
       const { size, etag } = await writeFile(agent, path, (found) => replaceOnce(found, old, replacement));
@@ -46,14 +47,23 @@ export const WRITING_TOOLS: readonly Tool[] = [
 
 function replaceOnce({ path, bytes }: Found, old: string, replacement: string): Uint8Array {
   if (!bytes) throw new NineError("ENOENT", `${path} does not exist`);
-  const text = textOf(bytes);
-  if (text === undefined) throw new NineError("EINVAL", `${path} is not text in UTF-8`);
-  const at = text.indexOf(old);
-  if (at < 0) throw new NineError("EINVAL", `${path} does not have that passage: read it again`);
-  if (text.includes(old, at + 1)) {
-    throw new NineError("EINVAL", `${path} has that passage more than once: give a longer one`);
+  const text = textOf(bytes, old.startsWith("\ufeff"));
+  if (text === undefined) throw new NineError("EINVAL", `${path} is not text`);
+  // Models type composed letters, also where they have read decomposed ones.
+  const [place, other] = [old, old.normalize("NFD"), old.normalize("NFC")].values()
+    .map((form) => placesOf(text.text, form)).find((places) => places.length > 0) ?? [];
+  if (!place) throw new NineError("EINVAL", `${path} does not have that passage: read it again`);
+  if (other) throw new NineError("EINVAL", `${path} has that passage more than once: give a longer one`);
+  return replaced(text, place, replacement);
+}
+
+/** `read` gives all text as UTF-8, so writing it back must not change the file's encoding where that has the characters. */
+function inFormOf(old: Uint8Array | undefined, content: string): Uint8Array {
+  const saved = old && textOf(old);
+  if (!saved || saved.charset === "utf-8" || !canEncode(content, saved.charset)) {
+    return encode(content, "utf-8");
   }
-  return utf8.encode(text.slice(0, at) + replacement + text.slice(at + old.length));
+  return concatenate([saved.mark, encode(content.replace(/^\ufeff/, ""), saved.charset)]);
 }
 
 function fromBase64(content: string): Uint8Array {

@@ -1,5 +1,6 @@
 /** Tools, sessions and undo, by plain JSON-RPC. */
 import assert from "node:assert/strict";
+import { Buffer } from "node:buffer";
 import { Tree } from "../../9p/mod.ts";
 import { processClaim } from "../../node/users/mod.ts";
 import { HttpRig } from "../http/rig.ts";
@@ -73,6 +74,71 @@ Deno.test("MCP", async (t) => {
     }
   });
 
+  await t.step("undo last takes back the last writer, and an undo can be undone", async () => {
+    await tree.writeFile("/data/mine", "mine");
+    const [first, second] = [await startSession(rig), await startSession(rig)];
+    await second.call("write", { path: "/data/good", content: "work" });
+    await first.call("write", { path: "/data/mine", content: "oops" });
+    await first.call("write", { path: "/data/made/deep/a", content: "a" });
+    const state = () =>
+      Promise.all(["good", "mine", "made/deep/a"].map((name) => text(name).catch(() => "-")));
+    const { session } = JSON.parse(await ok("mcp", "undo", "last", "--json", ...home));
+    assert.deepEqual(await state(), ["work", "mine", "-"]);
+    await ok("mcp", "undo", session, ...home);
+    assert.deepEqual(await state(), ["work", "oops", "a"]);
+    await ok("mcp", "undo", first.id, ...home);
+    assert.deepEqual(await state(), ["work", "mine", "-"]);
+  });
+
+  await t.step(
+    "text is read in pages, found and written back as it was saved; a picture goes by its bytes",
+    async () => {
+      const { call } = await startSession(rig);
+      const path = "/data/saved.png";
+      const saved = (text: string) => Buffer.from(`\ufeff${text}`, "utf16le");
+      await tree.writeFile(path, saved("Größe\r\n😀😀 two\r\n"));
+      let whole = "";
+      for (let offset = 0; offset !== undefined;) {
+        const [page, about] = await call("read", { path, offset, length: 5 });
+        whole += page;
+        offset = JSON.parse(about).next;
+      }
+      assert.equal(whole, "Größe\r\n😀😀 two\r\n");
+      assert.match((await call("search", { path, text: "TWO" }))[0], /"line":2,"text":"😀😀 two"/);
+      await call("write", { path, content: `${whole}three` });
+      assert.equal(
+        (await call("read", { path, encoding: "base64" }))[0],
+        saved(`${whole}three`).toString("base64"),
+      );
+
+      await tree.writeFile(path, Buffer.from("ffd8ffe00010", "hex"));
+      const json = request("tools/call", { name: "read", arguments: { path } });
+      assert.equal(
+        (await (await rig.fetch("/mcp", { json })).json()).result.content[0].mimeType,
+        "image/jpeg",
+      );
+    },
+  );
+
+  await t.step("revision 2026-07-28 needs its _meta, and takes a name in base64", async () => {
+    const headers = {
+      "MCP-Protocol-Version": "2026-07-28",
+      "Mcp-Method": "tools/call",
+      "Mcp-Name": `=?base64?${btoa("changes")}?=`,
+    };
+    const version = { "io.modelcontextprotocol/protocolVersion": "2026-07-28" };
+    const capabilities = { "io.modelcontextprotocol/clientCapabilities": {} };
+    const answers = [];
+    for (const _meta of [version, capabilities, { ...version, ...capabilities }]) {
+      const response = await rig.fetch("/mcp", {
+        headers,
+        json: request("tools/call", { name: "changes", _meta }),
+      });
+      answers.push(`${response.status} ${(await response.json()).error?.code}`);
+    }
+    assert.deepEqual(answers, ["400 -32602", "400 -32602", "200 undefined"]);
+  });
+
   await t.step("edits that are sent together all arrive; a stale or unclear one is refused", async () => {
     const { call } = await startSession(rig);
     const path = "/data/letters";
@@ -116,6 +182,7 @@ Deno.test("MCP", async (t) => {
     const lines = [
       request("tools/call", { name: "read", arguments: { path: "/log/events" } }),
       "x".repeat(5_000_000),
+      { method: "tools/call", params: { id: 8, text: '"}'.repeat(2_000_000) }, jsonrpc: "2.0", id: 7 },
       [],
       request("tools/call", { name: "write", arguments: { path: "/data/a", content: "" } }, 2),
       { jsonrpc: "2.0", method: "notifications/cancelled", params: { requestId: 1 } },
@@ -134,6 +201,7 @@ Deno.test("MCP", async (t) => {
     assert.deepEqual(replies.sort(), [
       "2 -32602",
       "3 undefined",
+      "7 -32600",
       "null -32600",
       "null -32600",
       "null -32700",
