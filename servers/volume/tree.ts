@@ -21,6 +21,8 @@ export interface VolumeOptions {
 }
 
 const HELD_BYTES_MAX = 256 * 1024 * 1024;
+/** A record of the log without the bytes of a write, about. */
+const RECORD_BYTES = 64;
 const DEPTH_MAX = 10_000;
 
 type Kind = Operation["kind"];
@@ -59,9 +61,8 @@ export class Tree {
   /** Files with changes that nothing in the log settles; their places are pinned. The one that has been so longest is first. */
   readonly #written = new Map<Inode, Written>();
   readonly #heldBytesMax: number;
-  /** Bytes that were put in the log, and where the last operation is. */
+  /** Bytes that were put in the log, about. */
   #loggedBytes = 0;
-  #last = { segment: 0, position: 0 };
   /** Of the first entry that is still pending. */
   #pendingFrom = 0;
 
@@ -107,9 +108,7 @@ export class Tree {
     this.#usage?.admit(operation);
     const logged = this.store.append(operation);
     this.#usage?.logged(operation);
-    const { segment, position } = logged;
-    this.#loggedBytes += segment === this.#last.segment ? position - this.#last.position : position;
-    this.#last = { segment, position };
+    this.#loggedBytes += RECORD_BYTES + (operation.kind === "write" ? operation.bytes.byteLength : 0);
     return logged;
   }
 

@@ -178,7 +178,10 @@ Deno.test("volume: what was written over a damaged content stays in view, and go
     await store.close();
     flip(`${folder}/packs/000001`, 199_000);
     await on(async (server, node, store) => {
-      append(server, node, "one ");
+      // An append alone would not need the damaged chunk.
+      const handle = now(server.open(node, O.WRONLY, call));
+      now(server.write(node, handle, 199_999, text("yone "), call));
+      now(server.close(node, handle, call));
       await store.caughtUp();
       assert.match(troubles.join(), /The data written to file \d+ stays in the log/);
       append(server, node, "two ");

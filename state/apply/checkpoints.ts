@@ -5,6 +5,8 @@ import { DATABASE_LOG, type DatabaseGuard } from "../guard/mod.ts";
 /** The database's own log is brought into it after so many bytes or transactions, if not before; then log segments go. */
 const BYTES_MAX = 64 * 1024 * 1024;
 const TRANSACTIONS_MAX = 2000;
+/** Or when it has grown so long; on a tight disk sooner. */
+const WAL_BYTES_MAX = 32 * 1024 * 1024;
 
 export interface CheckpointsOptions {
   readonly disk: Disk;
@@ -30,10 +32,14 @@ export class Checkpoints {
   #bytes = 0;
   #operations = 0;
   #transactions = 0;
+  #walBytesMax = WAL_BYTES_MAX;
+  /** How long the database's own log was after the last one, until it begins anew: a reader may keep it from that. */
+  #walBytes = 0;
 
   constructor(options: CheckpointsOptions) {
     this.#options = options;
     this.#durable = options.guard.applied ?? options.applied();
+    this.#boundWal();
   }
 
   /** Operations up to this number are durable in the database: the log need not have them. */
@@ -44,7 +50,24 @@ export class Checkpoints {
   /** Whether so much was applied since the last one that another is due. */
   get isDue(): boolean {
     return this.#bytes > BYTES_MAX || this.#operations > this.#options.operationsMax ||
-      this.#transactions > TRANSACTIONS_MAX;
+      this.#transactions > TRANSACTIONS_MAX || this.#isWalLong();
+  }
+
+  #isWalLong(): boolean {
+    const size = this.#walSize();
+    if (size < this.#walBytes) this.#walBytes = 0;
+    return size > this.#walBytes + this.#walBytesMax;
+  }
+
+  #walSize(): number {
+    return this.#options.disk.stat?.(DATABASE_LOG).size ?? 0;
+  }
+
+  #boundWal(): void {
+    const room = this.#options.disk.room?.();
+    if (room === undefined) return;
+    this.#walBytesMax = Math.min(WAL_BYTES_MAX, Math.max(room.reserve / 4, room.free / 8));
+    this.#options.db.exec(`PRAGMA journal_size_limit = ${Math.floor(this.#walBytesMax / 2)}`);
   }
 
   /** A transaction was made, of so many operations with so many bytes. */
@@ -64,6 +87,8 @@ export class Checkpoints {
     this.makeDurable();
     this.bringOver();
     this.#bytes = this.#operations = this.#transactions = 0;
+    this.#walBytes = this.#walSize();
+    this.#boundWal();
     this.need(first);
   }
 

@@ -148,8 +148,9 @@ export class LoggedOperations {
   }
 }
 
-/** The bytes of a write are the end of its record. */
-function placeOf({ number, payload, segment, offset }: LogRecord, operation: Operation): Place {
+/** The bytes of a write are in a spool, or the end of its record. */
+function placeOf({ number, payload, segment, offset, body }: LogRecord, operation: Operation): Place {
+  if (body !== undefined) return { number, ...body };
   const bytes = operation.kind === "write" ? operation.bytes.byteLength : 0;
   return { number, segment, position: offset + payload.byteLength - bytes };
 }

@@ -75,6 +75,22 @@ export class List {
   }
 }
 
+/** A chunk or a list, and how many bytes of the content it stands for. */
+export interface ListEntry {
+  readonly length: number;
+  readonly id: Uint8Array;
+}
+
+export function encodeList(entries: readonly ListEntry[]): Uint8Array {
+  const bytes = new Uint8Array(entries.length * ENTRY);
+  const view = new DataView(bytes.buffer);
+  for (const [i, { length, id }] of entries.entries()) {
+    view.setBigUint64(i * ENTRY, BigInt(length), true);
+    bytes.set(id, i * ENTRY + 8);
+  }
+  return bytes;
+}
+
 interface Level {
   bytes: Uint8Array;
   count: number;

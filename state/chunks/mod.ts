@@ -3,8 +3,9 @@
  *
  * @module
  */
+export { appendToTail, fitsTail, splitTail } from "./append.ts";
 export { Checked } from "./checked.ts";
-export { chunkIds, ID_BYTES, type IdOf, isSameId } from "./chunk_id.ts";
+export { chunkIds, chunkSum, ID_BYTES, type IdOf, isSameId } from "./chunk_id.ts";
 export type { ChunkIndex, ChunkPlace, PackContents, PlacedChunk } from "./chunk_index.ts";
 export { type Collected, copyLive, liveBytes, orphanPacks } from "./collect.ts";
 export { CHUNK_AVERAGE, CHUNK_MAX, CHUNK_MIN, cutPoint, type GearTable, gearTable } from "./cut.ts";
@@ -13,4 +14,4 @@ export { decodeDescriptor, type Descriptor, EMPTY, encodeDescriptor, isDescripto
 export { PACK_BYTES, type PackMark, packName, Packs, PackWriter } from "./packs.ts";
 export { ChunkReader, type ChunkReaderOptions, Content } from "./reader.ts";
 export { type Change, type ChangedContent, recut } from "./recut.ts";
-export { ChunkStore, ContentBuilder } from "./store.ts";
+export { type ChunkSink, ChunkStore, ContentBuilder } from "./store.ts";

@@ -3,6 +3,8 @@ import type { Disk, DiskFile, DiskMapping } from "../disk/mod.ts";
 
 /** Bytes after which another pack is begun. */
 export const PACK_BYTES = 256 << 20;
+/** Offsets in a pack have 30 bits. */
+const ADOPTED_BYTES_MAX = 512 << 20;
 /** Packs that are open at once. */
 const OPEN_MAX = 64;
 
@@ -13,7 +15,7 @@ export function packName(pack: number): string {
 
 /**
  * The pack files of a chunk store, for reading: the bytes of chunks back to back, and nothing else; where each is, the
- * index knows. A pack only grows at its end, until it is removed as a whole.
+ * index knows. A pack only grows at its end. Ranges that no chunk uses may become holes.
  */
 export class Packs {
   protected readonly disk: Disk;
@@ -150,6 +152,29 @@ export class PackWriter extends Packs {
     return { pack: this.#pack, offset };
   }
 
+  /**
+   * Makes a durable file that no longer changes the pack that grows, by a hard link, and returns its number. Undefined if
+   * `isWorthIt` refuses its size, or if the disk has no links.
+   */
+  adopt(path: string, isWorthIt: (size: number) => boolean): number | undefined {
+    if (this.#failed !== undefined) throw this.#failed;
+    const { disk } = this;
+    if (disk.stat === undefined || disk.link === undefined) return undefined;
+    const { inode, links, size } = disk.stat(path);
+    // A crash undid the transaction that adopted it. A hole in one name of a file would be a hole in the other.
+    const adopted = links > 1
+      ? this.list().findLast((pack) => disk.stat!(this.path(pack)).inode === inode)
+      : undefined;
+    if (adopted !== undefined) return adopted;
+    if (size > ADOPTED_BYTES_MAX || !isWorthIt(size) || !disk.link(path, this.path(this.#pack + 1))) {
+      return undefined;
+    }
+    this.#begin();
+    this.#end = size;
+    this.#dirty.set(this.#pack, { file: this.#file!, change: ++this.#changes });
+    return this.#pack;
+  }
+
   /** How far the packs are written, for `backTo`. */
   mark(): PackMark {
     if (this.#file === undefined && this.#pack > 0) this.#resume();
@@ -169,7 +194,7 @@ export class PackWriter extends Packs {
       this.forget(this.#pack);
       this.disk.remove(this.path(this.#pack));
     }
-    if (pack === 0) return;
+    if (pack === 0) return void (this.#end = 0);
     this.#file ??= this.#dirty.get(pack)?.file ?? this.disk.open(this.path(pack));
     this.#end = end;
     if (this.#file.size() <= end) return;

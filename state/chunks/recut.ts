@@ -4,7 +4,7 @@ import { Cutter } from "./cutter.ts";
 import type { Descriptor } from "./descriptor.ts";
 import { ListBuilder } from "./list.ts";
 import type { Content } from "./reader.ts";
-import type { ChunkStore } from "./store.ts";
+import type { ChunkSink } from "./store.ts";
 
 /** Bytes taken from the source at once. */
 const STEP = 131072;
@@ -41,7 +41,7 @@ export interface Change {
  * chunk, and throws EFBIG where there are more than PIECES_MAX.
  */
 export function recut(
-  store: ChunkStore,
+  store: ChunkSink,
   old: Content,
   now: ChangedContent,
   changes: readonly Change[],
@@ -86,7 +86,7 @@ export function recut(
     let end = -1;
     let stop = -1;
     const cutter = new Cutter(store.gear, {
-      data: (bytes) => take(bytes.length, () => store.put(bytes)),
+      data: (bytes) => take(bytes.length, () => store.put(bytes, lists.size)),
       hole: (length) => take(length, () => undefined),
     });
     const take = (length: number, idOf: () => Uint8Array | undefined) => {

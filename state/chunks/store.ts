@@ -8,8 +8,15 @@ import type { Descriptor } from "./descriptor.ts";
 import { ListBuilder } from "./list.ts";
 import type { PackWriter } from "./packs.ts";
 
+/** Takes the chunks of a content that is being cut. */
+export interface ChunkSink {
+  readonly gear: GearTable;
+  /** Returns the chunk's id. `offset` is where it is in the content; a list has none. */
+  put(bytes: Uint8Array, offset?: number): Uint8Array;
+}
+
 /** Puts chunks into packs, equal ones once. For the one isolate that writes. */
-export class ChunkStore {
+export class ChunkStore implements ChunkSink {
   readonly packs: PackWriter;
   readonly index: ChunkIndex;
   readonly idOf: IdOf;
@@ -31,12 +38,20 @@ export class ChunkStore {
    */
   put(bytes: Uint8Array): Uint8Array {
     const id = this.idOf(bytes);
+    if (!this.has(id, bytes)) this.enter(id, this.append(id, bytes));
+    return id;
+  }
+
+  /** Whether the chunk with these bytes is stored and undamaged. */
+  has(id: Uint8Array, bytes: Uint8Array): boolean {
     const known = this.index.find(id);
-    if (known !== undefined && this.#holds(known, bytes)) return id;
-    const place = this.append(id, bytes);
+    return known !== undefined && this.#holds(known, bytes);
+  }
+
+  /** Tells the index where a chunk was just written. */
+  enter(id: Uint8Array, place: ChunkPlace): void {
     this.index.add(id, place);
     this.checked.add(place);
-    return id;
   }
 
   /** Writes bytes that are known to have this id. The index is not told. */
@@ -82,10 +97,10 @@ export class ContentBuilder {
   readonly #lists: ListBuilder;
   readonly #cutter: Cutter;
 
-  constructor(store: ChunkStore) {
+  constructor(store: ChunkSink) {
     const lists = this.#lists = new ListBuilder((bytes) => store.put(bytes));
     this.#cutter = new Cutter(store.gear, {
-      data: (bytes) => lists.add(bytes.length, store.put(bytes)),
+      data: (bytes) => lists.add(bytes.length, store.put(bytes, lists.size)),
       hole: (length) => lists.add(length, undefined),
     });
   }

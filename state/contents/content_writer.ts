@@ -1,23 +1,33 @@
+import { Errno, errnoOf } from "../../9p/mod.ts";
 import {
+  appendToTail,
   CHUNK_MIN,
   type ChunkIndex,
   ChunkReader,
+  type ChunkSink,
   ChunkStore,
+  ContentBuilder,
   decodeDescriptor,
   type Descriptor,
   encodeDescriptor,
+  fitsTail,
   type PackMark,
   PackWriter,
   recut,
+  splitTail,
 } from "../chunks/mod.ts";
-import type { Disk } from "../disk/mod.ts";
+import { type Disk, diskFull } from "../disk/mod.ts";
 import type { LogReader } from "../log/mod.ts";
 import { Extents, type ExtentSource } from "../operation/mod.ts";
 import type { NodeRow } from "../store/mod.ts";
 import { PACKS, type Span } from "../volume/mod.ts";
+import { NewChunks } from "./new_chunks.ts";
+import { PackRoom } from "./pack_room.ts";
 
 /** Bytes taken from the log at once. */
 const STEP = 1 << 20;
+/** A tail and the chunks before it that are cut again with it lie within so many bytes of the end. */
+const END_BYTES = 1 << 20;
 
 /** Makes contents of what was written: what is in the log is cut into chunks, and these go into packs. */
 export class ContentWriter {
@@ -25,27 +35,62 @@ export class ContentWriter {
   readonly reader: ChunkReader;
   readonly #log: LogReader;
   readonly #block = new Uint8Array(STEP);
+  readonly room: PackRoom;
+  /** The files whose last version found no room, and how many bytes each needs. */
+  readonly waiting = new Map<number, number>();
   #wroteChunks = false;
 
   constructor(disk: Disk, log: LogReader, index: ChunkIndex, key: Uint8Array) {
     this.#log = log;
+    this.room = new PackRoom(disk);
     const packs = new PackWriter(disk, PACKS);
     this.store = new ChunkStore({ packs, index, key });
     this.reader = new ChunkReader({ packs, index, key, checked: this.store.checked });
   }
 
-  /** The content of a file, which had a version and was written to since. */
-  settle({ content, size }: NodeRow, spans: readonly Span[]): { content: Uint8Array | null; size: number } {
+  /** The content of a file, which had a version and was written to since. Where it throws, no chunk was added. */
+  settle(
+    { ino, content, size }: NodeRow,
+    spans: readonly Span[],
+  ): { content: Uint8Array | null; size: number } {
     const extents = new Extents(size);
     for (const span of spans) {
       if (span.start === undefined) extents.cut(span.end);
       else extents.write(span.start, span.end, span);
     }
     this.#wroteChunks = true;
-    const now = content === null || extents.baseEnd === 0
-      ? this.#build(extents)
-      : this.#change(decodeDescriptor(content), extents);
+    const { store, room } = this;
+    const copied = extents.written.reduce(
+      (sum, { start, end, segment }) => segment < 0 ? sum : sum + end - start,
+      0,
+    );
+    const chunks = new NewChunks({
+      store,
+      log: this.#log,
+      extents,
+      hasRoom: (bytes) => room.takeSpare(bytes),
+    });
+    const mark = this.mark();
+    let now: Descriptor;
+    try {
+      if (!room.takeForVersion(copied)) throw diskFull(PACKS);
+      now = content === null || extents.baseEnd === 0
+        ? this.#build(chunks, extents)
+        : this.#change(chunks, decodeDescriptor(content), extents);
+      chunks.pack();
+    } catch (thrown) {
+      this.backTo(mark);
+      if (errnoOf(thrown) === Errno.ENOSPC) this.waiting.set(ino, copied);
+      throw thrown;
+    }
+    chunks.enter();
+    this.waiting.delete(ino);
     return { content: now.size === 0 ? null : encodeDescriptor(now), size: now.size };
+  }
+
+  /** Throws ENOSPC if so many bytes from another copy would take from the reserve. */
+  admitFetched(bytes: number): void {
+    if (!this.room.takeSpare(bytes)) throw diskFull("the copy");
   }
 
   /** Makes contents of bytes that are at hand. */
@@ -56,6 +101,7 @@ export class ContentWriter {
 
   /** Puts a chunk into packs as it is. */
   putChunk(bytes: Uint8Array): void {
+    this.admitFetched(bytes.length);
     this.#wroteChunks = true;
     this.store.put(bytes);
   }
@@ -97,16 +143,16 @@ export class ContentWriter {
   }
 
   /** Of a file that shows nothing of a version. */
-  #build(extents: Extents): Descriptor {
+  #build(chunks: ChunkSink, extents: Extents): Descriptor {
     const source = this.#source(() => {
       throw new Error("A file without a version was read from it");
     });
     if (extents.size > 0 && extents.size <= CHUNK_MIN) {
       const whole = this.#block.subarray(0, extents.size);
       extents.read(source, 0, whole);
-      return this.store.putContent(whole);
+      return { size: whole.length, depth: 0, id: chunks.put(whole) };
     }
-    const builder = this.store.content();
+    const builder = new ContentBuilder(chunks);
     let at = 0;
     for (const { start, end } of extents.written) {
       builder.zeros(start - at);
@@ -121,9 +167,18 @@ export class ContentWriter {
     return builder.finish();
   }
 
-  #change(descriptor: Descriptor, extents: Extents): Descriptor {
+  #change(chunks: ChunkSink, descriptor: Descriptor, extents: Extents): Descriptor {
     const old = this.reader.open(descriptor);
     const source = this.#source((offset, into) => void old.read(offset, into));
+    const tailed = splitTail(this.reader, descriptor);
+    const appended = extents.size - descriptor.size;
+    const isAppend = appended > 0 && extents.baseEnd === descriptor.size &&
+      extents.written[0]?.start === descriptor.size;
+    if (isAppend && fitsTail(tailed, appended)) {
+      const bytes = this.#block.subarray(0, appended);
+      extents.read(source, descriptor.size, bytes);
+      return appendToTail(chunks, this.reader, tailed, bytes);
+    }
     const changes = extents.written.map(({ start, end }) => ({ offset: start, length: end - start }));
     // What was cut off and then grew again is zeros.
     const cutTo = Math.min(descriptor.size, extents.size);
@@ -133,7 +188,15 @@ export class ContentWriter {
       read: (offset: number, into: Uint8Array) => void extents.read(source, offset, into),
       zerosAt: (offset: number) => offset < extents.baseEnd ? 0 : nextWritten(extents, offset) - offset,
     };
-    return recut(this.store, old, now, changes);
+    // Cutting the tail together with the body gives the canonical form again, unless the end is not on this node.
+    const isFolded = tailed.tail.length > 0 && !this.#lacksEnd(descriptor);
+    if (isFolded) changes.push({ offset: tailed.body.size, length: descriptor.size - tailed.body.size });
+    return recut(chunks, isFolded ? this.reader.open(tailed.body) : old, now, changes);
+  }
+
+  #lacksEnd(descriptor: Descriptor): boolean {
+    return this.store.index.hasAbsent === true &&
+      !this.reader.lacking(descriptor, descriptor.size - END_BYTES).next().done;
   }
 
   #source(base: ExtentSource["base"]): ExtentSource {

@@ -46,6 +46,7 @@ export class FetchedChunks {
     if (by && spared) spared.by.add(by);
     else if (by) this.#spared.set(name, { id: id.slice(), by: new Set([by]) });
     if (this.#pending.has(name)) return true;
+    this.#contents.admitFetched(bytes.length);
     const place = store.append(id, bytes);
     this.#pending.set(name, { id: id.slice(), place });
     this.#pendingBytes += bytes.length;

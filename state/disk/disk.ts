@@ -1,3 +1,5 @@
+import type { Room } from "./room.ts";
+
 /**
  * A folder on a disk, as everything that stores needs it: what happens at once and what waits for the platter are
  * apart, so that a simulated disk can lose whatever was not waited for.
@@ -20,6 +22,18 @@ export interface Disk {
   syncFolder(path: string): Promise<void>;
   /** The same, blocking: for start-up and for a Worker, which have nothing else to do. */
   syncFolderBlocking(path: string): void;
+  /** Gives a file a second name, durable with that name's folder. False where the file system has no hard links. */
+  link?(from: string, to: string): boolean;
+  stat?(path: string): DiskStat;
+  room?(): Room;
+}
+
+export interface DiskStat {
+  readonly inode: number;
+  readonly links: number;
+  readonly size: number;
+  /** Bytes that the file takes on the disk: fewer than `size` if it has holes. */
+  readonly allocated: number;
 }
 
 export interface OpenOptions {
@@ -48,6 +62,10 @@ export interface DiskFile {
   map?(offset: number, length: number): DiskMapping | undefined;
   /** Makes the file this long: cut, or filled with zeros. */
   truncate(size: number): void;
+  /** Frees the space of a range, which reads as zeros from then on. False where the file system cannot. */
+  punch?(offset: number, length: number): boolean;
+  /** Takes so many bytes of the disk for the file, without making it longer. False where that is not possible. */
+  allocate?(length: number): boolean;
   /**
    * fdatasync(2) on another thread: what was written before the call survives the loss of power when it resolves (the
    * file's name is the folder's matter). After a failure nothing is known of what was written before, and asking again

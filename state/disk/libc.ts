@@ -23,6 +23,10 @@ const { symbols } = Deno.dlopen("libc.so.6", {
   munmap: { parameters: ["pointer", "usize"], result: "i32" },
   /** `int ftruncate(int fd, off_t length);` */
   ftruncate: { parameters: ["i32", "i64"], result: "i32" },
+  /** `int fallocate(int fd, int mode, off_t offset, off_t len);` */
+  fallocate: { parameters: ["i32", "i32", "i64", "i64"], result: "i32" },
+  /** `int link(const char *oldpath, const char *newpath);` */
+  link: { parameters: ["buffer", "buffer"], result: "i32" },
   /** `int fsync(int fd);` */
   fsync: { parameters: ["i32"], result: "i32" },
   /** `int fdatasync(int fd);` */

@@ -1,8 +1,9 @@
-import { mkdirSync, readdirSync, renameSync, unlinkSync } from "node:fs";
+import { mkdirSync, readdirSync, renameSync, statSync, unlinkSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { Errno, errnoOf, NineError, reasonOf } from "../../9p/mod.ts";
-import type { Disk, DiskFile, DiskMapping, OpenOptions } from "./disk.ts";
+import type { Disk, DiskFile, DiskMapping, DiskStat, OpenOptions } from "./disk.ts";
 import { c, errno, failure, interrupted } from "./libc.ts";
+import { type Room, roomAt } from "./room.ts";
 
 const DIRECTORY = { x86_64: 0o200000, aarch64: 0o40000 }[Deno.build.arch];
 /** open(2) flags. */
@@ -10,6 +11,8 @@ const O = { RDONLY: 0, RDWR: 2, CREAT: 0o100, EXCL: 0o200, DIRECTORY, CLOEXEC: 0
 const SEEK_END = 2;
 const PROT_READ = 1;
 const MAP_SHARED = 1;
+/** fallocate(2) modes. */
+const FALLOC = { KEEP_SIZE: 1, PUNCH_HOLE: 2 } as const;
 /** Linux moves at most 0x7ffff000 bytes a call; a round number below it. */
 const CALL_MAX = 0x4000_0000;
 
@@ -94,6 +97,21 @@ class RealDisk implements Disk {
     syncFolderAt(this.path(path));
   }
 
+  link(from: string, to: string): boolean {
+    const [source, target] = [from, to].map((path) => encoder.encode(`${this.path(path)}\0`));
+    return c.link(source, target) === 0;
+  }
+
+  stat(path: string): DiskStat {
+    const full = this.path(path);
+    const { ino, nlink, size, blocks } = attempt(() => statSync(full), () => `Get the status of ${full}`);
+    return { inode: ino, links: nlink, size, allocated: blocks * 512 };
+  }
+
+  room(): Room {
+    return roomAt(this.#root);
+  }
+
   protected path(path: string): string {
     return join(this.#root, path);
   }
@@ -108,6 +126,10 @@ class ReadingDisk extends RealDisk {
 
   override rename(from: string, to: string): never {
     throw onlyRead(`Rename ${this.path(from)} to ${to}`);
+  }
+
+  override link(from: string, to: string): never {
+    throw onlyRead(`Link ${this.path(from)} to ${to}`);
   }
 
   override remove(path: string): never {
@@ -180,6 +202,21 @@ class RealFile implements DiskFile {
       if (interrupted(result)) continue;
       if (result < 0) throw failure(errno(), `Make ${this.path} ${size} bytes long`);
       return;
+    }
+  }
+
+  punch(offset: number, length: number): boolean {
+    return this.#fallocate(FALLOC.PUNCH_HOLE | FALLOC.KEEP_SIZE, offset, length);
+  }
+
+  allocate(length: number): boolean {
+    return this.#fallocate(FALLOC.KEEP_SIZE, 0, length);
+  }
+
+  #fallocate(mode: number, offset: number, length: number): boolean {
+    for (;;) {
+      const result = c.fallocate(this.#open(), mode, offset, length);
+      if (!interrupted(result)) return result === 0;
     }
   }
 

@@ -1,10 +1,11 @@
-import { NineError, reasonOf } from "../../9p/mod.ts";
+import { concatenate, NineError, reasonOf } from "../../9p/mod.ts";
 import type { Disk } from "../disk/mod.ts";
 import type { LogDamage } from "./damage.ts";
 import { LogReader, type LogRecord } from "./reader.ts";
 import { PAYLOAD_MAX, RECORD_HEADER, seal } from "./record.ts";
 import { type KeptSegment, recover, type TornTail } from "./recovery.ts";
 import { encodeHeader, SEGMENT_HEADER, segmentName, writeMark } from "./segment.ts";
+import { SPOOLED, type SpoolPlace, Spools } from "./spools.ts";
 
 export interface LogOptions {
   /** The number of the last record that nobody needs any more. The log goes on after it. 0 if not given. */
@@ -45,6 +46,7 @@ export class Log {
   readonly #segmentBytes: number;
   readonly #salt: () => number;
   readonly #segments = new Map<number, KeptSegment>();
+  readonly #spools: Spools;
   /** Segments with records that are not durable, oldest first, without the current one. */
   #behind: KeptSegment[] = [];
   #current!: KeptSegment;
@@ -74,6 +76,8 @@ export class Log {
     this.#nextSegment = found.nextSegment;
     this.#last = Math.max(found.last, after);
     this.#synced = found.synced;
+    this.#spools = new Spools(disk, folder, this.#last, this.#synced);
+    this.#spools.drop(after);
     for (const segment of found.segments) this.#segments.set(segment.index, segment);
     const last = found.segments.at(-1);
     if (last === undefined || last.last < this.#last) {
@@ -103,9 +107,9 @@ export class Log {
     return this.#segments.values().next().value!.first;
   }
 
-  /** How long all segments are together. */
+  /** How long all segments and spools are together. */
   get bytes(): number {
-    let bytes = 0;
+    let bytes = this.#spools.bytes;
     for (const { end } of this.#segments.values()) bytes += end;
     return bytes;
   }
@@ -139,6 +143,34 @@ export class Log {
   }
 
   /**
+   * The same, with the body in the spool of a stream, behind the stream's last body. A log that has streams takes only
+   * types below 128.
+   */
+  appendSpooled(
+    type: number,
+    head: Uint8Array,
+    body: Uint8Array,
+    stream: number,
+  ): SpoolPlace & { number: number } {
+    if (this.#failed !== undefined) throw this.#failed;
+    const number = this.#last + 1;
+    try {
+      const { place, reference } = this.#spools.append(stream, number, body);
+      if (!this.#current.hasSpools) this.#roll();
+      this.append(type + SPOOLED, concatenate([head, reference]));
+      return { number, ...place };
+    } catch (thrown) {
+      this.#spools.abort(number);
+      throw thrown;
+    }
+  }
+
+  /** Ends a stream, or all of them: its spool stays as it is from now on. */
+  endStream(stream?: number): void {
+    this.#spools.end(stream);
+  }
+
+  /**
    * Resolves when every record appended before the call is durable. One fdatasync runs at a time, and all who call
    * meanwhile share the next. Once it failed, it and `append` fail for ever: what the kernel dropped, nobody knows.
    */
@@ -156,6 +188,7 @@ export class Log {
 
   /** Fills `into` from the place of a payload, or from within it. */
   read(segment: number, offset: number, into: Uint8Array): void {
+    if (segment < 0) return this.#spools.read(segment, offset, into);
     const found = this.#segments.get(segment);
     if (found === undefined) {
       throw new NineError(
@@ -182,15 +215,29 @@ export class Log {
 
   /** Removes the segments in which no record has a number above `upTo`. The current one stays. */
   drop(upTo: number): void {
+    this.#spools.drop(upTo);
     for (const segment of [...this.#segments.values()]) {
       if (segment === this.#current || segment.last > upTo) return;
       this.#remove(segment);
     }
   }
 
+  /** Drops the current segment too, if it has no record above `upTo`. */
+  async shrink(upTo: number): Promise<void> {
+    if (this.#failed !== undefined) return;
+    this.drop(upTo);
+    if (upTo < this.#last || this.#current.end === SEGMENT_HEADER) return;
+    const segment = this.#roll();
+    this.#mark(segment, this.#synced);
+    // A first segment without its header would look like a torn tail after a loss of power.
+    await Promise.all([segment.file.sync(), this.#disk.syncFolder(this.#folder)]);
+    if (this.#failed === undefined) this.drop(upTo);
+  }
+
   /** Closes its files. What was not synced is in the kernel. */
   close(): void {
     for (const { file } of this.#segments.values()) file.close();
+    this.#spools.close();
     this.#failed ??= new NineError("EBADF", `The log in ${this.#folder} is closed`);
   }
 
@@ -234,11 +281,12 @@ export class Log {
     const index = this.#nextSegment;
     const salt = this.#salt() >>> 0;
     const first = this.#last + 1;
+    const hasSpools = this.#spools.isAny;
     const path = `${this.#folder}/${segmentName(index)}`;
     const file = this.#disk.open(path, { create: true });
     try {
       file.truncate(0);
-      file.pwrite(encodeHeader(salt, first), 0);
+      file.pwrite(encodeHeader(salt, first, hasSpools), 0);
     } catch (thrown) {
       file.close();
       this.#disk.remove(path);
@@ -248,7 +296,7 @@ export class Log {
     if (before !== undefined && before.last > this.#synced) this.#behind.push(before);
     this.#nextSegment = index + 1;
     this.#isFolderDirty = true;
-    this.#current = { index, salt, first, file, last: first - 1, end: SEGMENT_HEADER };
+    this.#current = { index, salt, first, hasSpools, file, last: first - 1, end: SEGMENT_HEADER };
     this.#segments.set(index, this.#current);
     return this.#current;
   }
@@ -260,6 +308,7 @@ export class Log {
     const isFolderDirty = this.#isFolderDirty;
     this.#isFolderDirty = false;
     try {
+      if (this.#spools.isAny) await this.#spools.sync();
       for (const segment of [...behind, current]) {
         if (segment === current && isFolderDirty) await this.#disk.syncFolder(this.#folder);
         // What was dropped meanwhile, nobody needs.

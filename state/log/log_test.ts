@@ -215,7 +215,7 @@ Deno.test("a log of a newer format is refused, and left as it is", () => {
   const header = new Uint8Array(128);
   file.pread(header, 0);
   for (const at of [0, 64]) {
-    header[at + 7]++;
+    header[at + 7] += 2;
     new DataView(header.buffer).setUint32(
       at + 12,
       crc32(header.subarray(at + 16, at + 32), crc32(header.subarray(at, at + 12))),
@@ -224,6 +224,6 @@ Deno.test("a log of a newer format is refused, and left as it is", () => {
   }
   file.pwrite(header, 0);
   const size = file.size();
-  assert.throws(() => new Log(disk, "log"), { code: "EOPNOTSUPP", message: /LUX9LOG2/ });
+  assert.throws(() => new Log(disk, "log"), { code: "EOPNOTSUPP", message: /LUX9LOG3/ });
   assert.equal(file.size(), size);
 });

@@ -8,3 +8,4 @@ export { Log, type LogOptions, type LogPlace } from "./log.ts";
 export { LogReader, type LogRecord, type RecordsOptions } from "./reader.ts";
 export { PAYLOAD_MAX } from "./record.ts";
 export type { TornTail } from "./recovery.ts";
+export { spoolPath } from "./spools.ts";

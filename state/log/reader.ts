@@ -5,6 +5,7 @@ import { mend } from "./mend.ts";
 import { lengthAt, RECORD_HEADER } from "./record.ts";
 import { Scan } from "./scan.ts";
 import { readHeader, readMark, type SegmentHeader, segmentName, segmentsIn } from "./segment.ts";
+import { SPOOLED, type SpoolPlace, SpoolReader } from "./spools.ts";
 
 /** A record as it was appended. `payload` is a view that goes with the next record: whoever keeps it copies it. */
 export interface LogRecord {
@@ -14,6 +15,8 @@ export interface LogRecord {
   readonly segment: number;
   /** Where the payload starts in the segment, for `read`. */
   readonly offset: number;
+  /** Where the body is, if it is in a spool. `payload` has it all the same. */
+  readonly body?: SpoolPlace;
 }
 
 export interface RecordsOptions {
@@ -38,12 +41,14 @@ export class LogReader {
   readonly #disk: Disk;
   readonly #folder: string;
   readonly #open = new Map<number, OpenSegment>();
+  readonly #spools: SpoolReader;
   /** Where the last `records` ended, so that the next one goes on there. A `records` that runs has it to itself. */
   #place: { segment: number; scan: Scan } | undefined;
 
   constructor(disk: Disk, folder: string) {
     this.#disk = disk;
     this.#folder = folder;
+    this.#spools = new SpoolReader(disk, folder);
   }
 
   /**
@@ -75,6 +80,7 @@ export class LogReader {
    * when it was replayed, or written by this process.
    */
   read(segment: number, offset: number, into: Uint8Array): void {
+    if (segment < 0) return this.#spools.read(segment, offset, into);
     const got = this.#segment(segment).file.pread(into, offset);
     if (got < into.length) {
       throw new NineError(
@@ -95,8 +101,14 @@ export class LogReader {
     return synced;
   }
 
-  /** Closes the segments before this one. */
+  /** Closes the files that were removed from the log: only then is their space free. */
+  forgetDropped(): void {
+    this.forgetBefore(segmentsIn(this.#disk, this.#folder)[0] ?? Infinity);
+  }
+
+  /** Closes the segments before this one, and all spools. */
   forgetBefore(segment: number): void {
+    this.#spools.close();
     if (this.#place !== undefined && this.#place.segment < segment) this.#place = undefined;
     for (const [index, { file }] of this.#open) {
       if (index >= segment) continue;
@@ -132,13 +144,22 @@ export class LogReader {
         const found = scan.next();
         if (found === "record") {
           if (scan.number < from) continue;
-          yield {
-            number: scan.number,
-            type: scan.type,
-            payload: scan.payload,
-            segment,
-            offset: scan.payloadAt,
-          };
+          const { number, type, payload, payloadAt } = scan;
+          if (type < SPOOLED || !this.#segment(segment).header!.hasSpools) {
+            yield { number, type, payload, segment, offset: payloadAt };
+            continue;
+          }
+          const { isWhole, ...expanded } = this.#spools.expand(payload);
+          const record = { ...expanded, number, type: type - SPOOLED, segment, offset: payloadAt };
+          if (isWhole) yield record;
+          else {report({
+              segment,
+              offset,
+              bytes: scan.at - offset,
+              first: number,
+              last: number,
+              found: record,
+            });}
           continue;
         }
         if (found === "bad" && mends && expected >= from && mend(scan.file, offset, scan.salt, expected)) {

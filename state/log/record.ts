@@ -70,3 +70,12 @@ export function put32(bytes: Uint8Array, at: number, value: number): void {
   bytes[at + 2] = value >>> 16;
   bytes[at + 3] = value >>> 24;
 }
+
+export function get64(bytes: Uint8Array, at: number): number {
+  return get32(bytes, at) + get32(bytes, at + 4) * TWO32;
+}
+
+export function put64(bytes: Uint8Array, at: number, value: number): void {
+  put32(bytes, at, value % TWO32);
+  put32(bytes, at + 4, Math.floor(value / TWO32));
+}

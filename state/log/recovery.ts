@@ -10,6 +10,7 @@ import {
   segmentName,
   segmentsIn,
 } from "./segment.ts";
+import { SPOOLED, SpoolReader } from "./spools.ts";
 
 /** A segment that is kept. */
 export interface KeptSegment extends SegmentHeader {
@@ -69,7 +70,8 @@ export function recover(disk: Disk, folder: string, after: number): Recovered {
   const nextSegment = (all.at(-1)?.index ?? 0) + 1;
   const found = withoutApplied(disk, all, after);
   const synced = Math.max(0, ...found.map(({ synced }) => synced));
-  const state: State = { segments: [], damage: [], torn: undefined, after, expected: undefined };
+  using spools = new SpoolReader(disk, folder);
+  const state: State = { segments: [], damage: [], torn: undefined, after, expected: undefined, spools };
   for (let i = 0; i < found.length; i++) {
     if (keep(found, i, synced, state)) continue;
     cutAt(disk, folder, found, i, state);
@@ -102,6 +104,7 @@ interface State {
   readonly damage: LogDamage[];
   torn: TornTail | undefined;
   readonly after: number;
+  readonly spools: SpoolReader;
   /** The number of the next record; undefined before the first segment. */
   expected: number | undefined;
 }
@@ -147,7 +150,11 @@ function scanAll(kept: KeptSegment, synced: number, state: State): boolean {
   for (;;) {
     const offset = scan.at;
     const first = scan.expected;
-    const found = scan.next();
+    let found = scan.next();
+    // Power may have taken a body and left its record. Replaying checks the bodies that were durable.
+    const isUnsynced = found === "record" && first > Math.max(synced, state.after);
+    const isSpooled = kept.hasSpools && scan.type >= SPOOLED;
+    if (isUnsynced && isSpooled && !state.spools.expand(scan.payload).isWhole) found = "bad";
     if (found !== "record") {
       if (found === "end") break;
       if (first > synced) {

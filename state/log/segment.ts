@@ -1,7 +1,7 @@
 import { crc32 } from "node:zlib";
 import { NineError } from "../../9p/mod.ts";
 import type { Disk, DiskFile } from "../disk/mod.ts";
-import { get32, put32 } from "./record.ts";
+import { get32, get64, put32, put64 } from "./record.ts";
 
 /**
  * The first bytes of a segment file, numbers little-endian:
@@ -20,11 +20,13 @@ const COPY_AT = 64;
 const COPY_BYTES = 32;
 /** The last character is the version of the format. */
 const MAGIC = "LUX9LOG1";
-const TWO32 = 0x1_0000_0000;
+/** A segment that may have records with bodies in spools. Releases that do not know them refuse it. */
+const MAGIC_WITH_SPOOLS = "LUX9LOG2";
 
 export interface SegmentHeader {
   readonly salt: number;
   readonly first: number;
+  readonly hasSpools: boolean;
 }
 
 /** `0000000001`: names sort as their numbers do. */
@@ -37,9 +39,9 @@ export function segmentsIn(disk: Disk, folder: string): number[] {
   return disk.list(folder).filter((name) => /^\d{10,15}$/.test(name)).map(Number).sort((a, b) => a - b);
 }
 
-export function encodeHeader(salt: number, first: number): Uint8Array {
+export function encodeHeader(salt: number, first: number, hasSpools = false): Uint8Array {
   const bytes = new Uint8Array(SEGMENT_HEADER);
-  new TextEncoder().encodeInto(MAGIC, bytes);
+  new TextEncoder().encodeInto(hasSpools ? MAGIC_WITH_SPOOLS : MAGIC, bytes);
   put32(bytes, 8, salt);
   put64(bytes, 16, first);
   put32(bytes, 12, crcOf(bytes));
@@ -55,11 +57,14 @@ export function readHeader(file: DiskFile, path: string): SegmentHeader | undefi
     const copy = bytes.slice(at, at + COPY_BYTES);
     if (crcOf(copy) !== get32(copy, 12)) continue;
     const magic = String.fromCharCode(...copy.subarray(0, MAGIC.length));
-    if (magic !== MAGIC) {
-      throw new NineError("EOPNOTSUPP", `${path} has the format ${magic}; this version supports ${MAGIC}`);
+    if (magic !== MAGIC && magic !== MAGIC_WITH_SPOOLS) {
+      throw new NineError(
+        "EOPNOTSUPP",
+        `${path} has the format ${magic}; this version supports ${MAGIC} and ${MAGIC_WITH_SPOOLS}`,
+      );
     }
     const salt = get32(copy, 8);
-    return { salt, first: get64(copy, 16) };
+    return { salt, first: get64(copy, 16), hasSpools: magic === MAGIC_WITH_SPOOLS };
   }
   return undefined;
 }
@@ -81,13 +86,4 @@ export function readMark(file: DiskFile): number {
 
 function crcOf(copy: Uint8Array): number {
   return crc32(copy.subarray(16, COPY_BYTES), crc32(copy.subarray(0, 12)));
-}
-
-function get64(bytes: Uint8Array, at: number): number {
-  return get32(bytes, at) + get32(bytes, at + 4) * TWO32;
-}
-
-function put64(bytes: Uint8Array, at: number, value: number): void {
-  put32(bytes, at, value % TWO32);
-  put32(bytes, at + 4, Math.floor(value / TWO32));
 }

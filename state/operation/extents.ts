@@ -35,7 +35,7 @@ export class Extents {
   }
 
   /** What was written and still shows, in order. */
-  get written(): readonly { readonly start: number; readonly end: number }[] {
+  get written(): readonly Readonly<Extent>[] {
     return this.#written;
   }
 
@@ -55,6 +55,23 @@ export class Extents {
     if (last !== undefined && last.end > size) last.end = size;
     this.baseEnd = Math.min(this.baseEnd, size);
     this.size = size;
+  }
+
+  /** Where a range of the file is in the log; undefined unless its bytes lie there in one piece. */
+  placeOf(offset: number, length: number): Logged | undefined {
+    const first = this.#after(offset);
+    const found = this.#written.at(first);
+    if (found === undefined || found.start > offset) return undefined;
+    const { segment } = found;
+    const shift = found.position - found.start;
+    let at = found.start;
+    for (let i = first; at < offset + length; at = this.#written[i++].end) {
+      const extent = this.#written.at(i);
+      if (extent?.start !== at || extent.segment !== segment || extent.position !== at + shift) {
+        return undefined;
+      }
+    }
+    return { segment, position: offset + shift };
   }
 
   /** Fills `into` from `offset` and returns how many bytes there were. */

@@ -1,42 +1,113 @@
-import { statfsSync } from "node:fs";
-import { NineError } from "../../9p/mod.ts";
+import { diskFull, realDisk, type Room, roomAt, roomForVersions } from "../disk/mod.ts";
+import type { Operation } from "../operation/mod.ts";
+import { Ballast } from "./ballast.ts";
 
-/** Near the end of the disk, at this many bytes or this part of it, nothing that makes the volume larger is taken. */
-const RESERVE_BYTES = 64 * 1024 * 1024;
-const RESERVE_PART = 1 / 20;
 /** The disk is asked again after so many bytes or milliseconds. */
-const SPACE_BYTES = 1024 * 1024;
-const SPACE_MS = 500;
+const ASKED_BYTES = 1024 * 1024;
+const ASKED_MS = 500;
+/** What an operation takes in the database and in the database's own log, about. */
+const OPERATION_BYTES = 2048;
+/** After a refusal so much more must be free, or small writes would take turns with refusals. */
+const RESUME_BYTES = 1024 * 1024;
+/** The log may owe the disk this part of the free space, since other volumes and peers write too; or this part of the reserve. */
+const OWED_OF_FREE = 1 / 4;
+const OWED_OF_RESERVE = 1 / 16;
 
-/** What the disk has room for, apart from what is kept for removing files, the database and collecting. */
+/**
+ * Decides which operations the disk has room for. An operation in the log still needs room in packs and in the database,
+ * so the log owes the disk that much until it is shrunk.
+ */
 export class Space {
-  /** Bytes since the disk was asked for its space, and when that was. */
-  #unasked = 0;
+  readonly #ballast: Ballast;
+  #room: Room;
   #askedMs = -Infinity;
-  #isFull = false;
+  /** Bytes admitted since the disk was asked. */
+  #taken = 0;
+  /** After a refusal: how many bytes must be free before the volume grows again. */
+  #wanted = 0;
+  /** Bytes that operations since the last shrinking of the log may still need. */
+  owed = 0;
+  /** The files whose writes stay in the log because packs had no room, and how many bytes each needs. */
+  readonly waiting = new Map<number, number>();
 
-  constructor(readonly folder: string) {}
-
-  /** ENOSPC near the end of the disk. */
-  check(bytes: number): void {
-    this.#unasked += bytes;
-    const now = performance.now();
-    if (this.#unasked > SPACE_BYTES || now > this.#askedMs + SPACE_MS) {
-      this.#isFull = this.left().free === 0;
-      this.#unasked = 0;
-      this.#askedMs = now;
-    }
-    if (!this.#isFull) return;
-    throw new NineError(
-      "ENOSPC",
-      `The disk of ${this.folder} is almost full; the remaining space is reserved for removing files and for lux9 volume gc`,
-    );
+  /** Makes room for opening the volume, if the disk has none. */
+  constructor(readonly folder: string) {
+    this.#room = roomAt(folder);
+    this.#ballast = new Ballast(realDisk(folder), this.#room);
+    this.#ballast.makeRoom(this.#room);
   }
 
-  /** How many bytes the disk has, and how many of them are left. */
+  /** Throws ENOSPC for an operation that the disk has no room for. `bytes` go to the log, `spooled` to a spool. */
+  admit(operation: Operation, bytes: number, spooled: number): void {
+    const owed = spooled > 0 ? bytes : bytes + OPERATION_BYTES;
+    const cost = bytes + spooled + owed;
+    const need = needOf(operation);
+    const isShort = need === "free" && this.#room.free < Math.max(this.#taken + cost, this.#wanted);
+    if (isShort || this.#taken > ASKED_BYTES || performance.now() > this.#askedMs + ASKED_MS) this.#ask();
+    const { free, available, reserve } = this.#room;
+    if (need === "free" && (this.#wanted > 0 || free < cost)) {
+      this.#wanted ||= cost + Math.min(RESUME_BYTES, reserve);
+      throw diskFull(this.folder);
+    }
+    if (need === "reserve" && available < reserve / 2) throw diskFull(this.folder);
+    if (need === "ballast" && this.#taken === 0) this.#ballast.makeRoom(this.#room);
+    this.#taken += cost;
+    this.owed += owed;
+  }
+
+  /** Whether changes should wait until the log has paid what it owes. */
+  get isTight(): boolean {
+    const { free, reserve } = this.#room;
+    return this.owed > Math.max(free * OWED_OF_FREE, reserve * OWED_OF_RESERVE);
+  }
+
+  /** Whether new data is refused, or waits in the log. */
+  get isFull(): boolean {
+    return this.#ask().free === 0 || this.#wanted > 0 || this.waiting.size > 0;
+  }
+
+  /** Whether one of the waiting files would find room now. */
+  get canResume(): boolean {
+    const room = roomForVersions(this.#ask());
+    return this.waiting.values().some((bytes) => bytes + ASKED_BYTES < room);
+  }
+
+  /** Gives back some of the ballast, after the disk refused a write. False if none is left. */
+  release(): boolean {
+    return this.#ballast.release();
+  }
+
+  /** How many bytes the disk has, and how many of them are left for new data. */
   left(): { bytes: number; free: number } {
-    const { bsize, blocks, bavail } = statfsSync(this.folder);
-    const bytes = blocks * bsize;
-    return { bytes, free: Math.max(0, bavail * bsize - Math.min(RESERVE_BYTES, bytes * RESERVE_PART)) };
+    const { bytes, free } = this.#ask();
+    return { bytes, free: this.#wanted > 0 ? 0 : free };
+  }
+
+  #ask(): Room {
+    this.#ballast.fill(this.#room = roomAt(this.folder));
+    this.#askedMs = performance.now();
+    this.#taken = 0;
+    if (this.#room.free >= this.#wanted) this.#wanted = 0;
+    return this.#room;
+  }
+}
+
+/** New data needs free space. Small changes may use half of the reserve. Removing and finishing may use everything. */
+function needOf(operation: Operation): "free" | "reserve" | "ballast" {
+  switch (operation.kind) {
+    case "write":
+    case "create":
+    case "link":
+      return "free";
+    case "xattr":
+      return operation.value === null ? "reserve" : "free";
+    case "attributes":
+      return operation.size === 0 ? "ballast" : "reserve";
+    case "rename":
+    case "snapshot":
+    case "restore":
+      return "reserve";
+    default:
+      return "ballast";
   }
 }

@@ -61,6 +61,9 @@ export interface LeftFile {
   readonly spans: readonly Span[];
 }
 
+/** The files whose writes stay in the log because packs had no room, and how many bytes each needs. */
+export type Waiting = ReadonlyMap<number, number>;
+
 /** A write whose bytes are damaged in the log. */
 export interface LostWrite {
   readonly number: number;
@@ -106,6 +109,10 @@ export type ToWorker =
   | { readonly kind: "renewed" }
   /** Let go of history that is not kept and of contents that nothing shows. */
   | { readonly kind: "collect"; readonly retention: Retention }
+  /** Make the database durable and empty SQLite's log, once everything is applied. */
+  | { readonly kind: "shrink" }
+  /** Files of the log were removed: close them. */
+  | { readonly kind: "dropped" }
   /** Nobody reads these packs any more. */
   | { readonly kind: "forgotten"; readonly packs: readonly number[] }
   /** From now on these may write. */
@@ -152,6 +159,7 @@ export type FromWorker =
     readonly kind: "recovered";
     readonly damage: readonly string[];
     readonly left: readonly LeftFile[];
+    readonly waiting: Waiting;
   }
   /** `waits`: nothing is applied until the index was renewed. `damage`: what could not be applied, and is left out. */
   | {
@@ -160,6 +168,9 @@ export type FromWorker =
     readonly waits: boolean;
     readonly damage: readonly string[];
     readonly lost: readonly LostWrite[];
+    /** The first write that is in no version, from which on the log is kept; Infinity if there is none. */
+    readonly pinned: number;
+    readonly waiting: Waiting;
   }
   /** Changes are to be held back: what is shown is about to be something else than operations of this side made of it. */
   | { readonly kind: "holds" }
@@ -184,6 +195,7 @@ export type FromWorker =
   /** What is live of these packs is elsewhere now: they go once they are forgotten. */
   | { readonly kind: "moved"; readonly packs: readonly number[]; readonly problems: readonly string[] }
   | { readonly kind: "collected" }
+  | { readonly kind: "shrunk" }
   /** What was found to be damaged meanwhile. */
   | { readonly kind: "found"; readonly damage: readonly string[] }
   /** Applying does not work, as on a full disk, and is tried again. */
@@ -192,4 +204,4 @@ export type FromWorker =
   /** It is to rest no more. */
   | { readonly kind: "awake" }
   | { readonly kind: "rested" }
-  | { readonly kind: "closed" };
+  | { readonly kind: "closed"; readonly needless: number };

@@ -1,8 +1,10 @@
-import { realDisk } from "../disk/mod.ts";
+import { Errno, errnoOf } from "../../9p/mod.ts";
+import { type Disk, diskFull, realDisk } from "../disk/mod.ts";
 import { LOG } from "../guard/mod.ts";
 import { Log } from "../log/mod.ts";
 import { lockFolder } from "./folder_lock.ts";
-import type { LeftFile } from "./messages.ts";
+import { Space } from "./free_space.ts";
+import type { LeftFile, Waiting } from "./messages.ts";
 import type { VolumeStoreOptions } from "./options.ts";
 import { rightsAt } from "./reader_mark.ts";
 import { StateWorker } from "./state_worker.ts";
@@ -17,6 +19,9 @@ export interface Opened {
   readonly left: readonly LeftFile[];
   readonly lock: Deno.FsFile;
   readonly state: StateWorker;
+  readonly space: Space;
+  /** Operations up to this number are durable in the database. */
+  readonly needless: number;
 }
 
 /**
@@ -30,6 +35,30 @@ export async function openVolume<T>(
 ): Promise<T> {
   const disk = realDisk(folder);
   const lock = lockFolder(folder);
+  try {
+    const space = new Space(folder);
+    for (;;) {
+      try {
+        return await openLocked({ disk, folder, lock, space }, options, use);
+      } catch (thrown) {
+        if (errnoOf(thrown) !== Errno.ENOSPC) throw thrown;
+        if (!space.release()) throw diskFull(folder);
+      }
+    }
+  } catch (thrown) {
+    lock.close();
+    throw thrown;
+  }
+}
+
+async function openLocked<T>(
+  { disk, folder, lock, space }: Pick<Opened, "lock" | "space"> & {
+    readonly disk: Disk;
+    readonly folder: string;
+  },
+  options: VolumeStoreOptions,
+  use: (opened: Opened) => T,
+): Promise<T> {
   const state = new StateWorker({
     folder,
     owned: options.owned ?? OWNED,
@@ -47,18 +76,19 @@ export async function openVolume<T>(
     const whole = wholeAt(disk, folder);
     if (whole !== undefined) log = new Log(disk, LOG, { after: whole, segmentBytes });
     if (log !== undefined && log.last === whole && log.torn === undefined && log.damage.length === 0) {
-      return use({ log, left: [], lock, state });
+      return use({ log, left: [], lock, state, space, needless: whole });
     }
     const { needless, applied, damage } = opened = await state.open();
     for (const reason of damage) options.onTrouble?.(reason);
     log ??= new Log(disk, LOG, { after: needless, segmentBytes });
-    const left = await recover(state, log, options);
+    const { left, waiting } = await recover(state, log, options);
+    for (const [ino, bytes] of waiting) space.waiting.set(ino, bytes);
     if (log.last < applied) {
       // The end of what was applied is gone from the log: numbers go on where the index is.
       log.close();
       log = new Log(disk, LOG, { after: applied, segmentBytes });
     }
-    return use({ log, left, lock, state });
+    return use({ log, left, lock, state, space, needless });
   } catch (thrown) {
     // One that is only ended closes the database as it is, and SQLite brings pages over that the guard does not know.
     if (opened !== undefined) {
@@ -66,7 +96,6 @@ export async function openVolume<T>(
     }
     state.terminate();
     log?.close();
-    lock.close();
     throw thrown;
   }
 }
@@ -76,7 +105,7 @@ async function recover(
   state: StateWorker,
   log: Log,
   { onTrouble }: VolumeStoreOptions,
-): Promise<readonly LeftFile[]> {
+): Promise<{ left: readonly LeftFile[]; waiting: Waiting }> {
   if (log.torn !== undefined) {
     const { first, bytes } = log.torn;
     onTrouble?.(
@@ -85,7 +114,7 @@ async function recover(
   }
   // What else is damaged the Worker meets where it needs it.
   await log.sync();
-  const { damage, left } = await state.ask({ kind: "recover", last: log.last }, "recovered");
+  const { damage, left, waiting } = await state.ask({ kind: "recover", last: log.last }, "recovered");
   for (const message of damage) onTrouble?.(message);
-  return left;
+  return { left, waiting };
 }

@@ -20,6 +20,8 @@ export interface VolumeStoreOptions {
   readonly checkpointOperations?: number;
   /** How long a segment of the log grows, in bytes; 64 MiB. */
   readonly segmentBytes?: number;
+  /** A file's writes go to a spool once it has had so many bytes since its last version; 1 MiB. */
+  readonly spoolAfterBytes?: number;
   /** A copy that said nothing for so many days is not waited for; COPY_DAYS if not given. */
   readonly copies?: { readonly days: number };
   /** Who may write; all copies that were let in if not given. */

@@ -22,6 +22,8 @@ export interface SnapshotsOptions {
   collecting(): Promise<void> | undefined;
   /** Makes versions of what was written. */
   settle(): void;
+  /** Throws ENOSPC while writes wait in the log for room: a snapshot would lack them. */
+  checkRoom(): void;
   /** Files that somebody has open. */
   heldFiles(): number[];
 }
@@ -84,6 +86,7 @@ export class Snapshots {
   }
 
   #name(name: string, by: Principal, time: Timestamp): number {
+    this.#options.checkRoom();
     this.#options.settle();
     return this.#options.append({ kind: "snapshot", name, by, time });
   }

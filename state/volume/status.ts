@@ -1,4 +1,4 @@
-import { join } from "node:path";
+import { DISK_FULL, realDisk } from "../disk/mod.ts";
 import { PACKS } from "../guard/mod.ts";
 import type { Log } from "../log/mod.ts";
 import type { IndexReader } from "../store/mod.ts";
@@ -14,11 +14,12 @@ export interface StatusOptions {
   readonly isAtRest: boolean;
   /** Why the index does not follow. */
   readonly trouble: string | undefined;
+  readonly isFull: boolean;
 }
 
 /** How a volume is, in words and numbers. */
 export function statusOf(options: StatusOptions): Record<string, unknown> {
-  const { folder, index, log, nowSec, copyRetentionSec, isAtRest, trouble } = options;
+  const { folder, index, log, nowSec, copyRetentionSec, isAtRest, trouble, isFull } = options;
   return {
     folder,
     volume: index.meta("volume"),
@@ -40,14 +41,21 @@ export function statusOf(options: StatusOptions): Record<string, unknown> {
     contents: index.meta("contents") ?? "whole",
     copies: index.copies(nowSec, copyRetentionSec),
     isAtRest,
+    ...(isFull ? { disk: DISK_FULL } : {}),
     ...(trouble !== undefined ? { trouble } : {}),
   };
 }
 
-function packBytes(volume: string): number {
-  const folder = join(volume, PACKS);
-  return [...Deno.readDirSync(folder)].reduce(
-    (sum, { name }) => sum + Deno.statSync(join(folder, name)).size,
-    0,
-  );
+/** Without their holes. */
+function packBytes(folder: string): number {
+  const disk = realDisk(folder);
+  return disk.list(PACKS).reduce((sum, name) => {
+    try {
+      const { size, allocated } = disk.stat!(`${PACKS}/${name}`);
+      return sum + Math.min(size, allocated);
+    } catch {
+      // The Worker has just removed it.
+      return sum;
+    }
+  }, 0);
 }

@@ -1,16 +1,24 @@
-import { NineError, type Principal, reasonOf } from "../../9p/mod.ts";
+import { Errno, NineError, type Principal, reasonOf } from "../../9p/mod.ts";
 import { ChunkReader, type Content, decodeDescriptor, Packs } from "../chunks/mod.ts";
-import { realDisk } from "../disk/mod.ts";
+import { diskFull, realDisk } from "../disk/mod.ts";
 import { DATABASE, PACKS } from "../guard/mod.ts";
 import type { Log } from "../log/mod.ts";
-import { encode, type Operation } from "../operation/mod.ts";
+import type { Operation } from "../operation/mod.ts";
 import { IndexReader } from "../store/mod.ts";
 import { Collecting } from "./collecting.ts";
 import type { Exchange } from "./exchange.ts";
 import { Following } from "./index_progress.ts";
 import { Gate } from "./change_gate.ts";
 import { Gathering } from "./group_commit.ts";
-import { COPY_DAYS, type FromWorker, type LeftFile, type News, RETENTION, type Rights } from "./messages.ts";
+import {
+  COPY_DAYS,
+  type FromWorker,
+  type LeftFile,
+  type News,
+  RETENTION,
+  type Rights,
+  type Waiting,
+} from "./messages.ts";
 import { now } from "./now.ts";
 import { OnDemand } from "./on_demand.ts";
 import { OpenExchanges } from "./open_exchanges.ts";
@@ -20,19 +28,13 @@ import { markReader } from "./reader_mark.ts";
 import { Receiving } from "./receiving.ts";
 import { RestWatch } from "./idle_watch.ts";
 import { Snapshots } from "./snapshots.ts";
-import { Space } from "./free_space.ts";
+import type { Space } from "./free_space.ts";
+import { type Logged, LogWriter } from "./log_writer.ts";
+import { Shrinking } from "./shrinking.ts";
 import type { StateWorker } from "./state_worker.ts";
 import { statusOf } from "./status.ts";
 
 const DAY_SEC = 24 * 3600;
-
-/** Where an operation of the log is. */
-export interface Logged {
-  readonly number: number;
-  readonly segment: number;
-  /** Of a write: where its bytes begin. */
-  readonly position: number;
-}
 
 /**
  * The main isolate's side of a volume: it appends to the log and reads the index, the log and the packs, all at once; the
@@ -60,6 +62,8 @@ export class VolumeStore {
   readonly lock: Deno.FsFile;
   readonly state: StateWorker;
   readonly #space: Space;
+  readonly #writer: LogWriter;
+  readonly #shrinking: Shrinking;
   readonly #following: Following;
   readonly #gathering: Gathering;
   readonly #resting: RestWatch;
@@ -78,14 +82,15 @@ export class VolumeStore {
 
   private constructor(
     readonly folder: string,
-    { log, left, lock, state }: Opened,
+    { log, left, lock, state, space, needless }: Opened,
     readonly options: VolumeStoreOptions,
   ) {
     this.log = log;
     this.left = left;
     this.lock = lock;
     this.state = state;
-    this.#space = new Space(folder);
+    this.#space = space;
+    this.#writer = new LogWriter(log, space, options.spoolAfterBytes);
     this.#following = new Following({
       log,
       index: () => this.index,
@@ -115,7 +120,20 @@ export class VolumeStore {
       settle: () => this.onSnapshot?.(),
       heldFiles: () => this.heldFiles?.() ?? [],
     };
-    this.#snapshots = new Snapshots({ ...parts, collecting: () => this.#collecting.running });
+    this.#snapshots = new Snapshots({
+      ...parts,
+      collecting: () => this.#collecting.running,
+      checkRoom() {
+        if (space.waiting.size > 0) throw diskFull(folder);
+      },
+    });
+    this.#shrinking = new Shrinking({
+      ...{ ...parts, space },
+      begin: () => state.say({ kind: "shrink" }),
+      dropped: () => state.isRunning && state.say({ kind: "dropped" }),
+    });
+    this.#shrinking.applied(needless);
+    if (!state.isRunning) void this.#shrinking.dropAll();
     this.#receiving = new Receiving(parts);
     const { index } = this;
     this.#nextIno = even(Number(index.lastIno()));
@@ -143,9 +161,11 @@ export class VolumeStore {
       },
       rested: () => {
         this.#reopen();
+        void this.#shrinking.dropAll();
         options.onRested?.();
       },
       failed: (error) => {
+        if (error.errno === Errno.ENOSPC) space.release();
         this.#following.unstarted(error);
         this.#failAll(error);
         this.#exchanges.clear();
@@ -187,12 +207,9 @@ export class VolumeStore {
     if (this.state.options.rights?.isReader && operation.kind !== "receive") {
       throw new NineError("EROFS", "This copy is for reading: its member may not change the volume");
     }
-    const { type, payload } = encode(operation);
-    const body = operation.kind === "write" ? operation.bytes : undefined;
-    if (body !== undefined || operation.kind === "create") this.#space.check(body?.byteLength ?? 0);
-    const { number, segment, offset } = this.log.append(type, payload, body);
+    const logged = this.#writer.append(operation);
     this.#gathering.begin();
-    return { number, segment, position: offset + payload.byteLength };
+    return logged;
   }
 
   readLogged(segment: number, position: number, into: Uint8Array): void {
@@ -236,7 +253,7 @@ export class VolumeStore {
 
   behind(): Promise<void> | undefined {
     const { closing } = this.#gate;
-    if (closing === undefined) return this.#following.behind();
+    if (closing === undefined) return this.#following.behind() ?? this.#shrinking.relief();
     const { stuck } = this.#following;
     if (stuck !== undefined) throw stuck;
     return closing.done.promise;
@@ -256,6 +273,11 @@ export class VolumeStore {
 
   space(): { bytes: number; free: number } {
     return this.#space.left();
+  }
+
+  /** Whether the volume refuses new data for lack of room, or keeps writes in its log for that reason. */
+  get isFull(): boolean {
+    return this.#space.isFull || this.#following.stuck?.errno === Errno.ENOSPC;
   }
 
   /** Lets go of history that is not kept, and of contents that nothing shows any more. */
@@ -312,6 +334,7 @@ export class VolumeStore {
       copyRetentionSec: (this.options.copies?.days ?? COPY_DAYS) * DAY_SEC,
       isAtRest: this.state.worker === undefined,
       trouble: this.#following.stuck?.message,
+      isFull: this.isFull,
     });
   }
 
@@ -343,6 +366,7 @@ export class VolumeStore {
       this.state.say({ kind: "close", last: this.log.last });
       await closed;
     }
+    await this.#shrinking.dropAll();
     const closedError = new NineError("EBADF", `The volume in ${this.folder} was closed`);
     this.#failAll(closedError);
     this.#onDemand.fail(closedError);
@@ -356,6 +380,7 @@ export class VolumeStore {
     this.onClosing?.();
     this.#receiving.close();
     this.#collecting.close();
+    this.#shrinking.close();
     this.#gathering.close();
     this.#resting.close();
   }
@@ -363,6 +388,7 @@ export class VolumeStore {
   /** Nobody gets any more what he asked the Worker for. */
   #failAll(error: NineError): void {
     this.#collecting.fail(error);
+    this.#shrinking.fail(error);
     this.#receiving.fail(error);
     this.#exchanges.fail(error);
   }
@@ -370,7 +396,8 @@ export class VolumeStore {
   /** Whether the Worker has something to do, or is about to have. */
   #isBusy(): boolean {
     return this.log.last > this.index.applied || this.#gate.closing !== undefined ||
-      this.#collecting.running !== undefined || this.#receiving.isReceiving || this.#exchanges.isAnySoon;
+      this.#collecting.running !== undefined || this.#shrinking.isRunning || this.#receiving.isReceiving ||
+      this.#exchanges.isAnySoon;
   }
 
   /** The index may have what no operation of this side did, and `onRestored` did not tell yet which files that are. */
@@ -397,7 +424,10 @@ export class VolumeStore {
     }
     if (this.#onClosed !== undefined) {
       if (message.kind === "failed") this.options.onTrouble?.(message.message);
-      if (message.kind === "closed") this.#onClosed();
+      if (message.kind === "closed") {
+        this.#shrinking.applied(message.needless);
+        this.#onClosed();
+      }
       return;
     }
     if (message.kind === "moved") {
@@ -409,12 +439,18 @@ export class VolumeStore {
       this.#collecting.done();
       this.#resting.worked();
       this.#resting.watch();
+    } else if (message.kind === "shrunk") {
+      this.#shrinking.done();
     } else if (message.kind === "failed") {
       // Only collecting did not work; what is logged is applied as before.
       this.options.onTrouble?.(message.message);
       this.#collecting.fail(new NineError(message.errno, message.message));
+      this.#shrinking.fail(new NineError(message.errno, message.message));
     } else if (message.kind === "stuck") {
-      this.#following.trouble(new NineError(message.errno, message.message));
+      const error = new NineError(message.errno, message.message);
+      if (error.errno === Errno.ENOSPC) this.#space.release();
+      this.#following.trouble(error);
+      this.#shrinking.fail(error);
     } else if (message.kind === "holds") {
       this.#receiving.hold();
     } else if (message.kind === "received") {
@@ -450,10 +486,18 @@ export class VolumeStore {
       for (const { ino, number, reason } of message.lost) this.onLost?.(ino, number, reason);
       this.#renew();
       this.#resting.worked();
+      this.#noteWaiting(message.waiting);
+      this.#shrinking.applied(message.needless, message.pinned);
       if (message.waits) this.state.say({ kind: "renewed" });
-      this.log.drop(message.needless);
       this.#following.wake();
     }
+  }
+
+  /** A Worker that was started again does not know of the files that waited before. */
+  #noteWaiting(now: Waiting): void {
+    const { waiting } = this.#space;
+    for (const [ino, bytes] of now) waiting.set(ino, bytes);
+    for (const ino of waiting.keys()) if (this.index.unsettledFrom(ino) === undefined) waiting.delete(ino);
   }
 
   #renew(): void {

@@ -1,6 +1,6 @@
 import type { DatabaseSync } from "node:sqlite";
 import { Errno, errnoOf } from "../../9p/mod.ts";
-import type { Disk } from "../disk/mod.ts";
+import { type Disk, diskFull } from "../disk/mod.ts";
 import { DATABASE, type DatabaseGuard, LOG, placeOf } from "../guard/mod.ts";
 import { LogReader } from "../log/mod.ts";
 import { ChunkRowsWriter, Copies, IndexWriter, mayBeBehind, openDatabase } from "../store/mod.ts";
@@ -58,7 +58,6 @@ export class Keeper implements Disposable {
   #segment = 0;
   /** Files that are others than the operations made them, since it was asked. */
   #changed = new Set<number>();
-  #isRecovering = false;
   /** What applying found, for who asked for it. */
   #damage: string[] = [];
 
@@ -178,17 +177,13 @@ export class Keeper implements Disposable {
     return this.#checkpoints.needless;
   }
 
-  /** Applies what the log has up to `last`, then settles everything: nobody has it open. Says what was damaged. */
-  recover(last: number): string[] {
-    this.#isRecovering = true;
-    try {
-      return this.#recover(last);
-    } finally {
-      this.#isRecovering = false;
-    }
+  /** The first write that is in no version; Infinity if there is none. */
+  get pinned(): number {
+    return this.#unsettled.first;
   }
 
-  #recover(last: number): string[] {
+  /** Applies what the log has up to `last`, then settles everything: nobody has it open. Says what was damaged. */
+  recover(last: number): string[] {
     const damage: string[] = [];
     this.#damage = damage;
     this.resume(damage);
@@ -219,6 +214,13 @@ export class Keeper implements Disposable {
   /** The files that could not be settled. */
   left(): LeftFile[] {
     return [...this.#unsettled.files].map(([ino, file]) => ({ ino, ...file }));
+  }
+
+  /** The files that could not be settled for lack of room, and how many bytes each needs. */
+  waiting(): Map<number, number> {
+    const { waiting } = this.#contents;
+    for (const ino of waiting.keys()) if (!this.#unsettled.files.has(ino)) waiting.delete(ino);
+    return waiting;
   }
 
   /**
@@ -264,7 +266,7 @@ export class Keeper implements Disposable {
     return this.#incarnation.documents.journal.record(author, number) !== undefined;
   }
 
-  /** Everything that was written becomes versions. */
+  /** Everything that was written becomes versions, before changes of other copies come. ENOSPC where there is no room. */
   #settleAll(): void {
     const unsettled = this.#unsettled.inos;
     if (unsettled.length === 0) return;
@@ -272,6 +274,8 @@ export class Keeper implements Disposable {
       for (const ino of unsettled) this.#incarnation.applier.settle(ino);
       return { applied: this.applied };
     });
+    // Writes that wait in the log must not end up over another copy's version.
+    if (this.waiting().size > 0) throw diskFull("the copy");
   }
 
   /** Goes on under another name: others know records of this one that are not here. */
@@ -314,8 +318,8 @@ export class Keeper implements Disposable {
       ...{ unsettled: this.#unsettled, journal, merge, copyDays },
       nowSec: () => this.#surroundings.nowSec(),
       isReader: () => this.#rights?.isReader === true,
-      // A volume opens on a full disk, so that files can be removed from it.
-      leaves: (thrown) => this.#isRecovering && errnoOf(thrown) === Errno.ENOSPC,
+      // Later operations are applied on a full disk too, so that files can be removed and history freed.
+      leaves: (thrown) => errnoOf(thrown) === Errno.ENOSPC,
       onDamage: (reason) => this.#damage.push(reason),
     });
   }
@@ -392,6 +396,11 @@ export class Keeper implements Disposable {
   empty(): boolean {
     this.checkpoint();
     return this.#checkpoints.isAllOver && this.#checkpoints.empty();
+  }
+
+  /** Closes the files that the main isolate has removed from the log. */
+  forgetDropped(): void {
+    this.#log.forgetDropped();
   }
 
   /** Makes durable what was committed. */

@@ -48,6 +48,7 @@ const exchanges = keeperExchanges({
 });
 /** Who asked for collecting waits until all is in order. */
 let isCollecting = false;
+let isShrinkDue = false;
 /** It ends once there is nothing to do; and whether all was brought over since that was said. */
 let isResting = false;
 let isBroughtOver = false;
@@ -63,7 +64,7 @@ scope.onmessage = ({ data }) => {
 };
 
 function take(message: ToWorker): void {
-  if (isResting && message.kind !== "renewed") stay();
+  if (isResting && message.kind !== "renewed" && message.kind !== "dropped") stay();
   switch (message.kind) {
     case "open":
       volume = message;
@@ -90,7 +91,7 @@ function take(message: ToWorker): void {
       // Nobody has looked at anything yet.
       keeper!.takeChanged();
       keeper!.conflicts.changes();
-      scope.postMessage({ kind: "recovered", damage, left: keeper!.left() });
+      scope.postMessage({ kind: "recovered", damage, left: keeper!.left(), waiting: keeper!.waiting() });
       damage = [];
       return;
     case "logged":
@@ -103,6 +104,11 @@ function take(message: ToWorker): void {
       scope.postMessage({ kind: "moved", ...ready().collect(message.retention) });
       // Disks forget while a node runs, too.
       return checks.again();
+    case "shrink":
+      isShrinkDue = true;
+      return applySome();
+    case "dropped":
+      return keeper?.forgetDropped();
     case "forgotten":
       // Those that a new copy is made of are found the next time.
       if (!exchanges.needsPacks) ready().removePacks(message.packs);
@@ -190,6 +196,7 @@ function applySome(): void {
 function tidySome(current: Keeper): void {
   isApplying = true;
   try {
+    if (isShrinkDue) return applied(() => checkpoint(ready(), emptyWal));
     if (current.tidy(true)) {
       if (current.isCheckpointDue) applied(() => checkpoint(ready()));
       else setTimeout(goOn, 0);
@@ -199,6 +206,18 @@ function tidySome(current: Keeper): void {
     if (isCollecting) scope.postMessage({ kind: "collected" });
     isCollecting = false;
     if (isResting) rest(current);
+  } catch (thrown) {
+    fail(thrown);
+  }
+}
+
+/** The main isolate reads the newest state, which the database has without its own log. */
+function emptyWal(): void {
+  try {
+    ready().empty();
+    isShrinkDue = false;
+    scope.postMessage({ kind: "shrunk" });
+    goOn();
   } catch (thrown) {
     fail(thrown);
   }
@@ -233,7 +252,7 @@ function fail(thrown: unknown): void {
   scope.postMessage({ kind: "stuck", ...errorMessage(thrown) });
   // What could be let go has gone: on a full disk that may be what makes room.
   if (isCollecting) scope.postMessage({ kind: "collected" });
-  isCollecting = false;
+  isCollecting = isShrinkDue = false;
   if (isResting) stay();
   letGo();
   mend(thrown);
@@ -270,14 +289,19 @@ function applied(next: () => void): void {
 }
 
 function tellApplied(of: Keeper, waits: boolean): void {
-  scope.postMessage({ kind: "applied", needless: of.needless, waits, damage, lost: of.takeLost() });
+  const { needless, pinned } = of;
+  const [lost, waiting] = [of.takeLost(), of.waiting()];
+  scope.postMessage({ kind: "applied", needless, pinned, waits, damage, lost, waiting });
   damage = [];
 }
 
-function checkpoint(of: Keeper): void {
+function checkpoint(of: Keeper, next = goOn): void {
   try {
     of.checkpoint();
-    applied(goOn);
+    applied(() => {
+      keeper?.forgetDropped();
+      next();
+    });
   } catch (thrown) {
     fail(thrown);
   }
@@ -318,13 +342,15 @@ function mend(thrown: unknown): void {
 
 /** Whatever is wrong, it ends; the log has what the database has not. */
 function end(): void {
+  let needless = 0;
   try {
     keeper?.checkpoint();
+    needless = keeper?.needless ?? 0;
     keeper?.[Symbol.dispose]();
     guard[Symbol.dispose]();
   } catch (thrown) {
     scope.postMessage({ kind: "failed", ...errorMessage(thrown) });
   }
-  scope.postMessage({ kind: "closed" });
+  scope.postMessage({ kind: "closed", needless });
   scope.close();
 }

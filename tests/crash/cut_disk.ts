@@ -61,6 +61,11 @@ export class CutDisk {
           names.set(to.name, entry);
         });
       }
+      case "link": {
+        const { folder, name } = this.#place(step.to);
+        const entry = this.#entry(step.path);
+        return folder.change((names) => names.set(name, entry));
+      }
       case "remove": {
         const { folder, name } = this.#place(step.path);
         return folder.change((names) => names.delete(name));

@@ -6,7 +6,7 @@ export type Step =
     | { readonly kind: "open"; readonly path: string; readonly create: boolean; readonly truncate: boolean }
     | { readonly kind: "write"; readonly path: string; readonly offset: number; readonly bytes: Uint8Array }
     | { readonly kind: "resize"; readonly path: string; readonly size: number }
-    | { readonly kind: "rename"; readonly path: string; readonly to: string }
+    | { readonly kind: "rename" | "link"; readonly path: string; readonly to: string }
     | { readonly kind: "remove" | "makeFolder"; readonly path: string }
     /** What is durable when a sync ends was written before it began. */
     | { readonly kind: "syncBegins"; readonly path: string; readonly thread: string }
@@ -110,11 +110,20 @@ function* steps(
       if (path !== undefined) yield { kind: "resize", path, size: lastNumber(args), ms };
       return;
     }
+    case "fallocate": {
+      const path = within(descriptorOf(args), options.root);
+      // Without a hole, and with KEEP_SIZE, it changes nothing that can be read.
+      if (path === undefined || args.includes(", FALLOC_FL_KEEP_SIZE, ")) return;
+      if (!args.includes("FALLOC_FL_PUNCH_HOLE")) break;
+      const [offset, length] = args.split(", ").slice(-2).map(Number);
+      return yield { kind: "write", path, offset, bytes: new Uint8Array(length), ms };
+    }
+    case "link":
     case "rename": {
       const [path, to] = stringsOf(args).map((path) => within(path, options.root));
       if (path === undefined && to === undefined) return;
       if (path === undefined || to === undefined) break;
-      return yield { kind: "rename", path, to, ms };
+      return yield { kind: name, path, to, ms };
     }
     case "unlink":
     case "mkdir": {

@@ -10,6 +10,7 @@ export function clientName(client: number): string {
 /** A store that does within seconds what others do within days: segments that go, checkpoints, waiting for the index. */
 export const SMALL: VolumeStoreOptions = {
   segmentBytes: 1 << 18,
+  spoolAfterBytes: 50_000,
   checkpointOperations: 100,
   gatherMs: 20,
   behindMax: 200,

@@ -30,11 +30,11 @@ Deno.test("on a disk that is full at any place writes fail, what was answered is
       let root = now(server.attach("", call));
       await makeRoom(server, root, answered, store);
       // The disk is asked for its space now, and not again before all is written.
-      write(server, root, answered, `turn ${free}`, 1);
+      await write(server, root, answered, `turn ${free}`, 1);
       Deno.writeFileSync(`${folder}/ballast`, new Uint8Array(0));
       fill(folder, free * PAGE);
       for (let i = 0; i < FILES; i++) {
-        const failed = write(server, root, answered, `file ${free}.${i}`, (i * 7919) % 30_000);
+        const failed = await write(server, root, answered, `file ${free}.${i}`, (i * 7919) % 30_000);
         if (failed !== undefined) failures.set(failed, (failures.get(failed) ?? 0) + 1);
       }
       await Promise.race([store.caughtUp().catch((thrown) => isFull(thrown)), sleep(300)]);
@@ -57,7 +57,11 @@ Deno.test("on a disk that is full at any place writes fail, what was answered is
       }
       await Deno.remove(`${folder}/ballast`).catch(() => {});
       await caughtUp(store);
-      assert.equal(write(server, root, answered, `after ${free}`, 5000), undefined, "there is room again");
+      assert.equal(
+        await write(server, root, answered, `after ${free}`, 5000),
+        undefined,
+        "there is room again",
+      );
       await caughtUp(store);
       areThere(server, root, answered, `after ${free} pages`);
       await store.close();
@@ -85,22 +89,22 @@ async function open(path: string, failures: Map<string, number>): Promise<Volume
 }
 
 /** Says what failed, with ENOSPC, if anything. */
-function write(
+async function write(
   server: Server,
   root: Place,
   answered: Map<string, string>,
   name: string,
   length: number,
-): string | undefined {
+): Promise<string | undefined> {
   let at = "create";
   try {
-    const { node, handle } = now(server.create(root, name, file, O.RDWR, call));
+    const { node, handle } = await server.create(root, name, file, O.RDWR, call);
     answered.set(name, "");
     server.hold(node);
     try {
       at = "write";
       const bytes = bytesOf(length, length).map((byte) => 97 + byte % 26);
-      now(server.write(node, handle, 0, bytes, call));
+      await server.write(node, handle, 0, bytes, call);
       answered.set(name, new TextDecoder().decode(bytes));
       at = "close";
       now(server.close(node, handle, call));
@@ -121,7 +125,7 @@ async function makeRoom(
   store: VolumeStore,
 ): Promise<void> {
   if (store.space().free > DISK_BYTES / 2) return;
-  for (const name of answered.keys()) now(server.remove(walk(server, root, name), call));
+  for (const name of answered.keys()) await server.remove(walk(server, root, name), call);
   answered.clear();
   await store.collect();
 }

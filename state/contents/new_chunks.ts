@@ -1,0 +1,88 @@
+import { type ChunkPlace, type ChunkSink, type ChunkStore, chunkSum, type GearTable } from "../chunks/mod.ts";
+import { type LogReader, spoolPath } from "../log/mod.ts";
+import type { Extents } from "../operation/mod.ts";
+import { LOG } from "../volume/mod.ts";
+
+/** A spool becomes a pack if its new chunks have so many bytes, and are this part of it. Others are copied. */
+const ADOPTED_BYTES_MIN = 1024 * 1024;
+const ADOPTED_PART_MIN = 7 / 8;
+
+interface SpooledChunk {
+  readonly id: Uint8Array;
+  readonly offset: number;
+  readonly length: number;
+  readonly sum: number;
+}
+
+export interface NewChunksOptions {
+  readonly store: ChunkStore;
+  readonly log: LogReader;
+  /** The file that is being cut. */
+  readonly extents: Extents;
+  /** Whether the disk has room to copy so many bytes. */
+  hasRoom(bytes: number): boolean;
+}
+
+/**
+ * The chunks that one version adds to the store. A chunk that lies in a spool of the log is not written again: the spool
+ * becomes a pack. The index gets no row before `enter`, so a version that fails leaves none.
+ */
+export class NewChunks implements ChunkSink {
+  readonly gear: GearTable;
+  readonly #options: NewChunksOptions;
+  readonly #seen = new Set<string>();
+  readonly #placed: { readonly id: Uint8Array; readonly place: ChunkPlace }[] = [];
+  readonly #spooled = new Map<number, SpooledChunk[]>();
+
+  constructor(options: NewChunksOptions) {
+    this.#options = options;
+    this.gear = options.store.gear;
+  }
+
+  put(bytes: Uint8Array, offset?: number): Uint8Array {
+    const { store, extents } = this.#options;
+    const id = store.idOf(bytes);
+    const name = String.fromCharCode(...id);
+    if (this.#seen.has(name) || store.has(id, bytes)) return id;
+    this.#seen.add(name);
+    const logged = offset === undefined ? undefined : extents.placeOf(offset, bytes.length);
+    if (logged === undefined || logged.segment > 0) {
+      this.#placed.push({ id, place: store.append(id, bytes) });
+    } else {
+      const chunks = this.#spooled.get(logged.segment) ?? [];
+      chunks.push({ id, offset: logged.position, length: bytes.length, sum: chunkSum(id, bytes) });
+      this.#spooled.set(logged.segment, chunks);
+    }
+    return id;
+  }
+
+  /** Brings the chunks that are in spools into packs. */
+  pack(): void {
+    const { store, log } = this.#options;
+    for (const [segment, chunks] of this.#spooled) {
+      const pack = this.#adopt(spoolPath(LOG, segment), chunks);
+      for (const { id, ...place } of chunks) {
+        if (pack !== undefined) {
+          this.#placed.push({ id, place: { pack, keyId: 0, ...place } });
+          continue;
+        }
+        const bytes = new Uint8Array(place.length);
+        log.read(segment, place.offset, bytes);
+        this.#placed.push({ id, place: { ...store.append(id, bytes), sum: place.sum } });
+      }
+    }
+  }
+
+  /** Gives the index their rows, after `pack`. */
+  enter(): void {
+    for (const { id, place } of this.#placed) this.#options.store.enter(id, place);
+  }
+
+  #adopt(path: string, chunks: readonly SpooledChunk[]): number | undefined {
+    const { store, hasRoom } = this.#options;
+    const bytes = chunks.reduce((sum, { length }) => sum + length, 0);
+    const isWorthIt = (size: number) =>
+      bytes >= Math.max(ADOPTED_BYTES_MIN, size * ADOPTED_PART_MIN) || !hasRoom(bytes);
+    return store.packs.adopt(path, isWorthIt);
+  }
+}

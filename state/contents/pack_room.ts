@@ -1,0 +1,41 @@
+import { type Disk, type Room, roomForVersions } from "../disk/mod.ts";
+
+/** The disk is asked again after so many bytes or milliseconds. */
+const ASKED_BYTES = 1024 * 1024;
+const ASKED_MS = 100;
+
+/** Decides whether packs may grow, so that the database always has room to remove files and history. */
+export class PackRoom {
+  readonly #disk: Disk;
+  #room: Room | undefined;
+  #askedMs = -Infinity;
+  /** Bytes that were granted since the disk was asked. */
+  #taken = 0;
+
+  constructor(disk: Disk) {
+    this.#disk = disk;
+  }
+
+  /** For writes that were acknowledged: they may use most of the reserve. */
+  takeForVersion(bytes: number): boolean {
+    return bytes === 0 || this.#take(bytes, roomForVersions);
+  }
+
+  /** For everything that can wait, or be done without: it leaves the reserve alone. */
+  takeSpare(bytes: number): boolean {
+    return this.#take(bytes, ({ free }) => free);
+  }
+
+  #take(bytes: number, limitOf: (room: Room) => number): boolean {
+    const isStale = this.#room === undefined || performance.now() > this.#askedMs + ASKED_MS ||
+      this.#taken + bytes > Math.min(ASKED_BYTES, limitOf(this.#room));
+    if (isStale) {
+      this.#room = this.#disk.room?.();
+      this.#askedMs = performance.now();
+      this.#taken = 0;
+    }
+    if (this.#room !== undefined && this.#taken + bytes > limitOf(this.#room)) return false;
+    this.#taken += bytes;
+    return true;
+  }
+}

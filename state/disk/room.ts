@@ -1,0 +1,47 @@
+import { statfsSync } from "node:fs";
+import { NineError } from "../../9p/mod.ts";
+
+/** The reserve is this many bytes, or this part of a small disk. */
+const RESERVE_BYTES = 64 * 1024 * 1024;
+const RESERVE_PART = 1 / 20;
+
+const ADVICE = "removed files stay in history; lux9 du shows its size, " +
+  "and lux9 volume purge PATH or lux9 volume gc NAME frees space";
+
+/** What a status says while the reserve refuses writes. */
+export const DISK_FULL = `disk full: ${ADVICE}`;
+
+/** How full a file system is, in bytes. */
+export interface Room {
+  readonly bytes: number;
+  /** Unused, the reserve included. */
+  readonly available: number;
+  /** Kept for removing files, for the databases and for freeing space. */
+  readonly reserve: number;
+  /** Left for new data. */
+  readonly free: number;
+}
+
+/** The room on the file system that holds a folder. */
+export function roomAt(folder: string): Room {
+  const { bsize, blocks, bavail } = statfsSync(folder);
+  // A tmpfs without a limit reports no blocks at all.
+  const [bytes, available] = blocks === 0 ? [2 ** 50, 2 ** 50] : [blocks * bsize, bavail * bsize];
+  const reserve = Math.min(RESERVE_BYTES, Math.floor(bytes * RESERVE_PART));
+  return { bytes, available, reserve, free: Math.max(0, available - reserve) };
+}
+
+/** Throws ENOSPC if so many more bytes in a folder would take from the reserve. */
+export function checkRoom(folder: string, bytes: number): void {
+  if (roomAt(folder).free < Math.max(bytes, 1)) throw diskFull(folder);
+}
+
+/** The error for a write that the reserve refuses. */
+export function diskFull(folder: string): NineError {
+  return new NineError("ENOSPC", `The disk of ${folder} is full: ${ADVICE}`);
+}
+
+/** Bytes for moving acknowledged writes from the log into packs. The last quarter of the reserve is the database's. */
+export function roomForVersions({ available, reserve }: Room): number {
+  return available - reserve / 4;
+}

@@ -1,0 +1,189 @@
+import { crc32 } from "node:zlib";
+import { Errno, errnoOf, NineError } from "../../9p/mod.ts";
+import type { Disk, DiskFile } from "../disk/mod.ts";
+import { get32, get64, put32, put64 } from "./record.ts";
+
+/**
+ * A spool is a file beside the segments with the bodies of one stream's records back to back, and nothing else. Large
+ * contents go there, so that the file can become a pack without being written again. It is named by the number of its
+ * first record, and never changes once its stream has ended.
+ *
+ * A record whose body is in a spool has this bit in its type, and in place of the body, numbers little-endian:
+ *
+ *     spool[8] offset[8] length[4] crc32[4]
+ */
+export const SPOOLED = 0x80;
+const REFERENCE_BYTES = 24;
+
+const SPOOL_NAME = /^\d{10,16}\.spool$/;
+
+/** Where the body of a record is. */
+export interface SpoolPlace {
+  /** The spool's number, negated: reads take it in place of a segment. */
+  readonly segment: number;
+  readonly position: number;
+}
+
+/** The path of the spool that a negative segment number stands for. */
+export function spoolPath(folder: string, segment: number): string {
+  return `${folder}/${String(-segment).padStart(10, "0")}.spool`;
+}
+
+/** Reads spools. */
+export class SpoolReader {
+  protected readonly disk: Disk;
+  protected readonly folder: string;
+  protected readonly files = new Map<number, DiskFile>();
+  #payload = new Uint8Array(0);
+
+  constructor(disk: Disk, folder: string) {
+    this.disk = disk;
+    this.folder = folder;
+  }
+
+  /** Fills `into`; EIO where the spool is missing or too short. */
+  read(segment: number, position: number, into: Uint8Array): void {
+    if (this.#pread(segment, position, into) === into.length) return;
+    throw new NineError(
+      "EIO",
+      `${spoolPath(this.folder, segment)} lacks the ${into.length} bytes at ${position}`,
+    );
+  }
+
+  /** The payload that a spooled record stands for: a view that goes with the next call. */
+  expand(stored: Uint8Array): { payload: Uint8Array; body: SpoolPlace; isWhole: boolean } {
+    const head = stored.length - REFERENCE_BYTES;
+    const body = { segment: -get64(stored, head), position: get64(stored, head + 8) };
+    const length = head + get32(stored, head + 16);
+    if (this.#payload.length < length) this.#payload = new Uint8Array(length);
+    const payload = this.#payload.subarray(0, length);
+    payload.set(stored.subarray(0, head));
+    const bytes = payload.subarray(head);
+    const isWhole = this.#pread(body.segment, body.position, bytes) === bytes.length &&
+      crc32(bytes) === get32(stored, head + 20);
+    return { payload, body, isWhole };
+  }
+
+  /** Closes all files; reading opens them again. */
+  close(): void {
+    for (const file of this.files.values()) file.close();
+    this.files.clear();
+  }
+
+  [Symbol.dispose](): void {
+    this.close();
+  }
+
+  protected file(segment: number): DiskFile {
+    let file = this.files.get(segment);
+    if (file === undefined) this.files.set(segment, file = this.disk.open(spoolPath(this.folder, segment)));
+    return file;
+  }
+
+  #pread(segment: number, position: number, into: Uint8Array): number {
+    try {
+      return this.file(segment).pread(into, position);
+    } catch (thrown) {
+      if (errnoOf(thrown) === Errno.ENOENT) return 0;
+      throw thrown;
+    }
+  }
+}
+
+interface Spool {
+  readonly segment: number;
+  /** No later record refers to it. */
+  last: number;
+  end: number;
+  /** It has bytes that are not durable. */
+  isDirty: boolean;
+}
+
+/** The spools of a log that is open for appending. */
+export class Spools extends SpoolReader {
+  readonly #all = new Map<number, Spool>();
+  /** The spools that still grow, by stream. */
+  readonly #growing = new Map<number, Spool>();
+  #isFolderDirty = false;
+
+  /** Takes up the spools of a log that ends with record `last` and is durable up to `synced`. */
+  constructor(disk: Disk, folder: string, last: number, synced: number) {
+    super(disk, folder);
+    for (const name of disk.list(folder).filter((name) => SPOOL_NAME.test(name))) {
+      const segment = -parseInt(name, 10);
+      if (-segment > last) disk.remove(`${folder}/${name}`);
+      else this.#all.set(segment, { segment, last, end: this.file(segment).size(), isDirty: synced < last });
+    }
+  }
+
+  get isAny(): boolean {
+    return this.#all.size > 0;
+  }
+
+  get bytes(): number {
+    return this.#all.values().reduce((sum, { end }) => sum + end, 0);
+  }
+
+  /** Writes the body of record `number`. Returns its place, and the reference that the record holds. */
+  append(stream: number, number: number, body: Uint8Array): { place: SpoolPlace; reference: Uint8Array } {
+    const spool = this.#growing.get(stream) ?? this.#begin(stream, number);
+    const { segment, end: position } = spool;
+    // The next body overwrites whatever a failed write leaves behind the end.
+    this.file(segment).pwrite(body, position);
+    spool.end += body.length;
+    spool.last = number;
+    spool.isDirty = true;
+    const reference = new Uint8Array(REFERENCE_BYTES);
+    put64(reference, 0, -segment);
+    put64(reference, 8, position);
+    put32(reference, 16, body.length);
+    put32(reference, 20, crc32(body));
+    return { place: { segment, position }, reference };
+  }
+
+  /** Takes back record `number`, which could not be appended: another record will have that number. */
+  abort(number: number): void {
+    const spool = this.#all.get(-number);
+    if (spool !== undefined) this.#remove(spool);
+  }
+
+  /** The next body of that stream, or of any stream, begins a new spool. */
+  end(stream?: number): void {
+    if (stream === undefined) this.#growing.clear();
+    else this.#growing.delete(stream);
+  }
+
+  /** Makes durable all bodies that were appended before the call. */
+  async sync(): Promise<void> {
+    const syncs = this.#isFolderDirty ? [this.disk.syncFolder(this.folder)] : [];
+    this.#isFolderDirty = false;
+    for (const spool of this.#all.values()) {
+      if (spool.isDirty) syncs.push(this.file(spool.segment).sync());
+      spool.isDirty = false;
+    }
+    await Promise.all(syncs);
+  }
+
+  /** Removes the spools that no record after `upTo` refers to. */
+  drop(upTo: number): void {
+    for (const spool of this.#all.values()) if (spool.last <= upTo) this.#remove(spool);
+  }
+
+  #begin(stream: number, number: number): Spool {
+    const spool = { segment: -number, last: number, end: 0, isDirty: false };
+    const path = spoolPath(this.folder, spool.segment);
+    this.files.set(spool.segment, this.disk.open(path, { create: true, exclusive: true }));
+    this.#all.set(spool.segment, spool);
+    this.#growing.set(stream, spool);
+    this.#isFolderDirty = true;
+    return spool;
+  }
+
+  #remove(spool: Spool): void {
+    for (const [stream, growing] of this.#growing) if (growing === spool) this.#growing.delete(stream);
+    this.files.get(spool.segment)?.close();
+    this.files.delete(spool.segment);
+    this.#all.delete(spool.segment);
+    this.disk.remove(spoolPath(this.folder, spool.segment));
+  }
+}

@@ -1,0 +1,57 @@
+import type { Disk, Room } from "../disk/mod.ts";
+import { BALLAST } from "../guard/mod.ts";
+
+/** The ballast is this part of the reserve, within these bounds. */
+const PART = 1 / 2;
+const BYTES_MIN = 1024 * 1024;
+const BYTES_MAX = 4 * 1024 * 1024;
+/** It is given back in so many portions, since a program that fills the disk may take each of them. */
+const PORTIONS = 4;
+
+/**
+ * An empty file that holds blocks of the disk. Other programs do not keep the reserve, and opening a volume, removing a
+ * file and freeing space all write a little: on a disk without a free block, they get their room from here.
+ */
+export class Ballast {
+  readonly #disk: Disk;
+  readonly #bytes: number;
+  #held = 0;
+
+  constructor(disk: Disk, { reserve }: Room) {
+    this.#disk = disk;
+    this.#bytes = Math.min(Math.max(reserve * PART, BYTES_MIN), BYTES_MAX);
+    if (disk.list("").includes(BALLAST)) this.#held = disk.stat?.(BALLAST).allocated ?? 0;
+  }
+
+  /** Takes its whole size, if the disk has that much to spare. */
+  fill({ free }: Room): void {
+    if (this.#held < this.#bytes && free > 2 * this.#bytes) this.#hold(Math.ceil(this.#bytes));
+  }
+
+  /** Gives a portion back if the disk has less than half a portion left. */
+  makeRoom({ available }: Room): void {
+    if (available < this.#bytes / PORTIONS / 2) this.release();
+  }
+
+  /** Gives a portion back. False if none is left. */
+  release(): boolean {
+    if (this.#held === 0) return false;
+    this.#hold(Math.max(0, Math.floor(this.#held - this.#bytes / PORTIONS)));
+    return true;
+  }
+
+  #hold(bytes: number): void {
+    this.#held = 0;
+    try {
+      const file = this.#disk.open(BALLAST, { create: true });
+      try {
+        file.truncate(0);
+        if (bytes > 0 && file.allocate?.(bytes)) this.#held = bytes;
+      } finally {
+        file.close();
+      }
+    } catch {
+      // A volume works without it, as long as the disk has a free block.
+    }
+  }
+}

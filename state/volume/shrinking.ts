@@ -1,0 +1,130 @@
+import type { NineError } from "../../9p/mod.ts";
+import type { Log } from "../log/mod.ts";
+import type { Space } from "./free_space.ts";
+import type { Following } from "./index_progress.ts";
+
+/** The logs shrink after so long without a change, if they have grown by so many bytes. */
+const QUIET_MS = 2000;
+const GROWN_BYTES = 1024 * 1024;
+/** How often the disk is asked whether files that wait in the log have room. */
+const RESUME_MS = 1000;
+/** A shorter log is not worth a new segment when a volume opens, rests or closes. */
+const KEPT_BYTES = 256 * 1024;
+
+export interface ShrinkingOptions {
+  readonly log: Log;
+  readonly space: Space;
+  readonly following: Following;
+  /** Makes versions of everything that was written. */
+  settle(): void;
+  /** Asks the Worker to make the database durable and to empty SQLite's log. */
+  begin(): void;
+  /** Tells the Worker that files of the log were removed. */
+  dropped(): void;
+}
+
+/** Gives back the space of the log of operations and of SQLite's log: when the volume is quiet, and when the disk is tight. */
+export class Shrinking {
+  readonly #options: ShrinkingOptions;
+  #running: Promise<void> | undefined;
+  #done: PromiseWithResolvers<void> | undefined;
+  #timer: ReturnType<typeof setTimeout> | undefined;
+  #needless = 0;
+  /** The first write that is in no version, which keeps the log from there on. */
+  #pinned = Infinity;
+  /** How long the log stayed for that reason the last time. */
+  #leftBytes = 0;
+  #isClosed = false;
+
+  constructor(options: ShrinkingOptions) {
+    this.#options = options;
+  }
+
+  get isRunning(): boolean {
+    return this.#running !== undefined;
+  }
+
+  /** What a change must wait for on a tight disk. It never rejects: removing a file must work in any case. */
+  relief(): Promise<void> | undefined {
+    const { space, following } = this.#options;
+    if (!space.isTight || following.stuck !== undefined) return undefined;
+    return (this.#running ?? this.shrink(true)).catch(() => {});
+  }
+
+  /** `settles`: files that are being written get a version first, since the log is kept from their first write on. */
+  shrink(settles: boolean): Promise<void> {
+    const before = this.#running;
+    const running = this.#running = this.#shrink(settles, before).finally(() => {
+      if (this.#running === running) this.#running = undefined;
+      this.#watch();
+    });
+    return running;
+  }
+
+  /** The Worker has applied operations, and those up to `needless` are durable in the database. */
+  applied(needless: number, pinned = Infinity): void {
+    if (pinned > this.#pinned) this.#leftBytes = 0;
+    this.#pinned = pinned;
+    this.#options.log.drop(this.#needless = needless);
+    this.#watch();
+  }
+
+  /** For a volume whose Worker has ended: everything up to `needless` is durable in the database. */
+  async dropAll(needless = this.#needless): Promise<void> {
+    // A log that stays long is no fault.
+    if (this.#options.log.bytes > KEPT_BYTES) await this.#options.log.shrink(needless).catch(() => {});
+  }
+
+  done(): void {
+    this.#done?.resolve();
+  }
+
+  fail(error: NineError): void {
+    this.#done?.reject(error);
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    clearTimeout(this.#timer);
+  }
+
+  async #shrink(settles: boolean, before: Promise<void> | undefined): Promise<void> {
+    const { log, space, following, settle, begin, dropped } = this.#options;
+    if (before !== undefined) await before.catch(() => {});
+    const { owed } = space;
+    try {
+      if (settles) settle();
+      await following.caughtUp(log.last);
+      following.checkAlive();
+      if (this.#isClosed) return;
+      this.#done = Promise.withResolvers();
+      begin();
+      await this.#done.promise;
+      await log.shrink(this.#needless);
+      if (!this.#isClosed) dropped();
+    } finally {
+      // Also after a failure, or every change would try again.
+      if (settles || this.#needless === log.last) space.owed -= owed;
+      this.#leftBytes = log.bytes;
+    }
+  }
+
+  #watch(): void {
+    const { log, space } = this.#options;
+    clearTimeout(this.#timer);
+    this.#leftBytes = Math.min(this.#leftBytes, log.bytes);
+    const isWaiting = space.waiting.size > 0;
+    if (this.#isClosed || this.isRunning || !isWaiting && log.bytes < this.#leftBytes + GROWN_BYTES) return;
+    this.#timer = setTimeout(() => void this.#whenQuiet(isWaiting), isWaiting ? RESUME_MS : QUIET_MS);
+    if (typeof this.#timer === "number") Deno.unrefTimer(this.#timer);
+  }
+
+  async #whenQuiet(isWaiting: boolean): Promise<void> {
+    try {
+      if (isWaiting && !this.#options.space.canResume) this.#watch();
+      else await this.shrink(isWaiting);
+    } catch {
+      // The Worker's failures are reported as trouble.
+    }
+  }
+}
