@@ -1,22 +1,32 @@
 /** Real nodes, each on a host of its own, with the commands as people type them. */
+import assert from "node:assert/strict";
 import type { MeshStatus } from "../../node/mesh/mod.ts";
-import { lux9, ok, type Said } from "../scenarios/lux9_command.ts";
+import { run } from "../interop/command.ts";
+import { LAUNCHER, type Said } from "../scenarios/lux9_command.ts";
 import { TestNode } from "../scenarios/node.ts";
 import { until } from "../slowness.ts";
 import { Network } from "./network.ts";
+
+const COMMAND_MS = 120_000;
 
 export interface LabOptions {
   /** What `lux9.yaml` of a node says. */
   readonly yaml?: string;
   /** Default: the one of the node's name. */
   readonly host?: string;
+  /** The launcher of another version of Lux9. */
+  readonly launcher?: string;
 }
 
 /** A node on its host. It can be ended and started again; home and host stay. */
 export class LabNode {
   #running: TestNode | undefined;
+  /** Runs the node and its commands. Another one, set while the node is stopped, is an upgrade. */
+  launcher: string;
 
-  constructor(readonly lab: Lab, readonly name: string, readonly options: LabOptions) {}
+  constructor(readonly lab: Lab, readonly name: string, readonly options: LabOptions) {
+    this.launcher = options.launcher ?? LAUNCHER;
+  }
 
   get host(): string {
     return this.options.host ?? this.name;
@@ -36,7 +46,8 @@ export class LabNode {
     await Deno.mkdir(this.home, { recursive: true });
     const { yaml } = this.options;
     const before = [...this.lab.network.on(this.host), ...program];
-    this.#running = await TestNode.start({ home: this.home, yaml, data: "volume", before });
+    const { home, launcher } = this;
+    this.#running = await TestNode.start({ home, yaml, data: "volume", before, launcher });
   }
 
   async stop(signal: Deno.Signal = "SIGTERM"): Promise<void> {
@@ -47,11 +58,22 @@ export class LabNode {
 
   /** A command that is to succeed; says what it printed. */
   async run(...words: string[]): Promise<string> {
-    return await ok(...words, "--home", this.home);
+    const { code, out, err } = await this.try(...words);
+    assert.equal(code, 0, `${this.name}: lux9 ${words.join(" ")}: ${out}${err}`);
+    return out;
   }
 
+  /** Runs on the node's host, as a command on a stopped home starts a node for itself. */
   async try(...words: string[]): Promise<Said> {
-    return await lux9(...words, "--home", this.home);
+    const [program, ...args] = [
+      ...this.lab.network.on(this.host),
+      this.launcher,
+      "--home",
+      this.home,
+      ...words,
+    ];
+    const { code, stdout, stderr } = await run(program, args, { timeoutMs: COMMAND_MS });
+    return { code, out: stdout, err: stderr };
   }
 
   async status(): Promise<MeshStatus> {

@@ -22,6 +22,8 @@ export interface NodeOptions {
   readonly demo?: boolean;
   /** Words in front of the launcher, as `setpriv --reuid 1`. They must exec it: the node has their process id. */
   readonly before?: readonly string[];
+  /** The launcher of another version of Lux9. */
+  readonly launcher?: string;
   /** Who owns the home. */
   readonly uid?: number;
   /** What `/data` of a new home is, unless `yaml` says so: a folder of this machine, or the volume that others have. */
@@ -65,7 +67,7 @@ export class TestNode implements AsyncDisposable {
     readonly home: string,
     readonly listens: readonly string[],
     readonly ownsHome: boolean,
-    { before = [], demo, env }: NodeOptions,
+    { before = [], demo, env, launcher = LAUNCHER }: NodeOptions,
   ) {
     const words = [
       "up",
@@ -74,7 +76,7 @@ export class TestNode implements AsyncDisposable {
       ...(demo ? ["--demo"] : []),
       ...listens.flatMap((listen) => ["--listen", listen]),
     ];
-    const [command, ...args] = [...before, LAUNCHER, ...words];
+    const [command, ...args] = [...before, launcher, ...words];
     this.#child = new Deno.Command(command, { args, env, stdin: "null", stdout: "piped", stderr: "piped" })
       .spawn();
     this.#stdout = new Gathered(this.#child.stdout);

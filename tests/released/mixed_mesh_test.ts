@@ -1,0 +1,112 @@
+/** A node of today and one of the first release with a mesh, each with its own commands. */
+import assert from "node:assert/strict";
+import { interopTest } from "../interop/interop_test_case.ts";
+import { Files } from "../mesh/files.ts";
+import { Lab, type LabNode } from "../mesh/lab.ts";
+import { networkMissing } from "../mesh/network.ts";
+import { LAUNCHER } from "../scenarios/lux9_command.ts";
+import { until } from "../slowness.ts";
+import { MESH_RELEASE, releaseMissing, unpackRelease } from "./program.ts";
+
+const WAIT_MS = 30_000;
+const missing = await releaseMissing(MESH_RELEASE) ?? await networkMissing();
+
+interopTest(`a node of ${MESH_RELEASE} in today's mesh`, missing, async (test) => {
+  await using lab = await Lab.start(["today"]);
+  await lab.network.add("old");
+  const today = lab.node("today");
+  const old = await lab.add("old", { launcher: await unpackRelease(MESH_RELEASE, lab.network.folder) });
+  await today.run("mesh", "init", "lab", "--name", "today");
+  await old.run("join", (await today.run("invite")).trim(), "--name", "old");
+  const pairs = [[today, old], [old, today]];
+
+  await test.step("each makes a first copy of the other's volume", async () => {
+    for (const [sharer, subscriber] of pairs) {
+      await sharer.run("volume", "create", sharer.name);
+      await fill(sharer, sharer.name, "before");
+      await sharer.run("share", sharer.name);
+      await until("the volume is announced", async () => {
+        return (await subscriber.status()).volumes.some(({ name }) => name === sharer.name);
+      }, WAIT_MS);
+      await subscriber.run("subscribe", sharer.name);
+      await sameTree(lab, sharer.name, (tree) => tree.length === 4);
+    }
+  });
+
+  await test.step("changes go both ways", async () => {
+    for (const [sharer, subscriber] of pairs) {
+      await fill(sharer, sharer.name, "of-sharer");
+      await fill(subscriber, sharer.name, "of-subscriber");
+      await sameTree(lab, sharer.name, (tree) => tree.length === 12);
+    }
+  });
+
+  await test.step("both show the same conflict after a partition", async () => {
+    await today.run("mesh", "pause");
+    for (const node of lab.nodes) {
+      using files = await Files.of(node, ["vol", "today"]);
+      await files.write("before/small", `edited on ${node.name}`);
+    }
+    await today.run("mesh", "resume");
+    await sameTree(lab, "today", (tree) => tree.filter((line) => line.includes("edited on")).length === 2);
+  });
+
+  await test.step("a lock held on one is refused on the other", async () => {
+    for (const [holder, other] of pairs) {
+      const inner = [other.launcher, "--home", other.home, "lock", "--nonblock", "door", "--", "true"];
+      assert.equal((await holder.try("lock", "door", "--", ...inner)).code, 75);
+      await other.run("lock", "--wait", "60s", "door", "--", "true");
+    }
+  });
+
+  await test.step("a job that ran on one does not run on the other", async () => {
+    for (const [first, second] of pairs) {
+      assert.equal(await first.run("once", `job-${first.name}`, "--", "echo", "ran"), "ran\n");
+      assert.doesNotMatch(await second.run("once", `job-${first.name}`, "--", "echo", "again"), /^again/);
+    }
+  });
+
+  await test.step("after its upgrade, the old node has all its files and goes on exchanging", async () => {
+    await old.stop();
+    old.launcher = LAUNCHER;
+    await old.start();
+    await fill(old, "old", "upgraded");
+    await sameTree(lab, "old", (tree) => tree.length === 16);
+    await sameTree(lab, "today", (tree) => tree.length === 13);
+    await old.run("lock", "--wait", "60s", "door", "--", "true");
+    for (const node of lab.nodes) {
+      for (const volume of ["today", "old"]) await node.run("volume", "verify", volume);
+    }
+  });
+});
+
+/** Adds four names: a folder with a small file, a large one, and a log that grew by appends. */
+async function fill(node: LabNode, volume: string, folder: string): Promise<void> {
+  using files = await Files.of(node, ["vol", volume]);
+  await files.mkdir(folder);
+  await files.write(`${folder}/small`, folder);
+  await files.write(`${folder}/large`, Array.from({ length: 80_000 }, () => crypto.randomUUID()).join("\n"));
+  await files.write(`${folder}/log`, "");
+  const { client, top } = files;
+  let end = 0;
+  for (let line = 0; line < 20; line++) {
+    const fid = await client.walk(top, folder, "log");
+    await client.open(fid, "w");
+    end += await client.write(fid, end, `${line} ${crypto.randomUUID().repeat(150)}\n`);
+    await client.sync(fid);
+    await client.clunk(fid);
+  }
+}
+
+async function sameTree(lab: Lab, volume: string, holds: (tree: string[]) => boolean): Promise<void> {
+  let trees: string[][] = [];
+  await until(`both show the same ${volume}`, async () => {
+    trees = await Promise.all(lab.nodes.map(async (node) => {
+      using files = await Files.of(node, ["vol", volume]);
+      return await files.tree().catch((thrown) => [`${node.name}: ${thrown}`]);
+    }));
+    if (holds(trees[0]) && trees[0].join() === trees[1].join()) return true;
+    await new Promise((done) => setTimeout(done, 200));
+    return false;
+  }, WAIT_MS).catch((thrown) => assert.fail(`${thrown.message}\n${JSON.stringify(trees, null, 1)}`));
+}

@@ -1,0 +1,34 @@
+/** A released version of Lux9, unpacked from the repository's history. */
+import { existsSync } from "node:fs";
+import { fileURLToPath } from "node:url";
+import { mustRun, run, which } from "../interop/command.ts";
+
+/** The first release with a mesh. */
+export const MESH_RELEASE = "c273337";
+
+const ROOT = fileURLToPath(new URL("../..", import.meta.url));
+
+/** Its launcher finds these installed, and installs other versions itself where it pins others. */
+const UNPACK = `
+git -C "$0" archive "$1" | tar -x -C "$2"
+mkdir -p "$2/.lux9/deno-dir"
+for part in "$0"/.lux9/deno-[0-9]* "$0"/.lux9/wasmtime-[0-9]*; do [ ! -d "$part" ] || ln -s "$part" "$2/.lux9/"; done
+[ ! -d "$0/.lux9/deno-dir/npm" ] || ln -s "$0/.lux9/deno-dir/npm" "$2/.lux9/deno-dir/"
+"$2/lux9" version`;
+
+/** Why the release cannot be unpacked here, or undefined. */
+export async function releaseMissing(commit: string): Promise<string | undefined> {
+  if (which("git") === undefined) return "needs git";
+  const { code } = await run("git", ["-C", ROOT, "cat-file", "-e", `${commit}^{commit}`]);
+  return code === 0 ? undefined : `needs a clone whose history has the release ${commit}`;
+}
+
+/** Unpacks the release into `folder`, and returns the path of its launcher. */
+export async function unpackRelease(commit: string, folder: string): Promise<string> {
+  const place = `${folder}/lux9-${commit}`;
+  if (!existsSync(place)) {
+    await Deno.mkdir(place);
+    await mustRun("sh", ["-ec", UNPACK, ROOT, commit, place], { timeoutMs: 300_000 });
+  }
+  return `${place}/lux9`;
+}
