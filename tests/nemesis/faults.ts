@@ -1,0 +1,81 @@
+/** The faults and commands that hit machines while their users work. */
+import type { Random } from "../fuzz/random.ts";
+import type { Network } from "../mesh/network.ts";
+import type { Machine } from "./machine.ts";
+
+const FAULTS = {
+  kill: 3,
+  stop: 1,
+  start: 6,
+  fill: 3,
+  free: 2,
+  cut: 2,
+  isolate: 1,
+  heal: 4,
+  readdress: 1,
+  command: 4,
+};
+const LEFT_BYTES = [0, 100_000, 3 << 20, 20 << 20];
+
+export type FaultKind = keyof typeof FAULTS;
+
+export class Faults {
+  #snapshots = new Set<Machine>();
+
+  constructor(readonly network: Network, readonly machines: readonly Machine[], readonly random: Random) {}
+
+  /** Strikes once. Returns the kind, and a line for the log. */
+  async strike(): Promise<[FaultKind, string]> {
+    const { network, machines, random } = this;
+    const kind = random.weighted(FAULTS);
+    const machine = random.pick(machines);
+    const other = random.pick(machines.filter((each) => each !== machine));
+    const leftBytes = random.pick(LEFT_BYTES);
+    const words = this.#command(machine);
+    const acts: Record<FaultKind, () => Promise<string | void>> = {
+      kill: () => machine.stop("SIGKILL"),
+      stop: () => machine.stop("SIGTERM"),
+      start: () => this.startAll().then(() => "and all others"),
+      fill: () => machine.fillDisk(leftBytes).then(() => `but for ${leftBytes} bytes`),
+      free: () => machine.freeDisk(),
+      cut: () => network.cut([machine.name], [other.name]).then(() => `from ${other.name}`),
+      isolate: () => network.isolate(machine.name),
+      heal: () => network.heal().then(() => "and all others"),
+      readdress: () => network.readdress(machine.name),
+      command: async () => {
+        if (!machine.isUp) return "is down";
+        // A command may fail, as on a full disk, but it has to end and to do no harm.
+        const { code, err } = await machine.node.try(...words);
+        if (code > 3) throw new Error(`${machine.name}: lux9 ${words.join(" ")} ended with ${code}: ${err}`);
+        return `lux9 ${words.join(" ")}: ${code} ${err.trim()}`;
+      },
+    };
+    return [kind, `${kind} ${machine.name} ${await acts[kind]() ?? ""}`];
+  }
+
+  /** A node has to start whatever its disk is like. */
+  async startAll(): Promise<void> {
+    for (const machine of this.machines) await machine.start();
+  }
+
+  /** Ends all faults. A node that runs is not restarted. */
+  async end(): Promise<void> {
+    await this.network.heal();
+    for (const machine of this.machines) await machine.freeDisk();
+    await this.startAll();
+  }
+
+  #command(machine: Machine): string[] {
+    const words = this.random.pick([
+      ["snapshot"],
+      ["volume", "gc", "data"],
+      ["conflicts", "ls"],
+      ["mesh", "status"],
+      ["lock", "--wait", "1s", "door", "--", "true"],
+    ]);
+    if (words[0] !== "snapshot") return words;
+    const isThere = this.#snapshots.delete(machine);
+    if (!isThere) this.#snapshots.add(machine);
+    return ["snapshot", isThere ? "rm" : "create", "data", "kept"];
+  }
+}

@@ -1,0 +1,179 @@
+/** Three machines whose users work through rounds of faults. See README.md. */
+import { setTimeout as sleep } from "node:timers/promises";
+import { fuseMissing } from "../../cli/mount/fuse_missing.ts";
+import { Random } from "../fuzz/random.ts";
+import { run, which } from "../interop/command.ts";
+import { Lab } from "../mesh/lab.ts";
+import { networkMissing } from "../mesh/network.ts";
+import { until } from "../slowness.ts";
+import { checkConverged, probeEqual } from "./checks.ts";
+import { Faults } from "./faults.ts";
+import { Ledger } from "./ledger.ts";
+import { Machine } from "./machine.ts";
+import { type Round, User } from "./user.ts";
+
+const COPIES = { alpha: "shares", beta: "whole", gamma: "on-demand" };
+const YAML = "{}\n";
+/** A round is so many bursts of work and faults, each followed by a probe of `equal`. */
+const BURSTS = 3;
+const STRIKES = 4;
+const STRIKE_GAP_MS_MAX = 2500;
+const WORK_GAP_MS_MAX = 400;
+const LOG_LINES_SHOWN = 120;
+
+export interface NemesisOptions {
+  readonly seed: number;
+  /** No round begins after so long. */
+  readonly minutes: number;
+  /** A folder that gets the log and the homes after a failure. */
+  readonly keep?: string;
+}
+
+export async function nemesisMissing(): Promise<string | undefined> {
+  if (which("fallocate") === undefined) return "needs fallocate of the package util-linux";
+  return fuseMissing() ?? await networkMissing();
+}
+
+/** Returns how often each thing happened. Throws at the first broken promise, with the events that led to it. */
+export async function runNemesis(options: NemesisOptions): Promise<Record<string, number>> {
+  const endMs = performance.now() + options.minutes * 60_000;
+  await using lab = await Lab.start([]);
+  await using cleanUp = new AsyncDisposableStack();
+  const machines: Machine[] = [];
+  for (const name of Object.keys(COPIES)) machines.push(cleanUp.use(await Machine.start(lab, name, YAML)));
+  await formMesh(machines);
+  const nemesis = new Nemesis(lab, machines, options.seed);
+  try {
+    do await nemesis.playRound(); while (performance.now() < endMs);
+    for (const { node } of machines) await node.run("volume", "verify", "data");
+    return nemesis.counts();
+  } catch (thrown) {
+    throw new Error(await nemesis.report(thrown, options), { cause: thrown });
+  }
+}
+
+async function formMesh(machines: readonly Machine[]): Promise<void> {
+  const [{ node: first }, ...others] = machines;
+  await first.run("mesh", "init", "lab", "--name", first.name);
+  await first.run("share", "data");
+  const invitation = (await first.run("invite", "--uses", `${others.length}`)).trim();
+  for (const { node, name } of others) {
+    await node.run("join", invitation, "--name", name);
+    await until(`${name} hears of the volume`, async () => (await node.status()).volumes.length > 0, 30_000);
+    await node.run("subscribe", "data", "--contents", COPIES[name as keyof typeof COPIES]);
+  }
+  await Promise.all(machines.map((machine) => machine.mount()));
+}
+
+class Nemesis {
+  readonly #log: string[] = [];
+  readonly #counts: Record<string, number> = {};
+  readonly #rounds: Round[] = [];
+  readonly #random: Random;
+  readonly #faults: Faults;
+  readonly #users: readonly User[];
+
+  constructor(readonly lab: Lab, readonly machines: readonly Machine[], seed: number) {
+    // One generator each, so that a seed gives each the same steps however they interleave.
+    const random = this.#random = new Random(seed);
+    this.#faults = new Faults(lab.network, machines, new Random(random.below(2 ** 31)));
+    this.#users = machines.map((machine) =>
+      new User(machine, new Random(random.below(2 ** 31)), (line) => this.#tell(line))
+    );
+  }
+
+  async playRound(): Promise<void> {
+    const round = { folder: `round-${this.#count("rounds")}`, ledger: new Ledger() };
+    this.#rounds.push(round);
+    for (let burst = 0; burst < BURSTS; burst++) {
+      await this.#burst(round);
+      const machine = this.#random.pick(this.machines);
+      const others = this.machines.filter((other) => other !== machine);
+      const isShown = await probeEqual(machine, others, this.lab.network, round.ledger);
+      this.#tell(`probe ${machine.name}: ${isShown ? "equal, so it was isolated" : "not equal"}`);
+      if (isShown) this.#count("probes of equal");
+    }
+    await this.#faults.end();
+    this.#tell("all faults have ended");
+    // With logs and databases still open. The round before is checked again, now that its files are closed.
+    const ms = await checkConverged(this.machines, this.#rounds.map(({ ledger }) => ledger));
+    this.#mustHaveNoTrouble();
+    console.log(`${round.folder}: equal ${(ms / 1000).toFixed(1)} s after the faults, nothing lost`);
+    for (const machine of this.machines) await machine.call({ do: "close" });
+    if (this.#rounds.length < 2) return;
+    const path = this.#rounds.shift()!.folder;
+    const { error } = await this.#random.pick(this.machines).call({ do: "remove", path });
+    if (error !== undefined) {
+      throw new Error(`${path} cannot be removed after the faults have ended: ${error}`);
+    }
+  }
+
+  counts(): Record<string, number> {
+    const sum = (count: (user: User) => number) => this.#users.reduce((all, user) => all + count(user), 0);
+    return {
+      ...this.#counts,
+      "calls acknowledged": sum((user) => user.acknowledged),
+      "calls failed": sum((user) => user.failed),
+    };
+  }
+
+  async report(thrown: unknown, { seed, keep }: NemesisOptions): Promise<string> {
+    const states: string[] = [];
+    for (const { node, name, isUp, troubles } of this.machines) {
+      states.push(`--- ${name}`, ...troubles);
+      if (!isUp) continue;
+      const errors = await node.node.errors().catch(() => []);
+      const { out, err } = await node.try("mesh", "status");
+      const reasons = errors.filter(({ code }) => code !== "ENOENT" && code !== "ENODATA").slice(-8);
+      states.push(out + err + node.node.stderr.slice(-2000), ...reasons.map((line) => JSON.stringify(line)));
+    }
+    const verdict = `Seed ${seed}: ${thrown instanceof Error ? thrown.message : thrown}`;
+    if (keep !== undefined) {
+      await Deno.mkdir(keep, { recursive: true });
+      await Deno.writeTextFile(`${keep}/log`, [...this.#log, ...states, verdict].join("\n"));
+      for (const machine of this.machines) {
+        await machine.stop("SIGKILL");
+        await machine.freeDisk();
+        await run("cp", ["-a", machine.node.home, keep]);
+      }
+    }
+    return [...this.#log.slice(-LOG_LINES_SHOWN), ...states, verdict].join("\n");
+  }
+
+  /** Ends with all nodes running and all users at rest; partitions and full disks stay. */
+  async #burst(round: Round): Promise<void> {
+    let isOver = false;
+    const working = Promise.allSettled(this.#users.map(async (user) => {
+      while (!isOver) {
+        await sleep(user.random.below(WORK_GAP_MS_MAX));
+        await user.work(round);
+      }
+    }));
+    try {
+      for (let strike = 0; strike < STRIKES; strike++) {
+        await sleep(this.#random.below(STRIKE_GAP_MS_MAX));
+        const [kind, line] = await this.#faults.strike();
+        this.#count(kind);
+        this.#tell(`FAULT ${line}`);
+        this.#mustHaveNoTrouble();
+      }
+      await this.#faults.startAll();
+    } finally {
+      isOver = true;
+    }
+    for (const result of await working) if (result.status === "rejected") throw result.reason;
+  }
+
+  #mustHaveNoTrouble(): void {
+    const [trouble] = this.machines.flatMap(({ troubles }) => troubles);
+    if (trouble !== undefined) throw new Error(trouble);
+  }
+
+  #count(name: string): number {
+    return this.#counts[name] = (this.#counts[name] ?? 0) + 1;
+  }
+
+  #tell(line: string): void {
+    this.#log.push(`${new Date().toISOString().slice(11, 23)} ${line}`);
+  }
+}

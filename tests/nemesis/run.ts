@@ -1,0 +1,25 @@
+/** `deno task nemesis [--minutes 60] [--seed N] [--keep FOLDER]`: see README.md. */
+import { parseArgs } from "node:util";
+import { anySeed } from "../fuzz/random.ts";
+import { nemesisMissing, runNemesis } from "./nemesis.ts";
+
+const { values } = parseArgs({
+  options: { minutes: { type: "string", default: "60" }, seed: { type: "string" }, keep: { type: "string" } },
+});
+const [minutes, seed] = [Number(values.minutes), Number(values.seed ?? anySeed())];
+const trouble = minutes >= 0 && Number.isInteger(seed)
+  ? await nemesisMissing()
+  : "--minutes takes a number, and --seed a whole number";
+if (trouble !== undefined) {
+  console.error(trouble);
+  Deno.exit(2);
+}
+console.log(`Seed ${seed}, ${minutes} minutes`);
+try {
+  const counts = await runNemesis({ seed, minutes, keep: values.keep });
+  console.log(`Passed: ${Object.entries(counts).map(([name, count]) => `${count} ${name}`).join(", ")}`);
+} catch (thrown) {
+  console.error(thrown instanceof Error ? thrown.message : thrown);
+  Deno.exit(1);
+}
+Deno.exit(0);
