@@ -1,5 +1,6 @@
-/** Folders of the machine that show a volume: `lux9 share DIR --in-place` (docs/decisions/40-in-place-and-bundle.md). */
-export { adviceFor, isMounted, mountPlacements, unmountPlacements } from "./mounting.ts";
+/** Folders of the machine that show a volume: `--in-place` of `lux9 share` and `subscribe` (docs/decisions/40-in-place-and-bundle.md). */
+export { adviceFor, isMounted, mountPlacements, pathOfVolume, unmountPlacements } from "./mounting.ts";
 export { isCommitted, markShared, readPlacements } from "./placements.ts";
-export { isShared, replaceFolder } from "./replace_folder.ts";
+export { adoptFolder, checkAdoptable, isShared, replaceFolder } from "./replace_folder.ts";
 export { restoreFolder } from "./restore_folder.ts";
+export { placementOf, removeShownFolder, whileUnmounted } from "./shown_folder.ts";

@@ -30,10 +30,11 @@ export async function mountPlacements(home: string): Promise<void> {
 }
 
 /** What to do about a folder that is not mounted. */
-export function adviceFor({ folder, name }: Placement): string {
-  return `To mount it: lux9 share ${
-    shellWord(folder)
-  } --in-place. For a plain folder: lux9 unshare ${name} --restore`;
+export function adviceFor({ folder, name, subscribed }: Placement): string {
+  const command = subscribed === undefined
+    ? `share ${shellWord(folder)} --in-place`
+    : `subscribe ${subscribed} --in-place ${shellWord(folder)}`;
+  return `To mount it: lux9 ${command}. For a plain folder: lux9 unshare ${name} --restore`;
 }
 
 export async function unmountPlacements(home: string): Promise<void> {

@@ -17,6 +17,8 @@ export interface Placement {
   readonly inode: string;
   /** `copied`: the volume has all files on disk. `placed`: the original folder is set aside as well. */
   readonly stage: typeof STAGES[number];
+  /** The name in the mesh, where the folder was taken up by `lux9 subscribe`. */
+  readonly subscribed?: string;
   /** How the volume is to be shared, until it is. A command that finishes the work must not share it more widely. */
   readonly terms?: { readonly with?: string; readonly readOnly?: boolean };
 }
@@ -41,10 +43,12 @@ export function isCommitted({ stage, folder, inode }: Placement): boolean {
 export function readPlacements(home: string): Placement[] {
   return filesIn(inPlaceFolder(home)).flatMap((path) => {
     try {
-      const { name, volume, folder, inode, stage, terms } = JSON.parse(Deno.readTextFileSync(path));
+      const { name, volume, folder, inode, stage, terms, subscribed } = JSON.parse(
+        Deno.readTextFileSync(path),
+      );
       const isValid = [name, volume, folder, inode].every((field) => typeof field === "string") &&
         STAGES.includes(stage) && folder.startsWith("/") && path === fileOf(home, name);
-      if (isValid) return [{ name, volume, folder, inode, stage, terms }];
+      if (isValid) return [{ name, volume, folder, inode, stage, terms, subscribed }];
       warn(`${path} is damaged, so its volume is not mounted`);
     } catch (thrown) {
       warn(`${path} cannot be read, so its volume is not mounted: ${reasonOf(thrown)}`);

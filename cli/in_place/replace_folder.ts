@@ -1,6 +1,6 @@
 import { accessSync, constants, lstatSync } from "node:fs";
 import { dirname } from "node:path";
-import { remoteSide, type Tree } from "../../9p/mod.ts";
+import { type Place, remoteSide, type Tree } from "../../9p/mod.ts";
 import { readMounts } from "../../servers/host/mod.ts";
 import { keepLocal } from "../commands/volume/local.ts";
 import { order, volumeOf, volumesOf } from "../../faces/client/control/mod.ts";
@@ -67,22 +67,70 @@ export async function replaceFolder(tree: Tree, replacement: Replacement): Promi
     placement = { terms, name, volume, folder, inode: inodeOf(folder)!, stage: "copying" };
     writePlacement(home, placement);
     await keepLocal(tree, name, local);
-    await copyAndSwap(tree, home, placement);
+    await copyAndSwap(tree, home, placement, async (source) => {
+      const path = await pathOfVolume(tree, name);
+      await transfer(source, { side: remoteSide(tree), path }, { archive: true });
+      await using root = await tree.walk(path);
+      await root.fsync();
+    });
   }
   print(`${visible(folder)} shows the volume ${name} whenever lux9 up runs`);
   return placement;
 }
 
-async function copyAndSwap(tree: Tree, home: string, placement: Placement): Promise<void> {
-  const { folder, name } = placement;
+/** Throws what keeps the volume `name` from taking the place of a plain folder. Makes a folder that is not there. */
+export function checkAdoptable(home: string, folder: string, name: string): void {
+  const other = readPlacements(home).find((one) => one.name === name && one.folder !== folder);
+  if (other) {
+    throw new Exit(
+      "failed",
+      `${other.folder} shows the volume ${name} already: choose another name with --as`,
+    );
+  }
+  if (inodeOf(folder) === undefined) Deno.mkdirSync(folder, { recursive: true });
+  checkReplaceable(home, folder);
+}
+
+/** The same as `replaceFolder` with a shared volume that is here. `fill` puts the folder's files into it, durably. */
+export async function adoptFolder(
+  tree: Tree,
+  home: string,
+  { folder, name }: Pick<Placement, "folder" | "name">,
+  fill: (source: Place) => Promise<void>,
+): Promise<void> {
+  using _lock = lockPlacements(home);
+  const begun = readPlacements(home).find((one) => one.folder === folder);
+  if (begun && isCommitted(begun)) await mountPlacement(tree, home, begun);
+  else {
+    checkAdoptable(home, folder, name);
+    if (begun) removePlacement(home, begun);
+    const { volume } = await volumeOf(tree, name);
+    const subscribed = (await meshStatusOf(tree)).volumes.find(({ here }) => here?.name === name)?.name;
+    const placement = {
+      name,
+      volume,
+      folder,
+      subscribed,
+      inode: inodeOf(folder)!,
+      stage: "copying",
+    } as const;
+    await copyAndSwap(tree, home, placement, fill);
+  }
+  print(`${visible(folder)} shows the volume ${name} whenever lux9 up runs`);
+}
+
+async function copyAndSwap(
+  tree: Tree,
+  home: string,
+  placement: Placement,
+  fill: (source: Place) => Promise<void>,
+): Promise<void> {
+  const { folder } = placement;
   const aside = asideOf(folder);
   using machine = machineSide();
   const stamps = await stampsOf(folder);
   try {
-    const path = await pathOfVolume(tree, name);
-    await transfer({ side: machine, path: folder }, { side: remoteSide(tree), path }, { archive: true });
-    await using root = await tree.walk(path);
-    await root.fsync();
+    await fill({ side: machine, path: folder });
     const [changed] = changedPaths(stamps, await stampsOf(folder));
     if (changed) {
       throw new Exit(

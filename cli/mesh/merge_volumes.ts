@@ -1,38 +1,55 @@
-import { copyTree, NineError, remoteSide, S, type Tree } from "../../9p/mod.ts";
+import { Buffer } from "node:buffer";
+import { type CopySide, copyTree, type Place, reasonOf, S, type Source } from "../../9p/mod.ts";
+import { Exit } from "../exit.ts";
+import { visible, warn } from "../output.ts";
+import { progress } from "../terminal/mod.ts";
 
 export interface Merged {
-  /** Files that are in the other volume now, too. */
+  /** Files that are in the other directory now, too. */
   readonly added: number;
   /** Where a file stands that has other contents than the one of its name. */
   readonly beside: readonly string[];
 }
 
-/** Puts all files of a directory into another one. Nothing there changes: what differs stands beside it, with `ending`. */
-export async function mergeInto(tree: Tree, from: string, to: string, ending: string): Promise<Merged> {
+const PIECE_BYTES = 256 * 1024;
+
+/**
+ * Puts all files of a directory into another one. Nothing there changes: what differs stands beside it, with `ending`. A second
+ * call adds only what the first one did not.
+ */
+export async function mergeInto(from: Place, to: Place, ending: string): Promise<Merged> {
   let added = 0;
   const beside: string[] = [];
-  const side = remoteSide(tree);
 
-  async function copy(source: string, target: string): Promise<void> {
-    const { files, failed } = await copyTree({ side, path: source }, { side, path: target }, {
+  async function copy(source: Place, target: Place): Promise<void> {
+    const { files, failed } = await copyTree(source, target, {
       preserve: "all",
+      onProgress: ({ files }, path) => progress.tell(`${added + files} files added, ${visible(path)}`),
+      onError: (path, thrown) => warn(`${visible(path)}: ${reasonOf(thrown)}`),
+      onLost: (path, what, reason) => warn(`${visible(path)}: copied without ${what}: ${reason}`),
     });
-    if (failed > 0) throw new NineError("EIO", `${source} was not copied whole`);
+    if (failed > 0) throw new Exit("failed", `${visible(source.path)} was not copied whole`);
     added += files;
   }
 
-  async function merge(from: string, to: string): Promise<void> {
-    await using directory = await tree.open(from);
-    for await (const { name } of directory.list()) {
-      const [source, target] = [`${from}/${name}`, `${to}/${name}`];
-      const [own, other] = [await tree.stat(source), await statOf(tree, target)];
+  async function merge(source: Place, target: Place): Promise<void> {
+    for await (const { name } of source.side.entries(source.path)) {
+      await put(below(source, name), below(target, name));
+    }
+  }
+
+  async function put(source: Place, wanted: Place): Promise<void> {
+    const own = await source.side.stat(source.path, false);
+    if (own === undefined) return;
+    for (let tries = 0;; tries++) {
+      const path = tries === 0 ? wanted.path : `${wanted.path}.${ending}${tries === 1 ? "" : `-${tries}`}`;
+      const target = { side: wanted.side, path };
+      const other = await target.side.stat(path, false);
       if (other === undefined) await copy(source, target);
-      else if (isDirectory(own.mode) && isDirectory(other.mode)) await merge(source, target);
-      else if (!await isSame(tree, source, own, target, other)) {
-        const free = await freeName(tree, `${target}.${ending}`);
-        await copy(source, free);
-        beside.push(free);
-      }
+      else if (isDirectory(own) && isDirectory(other)) await merge(source, target);
+      else if (!await isSame(source, own, target, other)) continue;
+      if (tries > 0) beside.push(path);
+      return;
     }
   }
 
@@ -40,57 +57,39 @@ export async function mergeInto(tree: Tree, from: string, to: string, ending: st
   return { added, beside };
 }
 
-type Attr = Awaited<ReturnType<Tree["stat"]>>;
+type Attr = NonNullable<Awaited<ReturnType<CopySide["stat"]>>>;
 
-async function statOf(tree: Tree, path: string): Promise<Attr | undefined> {
-  try {
-    return await tree.stat(path);
-  } catch {
-    return undefined;
+function below({ side, path }: Place, name: string): Place {
+  return { side, path: `${path.replace(/\/$/, "")}/${name}` };
+}
+
+async function isSame(a: Place, own: Attr, b: Place, other: Attr): Promise<boolean> {
+  const type = own.mode & S.IFMT;
+  if (type !== (other.mode & S.IFMT)) return false;
+  if (type === S.IFLNK) return await a.side.readlink(a.path) === await b.side.readlink(b.path);
+  if (type !== S.IFREG) return true;
+  if (own.size !== other.size) return false;
+  await using one = await a.side.source(a.path, own.size);
+  await using another = await b.side.source(b.path, other.size);
+  const bytes = Math.min(own.size + 1, PIECE_BYTES);
+  const [left, right] = [new Uint8Array(bytes), new Uint8Array(bytes)];
+  for (;;) {
+    const [piece, otherPiece] = await Promise.all([readWhole(one, left), readWhole(another, right)]);
+    if (Buffer.compare(piece, otherPiece) !== 0) return false;
+    if (piece.byteLength < bytes) return true;
   }
 }
 
-async function freeName(tree: Tree, path: string): Promise<string> {
-  for (let i = 1;; i++) {
-    const name = i === 1 ? path : `${path}-${i}`;
-    if (await statOf(tree, name) === undefined) return name;
-  }
-}
-
-async function isSame(tree: Tree, a: string, own: Attr, b: string, other: Attr): Promise<boolean> {
-  if ((own.mode & S.IFMT) !== (other.mode & S.IFMT) || own.size !== other.size) return false;
-  if ((own.mode & S.IFMT) === S.IFLNK) return await tree.readlink(a) === await tree.readlink(b);
-  if ((own.mode & S.IFMT) !== S.IFREG) return true;
-  return await haveSameContents(tree, a, b);
-}
-
-const PIECE_BYTES = 256 * 1024;
-
-async function haveSameContents(tree: Tree, a: string, b: string): Promise<boolean> {
-  await using one = await tree.open(a);
-  await using other = await tree.open(b);
-  const [left, right] = [new Uint8Array(PIECE_BYTES), new Uint8Array(PIECE_BYTES)];
-  for (let at = 0;; at += PIECE_BYTES) {
-    const [count, same] = [await readWhole(one, at, left), await readWhole(other, at, right)];
-    if (count !== same || left.subarray(0, count).some((byte, i) => byte !== right[i])) return false;
-    if (count < PIECE_BYTES) return true;
-  }
-}
-
-async function readWhole(
-  file: Awaited<ReturnType<Tree["open"]>>,
-  offset: number,
-  into: Uint8Array,
-): Promise<number> {
+async function readWhole(source: Source, into: Uint8Array): Promise<Uint8Array> {
   let done = 0;
   while (done < into.byteLength) {
-    const count = await file.read(offset + done, into.subarray(done));
-    if (count === 0) return done;
+    const count = await source.read(into.subarray(done));
+    if (!count) break;
     done += count;
   }
-  return done;
+  return into.subarray(0, done);
 }
 
-function isDirectory(mode: number): boolean {
+function isDirectory({ mode }: Attr): boolean {
   return (mode & S.IFMT) === S.IFDIR;
 }

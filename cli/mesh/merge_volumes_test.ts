@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { served } from "../../9p/client/_served.ts";
-import { Tree } from "../../9p/mod.ts";
+import { remoteSide, Tree } from "../../9p/mod.ts";
 import { mem } from "../../servers/mem/mod.ts";
 import { mergeInto } from "./merge_volumes.ts";
 
@@ -28,7 +28,9 @@ Deno.test("mergeInto: adds what is missing, leaves what is equal, and puts besid
   });
   await tree.symlink("same", "/old/link");
   await tree.symlink("same", "/shared/link");
-  const { added, beside } = await mergeInto(tree, "/old", "/shared", "before");
+  const side = remoteSide(tree);
+  const merge = () => mergeInto({ side, path: "/old" }, { side, path: "/shared" }, "before");
+  const { added, beside } = await merge();
   assert.deepEqual([...beside].sort(), ["/shared/sub/both.before-2", "/shared/x.before"]);
   assert.equal(added, 4);
   const text = async (path: string) => new TextDecoder().decode(await tree.readFile(path));
@@ -36,6 +38,6 @@ Deno.test("mergeInto: adds what is missing, leaves what is equal, and puts besid
   assert.equal(await text("/shared/sub/both.before-2"), "mine");
   assert.equal(await text("/shared/new/file"), "3");
   assert.equal(await text("/shared/own"), "2");
-  // Once more changes nothing but what differs.
-  assert.equal((await mergeInto(tree, "/old", "/shared", "before")).added, 2);
+  // Once more, as after an interruption, adds nothing.
+  assert.equal((await merge()).added, 0);
 });

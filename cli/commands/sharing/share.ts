@@ -5,12 +5,12 @@ import { order, volumeOf, volumesOf } from "../../../faces/client/control/mod.ts
 import { machineSide } from "../../copy/machine_side.ts";
 import { Exit } from "../../exit.ts";
 import { homeOf } from "../../home.ts";
-import { isShared, markShared, replaceFolder } from "../../in_place/mod.ts";
+import { isCommitted, isShared, markShared, readPlacements, replaceFolder } from "../../in_place/mod.ts";
 import { meshStatusOf, orderMesh } from "../../mesh/order_mesh.ts";
 import { withMesh } from "../../mesh/with_mesh.ts";
 import { realFolder } from "../../mounts.ts";
 import { onPath } from "../../on_path.ts";
-import { print, shellWord, visible } from "../../output.ts";
+import { print, shellWord, visible, warn } from "../../output.ts";
 import { reach, type Where, withWhere } from "../../reach.ts";
 import { transfer } from "../../transfer.ts";
 import { keepLocal, localOption } from "../volume/local.ts";
@@ -74,6 +74,8 @@ async function shareInPlace(folder: string, options: Options): Promise<void> {
   Deno.chdir("/");
   await using tree = await reach({ home });
   await checkTerms(tree, options);
+  const begun = readPlacements(home).find((one) => one.folder === folder);
+  if (!begun || !isCommitted(begun)) await checkName(tree, as ?? begun?.name ?? volumeNameOf(folder), folder);
   const terms = nodes !== undefined || readOnly ? { with: nodes, readOnly } : undefined;
   const placement = await replaceFolder(tree, {
     home,
@@ -109,14 +111,37 @@ async function checkTerms(tree: Tree, { with: nodes }: Options): Promise<void> {
   }
 }
 
+/** A second volume of the same name would never exchange with the first. */
+async function checkName(tree: Tree, name: string, folder: string): Promise<void> {
+  const other = (await meshStatusOf(tree)).volumes.find((one) => one.name === name);
+  if (other === undefined) return;
+  const takeUp = other.access === undefined
+    ? ""
+    : ` To keep this folder the same as that: lux9 subscribe ${name} --in-place ${shellWord(folder)}.`;
+  throw new Exit(
+    "failed",
+    visible(
+      `${other.sharer} already shares a volume ${name}.${takeUp} To share another volume, name it with --as`,
+    ),
+  );
+}
+
 async function shareVolume(tree: Tree, name: string, { with: nodes, readOnly }: Options): Promise<void> {
   const terms = [...nodes === undefined ? [] : [`with=${nodes}`], ...readOnly ? ["read-only"] : []];
   await orderMesh(tree, ["share", name, ...terms]);
   const whom = nodes === undefined ? "all nodes of the mesh" : nodes.split(",").join(", ");
+  const { volumes } = await meshStatusOf(tree);
+  const known = volumes.find(({ here }) => here?.name === name)?.name ?? name;
   print(
     `The volume ${visible(name)} is shared with ${visible(whom)}: lux9 subscribe ${
-      shellWord(name)
+      shellWord(known)
     } copies it there`,
+  );
+  const other = volumes.find((one) => one.name === name && one.name !== known);
+  if (other === undefined) return;
+  warn(
+    `${other.sharer} shares another volume ${name}, so this one is ${known} in the mesh, and the two never exchange. ` +
+      `To make them one: lux9 subscribe ${name} --merge`,
   );
 }
 
@@ -133,6 +158,7 @@ async function importFolder(tree: Tree, folder: string, options: Options): Promi
   if ((await volumesOf(tree)).some((one) => one.name === name)) {
     throw new Exit("failed", `This node already has a volume ${name}: choose another name with --as`);
   }
+  await checkName(tree, name, path);
   using machine = machineSide();
   const attr = await onPath(folder, () => machine.stat(path, true));
   if (!attr || (attr.mode & S.IFMT) !== S.IFDIR) {

@@ -1,11 +1,20 @@
 import { type Command, Option } from "commander";
 import type { Tree } from "../../../9p/mod.ts";
 import { Exit } from "../../exit.ts";
-import { mergeInto } from "../../mesh/merge_volumes.ts";
+import { homeOf } from "../../home.ts";
+import {
+  checkAdoptable,
+  isCommitted,
+  placementOf,
+  readPlacements,
+  whileUnmounted,
+} from "../../in_place/mod.ts";
 import { meshStatusOf, orderMesh } from "../../mesh/order_mesh.ts";
+import { BEFORE, takeUpFolder, takeUpVolume } from "../../mesh/take_up.ts";
 import { withMesh } from "../../mesh/with_mesh.ts";
-import { plural, print, shellWord, visible } from "../../output.ts";
-import { type Where, withWhere } from "../../reach.ts";
+import { realFolder } from "../../mounts.ts";
+import { note, print, shellWord, visible } from "../../output.ts";
+import { reach, type Where, withWhere } from "../../reach.ts";
 import { progress } from "../../terminal/mod.ts";
 import { bytesText } from "../../transfer.ts";
 import { volumesOf } from "../../../faces/client/control/mod.ts";
@@ -17,11 +26,12 @@ interface Options extends Where {
   local?: string[];
   contents?: string;
   merge?: boolean;
+  inPlace?: string;
 }
 
 const LOOK_MS = 100;
-/** What was here is called so. */
-const BEFORE = "before";
+/** After so long a reason for waiting is printed, also where there is no terminal. */
+const PATIENCE_MS = 5000;
 
 export function define(command: Command): void {
   withWhere(command)
@@ -33,6 +43,7 @@ export function define(command: Command): void {
         .choices(["whole", "on-demand"]),
     )
     .option("--merge", "put the files of this node's own volume of that name into it")
+    .option("--in-place <dir>", "put this folder's files into it, and mount it in the folder's place")
     .addOption(localOption())
     .addHelpText(
       "after",
@@ -40,58 +51,90 @@ export function define(command: Command): void {
 The copy is complete: it works while the other nodes are away, and exchanges
 changes when they are back. ^C stops waiting; the node goes on copying. With
 --merge, the volume that was here stays as NAME-before; files that differ are
-put beside the shared ones as FILE.before.
+put beside the shared ones as FILE.before. --in-place does the same with a
+folder of this machine, which stays as DIR.before.
 
 Examples:
   lux9 subscribe notes
   lux9 subscribe photos --contents on-demand
   lux9 subscribe notes --as team-notes --at /notes
+  lux9 subscribe Documents --in-place ~/Documents
   lux9 subscribe data --merge`,
     )
     .action(subscribe);
 }
 
-async function subscribe(
-  volume: string,
-  { at, as, contents, merge, local, ...where }: Options,
-): Promise<void> {
-  const name = as ?? volume;
-  const terms = Object.entries({ at, as, contents }).flatMap(([key, value]) =>
-    value === undefined ? [] : [`${key}=${value}`]
-  );
-  await withMesh(where, async (tree) => {
-    const before = merge && (await volumesOf(tree)).some((one) => one.name === name)
-      ? `${name}-${BEFORE}`
-      : undefined;
-    if (before !== undefined) terms.push(`merge=${before}`);
-    await orderMesh(tree, ["subscribe", volume, ...terms]);
-    await keepLocal(tree, name, local);
-    const stop = new AbortController();
-    const interrupted = () =>
-      stop.abort(new Exit("interrupted", "The node goes on copying: see lux9 mesh status"));
-    Deno.addSignalListener("SIGINT", interrupted);
-    try {
-      const places = await arrived(tree, volume, stop.signal);
-      print(`The volume ${visible(volume)} is at ${places.map(shellWord).join(" ")}`);
-      if (before !== undefined) await bringIn(tree, before, places[0]);
-    } finally {
-      Deno.removeSignalListener("SIGINT", interrupted);
-    }
-  });
+async function subscribe(volume: string, options: Options): Promise<void> {
+  const { addr, aname, inPlace } = options;
+  if (inPlace === undefined) return await withMesh(options, (tree) => subscribeOn(tree, volume, options));
+  if (addr !== undefined || aname !== undefined) {
+    throw new Exit(
+      "usage",
+      "--in-place needs a node of this machine: name it with --home, without --addr and --aname",
+    );
+  }
+  const [home, folder] = [homeOf(options.home), realFolder(inPlace)];
+  // The working directory may be about to be set aside.
+  Deno.chdir("/");
+  await using tree = await reach({ home });
+  await subscribeOn(tree, volume, { ...options, home, inPlace: folder });
 }
 
-/** Puts what was here into the copy. */
-async function bringIn(tree: Tree, before: string, place: string): Promise<void> {
-  // One that was never written to has made room.
-  if (!(await volumesOf(tree)).some((one) => one.name === before)) return;
-  const { added, beside } = await mergeInto(tree, `/vol/${before}`, place, BEFORE);
-  print(`${plural(added, "file")} of this node added; the volume that was here is at /vol/${before}`);
-  for (const path of beside) print(`  differs: ${visible(path)}`);
+/** After an interruption, the same command goes on where it was. */
+async function subscribeOn(tree: Tree, volume: string, options: Options): Promise<void> {
+  const { at, as, contents, merge, local, inPlace: folder } = options;
+  const home = options.addr === undefined ? homeOf(options.home) : undefined;
+  const shared = (await meshStatusOf(tree)).volumes.find(({ name }) => name === volume);
+  const here = shared?.here;
+  const name = as ?? here?.name ?? volume;
+  const others = (await volumesOf(tree)).filter((one) => one.volume !== shared?.volume);
+  const idOf = (name: string) => others.find((one) => one.name === name)?.volume;
+  const shown = folder === undefined
+    ? undefined
+    : readPlacements(home!).find((one) => one.folder === folder && isCommitted(one));
+  if (folder !== undefined && shown === undefined && shared !== undefined) {
+    checkAdoptable(home!, folder, name);
+  }
+
+  // The volume of this node whose files are to go into the shared one.
+  const aside = idOf(`${name}-${BEFORE}`);
+  const isUnfinished = merge && here !== undefined &&
+    (here.state === "arriving" || !!placementOf(home, aside));
+  const own = others.find((one) => one.volume === shown?.volume)?.volume ??
+    (isUnfinished ? aside : merge ? idOf(name) : undefined);
+
+  const goesOn = here?.name === name && (at === undefined || here.at.includes(at)) &&
+    (folder !== undefined || isUnfinished || here.state === "arriving");
+  const displaced = placementOf(home, idOf(name));
+  if (!goesOn) {
+    const before = own !== undefined && own === idOf(name) ? `${name}-${BEFORE}` : undefined;
+    const terms = Object.entries({ at, as, contents, merge: before })
+      .flatMap(([key, value]) => value === undefined ? [] : [`${key}=${value}`]);
+    const order = () => orderMesh(tree, ["subscribe", volume, ...terms]);
+    // Until the shared volume has arrived, the folder goes on showing its own.
+    await (displaced === undefined ? order() : whileUnmounted(tree, home!, displaced, order));
+  }
+  await keepLocal(tree, name, local);
+  const places = await arrived(tree, volume);
+  print(`The volume ${visible(volume)} is at ${places.map(shellWord).join(" ")}`);
+
+  const toTakeUp = own ?? displaced?.volume;
+  if (toTakeUp !== undefined) await takeUpVolume(tree, home, toTakeUp, name);
+  if (folder !== undefined) {
+    await takeUpFolder(tree, home!, folder, { name, isWritable: shared?.access !== "read" });
+  }
 }
 
 /** Where it is, once it is whole. */
-async function arrived(tree: Tree, volume: string, signal: AbortSignal): Promise<readonly string[]> {
-  for (;;) {
+async function arrived(tree: Tree, volume: string): Promise<readonly string[]> {
+  const stop = new AbortController();
+  const interrupted = () =>
+    stop.abort(new Exit("interrupted", "The node goes on copying: see lux9 mesh status"));
+  Deno.addSignalListener("SIGINT", interrupted);
+  using stack = new DisposableStack();
+  stack.defer(() => Deno.removeSignalListener("SIGINT", interrupted));
+  const told = new Set<string>();
+  for (const startMs = performance.now();;) {
     const { here } = (await meshStatusOf(tree)).volumes.find(({ name }) => name === volume) ?? {};
     if (here === undefined || here.state === "alone") {
       throw new Exit("failed", `The volume ${volume} is not shared with this node any more`);
@@ -99,7 +142,11 @@ async function arrived(tree: Tree, volume: string, signal: AbortSignal): Promise
     if (here.state === "whole") return here.at;
     const { bytes = 0, bytesAll = 0, reason } = here;
     progress.tell(reason === undefined ? `${bytesText(bytes)} of ${bytesText(bytesAll)}` : visible(reason));
+    if (reason !== undefined && !told.has(reason) && performance.now() > startMs + PATIENCE_MS) {
+      told.add(reason);
+      note(`${visible(reason)}. The node goes on trying`);
+    }
     await new Promise((done) => setTimeout(done, LOOK_MS));
-    signal.throwIfAborted();
+    stop.signal.throwIfAborted();
   }
 }

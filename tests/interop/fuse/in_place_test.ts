@@ -13,12 +13,14 @@ const FILL = `mkdir -p "$1/sub/empty"; cd "$1"; echo one >a; ln a sub/hard; ln -
 const DESCRIBE =
   `cd "$1"; { find . -printf '%p %M %l\\n'; find . -type f -printf '%p %n %T@\\n' -exec cksum {} +; } | sort`;
 
-async function meshRig(): Promise<Rig> {
+/** Founds a mesh, or joins one. */
+async function meshRig(invitation?: string): Promise<Rig> {
   const rig = await Rig.start();
   await rig.node.end("SIGTERM");
   await Deno.writeTextFile(`${rig.home}/lux9.yaml`, MESH_YAML);
   await rig.up();
-  await rig.lux9("mesh", "init", "lab", "--name", "alpha");
+  if (invitation === undefined) await rig.lux9("mesh", "init", "lab", "--name", "alpha");
+  else await rig.lux9("join", invitation.trim(), "--name", "beta");
   return rig;
 }
 
@@ -107,4 +109,47 @@ interopTest("in place: a folder that changes during the copy stays", rigMissing(
   await refused;
   assert.equal(mountedAt(folder), undefined);
   assert.equal(await sh('cat "$1/a"', folder), "one\ntwo");
+});
+
+interopTest("in place: two machines that have the same folder come to one volume", rigMissing(), async () => {
+  await using alpha = await meshRig();
+  await using beta = await meshRig(await alpha.lux9("invite"));
+  const [there, here] = [alpha, beta].map(({ folder }) => folder);
+  const shows = (path: string, text: string) =>
+    until(async () => await sh('cat "$1" || true', path) === text, `${path} has ${text}`);
+  const hears = (name: string) =>
+    until(async () => (await beta.lux9("mesh", "status")).includes(`subscribe ${name}`), "beta hears of it");
+  const fill = 'mkdir -p "$1/sub"; cd "$1"; echo same >same; echo "$2" >sub/both; echo "$2" >"of-$2"';
+  for (const name of ["docs", "twice"]) {
+    await sh(fill, `${there}/${name}`, "alpha");
+    await sh(fill, `${here}/${name}`, "beta");
+  }
+  const merged = "of-alpha of-beta same sub/both sub/both.before";
+  const list = (folder: string) => sh('cd "$1"; echo of-* same* sub/*', folder);
+
+  await alpha.lux9("share", `${there}/docs`);
+  await hears("docs");
+  await assert.rejects(beta.lux9("share", `${here}/docs`, "--in-place"), /lux9 subscribe docs --in-place/);
+  assert.match(
+    await beta.lux9("subscribe", "docs", "--in-place", `${here}/docs`),
+    /2 files of this node added/,
+  );
+  assert.equal(await list(`${here}/docs`), merged);
+  assert.equal(await sh('cat "$1/sub/both"', `${here}/docs.before`), "beta");
+  await alpha.lux9("put", `${there}/docs/same`, "/vol/docs/later");
+  await shows(`${here}/docs/later`, "same");
+
+  // A volume on each side, as when neither had heard of the other.
+  await beta.lux9("share", `${here}/twice`, "--in-place");
+  await beta.lux9("unshare", "twice");
+  await until(async () => !(await alpha.lux9("mesh", "status")).includes("twice"), "alpha hears of it");
+  await alpha.lux9("share", `${there}/twice`);
+  await hears("twice");
+  await beta.lux9("subscribe", "twice", "--merge");
+  assert.equal(await list(`${here}/twice`), merged);
+  await beta.crash();
+  for (const name of ["docs", "twice"]) assert.equal(await list(`${here}/${name}`), merged);
+
+  await beta.lux9("unsubscribe", "docs", "--drop");
+  assert.equal(existsSync(`${here}/docs`), false);
 });

@@ -1,0 +1,63 @@
+/** Brings the files that a node has of its own into a shared volume: `lux9 subscribe --merge` and `--in-place`. */
+import { type Place, remoteSide, type Tree } from "../../9p/mod.ts";
+import { volumeOf, volumesOf } from "../../faces/client/control/mod.ts";
+import { adoptFolder, pathOfVolume, placementOf, whileUnmounted } from "../in_place/mod.ts";
+import { plural, print, visible, warn } from "../output.ts";
+import { mergeInto } from "./merge_volumes.ts";
+import { meshStatusOf, orderMesh } from "./order_mesh.ts";
+
+/** The ending of a volume that made room, and of a file that differs from the shared one. */
+export const BEFORE = "before";
+
+/** Puts the files of the volume with the id `own` into the volume `name`. A folder that showed the one shows the other from then on. */
+export async function takeUpVolume(
+  tree: Tree,
+  home: string | undefined,
+  own: string,
+  name: string,
+): Promise<void> {
+  const merge = async () => {
+    const before = (await volumesOf(tree)).find(({ volume }) => volume === own);
+    // One that was never written to was removed to make room.
+    if (before !== undefined) {
+      const path = await pathOfVolume(tree, before.name);
+      await addFiles(
+        tree,
+        { side: remoteSide(tree), path },
+        name,
+        `; the volume that was here is at ${path}`,
+      );
+    }
+    return (await volumeOf(tree, name)).volume;
+  };
+  const placement = placementOf(home, own);
+  await (placement === undefined ? merge() : whileUnmounted(tree, home!, placement, merge));
+  // A share of the merged volume that nobody has a copy of would wait for ever.
+  const { node, volumes } = await meshStatusOf(tree);
+  const left = volumes.find(({ volume, sharer, holders }) =>
+    volume === own && sharer === node && holders.length === 0
+  );
+  if (left !== undefined) await orderMesh(tree, ["unshare", left.name]);
+}
+
+/** Puts the files of a folder of this machine into the volume `name`, and the volume in its place. */
+export function takeUpFolder(
+  tree: Tree,
+  home: string,
+  folder: string,
+  { name, isWritable }: { readonly name: string; readonly isWritable: boolean },
+): Promise<void> {
+  return adoptFolder(tree, home, { folder, name }, async (source) => {
+    if (isWritable) await addFiles(tree, source, name);
+    else warn(`This node may not change ${name}, so the files of ${folder} are not added to it`);
+  });
+}
+
+async function addFiles(tree: Tree, source: Place, name: string, remark = ""): Promise<void> {
+  const path = await pathOfVolume(tree, name);
+  const { added, beside } = await mergeInto(source, { side: remoteSide(tree), path }, BEFORE);
+  await using root = await tree.walk(path);
+  await root.fsync();
+  print(`${plural(added, "file")} of this node added${remark}`);
+  for (const each of beside) print(`  differs: ${visible(each)}`);
+}
