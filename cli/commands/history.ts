@@ -21,7 +21,8 @@ Examples:
   lux9 history /data/notes.md
   lux9 cat /data/notes.md@1042        prints the version with that number
 
-It lists the versions of the file and of earlier files with the same path. The path of a removed file works too.`,
+It lists the versions of the file and of earlier files with the same path. The path of a removed file works too.
+Where the volume has other copies, each line ends with the node that wrote the version.`,
     )
     .action(history);
 }
@@ -31,8 +32,14 @@ async function history(path: string, { json, ...where }: Options): Promise<void>
   const { versions, more } = await onPath(path, () => versionsOf(tree, path));
   if (json) return printJson(versions);
   const rows = versions.map((
-    { version, time, by, size },
-  ) => [String(version), momentText(time), visible(by), bytesText(size)]);
+    { version, time, by, size, node },
+  ) => [
+    String(version),
+    momentText(time),
+    visible(by),
+    bytesText(size),
+    ...node === undefined ? [] : [`on ${visible(node)}`],
+  ]);
   for (const line of table(rows, [0, 3])) print(line);
   if (more) warn(`There are more versions, older than these ${versions.length}`);
 }

@@ -22,6 +22,7 @@ export function volumeRights(membership: Membership, shared: SharedVolume, self:
   return {
     isReader: !changers.has(self),
     members: membership.volumeKeys,
+    names: new Map(Array.from(membership.members, ([key, { name }]) => [key, name])),
     changers,
     counts: membership.counts,
   };

@@ -8,7 +8,8 @@ export async function receivedChanges({ index }: VolumeStore, span: Span): Promi
   // A node without copies does without it.
   const { differences } = await import("../../state/store/mod.ts");
   const slice = new Slice();
-  const steps = differences(index.past, index.changes, span);
+  // A mount has to forget a name that leads to another file.
+  const steps = differences(index.past, index.changes, span, true);
   for (;;) {
     const { done, value } = steps.next();
     if (done) return value;

@@ -24,6 +24,8 @@ export interface FileVersion {
   /** When it was written, and by whom. */
   readonly time: string;
   readonly by: string;
+  /** The node that wrote it, where the volume has other copies. Unknown for versions that an older release stored. */
+  readonly node?: string;
   readonly size: number;
   /** Where it can be read, in the directory of the volume's snapshots. */
   readonly at: string;
@@ -67,7 +69,7 @@ function shownHistory(tree: Tree, place: Place, before: number, { user }: Call):
   // Whatever names it had.
   files.set(inode.ino, Infinity);
   const isTheirs = ({ uid }: NodeRow) => user.standing === "owner" || user.name === uid;
-  const found = versionsOf(past, files, before, isTheirs);
+  const found = versionsOf(tree, files, before, isTheirs);
   if (found.versions.length === 0 && inode.isDirectory) {
     throw new NineError("ENODATA", `${place.path} is a directory, which has no versions`);
   }
@@ -89,7 +91,7 @@ export async function historyBelow(
   await tree.store.lag();
   const { past } = tree.store.index;
   const files = place.removed ? new Map() : filesAt(past, [...namesTo(place), ...path.split("/")]);
-  const found = versionsOf(past, files, before, () => true);
+  const found = versionsOf(tree, files, before, () => true);
   if (found.versions.length === 0 && !found.more) {
     throw new NineError("ENODATA", `There are no versions of a file at ${place.pathTo(path)}`);
   }
@@ -134,11 +136,13 @@ function isUnwritten({ size, btime, mtime }: NodeRow): boolean {
 
 /** The versions before `before` that those files had up to, and without, a record. */
 function versionsOf(
-  past: PastReader,
+  { store }: Tree,
   files: ReadonlyMap<number, number>,
   before: number,
   isTold: (node: NodeRow) => boolean,
 ): Omit<FileVersions, "volume"> {
+  const { past } = store.index;
+  const names = store.nodeNames();
   const versions = new Map<string, FileVersion>();
   /** Of some file not all older ones were looked at. */
   let oldest = 0;
@@ -151,7 +155,8 @@ function versionsOf(
       const at = `@${ino}.${version}`;
       // Other attributes make other rows of the same version; the oldest is from when it was written. Its time is not that
       // of modification, which anybody may set to anything.
-      versions.set(at, { version, time: new Date(sec * 1000).toISOString(), by, size, at });
+      const time = new Date(sec * 1000).toISOString();
+      versions.set(at, { version, time, by, node: names.get(node.author ?? ""), size, at });
     }
     if (rows.length < ROWS_MAX) continue;
     // The last of them may have older rows, so it is for the next time, unless it is the only one.

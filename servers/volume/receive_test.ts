@@ -1,9 +1,5 @@
 import assert from "node:assert/strict";
-import { join } from "node:path";
 import { O } from "../../9p/mod.ts";
-import { VolumeStore } from "../../state/volume/mod.ts";
-import { copyFolder, newsFrom } from "../../state/simulated/folder_exchange.ts";
-import { verify } from "../../state/worker/mod.ts";
 import {
   call,
   change,
@@ -16,63 +12,9 @@ import {
   type Place,
   put,
   rewrite,
-  type Server,
   walk,
 } from "./_fixture.ts";
-import { volume } from "./mod.ts";
-
-interface Side {
-  readonly server: Server;
-  readonly root: Place;
-  readonly store: VolumeStore;
-}
-
-interface Pair {
-  readonly a: Side;
-  readonly b: Side;
-  /** Hands to one side what the other has. */
-  receive(to: Side, from: Side): Promise<void>;
-}
-
-/** Two copies that begin alike; they are sound in the end. */
-async function withPair(
-  before: (side: Side) => void,
-  act: (pair: Pair) => Promise<void>,
-): Promise<void> {
-  const folder = await Deno.makeTempDir({ prefix: "lux9-receive-" });
-  try {
-    const [first, second] = ["a", "b"].map((name) => join(folder, name));
-    const open = async (folder: string): Promise<Side> => {
-      const onTrouble = (message: string) => {
-        throw new Error(message);
-      };
-      const store = await VolumeStore.open(folder, { onTrouble });
-      const server = volume(store);
-      return { server, root: now(server.attach("", call)), store };
-    };
-    const origin = await open(first);
-    before(origin);
-    await origin.store.close();
-    copyFolder(first, second);
-    const sides = [await open(first), await open(second)];
-    // Of two equal clocks the higher name wins, and here that is the second side's.
-    sides.sort((a, b) =>
-      String(a.store.status().incarnation) < String(b.store.status().incarnation) ? -1 : 1
-    );
-    const [a, b] = sides;
-    const receive = async (to: Side, from: Side) => {
-      await Promise.all([to.store.caughtUp(), from.store.caughtUp()]);
-      assert.deepEqual(await to.store.receive(newsFrom(from.store.folder, to.store.folder)), []);
-    };
-    await act({ a, b, receive });
-    for (const { store } of sides) {
-      await store.close();
-      assert.deepEqual(verify(store.folder).problems, []);
-    }
-  } finally {
-    await Deno.remove(folder, { recursive: true });
-  }
-}
+import { type Side, withPair } from "./_pair.ts";
 
 const text = (bytes: string) => new TextEncoder().encode(bytes);
 const conflictOf = ({ server, root }: Side) => dump(server, root).join("\n").match(/\S*\.conflict-\S*/)![0];
@@ -134,11 +76,11 @@ Deno.test("receive: changes wait meanwhile, and what is being written is not los
       get(a.server, walk(a.server, a.root, name))
     );
     assert.deepEqual([winner, loser].sort(), ["mine", "yours"]);
-    // Who writes goes on with what won.
+    // The writer goes on with its own version.
     now(a.server.write(f, writing, 0, text("M"), call));
     now(a.server.close(f, writing, call));
     a.server.drop(f);
-    assert.equal(get(a.server, walk(a.server, a.root, "f")), "M" + winner.slice(1));
+    assert.equal(get(a.server, f), "Mine");
   });
 });
 
@@ -153,7 +95,6 @@ Deno.test("receive: a file that goes while somebody has it open is read to its e
     assert.equal(now(a.server.getattr(f, undefined, call)).nlink, 0);
     const into = new Uint8Array(3);
     assert.equal(a.server.read(f, reading, 0, into, call), 3);
-    now(a.server.write(f, reading, 0, text("n"), call));
     assert.ok(walk(a.server, a.root, "f").inode.isDirectory);
     now(a.server.close(f, reading, call));
     a.server.drop(f);

@@ -1,6 +1,6 @@
 import type { Principal, Timestamp } from "../../9p/mod.ts";
 import type { Operation } from "../../state/operation/mod.ts";
-import type { IndexReader } from "../../state/store/mod.ts";
+import type { FileUse, IndexReader } from "../../state/store/mod.ts";
 
 /** Where an operation of the log is. */
 export interface Logged {
@@ -39,6 +39,21 @@ export interface LeftFile {
   })[];
 }
 
+/** The part of the store that decides when writes to open files become versions. */
+export interface OpenWrites {
+  /** Set by the file server. */
+  files:
+    | { settle(inos: readonly number[]): void; inTransaction(): number[]; uses(): Map<number, FileUse> }
+    | undefined;
+  /** The file has its first write since its last version. */
+  wrote(ino: number): void;
+  synced(ino: number): void;
+  /** A version of the file is in the log, or the file is gone. */
+  settled(ino: number): void;
+  /** Nobody has a lock on the file at this moment. */
+  unlocked(ino: number): void;
+}
+
 /** What the file server needs of a volume's store. All is done at once, but for what says otherwise. */
 export interface VolumeStore {
   readonly index: IndexReader;
@@ -68,6 +83,11 @@ export interface VolumeStore {
   sync(): Promise<void>;
   /** What to wait for before a change, where the index is too far behind the log. */
   behind(): Promise<void> | undefined;
+  /** Resolves when the changes of other copies that are being taken in are shown; undefined while there are none. */
+  paused(): Promise<void> | undefined;
+  readonly openWrites: OpenWrites;
+  /** The name of the node behind each author of versions; none for a volume without other copies. */
+  nodeNames(): ReadonlyMap<string, string>;
   /** Resolves when the index has all operations so far. */
   caughtUp(): Promise<void>;
   /** Undefined where the index has all operations so far; else resolves when it has, or cannot get there. */

@@ -1,6 +1,7 @@
 import { NineError, type Principal, type Timestamp, wallTime } from "../../9p/mod.ts";
 import type { Operation } from "../../state/operation/mod.ts";
 import { Inode, ROOT_INO } from "./inode.ts";
+import { OpenFiles } from "./open_files.ts";
 import { type Place, Places } from "./place.ts";
 import { reload } from "./reload.ts";
 import type { LeftFile, Logged, VolumeStore } from "./store.ts";
@@ -55,6 +56,7 @@ export class Tree {
   readonly places: Places;
   readonly root: Place;
   readonly name: string;
+  readonly open: OpenFiles = new OpenFiles(this);
   readonly #usage: Usage | undefined;
   readonly #clock: () => Timestamp;
   #pending: Pending[] = [];
@@ -76,12 +78,20 @@ export class Tree {
       throw new NineError("EIO", "The volume has no root directory: run lux9 volume verify");
     }
     this.root = this.places.addRoot(new Inode(row));
+    store.openWrites.files = {
+      settle: (inos) => {
+        for (const ino of inos) this.settle(this.#written.get(this.places.inode(ino)!)!.place);
+      },
+      inTransaction: () => this.open.inTransaction(),
+      uses: () => this.open.uses(),
+    };
     for (const left of store.left) this.#takeUp(left);
     store.onRenewed = () => this.#renewed();
     store.onSnapshot = () => this.#settleAll();
     this.#usage = options.usage?.of(this);
     store.onRestored = (changed) => {
-      reload(this, changed);
+      if (changed === undefined) reload(this);
+      else this.open.during(() => reload(this, changed));
       this.#usage?.reloaded(changed);
     };
     store.onLost = (ino, number, reason) => this.places.inode(ino)?.contents?.lose(number, reason);
@@ -117,6 +127,7 @@ export class Tree {
     if (this.#written.has(place.inode)) return;
     this.places.pin(place);
     this.#written.set(place.inode, { place, since: this.#loggedBytes });
+    this.store.openWrites.wrote(place.inode.ino);
   }
 
   /** The index has the place's file as it is now once it has that operation. */
@@ -236,6 +247,7 @@ export class Tree {
     const written = this.#written.get(inode);
     if (written === undefined) return;
     this.#written.delete(inode);
+    this.store.openWrites.settled(inode.ino);
     this.places.unpin(written.place);
   }
 
@@ -250,7 +262,9 @@ export class Tree {
     for (let i = this.#pendingFrom; i < this.#pending.length; i++) inodes.add(this.#pending[i].place.inode);
     const files = [...inodes].filter(({ nlink, isDirectory }) => nlink > 0 && !isDirectory);
     const bytes = files.reduce((sum, { contents }) => sum + (contents?.changedBytes ?? 0), 0);
-    return { files: files.length, bytes };
+    // A removal or a new folder shows as a change of a directory, or of a name in one.
+    const hasFolder = inodes.values().some(({ isDirectory }) => isDirectory);
+    return { files: Math.max(files.length, Number(hasFolder)), bytes };
   }
 
   #renewed(): void {

@@ -31,6 +31,8 @@ export type { VolumeOptions } from "./tree.ts";
 export interface Handle {
   readonly append: boolean;
   readonly writes: boolean;
+  /** O_SYNC or O_DSYNC: each write is answered once it is durable. */
+  readonly syncs: boolean;
   /** Something was changed through it. */
   changed: boolean;
   /** The quota that the file's old contents took, where they were cut at open. */
@@ -47,7 +49,7 @@ const DEVICES: ReadonlySet<number> = new Set([S.IFCHR, S.IFBLK]);
 const UNOPENED: ReadonlySet<number> = new Set([S.IFDIR, S.IFLNK, S.IFIFO, S.IFSOCK, ...DEVICES]);
 
 export type VolumeServer = Required<
-  Omit<FileServer<Place, Handle>, "removable" | "holderOfNew" | "locks" | "hasGlobalQids">
+  Omit<FileServer<Place, Handle>, "removable" | "holderOfNew" | "hasGlobalQids">
 >;
 
 /** Serves a volume. Reads leave the time of access as it is. */
@@ -59,6 +61,7 @@ export function volume(
 
   function make(dir: Place, name: string, what: Creation, call: Call): Place {
     tree.checkFree(dir, name);
+    tree.open.checkNew(dir, name);
     const type = what.mode & S.IFMT;
     const inherits = (dir.inode.mode & S.ISGID) !== 0;
     const setgid = inherits && type === S.IFDIR ? S.ISGID : 0;
@@ -104,6 +107,17 @@ export function volume(
     return behind === undefined ? act() : behind.then(() => whenReady(act));
   };
 
+  function fsync({ inode }: Place): Promise<void> {
+    // A file without a name never reaches another copy.
+    if (inode.nlink > 0) store.openWrites.synced(inode.ino);
+    return store.sync();
+  }
+
+  function writeThrough(place: Place, handle: Handle, offset: number, data: Uint8Array, call: Call) {
+    const count = write(tree, place, handle, offset, data, call);
+    return handle.syncs ? fsync(place).then(() => count) : count;
+  }
+
   return {
     attach(aname) {
       if (aname !== "" && aname !== "/") {
@@ -127,7 +141,8 @@ export function volume(
       return place;
     },
 
-    getattr: (place) => attrOf(place.inode),
+    getattr: (place) =>
+      tree.open.beforeReading(place)?.then(() => attrOf(place.inode)) ?? attrOf(place.inode),
     setattr(place, change, _handle, call) {
       const { contents, size } = place.inode;
       const cut = change.size !== undefined && change.size > 0 && change.size !== size
@@ -148,28 +163,28 @@ export function volume(
         throw new NineError("ENXIO", `The special file ${place.path} has no device behind it`);
       }
       const truncates = (flags & O.TRUNC) !== 0 && inode.contents !== undefined;
-      const handle: Handle = {
-        append: (flags & O.APPEND) !== 0,
-        writes: canWrite(flags),
-        changed: truncates,
-      };
+      const handle = handleOf(flags, truncates);
       if (!truncates && !handle.writes) return handle;
+      const wasNamed = inode.nlink > 0;
       return whenReady(() => {
         if (inode.isForgotten) {
           throw new NineError("ENOENT", `${place.path} was removed: nothing can be written to it`);
         }
         const { size } = inode;
+        tree.open.checkCurrent(place, wasNamed);
         if (truncates) cut(tree, place, 0, {}, call);
         if (truncates && handle.writes) handle.reserved = options.usage?.reserve(inode, size);
         if (truncates && !handle.writes) tree.settle(place, call.user.name);
+        tree.open.opened(place, handle);
         return handle;
       });
     },
     create: (dir, name, what, flags, call) =>
-      whenReady((): Created<Place, Handle> => ({
-        node: make(dir, name, what, call),
-        handle: { append: (flags & O.APPEND) !== 0, writes: canWrite(flags), changed: true },
-      })),
+      whenReady((): Created<Place, Handle> => {
+        const [node, handle] = [make(dir, name, what, call), handleOf(flags, true)];
+        tree.open.opened(node, handle);
+        return { node, handle };
+      }),
     make(dir, name, what, call) {
       const type = what.mode & S.IFMT;
       if (!UNOPENED.has(type)) {
@@ -181,43 +196,42 @@ export function volume(
       return whenReady(() => make(dir, name, what, call));
     },
     close(place, handle, call) {
+      tree.open.closed(place, handle);
       handle.reserved?.[Symbol.dispose]();
       if (handle.writes) tree.settle(place, call.user.name);
       // What others wait for at this moment is made durable together.
       if (options.durable === "clunk" && handle.changed) return store.sync();
     },
 
-    read({ inode }, _handle, offset, into, call) {
-      const contents = inode.contents!;
-      try {
-        return contents.read(store, offset, into);
-      } catch (thrown) {
-        return readWhenHere(
-          store,
-          {
-            ...{ offset, count: into.byteLength, content: () => contents.settledContent(store) },
-            read: (into) => contents.read(store, offset, into),
-          },
-          thrown,
-          call,
-        );
-      }
+    read(place, _handle, offset, into, call) {
+      const paused = tree.open.beforeReading(place);
+      if (paused === undefined) return read(store, place, offset, into, call);
+      const own = new Uint8Array(into.byteLength);
+      return paused.then(() => {
+        const got = read(store, place, offset, own, call);
+        return typeof got === "number" ? own.subarray(0, got) : got;
+      });
     },
-    lend: ({ inode }, _handle, offset, length) => inode.contents?.lend(offset, length),
+    lend: (place, _handle, offset, length) =>
+      tree.open.beforeReading(place) ? undefined : place.inode.contents?.lend(offset, length),
+    locks(place, handle, isLocked) {
+      if (isLocked) tree.open.locking(place, handle, isLocked);
+      return undefined;
+    },
     write(place, handle, offset, data, call) {
       const contents = place.inode.contents!;
       const at = handle.append ? contents.size : offset;
       const waits = store.behind() ?? whenHere(store, contents, [at, at + data.byteLength], call);
-      if (waits === undefined) return write(tree, place, handle, offset, data, call);
+      if (waits === undefined) return writeThrough(place, handle, offset, data, call);
       const own = data.slice();
       const again = (): Later<number> => {
         const waits = store.behind() ?? whenHere(store, contents, [at, at + own.byteLength], call);
-        return waits === undefined ? write(tree, place, handle, offset, own, call) : waits.then(again);
+        return waits === undefined ? writeThrough(place, handle, offset, own, call) : waits.then(again);
       };
       return waits.then(again);
     },
     list: (dir, _handle, cookie, max, withAttr) => list(tree, dir, Number(cookie), max, withAttr),
-    fsync: () => store.sync(),
+    fsync,
 
     remove: (place, call) => whenReady(() => remove(tree, place, call)),
     rename: (place, dir, name, noReplace, call) =>
@@ -251,6 +265,28 @@ export function volume(
       return behind.then(() => whenReady(() => setxattr(tree, place, name, own, flags, call)));
     },
   };
+}
+
+function handleOf(flags: number, changed: boolean): Handle {
+  const syncs = (flags & (O.SYNC | O.DSYNC)) !== 0;
+  return { append: (flags & O.APPEND) !== 0, writes: canWrite(flags), syncs, changed };
+}
+
+function read(store: VolumeStore, { inode }: Place, offset: number, into: Uint8Array, call: Call) {
+  const contents = inode.contents!;
+  try {
+    return contents.read(store, offset, into);
+  } catch (thrown) {
+    return readWhenHere(
+      store,
+      {
+        ...{ offset, count: into.byteLength, content: () => contents.settledContent(store) },
+        read: (into) => contents.read(store, offset, into),
+      },
+      thrown,
+      call,
+    );
+  }
 }
 
 const utf8 = new TextEncoder();
@@ -391,6 +427,7 @@ function checkTime({ path }: Place, time: Change["mtime"]): void {
 
 /** Cuts or extends the file, with what else is to change. */
 function cut(tree: Tree, place: Place, size: number, change: Change, call: Call): void {
+  tree.open.beforeWriting(place, call.user.name);
   dropCapability(tree, place, call);
   const now = tree.now();
   const logged = setAttributes(tree, place, { mtime: now, ...change }, size, call);
@@ -452,6 +489,7 @@ function write(
   if (at + bytes.byteLength > Number.MAX_SAFE_INTEGER) {
     throw new NineError("EFBIG", `A write of ${bytes.byteLength} bytes at offset ${at} ends beyond 2^53`);
   }
+  tree.open.beforeWriting(place, by);
   dropCapability(tree, place, call);
   const logged = tree.log("write", by, now, { ino: inode.ino, offset: at, bytes });
   handle.changed = true;

@@ -1,5 +1,5 @@
 import { Buffer } from "node:buffer";
-import { Errno, errnoOf, reasonOf, S, type Timestamp } from "../../9p/mod.ts";
+import { Errno, errnoOf, NineError, reasonOf, S, type Timestamp } from "../../9p/mod.ts";
 import type { Create, Link, Operation, Rename, Restore, SetAttributes, Unlink } from "../operation/mod.ts";
 import type { IndexWriter, NodeRow } from "../store/mod.ts";
 import type { DocumentKeeper } from "../documents/mod.ts";
@@ -50,6 +50,7 @@ export class Applier {
         const row = index.change(ino);
         if (row === undefined) return;
         row.ctime = operation.time;
+        if (row.nlink === 0) index.removeOrphan(ino);
         index.addEdge(parent, { eid, name, ino });
         return this.#entered(parent, row, operation, place);
       }
@@ -90,7 +91,7 @@ export class Applier {
     if (row === undefined) return;
     // What could not be settled before goes with what it was written over.
     this.options.unsettled.take(ino);
-    Object.assign(row, { content, size, version: number, muid: by });
+    Object.assign(row, { content, size, version: number, muid: by, author: this.options.documents.author });
     this.options.documents.version(ino);
   }
 
@@ -108,6 +109,8 @@ export class Applier {
       if (base === undefined) return;
       made = this.options.contents(base, change.spans);
     } catch (thrown) {
+      // After an error of SQLite, the transaction may be rolled back already.
+      if (!(thrown instanceof NineError)) throw thrown;
       const isBase = errnoOf(thrown) === Errno.EIO || errnoOf(thrown) === Errno.EFBIG;
       if (!isBase && !this.options.leaves(thrown)) throw thrown;
       unsettled.leave(ino, change);
@@ -118,6 +121,7 @@ export class Applier {
     row.size = made.size;
     row.version = change.version;
     row.muid = change.by;
+    row.author = this.options.documents.author;
     if (change.time !== undefined) {
       row.mtime = change.time;
       // A name or an attribute may have come to it after what was written. What is a month later came before it, by a clock that was ahead.
@@ -158,6 +162,7 @@ export class Applier {
       ...{ ino, mode, uid, gid, muid: uid, flags, nlink: 0, folders: 0, rdev, target, version: number },
       size: (mode & S.IFMT) === S.IFLNK ? new TextEncoder().encode(target).byteLength : 0,
       ...{ atime: time, mtime: time, ctime: time, btime: time, content: null },
+      author: documents.author,
     };
     index.addNode(row, documents.idOf(ino));
     index.addEdge(parent, { eid, name, ino });

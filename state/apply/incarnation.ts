@@ -1,11 +1,21 @@
 import type { DatabaseSync } from "node:sqlite";
-import { ChangeReader, type Copies, type IndexWriter, PastReader } from "../store/mod.ts";
+import {
+  ChangeReader,
+  type Copies,
+  HEAD_BYTES,
+  type HeldFiles,
+  type IndexWriter,
+  nodeNames,
+  type NodeRow,
+  PastReader,
+} from "../store/mod.ts";
 import type { NodeId } from "../tree/mod.ts";
-import { COPY_DAYS, type KeeperOptions } from "../volume/mod.ts";
+import { COPY_DAYS, type KeeperOptions, type Rights } from "../volume/mod.ts";
 import { Applier } from "./applier.ts";
-import { Conflicts, DocumentKeeper, reconcile } from "../documents/mod.ts";
+import { Conflicts, DocumentKeeper, keepOpenFiles, nodeOf, reconcile } from "../documents/mod.ts";
 import type { ContentWriter } from "../contents/mod.ts";
 import { restore } from "./restore.ts";
+import { databasesAmong } from "./sqlite_databases.ts";
 import type { Unsettled } from "./unversioned_writes.ts";
 
 const DAY_SEC = 24 * 3600;
@@ -18,8 +28,8 @@ export interface IncarnationOptions extends Pick<KeeperOptions, "journal" | "mer
   readonly unsettled: Unsettled;
   /** Seconds since 1970. */
   nowSec(): number;
-  /** It writes no records by itself. */
-  isReader(): boolean;
+  /** Of a volume that a mesh shares. A reader writes no records by itself. */
+  rights(): Rights | undefined;
   /** Whether what was written may as well stay in the log where this keeps it from being settled. */
   leaves(thrown: unknown): boolean;
   /** Told of what cannot be read, and is left as it is. */
@@ -43,9 +53,9 @@ export class Incarnation {
     const documents = this.documents = new DocumentKeeper(db, index, contents, {
       ...{ copies, retentionSec: (copyDays ?? COPY_DAYS) * DAY_SEC, journal, merge },
       nowSec: () => options.nowSec(),
-      isReader: () => options.isReader(),
+      isReader: () => options.rights()?.isReader === true,
     });
-    this.conflicts = new Conflicts(index, documents.tree);
+    this.conflicts = new Conflicts(index, documents.tree, () => nodeNames(db, options.rights()));
     const past = new PastReader(db);
     const changes = new ChangeReader(db);
     const applier: Applier = this.applier = new Applier({
@@ -62,14 +72,58 @@ export class Incarnation {
   }
 
   /** Makes the index show of these nodes what the tree shows. Gives the numbers of the files that are others now. */
-  reconcile(nodes: Set<NodeId>, version: number, isHeld: (ino: number) => boolean): Iterable<number> {
+  reconcile(
+    nodes: Set<NodeId>,
+    version: number,
+    isHeld: (ino: number) => boolean,
+    detached?: ReadonlySet<number>,
+  ): Iterable<number> {
     if (nodes.size === 0) return [];
     const { documents, applier } = this;
     const nextIno = () => documents.nextIno();
     const forget = (ino: number) => applier.forget(ino);
     const { index } = this.#options;
-    const changed = reconcile({ index, tree: documents.tree, nextIno, version, isHeld, forget }, nodes);
+    const changed = reconcile(
+      { index, tree: documents.tree, nextIno, version, isHeld, forget, detached },
+      nodes,
+    );
     documents.keepNumber();
+    return changed;
+  }
+
+  /** The same for nodes that other copies changed: open files keep what their writers know, and SQLite databases stay whole. */
+  takeIn(nodes: Set<NodeId>, version: number, held: HeldFiles): Set<number> {
+    const { documents, applier } = this;
+    const { index, contents, nowSec, rights } = this.#options;
+    const uses = new Map(held.uses);
+    const changed = new Set<number>();
+    const show = (nodes: Set<NodeId>, detached?: ReadonlySet<number>) => {
+      const isHeld = (ino: number) => held.has(ino) || uses.has(ino);
+      for (const ino of this.reconcile(nodes, version, isHeld, detached)) changed.add(ino);
+    };
+    const files = {
+      index,
+      tree: documents.tree,
+      headOf: (file: Pick<NodeRow, "size" | "content">) => contents.head(file, HEAD_BYTES),
+    };
+    const sec = nowSec();
+    const databases = rights()?.isReader ? [] : databasesAmong({
+      ...{ ...files, documents, applier, held, time: { sec, nsec: 0 } },
+      place: { number: version, segment: 0, position: 0 },
+      detach: (inos) => show(new Set([...inos].flatMap((ino) => nodeOf(index, ino) ?? [])), inos),
+    }, nodes);
+    const claimed = databases.flatMap((database) => database.claimed);
+    for (const ino of claimed) uses.set(ino, "private");
+    show(nodes, keepOpenFiles(files, nodes, uses));
+    for (const database of databases) {
+      database.repair((act) => {
+        for (const ino of database.files) changed.add(ino);
+        documents.begin(index.seq, sec);
+        act();
+        show(documents.beyond(documents.commit(index.seq, sec)));
+      });
+    }
+    for (const ino of claimed) if (!held.has(ino)) applier.forget(ino);
     return changed;
   }
 

@@ -3,7 +3,7 @@ import { LOG } from "../guard/mod.ts";
 import type { LogDamage, LogReader, LogRecord } from "../log/mod.ts";
 import { decode, type Operation, RECORD_TYPES } from "../operation/mod.ts";
 import type { IndexWriter } from "../store/mod.ts";
-import type { LostWrite } from "../volume/mod.ts";
+import type { LostWrite, Together } from "../volume/mod.ts";
 import type { Applier, Place } from "./applier.ts";
 import type { Unsettled } from "./unversioned_writes.ts";
 
@@ -44,13 +44,20 @@ export class LoggedOperations {
   }
 
   /** Applies some from `from` on, up to `last` at most, within the transaction that is open. Adds to `damage` what could not be had. */
-  apply(applier: Applier, from: number, last: number, damage: string[]): AppliedSome {
+  apply(
+    applier: Applier,
+    from: number,
+    last: number,
+    damage: string[],
+    together: readonly Together[],
+  ): AppliedSome {
     let [applied, operations, bytes] = [from - 1, 0, 0];
     let since: number | undefined;
     let time: number | undefined;
     let lastSegment: number | undefined;
     let isRestored = false;
     let isLater = false;
+    const mayEnd = () => !together.some(({ from, to }) => applied > from && applied < to);
     const onDamage = (found: LogDamage) => {
       const { first, last } = found;
       const told = this.#takeDamaged(found);
@@ -62,7 +69,7 @@ export class LoggedOperations {
       const operation = decode(type, payload);
       // Records tell when things were; what is applied late is not put together with what came long after it.
       const { sec } = operation.time;
-      if (since !== undefined && Math.abs(sec - since) > RECORD_SEC_MAX) break;
+      if (since !== undefined && Math.abs(sec - since) > RECORD_SEC_MAX && mayEnd()) break;
       since ??= sec;
       if (operation.kind === "restore" && (applied >= from || this.#unsettled.isAnyNew)) {
         // It looks at rows that are stored, so it begins a transaction, and finds everything settled that can be.
@@ -77,7 +84,7 @@ export class LoggedOperations {
       lastSegment = segment;
       bytes += payload.byteLength;
       const isBoundary = operation.kind === "snapshot";
-      if (isBoundary || ++operations >= OPERATIONS_MAX || bytes >= BYTES_MAX) break;
+      if (isBoundary || (++operations >= OPERATIONS_MAX || bytes >= BYTES_MAX) && mayEnd()) break;
     }
     // What the log is to have and has not will not come.
     if (applied < from && !isLater) applied = last;

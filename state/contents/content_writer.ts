@@ -1,4 +1,4 @@
-import { Errno, errnoOf } from "../../9p/mod.ts";
+import { Errno, errnoOf, NineError } from "../../9p/mod.ts";
 import {
   appendToTail,
   CHUNK_MIN,
@@ -113,6 +113,18 @@ export class ContentWriter {
       return this.reader.chunk(id, true);
     } catch {
       return undefined;
+    }
+  }
+
+  /** The first bytes of a file; undefined where they are on other copies, or damaged. */
+  head({ size, content }: Pick<NodeRow, "size" | "content">, bytesMax: number): Uint8Array | undefined {
+    const head = new Uint8Array(Math.min(size, bytesMax));
+    try {
+      if (content !== null) this.reader.read(decodeDescriptor(content), 0, head);
+      return head;
+    } catch (thrown) {
+      if (thrown instanceof NineError) return undefined;
+      throw thrown;
     }
   }
 

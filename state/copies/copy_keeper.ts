@@ -1,5 +1,5 @@
 import { decodeDescriptor, type Descriptor } from "../chunks/mod.ts";
-import type { AbsentRows, Copies, FoundRow, IndexWriter } from "../store/mod.ts";
+import type { AbsentRows, Copies, FoundRow, HeldFiles, IndexWriter } from "../store/mod.ts";
 import type { DemandStore, Refused, Stored, SyncStore } from "../sync/mod.ts";
 import type { NodeId } from "../tree/mod.ts";
 import type { News, Rights } from "../volume/mod.ts";
@@ -39,7 +39,7 @@ export interface CopyKeeperOptions {
   /** Something small, in a transaction of its own. */
   write(act: () => void): void;
   /** Makes the index show of these nodes what the tree shows. `held`: files that somebody has open. */
-  reconcile(nodes: Set<NodeId>, version: number, held: ReadonlySet<number>): void;
+  reconcile(nodes: Set<NodeId>, version: number, held: HeldFiles): void;
   makeDurable(): void;
   /** Makes durable what was committed, and notes that others may have it from now on. */
   beShared(): void;
@@ -96,7 +96,7 @@ export class CopyKeeper {
    * Takes in what others changed, in one transaction, after everything that is logged: `version` is that of its last
    * operation, and `held` are files that somebody has open. Says which records were refused, and why.
    */
-  receive(news: News, version: number, held: ReadonlySet<number>): readonly Refused[] {
+  receive(news: News, version: number, held: HeldFiles): readonly Refused[] {
     const { index, contents, fetched, documents, nowSec, within, settleAll, reconcile, makeDurable, rights } =
       this.#options;
     fetched.enter();
@@ -135,7 +135,7 @@ export class CopyKeeper {
    * Takes in everything that another copy has, in one transaction: what either side has and the other has not seen is there. How it was before is a snapshot. `version` and `held` are as with
    * `receive`.
    */
-  merge(state: OtherState, absent: readonly Stored[], version: number, held: ReadonlySet<number>): void {
+  merge(state: OtherState, absent: readonly Stored[], version: number, held: HeldFiles): void {
     const { index, fetched, documents, nowSec, within, settleAll, reconcile, makeDurable } = this.#options;
     fetched.enter();
     settleAll();

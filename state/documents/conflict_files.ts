@@ -1,6 +1,7 @@
 import { S } from "../../9p/mod.ts";
 import type { IndexWriter, SqliteTreeIndex } from "../store/mod.ts";
-import { type EdgeRow, lostName, type NodeId, ROOT, versionId } from "../tree/mod.ts";
+import { type EdgeRow, lostName, type NodeId, parseVersionId, ROOT, versionId } from "../tree/mod.ts";
+import { parseFileId } from "./file_id.ts";
 import { folderPath } from "./folder_path.ts";
 
 /** A file that is shown under a conflict name. Paths are from the root of the volume on. */
@@ -12,6 +13,9 @@ export interface Conflict {
   readonly lost: "contents" | "name";
   /** The incarnation of the copy that wrote it. */
   readonly by: string;
+  /** The names of the nodes that wrote it and the file that it lost against, where they are known. */
+  readonly node?: string;
+  readonly ofNode?: string;
   /** When it was written, seconds since 1970. */
   readonly sec: number;
   readonly size: number;
@@ -28,13 +32,18 @@ export class Conflicts {
   /** Those that there were, by what tells them apart. */
   #known: Map<string, Pick<Conflict, "path" | "of">> | undefined;
 
-  constructor(index: IndexWriter, tree: SqliteTreeIndex) {
+  readonly #nodeNames: () => ReadonlyMap<string, string>;
+
+  /** `nodeNames`: by author. */
+  constructor(index: IndexWriter, tree: SqliteTreeIndex, nodeNames: () => ReadonlyMap<string, string>) {
+    this.#nodeNames = nodeNames;
     this.#index = index;
     this.#tree = tree;
   }
 
   all(): Conflict[] {
-    return this.#tree.allConflicts().flatMap((row) => this.#conflictOf(row) ?? [])
+    const names = this.#nodeNames();
+    return this.#tree.allConflicts().flatMap((row) => this.#conflictOf(row, names) ?? [])
       .sort((a, b) => a.path < b.path ? -1 : 1);
   }
 
@@ -45,7 +54,9 @@ export class Conflicts {
   withNamed(): Conflict[] {
     const known = this.all();
     const paths = new Set(known.map(({ path }) => path));
-    const named = Array.from(this.#index.named("*.conflict-*"), (edge) => this.#namedAt(edge) ?? []).flat();
+    const names = this.#nodeNames();
+    const named = Array.from(this.#index.named("*.conflict-*"), (edge) => this.#namedAt(edge, names) ?? [])
+      .flat();
     return [...known, ...named.filter(({ path }) => !paths.has(path))].sort((a, b) =>
       a.path < b.path ? -1 : 1
     );
@@ -75,7 +86,7 @@ export class Conflicts {
     };
   }
 
-  #conflictOf(row: EdgeRow): Conflict | undefined {
+  #conflictOf(row: EdgeRow, names?: ReadonlyMap<string, string>): Conflict | undefined {
     const { shown, version, node } = row;
     const folder = shown && this.#pathOf(shown.parent);
     if (shown === undefined || folder === undefined) return undefined;
@@ -86,13 +97,17 @@ export class Conflicts {
       of: `${folder}/${row.name}`,
       lost: version ? "contents" : "name",
       by: version?.stamp.author ?? row.author,
+      ...names && this.#writers(names, this.#inoOf(shown.parent)!, shown.name, row.name),
       sec: (held?.mtime ?? attributes?.mtime)?.sec ?? 0,
       size: held?.size ?? 0,
     };
   }
 
   /** Undefined for another name, for what is no file, and for what is nowhere. */
-  #namedAt({ parent, name, ino }: { readonly parent: number; readonly name: string; readonly ino: number }):
+  #namedAt(
+    { parent, name, ino }: { readonly parent: number; readonly name: string; readonly ino: number },
+    names: ReadonlyMap<string, string>,
+  ):
     | Conflict
     | undefined {
     const lost = lostName(name);
@@ -107,12 +122,29 @@ export class Conflicts {
       of: `${folder}/${lost}`,
       lost: "name",
       by: held?.stamp.author ?? this.#tree.edges(node)[0]?.author ?? "",
+      ...this.#writers(names, parent, name, lost),
       sec: row.mtime.sec,
       size: row.size,
     };
   }
 
+  #writers(names: ReadonlyMap<string, string>, folder: number, name: string, of: string) {
+    const writerOf = (name: string) => {
+      const ino = this.#index.edge(folder, name)?.ino;
+      if (ino === undefined) return undefined;
+      // Rows of older releases have no author.
+      const { node, version } = parseFileId(this.#index.id(ino) ?? "") ?? {};
+      const stamp = version ? parseVersionId(version) : node && this.#tree.node(node)?.content?.stamp;
+      return names.get(this.#index.node(ino)?.author ?? stamp?.author ?? "");
+    };
+    return { node: writerOf(name), ofNode: writerOf(of) };
+  }
+
+  #inoOf(node: NodeId): number | undefined {
+    return node === ROOT ? ROOT_INO : this.#index.inoOf(node);
+  }
+
   #pathOf(node: NodeId): string | undefined {
-    return folderPath(this.#index, node === ROOT ? ROOT_INO : this.#index.inoOf(node));
+    return folderPath(this.#index, this.#inoOf(node));
   }
 }

@@ -1,6 +1,6 @@
 import type { Timestamp } from "../../9p/mod.ts";
-import type { Create, Operation, Rename, SetAttributes } from "../operation/mod.ts";
-import type { IndexWriter, SqliteTreeIndex } from "../store/mod.ts";
+import type { Create, Link, Operation, Rename, SetAttributes } from "../operation/mod.ts";
+import type { IndexWriter, NodeRow, SqliteTreeIndex } from "../store/mod.ts";
 import {
   type At,
   type Author,
@@ -28,6 +28,8 @@ export interface DocumentOperationsOptions {
   readonly texts: Texts;
   /** The node that the writer made last. */
   lastNode(): NodeId;
+  /** An id that was never used. */
+  newNode(): NodeId;
 }
 
 /** Does to the documents what an operation does to the index. Files of the index are numbers, and those of the documents are nodes. */
@@ -40,12 +42,14 @@ export class DocumentOperations {
 
   /** To be called before the index has the operation. */
   apply(operation: Operation): void {
-    const { writer, touched } = this.#options;
+    const { index, writer, touched } = this.#options;
     switch (operation.kind) {
       case "create":
         return this.#create(operation);
       case "link": {
         const { ino, parent: parentIno, name, time } = operation;
+        const row = index.node(ino);
+        if (row?.nlink === 0) return this.#attach(row, operation);
         const [node, parent] = [this.#own(ino, time), this.#id(parentIno)];
         if (!node || !parent) return;
         touched.gave(node, parent, name);
@@ -108,6 +112,25 @@ export class DocumentOperations {
     const times = { atime: time, mtime: time, ctime: time };
     writer.create({ node, parent, name }, attributesOf({ mode, uid, gid, rdev, target, ...times }));
     if (flags !== 0) writer.setxattr(node, FLAGS_XATTR, new Uint8Array([flags]), time);
+  }
+
+  /** A file without a name, which is open here, gets one again: to other copies it is a new file. */
+  #attach(row: NodeRow, { parent: parentIno, name, time }: Link): void {
+    const { index, writer, touched, texts, newNode } = this.#options;
+    const { ino, size, mtime, content, flags } = row;
+    const parent = this.#id(parentIno);
+    if (!parent) return;
+    const node = newNode();
+    index.setId(ino, node);
+    touched.gave(node, parent, name);
+    touched.look(node);
+    const text = texts.isTextAs(row, parentIno, name);
+    const version = { size, mtime, descriptor: content ?? new Uint8Array(0), text };
+    writer.create({ node, parent, name }, attributesOf({ ...row, ctime: time }), version);
+    const xattrs = index.xattrs(ino);
+    if (flags !== 0) xattrs.set(FLAGS_XATTR, new Uint8Array([flags]));
+    for (const [key, value] of xattrs) writer.setxattr(this.#id(ino) ?? node, key, value, time);
+    writer.setattr(this.#id(ino) ?? node, {}, time);
   }
 
   /** `ino`: what had the name when it was asked to go; its name may be another by now if it is a conflict file's. */

@@ -30,7 +30,8 @@ import {
 import { checkAll, type Refused } from "../sync/mod.ts";
 import { attributesOf } from "./attributes.ts";
 import type { RenamedKey } from "./author_fork.ts";
-import type { OtherState } from "./merged_state.ts";
+import { areConcurrent, type Arrivals, arrivalsOfRecords, arrivalsOfState } from "./causality.ts";
+import { numbersIn, type OtherState } from "./merged_state.ts";
 import { type ContentWriter, Texts } from "../contents/mod.ts";
 import { DocumentOperations } from "./document_operations.ts";
 import { inConflict, keepMergedTexts } from "./migrate_format_5.ts";
@@ -69,6 +70,8 @@ export class DocumentKeeper {
   readonly #texts: Texts;
   /** Odd: files have even numbers. */
   #lastNumber: number;
+  /** What the last `receive` or `merge` brought. */
+  #arrivals: Arrivals = () => undefined;
 
   constructor(
     db: DatabaseSync,
@@ -102,6 +105,7 @@ export class DocumentKeeper {
     this.#operations = new DocumentOperations({
       ...{ author: this.#author, index, tree: this.#tree, writer: this.#writer, touched: this.#touched },
       texts: this.#texts,
+      newNode: () => nodeId(this.#author, this.#lastNumber += 2),
       lastNode: () => nodeId(this.#author, this.#lastNumber),
     });
     this.#tidying = new Tidying({
@@ -203,7 +207,9 @@ export class DocumentKeeper {
       hashOf: (author, number) => this.#journal.hashOf(author, number),
       isContent: ({ size, descriptor }) => isDescriptorOf(size, descriptor),
     });
-    const { documents, updated } = this.#writer.receive(good.map(({ incoming }) => incoming));
+    const incoming = good.map((each) => each.incoming);
+    const { documents, updated } = this.#writer.receive(incoming);
+    this.#arrivals = arrivalsOfRecords(incoming);
     this.#journal.receive(seq, sec, good.map(({ signed }) => signed));
     this.#tidying.look(this.#documents.received(documents, this.#journal.lastId));
     this.#touched.forget();
@@ -219,6 +225,7 @@ export class DocumentKeeper {
    */
   merge(state: OtherState, seq: number, sec: number): Set<NodeId> {
     state.checkOne(this.#journal);
+    this.#arrivals = arrivalsOfState(numbersIn(this.#journal), numbersIn(state.journal));
     const { documents, updated } = this.#writer.adopt(state.merged(this.#documents, this.#journal));
     // Records that documents were made of may go with those of others.
     this.#tidying.look(this.#documents.received(documents, this.#journal.lastId));
@@ -254,6 +261,11 @@ export class DocumentKeeper {
     const updates = this.commit(seq, sec);
     this.#touched.forget();
     return nodesOf(updates);
+  }
+
+  /** Whether the last `receive` or `merge` brought together contents of two files whose writers had not seen each other's. */
+  areConcurrent(a: NodeId, b: NodeId): boolean {
+    return areConcurrent({ tree: this.#tree, documents: this.#documents }, this.#arrivals, [a, b]);
   }
 
   /** Puts these values in keys, within the transaction that is open: what was set there is called something else. Gives the nodes that it is about. */

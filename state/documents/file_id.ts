@@ -1,3 +1,4 @@
+import type { IndexWriter } from "../store/mod.ts";
 import {
   type NodeId,
   parseNodeId,
@@ -31,4 +32,9 @@ export function parseFileId(id: string): Stands | undefined {
   if (node === undefined || others.length > 0) return undefined;
   if (second === undefined) return { node, version: undefined };
   return parseVersionId(second) && { node, version: second as VersionId };
+}
+
+/** The node that a file of the index is, or is a losing version of. */
+export function nodeOf(index: IndexWriter, ino: number | undefined): NodeId | undefined {
+  return ino === undefined ? undefined : parseFileId(index.id(ino) ?? "")?.node;
 }

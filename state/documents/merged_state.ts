@@ -219,7 +219,8 @@ export class OtherState {
   }
 }
 
-function numbersIn({ authors }: Journal): Numbers {
+/** The number of each author's last record. */
+export function numbersIn({ authors }: Journal): Numbers {
   return new Map(Array.from(authors.entries(), ([author, { number }]) => [author, number]));
 }
 

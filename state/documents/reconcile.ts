@@ -3,6 +3,7 @@ import { S } from "../../9p/mod.ts";
 import { type EdgeFound, type IndexWriter, type NodeRow, sameAttributes } from "../store/mod.ts";
 import {
   type Attributes,
+  creatorOf,
   type EdgeRow,
   type NodeId,
   type NodeRow as TreeNode,
@@ -23,6 +24,8 @@ export interface ReconcileOptions {
   readonly version: number;
   /** Whether somebody goes on with a file that has no name. */
   readonly isHeld: (ino: number) => boolean;
+  /** Open files that keep their contents: their names go to new files. */
+  readonly detached?: ReadonlySet<number>;
   /** A file that has no name and that nobody holds goes. */
   readonly forget: (ino: number) => void;
 }
@@ -157,7 +160,8 @@ class Pass {
       const ino = this.#inoOf(id);
       if (ino === undefined || id === ROOT) continue;
       const wanted = this.#wanted.get(id);
-      const fits = wanted !== undefined && isSame(index.node(ino)!, wanted.attributes);
+      const fits = wanted !== undefined && isSame(index.node(ino)!, wanted.attributes) &&
+        !this.#options.detached?.has(ino);
       const names = fits ? wanted.names : [];
       for (const edge of index.namesOf(ino)) {
         const stays = names.some(({ parent, name }) =>
@@ -216,7 +220,7 @@ class Pass {
 
   #update(row: NodeRow, wanted: Wanted): void {
     const { index, version } = this.#options;
-    const { content, size, ...told } = toldOf(wanted);
+    const { content, size, author, ...told } = toldOf(wanted);
     const isFile = wanted.attributes.kind === "file";
     const isWritten = isFile && (row.size !== size || !sameBytes(row.content, content));
     const isOther = row.mode !== told.mode || row.uid !== told.uid || row.gid !== told.gid ||
@@ -224,7 +228,7 @@ class Pass {
       !sameTime(row.ctime, told.ctime);
     if (!isOther && !isWritten) return;
     this.#changed.add(row.ino);
-    if (isWritten) Object.assign(index.changeVersion(row.ino)!, { content, size, muid: told.uid });
+    if (isWritten) Object.assign(index.changeVersion(row.ino)!, { content, size, author, muid: told.uid });
     Object.assign(index.change(row.ino)!, told, { version });
   }
 
@@ -328,6 +332,7 @@ function toldOf({ row, attributes, version }: Wanted) {
     ...{ mode: modeOf(attributes), uid, gid, flags: flagsOf(row.xattrs), atime, ctime, size },
     mtime: version?.mtime ?? mtime,
     content: size === 0 ? null : held!.descriptor,
+    author: held?.stamp.author ?? creatorOf(row.id),
   };
 }
 

@@ -20,11 +20,11 @@ export function lostName(name: string): string | undefined {
 /**
  * The name that the loser of a conflict is shown under. It comes from the name that was wanted, the losing change's author and its hash (hexadecimal)
  * alone, so it is the same on every copy and stays the same whoever else is in the conflict. It never nests: a conflict name that loses again is one
- * conflict name. It cannot act as a recipe, since a recipe ends in `.fn`.
+ * conflict name. It cannot act as a recipe, since a recipe ends in `.fn`. `spareBytes` stay free for a further suffix.
  */
-export function conflictName(name: string, author: Author, hash: string): string {
+export function conflictName(name: string, author: Author, hash: string, spareBytes = 0): string {
   const suffix = `.conflict-${hex(authorBytes(author)).slice(0, 8)}-${hash}`;
-  return withinBytes(lostName(name) ?? name, NAME_BYTES_MAX - suffix.length) + suffix;
+  return withinBytes(lostName(name) ?? name, NAME_BYTES_MAX - suffix.length - spareBytes) + suffix;
 }
 
 /** As many whole characters as fit. */

@@ -20,20 +20,26 @@ const DEPTH_MAX = 10_000;
 /**
  * What is other after record `to` than it was after record `from`, which is the earlier one, in the order of paths. What
  * is in a folder that moved is not told again, what is in one that is new or gone is. It yields again and again, and
- * what it reads stays the same meanwhile.
+ * what it reads stays the same meanwhile. `tellsReplaced`: a name that leads to another file is changed even if the two are equal.
  */
 export function* differences(
   past: PastReader,
   changes: ChangeReader,
   span: Span,
+  tellsReplaced = false,
 ): Generator<void, Difference[]> {
-  return yield* new Comparison(past, changes, span).run();
+  return yield* new Comparison(past, changes, span, tellsReplaced).run();
 }
 
 class Comparison {
   readonly #paths = { from: new Map<number, string>(), to: new Map<number, string>() };
 
-  constructor(readonly past: PastReader, readonly changes: ChangeReader, readonly span: Span) {}
+  constructor(
+    readonly past: PastReader,
+    readonly changes: ChangeReader,
+    readonly span: Span,
+    readonly tellsReplaced: boolean,
+  ) {}
 
   *run(): Generator<void, Difference[]> {
     const { from, to } = this.span;
@@ -116,7 +122,7 @@ class Comparison {
       const what = aspectsOf(before, after);
       const [old, now] = [this.past.xattrs(edge.ino, from), this.past.xattrs(other.ino, to)];
       if (!sameAttributes(old, now)) what.push("attributes");
-      if (what.length > 0) yield { kind: "changed", path, what };
+      if (what.length > 0 || this.tellsReplaced) yield { kind: "changed", path, what };
     }
     for (const path of added.keys()) yield { kind: "added", path };
   }

@@ -2,6 +2,7 @@ import { NineError } from "../../9p/mod.ts";
 import { DatabaseSync, type StatementSync } from "node:sqlite";
 import { ChangeReader } from "./change_reader.ts";
 import { ChunkRows } from "./chunk_rows.ts";
+import { type MeshNames, nodeNames } from "./node_names.ts";
 import { copiesSeen, type CopySeen } from "./copies_seen.ts";
 import { checkEdge, type EdgeRow } from "./edge_row.ts";
 import { type NodeHead, type NodeRow, unpackHead, unpackNode, xattrSum } from "./node_row.ts";
@@ -61,6 +62,11 @@ export class IndexReader implements Disposable {
     // The last time may have failed in between, as at a bad sector.
     this.#db.exec(this.#db.isTransaction ? "COMMIT; BEGIN" : "BEGIN");
     this.applied = Number(this.meta("applied") ?? 0);
+  }
+
+  /** The name of the node behind each author. */
+  nodeNames(mesh: MeshNames | undefined): Map<string, string> {
+    return nodeNames(this.#db, mesh);
   }
 
   /** The copies of the volume, and how far each is. Those that were not heard of for `retentionSec` are not waited for. */

@@ -238,6 +238,10 @@ export class IndexWriter {
     this.#sql.addOrphan.run(ino);
   }
 
+  removeOrphan(ino: number): void {
+    this.#sql.removeOrphan.run(ino);
+  }
+
   orphans(): number[] {
     return (this.#sql.orphans.all() as { ino: number }[]).map(({ ino }) => ino);
   }

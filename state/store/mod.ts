@@ -34,3 +34,15 @@ export { Untrimmed } from "./untrimmed.ts";
 export { believedSec, mayBeBehind, recordsByAge } from "./wrong_clock.ts";
 export { FORMAT, formatOf, openDatabase, run } from "./schema.ts";
 export { statementsOf } from "./statements.ts";
+export { newConflictName } from "./conflict_name.ts";
+export { type MeshNames, nodeNames } from "./node_names.ts";
+export type { FileUse, HeldFiles } from "./file_use.ts";
+export {
+  type Companion,
+  COMPANION_BYTES_MAX,
+  COMPANIONS,
+  HEAD_BYTES,
+  isHot,
+  journalModeOf,
+  splitCompanion,
+} from "./sqlite_files.ts";

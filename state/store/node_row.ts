@@ -29,6 +29,8 @@ export interface NodeRow {
   readonly btime: Timestamp;
   /** Where the settled contents of a regular file are; null for none. */
   content: Uint8Array | null;
+  /** The incarnation of the copy that wrote the contents. Rows of releases that did not keep it have none. */
+  author?: string;
 }
 
 const packer = new Packer();
@@ -40,6 +42,8 @@ export function packNode(row: NodeRow): Uint8Array {
     .integer(row.atime.sec).u32(row.atime.nsec).integer(row.mtime.sec).u32(row.mtime.nsec)
     .integer(row.ctime.sec).u32(row.ctime.nsec).integer(row.btime.sec).u32(row.btime.nsec)
     .text(row.uid).text(row.gid).text(row.muid).text(row.target).bytes(row.content);
+  // Last, since those releases read rows that a clone sends them, and ignore what follows the contents.
+  if (row.author !== undefined) packer.text(row.author);
   return packer.sealed();
 }
 
@@ -101,6 +105,7 @@ export function unpackNode(ino: number, packed: Uint8Array): NodeRow {
     muid: from.text(),
     target: from.text(),
     content: from.bytes(),
+    author: from.left > 0 ? from.text() : undefined,
   };
 }
 

@@ -30,6 +30,7 @@ export {
   isOnlyIn,
   type Key,
   KEY_BYTES_MAX,
+  keyOf,
   type KeyParts,
   type Kind,
   lostName,

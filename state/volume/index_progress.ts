@@ -12,8 +12,8 @@ export interface FollowingOptions {
   readonly log: Log;
   /** As it was at the last renewal. */
   index(): IndexReader;
-  /** Makes durable what is in the log, and has it applied. */
-  flush(): Promise<void>;
+  /** Makes durable what is in the log, and has it applied, at least up to that operation. */
+  flush(number: number): Promise<void>;
   /** With more operations that the index does not have, changes wait; 50,000. */
   readonly behindMax: number | undefined;
   /** Told of each trouble, once. */
@@ -66,7 +66,7 @@ export class Following {
   /** Resolves when the index has everything up to that operation. */
   async caughtUp(number: number): Promise<void> {
     const { index, flush } = this.#options;
-    if (index().applied < number) await flush();
+    if (index().applied < number) await flush(number);
     while (index().applied < number) {
       if (this.#stuck !== undefined) throw this.#stuck;
       await new Promise<void>((wake) => this.#whenApplied.push(wake));

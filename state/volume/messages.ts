@@ -1,6 +1,6 @@
 import type { Principal, Timestamp } from "../../9p/mod.ts";
 import type { SignedRecord } from "../record/mod.ts";
-import type { JournalBounds } from "../store/mod.ts";
+import type { FileUse, JournalBounds } from "../store/mod.ts";
 import type { Frame } from "./exchange.ts";
 
 /** Who has the root directory of a new volume. */
@@ -15,6 +15,8 @@ export interface Rights {
   readonly isReader: boolean;
   /** Whose each copy is, by its public key. */
   readonly members: ReadonlyMap<string, string>;
+  /** The name of each member. */
+  readonly names?: ReadonlyMap<string, string>;
   /** Members that may change it. */
   readonly changers: ReadonlySet<string>;
   /** Up to which record the work of members counts that may not change it any more, by author. */
@@ -71,6 +73,12 @@ export interface LostWrite {
   readonly reason: string;
 }
 
+/** No transaction may end after operation `from` and before operation `to`: other copies would see half of it. */
+export interface Together {
+  readonly from: number;
+  readonly to: number;
+}
+
 /** What others changed. */
 export interface News {
   /** Records that this copy may not have, each after what its writer had seen. */
@@ -105,6 +113,8 @@ export type ToWorker =
   | { readonly kind: "recover"; readonly last: number }
   /** Operations up to that number are durable in the log. */
   | { readonly kind: "logged"; readonly last: number }
+  /** Told before these operations are said to be durable. */
+  | ({ readonly kind: "together" } & Together)
   /** The index was renewed after an "applied" that waits. */
   | { readonly kind: "renewed" }
   /** Let go of history that is not kept and of contents that nothing shows. */
@@ -137,7 +147,12 @@ export type ToWorker =
   /** He does so no longer. */
   | { readonly kind: "undemand"; readonly id: number }
   /** Changes are held back, and everything up to number `last` is durable in the log. Somebody holds these files. */
-  | { readonly kind: "held"; readonly last: number; readonly files: readonly number[] }
+  | {
+    readonly kind: "held";
+    readonly last: number;
+    readonly files: readonly number[];
+    readonly uses?: ReadonlyMap<number, FileUse>;
+  }
   /** Why they are not. */
   | { readonly kind: "unheld"; readonly errno: number; readonly message: string }
   /** End once there is nothing to do, with the database whole, which goes on to be read; unless something else is said before. */

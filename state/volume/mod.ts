@@ -20,6 +20,7 @@ export {
   type Retention,
   type Rights,
   type Span,
+  type Together,
   type ToWorker,
 } from "./messages.ts";
 export type { VolumeStoreOptions } from "./options.ts";

@@ -2,6 +2,7 @@ import { NineError } from "../../9p/mod.ts";
 import type { Log } from "../log/mod.ts";
 import { Exchange } from "./exchange.ts";
 import type { Following } from "./index_progress.ts";
+import type { OpenWrites } from "./open_writes.ts";
 import type { StateWorker } from "./state_worker.ts";
 
 /** The main isolate's ends of the exchanges that the Worker holds with other copies. */
@@ -9,15 +10,17 @@ export class OpenExchanges {
   readonly #state: StateWorker;
   readonly #log: Log;
   readonly #following: Following;
+  readonly #writes: OpenWrites;
   readonly #open = new Map<number, Exchange>();
   #last = 0;
   /** Those that wait for the Worker. */
   #beginning = 0;
 
-  constructor(state: StateWorker, log: Log, following: Following) {
+  constructor(state: StateWorker, log: Log, following: Following, writes: OpenWrites) {
     this.#state = state;
     this.#log = log;
     this.#following = following;
+    this.#writes = writes;
   }
 
   /** Whether there is one. */
@@ -36,10 +39,10 @@ export class OpenExchanges {
     const id = ++this.#last;
     this.#beginning++;
     try {
-      this.#state.say({ kind: "logged", last: this.#log.synced });
+      this.#state.say({ kind: "logged", last: this.#writes.applicable(this.#log.synced) });
       await this.#state.settled();
       // Whoever asks for an exchange means all that he was answered before: half of it may be what nobody ever saw. What the index cannot take in, as on a full disk, is no reason to keep the rest.
-      await this.#following.caughtUp(this.#log.last).catch(() => {});
+      await this.#following.caughtUp(this.#writes.beforeExchange()).catch(() => {});
       this.#following.checkAlive();
       if (!this.#state.isRunning) {
         throw this.#following.stuck ?? new NineError("EAGAIN", "The state Worker does not run");

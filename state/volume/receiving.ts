@@ -5,6 +5,7 @@ import type { Following } from "./index_progress.ts";
 import type { Gate } from "./change_gate.ts";
 import type { News } from "./messages.ts";
 import { now } from "./now.ts";
+import type { OpenWrites } from "./open_writes.ts";
 import type { StateWorker } from "./state_worker.ts";
 
 export interface ReceivingOptions {
@@ -12,6 +13,7 @@ export interface ReceivingOptions {
   readonly state: StateWorker;
   readonly following: Following;
   readonly gate: Gate;
+  readonly openWrites: OpenWrites;
   /** Gives the number of the operation. */
   append(operation: Operation): number;
   /** Makes versions of what was written. */
@@ -62,10 +64,14 @@ export class Receiving {
     this.#receiving?.reject(error);
   }
 
-  /** Changes wait from here on, until the Worker says what is other. */
-  async hold(): Promise<void> {
-    const { log, state, following, gate, append, settle, heldFiles } = this.#options;
+  /** Changes wait from now or soon on, until the Worker says what is other. */
+  hold(): void {
     this.#isAhead = true;
+    this.#options.openWrites.beforeReceiving(() => void this.#hold());
+  }
+
+  async #hold(): Promise<void> {
+    const { log, state, following, gate, openWrites, append, settle, heldFiles } = this.#options;
     while (gate.closing !== undefined) await gate.closing.done.promise;
     if (this.#isClosed || following.isDead) return;
     gate.close();
@@ -73,8 +79,9 @@ export class Receiving {
       // Of what is written and in no version the documents know nothing.
       settle();
       const last = append({ kind: "receive", by: "", time: now() });
+      const uses = openWrites.files?.uses();
       await log.sync();
-      state.say({ kind: "held", last, files: heldFiles() });
+      state.say({ kind: "held", last, files: heldFiles(), uses });
     } catch (thrown) {
       gate.open();
       state.say({ kind: "unheld", errno: errnoOf(thrown), message: reasonOf(thrown) });

@@ -22,6 +22,7 @@ import {
 import { now } from "./now.ts";
 import { OnDemand } from "./on_demand.ts";
 import { OpenExchanges } from "./open_exchanges.ts";
+import { OpenWrites } from "./open_writes.ts";
 import { type Opened, openVolume } from "./opening.ts";
 import type { VolumeStoreOptions } from "./options.ts";
 import { markReader } from "./reader_mark.ts";
@@ -61,6 +62,7 @@ export class VolumeStore {
   readonly left: readonly LeftFile[];
   readonly lock: Deno.FsFile;
   readonly state: StateWorker;
+  readonly openWrites: OpenWrites;
   readonly #space: Space;
   readonly #writer: LogWriter;
   readonly #shrinking: Shrinking;
@@ -91,21 +93,29 @@ export class VolumeStore {
     this.state = state;
     this.#space = space;
     this.#writer = new LogWriter(log, space, options.spoolAfterBytes);
+    const openWrites = this.openWrites = new OpenWrites({
+      last: () => log.last,
+      isFollowed: () => this.#gathering.isHurried || this.#exchanges.isAnySoon,
+      onReleased: (from, to) => state.say({ kind: "together", from, to }),
+    });
     this.#following = new Following({
       log,
       index: () => this.index,
-      flush: () => this.#gathering.flush(),
+      flush: (number) => {
+        openWrites.need(number);
+        return this.#gathering.flush();
+      },
       behindMax: options.behindMax,
       onTrouble: (message) => options.onTrouble?.(message),
     });
     this.#gathering = new Gathering({
       log,
       gatherMs: options.gatherMs,
-      onSynced: (last) => state.say({ kind: "logged", last }),
+      onSynced: (last) => state.say({ kind: "logged", last: openWrites.applicable(last) }),
       onTrouble: (error) => this.#following.trouble(error),
     });
     this.#resting = new RestWatch({ state, restMs: options.restMs, isBusy: () => this.#isBusy() });
-    this.#exchanges = new OpenExchanges(state, log, this.#following);
+    this.#exchanges = new OpenExchanges(state, log, this.#following, openWrites);
     this.#onDemand = new OnDemand({
       say: (message) => state.say(message),
       isCarried: () => this.#exchanges.isAny,
@@ -113,7 +123,7 @@ export class VolumeStore {
       waitMs: options.waitMs,
     });
     const parts = {
-      ...{ log, state, following: this.#following, gate: this.#gate },
+      ...{ log, state, following: this.#following, gate: this.#gate, openWrites },
       index: () => this.index,
       append: (operation: Operation) => this.append(operation).number,
       caughtUp: (number?: number) => this.caughtUp(number),
@@ -259,6 +269,16 @@ export class VolumeStore {
     return closing.done.promise;
   }
 
+  paused(): Promise<void> | undefined {
+    // Reads go on where the Worker cannot, as on a full disk.
+    return this.#following.stuck ? undefined : this.#gate.closing?.done.promise;
+  }
+
+  /** The name of the node behind each author of versions. */
+  nodeNames(): ReadonlyMap<string, string> {
+    return this.index.nodeNames(this.state.options.rights);
+  }
+
   /** Resolves when the index has everything up to that operation, by default the last. */
   caughtUp(number: number = this.log.last): Promise<void> {
     return this.#following.caughtUp(number);
@@ -313,6 +333,7 @@ export class VolumeStore {
   /** Whether other copies are there that wait for what changes here: then changes wait less for each other. */
   set isHurried(isHurried: boolean) {
     this.#gathering.isHurried = isHurried;
+    this.openWrites.schedule();
   }
 
   /** An exchange with another copy, to be carried to it and back. */
@@ -382,6 +403,7 @@ export class VolumeStore {
     this.#collecting.close();
     this.#shrinking.close();
     this.#gathering.close();
+    this.openWrites.close();
     this.#resting.close();
   }
 

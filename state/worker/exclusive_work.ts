@@ -1,4 +1,5 @@
 import { NineError } from "../../9p/mod.ts";
+import type { HeldFiles } from "../store/mod.ts";
 import type { Refused } from "../sync/mod.ts";
 import type { FromWorker, News, ToWorker } from "../volume/mod.ts";
 import type { Keeper } from "./keeper.ts";
@@ -9,7 +10,7 @@ export interface Incoming {
    * `last`: the last operation that is applied; `held`: files that somebody has open. All that is committed is durable when it is done: operations that are logged then may be about what only the
    * database tells. What it gives is called once the main isolate was told.
    */
-  act(keeper: Keeper, last: number, held: ReadonlySet<number>): () => void;
+  act(keeper: Keeper, last: number, held: HeldFiles): () => void;
   failed(thrown: unknown): void;
 }
 
@@ -73,12 +74,12 @@ export class ExclusiveWork {
   /** Takes in the next batch: everything that was logged is applied, and no change comes before the main isolate was told what is other now. Throws what it failed of, once that is told. */
   take(keeper: Keeper): void {
     const { post, onFailed } = this.#options;
-    const { last, files } = this.#held!;
+    const { last, files, uses } = this.#held!;
     this.#held = undefined;
     this.#isHoldAsked = false;
     const batch = this.#waiting.shift();
     try {
-      const done = batch?.act(keeper, last, new Set(files));
+      const done = batch?.act(keeper, last, Object.assign(new Set(files), { uses }));
       this.noteChanged(keeper);
       if (done === undefined) keeper.makeDurable();
       post({ kind: "received", changed: [...this.#changed] });

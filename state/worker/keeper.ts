@@ -5,7 +5,7 @@ import { DATABASE, type DatabaseGuard, LOG, placeOf } from "../guard/mod.ts";
 import { LogReader } from "../log/mod.ts";
 import { ChunkRowsWriter, Copies, IndexWriter, mayBeBehind, openDatabase } from "../store/mod.ts";
 import type { Author, NodeId } from "../tree/mod.ts";
-import type { KeeperOptions, LeftFile, LostWrite, Retention, Rights } from "../volume/mod.ts";
+import type { KeeperOptions, LeftFile, LostWrite, Retention, Rights, Together } from "../volume/mod.ts";
 import { MACHINE, startNewIncarnation, type Surroundings } from "../identity/mod.ts";
 import { bringFromFormat3, type Conflicts, giveWay } from "../documents/mod.ts";
 import {
@@ -131,7 +131,9 @@ export class Keeper implements Disposable {
         }),
       write: (act) => this.#transactions.write(act),
       rights: () => this.#rights,
-      reconcile: (nodes, version, held) => this.#reconcile(nodes, version, (ino) => held.has(ino)),
+      reconcile: (nodes, version, held) => {
+        for (const ino of this.#incarnation.takeIn(nodes, version, held)) this.#changed.add(ino);
+      },
       makeDurable: () => this.makeDurable(),
       beShared: () => {
         if (this.#isShared) return;
@@ -227,12 +229,12 @@ export class Keeper implements Disposable {
    * Applies some operations, up to `last` at most, in one transaction. Where it throws, nothing is done, and another
    * Keeper is to go on: this one remembers what is not so. Adds to `damage` what could not be had from the log.
    */
-  apply(last: number, damage: string[]): void {
+  apply(last: number, damage: string[], together: readonly Together[] = []): void {
     const from = this.applied + 1;
     let isRestored = false;
     this.#damage = damage;
     this.#transaction(() => {
-      const some = this.#logged.apply(this.#incarnation.applier, from, last, damage);
+      const some = this.#logged.apply(this.#incarnation.applier, from, last, damage, together);
       this.#checkpoints.note(some.bytes, some.operations);
       this.#segment = some.segment ?? this.#segment;
       isRestored = some.isRestored;
@@ -317,7 +319,7 @@ export class Keeper implements Disposable {
       ...{ db: this.#db, index: this.#index, contents: this.#contents, copies: this.#copies },
       ...{ unsettled: this.#unsettled, journal, merge, copyDays },
       nowSec: () => this.#surroundings.nowSec(),
-      isReader: () => this.#rights?.isReader === true,
+      rights: () => this.#rights,
       // Later operations are applied on a full disk too, so that files can be removed and history freed.
       leaves: (thrown) => errnoOf(thrown) === Errno.ENOSPC,
       onDamage: (reason) => this.#damage.push(reason),

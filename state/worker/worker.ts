@@ -8,7 +8,7 @@ import { keeperExchanges } from "./keeper_exchanges.ts";
 import { PageChecks } from "./page_checks.ts";
 import { removeRejoin } from "../copies/mod.ts";
 import { errorMessage } from "./error_message.ts";
-import type { FromWorker, ToWorker } from "../volume/mod.ts";
+import type { FromWorker, Together, ToWorker } from "../volume/mod.ts";
 
 /** Deno's types here are those of a window. */
 const scope = self as unknown as {
@@ -29,6 +29,7 @@ let isMendDue = false;
 let keeper: Keeper | undefined;
 /** The last operation that may be applied. */
 let logged = 0;
+let together: Together[] = [];
 let isApplying = false;
 /** What was found to be damaged and was not told yet. */
 let damage: string[] = [];
@@ -97,6 +98,8 @@ function take(message: ToWorker): void {
     case "logged":
       logged = message.last;
       return applySome();
+    case "together":
+      return void together.push(message);
     case "renewed":
       return resume();
     case "collect":
@@ -180,7 +183,9 @@ function applySome(): void {
   isApplying = true;
   try {
     const current = ready();
-    current.apply(logged, damage);
+    current.apply(logged, damage, together);
+    const done = current.applied;
+    together = together.filter(({ to }) => to > done);
     exclusiveWork.noteChanged(current);
     exclusiveWork.ask();
     current.tidy(false);

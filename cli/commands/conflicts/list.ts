@@ -22,11 +22,12 @@ async function list({ volume, json, ...where }: Options): Promise<void> {
   const conflicts = await conflictsIn(tree, volume);
   if (json) return printJson(conflicts);
   if (conflicts.length === 0) return print("There are no conflicts");
-  const rows = conflicts.map(({ path, lost, sec, size }) => [
+  const rows = conflicts.map(({ path, lost, sec, size, node }) => [
     visible(path),
     lost,
     new Date(sec * 1000).toISOString().slice(0, 16),
     bytesText(size),
+    ...node === undefined ? [] : [`on ${visible(node)}`],
   ]);
   for (const line of table(rows, [3])) print(line);
 }

@@ -2,7 +2,7 @@ import type { Command } from "commander";
 import { onPath } from "../../on_path.ts";
 import { print, visible } from "../../output.ts";
 import { reach, type Where, withWhere } from "../../reach.ts";
-import { conflictAt, isThere } from "../../../faces/client/conflicts/mod.ts";
+import { conflictAt, discard, isThere, replaceWith } from "../../../faces/client/conflicts/mod.ts";
 
 interface Options extends Where {
   keep?: boolean;
@@ -16,7 +16,7 @@ export function defineResolve(command: Command): void {
       "after",
       `
 Without --keep, the conflict file is removed and the version that won stays. The version that is removed or replaced
-stays in the file's history.
+stays in the file's history. An SQLite database is removed or moved together with its -wal, -shm and -journal.
 
 Examples:
   lux9 conflicts resolve /data/plan.md.conflict-Qm4-1c2d3e4f
@@ -30,10 +30,10 @@ async function resolve(paths: readonly string[], { keep, ...where }: Options): P
   for (const path of paths) {
     const { of } = await onPath(path, () => conflictAt(tree, path));
     if (keep) {
-      await onPath(path, () => tree.rename(path, of));
+      await onPath(path, () => replaceWith(tree, path, of));
       print(`Replaced ${visible(of)} with ${visible(path)}`);
     } else {
-      await onPath(path, () => tree.remove(path));
+      await onPath(path, () => discard(tree, path));
       const rest = await onPath(of, () => isThere(tree, of)) ? "stays" : "does not exist";
       print(`Removed ${visible(path)}; ${visible(of)} ${rest}`);
     }

@@ -20,9 +20,11 @@ export function defineShow(command: Command): void {
 
 async function show(path: string, where: Where): Promise<void> {
   await using tree = await reach(where);
-  const { of, lost, by, sec, size } = await onPath(path, () => conflictAt(tree, path));
-  print(`${visible(path)} lost its ${lost} to ${visible(of)}`);
-  print(`written ${new Date(sec * 1000).toISOString()} by ${by}, ${bytesText(size)}`);
+  const { of, lost, by, node, ofNode, sec, size } = await onPath(path, () => conflictAt(tree, path));
+  const winner = ofNode === undefined ? "" : `, written on ${visible(ofNode)}`;
+  print(`${visible(path)} lost its ${lost} to ${visible(of)}${winner}`);
+  const writer = node === undefined ? "" : ` on ${visible(node)}`;
+  print(`written ${new Date(sec * 1000).toISOString()} by ${by}${writer}, ${bytesText(size)}`);
   if (!await onPath(of, () => isThere(tree, of))) return print(`${visible(of)} does not exist any more`);
   const texts = await Promise.all([of, path].map((each) => textOf(tree, each)));
   if (texts.includes(undefined)) return print("The files are not text, or too long to compare");

@@ -83,10 +83,13 @@ async function resolve(
 ): Promise<void> {
   if (currentEtag) checkCondition({ ifMatch: [currentEtag] }, of, await files.find(of));
   if (otherEtag) checkCondition({ ifMatch: [otherEtag] }, path, await files.find(path));
-  if (keep === "current") return await files.remove(path);
-  if (keep === "other") return await files.tree.rename(path, of);
+  const { companionsOf, discard, replaceWith } = await load("client/conflicts");
+  if (keep === "current") return await discard(files.tree, path);
+  if (keep === "other") return await replaceWith(files.tree, path, of);
   if (to === undefined) {
     throw new NineError("EINVAL", 'To keep both, give the new path of the other version as "to"');
   }
+  const companions = await companionsOf(files.tree, path);
   await files.move(path, to);
+  for (const suffix of companions) await files.move(path + suffix, to + suffix);
 }

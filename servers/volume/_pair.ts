@@ -1,0 +1,62 @@
+/** Two copies of a volume with their file servers, for the tests beside this. */
+import assert from "node:assert/strict";
+import { join } from "node:path";
+import { VolumeStore } from "../../state/volume/mod.ts";
+import { copyFolder, newsFrom } from "../../state/simulated/folder_exchange.ts";
+import { verify } from "../../state/worker/mod.ts";
+import { call, now, type Place, type Server } from "./_fixture.ts";
+import { volume } from "./mod.ts";
+
+export interface Side {
+  readonly server: Server;
+  readonly root: Place;
+  readonly store: VolumeStore;
+}
+
+export interface Pair {
+  readonly a: Side;
+  readonly b: Side;
+  /** Hands to one side what the other has. */
+  receive(to: Side, from: Side): Promise<void>;
+}
+
+/** Two copies that begin alike; they are sound in the end. */
+export async function withPair(
+  before: (side: Side) => void,
+  act: (pair: Pair) => Promise<void>,
+): Promise<void> {
+  const folder = await Deno.makeTempDir({ prefix: "lux9-receive-" });
+  try {
+    const [first, second] = ["a", "b"].map((name) => join(folder, name));
+    const open = async (folder: string): Promise<Side> => {
+      const onTrouble = (message: string) => {
+        throw new Error(message);
+      };
+      const store = await VolumeStore.open(folder, { onTrouble });
+      const server = volume(store);
+      return { server, root: now(server.attach("", call)), store };
+    };
+    const origin = await open(first);
+    before(origin);
+    await origin.store.close();
+    copyFolder(first, second);
+    const sides = [await open(first), await open(second)];
+    // Of two equal clocks the higher name wins, and here that is the second side's.
+    sides.sort((a, b) =>
+      String(a.store.status().incarnation) < String(b.store.status().incarnation) ? -1 : 1
+    );
+    const [a, b] = sides;
+    const receive = async (to: Side, from: Side) => {
+      await Promise.all([to.store.caughtUp(), from.store.caughtUp()]);
+      assert.deepEqual(await to.store.receive(newsFrom(from.store.folder, to.store.folder)), []);
+    };
+    try {
+      await act({ a, b, receive });
+    } finally {
+      for (const { store } of sides) await store.close();
+    }
+    for (const { store } of sides) assert.deepEqual(verify(store.folder).problems, []);
+  } finally {
+    await Deno.remove(folder, { recursive: true });
+  }
+}

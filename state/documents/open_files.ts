@@ -1,0 +1,62 @@
+import { type FileUse, type IndexWriter, journalModeOf, type NodeRow } from "../store/mod.ts";
+import { compareBytes, type EdgeRow, type NodeId, type TreeIndex } from "../tree/mod.ts";
+import { fileId, parseFileId } from "./file_id.ts";
+
+type Bytes = Pick<NodeRow, "size" | "content">;
+
+export interface OpenFilesOptions {
+  readonly index: IndexWriter;
+  readonly tree: TreeIndex;
+  /** The first bytes of a file; undefined where they are not on this copy. */
+  headOf(file: Bytes): Uint8Array | undefined;
+}
+
+/**
+ * Keeps open files with the contents that their writers know. To be called after the tree has the changes of other copies to
+ * these nodes, and before the index shows them. Returns the files that are to lose their names instead of their contents.
+ */
+export function keepOpenFiles(
+  { index, tree, headOf }: OpenFilesOptions,
+  nodes: ReadonlySet<NodeId>,
+  uses: ReadonlyMap<number, FileUse>,
+): Set<number> {
+  const detached = new Set<number>();
+  const isDatabase = (file: Bytes) => journalModeOf(headOf(file) ?? new Uint8Array()) !== undefined;
+  for (const [ino, use] of uses) {
+    const [row, stands] = [index.node(ino), parseFileId(index.id(ino) ?? "")];
+    if (!row?.nlink || !stands || stands.version !== undefined || !nodes.has(stands.node)) continue;
+    const edges = tree.edges(stands.node);
+    const shown = bytesOf(tree.node(stands.node)?.content);
+    const isChanged = !isSame(row, shown);
+    const heir = isChanged ? conflictFileOf(row, edges) : equalFileOf(tree, row, edges);
+    if (heir !== undefined && index.inoOf(heir) === undefined) index.setId(ino, heir);
+    else if (!isChanged || use === "shared" && heir === undefined) continue;
+    else if (use !== "unused" || !isDatabase(row) && !isDatabase(shown)) detached.add(ino);
+  }
+  return detached;
+}
+
+/** The id of the conflict file that has the file's contents. */
+function conflictFileOf(file: Bytes, edges: readonly EdgeRow[]): string | undefined {
+  const lost = edges.find(({ version, shown }) => version && shown && isSame(file, bytesOf(version)));
+  return lost && fileId(lost.node, lost.version);
+}
+
+/** Where two copies created the same file, and the other copy's is shown: the id of that one. */
+function equalFileOf(tree: TreeIndex, file: Bytes, edges: readonly EdgeRow[]): string | undefined {
+  const hidden = edges.find(({ alive }) => alive);
+  if (hidden === undefined || edges.some(({ shown }) => shown)) return undefined;
+  const folder = tree.node(hidden.parent)?.alias ?? hidden.parent;
+  return [folder, ...tree.aliases(folder)].flatMap((parent) => tree.named(parent, hidden.name))
+    .find(({ node, shown, version, directory }) =>
+      shown && !version && !directory && isSame(file, bytesOf(tree.node(node)?.content))
+    )?.node;
+}
+
+function bytesOf(version: { readonly size: number; readonly descriptor: Uint8Array } | undefined): Bytes {
+  return version?.size ? { size: version.size, content: version.descriptor } : { size: 0, content: null };
+}
+
+function isSame(a: Bytes, b: Bytes): boolean {
+  return a.size === b.size && (a.size === 0 || compareBytes(a.content!, b.content!) === 0);
+}
