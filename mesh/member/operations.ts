@@ -190,7 +190,7 @@ export class Operations implements Iterable<Operation> {
         "EACCES",
         `That needs the role ${ROLES[needs]}, and this node is a ${ROLES[best.rank]}: do it on ${
           admins.map(({ name }) => name).slice(0, 5).join(" or ") || "a node that has it"
-        }`,
+        }. If the admins are lost, lux9 mesh role NODE admin --recovery makes a new one`,
       );
     }
     return best.grant.operation.id;

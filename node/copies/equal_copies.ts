@@ -84,8 +84,9 @@ export class EqualCopies implements Disposable {
       sync: (met, open) => this.#joined(met, open),
       rejoin: (met, wish) => this.#rejoins(met, wish),
       isTrusted: (peer) => this.#isTrusted(peer),
-      // Letting one in is a change.
-      mayLetIn: (peer, key) => !this.#rights?.isReader && options.mayLetIn?.(peer, key) === true,
+      // Letting one in is a change. A reader does it only for a peer that may write, and so can pass the record on: a lost sharer's successor.
+      mayLetIn: (peer, key) =>
+        (!this.#rights?.isReader || this.#isTrusted(peer)) && options.mayLetIn?.(peer, key) === true,
     });
     this.#now();
     store.onRecords = () => {

@@ -1,5 +1,5 @@
 import { NineError, reasonOf } from "../../9p/mod.ts";
-import { accessTo, type Member, type OperationId } from "../../mesh/member/mod.ts";
+import { accessTo, type Member, type OperationId, type SharedVolume } from "../../mesh/member/mod.ts";
 import type { CloneProgress, ContentsChoice } from "../../state/worker/mod.ts";
 import { firstCopy, isWordFinal } from "../copies/mod.ts";
 import { keyFileOf, volumeFolder } from "../home/mod.ts";
@@ -41,7 +41,7 @@ export async function fetchFirstCopy(
   let isAlone = true;
   for (let waitMs = FIRST_MS;; waitMs = Math.min(waitMs * 2, LAST_MS)) {
     const there = holdersThere(mesh, id);
-    if (there.length === 0) onReason("No member that has a copy is connected");
+    if (there.length === 0) onReason(whyNoSource(mesh, id));
     else isAlone = !isAlone;
     for (const source of there) {
       const { key, name: node } = source;
@@ -75,9 +75,32 @@ function holdersThere(mesh: RunningMesh, id: OperationId): Member[] {
   const shared = volumes.get(id);
   if (shared === undefined) throw new NineError("ENOENT", "The volume is not shared any more");
   return mesh.peers.filter(({ key, way }) => way !== "away" && shared.holders.has(key))
-    .map(({ key }) => members.get(key)!).filter((member) => accessTo(shared, member) !== undefined)
+    .map(({ key }) => members.get(key)!).filter((member) => mayGive(shared, member, mesh.kept.self!))
     // What comes from these needs nobody to confirm it.
     .sort((a, b) =>
       Number(isWordFinal(membership, shared, b.key)) - Number(isWordFinal(membership, shared, a.key))
     );
+}
+
+/** A first copy is recorded in the volume, so one of the two must have the right to change it. */
+function mayGive(shared: SharedVolume, source: Member, self: Member): boolean {
+  const access = accessTo(shared, source);
+  return access === "write" || access === "read" && accessTo(shared, self) === "write";
+}
+
+function whyNoSource({ kept }: RunningMesh, id: OperationId): string {
+  const shared = kept.membership.volumes.get(id)!;
+  const holders = kept.members.filter(({ key }) => key !== kept.key && shared.holders.has(key));
+  const sources = holders.filter((member) => mayGive(shared, member, kept.self!)).map(({ name }) => name);
+  if (sources.length > 0) {
+    return `No member that can give a copy is connected: start ${
+      sources.join(" or ")
+    }, or see lux9 mesh peers`;
+  }
+  if (holders.length === 0) {
+    return `No node has a copy any more: lux9 unsubscribe ${shared.name} stops waiting`;
+  }
+  const { name, removed } = kept.membership.members.get(shared.sharer)!;
+  const replace = removed ? `lux9 invite --replace ${name}, then ` : "";
+  return `No node that may change it has a copy: ${replace}lux9 subscribe ${shared.name} on ${name}`;
 }

@@ -182,6 +182,12 @@ export class NodeMesh {
   /** Whoever had the name that is given away is removed at once: it is lost, or not what it was. */
   #invite(mesh: RunningMesh, copies: SharedCopies, line: ControlLine): void {
     const replaces = line.option("replaces");
+    if (replaces === mesh.kept.self!.name) {
+      throw new NineError(
+        "EINVAL",
+        `${replaces} is this node: replace it on another admin. lux9 mesh role NODE admin makes one`,
+      );
+    }
     if (replaces !== undefined && mesh.kept.members.some(({ name }) => name === replaces)) {
       this.#revoke(mesh, copies, replaces);
     }

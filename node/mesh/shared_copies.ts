@@ -101,7 +101,8 @@ export class SharedCopies implements MeshPart {
       throw new NineError("EEXIST", `This node has ${shared.name} already, as its volume ${own.name}`);
     }
     if (this.#accessTo(shared.id) === undefined) {
-      const sharer = this.#mesh.nameOf(shared.sharer);
+      const { name, removed } = this.#mesh.kept.membership.members.get(shared.sharer)!;
+      const sharer = removed ? "an admin that has a copy" : name;
       throw new NineError(
         "EACCES",
         `${shared.name} is not shared with this node: lux9 share on ${sharer} changes that`,
@@ -110,9 +111,15 @@ export class SharedCopies implements MeshPart {
     const name = line.option("as") ?? shared.name;
     checkVolumeName(name);
     const contents = line.oneOf("contents", ["whole", "on-demand"]);
-    const [place] = await this.#isCopyHere(name, shared.volume)
-      ? []
-      : await this.#options.volumes.makeRoom(name, line.option("merge"), by);
+    const isHere = await this.#isCopyHere(name, shared.volume);
+    if (!isHere && shared.holders.size === 0) {
+      throw new NineError(
+        "ENOENT",
+        `No node has a copy of ${shared.name} any more. Run lux9 subscribe ${shared.name} on one that kept or restored its files, ` +
+          `or lux9 unshare ${shared.name} on an admin`,
+      );
+    }
+    const [place] = isHere ? [] : await this.#options.volumes.makeRoom(name, line.option("merge"), by);
     const at = line.option("at") ?? place;
     this.#want(shared.id, {
       ...{ name, contents },

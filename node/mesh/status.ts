@@ -90,6 +90,8 @@ export interface MeshStatus {
   readonly role: Member["role"];
   readonly state: "running" | "paused" | "removed";
   readonly addresses: readonly string[];
+  /** Why other nodes cannot connect to this one, or not at every address. */
+  readonly listenTrouble?: string;
   /** Members through whom one can join who does not reach this node, for invitations. */
   readonly entrances: readonly string[];
   /** The TCP port to forward to this node, where neither it nor a member that relays has a public address. */
@@ -112,6 +114,7 @@ export function meshStatus(mesh: RunningMesh, volumes: readonly VolumeStatus[]):
     role: self.role,
     state: self.removed ? "removed" : isPaused ? "paused" : "running",
     addresses: mesh.addresses,
+    ...mesh.listenTrouble !== undefined && { listenTrouble: mesh.listenTrouble },
     entrances: mesh.entrances,
     ...forwardOf(mesh),
     members: memberStatus(mesh),
@@ -120,11 +123,13 @@ export function meshStatus(mesh: RunningMesh, volumes: readonly VolumeStatus[]):
 }
 
 export function memberStatus(mesh: RunningMesh): MemberStatus[] {
+  const { twins, listenTrouble } = mesh;
   const peers = new Map(mesh.peers.map((peer) => [peer.key, peer]));
   return mesh.kept.members.map(({ key, name, role, isForked }) => {
-    const forked = isForked ? forkedText(name) : undefined;
+    const forked = isForked || twins.has(key) ? forkedText(name) : undefined;
     if (key === mesh.kept.key) {
-      return { name, key, role, way: "self", ...forked !== undefined && { trouble: forked } };
+      const trouble = forked ?? listenTrouble;
+      return { name, key, role, way: "self", ...trouble !== undefined && { trouble } };
     }
     const { way = "away", address, latencyMs, since, reason } = peers.get(key) ?? {};
     const about = mesh.about(key);
@@ -149,5 +154,5 @@ function forwardOf({ addresses, entrances }: RunningMesh): Pick<MeshStatus, "for
 }
 
 function forkedText(name: string): string {
-  return `Two homes use its key, as after a copy or a restored backup: lux9 invite --replace ${name}, then lux9 join there`;
+  return `Two homes use its key, as after a copy or a restored backup: lux9 invite --replace ${name} on another admin, then lux9 join there`;
 }

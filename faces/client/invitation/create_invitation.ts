@@ -12,7 +12,9 @@ const ADDRESSES_MAX = 4;
 export interface Inviter {
   readonly id: string;
   readonly key: Key;
+  readonly state: string;
   readonly addresses: readonly string[];
+  readonly listenTrouble?: string;
   readonly entrances: readonly string[];
 }
 
@@ -25,14 +27,17 @@ interface Terms {
   readonly replace?: string;
 }
 
-/** Returns the line for `lux9 join`. The node never sees its secret. EBUSY while the node is paused. */
+/** Returns the line for `lux9 join`. The node never sees its secret. EBUSY while no node could connect to this one. */
 export async function createInvitation(
   tree: Tree,
-  { id, key, addresses, entrances }: Inviter,
+  { id, key, state, addresses, listenTrouble, entrances }: Inviter,
   { role, until, uses, replace }: Terms,
 ): Promise<string> {
   if (addresses.length === 0) {
-    throw new NineError("EBUSY", "No node can connect to this one while it is paused: lux9 mesh resume");
+    const why = state === "paused"
+      ? " while it is paused: lux9 mesh resume"
+      : `. ${listenTrouble ?? "It listens nowhere: see mesh.listen in lux9.yaml"}`;
+    throw new NineError("EBUSY", `No node can connect to this one${why}`);
   }
   const secret = crypto.getRandomValues(new Uint8Array(SECRET_BYTES));
   const terms = [`role=${role}`, `expires=${until}`, `uses=${uses}`];
