@@ -10,6 +10,7 @@ import { AGREED_AT_RANDOM } from "./agreed_at_random.ts";
 import { FAULTS } from "./faults.ts";
 import { FORMING } from "./forming.ts";
 import { HOSTILE } from "./hostile.ts";
+import { LOST } from "./lost.ts";
 import { networkMissing } from "./network.ts";
 import { REVOCATION } from "./revocation.ts";
 
@@ -18,9 +19,10 @@ if (missing !== undefined) {
   console.error(missing);
   Deno.exit(2);
 }
-const wanted = [...FORMING, ...FAULTS, ...REVOCATION, ...HOSTILE, ...AGREED, AGREED_AT_RANDOM].filter((
-  { name },
-) => Deno.args.length === 0 || Deno.args.some((word) => name.includes(word)));
+const wanted = [...FORMING, ...FAULTS, ...REVOCATION, ...LOST, ...HOSTILE, ...AGREED, AGREED_AT_RANDOM]
+  .filter((
+    { name },
+  ) => Deno.args.length === 0 || Deno.args.some((word) => name.includes(word)));
 let failed = 0;
 for (const { name, run } of wanted) {
   const started = performance.now();

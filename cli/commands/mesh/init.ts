@@ -23,7 +23,8 @@ export function defineInit(command: Command): void {
       `
 Prints the recovery key once. Write it on paper: with it you can remove a
 stolen node, even if that was the first one. It works on a node that runs, and
-on a home without one.
+on a home without one. If one machine has a public address, found the mesh
+there: new nodes must reach the node that invites them.
 
 Examples:
   lux9 mesh init lab
