@@ -1,4 +1,14 @@
-import { Errno, errnoOf, NOBODY, NONUNAME, Slice } from "../../9p/mod.ts";
+import {
+  type CopySide,
+  Errno,
+  errnoOf,
+  type FileServer,
+  NOBODY,
+  NONUNAME,
+  orAborted,
+  serverSide,
+  Slice,
+} from "../../9p/mod.ts";
 import {
   type Decision,
   EVERYONE,
@@ -23,6 +33,7 @@ import {
 import { recipeName } from "../../servers/computed/mod.ts";
 import type { Exports } from "../exports/exports.ts";
 import type { ServiceContext } from "../services/service.ts";
+import { linkedPaths, resolveLinks } from "./links.ts";
 import type { PolicyFiles } from "./node_policies.ts";
 
 /** A text that would replace the policy file of its name. */
@@ -60,15 +71,19 @@ export class Adviser {
 
   constructor(readonly node: ServiceContext, readonly exports: Exports) {}
 
-  explain(typed: { who: string; may: string; path: string }): Explanation {
+  async explain(typed: { who: string; may: string; path: string }): Promise<Explanation> {
     const { policy } = this.node.policies;
-    const request = parseRequest(typed);
+    const asked = parseRequest(typed);
+    const request = await this.#followed(asked, policy, AbortSignal.timeout(LOOK_MS));
     const names = splitPath(request.path);
     const subject = this.#subject(request.who);
     const volume = subject.exports && this.#sharedVolumeAt(names);
     const path = volume && request.may === "sync" ? volume.path : request.path;
     const { effect, rule, isWritten } = decide(policy, { ...request, path }, this.#surroundings);
     const notes = [this.#unknown(request.who) ?? []].flat();
+    if (request.path !== asked.path) {
+      notes.push(`a symbolic link is on the way, so the rules of ${request.path} decide`);
+    }
     if (effect === "allow" && isWritten) {
       notes.push("the directories above the rule's path must let the user walk");
     }
@@ -84,9 +99,15 @@ export class Adviser {
     const { local, agreed, policy } = this.#with(drafts);
     const files = [...local.values(), ...agreed.values()];
     const expectations = files.flatMap((file) => file.expectations);
+    const signal = AbortSignal.timeout(LOOK_MS);
+    const followed = [];
+    for (const one of [...local.values()].flatMap((file) => file.expectations)) {
+      followed.push(await this.#followed(one, policy, signal));
+    }
+    const failures = failedExpectations(policy, followed, this.#surroundings);
     return {
       ...{ files: files.length, rules: policy.rules.length, expectations: expectations.length },
-      failures: [...this.#failures(local, policy).values(), ...[...agreed.values()].flatMap(agreedFailures)],
+      failures: [...failures.values(), ...[...agreed.values()].flatMap(agreedFailures)],
       warnings: await this.warnings(policy.rules, policy),
     };
   }
@@ -125,11 +146,45 @@ export class Adviser {
         ...warningsOf(rule, policy, this.#surroundings),
         ...[...rule.who, ...rule.except].map((who) => this.#unknown(who)),
       ];
-      for (const glob of rule.paths) found.push(this.#beyond(rule, glob), await this.#missing(glob, signal));
+      for (const glob of rule.paths) {
+        const linked = await orAborted(this.#throughLink(rule, glob, policy, signal), signal).catch(() =>
+          undefined
+        );
+        found.push(this.#beyond(rule, glob), linked ?? await this.#missing(glob, signal));
+      }
       for (const text of found) if (text !== undefined) warnings.add(`${rule.place}: ${text}`);
       await slice.breathe();
     }
     return [...warnings];
+  }
+
+  #tree(signal: AbortSignal): CopySide {
+    return serverSide(this.node.namespace.server as FileServer<object>, { ...this.node.call, signal });
+  }
+
+  /** The request that decides: at the path that links lead to, or for a link that the user may not read. */
+  async #followed<R extends Request>(request: R, policy: Policy, signal: AbortSignal): Promise<R> {
+    const followsLast = request.may !== "create" && request.may !== "remove";
+    const resolving = resolveLinks(this.#tree(signal), request.path, followsLast);
+    const resolved = await orAborted(resolving, signal).catch(() => undefined);
+    if (!resolved?.links.length) return request;
+    const closed = resolved.links.map((path): R => ({ ...request, may: "read", path }))
+      .find((reading) => decide(policy, reading, this.#surroundings).effect === "deny");
+    return closed ?? { ...request, path: resolved.path };
+  }
+
+  async #throughLink(
+    rule: Rule,
+    glob: string,
+    policy: Policy,
+    signal: AbortSignal,
+  ): Promise<string | undefined> {
+    for await (const { links, path } of linkedPaths(this.#tree(signal), glob, signal)) {
+      if (policy.at(this.#surroundings.aliases(splitPath(path))).rules.includes(rule)) continue;
+      return `${
+        links[0]
+      } is a symbolic link, and rules do not follow links: to cover the files behind it, add the path ${path}`;
+    }
   }
 
   #failures(local: PolicyFiles, policy: Policy): Map<object, string> {
@@ -221,6 +276,8 @@ export class Adviser {
     }
   }
 }
+
+type Request = ReturnType<typeof parseRequest>;
 
 interface SharedVolume {
   readonly name: string;

@@ -39,7 +39,7 @@ export class Query {
 
   async #ask(): Promise<unknown> {
     const asked = question.parse(JSON.parse(new TextDecoder().decode(concatenate(this.#parts))));
-    if ("explain" in asked) return this.adviser.explain(asked.explain);
+    if ("explain" in asked) return await this.adviser.explain(asked.explain);
     return "test" in asked ? await this.adviser.test(asked.test) : await this.adviser.diff(asked.diff);
   }
 }

@@ -6,6 +6,39 @@ const is = async (expected: string, request: Promise<unknown>) =>
   assert.equal(await outcome(request), expected);
 const SECRET = { deny: "read", who: "eve", path: "/data/a/secret", reason: "not for eve" };
 
+Deno.test("policies: a rule whose path passes through a symlink is warned of, and explained as it works", async () => {
+  await using node = await ruledNode();
+  await fill(node.owner, "/data/v2/", "/data/v2/private/", "/data/v2/private/key");
+  await node.owner.symlink("v2", "/data/current");
+  const key = { who: "eve", may: "read", path: "/data/current/private/key" };
+  async function ask(question: object) {
+    await using query = await node.owner.open("/policies/query", O.RDWR);
+    await query.write(0, new TextEncoder().encode(JSON.stringify(question)));
+    return JSON.parse(new TextDecoder().decode(await query.readBytes(0, 8192))).answer;
+  }
+  const eve = await node.as("eve");
+  for (
+    const [path, effect, warned] of [
+      ["/data/current/private", "permissions", "/data/v2/private"],
+      ["/*/cur*/private/*", "permissions", "/data/v2/private/*"],
+      ["/data/current", "deny", "/data/v2"],
+      ["/data/*/private", "deny", undefined],
+      [["/data/current/private", "/data/v2/private"], "deny", undefined],
+    ] as const
+  ) {
+    const rules = [{ deny: "read", who: "eve", path }];
+    await node.rule(...rules);
+    await is(effect === "deny" ? "EACCES" : "ok", eve.readFile(key.path));
+    assert.equal((await ask({ explain: key })).effect, effect);
+    const text = JSON.stringify({ rules, expect: [{ ...key, is: "deny" }] });
+    const { warnings, failures } = await ask({
+      test: [{ name: "p.yaml", label: "p", text, isAgreed: false }],
+    });
+    assert.equal(/add the path (\S+)/.exec(warnings.join("\n"))?.[1], warned);
+    assert.equal(failures.length, effect === "deny" ? 0 : 1);
+  }
+});
+
 Deno.test("policies: no rename or link gets round a rule", async () => {
   await using node = await ruledNode();
   await node.owner.setattr("/data", { mode: 0o777 });
