@@ -59,7 +59,11 @@ const DESCRIBED: readonly RouteConfig[] = [{
   summary: "Make or replace a file of any size, wholly or not at all",
   request: {
     params,
-    query: flag("parents", "Make missing directories"),
+    query: flag("parents", "Make missing directories").extend({
+      modified: z.iso.datetime({ offset: true }).optional().describe(
+        "Its time of modification; by default now",
+      ),
+    }),
     headers: Conditions,
     body: { required: true, ...bytes() },
   },

@@ -23,24 +23,32 @@ export function apiDocument(node: FaceNode): Hono<FaceEnv> {
     description: "From lux9 token create",
   });
   // More generators read 3.0 than 3.1.
-  const document = JSON.stringify(described.getOpenAPIDocument({
+  const document = described.getOpenAPIDocument({
     openapi: "3.0.3",
     info: {
       title: "Lux9",
       version: node.version,
       description: "The tree of a Lux9 node, as the user of a token sees it.",
     },
-    servers: [{ url: "/" }],
     security: [{ token: [] }],
-  }));
+  });
   const app = faceApp();
-  app.get("/api/openapi.json", (c) => c.body(document, 200, { "content-type": "application/json" }));
+  app.get(
+    "/api/openapi.json",
+    (c) =>
+      c.body(JSON.stringify({ ...document, servers: [{ url: c.env.base || "/" }] }), 200, {
+        "content-type": "application/json",
+      }),
+  );
   for (const [path, name, type] of CONSOLE) {
     const text = Deno.readTextFileSync(new URL(`console/${name}`, import.meta.url));
     app.get(
       path,
       (c) =>
-        c.body(text, 200, { "content-type": `${type}; charset=utf-8`, "content-security-policy": POLICY }),
+        c.body(text.replace(/(?<= (?:href|src)=")(?=\/)/g, c.env.base), 200, {
+          "content-type": `${type}; charset=utf-8`,
+          "content-security-policy": POLICY,
+        }),
     );
   }
   return app;

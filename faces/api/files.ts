@@ -53,8 +53,16 @@ const LIST = createRoute({
   path: "/api/v1/list",
   operationId: "listDirectory",
   tags,
-  summary: "List a directory, a page at a time and unsorted",
-  request: { query: AtPath.extend({ cursor: z.string().optional(), limit: limit(1000, 10_000) }) },
+  summary: "List a directory, a page at a time",
+  request: {
+    query: AtPath.extend({
+      cursor: z.string().optional(),
+      limit: limit(1000, 10_000),
+      sort: z.enum(["name"]).optional().describe(
+        "Directories first, then by name, with numbers by their value. Unsorted is faster",
+      ),
+    }),
+  },
   responses: { 200: json(Listing, "One page"), ...ERRORS },
 });
 

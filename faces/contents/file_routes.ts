@@ -33,8 +33,9 @@ async function put(c: Context<FaceEnv>, path: string): Promise<Response> {
   if (c.req.header("content-range") !== undefined) {
     throw new NineError("EINVAL", "PUT takes a whole file: /api/v1/uploads takes one in parts");
   }
+  const options = { ...conditionOf(c.req.raw), modified: modifiedOf(c) };
   if (flag(c, "parents")) await files.mkdir(splitPath(path).dir, { parents: true });
-  const { info, created } = await files.write(path, bodyOf(c.req.raw), conditionOf(c.req.raw))
+  const { info, created } = await files.write(path, bodyOf(c.req.raw), options)
     .catch(advise("ENOENT", "?parents=true makes missing directories"));
   return c.json(info, created ? 201 : 200, info.etag ? { etag: info.etag } : {});
 }
@@ -53,6 +54,16 @@ function advise(code: ErrnoName, advice: string): (thrown: unknown) => never {
       ? new NineError(code, `${phraseOf(Errno[code])}: ${advice}`)
       : thrown;
   };
+}
+
+function modifiedOf(c: Context<FaceEnv>): Date | undefined {
+  const text = c.req.query("modified");
+  if (text === undefined) return undefined;
+  const time = new Date(/^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(\.\d+)?(Z|[+-]\d\d:\d\d)$/.test(text) ? text : NaN);
+  if (isNaN(+time)) {
+    throw new NineError("EINVAL", "modified must be a time such as 2020-01-31T12:00:00Z; write + as %2B");
+  }
+  return time;
 }
 
 function flag(c: Context<FaceEnv>, name: string): boolean {

@@ -31,7 +31,7 @@ export function uploadRoutes({ parts }: FaceNode): Hono<FaceEnv> {
     "*",
     (c) => c.body(null, 204, { "tus-version": TUS, "tus-extension": "creation,expiration,termination" }),
   );
-  app.on("POST", [UPLOADS_PATH, `${UPLOADS_PATH}/`], async ({ req, env: { caller } }) => {
+  app.on("POST", [UPLOADS_PATH, `${UPLOADS_PATH}/`], async ({ req, env: { caller, base } }) => {
     const metadata = req.header("upload-metadata") ?? "";
     const length = count(req, "Upload-Length");
     const id = await uploads.create(caller, {
@@ -40,7 +40,7 @@ export function uploadRoutes({ parts }: FaceNode): Hono<FaceEnv> {
       metadata,
       condition: conditionOf(req.raw),
     });
-    return answer(201, await uploads.progress(caller, id), { location: `${UPLOADS_PATH}/${id}` });
+    return answer(201, await uploads.progress(caller, id), { location: `${base}${UPLOADS_PATH}/${id}` });
   });
   app.all(`${UPLOADS_PATH}/:id`, async ({ req, env: { caller } }) => {
     const id = req.param("id");

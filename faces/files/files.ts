@@ -2,7 +2,7 @@ import { namesOf, NineError, pathOf, type Tree } from "../../9p/mod.ts";
 import { isUserAttribute, readAttributes, timestampOf } from "./attributes.ts";
 import { checkCondition, type Condition, inTurn } from "./condition.ts";
 import { type FileInfo, find, stat } from "./info.ts";
-import { type Found, list, type Listing, search } from "./listing.ts";
+import { type Found, list, type Listing, listSorted, search } from "./listing.ts";
 import { OpenFile } from "./open_file.ts";
 import type { PartJournal } from "./part.ts";
 import { removeAll } from "./remove.ts";
@@ -33,12 +33,12 @@ export class Files {
     return find(this.tree, path, follow);
   }
 
-  /** One page of a directory, unsorted. Links in it are not followed. */
+  /** One page of a directory. Links in it are not followed. */
   list(
     path: string,
-    { cursor = "0", limit = 1000 }: { cursor?: string; limit?: number } = {},
+    { cursor, limit = 1000, sort }: { cursor?: string; limit?: number; sort?: "name" } = {},
   ): Promise<Listing> {
-    return list(this.tree, path, cursor, limit);
+    return sort ? listSorted(this.tree, path, cursor, limit) : list(this.tree, path, cursor ?? "0", limit);
   }
 
   /** All pages. */

@@ -56,6 +56,40 @@ export async function list(tree: Tree, path: string, cursor: string, limit: numb
   };
 }
 
+/** A page in the order that people expect. Each reads all names, and keeps only those that may be on it. */
+export async function listSorted(
+  tree: Tree,
+  path: string,
+  cursor: string | undefined,
+  limit: number,
+): Promise<Listing> {
+  if (cursor !== undefined && !/^[df]\//.test(cursor)) throw badCursor();
+  const collator = new Intl.Collator("en", { numeric: true });
+  const keyOf = ({ name, qid }: RemoteEntry) => `${qid.type & Qt.DIR ? "d" : "f"}/${name}`;
+  // The collator takes `01` and `1` for equal, and a cursor needs a total order.
+  const compare = (a: string, b: string) => collator.compare(a, b) || Number(a > b) - Number(a < b);
+  await using dir = await tree.walk(path, { follow: true });
+  if (!dir.isDirectory) throw new NineError("ENOTDIR", `${path} is not a directory`);
+  await using opened = await dir.clone();
+  const names: { key: string; entry: RemoteEntry }[] = [];
+  const trim = () => names.sort((a, b) => compare(a.key, b.key)).splice(limit + 1);
+  for await (const entry of (await opened.open(O.RDONLY)).list()) {
+    const key = keyOf(entry);
+    if (isPartName(entry.name) || cursor !== undefined && compare(key, cursor) <= 0) continue;
+    if (names.push({ key, entry }) > 4 * limit) trim();
+  }
+  trim();
+  const infos = await mapConcurrently(
+    names.slice(0, limit),
+    STATS_AT_ONCE,
+    ({ entry }) => describeEntry(dir, path, entry),
+  );
+  return {
+    entries: infos.filter((info) => info !== undefined),
+    next: names.length > limit ? names[limit - 1].key : undefined,
+  };
+}
+
 /** A name whose attributes cannot be had stays in the listing: a client that mirrors it would else delete its copy. */
 async function describeEntry(
   dir: RemoteFile,
@@ -73,10 +107,12 @@ async function describeEntry(
 }
 
 function cookieOf(cursor: string): U64 {
-  if (!/^\d{1,20}$/.test(cursor) || BigInt(cursor) >= 2n ** 64n) {
-    throw new NineError("EINVAL", 'The cursor is not valid: pass the "next" of the page before');
-  }
+  if (!/^\d{1,20}$/.test(cursor) || BigInt(cursor) >= 2n ** 64n) throw badCursor();
   return Number.isSafeInteger(Number(cursor)) ? Number(cursor) : BigInt(cursor);
+}
+
+function badCursor(): NineError {
+  return new NineError("EINVAL", 'The cursor is not valid: pass the "next" of the page before');
 }
 
 /** Files whose names contain `text` in any case and Unicode form, nearest first. Links are not followed. */

@@ -10,13 +10,19 @@ const PIECE_BYTES = 250 * 1024;
 
 /**
  * The pieces of a request's body. Each is a view that dies when the next one is asked for.
- * Throws 413 beyond `bytesMax`, 408 if the body stalls or trickles, 400 if it breaks off.
+ * Throws 413 beyond `bytesMax`, 408 if the body stalls or trickles, 400 if it breaks off, 415 if it is compressed.
  */
 export async function* bodyOf(
   request: Request,
   bytesMax = Infinity,
   signal: AbortSignal = request.signal,
 ): AsyncGenerator<Uint8Array> {
+  // RFC 9110, 8.4: the compressed bytes must not be taken for the contents.
+  if (!/^(identity)?$/i.test(request.headers.get("content-encoding") ?? "")) {
+    throw new HttpError(415, "EINVAL", "Send the body as it is, without Content-Encoding", {
+      "accept-encoding": "identity",
+    });
+  }
   const length = Number(request.headers.get("content-length"));
   if (length > bytesMax) throw tooLarge(bytesMax);
   if (!request.body) return;

@@ -1,5 +1,12 @@
 import type { Condition } from "../files/mod.ts";
 
+/** RFC 9110, 5.6.7. `Date.parse` also takes `0` for a date. */
+const HTTP_DATES = [
+  /^[A-Z][a-z]{2}, \d\d? [A-Z][a-z]{2} \d{4} \d\d:\d\d:\d\d GMT$/,
+  /^[A-Z][a-z]+day, \d\d-[A-Z][a-z]{2}-\d\d \d\d:\d\d:\d\d GMT$/,
+  /^[A-Z][a-z]{2} [A-Z][a-z]{2} [ \d]\d \d\d:\d\d:\d\d \d{4}$/,
+];
+
 /** If-Match, If-None-Match and If-Unmodified-Since (RFC 9110, 13.1). */
 export function conditionOf({ headers }: Request): Condition {
   return {
@@ -12,7 +19,10 @@ export function conditionOf({ headers }: Request): Condition {
 
 /** Seconds since 1970. A date that is not valid counts as absent. */
 export function secondsOf(date: string | null): number | undefined {
-  const ms = date === null ? NaN : Date.parse(date);
+  // The third form names no zone, and means GMT too.
+  const ms = date !== null && HTTP_DATES.some((form) => form.test(date))
+    ? Date.parse(date.replace(/( GMT)?$/, " GMT"))
+    : NaN;
   return Number.isNaN(ms) ? undefined : Math.floor(ms / 1000);
 }
 

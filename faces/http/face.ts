@@ -21,7 +21,11 @@ export interface Caller {
 
 /** `c.env.caller` is there unless the face has `signIn: "none"`. */
 export interface FaceEnv {
-  Bindings: { readonly caller: Caller };
+  Bindings: {
+    readonly caller: Caller;
+    /** What a proxy puts before the node's paths, as `/files`. A request's URL comes without it; an answer's URLs need it. */
+    readonly base: string;
+  };
 }
 
 export interface FaceNode {
@@ -43,6 +47,8 @@ export interface Face {
   load(node: FaceNode): Promise<Pick<Hono<FaceEnv>, "fetch">>;
 }
 
+const METHODS = ["GET", "HEAD", "POST", "PUT", "PATCH", "DELETE"];
+
 /** An app whose errors are answered as JSON. */
 export function faceApp(): Hono<FaceEnv> {
   return withErrors(new Hono<FaceEnv>());
@@ -52,10 +58,15 @@ export function withErrors<App extends Hono<FaceEnv>>(app: App): App {
   app.onError(async (thrown, { env: { caller } }) =>
     errorResponse(caller ? await explained(thrown, caller.files.tree) : thrown)
   );
-  app.notFound(({ req }) =>
-    errorResponse(
-      new HttpError(404, "ENOENT", `There is no route ${req.method} ${req.path}: /api lists them`),
-    )
-  );
+  app.notFound(({ req }) => {
+    const fits = (method: string) =>
+      app.router.match(method, req.path)[0].some(([[, route]]) => route.method === method);
+    const allow = METHODS.filter((method) => fits(method === "HEAD" ? "GET" : method)).join(", ");
+    return errorResponse(
+      allow
+        ? new HttpError(405, "EINVAL", `${req.path} takes ${allow}, not ${req.method}`, { allow })
+        : new HttpError(404, "ENOENT", `There is no route ${req.method} ${req.path}: /api lists them`),
+    );
+  });
   return app;
 }

@@ -1,3 +1,4 @@
+import { baseOf, withoutBase } from "./base.ts";
 import type { Callers } from "./callers.ts";
 import { errorResponse, HttpError } from "./errors.ts";
 import type { Caller, Face, FaceNode } from "./face.ts";
@@ -28,16 +29,14 @@ export class Gate {
   /** Never throws. */
   async answer(request: Request, site: Site, peer: Deno.NetAddr): Promise<Response> {
     this.askedAtMs = performance.now();
-    const path = rawPath(request.url);
-    const face = this.faces.find(({ at, answersOptions }) =>
-      answersOptions && path === "/" && request.method === "OPTIONS" || at === "/" || path === at ||
-      path.startsWith(`${at}/`)
-    );
-    const response = await this.#pass(request, site, peer, path, face).catch(errorResponse);
+    const response = await this.#pass(request, site, peer).catch(errorResponse);
     const { status, headers } = response;
     if (status === 101) return response;
     if (status === 401) {
-      headers.set("www-authenticate", `${face?.signIn === "basic" ? "Basic" : "Bearer"} realm="Lux9"`);
+      headers.set(
+        "www-authenticate",
+        `${this.#faceOf(request)?.signIn === "basic" ? "Basic" : "Bearer"} realm="Lux9"`,
+      );
     }
     // Deno and proxies make an ETag weak when they compress, and If-Match refuses those.
     headers.set("cache-control", `${headers.get("cache-control") ?? "no-store"}, no-transform`);
@@ -45,21 +44,37 @@ export class Gate {
     return response;
   }
 
-  async #pass(
-    request: Request,
-    site: Site,
-    peer: Deno.NetAddr,
-    path: string,
-    face: Face | undefined,
-  ): Promise<Response> {
+  #faceOf({ url, method }: Request): Face | undefined {
+    const path = rawPath(url);
+    return this.faces.find(({ at, answersOptions }) =>
+      answersOptions && path === "/" && method === "OPTIONS" || at === "/" || path === at ||
+      path.startsWith(`${at}/`)
+    );
+  }
+
+  async #pass(request: Request, site: Site, peer: Deno.NetAddr): Promise<Response> {
+    // RFC 9110, 9.3.7: it asks about the server as a whole, as a sign of life.
+    if (request.method === "OPTIONS" && /^(https?:\/\/[^/]*)?\*$/.test(request.url)) {
+      return new Response(null, { status: 204 });
+    }
     checkUrl(request.url, site);
+    const base = baseOf(request, site.base);
+    // The page's addresses are relative, so its own needs the slash.
+    if (base && rawPath(request.url) === base) {
+      return new Response(null, { status: 308, headers: { location: `${base}/` } });
+    }
+    if (base) Object.defineProperty(request, "url", { value: withoutBase(request.url, base) });
+    const face = this.#faceOf(request);
     if (!face) throw new HttpError(404, "ENOENT", "There is no such route: /api lists them");
     if (face.signIn === "none" || face.answersOptions && request.method === "OPTIONS") {
-      return await (await this.#load(face)).fetch(request, {});
+      return await (await this.#load(face)).fetch(request, { base });
     }
     checkOrigin(request, site);
-    if (path === SESSION_PATH) return await answerSession(request, site, peer, this.callers);
-    const caller = await this.callers.of(credentialOf(request, site));
+    const cookieSite = { isSecure: site.isSecure, port: site.port, base };
+    if (rawPath(request.url) === SESSION_PATH) {
+      return await answerSession(request, cookieSite, peer, this.callers);
+    }
+    const caller = await this.callers.of(credentialOf(request, cookieSite));
     site.assign(peer, caller.tokenId);
     const count = this.#underWay.get(caller) ?? 0;
     if (count >= REQUESTS_MAX) {
@@ -69,7 +84,7 @@ export class Gate {
     }
     this.#underWay.set(caller, count + 1);
     try {
-      return await (await this.#load(face)).fetch(request, { caller });
+      return await (await this.#load(face)).fetch(request, { caller, base });
     } finally {
       this.#underWay.set(caller, this.#underWay.get(caller)! - 1);
     }

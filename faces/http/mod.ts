@@ -3,6 +3,7 @@
  *
  * @module
  */
+export { withoutBase } from "./base.ts";
 export { bodyOf, PATIENCE_MS, readBody } from "./body.ts";
 export { Callers } from "./callers.ts";
 export { conditionOf } from "./conditions.ts";

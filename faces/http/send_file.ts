@@ -62,15 +62,17 @@ function isCached(request: Request, info: FileInfo): boolean {
   if (ifNoneMatch) return matches(ifNoneMatch, info);
   // Equality, as in nginx: a restored file is older, and yet has changed.
   const since = secondsOf(request.headers.get("if-modified-since"));
-  return since !== undefined && since === secondsOf(info.modified);
+  return since !== undefined && since === Math.floor(Date.parse(info.modified) / 1000);
 }
 
 /** Start and end, the end excluded. Several ranges, or one that is not valid, get the whole file (14.2). */
-function rangeOf({ headers }: Request, { size, etag, modified }: FileInfo): [number, number] | undefined {
+function rangeOf({ headers, method }: Request, { size, etag }: FileInfo): [number, number] | undefined {
+  if (method !== "GET") return undefined;
   const [, first, last] = /^bytes=(\d*)-(\d*)$/i.exec(headers.get("range") ?? "") ?? [];
   if (!first && !last || first && last && Number(last) < Number(first)) return undefined;
   const version = headers.get("if-range");
-  if (version !== null && version !== etag && version !== new Date(modified).toUTCString()) return undefined;
+  // A date never matches (13.1.5): two versions may have the same second, and clients set times.
+  if (version !== null && version !== etag) return undefined;
   const start = first ? Number(first) : Math.max(0, size - Number(last));
   if (start === 0 && size === 0) return undefined;
   if (start >= size) {

@@ -4,13 +4,15 @@ import { HttpError } from "./errors.ts";
 import { isFromUser } from "./peer_user.ts";
 import type { Site } from "./site.ts";
 
+type CookieSite = Pick<Site, "isSecure" | "port" | "base">;
+
 export const SESSION_PATH = "/api/v1/session";
 const SESSION_MS = 7 * 86_400_000;
 /** Of one token. The oldest one gives way. */
 const SESSIONS_MAX = 16;
 
 /** The token that a request carries: as a bearer token, as a password, or in the cookie. Throws 401 if it has none. */
-export function credentialOf({ headers }: Request, site: Site): string {
+export function credentialOf({ headers }: Request, site: CookieSite): string {
   const [, scheme, value] = /^(bearer|basic) +(\S+)$/i.exec(headers.get("authorization") ?? "") ?? [];
   if (scheme) return scheme.toLowerCase() === "basic" ? passwordOf(value) : value;
   const cookie = new RegExp(`(?:^|; *)${cookieName(site)}=(\\w+)`).exec(headers.get("cookie") ?? "");
@@ -25,7 +27,7 @@ export function credentialOf({ headers }: Request, site: Site): string {
 /** POST trades a token for a cookie, GET says who is signed in, and DELETE signs out. */
 export async function answerSession(
   request: Request,
-  site: Site,
+  site: CookieSite,
   peer: Deno.NetAddr,
   callers: Callers,
 ): Promise<Response> {
@@ -79,15 +81,15 @@ async function startSession(
   return text;
 }
 
-/** Cookies ignore ports, so two nodes on one host need two names. */
-function cookieName({ isSecure, port }: Site): string {
-  return `${isSecure ? "__Host-" : ""}lux9-${port}`;
+/** Cookies ignore ports, so two nodes on one host need two names. A `__Host-` cookie would go to all paths of the host. */
+function cookieName({ isSecure, port, base }: CookieSite): string {
+  return `${!isSecure ? "" : base ? "__Secure-" : "__Host-"}lux9-${port}`;
 }
 
-function cookie(site: Site, text: string, ms: number): Record<string, string> {
+function cookie(site: CookieSite, text: string, ms: number): Record<string, string> {
   const secure = site.isSecure ? "; Secure" : "";
   return {
-    "set-cookie": `${cookieName(site)}=${text}; Path=/; Max-Age=${
+    "set-cookie": `${cookieName(site)}=${text}; Path=${site.base}/; Max-Age=${
       ms / 1000
     }; HttpOnly; SameSite=Strict${secure}`,
   };

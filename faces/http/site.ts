@@ -9,6 +9,8 @@ export interface Site {
   /** Browsers reach it by TLS: its own or a proxy's. */
   readonly isSecure: boolean;
   readonly port: number;
+  /** The path below which a proxy shows it, or "". */
+  readonly base: string;
   /** Says whose a connection is. One that is nobody's is closed after a while. */
   assign(peer: Deno.NetAddr, tokenId: string): void;
 }

@@ -23,7 +23,7 @@ export function page(): Hono<FaceEnv> {
   );
   const pathOf = (name: string) => name === "index.html" ? "/" : `/app/${name}`;
   const app = faceApp();
-  app.get("/app/files.json", (c) => c.json(names.map(pathOf)));
+  app.get("/app/files.json", (c) => c.json(names.map((name) => c.env.base + pathOf(name))));
   for (const name of names) {
     const stored = readFileSync(APP + name);
     const body = name.endsWith(".ts") ? stripTypeScriptTypes(stored.toString()) : new Uint8Array(stored);
@@ -34,9 +34,9 @@ export function page(): Hono<FaceEnv> {
         status: isKnown ? 304 : 200,
         headers: {
           "Content-Type": TYPES[extname(name)],
-          "Content-Security-Policy": policy(new URL(c.req.url).host),
+          "Content-Security-Policy": policy(new URL(c.req.url).host, c.env.base),
           "Cache-Control": "no-cache",
-          "Service-Worker-Allowed": "/",
+          "Service-Worker-Allowed": `${c.env.base}/`,
           ETag: etag,
         },
       });
@@ -45,9 +45,9 @@ export function page(): Hono<FaceEnv> {
   return app;
 }
 
-function policy(host: string): string {
+function policy(host: string, base: string): string {
   // 'self' would cover users' scripts below /api. A policy cannot name an IPv6 address.
-  const own = /^[a-z0-9.-]+(:\d+)?$/.test(host) ? `${host}/app/` : "'self'";
+  const own = /^[a-z0-9.-]+(:\d+)?$/.test(host) ? `${host}${base}/app/` : "'self'";
   return [
     "default-src 'none'",
     `script-src ${own}`,

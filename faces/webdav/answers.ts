@@ -15,19 +15,46 @@ const PHRASES = {
 } as const;
 export type PropertyStatus = keyof typeof PHRASES;
 
-/** An error that the RFC has a name for. `condition` is that element. */
+const METHOD_NAMES = [
+  "OPTIONS",
+  "GET",
+  "HEAD",
+  "PUT",
+  "DELETE",
+  "MKCOL",
+  "COPY",
+  "MOVE",
+  "PROPFIND",
+  "PROPPATCH",
+  "LOCK",
+  "UNLOCK",
+];
+
+/** The header that a 405 must have (RFC 9110, 15.5.6). */
+export function allowBut(...refused: string[]): Record<string, string> {
+  return { Allow: METHOD_NAMES.filter((name) => !refused.includes(name)).join(", ") };
+}
+
+/** An error that the RFC has a name for. `condition` is that element's name, and `path` the resource that it names. */
 export class DavError extends HttpError {
-  constructor(readonly condition: string, ...error: ConstructorParameters<typeof HttpError>) {
+  constructor(
+    readonly condition: { readonly name: string; readonly path?: string },
+    ...error: ConstructorParameters<typeof HttpError>
+  ) {
     super(...error);
   }
 }
 
 export function locked(condition: "lock-token-submitted" | "no-conflicting-lock", path: string): DavError {
   const message = `${path} is locked: close it in the other program, or wait for the lock to time out`;
-  return new DavError(dav(condition, href(path)), 423, "EBUSY", message);
+  return new DavError({ name: condition, path }, 423, "EBUSY", message);
 }
 
-export function errorAnswer({ status, condition, message }: DavError): Response {
+export function errorAnswer(
+  { status, condition: { name, path }, message }: DavError,
+  base: string,
+): Response {
+  const condition = path === undefined ? dav(name) : dav(name, href(base, path));
   return xmlAnswer(status, davDocument("error", condition + dav("responsedescription", escapeXml(message))));
 }
 
@@ -38,15 +65,15 @@ export function xmlAnswer(status: number, body: BodyInit, headers?: Record<strin
   });
 }
 
-export function href(path: string, isFolder = false): string {
-  return dav("href", escapeXml(PREFIX + urlPath(path)), isFolder && path !== "/" ? "/" : "");
+export function href(base: string, path: string, isFolder = false): string {
+  return dav("href", escapeXml(base + PREFIX + urlPath(path)), isFolder && path !== "/" ? "/" : "");
 }
 
 export function propstat(status: PropertyStatus, properties: readonly string[]): string {
   return dav("propstat", dav("prop", ...properties), dav("status", `HTTP/1.1 ${status} ${PHRASES[status]}`));
 }
 
-export function activeLock(lock: Lock): string {
+export function activeLock(base: string, lock: Lock): string {
   return dav(
     "activelock",
     lockKind(lock.exclusive),
@@ -54,7 +81,7 @@ export function activeLock(lock: Lock): string {
     lock.owner,
     dav("timeout", `Second-${Math.max(0, Math.ceil((lock.expires - Date.now()) / 1000))}`),
     dav("locktoken", dav("href", lock.token)),
-    dav("lockroot", href(lock.path)),
+    dav("lockroot", href(base, lock.path)),
   );
 }
 

@@ -13,6 +13,7 @@ const WIN32_DIRECTORY = 0x10;
 const WIN32_ARCHIVE = 0x20;
 
 export interface Facts {
+  readonly base: string;
   readonly info: FileInfo;
   readonly locks: readonly Lock[];
   readonly space: StatFs | undefined;
@@ -38,7 +39,7 @@ export const LIVE: ReadonlyMap<string, LiveProperty> = new Map([
   live(DAV, "creationdate", ({ info }) => (info.created ?? info.modified).replace(/\.\d+/, "")),
   live(DAV, "displayname", ({ info }) => escapeXml(info.name), true),
   live(DAV, "supportedlock", () => SUPPORTED_LOCKS),
-  live(DAV, "lockdiscovery", ({ locks }) => locks.map(activeLock).join("")),
+  live(DAV, "lockdiscovery", ({ base, locks }) => locks.map((lock) => activeLock(base, lock)).join("")),
   live(DAV, "quota-available-bytes", ofSpace(({ bavail }) => bavail)),
   live(DAV, "quota-used-bytes", ofSpace(({ blocks, bfree }) => blocks - bfree)),
   live(APACHE, "executable", ofFile(({ mode }) => mode & 0o100 ? "T" : "F")),

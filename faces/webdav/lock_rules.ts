@@ -45,6 +45,15 @@ export function protects(lock: Lock, path: string, change: Change): boolean {
     change === "bind" && lock.path === parentOf(path);
 }
 
+/** What a refusal of `path` names. Another user's lock further down may be in a folder that the asker cannot list. */
+export function shownPath(
+  lock: Lock,
+  path: string,
+  { user, isOwner }: { user: string; isOwner: boolean },
+): string {
+  return isOwner || lock.user === user || isWithin(path, lock.path) ? lock.path : path;
+}
+
 /** The first lock that forbids a change. Of the shared locks on one resource, one is enough. */
 export function blockingLock(
   locks: readonly Lock[],

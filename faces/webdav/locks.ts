@@ -1,9 +1,10 @@
 import { join } from "node:path";
 import { NineError, type Tree } from "../../9p/mod.ts";
 import { isLive, type Tokens } from "../access/mod.ts";
+import type { Caller } from "../http/mod.ts";
 import { locked } from "./answers.ts";
 import { FileLock } from "./file_lock.ts";
-import { type Change, conflicts, covers, type Lock, protects } from "./lock_rules.ts";
+import { type Change, conflicts, covers, type Lock, protects, shownPath } from "./lock_rules.ts";
 
 /** davfs2 holds one for each file that it has yet to upload. */
 const LOCKS_PER_USER_MAX = 10_000;
@@ -39,10 +40,10 @@ export class Locks {
   }
 
   /** Resolves when the changes that were admitted before the lock have ended. 423 if another lock conflicts. */
-  async add(lock: Lock): Promise<void> {
+  async add(lock: Lock, caller: Caller): Promise<void> {
     const all = this.all();
     const other = all.find((held) => conflicts(held, lock));
-    if (other) throw locked("no-conflicting-lock", other.path);
+    if (other) throw locked("no-conflicting-lock", shownPath(other, lock.path, caller));
     if (all.filter(({ user }) => user === lock.user).length >= LOCKS_PER_USER_MAX) {
       throw new NineError(
         "EDQUOT",

@@ -1,20 +1,31 @@
 /** What must hold before a request changes anything: its conditions, and the locks of others. */
 import { O } from "../../9p/mod.ts";
-import { conditionOf, HttpError } from "../http/mod.ts";
+import { type Caller, conditionOf, HttpError, withoutBase } from "../http/mod.ts";
 import { checkCondition, type Condition, unless } from "../files/mod.ts";
 import { locked } from "./answers.ts";
 import { lockHolder } from "./file_lock.ts";
 import { listHolds, submittedTokens } from "./if_header.ts";
-import { blockingLock, type Change, type Lock, parentOf, protects } from "./lock_rules.ts";
+import {
+  blockingLock,
+  type Change,
+  covers,
+  isWithin,
+  type Lock,
+  parentOf,
+  protects,
+  shownPath,
+} from "./lock_rules.ts";
 import type { DavRequest } from "./request.ts";
 import { type Resource, resourceAt } from "./resource.ts";
 
 /** 412 unless the `If` header holds. */
-export async function checkIf({ raw, files, locks, resource, ifLists }: DavRequest): Promise<void> {
+export async function checkIf({ raw, base, files, locks, resource, ifLists }: DavRequest): Promise<void> {
   if (ifLists.length === 0) return;
   for (const list of ifLists) {
     // Section 10.4.4: a URL that leads nowhere has no ETag and no locks.
-    const about = list.url === undefined ? resource : await resourceAt(list.url, raw, files).catch(() => {});
+    const about = list.url === undefined
+      ? resource
+      : await resourceAt(withoutBase(list.url, base), raw, files).catch(() => {});
     // Clients submit a folder's token for a new name in it, without the folder's URL.
     const held = about ? locks.all().filter((lock) => protects(lock, about.path, "bind")) : [];
     if (listHolds(list, about?.info?.etag, held.map(({ token }) => token))) return;
@@ -52,8 +63,24 @@ export function checkLocks(
   change: Change,
   isSubmitted = submittedBy(request),
 ): void {
-  const lock = blockingLock(request.locks.all(), path, change, isSubmitted);
-  if (lock) throw locked("lock-token-submitted", lock.path);
+  const { caller, locks } = request;
+  // The node would refuse the change too, but a 423 before that would tell of locks outside the scopes.
+  if (caller.scopes?.every((scope) => !scope.write || !isWithin(path, scope.path))) {
+    throw new HttpError(
+      403,
+      "EACCES",
+      `${caller.user} may not change ${path}: no scope of the token allows it`,
+    );
+  }
+  const lock = blockingLock(locks.all(), path, change, isSubmitted);
+  if (lock) throw locked("lock-token-submitted", shownPath(lock, path, caller));
+}
+
+/** The locks on a path as a caller may see them. A lock outside the scopes shows only where it binds, and not whose it is. */
+export function visibleLocks({ scopes }: Caller, locks: readonly Lock[], path: string): Lock[] {
+  const isInScope = (path: string) => scopes?.some((scope) => isWithin(path, scope.path)) ?? true;
+  return locks.filter((lock) => covers(lock, path) && isInScope(path))
+    .map((lock) => isInScope(lock.path) ? lock : { ...lock, owner: "" });
 }
 
 /**

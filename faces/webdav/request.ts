@@ -1,5 +1,6 @@
 import type { Files } from "../files/mod.ts";
 import { type Caller, HttpError, readBody } from "../http/mod.ts";
+import type { Checksums } from "./checksums.ts";
 import type { IfList } from "./if_header.ts";
 import type { Locks } from "./locks.ts";
 import type { Resource } from "./resource.ts";
@@ -9,7 +10,10 @@ import { isDav, parseXml, XML_BYTES_MAX, type XmlElement } from "./xml.ts";
 export interface DavRequest {
   readonly raw: Request;
   readonly caller: Caller;
+  /** The path below which a proxy shows the node, or "". */
+  readonly base: string;
   readonly files: Files;
+  readonly checksums: Checksums;
   readonly locks: Locks;
   readonly resource: Resource;
   readonly ifLists: readonly IfList[];

@@ -1,8 +1,9 @@
 import { join } from "node:path";
 import type { Hono } from "hono";
 import { Tokens } from "../access/mod.ts";
-import { type Caller, faceApp, type FaceEnv, type FaceNode, HttpError, sendFile } from "../http/mod.ts";
-import { DavError, errorAnswer } from "./answers.ts";
+import { faceApp, type FaceEnv, type FaceNode, HttpError, sendFile } from "../http/mod.ts";
+import { allowBut, DavError, errorAnswer } from "./answers.ts";
+import { Checksums } from "./checksums.ts";
 import { COMPUTE_MS_MAX, withLength } from "./computed.ts";
 import { parseIf } from "./if_header.ts";
 import { Locks } from "./locks.ts";
@@ -28,28 +29,30 @@ const METHODS = new Map<string, (request: DavRequest) => Promise<Response>>([
   ["LOCK", lock],
   ["UNLOCK", unlock],
 ]);
-const Allow = ["OPTIONS", ...METHODS.keys()].join(", ");
+const { Allow } = allowBut();
 
 /** The face at /dav. */
 export function webdav(node: FaceNode): Hono<FaceEnv> {
   const locks = new Locks(join(node.folder, "locks"), new Tokens(node.folder));
+  const checksums = new Checksums(join(node.folder, "checksums.sqlite"));
   const app = faceApp();
   // Office opens a document read-only without MS-Author-Via.
   app.options("*", () => new Response(null, { headers: { Allow, DAV: "1, 2, 3", "MS-Author-Via": "DAV" } }));
   app.all("*", (c) =>
-    answer(c.req.raw, c.env.caller, locks).catch((thrown) => {
-      if (thrown instanceof DavError) return errorAnswer(thrown);
+    answer({ ...c.env, raw: c.req.raw, locks, checksums }).catch((thrown) => {
+      if (thrown instanceof DavError) return errorAnswer(thrown, c.env.base);
       throw thrown;
     }));
   return app;
 }
 
-async function answer(raw: Request, caller: Caller, locks: Locks): Promise<Response> {
+async function answer(given: Omit<DavRequest, "files" | "ifLists" | "resource">): Promise<Response> {
+  const { raw, caller } = given;
   const method = METHODS.get(raw.method);
   if (!method) throw new HttpError(405, "EOPNOTSUPP", `WebDAV has the methods ${Allow}`, { Allow });
   const { files } = caller;
   const ifLists = parseIf(raw.headers.get("If") ?? "");
-  const request = { raw, caller, files, locks, ifLists, resource: await resourceAt(raw.url, raw, files) };
+  const request = { ...given, files, ifLists, resource: await resourceAt(raw.url, raw, files) };
   // Joplin sends a made-up If-None-Match with PROPFIND, to get past the cache of iOS.
   if (method !== get && method !== propfind) checkHttpConditions(request);
   await checkIf(request);

@@ -22,9 +22,13 @@ export interface HttpListen extends Endpoint {
   /** The names and addresses by which clients reach it. */
   readonly names: readonly string[];
   readonly tls: HttpTls;
+  /** The path below which a proxy shows it, as `/files`. */
+  readonly path?: string;
 }
 
-const OPTION = /^(?:(name|cert|key|acme|email|challenge)=(.+)|behind-proxy|mesh-ca)$/;
+const OPTION = /^(?:(name|path|cert|key|acme|email|challenge)=(.+)|behind-proxy|mesh-ca)$/;
+const PATH = /^(\/[\w~-][\w.~-]{0,63}){1,8}$/;
+const OWN_ROUTE = /^\/(api|app|dav|mcp|trust)(\/|$)/;
 const WAYS =
   "cert=FILE,key=FILE or acme=letsencrypt,name=HOST or mesh-ca, or behind-proxy,name=HOST if a proxy encrypts";
 const LETS_ENCRYPT = "https://acme-v02.api.letsencrypt.org/directory";
@@ -51,14 +55,25 @@ export function parseHttpListen(text: string): HttpListen {
   if ((tls.by === "acme" || tls.by === "proxy") && names.length === 0) {
     refuse(`${text} lacks the name by which clients reach it: add name=HOST`);
   }
-  return { ...endpoint, names, tls };
+  const path = options.get("path")?.replace(/\/$/, "");
+  if (path && (!PATH.test(path) || OWN_ROUTE.test(path))) {
+    refuse(
+      `path=${path} must be a path such as /files, which does not begin with api, app, dav, mcp or trust`,
+    );
+  }
+  return { ...endpoint, names, tls, ...path && { path } };
 }
 
 function tlsOf(options: ReadonlyMap<string, string>, { hostname }: Endpoint): HttpTls {
   const ways = ["cert", "acme", "mesh-ca", "behind-proxy"].filter((way) => options.has(way));
   if (ways.length > 1) refuse(`${ways.join(" and ")} exclude each other`);
-  for (const [one, other] of [["cert", "key"], ["key", "cert"], ["email", "acme"], ["challenge", "acme"]]) {
-    if (options.has(one) && !options.has(other)) refuse(`${one}= needs ${other}=`);
+  for (
+    const [one, other] of [["path", "behind-proxy"], ["cert", "key"], ["key", "cert"], ["email", "acme"], [
+      "challenge",
+      "acme",
+    ]]
+  ) {
+    if (options.has(one) && !options.has(other)) refuse(`${one}= needs ${other}${one === "path" ? "" : "="}`);
   }
   const { cert, key, acme, email, challenge = "80" } = Object.fromEntries(options);
   if (cert) return { by: "files", cert, key };

@@ -70,11 +70,15 @@ export class Listener implements Site {
   /** Where a browser finds it. */
   get url(): string {
     const { tls, hostname, names } = this.wanted;
-    if (tls.by === "proxy") return `https://${names[0]}`;
+    if (tls.by === "proxy") return `https://${names[0]}${this.base}`;
     const address = hostname.includes(":") ? `[${hostname}]` : hostname;
     const own = this.#isLocalhost || ["0.0.0.0", "::"].includes(hostname) ? "localhost" : address;
     if (tls.by === "nobody") return `http://${own}:${this.port}`;
     return `https://${(tls.by === "mesh" ? names : this.names)[0] ?? own}:${this.port}`;
+  }
+
+  get base(): string {
+    return this.wanted.path ?? "";
   }
 
   assign(peer: Deno.NetAddr, tokenId: string): void {

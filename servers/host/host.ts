@@ -128,7 +128,7 @@ export function host(folder: string, options: HostOptions): HostServer {
 
     getxattr: begin(getxattr),
     listxattr: begin(listxattr),
-    setxattr: begin(changing(setxattr, eventNamesOf)),
+    setxattr: begin(changing(setxattrOfSameVersion, eventNamesOf)),
     watch: begin(watch),
 
     async sync() {
@@ -185,3 +185,13 @@ function statfs(tree: Tree, place: Place): StatFs {
 function u64(value: bigint): U64 {
   return value < 2n ** 53n ? Number(value) : value;
 }
+
+/** A version, and so an ETag, stands for the contents (RFC 4918, 8.6). Linux moves the time of change for an attribute too. */
+const setxattrOfSameVersion: typeof setxattr = (tree, place, ...change) => {
+  if (!place.inode.isRegular) return setxattr(tree, place, ...change);
+  tree.look(place);
+  const restore = place.inode.keepVersion();
+  setxattr(tree, place, ...change);
+  tree.look(place);
+  restore();
+};

@@ -68,6 +68,17 @@ export class Inode {
     this.#version = Math.max(this.#version + 1, ticks(sec, nsec));
   }
 
+  /** After a look at this file. The result, called after the next look, takes back a version that only the time of change made. */
+  keepVersion(): () => void {
+    const version = this.#version;
+    const contents = () => `${stat.size} ${stat.mtimeSec} ${stat.mtimeNsec}`;
+    const before = contents();
+    // Another program may have written between the two looks.
+    return () => {
+      if (contents() === before) this.#version = version;
+    };
+  }
+
   /** We changed the content: a new version, even within one tick of the clock. */
   changed(): void {
     this.#version++;

@@ -21,6 +21,31 @@ for (const data of ["volume", "folder"] as const) {
       }
       await expect(416, ask({ range: "bytes=10-" }));
       await expect(200, ask({ range: "bytes=2-4", "if-range": '"old"' }));
+      const date = (await rig.fetch(`${FILES}/data/a`, { method: "HEAD" })).headers.get("last-modified")!;
+      await expect(200, ask({ range: "bytes=2-4", "if-range": date }));
+      await expect(304, ask({ "if-modified-since": date }));
+      await expect(200, rig.fetch(`${FILES}/data/a`, { method: "HEAD", headers: { range: "bytes=0-1" } }));
+      await expect(200, ask({ "if-unmodified-since": "0" }));
+      for (
+        const old of [
+          "Sun, 06 Nov 1994 08:49:37 GMT",
+          "Sunday, 06-Nov-94 08:49:37 GMT",
+          "Sun Nov  6 08:49:37 1994",
+        ]
+      ) {
+        await expect(412, ask({ "if-unmodified-since": old }));
+      }
+      await expect(415, put(rig, "/data/a", "x", { headers: { "content-encoding": "gzip" } }));
+      assert.match(await answerOf(raw(rig, "OPTIONS *")), /^HTTP.1.1 204/);
+      for (const line of ["MKCOL /dav/data", "PUT /dav/data", "GET /api/v1/move"]) {
+        assert.match(await answerOf(raw(rig, line)), /^HTTP.1.1 405.*^allow: \w/ms);
+      }
+      // The next line finds the ETag unchanged.
+      for (const verb of ["set", "remove"]) {
+        const body =
+          `<propertyupdate xmlns="DAV:"><${verb}><prop><x xmlns="urn:t"/></prop></${verb}></propertyupdate>`;
+        await expect(207, rig.fetch("/dav/data/a", { method: "PROPPATCH", body }));
+      }
       await expect(304, ask({ "if-none-match": `"x", W/${etag}` }));
       await expect(412, ask({ "if-match": `W/${etag}` }));
       assert.equal(
@@ -84,6 +109,33 @@ for (const data of ["volume", "folder"] as const) {
         cursor = page.next;
       }
       assert.equal(seen.sort().join(""), "abcdefg");
+    });
+
+    await t.step("a sorted listing goes over the whole directory, and an upload keeps its date", async () => {
+      const sorted = ["z", "a", "B", "img 01", "img 1", "img 2", "img 10", "Ö", "p", "q", "r"];
+      await tree.mkdir("/data/sorted");
+      for (const name of sorted.slice(1).toReversed()) await tree.writeFile(`/data/sorted/${name}`, "");
+      await tree.mkdir("/data/sorted/z");
+      const listed: string[] = [];
+      for (let cursor = ""; cursor !== undefined;) {
+        const query = new URLSearchParams({
+          path: "/data/sorted",
+          sort: "name",
+          limit: "2",
+          ...cursor && { cursor },
+        });
+        const { entries, next } = await (await rig.fetch(`/api/v1/list?${query}`)).json();
+        listed.push(...entries.map(({ name }: { name: string }) => name));
+        cursor = next;
+      }
+      assert.deepEqual(listed, sorted);
+      const dated = (time: string) =>
+        rig.fetch(`${FILES}/data/sorted/a?modified=${time}`, { method: "PUT", body: "x" });
+      assert.match(
+        await expect(200, dated("2001-02-03T04:05:06.789Z")),
+        /"modified":"2001-02-03T04:05:06.789Z"/,
+      );
+      await expect(400, dated("1"));
     });
 
     await t.step("copy, move, search and remove", async () => {

@@ -102,6 +102,46 @@ Deno.test("WebDAV", async (t) => {
     await scoped.expect(403, "COPY /data/doc", { Destination: "/dav/data/moved/b" });
   });
 
+  await t.step("locks tell nothing of what is outside a scope", async () => {
+    for (const path of ["/data/site", "/data/site/public", "/data/site/private"]) {
+      await me.expect(201, `MKCOL ${path}`);
+    }
+    const scoped = new DavClient(rig, await rig.newToken({ scopes: ["/data/site/public:write"] }));
+    const hidden = await me.lock(201, "/data/site/private/plan");
+    await me.lock(200, "/data/site", { Depth: "0" });
+    for (const line of ["DELETE /data/site", "MOVE /data/site", "COPY /data/site/public"]) {
+      const Destination = line.startsWith("COPY") ? "/dav/data/site" : "/dav/data/other";
+      assert.doesNotMatch((await scoped.expect(403, line, { Destination })).text, /private/);
+    }
+    assert.doesNotMatch((await scoped.expect(207, "PROPFIND /data/site", { Depth: "1" })).text, /activelock/);
+    assert.doesNotMatch((await alice.expect(423, "DELETE /data/site/private")).text, /plan/);
+    await me.expect(204, "UNLOCK /data/site/private/plan", hidden);
+  });
+
+  await t.step(
+    "checksums follow the contents, also of the same size and time, and an upload's is checked",
+    async () => {
+      const body =
+        '<propfind xmlns="DAV:"><prop><checksums xmlns="http://owncloud.org/ns"/></prop></propfind>';
+      const sums = async (client = me) =>
+        (await client.expect(207, "PROPFIND /data/summed", { Depth: "0" }, body)).text;
+      const abc = "SHA1:a9993e364706816aba3e25717850c26c9cd0d89d";
+      const headers = { "OC-Checksum": abc, "X-OC-Mtime": "1000" };
+      await me.expect(201, "PUT /data/summed", headers, "abc");
+      await me.expect(400, "PUT /data/summed", headers, "abd");
+      for (const _ of ["computed", "kept"]) {
+        assert.ok(
+          (await sums()).includes(`${abc} MD5:900150983cd24fb0d6963f7d28e17f72`),
+        );
+      }
+      await tree.setattr("/data/summed", { mode: 0o600 });
+      assert.doesNotMatch(await sums(alice), /SHA1/);
+      await tree.writeFile("/data/summed", "abd");
+      await tree.setattr("/data/summed", { mtime: { sec: 1000, nsec: 0 } });
+      assert.match(await sums(), /SHA1:cb4cc28df0fdbe0ecf9d9662e294b118092a5735/);
+    },
+  );
+
   await t.step("the lock of a dead client ends by the owner's word, its timeout or its token", async () => {
     await me.expect(204, "UNLOCK /data/doc", await alice.lock(200, "/data/doc"));
     const late = await alice.lock(200, "/data/doc", { Timeout: "Second-1" });

@@ -1,7 +1,7 @@
 /** Shows a form for each operation of the OpenAPI document. All that it shows is added as text. */
 const SHOWN_LENGTH_MAX = 100_000;
 
-const { paths, components } = await (await fetch("/api/openapi.json")).json();
+const { paths, components, servers } = await (await fetch(new URL("openapi.json", import.meta.url))).json();
 const operations = Object.entries(paths).flatMap(([path, methods]) =>
   Object.entries(methods).map(([method, operation]) => ({
     parameters: [],
@@ -91,7 +91,7 @@ function requestOf({ method, path, parameters }, type, values) {
     else headers[name] = value;
   }
   return {
-    url: `${location.origin}${path}${query.size > 0 ? "?" : ""}${query}`,
+    url: `${location.origin}${servers[0].url.replace(/\/$/, "")}${path}${query.size > 0 ? "?" : ""}${query}`,
     method,
     headers,
     body: values.get("body"),

@@ -57,7 +57,7 @@ start().catch((thrown) => fill(document.body, signInForm(thrown)));
 async function start(): Promise<void> {
   if (location.hash.startsWith(TICKET)) {
     const ticket = location.hash.slice(TICKET.length);
-    history.replaceState(null, "", "/");
+    history.replaceState(null, "", "./");
     await signIn(ticket);
   }
   const status = h("aside", { class: "offline", "aria-label": "Connection", "aria-live": "polite" });
@@ -89,7 +89,7 @@ function frame({ user }: Session): HTMLElement {
     h(
       "a",
       { class: "brand", href: "#" },
-      h("img", { src: "/app/icon.svg", alt: "", width: 30, height: 30 }),
+      h("img", { src: "app/icon.svg", alt: "", width: 30, height: 30 }),
       "Lux9",
     ),
     nav,

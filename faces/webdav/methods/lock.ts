@@ -29,7 +29,7 @@ export async function lock(request: DavRequest): Promise<Response> {
   // A reader must not be able to block writers.
   if (resource.info) await checkWritable(request);
   else checkLocks(request, path, "bind");
-  await locks.add(lock);
+  await locks.add(lock, caller);
   try {
     const info = await files.find(path);
     // Section 7.3: a lock on a new name makes an empty file.
@@ -37,7 +37,7 @@ export async function lock(request: DavRequest): Promise<Response> {
     if ((!info || info.type === "file") && !await locks.lockFile(lock, files.tree)) {
       throw locked("no-conflicting-lock", path);
     }
-    return lockAnswer(info ? 200 : 201, lock, { "Lock-Token": `<${lock.token}>` });
+    return lockAnswer(request, info ? 200 : 201, lock, { "Lock-Token": `<${lock.token}>` });
   } catch (thrown) {
     await locks.remove(lock);
     throw thrown;
@@ -72,7 +72,7 @@ async function refresh(request: DavRequest, seconds: number): Promise<Response> 
   await checkHolder(request, lock);
   // A restart of the node has ended the 9P lock.
   await renewFileLock(request, info);
-  return lockAnswer(200, locks.refresh(lock, seconds));
+  return lockAnswer(request, 200, locks.refresh(lock, seconds));
 }
 
 /** Puts the 9P lock of the request's own lock on a file. A failure leaves the WebDAV lock in force, and fails no save. */
@@ -107,9 +107,14 @@ async function checkHolder(request: DavRequest, lock: Lock): Promise<void> {
 
 function noSuchLock(status: 409 | 412, path: string): DavError {
   const message = `You have no lock with that token on ${path}: it may have timed out`;
-  return new DavError(dav("lock-token-matches-request-uri"), status, "ENOLCK", message);
+  return new DavError({ name: "lock-token-matches-request-uri" }, status, "ENOLCK", message);
 }
 
-function lockAnswer(status: number, lock: Lock, headers?: Record<string, string>): Response {
-  return xmlAnswer(status, davDocument("prop", dav("lockdiscovery", activeLock(lock))), headers);
+function lockAnswer(
+  { base }: DavRequest,
+  status: number,
+  lock: Lock,
+  headers?: Record<string, string>,
+): Response {
+  return xmlAnswer(status, davDocument("prop", dav("lockdiscovery", activeLock(base, lock))), headers);
 }

@@ -1,7 +1,7 @@
 /** The methods that make and remove names: MKCOL, DELETE, COPY and MOVE, RFC 4918 sections 9.3 to 9.9. */
 import { Errno, errnoOf } from "../../../9p/mod.ts";
-import { bodyOf, HttpError } from "../../http/mod.ts";
-import { PREFIX } from "../answers.ts";
+import { bodyOf, HttpError, withoutBase } from "../../http/mod.ts";
+import { allowBut, PREFIX } from "../answers.ts";
 import { isWithin } from "../lock_rules.ts";
 import { admit, commitCondition } from "../preconditions.ts";
 import { type DavRequest, depthOf } from "../request.ts";
@@ -72,7 +72,7 @@ function overwriteOf(raw: Request): boolean {
   return header === "T";
 }
 
-function destinationOf({ raw, files }: DavRequest): Promise<Resource> {
+function destinationOf({ raw, base, files }: DavRequest): Promise<Resource> {
   // Headers arrive as Latin-1, and some clients do not encode their UTF-8.
   const header = raw.headers.get("Destination")?.replace(
     /[\x80-\xff]/g,
@@ -82,18 +82,19 @@ function destinationOf({ raw, files }: DavRequest): Promise<Resource> {
   if (!url) throw new HttpError(400, "EINVAL", `${raw.method} needs a URL in the header Destination`);
   // Scheme and port differ behind a proxy.
   const { hostname } = new URL(raw.url);
-  if (url.hostname !== hostname || !isWithin(url.pathname, PREFIX)) {
+  if (url.hostname !== hostname || !isWithin(withoutBase(url.pathname, base), PREFIX)) {
     throw new HttpError(
       502,
       "EXDEV",
-      `The Destination must be below ${PREFIX} on ${hostname}; a proxy must pass Host on`,
+      `The Destination must be below ${base}${PREFIX} on ${hostname}; a proxy must pass Host on`,
     );
   }
-  return resourceAt(header, raw, files);
+  return resourceAt(withoutBase(header, base), raw, files);
 }
 
-function exists(status: 405 | 412, { path }: Resource): HttpError {
-  return new HttpError(status, "EEXIST", `${path} exists already`);
+function exists(status: 405 | 412, { path, info }: Resource): HttpError {
+  const allow = allowBut("MKCOL", ...info?.type === "directory" ? ["PUT"] : []);
+  return new HttpError(status, "EEXIST", `${path} exists already`, status === 405 ? allow : {});
 }
 
 async function endLocks({ locks }: DavRequest, isGone: (path: string) => boolean): Promise<void> {

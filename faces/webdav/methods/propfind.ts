@@ -4,10 +4,12 @@ import { Errno, errnoOf } from "../../../9p/mod.ts";
 import type { FileInfo, Files } from "../../files/mod.ts";
 import { HttpError } from "../../http/mod.ts";
 import { DavError, href, propstat, xmlAnswer } from "../answers.ts";
+import { CHECKSUMS_KEY, OWNCLOUD } from "../checksums.ts";
 import { COMPUTE_MS_MAX, withLength } from "../computed.ts";
 import { readProperties } from "../dead_properties.ts";
 import { formatLive, LIVE } from "../live_properties.ts";
-import { covers, type Lock } from "../lock_rules.ts";
+import type { Lock } from "../lock_rules.ts";
+import { visibleLocks } from "../preconditions.ts";
 import { type DavRequest, depthOf, xmlBody } from "../request.ts";
 import { existing } from "../resource.ts";
 import {
@@ -108,7 +110,7 @@ async function descendants(files: Files, top: string): Promise<FileInfo[]> {
 }
 
 function finiteDepth(reason: string): DavError {
-  return new DavError(dav("propfind-finite-depth"), 403, "E2BIG", `${reason}: use Depth: 1`);
+  return new DavError({ name: "propfind-finite-depth" }, 403, "E2BIG", `${reason}: use Depth: 1`);
 }
 
 /** The answer in parts; it returns the last one. */
@@ -134,18 +136,20 @@ async function* multistatus(
 }
 
 async function describe(
-  { files: { tree }, resource }: DavRequest,
+  request: DavRequest,
   { kind, names }: Query,
   info: FileInfo,
   locks: readonly Lock[],
 ): Promise<string> {
+  const { base, caller, files: { tree }, resource } = request;
   const isFolder = info.type === "directory";
-  const needsDead = kind !== "prop" || names.some((name) => LIVE.get(keyOf(name))?.isDefault ?? true);
+  const needsDead = kind !== "prop" ||
+    names.some((name) => LIVE.get(keyOf(name))?.isDefault ?? keyOf(name) !== CHECKSUMS_KEY);
   const needsSpace = isFolder && names.some(({ local }) => local.startsWith("quota-"));
   // A file that is unreadable, or gone meanwhile, must not spoil the listing.
   const dead = needsDead ? await readProperties(tree, info.path).catch(() => undefined) : undefined;
   const space = needsSpace ? await tree.statfs(info.path).catch(() => undefined) : undefined;
-  const facts = { info, space, locks: locks.filter((lock) => covers(lock, info.path)) };
+  const facts = { base, info, space, locks: visibleLocks(caller, locks, info.path) };
 
   const asked = new Map(names.map((name) => [keyOf(name), name]));
   const found: string[] = [];
@@ -154,14 +158,28 @@ async function describe(
     const live = LIVE.get(key);
     const stored = !live || live.isDefault ? dead?.get(key) : undefined;
     const value = live?.value(facts);
-    const xml = stored ? formatXml(stored) : live && value !== undefined && formatLive(live, value);
+    const xml = key === CHECKSUMS_KEY
+      ? asked.has(key) && await checksumsOf(request, info)
+      : stored
+      ? formatXml(stored)
+      : live && value !== undefined && formatLive(live, value);
     if (xml) found.push(kind === "propname" ? formatName(name) : xml);
     else if (asked.has(key)) missing.push(formatName(name));
   }
   return dav(
     "response",
-    href(posix.join(resource.asked, info.path.slice(resource.path.length)), isFolder),
+    href(base, posix.join(resource.asked, info.path.slice(resource.path.length)), isFolder),
     found.length > 0 || missing.length === 0 ? propstat(200, found) : "",
     missing.length > 0 ? propstat(404, missing) : "",
   );
+}
+
+/** They cost a read of the file, so `allprop` leaves them out. */
+async function checksumsOf(
+  { raw, files, checksums }: DavRequest,
+  info: FileInfo,
+): Promise<string | undefined> {
+  if (info.type !== "file" || !info.etag) return undefined;
+  const text = await checksums.of(files, info.path, raw.signal).catch(() => undefined);
+  return text && `<Z:checksums xmlns:Z="${OWNCLOUD}"><Z:checksum>${text}</Z:checksum></Z:checksums>`;
 }

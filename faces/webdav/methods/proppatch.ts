@@ -3,6 +3,7 @@ import { Errno, errnoOf } from "../../../9p/mod.ts";
 import type { FileInfo } from "../../files/mod.ts";
 import { HttpError } from "../../http/mod.ts";
 import { href, type PropertyStatus, propstat, xmlAnswer } from "../answers.ts";
+import { CHECKSUMS_KEY } from "../checksums.ts";
 import { updateProperties } from "../dead_properties.ts";
 import { APACHE, LIVE, WIN32 } from "../live_properties.ts";
 import { checkLocks, checkWritable, submittedBy } from "../preconditions.ts";
@@ -56,7 +57,7 @@ export async function proppatch(request: DavRequest): Promise<Response> {
   const results = [...byStatus].map(([status, group]) =>
     propstat(status, [...new Set(group.map(({ property }) => formatName(property)))])
   );
-  const where = href(request.resource.asked, info.type === "directory");
+  const where = href(request.base, request.resource.asked, info.type === "directory");
   return xmlAnswer(207, davDocument("multistatus", dav("response", where, ...results)));
 }
 
@@ -75,6 +76,8 @@ function instructionsOf(body: XmlElement, info: FileInfo): Instruction[] {
 function effectOf(kind: "set" | "remove", property: XmlElement, { mode, type }: FileInfo): Effect {
   const key = keyOf(property);
   const text = textOf(property).trim();
+  // rclone sends it along with a new time. The node computes its own.
+  if (key === CHECKSUMS_KEY) return { kind: "attribute", attributes: {} };
   // The second is ownCloud's, in seconds.
   if (kind === "set" && (key === `{${WIN32}}Win32LastModifiedTime` || key === "{DAV:}lastmodified")) {
     const modified = new Date(/^\d+$/.test(text) ? Number(text) * 1000 : text);

@@ -1,5 +1,7 @@
 /** PUT, RFC 4918 section 9.7. The file is replaced when the whole body has arrived. */
 import { bodyOf, HttpError } from "../../http/mod.ts";
+import { allowBut } from "../answers.ts";
+import { verified } from "../checksums.ts";
 import { admit, checkHttpConditions, checkIf, checkLocks, commitCondition } from "../preconditions.ts";
 import type { DavRequest } from "../request.ts";
 import { checkParent } from "../resource.ts";
@@ -8,7 +10,9 @@ import { renewFileLock } from "./lock.ts";
 export async function put(request: DavRequest): Promise<Response> {
   const { raw, files, resource } = request;
   const { path } = resource;
-  if (resource.info?.type === "directory") throw new HttpError(405, "EISDIR", `${path} is a folder`);
+  if (resource.info?.type === "directory") {
+    throw new HttpError(405, "EISDIR", `${path} is a folder`, allowBut("PUT", "MKCOL"));
+  }
   // RFC 9110 section 14.5: the part must not be taken for the whole file.
   if (raw.headers.has("Content-Range")) {
     throw new HttpError(400, "EINVAL", "PUT takes no Content-Range: send the whole file");
@@ -18,7 +22,7 @@ export async function put(request: DavRequest): Promise<Response> {
 
   using admitted = new DisposableStack();
   async function* body(): AsyncGenerator<Uint8Array> {
-    yield* wholeBody(raw);
+    yield* verified(wholeBody(raw), raw.headers.get("OC-Checksum"));
     // An upload takes long. Somebody may have locked or changed the file meanwhile.
     const now = { ...request, resource: { ...resource, info: await files.find(path) } };
     checkHttpConditions(now);

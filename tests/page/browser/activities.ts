@@ -73,6 +73,7 @@ async function dragging(me: Person): Promise<void> {
     await Deno.mkdir(`${folder}/album`);
     const paths = [`${folder}/album`, `${folder}/towns.csv`];
     for (const path of [`${paths[0]}/one.txt`, paths[1]]) await Deno.writeTextFile(path, "dropped");
+    await Deno.utime(`${paths[0]}/one.txt`, 1e9, 1e9);
     const browser = await me.page.context().newCDPSession(me.page);
     for (const type of ["dragEnter", "dragOver", "drop"] as const) {
       await browser.send("Input.dispatchDragEvent", {
@@ -87,6 +88,10 @@ async function dragging(me: Person): Promise<void> {
     await me.press("Cancel");
     await me.page.locator("progress").waitFor({ state: "detached" });
     assert.equal(await me.lab.read("/data/inbox/album/one.txt"), "dropped");
+    const stat = await me.page.evaluate(async () =>
+      await (await fetch("api/v1/stat?path=/data/inbox/album/one.txt")).json()
+    );
+    assert.equal(Date.parse(stat.modified), 1e12);
   } finally {
     await Deno.remove(folder, { recursive: true });
   }

@@ -1,4 +1,4 @@
-import { encodePath } from "./paths.ts";
+import { BASE, encodePath } from "./paths.ts";
 import { forget, keep, recall } from "./seen.ts";
 
 export interface FileInfo {
@@ -36,7 +36,7 @@ export const connection = new EventTarget();
 export const TEXT_BYTES_MAX = 1024 * 1024;
 
 export function apiUrl(route: string, query?: Record<string, string>): string {
-  return `/api/v1/${route}${query ? `?${new URLSearchParams(query)}` : ""}`;
+  return `${BASE}/api/v1/${route}${query ? `?${new URLSearchParams(query)}` : ""}`;
 }
 export const fileUrl = (path: string): string => apiUrl(`files${encodePath(path)}`);
 export const runUrl = (pipeline: string, path: string): string =>

@@ -1,3 +1,6 @@
+/** The path below which a proxy shows the node, or "". */
+export const BASE = new URL("../..", import.meta.url).pathname.slice(0, -1);
+
 export const nameOf = (path: string): string => path.slice(path.lastIndexOf("/") + 1);
 export const parentOf = (path: string): string => path.slice(0, path.lastIndexOf("/")) || "/";
 export const join = (folder: string, name: string): string => `${folder === "/" ? "" : folder}/${name}`;

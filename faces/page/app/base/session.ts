@@ -1,4 +1,5 @@
 import { apiUrl, get, hasStatus, request } from "./api.ts";
+import { BASE } from "./paths.ts";
 import { forgetAll, startKeeping } from "./seen.ts";
 
 export interface Session {
@@ -8,8 +9,8 @@ export interface Session {
 }
 
 /** Only the node can remove its cookie. A sign-out while offline is noted here and finished later. */
-const SIGNING_OUT = "lux9-signing-out";
-const tabs = new BroadcastChannel("lux9-session");
+const SIGNING_OUT = `lux9-signing-out${BASE}`;
+const tabs = new BroadcastChannel(`lux9-session${BASE}`);
 tabs.onmessage = () => location.reload();
 
 /** Undefined where nobody is signed in. */
@@ -36,5 +37,5 @@ export async function signOut(): Promise<void> {
   localStorage.setItem(SIGNING_OUT, "yes");
   await forgetAll();
   tabs.postMessage("signed out");
-  location.replace("/");
+  location.replace("./");
 }

@@ -12,7 +12,7 @@ export function parseInert(html: string): Document {
 
 export function registerServiceWorker(): void {
   // Private windows refuse it; the page then works online only.
-  navigator.serviceWorker?.register(policy.createScriptURL("/app/service_worker.ts"), { scope: "/" }).catch(
+  navigator.serviceWorker?.register(policy.createScriptURL("app/service_worker.ts"), { scope: "./" }).catch(
     () => {},
   );
 }

@@ -53,6 +53,7 @@ export async function listing(
     for (let i = 0; i === 0 || i < pages && all.next; i++) {
       const page = await get<Page>("list", {
         path,
+        sort: "name",
         limit: String(PAGE_ENTRIES),
         ...all.next && { cursor: all.next },
       }, signal);

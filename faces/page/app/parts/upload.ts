@@ -97,7 +97,10 @@ function put(
 ): Promise<void> {
   return new Promise((resolve, reject) => {
     const xhr = new XMLHttpRequest();
-    xhr.open("PUT", fileUrl(path));
+    xhr.open(
+      "PUT",
+      `${fileUrl(path)}?${new URLSearchParams({ modified: new Date(file.lastModified).toISOString() })}`,
+    );
     xhr.responseType = "json";
     xhr.setRequestHeader(etag ? "If-Match" : "If-None-Match", etag ?? "*");
     xhr.upload.onprogress = ({ loaded }) => onSent(loaded);

@@ -20,7 +20,7 @@ export function signInForm(trouble?: unknown): HTMLElement {
     h(
       "form",
       { class: "card padded stack", onsubmit },
-      h("img", { src: "/app/icon.svg", alt: "", width: 48, height: 48 }),
+      h("img", { src: "app/icon.svg", alt: "", width: 48, height: 48 }),
       h("h1", {}, "Sign in to Lux9"),
       h(
         "p",
