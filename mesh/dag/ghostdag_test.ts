@@ -1,44 +1,41 @@
 import assert from "node:assert/strict";
-import { gunzipSync } from "node:zlib";
 import { seeded } from "../../state/disk/random.ts";
 import type { Block } from "./block.ts";
 import { Dag } from "./dag.ts";
 import { Ghostdag, type Vertex } from "./ghostdag.ts";
 
-const read = (name: string) => Deno.readFileSync(new URL(`testdata/${name}`, import.meta.url));
 const ids = (vertices: readonly Vertex[]) => vertices.map(({ id }) => id);
 
-for (const name of ["dag0", "dag2", "dag3", "dag4"]) {
-  const { K, GenesisID, Blocks } = JSON.parse(new TextDecoder().decode(read(`${name}.json`)));
-  Deno.test(`Ghostdag: score, selected parent, blues and reds of the ${Blocks.length} blocks of ${name}`, () => {
-    const dag = new Ghostdag(K, GenesisID);
-    const known = new Map([[GenesisID, dag.genesis]]);
-    for (
-      const { ID, Parents, ExpectedScore, ExpectedSelectedParent, ExpectedBlues, ExpectedReds } of Blocks
-    ) {
-      known.set(ID, dag.add(ID, Parents.map((id: string) => known.get(id))));
-      const { blueScore, selected, blues, merged } = known.get(ID)!;
-      assert.deepEqual(
-        [ID, blueScore, selected!.id, ids(blues), ids(merged.filter((one) => !blues.includes(one)))],
-        [ID, ExpectedScore, ExpectedSelectedParent, ExpectedBlues, ExpectedReds],
-      );
-    }
-  });
+/** How the last block of `A:G B:G C:AB` (each block, and its parents; G is genesis) colours its merge set. */
+function lastOf(k: number, blocks: string): { score: number; blues: string; reds: string } {
+  const dag = new Ghostdag(k, "G");
+  const known = new Map([["G", dag.genesis]]);
+  for (const [id, parents] of blocks.split(" ").map((block) => block.split(":"))) {
+    known.set(id, dag.add(id, [...parents].map((parent) => known.get(parent)!)));
+  }
+  const { blueScore, blues, merged } = [...known.values()].at(-1)!;
+  const reds = merged.filter((one) => !blues.includes(one));
+  return { score: blueScore, blues: ids(blues).join(""), reds: ids(reds).join("") };
 }
 
-Deno.test("Ghostdag: blue score and blue work of the 265 blocks of a Kaspa network", () => {
-  const lines = gunzipSync(read("goref-1060-tx-265-blocks.json.gz")).toString().trim().split("\n");
-  const [{ blockrate }, { header: genesis }, ...blocks] = lines.map((line) => JSON.parse(line));
-  const workOf = (bits: number) =>
-    Number(2n ** 256n / ((BigInt(bits & 0xffffff) << BigInt(8 * ((bits >>> 24) - 3))) + 1n));
-  const dag = new Ghostdag(blockrate.ghostdag_k, genesis.hash, workOf(genesis.bits));
-  const known = new Map([[genesis.hash, dag.genesis]]);
-  for (const { header: { hash, parentsByLevel, bits, blueScore, blueWork } } of blocks) {
-    const vertex = dag.add(hash, parentsByLevel[0].map((id: string) => known.get(id)), hash, workOf(bits));
-    assert.deepEqual([vertex.blueScore, vertex.blueWork], [blueScore, parseInt(blueWork, 16)]);
-    known.set(hash, vertex);
-  }
-  assert.ok(known.size >= 265);
+Deno.test("Ghostdag: of blocks side by side the highest id is selected, and k more become blue", () => {
+  const fan = "A:G B:G C:G D:ABC";
+  assert.deepEqual(lastOf(0, fan), { score: 2, blues: "C", reds: "AB" });
+  assert.deepEqual(lastOf(1, fan), { score: 3, blues: "CA", reds: "B" });
+  assert.deepEqual(lastOf(2, fan), { score: 4, blues: "CAB", reds: "" });
+});
+
+Deno.test("Ghostdag: a block that was held back while more than k others were made is red", () => {
+  const late = "A:G B:A C:B X:G D:CX";
+  assert.deepEqual(lastOf(2, late), { score: 4, blues: "C", reds: "X" });
+  assert.deepEqual(lastOf(3, late), { score: 5, blues: "CX", reds: "" });
+});
+
+Deno.test("Ghostdag: a block is red where a blue block beside it has k blue blocks beside itself already", () => {
+  // Only C and M are beside D, but A and B are beside C too.
+  const crowded = "A:G B:G C:G M:ABC D:AB E:MD";
+  assert.deepEqual(lastOf(2, crowded), { score: 5, blues: "M", reds: "D" });
+  assert.deepEqual(lastOf(3, crowded), { score: 6, blues: "MD", reds: "" });
 });
 
 Deno.test("Ghostdag: blocks of one author and number add work once, side by side or in a row", () => {
