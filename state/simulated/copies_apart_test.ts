@@ -1,13 +1,10 @@
 import assert from "node:assert/strict";
 import { scheduleOf, simulate, simulateMany } from "./schedule.ts";
 import type { Neglect } from "./power_loss_copy.ts";
-import { amount } from "../../tests/amount.ts";
+import { seeds } from "../../tests/seeds.ts";
 
-const first = Number(Deno.env.get("LUX9_SEED") || 1);
-const count = Number(Deno.env.get("LUX9_SCHEDULES") || amount(5, 20));
-
-Deno.test(`copies that work, die and meet show one tree, and lose nothing: ${count} schedules from seed ${first}`, async () => {
-  await simulateMany(first, count);
+Deno.test("copies that work, die and meet show one tree, and lose nothing", async () => {
+  for (const seed of seeds(5, 20)) await simulateMany(seed, 1);
 });
 
 /** Schedules that failed once, made short. */

@@ -4,7 +4,7 @@
  *     deno task simulate-copies --first 1 --count 100000
  *     deno task simulate-copies --first 4711 --count 1
  *
- * It says how far it is, so that it can go on from there, and with `--all` it goes on after a schedule that fails. With `--on-demand` it passes over those in which all copies have all contents.
+ * `--seconds N` ends it after that time. It says how far it is, so that it can go on from there, and with `--all` it goes on after a schedule that fails. With `--on-demand` it passes over those in which all copies have all contents.
  */
 import { parseArgs } from "node:util";
 import { rememberValidSignatures } from "../../signing/mod.ts";
@@ -16,12 +16,15 @@ const { values } = parseArgs({
   options: {
     first: { type: "string", default: "1" },
     count: { type: "string", default: "100000" },
+    seconds: { type: "string", default: "Infinity" },
     "on-demand": { type: "boolean", default: false },
     all: { type: "boolean", default: false },
   },
 });
 const [first, count] = [Number(values.first), Number(values.count)];
 if (!(first >= 0 && count > 0)) throw new Error("--first and --count are numbers of schedules");
+const budgetMs = Number(values.seconds) * 1000;
+if (!(budgetMs > 0)) throw new Error(`--seconds is a number above 0, not ${values.seconds}`);
 const seeds = Array.from({ length: count }, (_, i) => first + i)
   .filter((seed) => !values["on-demand"] || scheduleOf(seed).onDemand?.length);
 rememberValidSignatures();
@@ -41,7 +44,8 @@ for (const [i, seed] of seeds.entries()) {
     if (!values.all) Deno.exit(1);
   }
   const now = performance.now();
-  if (now < told + PROGRESS_MS && i < seeds.length - 1) continue;
+  const isLast = i === seeds.length - 1 || now - start >= budgetMs;
+  if (now < told + PROGRESS_MS && !isLast) continue;
   told = now;
   const done = i + 1;
   const ms = ((now - start) / done).toFixed(1);
@@ -51,5 +55,6 @@ for (const [i, seed] of seeds.entries()) {
     }; ` +
       `next is --first ${seed + 1}`,
   );
+  if (isLast) break;
 }
 Deno.exit(failed > 0 ? 1 : 0);

@@ -10,7 +10,7 @@ import { Chunked } from "./_chunked.ts";
 import { type Hello, type Message, packMessage, PROTOCOL, type Stranger, unpackMessage } from "./messages.ts";
 import { MESSAGE_BYTES_MAX, type Piece, Session } from "./mod.ts";
 import { digestOf, sign, speakerOf } from "./statement.ts";
-import { amount } from "../../tests/amount.ts";
+import { seeds } from "../../tests/seeds.ts";
 
 const kinds = (sessions: readonly Session[]) => sessions.map(({ ending }) => ending?.kind);
 const DONE = ["done", "done"];
@@ -507,9 +507,7 @@ Deno.test("a list that is none, and a chunk that two contents share, leave conte
 });
 
 Deno.test("whatever becomes of the bits of messages, nothing wrong is taken", async () => {
-  const first = Number(Deno.env.get("LUX9_SEED") || 1);
-  const count = Number(Deno.env.get("LUX9_SCHEDULES") || amount(40, 150));
-  for (let seed = first; seed < first + count; seed++) {
+  for (const seed of seeds(40, 150)) {
     const random = randomFrom(seed);
     const a = Copy.first(1);
     a.tree.write("f", "one two three four five");

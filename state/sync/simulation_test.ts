@@ -1,12 +1,9 @@
 import { deepStrictEqual as assertEquals } from "node:assert/strict";
 import { shrunk, simulateMany } from "./_simulation.ts";
-import { amount } from "../../tests/amount.ts";
+import { seeds } from "../../tests/seeds.ts";
 
-const first = Number(Deno.env.get("LUX9_SEED") || 1);
-const count = Number(Deno.env.get("LUX9_SCHEDULES") || amount(30, 100));
-
-Deno.test(`copies that meet over a bad connection show one tree: ${count} schedules from seed ${first}`, async () => {
-  await simulateMany(first, count);
+Deno.test("copies that meet over a bad connection show one tree", async () => {
+  for (const seed of seeds(30, 100)) await simulateMany(seed, 1);
 });
 
 Deno.test("of the steps that fail together, few are left", async () => {

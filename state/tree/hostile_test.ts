@@ -23,7 +23,7 @@ import {
 import { Copy, linesOf } from "./_fixture.ts";
 import { indexTree } from "./index_tree.ts";
 import { randomFrom } from "./simulation.ts";
-import { amount } from "../../tests/amount.ts";
+import { seeds } from "../../tests/seeds.ts";
 
 const time = { sec: 1_700_000_000, nsec: 0 };
 const liar = authorOf(new Uint8Array(8).fill(99));
@@ -219,9 +219,7 @@ Deno.test("a file that is called as a conflict file will be is shown next to it"
 });
 
 Deno.test("whatever edges, contents and marks a liar invents, honest copies agree", () => {
-  const first = Number(Deno.env.get("LUX9_SEED") || 1);
-  const count = Number(Deno.env.get("LUX9_SCHEDULES") || amount(40, 150));
-  for (let seed = first; seed < first + count; seed++) {
+  for (const seed of seeds(40, 150)) {
     const random = randomFrom(seed);
     deceive((liar, honest) => {
       const known = ["d", "e", "f", "d/g"].map((path) => honest.at(path).node);

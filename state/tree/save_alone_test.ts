@@ -1,12 +1,11 @@
 import { deepStrictEqual as assertEquals } from "node:assert/strict";
-import { amount } from "../../tests/amount.ts";
+import { seeds } from "../../tests/seeds.ts";
 import { Copy, linesOf } from "./_fixture.ts";
 import { randomFrom } from "./simulation.ts";
 
 /** Few names, so that most of what happens looks like a part of a save. */
 const PATHS = ["f", "f~", "g", "d/f", "d/f~", "e/f"];
 const STEPS = 14;
-const count = Number(Deno.env.get("LUX9_SCHEDULES") || amount(100, 400));
 
 /** Does the same to a copy and to a plain map of names, and compares them after each step. */
 function run(seed: number): void {
@@ -46,6 +45,6 @@ function run(seed: number): void {
   assertEquals(linesOf(copy.shown()), copy.tree(), `Seed ${seed}: ${done.join("; ")}`);
 }
 
-Deno.test(`on one copy names are as rename(2) says, whatever is taken for a save: ${count} schedules`, () => {
-  for (let seed = 1; seed <= count; seed++) run(seed);
+Deno.test("on one copy names are as rename(2) says, whatever is taken for a save", () => {
+  for (const seed of seeds(100, 400)) run(seed);
 });

@@ -1,9 +1,6 @@
 import { simulateMany } from "./simulation.ts";
-import { amount } from "../../tests/amount.ts";
+import { seeds } from "../../tests/seeds.ts";
 
-const first = Number(Deno.env.get("LUX9_SEED") || 1);
-const count = Number(Deno.env.get("LUX9_SCHEDULES") || amount(60, 200));
-
-Deno.test(`copies that work apart and meet show one tree: ${count} schedules from seed ${first}`, () => {
-  simulateMany(first, count);
+Deno.test("copies that work apart and meet show one tree", () => {
+  for (const seed of seeds(60, 200)) simulateMany(seed, 1);
 });

@@ -1,16 +1,13 @@
 import assert from "node:assert/strict";
-import { amount } from "../amount.ts";
+import { seeds } from "../seeds.ts";
 import { Random } from "../fuzz/random.ts";
 import { flush, leave, remove } from "./deeds.ts";
 import { end, scheduleOf, simulate, simulateMany } from "./schedule.ts";
 import type { SimulatedNode } from "./simulated_node.ts";
 import { type Joining, type Neglect, World } from "./world.ts";
 
-const first = Number(Deno.env.get("LUX9_SEED") || 1);
-const count = Number(Deno.env.get("LUX9_SCHEDULES") || amount(4, 40));
-
-Deno.test(`members and their copies become one, whatever some say: ${count} schedules from seed ${first}`, async () => {
-  await simulateMany(first, count);
+Deno.test("members and their copies become one, whatever some say", async () => {
+  for (const seed of seeds(4, 40)) await simulateMany(seed, 1);
 });
 
 Deno.test("schedules that failed once: a crash after leaving, a join at a removed admin, a new role in mid-exchange, nobody left to ask, the same text twice", async () => {

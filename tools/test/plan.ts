@@ -1,6 +1,8 @@
-import { relative, resolve } from "node:path";
-import { sourceFiles } from "../source_files.ts";
-import { CI_ONLY } from "./ci_only.ts";
+/** Turns the repository's files into the jobs of a tier. Pure. */
+import type { History } from "./history.ts";
+import { chooseHeavy, lot } from "./rotation.ts";
+import { ALWAYS, cpuSecOf, isHeavy, needsPrograms } from "./suites.ts";
+import { SHORT_CPU_SEC, type Tier } from "./tiers.ts";
 
 /** One process of the suite. */
 export interface Job {
@@ -11,67 +13,138 @@ export interface Job {
   readonly files: readonly string[];
   /** Only tests whose name has a certain text run, so a file may have none. */
   readonly filtered?: boolean;
+  /** The processor time that it is expected to take. */
+  readonly cpuSec: number;
+  /** It never gives way to the tier's time budget. */
+  readonly isRequired: boolean;
+  /** It may call programs that `.ci/run` installs. */
+  readonly needsPrograms: boolean;
 }
 
 export interface PlanOptions {
-  /** Files and folders to test, relative to the working directory; all where empty. */
+  readonly tier: Tier;
+  /** Files and folders to test, relative to the repository; where there are none, the tier chooses. */
   readonly paths: readonly string[];
-  readonly checks: boolean;
   readonly filter?: string;
+  readonly history: History;
 }
 
-/** What to run, the slow first: a guest's boot then overlaps with everything else. */
-const SLOW_FIRST = ["tests/interop/", "tests/mesh/", "tests/scenarios/", "tests/sim/", "tests/"];
+export interface Plan {
+  /** In the order in which they start. */
+  readonly jobs: readonly Job[];
+  readonly leftOut: readonly string[];
+}
 
-/** Unit tests that take long come first, so that none of them is left alone at the end. */
-const UNITS_SLOW_FIRST = ["state/", "servers/", "translators/engine/"];
-
-/** Files of one process: each costs some 0.3 s to start, and what is in one process has one core. */
+/** Unit tests share a process, as each costs some 0.3 s to start. What is in one process has one core. */
 const UNIT_FILES_MAX = 12;
+const UNIT_CPU_SEC_MAX = 10;
 
-const CHECKS: readonly (readonly [string, ...string[]])[] = [
-  ["fmt", "fmt", "--check"],
-  ["lint", "lint"],
-  ["types", "check", "."],
-  ["page", "task", "static-page"],
-  ["imports", "run", "-A", "tools/imports.ts"],
-];
-
-/** -A as in the launcher: what uses FFI can do anything. Types are checked by `deno task ok`, once for all. */
+/** -A as in the launcher: what uses FFI can do anything. Types are checked once for all. */
 const TEST_ARGS = ["test", "-A", "--no-check", "--cached-only", "--no-prompt"];
 
-export async function plan(root: string, { paths, checks, filter }: PlanOptions): Promise<Job[]> {
-  const wanted = paths.map((path) => relative(root, resolve(path)));
-  const files = (await sourceFiles(root)).filter((file) =>
-    file.endsWith("_test.ts") && isWanted(file, wanted) &&
-    (checks || wanted.length > 0 || !CI_ONLY.some((place) => file.startsWith(place)))
+/** The short tier starts its simulation of copies at one of so many seeds. */
+const COPIES_SEEDS = 19_000;
+const COPIES_SEC = 30;
+
+export function plan(sources: readonly string[], { tier, paths, filter, history }: PlanOptions): Plan {
+  const tests = sources.filter((file) => file.endsWith("_test.ts") && isWanted(file, paths));
+  const checks = tier.checks ? checksOf(sources, tier, history) : [];
+  if (tier.heavy === "all" || paths.length > 0) {
+    return { jobs: [...checks, ...longestFirst(jobsOf(tests, true, filter))], leftOut: [] };
+  }
+  const always = tier.heavy === "some" ? jobsOfAlways(tests, filter) : [];
+  const whole = new Set(always.filter(({ name, files }) => name === files[0]).map(({ name }) => name));
+  const others = tests.filter((file) => !whole.has(file));
+  const light = jobsOf(others.filter((file) => !isHeavy(file)), false, filter);
+  const jobs = [...longestFirst(always), ...checks, ...longestFirst(light)];
+  const heavy = others.filter(isHeavy);
+  const spareSec = SHORT_CPU_SEC - jobs.reduce((sum, { cpuSec }) => sum + cpuSec, 0);
+  const chosen = tier.heavy === "some" ? chooseHeavy(heavy, history, spareSec) : [];
+  return {
+    jobs: [...jobs, ...chosen.map((file) => jobOf([file], false, filter))],
+    leftOut: heavy.filter((file) => !chosen.includes(file)),
+  };
+}
+
+function checksOf(sources: readonly string[], tier: Tier, { commit }: History): Job[] {
+  const check = (name: string, cpuSec: number, ...args: string[]): Job => (
+    { name, args, files: [], cpuSec, isRequired: true, needsPrograms: false }
   );
-  const testArgs = filter === undefined ? TEST_ARGS : [...TEST_ARGS, "--filter", filter];
-  const filtered = filter !== undefined;
-  const jobs: Job[] = [];
-  if (checks) {
-    for (const [name, ...args] of CHECKS) jobs.push({ name, args, files: [] });
+  const copies = (cpuSec: number, options: string) =>
+    check(`simulate-copies ${options}`, cpuSec, "task", "simulate-copies", ...options.split(" "));
+  return [
+    ...tier.heavy === "all"
+      ? [
+        check("types", 90, "check", "."),
+        copies(300, "--first 1 --count 1000"),
+        copies(300, "--first 1001 --count 1000"),
+      ]
+      : [
+        check("types of the source", 45, "check", ...sources.filter(isProduct)),
+        copies(COPIES_SEC, `--first ${1 + lot(commit, "copies") % COPIES_SEEDS} --seconds ${COPIES_SEC}`),
+      ],
+    check("fmt", 8, "fmt", "--check"),
+    check("lint", 5, "lint"),
+    check("page", 8, "task", "static-page"),
+    check("imports", 3, "run", "-A", "tools/imports.ts"),
+  ];
+}
+
+/** Not a test, a benchmark or their helper, nor the page, which has the types of a browser. */
+function isProduct(file: string): boolean {
+  return !/^(tests|bench|faces\/page\/app)\/|\/(_[^/]*|simulated\/.*)$|(_test|_bench|fixture)\.ts$/.test(
+    file,
+  );
+}
+
+function jobsOfAlways(tests: readonly string[], filter: string | undefined): Job[] {
+  return ALWAYS.flatMap(({ place, only, cpuSec }) =>
+    tests.filter((file) => file.startsWith(place)).map((file) => {
+      if (only === undefined) return jobOf([file], true, filter);
+      // Not `filtered`: it is a failure if a renamed test leaves the job empty.
+      return { ...jobOf([file], true, only), name: `${file} (${only})`, filtered: false, cpuSec };
+    })
+  );
+}
+
+function jobsOf(files: readonly string[], isRequired: boolean, filter: string | undefined): Job[] {
+  const runsAlone = (file: string) => file.startsWith("tests/") || isHeavy(file);
+  const groups = files.filter(runsAlone).map((file) => [file]);
+  const units = files.filter((file) => !runsAlone(file));
+  for (const alike of Map.groupBy(units, needsPrograms).values()) {
+    let group: string[] = [];
+    for (const file of alike) {
+      const isFull = group.length === UNIT_FILES_MAX || cpuSecOfAll([...group, file]) > UNIT_CPU_SEC_MAX;
+      if (group.length === 0 || isFull) groups.push(group = []);
+      group.push(file);
+    }
   }
-  const apart = files.filter((file) => file.startsWith("tests/"));
-  for (const file of apart.sort((a, b) => slowness(a) - slowness(b))) {
-    jobs.push({ name: file, args: [...testArgs, file], files: [file], filtered });
-  }
-  const beside = files.filter((file) => !file.startsWith("tests/"));
-  const isSlow = (file: string) => UNITS_SLOW_FIRST.some((place) => file.startsWith(place));
-  beside.sort((a, b) => Number(isSlow(b)) - Number(isSlow(a)));
-  for (let at = 0; at < beside.length; at += UNIT_FILES_MAX) {
-    const some = beside.slice(at, at + UNIT_FILES_MAX);
-    const [first, last] = [some[0], some[some.length - 1]].map((file) => file.replace(/_test\.ts$/, ""));
-    jobs.push({ name: `unit tests ${first} … ${last}`, args: [...testArgs, ...some], files: some, filtered });
-  }
-  return jobs;
+  return groups.map((group) => jobOf(group, isRequired, filter));
+}
+
+function jobOf(files: readonly string[], isRequired: boolean, filter: string | undefined): Job {
+  const [first, last] = [files[0], files[files.length - 1]].map((file) => file.replace(/_test\.ts$/, ""));
+  return {
+    name: files.length === 1 ? files[0] : `unit tests ${first} … ${last}`,
+    args: [...TEST_ARGS, ...filter === undefined ? [] : ["--filter", filter], ...files],
+    files,
+    filtered: filter !== undefined,
+    cpuSec: cpuSecOfAll(files),
+    isRequired,
+    needsPrograms: files.some(needsPrograms),
+  };
+}
+
+function cpuSecOfAll(files: readonly string[]): number {
+  return files.reduce((sum, file) => sum + cpuSecOf(file), 0);
+}
+
+/** So that no long job is left to run alone at the end. */
+function longestFirst(jobs: readonly Job[]): Job[] {
+  return jobs.toSorted((a, b) => b.cpuSec - a.cpuSec);
 }
 
 function isWanted(file: string, wanted: readonly string[]): boolean {
   return wanted.length === 0 ||
     wanted.some((path) => path === "" || file === path || file.startsWith(path + "/"));
-}
-
-function slowness(file: string): number {
-  return SLOW_FIRST.findIndex((prefix) => file.startsWith(prefix));
 }

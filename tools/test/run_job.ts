@@ -1,5 +1,5 @@
 import { join } from "node:path";
-import { slowness } from "../../tests/slowness.ts";
+import { setTimeout as sleep } from "node:timers/promises";
 import { type Case, casesOf } from "./junit.ts";
 import type { Job } from "./plan.ts";
 import { StuckWatch } from "./stuck_watch.ts";
@@ -16,6 +16,15 @@ export interface Outcome {
   readonly elapsedMs?: number;
   /** Processor time of the job and of all that it waited for: the same on a busy machine, about. */
   readonly cpuMs?: number;
+  readonly wasStopped?: boolean;
+}
+
+/** Why a job is stopped before its end. */
+export interface Stop {
+  /** Follows the word "it". */
+  readonly reason: string;
+  /** Otherwise the job counts as skipped. */
+  readonly isFailure: boolean;
 }
 
 export interface JobOptions {
@@ -24,15 +33,22 @@ export interface JobOptions {
   readonly mark: { readonly name: string; readonly value: string };
   /** Where the job's temporary files go. */
   readonly temporary: string;
-  /** Whether random tests try as much as in CI. */
+  /** Whether random tests try much: see tests/amount.ts. */
   readonly many: boolean;
+  /** Stops the job. Its reason is a `Stop`. */
+  readonly signal: AbortSignal;
 }
 
 /** How often a running job is looked at. */
 const LOOK_MS = 10_000;
+/** How long a stopped job has for cleaning up. */
+const GRACE_MS = 5000;
 
-/** Runs a job to its end. One that is stuck is ended with all that it started. */
-export async function runJob(job: Job, { root, mark, temporary, many }: JobOptions): Promise<Outcome> {
+/** Runs a job to its end. One that is stuck or stopped is ended with all that it started. */
+export async function runJob(
+  job: Job,
+  { root, mark, temporary, many, signal }: JobOptions,
+): Promise<Outcome> {
   const started = Date.now();
   const junit = join(temporary, `${mark.value}.xml`);
   const args = job.files.length > 0
@@ -66,34 +82,50 @@ export async function runJob(job: Job, { root, mark, temporary, many }: JobOptio
   }).spawn();
   const output: string[] = [];
   const watch = new StuckWatch();
-  let stuck: string | undefined;
-  // A process that cannot be killed, or has lost the mark, would keep the output open.
-  const givenUp = Promise.withResolvers<[{ code: number }]>();
+  const stopped = Promise.withResolvers<Stop>();
+  signal.addEventListener("abort", () => stopped.resolve(signal.reason));
   const timer = setInterval(async () => {
-    if (stuck !== undefined) return givenUp.resolve([{ code: 1 }]);
+    const cpuMs = await cpuMsOf(await processesWith(mark.name, mark.value));
+    const reason = watch.look({ ms: Date.now() - started, cpuMs, output: output.join("") });
+    if (reason !== undefined) stopped.resolve({ reason, isFailure: true });
+  }, LOOK_MS);
+  const ended = Promise.all([child.status, gather(child.stdout, output), gather(child.stderr, output)]);
+  const end = await Promise.race([ended.then(([status]) => status), stopped.promise]);
+  clearInterval(timer);
+  if ("reason" in end) {
+    const failures = output.join("").match(/^.+(?= \.\.\. FAILED \()/gm)?.map((name) => name.trim()) ?? [];
     const processes = await processesWith(mark.name, mark.value);
     const cpuMs = await cpuMsOf(processes);
-    stuck ??= watch.look({ ms: Date.now() - started, cpuMs, said: output.length, slowness: slowness() });
-    if (stuck === undefined) return;
-    for (const { pid, command } of processes) {
-      output.push(`\nstill running: ${command.slice(-160)}`);
-      kill(pid);
-    }
-  }, LOOK_MS);
-  const [{ code }] = await Promise.race([
-    Promise.all([child.status, gather(child.stdout, output), gather(child.stderr, output)]),
-    givenUp.promise,
-  ]);
-  clearInterval(timer);
+    for (const { command } of processes) output.push(`\nstill running: ${command.slice(-160)}`);
+    await endProcesses(mark);
+    return {
+      name: job.name,
+      passed: 0,
+      skips: end.isFailure ? [] : [`${job.name}: it ${end.reason}`],
+      failures: end.isFailure ? [...failures, `was ended, as it ${end.reason}`] : failures,
+      output: output.join(""),
+      elapsedMs: Date.now() - started,
+      cpuMs,
+      wasStopped: true,
+    };
+  }
 
+  const { code } = end;
   const text = output.join("");
   const xml = await Deno.readTextFile(junit).catch(() => "");
   const outcome = job.files.length > 0 ? judge(casesOf(xml), job.files, text, job.filtered) : noTests(code);
   const failures = [...outcome.failures];
-  if (stuck !== undefined) failures.push(`was ended, as it ${stuck}`);
-  else if (code !== 0 && failures.length === 0) failures.push(`ended with code ${code}, outside of a test`);
+  if (code !== 0 && failures.length === 0) failures.push(`ended with code ${code}, outside of a test`);
   const cpuMs = childrenMs(await Deno.readTextFile(times).catch(() => ""));
   return { ...outcome, failures, name: job.name, output: text, elapsedMs: Date.now() - started, cpuMs };
+}
+
+/** SIGTERM comes first: the guards of tests/interop/guard.ts outlive it, and remove their tests' mounts and namespaces. */
+async function endProcesses({ name, value }: JobOptions["mark"]): Promise<void> {
+  for (const { pid } of await processesWith(name, value)) kill(pid, "SIGTERM");
+  const until = Date.now() + GRACE_MS;
+  while (Date.now() < until && (await processesWith(name, value)).length > 0) await sleep(100);
+  for (const { pid } of await processesWith(name, value)) kill(pid, "SIGKILL");
 }
 
 /** From what the shell's `times` prints: its own time, then that of its children, as `1m2.34s 0m5.67s`. */
@@ -184,9 +216,9 @@ async function gather(stream: ReadableStream<Uint8Array>, output: string[]): Pro
   for await (const text of stream.pipeThrough(new TextDecoderStream())) output.push(text);
 }
 
-function kill(pid: number): void {
+function kill(pid: number, signal: Deno.Signal): void {
   try {
-    Deno.kill(pid, "SIGKILL");
+    Deno.kill(pid, signal);
   } catch {
     // It has ended meanwhile.
   }

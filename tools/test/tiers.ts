@@ -1,0 +1,48 @@
+/** How much is run, and how long that may take. */
+export interface Tier {
+  /** Whether formatting, lint, types and imports are checked, and copies are simulated. */
+  readonly checks: boolean;
+  /** Which heavy suites run: see suites.ts. */
+  readonly heavy: "none" | "some" | "all";
+  /** A job that is not required starts only if it should have ended by this time. */
+  readonly budgetMs: number;
+  /** All jobs that still run are named and stopped. */
+  readonly deadlineMs: number;
+  /** The hard limit of one job, whatever it prints and however busy the machine is. */
+  readonly jobMsMax: number;
+}
+
+const MINUTE = 60_000;
+
+/** `./lux9 test`, which people wait for. Its jobs are short, so that only one that hangs outlasts the budget. */
+export const QUICK: Tier = {
+  checks: false,
+  heavy: "none",
+  budgetMs: 3.75 * MINUTE,
+  deadlineMs: 10 * MINUTE,
+  jobMsMax: 5 * MINUTE,
+};
+
+/** `./lux9 test --checks`, which `.ci/run` calls. Of 25 minutes it leaves some for the first start and for stopping. */
+export const SHORT: Tier = {
+  checks: true,
+  heavy: "some",
+  budgetMs: 22 * MINUTE,
+  deadlineMs: 23.5 * MINUTE,
+  jobMsMax: 10 * MINUTE,
+};
+
+/** The processor time that the short tier plans for, in the seconds of suites.ts. */
+export const SHORT_CPU_SEC = 1200;
+
+/** `./lux9 test --all`. */
+export const ALL: Tier = {
+  checks: true,
+  heavy: "all",
+  budgetMs: Infinity,
+  deadlineMs: 180 * MINUTE,
+  jobMsMax: 30 * MINUTE,
+};
+
+/** `./lux9 test PATH…`. */
+export const NAMED: Tier = { ...ALL, checks: false };
