@@ -68,7 +68,7 @@ export async function transfer(source: Place, target: Place, options: TransferOp
 export async function transferAway(source: Place, target: Place): Promise<void> {
   await shown(async (common) => {
     if (await moveTree(source, target, common)) return;
-    throw new Exit("failed", `${visible(source.path)} is kept, as it was not copied completely`);
+    throw new Exit("failed", `${visible(source.path)} is kept, as it was not moved completely`);
   }, "Stopped: the source is removed only after the whole copy has arrived");
 }
 

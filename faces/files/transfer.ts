@@ -1,4 +1,5 @@
 import {
+  Errno,
   errnoOf,
   moveTree,
   NineError,
@@ -52,6 +53,9 @@ async function moveAcross(
   { overwrite }: TransferOptions,
 ): Promise<void> {
   const from = source.path;
+  if (await isReadOnly(tree, source)) {
+    throw new NineError("EROFS", `${from} cannot be removed, so it cannot be moved: copy it instead`);
+  }
   const side = remoteSide(tree);
   await using part = await Part.beside(tree, journal, to);
   let lost = "";
@@ -85,6 +89,17 @@ export async function copy(
     await replacing(tree, source, old, () => part.commit(to));
     return { info: await stat(tree, to, false), created: !old };
   });
+}
+
+/** 9P has no access(2), so this tries what changes nothing. Permissions were checked by the rename that gave EXDEV. */
+async function isReadOnly(tree: Tree, { path, type, etag }: FileInfo): Promise<boolean> {
+  // A control file or an output.
+  if (type === "file" && etag === undefined) return true;
+  await using file = await tree.walk(path);
+  const isRefused = (attempt: Promise<unknown>) =>
+    attempt.then(() => false, (thrown) => errnoOf(thrown) === Errno.EROFS);
+  // A snapshot refuses the first, whose name is taken, and a read-only disk the second.
+  return await isRefused(tree.mkdir(path)) || await isRefused(file.setxattr("user.lux9.absent", null));
 }
 
 /** Returns what is at the target. */

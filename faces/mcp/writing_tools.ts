@@ -48,11 +48,18 @@ export const WRITING_TOOLS: readonly Tool[] = [
 function replaceOnce({ path, bytes }: Found, old: string, replacement: string): Uint8Array {
   if (!bytes) throw new NineError("ENOENT", `${path} does not exist`);
   const text = textOf(bytes, old.startsWith("\ufeff"));
-  if (text === undefined) throw new NineError("EINVAL", `${path} is not text`);
+  if (text === undefined) {
+    throw new NineError(
+      "EINVAL",
+      `${path} has NUL or other bytes that text does not have: read and write it as base64`,
+    );
+  }
   // Models type composed letters, also where they have read decomposed ones.
   const [place, other] = [old, old.normalize("NFD"), old.normalize("NFC")].values()
     .map((form) => placesOf(text.text, form)).find((places) => places.length > 0) ?? [];
-  if (!place) throw new NineError("EINVAL", `${path} does not have that passage: read it again`);
+  if (!place) {
+    throw new NineError("EINVAL", `${path} does not have that passage: read it again, and mind the spaces`);
+  }
   if (other) throw new NineError("EINVAL", `${path} has that passage more than once: give a longer one`);
   return replaced(text, place, replacement);
 }

@@ -201,6 +201,14 @@ Deno.test("moves and uploads between mounts", async (t) => {
     assert.equal((await stored("/mem/trip/day")).length, 12);
   });
 
+  await t.step("a move from where nothing can be removed replaces nothing", async () => {
+    await tree.writeFile("/ctl", "snapshot create data s");
+    for (const from of ["/snap/data/s/trip", "/snap/data/s/trip/old", "/status.json"]) {
+      await expect(403, post("move", from, "/mem/trip"));
+    }
+    assert.deepEqual([await stored("/mem"), await stored("/mem/trip")], [["trip"], ["day"]]);
+  });
+
   await t.step("an upload whose folder is moved away leaves no part", async () => {
     const finish = await beginUpload("/data/trip/a", 1);
     const putting = await raw(rig, `PUT ${FILES}/data/trip/b`, { "content-length": 2 }, "x");
