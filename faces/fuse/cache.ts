@@ -1,6 +1,7 @@
 import {
   type Attr,
   type Call,
+  canWrite,
   type FileServer,
   type Invalidation,
   S,
@@ -17,7 +18,7 @@ const UNWATCHED_SEC = 1;
 /** The kernel forgets attributes after each read, and those of a directory after each change. So long they are kept here, ms. */
 const RECENT_MS = 10;
 /** A node gives stored files a qid.path from here on, and computed ones a lower one, with times in whole seconds. */
-const STORED_PATH_MIN = 2 ** 52;
+export const STORED_PATH_MIN = 2 ** 52;
 /** Invalidations under way: each takes a thread. */
 const INVALIDATING_MAX = 4;
 
@@ -89,9 +90,23 @@ export class KernelCache {
     const secondsIn = (dir: Inode | undefined) => dir && this.watchedSec(dir) || UNWATCHED_SEC;
     const name = secondsIn(inode.dentries.at(-1)?.dir);
     // A change may be reported by another name of the file, which was never looked up here.
-    const attr = inode.isDirectory ? secondsIn(inode) : inode.attr.nlink > 1 ? UNWATCHED_SEC : name;
+    const attr = inode.isDirectory
+      ? this.#directorySec(inode, name)
+      : inode.attr.nlink > 1
+      ? UNWATCHED_SEC
+      : name;
     inode.cachedUntilMs = Math.max(inode.cachedUntilMs, performance.now() + Math.max(name, attr) * 1000);
     return { name, attr };
+  }
+
+  /**
+   * The node watches a directory of a host folder from the first question on. All that the mount learns of a new inotify watch
+   * is a GETATTR, so the kernel has to send one.
+   */
+  #directorySec(dir: Inode, nameSec: number): number {
+    return this.#watched?.has(dir) === false && nameSec < WATCHED_SEC
+      ? 0
+      : this.watchedSec(dir) || UNWATCHED_SEC;
   }
 
   /** Records fresh attributes that the kernel has not asked for. Returns whether its pages are still right. */
@@ -139,7 +154,22 @@ export class KernelCache {
     inode.pagesOf = undefined;
     this.device.invalidateAttributes(inode.id);
     // The pages of a closed file go at its next open.
-    if (inode.opens.length > 0) this.#queue(inode, () => this.device.invalidatePages(inode.id));
+    if (inode.opens.length === 0) return;
+    this.#queue(inode, async () => {
+      await this.#followLength(inode);
+      await this.device.invalidatePages(inode.id);
+    });
+  }
+
+  /** FUSE passes on O_APPEND, but not RWF_APPEND: such a write goes to the end that the kernel knows. */
+  async #followLength(inode: Inode): Promise<void> {
+    const writer = inode.opens.find(({ flags, appends }) => canWrite(flags) && !appends);
+    if (!writer) return;
+    const { cuts } = inode;
+    try {
+      const { size } = await this.server.getattr(writer.node, writer.handle, UNINTERRUPTED);
+      if (cuts === inode.cuts) await this.device.grow(inode.id, size);
+    } catch { /* The writer's next call tells why. */ }
   }
 
   #dropName(inode: Inode, dentry: Dentry, expiresOnly: boolean): void {

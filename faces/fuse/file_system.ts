@@ -16,11 +16,12 @@ import type { Device } from "./kernel/device.ts";
 import { type Reply, type Request, UNINTERRUPTED } from "./kernel/request.ts";
 import type { Packet } from "./kernel/struct.ts";
 import { Locks } from "./locks.ts";
+import { Moves } from "./moves.ts";
 import type { OpenFile } from "./open_file.ts";
 import type { Owners } from "./owners.ts";
 
 /** A file server with every operation, as a remote tree and a direct session are. */
-export type Server = Required<FileServer<object>> & Partial<Pick<MountedServer, "unlink">>;
+export type Server = Required<FileServer<object>> & Partial<Pick<MountedServer, "unlink" | "moved">>;
 /** `inode` is the one that the request's header names. What it throws is answered by its errno. */
 export type Operation = (request: Request, inode: Inode) => Later<Reply | void>;
 export type Operations = { readonly [name in keyof typeof Opcode]?: Operation };
@@ -35,6 +36,13 @@ const RETRYING_MAX = 4096;
 export class FileSystem {
   readonly cache: KernelCache;
   readonly locks: Locks;
+  readonly moves = new Moves(this);
+  readonly owners: Owners;
+  readonly isNode: boolean;
+  /** The path in the server's tree that the mount shows, without a slash at its end. */
+  readonly rootPath: string;
+  /** Counts the connections to the server. */
+  connections = 0;
   readonly files = new Handles<OpenFile>();
   /** The name for which a thread was last told ESTALE. */
   readonly #retrying = new Map<number, Dentry>();
@@ -43,10 +51,17 @@ export class FileSystem {
     readonly server: Server,
     readonly inodes: Inodes,
     readonly device: Device,
-    readonly owners: Owners,
+    { owners, isNode, root }: { owners: Owners; isNode: boolean; root: readonly string[] },
   ) {
+    this.owners = owners;
+    this.isNode = isNode;
+    this.rootPath = root.map((name) => `/${name}`).join("");
     this.cache = new KernelCache(server, inodes, device);
     this.locks = new Locks(server);
+  }
+
+  get showsWholeNode(): boolean {
+    return this.isNode && this.rootPath === "";
   }
 
   /** Asks for a name. The reply must reach the kernel, which then holds a reference. */
@@ -60,6 +75,7 @@ export class FileSystem {
       return this.entry(await this.enter({ dir, name, node }, undefined, call), epoch);
     } catch (thrown) {
       if (errnoOf(thrown) === Errno.ESTALE && retries > 0) {
+        if (retries === LOOKUP_RETRIES) await this.moves.find(dir, call);
         return await this.lookup(dir, name, call, retries - 1);
       }
       this.#retrying.delete(call.header.pid);
@@ -71,13 +87,23 @@ export class FileSystem {
   /** The inode of a name, with fresh attributes and one more reference. */
   async enter(dentry: Dentry, handle: unknown, call: Request): Promise<Inode> {
     const seen = call.seen?.get(dentry.node);
-    if (seen) return this.inodes.enter(dentry, seen);
+    if (seen && !this.#mayHaveMoved(dentry, seen)) return this.inodes.enter(dentry, seen);
     this.server.hold(dentry.node);
     try {
-      return this.inodes.enter(dentry, await this.server.getattr(dentry.node, handle, call));
+      const attr = seen ?? await this.server.getattr(dentry.node, handle, call);
+      const moved = this.#mayHaveMoved(dentry, attr)
+        ? await this.moves.recognise(dentry, attr, call)
+        : undefined;
+      return this.inodes.enter(dentry, attr, moved);
     } finally {
       this.server.drop(dentry.node);
     }
+  }
+
+  /** Whether it is a directory that the kernel knows, but not by this name. */
+  #mayHaveMoved({ dir, name }: Dentry, { mode, qid: { path } }: Attr): boolean {
+    return (mode & S.IFMT) === S.IFDIR && dir.children?.get(name)?.attr.qid.path !== path &&
+      this.inodes.withQid(path).length > 0;
   }
 
   entry(inode: Inode, epoch: number): Reply {
@@ -105,6 +131,9 @@ export class FileSystem {
       return await action(inode.node, undefined);
     } catch (thrown) {
       if (!isGone(thrown)) throw thrown;
+      if (inode.isDirectory && await this.moves.find(inode, UNINTERRUPTED)) {
+        return await action(inode.node, undefined);
+      }
       const open = inode.opens.at(-1);
       if (!open) throw stale();
       return await action(open.node, open.handle);

@@ -27,6 +27,7 @@ export async function followInvalidations(
   } catch {
     return;
   }
+  onChange({});
   cache.reset(true);
   try {
     for await (const lines of linesOf(server, node, handle)) {

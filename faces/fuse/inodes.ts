@@ -1,4 +1,4 @@
-import { type Attr, evictOldest, type FileServer, NineError, S, type U64 } from "../../9p/mod.ts";
+import { type Attr, canWrite, evictOldest, type FileServer, NineError, S, type U64 } from "../../9p/mod.ts";
 import { Fuse } from "./kernel/abi.ts";
 import type { OpenFile } from "./open_file.ts";
 
@@ -19,6 +19,8 @@ export class Inode {
   lookups = 0;
   /** The one that was looked up last is the last. */
   dentries: Dentry[] = [];
+  /** Of a directory: its name, or the one that it had until somebody else took it away. */
+  place: Dentry | undefined;
   children: Map<string, Inode> | undefined;
   opens: OpenFile[] = [];
   /** Until when the kernel may have a name or attributes cached, ms by `performance.now()`. */
@@ -30,10 +32,12 @@ export class Inode {
   stamp = -1;
   /** Counts changes of the contents that are known here. */
   writes = 0;
+  /** Counts this mount's truncations. */
+  cuts = 0;
   /** Of a directory: removals and renames under way in it. */
   changing = 0;
-  /** Of a directory: how often it is open. */
-  listings = 0;
+  /** Of a directory: whether a handle is open that uses the kernel's cached listing. */
+  hasCachingHandle = false;
   /** Of a directory: until when the kernel may keep its listing, ms by `performance.now()`. */
   listedUntilMs = 0;
   /** Of a directory, once it was asked: whether close(2) makes its files durable. */
@@ -45,11 +49,21 @@ export class Inode {
   get isDirectory(): boolean {
     return (this.attr.mode & S.IFMT) === S.IFDIR;
   }
+
+  /** Of a computed file or a control file that is being read: the attributes of those contents, or of the longest. */
+  get fixed(): Attr | undefined {
+    let longest: Attr | undefined;
+    for (const { fixed } of this.opens) {
+      if (fixed && !(longest && longest.size > fixed.attr.size)) longest = fixed.attr;
+    }
+    return longest;
+  }
 }
 
 /**
  * What the kernel knows, by its node IDs, which are never used twice. All names of a file share one inode, and so its pages and
- * locks. A directory has one for each place, since Linux allows it only one name.
+ * locks. A directory has one for each place, since Linux allows it only one name. A computed file has one for each result
+ * that is being read, so that their lengths and pages stay apart.
  */
 export class Inodes {
   readonly root: Inode;
@@ -75,6 +89,18 @@ export class Inodes {
     return inode;
   }
 
+  has(inode: Inode): boolean {
+    return this.#byId.has(inode.id);
+  }
+
+  /** From the root, which is the empty path; undefined where no name leads there. */
+  pathOf(inode: Inode): string | undefined {
+    if (inode === this.root) return "";
+    const dentry = inode.dentries.at(-1);
+    const above = dentry && this.pathOf(dentry.dir);
+    return above === undefined ? undefined : `${above}/${dentry!.name}`;
+  }
+
   all(): Inode[] {
     return [...this.#byId.values()];
   }
@@ -83,14 +109,15 @@ export class Inodes {
     return this.#byQid.get(path) ?? [];
   }
 
-  /** The inode for a name that the kernel is about to be told of, with one more reference. */
-  enter(dentry: Dentry, attr: Attr): Inode {
+  /** The inode for a name that the kernel is about to be told of, with one more reference. `moved` is a directory that has come there. */
+  enter(dentry: Dentry, attr: Attr, moved?: Inode): Inode {
+    for (const { dir, name } of moved?.dentries ?? []) this.unlink(dir, name);
     const before = dentry.dir.children?.get(dentry.name);
     // Without a name left, the number may have been given to a new file, as diod does.
     const fits = (one: Inode) =>
-      isSameFile(one.attr, attr) &&
+      isSameFile(one.attr, attr) && hasSameContents(one, attr) &&
       (one.isDirectory ? one === before : one.dentries.length > 0 || attr.btimeSec !== 0);
-    const inode = this.withQid(attr.qid.path).find(fits) ?? this.#add(dentry.node, attr);
+    const inode = moved ?? this.withQid(attr.qid.path).find(fits) ?? this.#add(dentry.node, attr);
     inode.lookups++;
     if (attr.qid.version !== inode.attr.qid.version) inode.writes++;
     inode.attr = attr;
@@ -104,7 +131,8 @@ export class Inodes {
     this.unlink(dentry.dir, dentry.name);
     (dentry.dir.children ??= new Map()).set(dentry.name, inode);
     inode.dentries.push(dentry);
-    this.#bind(inode, dentry.node);
+    if (inode.isDirectory) inode.place = dentry;
+    this.bind(inode, dentry.node);
   }
 
   /** Takes a name away, and returns the inode that had it. */
@@ -115,7 +143,7 @@ export class Inodes {
     const gone = inode.dentries.find((one) => one.dir === dir && one.name === name)!;
     inode.dentries = inode.dentries.filter((one) => one !== gone);
     const other = inode.dentries.at(-1);
-    if (other) this.#bind(inode, other.node);
+    if (other) this.bind(inode, other.node);
     if (this.holdsAll) this.server.drop?.(gone.node);
     return inode;
   }
@@ -137,7 +165,7 @@ export class Inodes {
     this.#unindex(this.root);
     this.root.attr = attr;
     this.#index(this.root);
-    this.#bind(this.root, node);
+    this.bind(this.root, node);
   }
 
   #add(node: object, attr: Attr): Inode {
@@ -160,7 +188,8 @@ export class Inodes {
     else this.#byQid.delete(path);
   }
 
-  #bind(inode: Inode, node: object): void {
+  /** From now on the inode is reached by this node of the server. */
+  bind(inode: Inode, node: object): void {
     this.server.hold?.(node);
     this.#drop(inode);
     inode.node = node;
@@ -175,6 +204,13 @@ export class Inodes {
   #drop(inode: Inode): void {
     if (inode.isDirectory || this.#heldFiles.delete(inode)) this.server.drop?.(inode.node);
   }
+}
+
+/** Without a version, each open of a read-only file may have other contents, and the next open follows its lookup. */
+function hasSameContents({ fixed, opens }: Inode, { qid: { version }, mode, size }: Attr): boolean {
+  if (version !== 0) return fixed === undefined || fixed.qid.version === version;
+  if (opens.some(({ flags }) => canWrite(flags))) return true;
+  return fixed === undefined && !((mode & (S.IFMT | 0o222)) === S.IFREG && size === 0);
 }
 
 /** A tree in memory numbers its files anew after a restart: the time of birth tells those apart. */

@@ -9,3 +9,4 @@ export { Owners } from "./owners.ts";
 export { FuseSession, type SessionOptions } from "./session.ts";
 export { Poller } from "./kernel/poller.ts";
 export { dialPolled } from "./kernel/socket.ts";
+export { treePathOf } from "./tree_path.ts";

@@ -1,7 +1,8 @@
-import { type FileServer, O } from "../../9p/mod.ts";
+import { type Attr, type Call, type FileServer, O } from "../../9p/mod.ts";
 import type { Inode } from "./inodes.ts";
 import { UNINTERRUPTED } from "./kernel/request.ts";
 import type { ReadAhead } from "./read_ahead.ts";
+import type { WaitingReads } from "./waiting_reads.ts";
 
 /** A file that the kernel has open. */
 export class OpenFile {
@@ -15,6 +16,9 @@ export class OpenFile {
   syncsAtClose = false;
   /** Of a stored file that is only read. */
   ahead: ReadAhead | undefined;
+  /** Of a computed file or a control file: the attributes of these contents, and the connection on which they were checked. */
+  fixed: { readonly attr: Attr; connections: number } | undefined;
+  waiting: WaitingReads | undefined;
   #twin: Promise<unknown> | undefined;
 
   constructor(
@@ -30,6 +34,12 @@ export class OpenFile {
 
   get appends(): boolean {
     return (this.flags & O.APPEND) !== 0;
+  }
+
+  /** The bytes may be a part of `into`. */
+  async read(offset: number, into: Uint8Array, call: Call): Promise<Uint8Array> {
+    const read = this.server.read!(this.node, this.handle, offset, into, call);
+    return typeof read === "number" ? into.subarray(0, read) : await read;
   }
 
   /** A second handle with O_APPEND the other way. 9P fixes it at open, but fcntl(2) changes it, and mapped pages never append. */
@@ -50,6 +60,7 @@ export class OpenFile {
   async close(): Promise<void> {
     const { server, inode, node } = this;
     this.ahead?.clear();
+    this.waiting?.close();
     inode.opens = inode.opens.filter((one) => one !== this);
     try {
       const handles = this.#twin ? await this.handles() : [this.handle];

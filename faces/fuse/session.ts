@@ -8,7 +8,7 @@ import { Device, type Receiver } from "./kernel/device.ts";
 import { c } from "./kernel/libc.ts";
 import type { Poller } from "./kernel/poller.ts";
 import { type Reply, Request, UNINTERRUPTED } from "./kernel/request.ts";
-import { isToldToStop } from "./kernel/signals.ts";
+import { stoppingOf } from "./kernel/signals.ts";
 import { attributeOperations } from "./operations/attributes.ts";
 import { directoryOperations } from "./operations/directories.ts";
 import { fileOperations } from "./operations/files.ts";
@@ -34,6 +34,8 @@ export interface SessionOptions {
 
 /** How often the signals of an interrupted program are looked at, ms. The kernel reports only the first. */
 const SIGNALS_MS = 100;
+/** How much longer a change may take once its program has caught a signal that asks it to stop, ms. */
+const CHANGE_MS_MAX = 5000;
 /** Reads ahead and writes of mapped pages that may be under way. */
 const BACKGROUND_MAX = 64;
 /** The kernel refuses a reply with a higher errno, and its program would wait for ever. */
@@ -52,6 +54,30 @@ const READING: ReadonlySet<number> = new Set(
     "READDIR",
     "READDIRPLUS",
     "RELEASEDIR",
+    "LSEEK",
+    "POLL",
+  ] as const)
+    .map((name) => Opcode[name]),
+);
+/** Changes that a second call would do twice, or take for a failure. An OPEN is one only with O_TRUNC. */
+const WITH_EFFECT: ReadonlySet<number> = new Set(
+  ([
+    "SETATTR",
+    "SYMLINK",
+    "MKNOD",
+    "MKDIR",
+    "UNLINK",
+    "RMDIR",
+    "RENAME",
+    "RENAME2",
+    "LINK",
+    "CREATE",
+    "WRITE",
+    "FSYNC",
+    "FSYNCDIR",
+    "FLUSH",
+    "SETXATTR",
+    "REMOVEXATTR",
   ] as const)
     .map((name) => Opcode[name]),
 );
@@ -80,7 +106,7 @@ export class FuseSession implements Receiver {
       throw new NineError("ENOTDIR", "Only a directory of the tree can be mounted");
     }
     return new FuseSession(
-      new FileSystem(server, inodes, new Device(await mount(), options.poller), options.owners),
+      new FileSystem(server, inodes, new Device(await mount(), options.poller), options),
       options,
     );
   }
@@ -105,14 +131,19 @@ export class FuseSession implements Receiver {
   /** From now on, changes by others raise inotify events in the mount, whose device is `major:minor`. */
   raiseEvents(mounted: { readonly path: string; readonly device: string }): void {
     this.#replay = new Replay(this.#fs, mounted, this.#options.log);
+    this.#fs.moves.mountPoint = mounted.path;
   }
 
   /** Call it for each new connection to the server. */
   connected(): void {
     const fs = this.#fs;
+    fs.connections++;
     if (this.#options.isNode) {
       this.#following = this.#following.then(() =>
-        followInvalidations(fs.server, fs.cache, (change) => this.#replay?.changed(change))
+        followInvalidations(fs.server, fs.cache, (change) => {
+          fs.moves.changed(change);
+          this.#replay?.changed(change);
+        })
       );
     }
     // A file is opened and locked again when it is next used, which a lock file never is.
@@ -168,6 +199,7 @@ export class FuseSession implements Receiver {
     this.#pending.set(unique, request);
     this.#options.poller.isAnswering = true;
     if (this.#options.isNode) request.seen = new Map();
+    request.hasEffect = WITH_EFFECT.has(opcode);
     const { stamp } = cache;
     try {
       const inode = inodes.get(nodeid);
@@ -176,7 +208,7 @@ export class FuseSession implements Receiver {
       if (!READING.has(opcode)) cache.changed(inode, request.seen?.get(inode.node), stamp);
     } catch (thrown) {
       if (!READING.has(opcode)) cache.failed();
-      const errno = errnoForKernel(thrown);
+      const errno = errnoForKernel(thrown, request);
       if (LOGGED.includes(errno)) this.#options.log(reasonOf(thrown));
       if (errno === Errno.ESTALE && nodeid === Fuse.ROOT_ID) await this.#findRoot();
       device.reply(unique, errno);
@@ -197,14 +229,18 @@ export class FuseSession implements Receiver {
     }
   }
 
-  #interrupt(unique: number): void {
+  /** `graceMs`: how much longer a change is waited for while its program has a signal to handle. */
+  #interrupt(unique: number, graceMs = CHANGE_MS_MAX): void {
     const request = this.#pending.get(unique);
     if (request?.header.opcode === Opcode.SETLKW) return request.abort();
     // Most requests end by themselves before that, and then nobody has to wonder whether they took effect.
     setTimeout(() => {
       if (!request || !this.#pending.has(unique)) return;
-      if (isToldToStop(request.header.pid)) request.abort();
-      else this.#interrupt(unique);
+      const stopping = stoppingOf(request.header.pid);
+      if (stopping === undefined) this.#interrupt(unique, graceMs);
+      else if (stopping === "handled" && request.hasEffect && graceMs > 0) {
+        this.#interrupt(unique, graceMs - SIGNALS_MS);
+      } else request.abort();
     }, SIGNALS_MS);
   }
 }
@@ -227,8 +263,10 @@ function init(request: Request): Reply {
     });
 }
 
-function errnoForKernel(thrown: unknown): number {
+function errnoForKernel(thrown: unknown, request: Request): number {
   const errno = errnoOf(thrown);
+  // EINTR promises that nothing was done, and programs make the call again.
+  if (errno === Errno.EINTR && request.hasEffect) return Errno.EIO;
   // After one ENOSYS the kernel never asks again, and calls every fsync a success.
   if (errno === Errno.ENOSYS) return Errno.EOPNOTSUPP;
   return errno > 0 && errno <= ERRNO_MAX ? errno : Errno.EIO;

@@ -157,6 +157,14 @@ export class Places {
     dir.children.set(name, place);
   }
 
+  /** Somebody else has moved a directory, which is `place` now. */
+  adoptChildren(former: Place, place: Place): void {
+    for (const [name, child] of former.children) {
+      if (place.children.has(name)) this.detach(child);
+      else this.move(child, place, name);
+    }
+  }
+
   /** Puts an unheld place at the end of the row, whose first ones go. */
   #touch(place: Place): void {
     if (place.holds > 0 || place === this.root) return;

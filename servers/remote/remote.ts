@@ -186,6 +186,7 @@ export function remote(to: Address | string | Client | Connect, options: RemoteO
     hold: (place) => known!.hold(place),
     drop: (place) => known!.drop(place),
     walk: child,
+    moved: (former, place) => known!.adoptChildren(former, place),
 
     getattr,
     setattr: (place, change, handle, call) =>

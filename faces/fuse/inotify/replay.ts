@@ -36,6 +36,8 @@ interface Changed {
   readonly before: Inode | undefined;
   /** The name may have come or gone. */
   readonly isOfName: boolean;
+  /** The name has come, whatever has become of it since. */
+  readonly isNew: boolean;
 }
 
 /**
@@ -44,9 +46,13 @@ interface Changed {
  */
 export class Replay {
   readonly #queue = new Map<string, Changed>();
+  /** The node has forgotten which directories of host folders it watches, or may have. */
+  #mustWatchAgain = false;
   #isRunning = false;
   #process: ReplayerProcess | undefined;
-  #current: (Changed & Pick<Order, "does" | "isDirectory"> & { isFaked?: boolean }) | undefined;
+  #current:
+    | (Changed & Pick<Order, "does" | "isDirectory"> & { isFaked?: boolean; isMade?: boolean })
+    | undefined;
   #nextPhantom = FIRST_PHANTOM;
 
   constructor(
@@ -55,13 +61,25 @@ export class Replay {
     readonly log: (message: string) => void,
   ) {}
 
-  changed({ file, dir, name }: Invalidation): void {
+  changed({ file, dir, name, isNew = false }: Invalidation): void {
+    if (file === undefined && dir === undefined) {
+      this.#mustWatchAgain = true;
+      if (!this.#isRunning) this.#run();
+    }
     if (dir === undefined || name === undefined) return;
     for (const inode of this.fs.inodes.withQid(dir)) {
       const isOfName = file === undefined;
       const key = `${inode.id} ${isOfName} ${name}`;
-      if (this.#queue.size >= QUEUED_MAX || this.#queue.has(key)) continue;
-      this.#queue.set(key, { dir: inode, name, before: inode.children?.get(name), isOfName });
+      const queued = this.#queue.get(key);
+      if (queued ? !isNew : this.#queue.size >= QUEUED_MAX) continue;
+      this.#queue.set(key, {
+        dir: inode,
+        name,
+        before: inode.children?.get(name),
+        isOfName,
+        ...queued,
+        isNew,
+      });
       if (!this.#isRunning) this.#run();
     }
   }
@@ -73,10 +91,13 @@ export class Replay {
 
   async #run(): Promise<void> {
     this.#isRunning = true;
-    while (this.#queue.size > 0) {
+    while (this.#queue.size > 0 || this.#mustWatchAgain) {
       const changes = this.#take();
+      const mustWatchAgain = this.#mustWatchAgain;
+      this.#mustWatchAgain = false;
       try {
         if (await hasWatchers(this.mounted.device)) {
+          this.#mustWatchAgain ||= mustWatchAgain;
           await this.#replayForAWhile(changes);
           continue;
         }
@@ -99,47 +120,53 @@ export class Replay {
   async #replayForAWhile(changes: Changed[]): Promise<void> {
     await using process = this.#process = new ReplayerProcess();
     for (const untilMs = performance.now() + WATCHED_MS;; changes = this.#take()) {
+      if (this.#mustWatchAgain) await this.#watchAgain();
       for (const change of changes) await this.#replay(change, process);
       if (performance.now() > untilMs) return;
       await sleep(PAUSE_MS);
     }
   }
 
-  async #replay(change: Changed, process: ReplayerProcess): Promise<void> {
-    const what = await this.#whatHappened(change);
-    const below = this.#pathOf(change.dir);
-    if (!what || below === undefined) return;
-    this.#current = { ...change, ...what };
-    await process.run({
-      ...what,
-      folder: [...bytesOfPath(this.mounted.path + below)],
-      name: [...bytesOfName(change.name)],
-    });
-  }
-
-  async #whatHappened(
-    { dir, name, before, isOfName }: Changed,
-  ): Promise<Pick<Order, "does" | "isDirectory"> | undefined> {
-    const { server, device } = this.fs;
-    if (!isOfName) return { does: "modify", isDirectory: false };
-    try {
-      const { path, type } = server.qid(await server.walk(dir.node, name, UNINTERRUPTED));
-      return {
-        does: path === before?.attr.qid.path ? "modify" : "create",
-        isDirectory: (type & Qt.DIR) !== 0,
-      };
-    } catch (thrown) {
-      if (errnoOf(thrown) !== Errno.ENOENT) return undefined;
-      if (before && dir.children?.get(name) === before) await device.invalidateEntry(dir.id, name, false);
-      return { does: "remove", isDirectory: before?.isDirectory ?? false };
+  /** A watcher makes no call that would lead to that question. */
+  async #watchAgain(): Promise<void> {
+    const { inodes, cache } = this.fs;
+    this.#mustWatchAgain = false;
+    for (const dir of inodes.all()) {
+      if (dir.isDirectory && inodes.has(dir)) await cache.learn(dir, UNINTERRUPTED);
     }
   }
 
-  #pathOf(dir: Inode): string | undefined {
-    if (dir === this.fs.inodes.root) return "";
-    const [dentry] = dir.dentries;
-    const above = dentry && this.#pathOf(dentry.dir);
-    return above === undefined ? undefined : `${above}/${dentry.name}`;
+  async #replay(change: Changed, process: ReplayerProcess): Promise<void> {
+    for (const what of await this.#whatHappened(change)) {
+      const below = this.fs.inodes.pathOf(change.dir);
+      if (below === undefined) return;
+      this.#current = { ...change, ...what };
+      await process.run({
+        ...what,
+        folder: [...bytesOfPath(this.mounted.path + below)],
+        name: [...bytesOfName(change.name)],
+      });
+    }
+  }
+
+  async #whatHappened(
+    { dir, name, before, isOfName, isNew }: Changed,
+  ): Promise<Pick<Order, "does" | "isDirectory">[]> {
+    const { server, device } = this.fs;
+    if (!isOfName) return [{ does: "modify", isDirectory: false }];
+    try {
+      const { path, type } = server.qid(await server.walk(dir.node, name, UNINTERRUPTED));
+      const does = isNew || path !== before?.attr.qid.path ? "create" : "modify";
+      return [{ does, isDirectory: (type & Qt.DIR) !== 0 }];
+    } catch (thrown) {
+      if (errnoOf(thrown) !== Errno.ENOENT) return [];
+      if (before && dir.children?.get(name) === before) await device.invalidateEntry(dir.id, name, false);
+      const isDirectory = before?.isDirectory ?? false;
+      return (isNew ? ["create", "remove"] as const : ["remove"] as const).map((does) => ({
+        does,
+        isDirectory,
+      }));
+    }
   }
 
   readonly #answer: Operation = async (request, inode): Promise<Reply | void> => {
@@ -159,6 +186,7 @@ export class Replay {
       }
       case Opcode.MKDIR:
       case Opcode.MKNOD:
+        current.isMade = true;
         return this.#phantom();
       case Opcode.UNLINK:
       case Opcode.RMDIR:
@@ -167,12 +195,14 @@ export class Replay {
     throw new NineError("EPERM", "A replayed call changes nothing");
   };
 
-  /** A new name is not there yet, and a removed one still is. What programs have found there meanwhile is left alone. */
+  /** A new name is not there yet, and a removed one still is. A file that has taken a removed name meanwhile is left alone. */
   #lookup(dir: Inode, name: string, request: Request): Reply | Promise<Reply> {
     const current = this.#current!;
     const known = dir.children?.get(name);
-    const isFaked = dir === current.dir && name === current.name && current.does !== "modify" &&
-      (known === undefined || known === current.before);
+    const isFaked = dir === current.dir && name === current.name &&
+      (current.does === "create"
+        ? !current.isMade
+        : current.does === "remove" && (known === undefined || known === current.before));
     if (!isFaked) return this.fs.lookup(dir, name, request);
     current.isFaked = true;
     if (current.does === "remove") return this.#phantom();

@@ -23,6 +23,7 @@ const { symbols: c } = Deno.dlopen("libc.so.6", {
   open: { parameters: ["buffer", "i32"], result: "i32" },
   close: { parameters: ["i32"], result: "i32" },
   fgetxattr: { parameters: ["i32", "buffer", "buffer", "u32"], result: "i32" },
+  faccessat: { parameters: ["i32", "buffer", "i32", "i32"], result: "i32" },
   mkdirat: { parameters: ["i32", "buffer", "u32"], result: "i32" },
   mkfifoat: { parameters: ["i32", "buffer", "u32"], result: "i32" },
   unlinkat: { parameters: ["i32", "buffer", "i32"], result: "i32" },
@@ -44,6 +45,9 @@ function replay(fd: number, { does, isDirectory, name: bytes }: Order): void {
   const name = Uint8Array.of(...bytes, 0);
   if (does === "remove") return void c.unlinkat(fd, name, isDirectory ? AT_REMOVEDIR : 0);
   // An event tells only whether the file is a directory.
-  if (does === "create" && (isDirectory ? c.mkdirat : c.mkfifoat)(fd, name, 0) === 0) return;
+  if (does === "create" && (isDirectory ? c.mkdirat : c.mkfifoat)(fd, name, 0) === 0) {
+    // The lookup gives the real directory its name back, for a program that works in it already.
+    return void (isDirectory && c.faccessat(fd, name, constants.F_OK, 0));
+  }
   c.utimensat(fd, name, TIMES, AT_SYMLINK_NOFOLLOW);
 }

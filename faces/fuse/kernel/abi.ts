@@ -78,7 +78,14 @@ export const abi = {
   open_out: new Struct({ fh: "u64", open_flags: "u32" }, 4),
   release_in: new Struct({ fh: "u64" }, 16),
   flush_in: new Struct({ fh: "u64", unused: "u32", padding: "u32", lock_owner: "bits64" }),
-  read_in: new Struct({ fh: "u64", offset: "u64", size: "u32" }, 20),
+  read_in: new Struct({
+    fh: "u64",
+    offset: "u64",
+    size: "u32",
+    read_flags: "u32",
+    lock_owner: "bits64",
+    flags: "u32",
+  }, 4),
   write_in: new Struct({
     fh: "u64",
     offset: "u64",
@@ -89,6 +96,10 @@ export const abi = {
   }, 4),
   write_out: new Struct({ size: "u32" }, 4),
   fsync_in: new Struct({ fh: "u64", fsync_flags: "u32" }, 4),
+  lseek_in: new Struct({ fh: "u64", offset: "i64", whence: "u32" }, 4),
+  lseek_out: new Struct({ offset: "u64" }),
+  poll_in: new Struct({ fh: "u64", kh: "u64" }, 8),
+  poll_out: new Struct({ revents: "u32" }, 4),
   kstatfs: new Struct({
     blocks: "u64",
     bfree: "u64",
@@ -113,6 +124,8 @@ export const abi = {
   }, 4),
   file_lock: new Struct({ start: "u64", end: "bits64", type: "u32", pid: "u32" }),
   dirent: new Struct({ ino: "bits64", off: "u64", namelen: "u32", type: "u32" }),
+  notify_poll_wakeup_out: new Struct({ kh: "u64" }),
+  notify_store_out: new Struct({ nodeid: "u64", offset: "u64", size: "u32" }, 4),
   notify_inval_inode_out: new Struct({ ino: "u64", off: "i64", len: "i64" }),
   notify_inval_entry_out: new Struct({ parent: "u64", namelen: "u32", flags: "u32" }),
 } as const;
@@ -152,9 +165,11 @@ export const Opcode = {
   SETLKW: 33,
   CREATE: 35,
   INTERRUPT: 36,
+  POLL: 40,
   BATCH_FORGET: 42,
   READDIRPLUS: 44,
   RENAME2: 45,
+  LSEEK: 46,
 } as const;
 
 /** `FUSE_…`: what INIT asks for. The writeback cache is not among it: a write returns when the server has it. */
@@ -181,8 +196,10 @@ export const Fuse = {
   FSYNC_FDATASYNC: 1,
   WRITE_CACHE: 1,
   WRITE_KILL_SUIDGID: 4,
+  NOTIFY_POLL: 1,
   NOTIFY_INVAL_INODE: 2,
   NOTIFY_INVAL_ENTRY: 3,
+  NOTIFY_STORE: 4,
   EXPIRE_ONLY: 1,
   DIRECT_IO_ALLOW_MMAP: 2 ** 36,
 } as const;

@@ -56,11 +56,33 @@ export class Device implements Polled {
     this.poller.wake();
   }
 
-  /** Takes no lock that a request can hold, so it is done when this returns. */
   invalidateAttributes(ino: number): void {
-    const body: Reply = (out) => out.put(abi.notify_inval_inode_out, { ino, off: -1 });
-    const { bytes, length } = pack(this.#out, 0, Fuse.NOTIFY_INVAL_INODE, body);
-    c.write(this.fd, bytes, length);
+    this.#notifyNow(Fuse.NOTIFY_INVAL_INODE, (out) => out.put(abi.notify_inval_inode_out, { ino, off: -1 }));
+  }
+
+  /**
+   * Raises the length that the kernel has for a file. sendfile(2) and RWF_APPEND use it even when the attributes are invalid.
+   * Only a store of the last byte sets it, and `fuse_notify_store` does that before it copies. So the byte is given a null
+   * address: the copy fails, and no page changes.
+   */
+  async grow(nodeid: number, size: number): Promise<void> {
+    if (!this.#mayNotify || size === 0) return;
+    const { notify_store_out, out_header } = abi;
+    const packet = pack(
+      new Packet(PAGE_BYTES),
+      0,
+      Fuse.NOTIFY_STORE,
+      (out) => out.put(notify_store_out, { nodeid, offset: size - 1, size: 1 }),
+    );
+    const { bytes, view, length } = packet;
+    out_header.write(view, 0, { len: length + 1 });
+    const vectors = new BigUint64Array(bytes.buffer, length, 4);
+    vectors.set([addressOf(bytes), BigInt(length), 0n, 1n]);
+    await this.#lend(packet, c.writevInThread(this.fd, vectors, 2));
+  }
+
+  wakePoll(kh: number): void {
+    this.#notifyNow(Fuse.NOTIFY_POLL, (out) => out.put(abi.notify_poll_wakeup_out, { kh }));
   }
 
   /** Drops attributes, and contents from byte `off` on. The kernel first writes the pages that were changed through a mapping. */
@@ -84,11 +106,20 @@ export class Device implements Polled {
     await Promise.all(this.#lent.values());
   }
 
+  /** For notifications that take no lock that a request can hold. */
+  #notifyNow(code: number, body: Reply): void {
+    const { bytes, length } = pack(this.#out, 0, code, body);
+    c.write(this.fd, bytes, length);
+  }
+
   /** The kernel may wait for a lock whose holder waits for this thread. */
   async #notify(code: number, body: Reply): Promise<void> {
     if (!this.#mayNotify) return;
     const packet = pack(new Packet(PAGE_BYTES), 0, code, body);
-    const written = c.writeInThread(this.fd, packet.bytes, packet.length);
+    await this.#lend(packet, c.writeInThread(this.fd, packet.bytes, packet.length));
+  }
+
+  async #lend(packet: Packet, written: Promise<unknown>): Promise<void> {
     this.#lent.set(packet, written);
     this.poller.elsewhere++;
     await written;

@@ -23,7 +23,8 @@ export const { symbols: c } = Deno.dlopen("libc.so.6", {
   write: WRITE,
   writeInThread: { ...WRITE, name: "write", nonblocking: true },
   /** `ssize_t writev(int fd, const struct iovec *iov, int iovcnt);` */
-  writev: { parameters: ["i32", "buffer", "i32"], result: "i32" },
+  writev: WRITE,
+  writevInThread: { ...WRITE, name: "writev", nonblocking: true },
   /** `int poll(struct pollfd *fds, nfds_t nfds, int timeout);` */
   poll: POLL,
   pollInThread: { ...POLL, name: "poll", nonblocking: true },
@@ -41,6 +42,8 @@ export const { symbols: c } = Deno.dlopen("libc.so.6", {
   socketpair: { parameters: ["i32", "i32", "i32", "buffer"], result: "i32" },
   /** `ssize_t recvmsg(int sockfd, struct msghdr *msg, int flags);` */
   recvmsg: { parameters: ["i32", "buffer", "i32"], result: "i32" },
+  /** `ssize_t getxattr(const char *path, const char *name, void *value, size_t size);` */
+  getxattr: { parameters: ["buffer", "buffer", "buffer", "u32"], result: "i32" },
   /** `int mount(const char *source, const char *target, const char *type, unsigned long flags, const void *data);` */
   mount: { parameters: ["buffer", "buffer", "buffer", "u64", "buffer"], result: "i32" },
 });

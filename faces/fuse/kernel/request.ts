@@ -23,6 +23,8 @@ export class Request implements CachingCall {
   readonly user = USER;
   readonly keepsData = true;
   seen: Map<object, Attr> | undefined;
+  /** Whether it has an effect that a program must not ask for a second time. */
+  hasEffect = false;
   readonly header: ReturnType<typeof abi.in_header.read>;
   #at = abi.in_header.bytes;
   #aborter: AbortController | undefined;

@@ -5,12 +5,14 @@ import {
   concatenate,
   NineError,
   type Principals,
+  type StatFs,
 } from "../../../9p/mod.ts";
 import type { FileSystem, Operations } from "../file_system.ts";
 import type { Inode } from "../inodes.ts";
 import { abi, Fattr, Fuse } from "../kernel/abi.ts";
 import type { Reply, Request } from "../kernel/request.ts";
 import type { OpenFile } from "../open_file.ts";
+import { TREE_PATH_XATTR } from "../tree_path.ts";
 
 /** The kernel asks for it before each write. The mount is nosuid, so it would have no effect. */
 const CAPABILITY_XATTR = "security.capability";
@@ -23,7 +25,11 @@ export function attributeOperations(fs: FileSystem): Operations {
 
   async function getattr(request: Request, inode: Inode, file: OpenFile | undefined): Promise<Reply> {
     const { epoch } = fs.cache;
-    return attrReply(inode, await fs.getattr(inode, file, request), epoch);
+    // First: a host folder is watched from that question on.
+    const learning = inode.isDirectory ? fs.cache.learn(inode, request) : undefined;
+    const attr = await fs.getattr(inode, file, request);
+    if (learning) await learning;
+    return attrReply(inode, attr, epoch);
   }
 
   function attrReply(inode: Inode, attr: Attr, epoch: number): Reply {
@@ -55,12 +61,25 @@ export function attributeOperations(fs: FileSystem): Operations {
     fs.device.invalidateAttributes(inode.id);
   }
 
+  /** The top of a node's tree has no space of its own, and df(1) leaves out a mount without any. */
+  async function statfsOfData(request: Request): Promise<StatFs> {
+    const node = await server.walk(fs.inodes.root.node, "data", request);
+    server.hold(node);
+    try {
+      return await server.statfs(node, request);
+    } finally {
+      server.drop(node);
+    }
+  }
+
   const fileOf = (inode: Inode, hasHandle: number, fh: number) =>
     hasHandle && !inode.isDirectory ? fs.files.get(fh) : undefined;
 
   return {
     GETATTR(request, inode) {
       const { getattr_flags, fh } = request.take(abi.getattr_in);
+      const { fixed } = inode;
+      if (fixed) return (out) => fs.putAttr(out.put(abi.attr_out, {}), fixed);
       if (fs.cache.isRecent(inode)) return attrReply(inode, inode.attr, fs.cache.epoch);
       return getattr(request, inode, fileOf(inode, getattr_flags & Fuse.GETATTR_FH, fh));
     },
@@ -72,6 +91,7 @@ export function attributeOperations(fs: FileSystem): Operations {
         request.seen = undefined;
         if (!file) await fs.checkName(inode, request);
         inode.writes++;
+        inode.cuts++;
       }
       const { epoch } = fs.cache;
       // Both in one round trip. A server may answer out of order, and is then asked again.
@@ -84,12 +104,17 @@ export function attributeOperations(fs: FileSystem): Operations {
         : await getattr(request, inode, file);
     },
     async STATFS(request, inode) {
-      const statfs = await fs.through(inode, undefined, (node) => server.statfs(node, request));
+      let statfs = await fs.through(inode, undefined, (node) => server.statfs(node, request));
+      if (statfs.blocks === 0 && inode === fs.inodes.root && fs.showsWholeNode) {
+        statfs = await statfsOfData(request).catch(() => statfs);
+      }
       return (out) => out.put(abi.kstatfs, { ...statfs, frsize: statfs.bsize });
     },
     async GETXATTR(request, inode) {
       const [{ size }, name] = [request.take(abi.getxattr_in), request.name()];
       if (name === CAPABILITY_XATTR) throw NO_CAPABILITY;
+      const path = name === TREE_PATH_XATTR && fs.isNode ? fs.inodes.pathOf(inode) : undefined;
+      if (path !== undefined) return sized(new TextEncoder().encode(fs.rootPath + path || "/"), size);
       return sized(await getxattr(request, inode, name), size);
     },
     async LISTXATTR(request, inode) {

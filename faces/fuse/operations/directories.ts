@@ -12,6 +12,7 @@ import {
 import { type FileSystem, Handles, type Operations } from "../file_system.ts";
 import type { Inode } from "../inodes.ts";
 import { abi, Fopen } from "../kernel/abi.ts";
+import { indexAfter, type Listed, listed, RECIPE_SUFFIX, sortByOffset } from "../listing_offsets.ts";
 import { type Reply, type Request, UNINTERRUPTED } from "../kernel/request.ts";
 
 /** A server whose listing never ends must not take all memory. */
@@ -21,15 +22,12 @@ const PAGE_ENTRIES = 2048;
 const RETRIES_MAX = 2;
 /** Lookups for listings that may be under way; a node allows a session 1,024 requests. */
 const LOOKUPS_MAX = 128;
-const RECIPE_SUFFIX = ".fn";
 const PLUS_BYTES = abi.entry_out.bytes + abi.attr.bytes;
 
-type Listed = Pick<Entry, "name" | "qid" | "mode">;
-
-/** Listings. Each is read whole at its start, so that its offsets outlast changes and connections. */
+/** Listings. Each is read whole at its start, so that it outlasts connections. */
 export function directoryOperations(fs: FileSystem): Operations {
   const { server } = fs;
-  const listings = new Handles<{ entries?: Listed[] }>();
+  const listings = new Handles<{ entries?: Listed[]; readonly isCaching: boolean }>();
   const slots = new Slots(LOOKUPS_MAX);
 
   function whileOpen<T>(
@@ -52,13 +50,13 @@ export function directoryOperations(fs: FileSystem): Operations {
   function list(dir: Inode, call: Call, retries = RETRIES_MAX): Promise<Listed[]> {
     return whileOpen(dir, call, async (node, handle) => {
       const above = dir.dentries[0]?.dir ?? dir;
-      const entries: Listed[] = [{ ...dir.attr, name: "." }, { ...above.attr, name: ".." }];
+      const entries = [listed({ ...dir.attr, name: "." }), listed({ ...above.attr, name: ".." })];
       for (let cookie: Entry["cookie"] = 0; entries.length <= ENTRIES_MAX;) {
         const page: Entry[] = await server.list(node, handle, cookie, PAGE_ENTRIES, false, call);
-        if (page.length === 0) return entries;
+        if (page.length === 0) return sortByOffset(entries);
         // Outputs come and go without a change of their directory.
         if (page.some(({ name }) => name.endsWith(RECIPE_SUFFIX))) dir.pagesOf = undefined;
-        entries.push(...page);
+        entries.push(...page.map(listed));
         cookie = page.at(-1)!.cookie;
       }
       throw new NineError("EOVERFLOW", `A directory of more than ${ENTRIES_MAX} names`);
@@ -68,7 +66,10 @@ export function directoryOperations(fs: FileSystem): Operations {
     });
   }
 
-  /** The kernel keeps the listing of a watched directory for as long as each open finds the directory unchanged. */
+  /**
+   * The kernel keeps the listing of a watched directory for as long as each open finds the directory unchanged. One handle at a
+   * time uses it: `fuse_readdir_cached` may take an offset that another handle's newer listing lacks for the end.
+   */
   async function cacheFlags(dir: Inode, call: Call): Promise<number> {
     const seconds = fs.cache.watchedSec(dir);
     if (seconds === 0) return 0;
@@ -78,8 +79,10 @@ export function directoryOperations(fs: FileSystem): Operations {
     const isRight = fs.cache.revalidate(dir, attr);
     if (!isRight) dir.listedUntilMs = performance.now() + seconds * 1000;
     // An older listing that is still being read would fill the cache again.
-    if (!isRight && dir.listings > 0) dir.pagesOf = undefined;
-    return isRight ? Fopen.CACHE_DIR | Fopen.KEEP_CACHE : dir.listings > 0 ? 0 : Fopen.CACHE_DIR;
+    if (!isRight && dir.hasCachingHandle) dir.pagesOf = undefined;
+    const flags = (isRight ? Fopen.KEEP_CACHE : 0) | (dir.hasCachingHandle ? 0 : Fopen.CACHE_DIR);
+    dir.hasCachingHandle = true;
+    return flags;
   }
 
   /** Undefined where the kernel has it, or is to ask by itself: to look at a file without a version may compute it. */
@@ -104,7 +107,7 @@ export function directoryOperations(fs: FileSystem): Operations {
     }
     const page: { entry: Listed; name: Uint8Array }[] = [];
     let room = size;
-    for (let at = offset; at < listing.entries.length; at++) {
+    for (let at = indexAfter(listing.entries, offset); at < listing.entries.length; at++) {
       const entry = listing.entries[at];
       const name = bytesOfName(entry.name);
       room -= (isPlus ? PLUS_BYTES : 0) + abi.dirent.bytes + name.length + padding(name);
@@ -113,12 +116,12 @@ export function directoryOperations(fs: FileSystem): Operations {
     }
     const found = isPlus ? await Promise.all(page.map(({ entry }) => lookAhead(dir, entry, request))) : [];
     return (out) =>
-      page.forEach(({ entry: { qid, mode }, name }, i) => {
+      page.forEach(({ entry: { qid, mode, offset }, name }, i) => {
         if (found[i]) found[i](out);
         else if (isPlus) out.zeros(PLUS_BYTES);
         const dirent = {
           ino: BigInt(qid.path),
-          off: offset + i + 1,
+          off: offset,
           namelen: name.length,
           type: (mode & S.IFMT) >>> 12,
         };
@@ -129,16 +132,15 @@ export function directoryOperations(fs: FileSystem): Operations {
   return {
     async OPENDIR(request, dir) {
       const open_flags = await cacheFlags(dir, request);
-      dir.listings++;
-      return (out) => out.put(abi.open_out, { fh: listings.add({}), open_flags });
+      const fh = listings.add({ isCaching: (open_flags & Fopen.CACHE_DIR) !== 0 });
+      return (out) => out.put(abi.open_out, { fh, open_flags });
     },
     READDIR: (request, dir) => read(request, dir, false),
     READDIRPLUS: (request, dir) => read(request, dir, true),
     FSYNCDIR: (request, dir) =>
       whileOpen(dir, request, async (node, handle) => await server.fsync(node, handle, false, request)),
     RELEASEDIR(request, dir) {
-      dir.listings--;
-      listings.remove(request.take(abi.release_in).fh);
+      if (listings.remove(request.take(abi.release_in).fh).isCaching) dir.hasCachingHandle = false;
     },
   };
 }

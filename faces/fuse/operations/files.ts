@@ -1,14 +1,16 @@
 import {
   type Attr,
   type CachingCall,
-  type Call,
   DURABLE_XATTR,
   Errno,
   errnoOf,
+  NineError,
   O,
   orAborted,
   reasonOf,
   S,
+  seekXattr,
+  type Whence,
 } from "../../../9p/mod.ts";
 import { Buffers } from "../buffers.ts";
 import { isMadeUp, isStream } from "../cache.ts";
@@ -19,9 +21,14 @@ import { type Reply, type Request, UNINTERRUPTED } from "../kernel/request.ts";
 import { OpenFile } from "../open_file.ts";
 import { ReadAhead } from "../read_ahead.ts";
 import { creationOf, handOver, isGuest } from "./creation.ts";
+import { checkSameResult, prepareMadeUp } from "./made_up.ts";
 
-/** The flags that are the server's affair. For O_SYNC the kernel sends FSYNC, but not with direct I/O. */
-const OPEN_FLAGS = O.ACCMODE | O.TRUNC | O.APPEND | O.SYNC | O.DSYNC;
+/** The flags that are the server's affair. O_SYNC and O_NONBLOCK come with each request. */
+const OPEN_FLAGS = O.ACCMODE | O.TRUNC | O.APPEND;
+const SEEK_DATA = 3;
+/** poll(2): POLLIN, POLLOUT, POLLRDNORM and POLLWRNORM, which a file on a disk always has; and the two for writing. */
+const POLL_READY = 0x145;
+const POLL_WRITABLE = 0x104;
 const AHEAD: CachingCall = { ...UNINTERRUPTED, keepsData: true };
 
 /** Opening, reading, writing and closing regular files. */
@@ -30,31 +37,20 @@ export function fileOperations(fs: FileSystem, log: (message: string) => void): 
   const buffers = new Buffers();
 
   function opened(file: OpenFile, attr: Attr, isStored: boolean): Reply {
-    file.isStream = !isStored && isStream(attr);
+    file.isStream = !isStored && isStream(attr) && !file.fixed;
     // The server decides where an append lands, and the page cache would split it.
     // Who only writes needs no copy in it.
     file.isDirect = !isStored || file.appends || (file.flags & O.ACCMODE) === O.WRONLY;
-    const open_flags = (cache.revalidate(file.inode, attr) ? Fopen.KEEP_CACHE : 0) |
+    const open_flags = (cache.revalidate(file.inode, attr) && !isStream(attr) ? Fopen.KEEP_CACHE : 0) |
       (file.isDirect ? Fopen.DIRECT_IO : 0);
     if (!file.isDirect && (file.flags & O.ACCMODE) === O.RDONLY) {
       file.ahead = new ReadAhead(
         file.inode,
-        (offset, count) => read(file, offset, new Uint8Array(count), AHEAD),
+        (offset, count) => file.read(offset, new Uint8Array(count), AHEAD),
       );
       if (!(open_flags & Fopen.KEEP_CACHE)) file.ahead.start();
     }
     return (out) => out.put(abi.open_out, { fh: files.add(file), open_flags });
-  }
-
-  /** The bytes may be a part of `into`. */
-  async function read(
-    { node, handle }: OpenFile,
-    offset: number,
-    into: Uint8Array,
-    call: Call,
-  ): Promise<Uint8Array> {
-    const read = server.read(node, handle, offset, into, call);
-    return typeof read === "number" ? into.subarray(0, read) : await read;
   }
 
   /** The kernel hands no error of RELEASE to the program. */
@@ -83,6 +79,24 @@ export function fileOperations(fs: FileSystem, log: (message: string) => void): 
     }
   }
 
+  /** Undefined for ENXIO. Where the server does not tell of holes, the whole file is data. */
+  async function seek(
+    file: OpenFile,
+    whence: Whence,
+    offset: number,
+    request: Request,
+  ): Promise<number | undefined> {
+    if (fs.isNode && !isMadeUp(file.inode.attr)) {
+      const value = await Promise.resolve(server.getxattr(file.node, seekXattr(whence, offset), request))
+        .catch(() => undefined);
+      const text = new TextDecoder().decode(value);
+      if (text === "none") return undefined;
+      if (/^\d{1,16}$/.test(text) && Number(text) >= offset) return Number(text);
+    }
+    const { size } = file.fixed?.attr ?? await fs.getattr(file.inode, file, request);
+    return offset >= size ? undefined : whence === "data" ? offset : size;
+  }
+
   return {
     async OPEN(request, inode) {
       const flags = request.take(abi.open_in).flags & OPEN_FLAGS;
@@ -91,7 +105,11 @@ export function fileOperations(fs: FileSystem, log: (message: string) => void): 
       // Opening changes what is truncated or computed. Of other files, all is asked at once.
       const isPlain = !(flags & O.TRUNC) && !isMadeUp(inode.attr);
       if (!isPlain) request.seen = undefined;
-      if (flags & O.TRUNC) await fs.checkName(inode, request);
+      if (flags & O.TRUNC) {
+        await fs.checkName(inode, request);
+        request.hasEffect = true;
+        inode.cuts++;
+      }
       const [handle, early, named] = await Promise.allSettled([
         server.open(node, flags, request),
         isPlain && !request.seen ? fs.getattr(inode, undefined, request) : undefined,
@@ -104,7 +122,9 @@ export function fileOperations(fs: FileSystem, log: (message: string) => void): 
         if (named.status === "rejected") throw named.reason;
         const known = (early.status === "fulfilled" && early.value) || request.seen?.get(node);
         const attr = known && isSameFile(inode.attr, known) ? known : await fs.getattr(inode, file, request);
-        if (isQuiet) file.end = { offset: attr.size, writes };
+        if (fs.isNode && isMadeUp(attr) && flags === O.RDONLY) await prepareMadeUp(fs, file, attr, request);
+        else if (attr.size > inode.attr.size) await fs.device.grow(inode.id, attr.size);
+        if (isQuiet) file.end = { offset: (file.fixed?.attr ?? attr).size, writes };
         return opened(file, attr, !isMadeUp(attr));
       } catch (thrown) {
         close(file);
@@ -139,9 +159,14 @@ export function fileOperations(fs: FileSystem, log: (message: string) => void): 
     },
 
     async READ(request, inode) {
-      const { fh, offset, size } = request.take(abi.read_in);
+      const { fh, offset, size, flags } = request.take(abi.read_in);
       const file = files.get(fh);
-      const { isStream, end, ahead } = file;
+      const { isStream, end, ahead, waiting } = file;
+      if (waiting) {
+        if (flags & O.NONBLOCK && !waiting.isReady) throw new NineError("EAGAIN", "Nothing to read yet");
+        const bytes = await waiting.take(size, request);
+        return (out) => out.data(bytes);
+      }
       const into = buffers.take(size);
       let done = 0;
       // To the kernel a short read is the end of the file; to 9P it is not.
@@ -149,7 +174,7 @@ export function fileOperations(fs: FileSystem, log: (message: string) => void): 
         let piece = await ahead?.take(offset + done, size - done, request);
         if (!piece) {
           const beganMs = performance.now();
-          piece = await read(file, offset + done, into.subarray(done, size), request);
+          piece = await file.read(offset + done, into.subarray(done, size), request);
           ahead?.took(performance.now() - beganMs);
         }
         if (piece.buffer !== into.buffer) into.set(piece, done);
@@ -157,6 +182,7 @@ export function fileOperations(fs: FileSystem, log: (message: string) => void): 
         const isAtEnd = end?.writes === inode.writes && end.offset === offset + done;
         if (piece.length === 0 || isStream || isAtEnd) break;
       }
+      if (file.fixed) await checkSameResult(fs, file, request);
       return (out) => {
         out.endWith(into.subarray(0, done));
         buffers.giveBack(into);
@@ -185,11 +211,16 @@ export function fileOperations(fs: FileSystem, log: (message: string) => void): 
           done += await server.write(file.node, handle, offset + done, data.subarray(done), request);
         }
       } catch (thrown) {
-        // The kernel would take a short write of mapped pages for a whole one. After EIO more may have been written.
-        if (done === 0 || isMapped || errnoOf(thrown) === Errno.EIO) throw thrown;
+        // The kernel would take a short write of mapped pages for a whole one. After these errors more may have been written.
+        const errno = errnoOf(thrown);
+        if (done === 0 || isMapped || errno === Errno.EIO || errno === Errno.EINTR) throw thrown;
       } finally {
         // What was read ahead meanwhile may be older.
         inode.writes++;
+      }
+      // O_SYNC, O_DSYNC, and RWF_SYNC or RWF_DSYNC of this call. After a cached write the kernel sends FSYNC itself.
+      if (file.isDirect && !isMapped && flags & O.DSYNC) {
+        await server.fsync(file.node, handle, !(flags & O.SYNC), request);
       }
       // Older kernels keep the pages that a direct write has passed.
       if (file.isDirect && !isMapped && inode.opens.some((one) => !one.isDirect)) {
@@ -204,6 +235,28 @@ export function fileOperations(fs: FileSystem, log: (message: string) => void): 
       for (const handle of await orAborted(file.handles(), request.signal)) {
         await server.fsync(file.node, handle, (fsync_flags & Fuse.FSYNC_FDATASYNC) !== 0, request);
       }
+    },
+
+    async LSEEK(request, inode) {
+      const { fh, offset, whence } = request.take(abi.lseek_in);
+      const file = files.get(fh);
+      // What was stored to a mapping would pass for a hole.
+      if (inode.opens.some(({ flags }) => (flags & O.ACCMODE) === O.RDWR)) {
+        await fs.device.invalidatePages(inode.id);
+      }
+      const found = offset < 0
+        ? undefined
+        : await seek(file, whence === SEEK_DATA ? "data" : "hole", offset, request);
+      if (found === undefined) throw new NineError("ENXIO", `No data from offset ${offset} on`);
+      return (out) => out.put(abi.lseek_out, { offset: found });
+    },
+
+    POLL(request) {
+      const { fh, kh } = request.take(abi.poll_in);
+      const { waiting } = files.get(fh);
+      if (waiting) waiting.onReady = () => fs.device.wakePoll(kh);
+      return (out) =>
+        out.put(abi.poll_out, { revents: waiting?.isReady === false ? POLL_WRITABLE : POLL_READY });
     },
 
     async FLUSH(request, inode) {

@@ -36,6 +36,7 @@ export function lockOperations(fs: FileSystem): Operations {
     }
     // The new holder must read what the last one wrote. The lock is taken, whatever becomes of the question.
     const attr = await fs.getattr(inode, file, request).catch(() => undefined);
+    if (attr && attr.size > inode.attr.size) await fs.device.grow(inode.id, attr.size);
     if (attr && fs.cache.revalidate(inode, attr)) return;
     inode.writes++;
     await fs.device.invalidatePages(inode.id);

@@ -36,11 +36,17 @@ export function nameOperations(fs: FileSystem): Operations {
     }
   }
 
+  /** The kernel takes a directory that it has removed for dead, wherever it may turn up. */
+  function removed(dir: Inode, name: string): void {
+    const inode = inodes.unlink(dir, name);
+    if (inode) inode.place = undefined;
+  }
+
   async function unlink(request: Request, { dir, name, node }: Dentry): Promise<void> {
     dir.changing++;
     try {
       await server.unlink!(node, request);
-      inodes.unlink(dir, name);
+      removed(dir, name);
     } finally {
       dir.changing--;
     }
@@ -53,7 +59,7 @@ export function nameOperations(fs: FileSystem): Operations {
     return change(request, dir, name, async (node) => {
       if (isDirectory !== ((server.qid(node).type & Qt.DIR) !== 0)) throw stale();
       await server.remove(node, request);
-      inodes.unlink(dir, name);
+      removed(dir, name);
     });
   }
 
@@ -73,6 +79,7 @@ export function nameOperations(fs: FileSystem): Operations {
       if (moved?.attr.qid.path !== server.qid(node).path) throw stale();
       await server.rename(node, dir.node, name, flags === RENAME_NOREPLACE, request);
       inodes.unlink(source, oldName);
+      removed(dir, name);
       inodes.link(moved, { dir, name, node });
     }).finally(() => dir.changing--);
   }

@@ -112,6 +112,55 @@ class Calls(unittest.TestCase):
         os.pwrite(fd, b"O", 0)
         self.assertEqual(os.pread(reader, 9, 0), b"Onetwo")
 
+    def test_rwf_append_follows_what_others_have_appended(self):
+        fd, other = opened("f"), opened(self.there / "f", os.O_APPEND)
+        os.write(other, b"one")
+        fcntl.flock(fd, fcntl.LOCK_EX)
+        os.pwritev(fd, [b"two"], 0, os.RWF_APPEND)
+        self.assertEqual((self.there / "f").read_bytes(), b"onetwo")
+
+    def test_holes_are_found_and_mapped_pages_are_none(self):
+        fd, mib = opened("f"), 1 << 20
+        os.pwrite(fd, b"x" * mib, mib)
+        os.ftruncate(fd, 9 * mib)
+        self.assertEqual([os.lseek(fd, 0, os.SEEK_HOLE), os.lseek(fd, 0, os.SEEK_DATA)], [0, mib])
+        self.assertEqual(os.lseek(fd, mib, os.SEEK_HOLE), 2 * mib)
+        for offset, whence in (2 * mib, os.SEEK_DATA), (9 * mib, os.SEEK_HOLE), (-1, os.SEEK_DATA):
+            self.assertEqual(errno_of(os.lseek, fd, offset, whence), errno.ENXIO)
+        with mmap.mmap(fd, 0) as pages:
+            pages[8 * mib] = 1
+            self.assertIn(os.lseek(fd, 2 * mib, os.SEEK_DATA), range(2 * mib, 8 * mib + 1))
+
+    def test_attributes_stay_listable(self):
+        Path("f").touch()
+        names = [("user.%d" % n).ljust(255, "x") for n in range(257)]
+        taken = [name for name in names if errno_of(os.setxattr, "f", name, b"1") == 0]
+        self.assertEqual((sorted(os.listxattr("f")), len(taken) < len(names)), (sorted(taken), True))
+
+    def test_a_reader_misses_no_name_when_the_cached_listing_is_replaced(self):
+        names = {("%d" % n).ljust(250, "x") for n in range(150)}
+        for name in names:
+            os.symlink("none", name)
+        os.listdir()
+        seen = set()
+        for entry in os.scandir():
+            seen.add(entry.name)
+            if len(seen) == 10:
+                for name in seen:
+                    os.unlink(name)
+                os.listdir()
+        self.assertEqual(seen, names)
+
+    def test_the_working_directory_follows_moves_by_others(self):
+        os.makedirs("a/sub")
+        os.chdir("a/sub")
+        Path("f").write_text("kept")
+        os.makedirs(self.there / "never/seen")
+        for old, new, now in ("a", "b", "b/sub"), ("b", "never/seen/c", "never/seen/c/sub"), ("never/seen/c/sub", "d", "d"):
+            os.rename(self.there / old, self.there / new)
+            self.soon(lambda: os.readlink("/proc/self/cwd") == str(self.here / now))
+            self.assertEqual((Path("f").read_text(), os.listdir()), ("kept", ["f"]))
+
     def test_record_locks(self):
         fd = opened("f")
         fcntl.lockf(fd, fcntl.LOCK_EX, 10, 5)

@@ -37,6 +37,16 @@ time = os.stat("old").st_mtime_ns
 expect((MODIFY, "old"))
 assert os.stat(f"{watched}/old").st_mtime_ns == time
 
+# Also a name that a program has found before its event is raised, and one that is gone by then.
+os.mkdir("entered")
+os.chdir(f"{watched}/entered")
+write(f"{other}/brief", "")
+os.unlink(f"{other}/brief")
+expect((CREATE | ISDIR, "entered"), (CREATE, "brief"), (DELETE, "brief"))
+assert os.getcwd() == f"{watched}/entered"
+os.chdir(other)
+os.rmdir("entered")
+
 os.rename("new", "moved")
 os.rmdir("folder")
 expect((DELETE, "new"), (CREATE, "moved"), (DELETE | ISDIR, "folder"))

@@ -11,6 +11,7 @@ const FLOWS_MS_MAX = 300_000;
 const CALLS = new URL("calls.py", import.meta.url).pathname;
 const INOTIFY = new URL("inotify.py", import.meta.url).pathname;
 const HOST_CHANGES = new URL("host_changes.py", import.meta.url).pathname;
+const MADE_UP = new URL("made_up.py", import.meta.url).pathname;
 const only = Deno.env.get("LUX9_TEST_FLOW");
 const noRoot = Deno.uid() === 0 ? undefined : "needs root, to be several users";
 
@@ -47,6 +48,15 @@ for (const way of ["fuse", "in-process"] as const) {
       const folders = [one, two].map(({ directory }) => `${directory}/${kind}`);
       await t.step(kind, async () => void await sh('exec python3 "$@"', CALLS, ...folders));
     }
+    await t.step({
+      name: "computed files and control files",
+      ignore: computingMissing() !== undefined,
+      fn: async () => void await sh('exec python3 "$@"', MADE_UP, one.directory),
+    });
+    await t.step("a working directory follows a move that is made directly in a host folder", async () => {
+      const test = "Calls.test_the_working_directory_follows_moves_by_others";
+      await sh('exec python3 "$@"', CALLS, `${one.directory}/host`, rig.hostFolder, test);
+    });
   });
 
   interopTest(`${way}: changes by others raise inotify events`, rigMissing("python3"), async () => {
@@ -56,8 +66,8 @@ for (const way of ["fuse", "in-process"] as const) {
     for (const kind of KINDS) {
       await sh('exec python3 "$@"', INOTIFY, `${one.directory}/${kind}`, `${two.directory}/${kind}`);
     }
-    // Also for programs that do not go through the node, once the folder was looked into.
-    await sh('mkdir "$1/direct"; ls "$2/host/direct"', rig.hostFolder, one.directory);
+    // Also for programs that do not go through the node, in a folder that nobody has looked into.
+    await Deno.mkdir(`${rig.hostFolder}/direct`);
     await sh('exec python3 "$@"', INOTIFY, `${one.directory}/host/direct`, `${rig.hostFolder}/direct`);
   });
 

@@ -34,6 +34,22 @@ interopTest("fuse: never stuck", missing, async (t) => {
     await interrupted(`${volume}/none`).finally(() => Deno.kill(rig.node.pid, "SIGCONT"));
   });
 
+  await t.step("a change that may have been made is never answered with EINTR", async () => {
+    // The shell catches the signal and goes on. Its own write is still waiting then, since the node is stopped.
+    const append = (resumes: string) =>
+      sh(
+        `exec 3>>"$1/log"; trap : TERM; kill -STOP $2; trap "kill -CONT $2" EXIT
+        (sleep 0.3; kill $$; ${resumes}) &
+        if echo line >&3; then echo written; else echo failed; fi; wait || true`,
+        volume,
+        `${rig.node.pid}`,
+      );
+    assert.equal(await append("sleep 1.5; kill -CONT $2"), "written");
+
+    assert.equal((await rig.lux9("cat", "/volume/log")).trim(), "line");
+    assert.equal(await append("true"), "failed");
+  });
+
   await t.step("programs wait or fail while the node is away, and files and locks come back", async () => {
     await using file = await Deno.open(`${volume}/file`, { write: true, create: true });
     await file.lock(true);

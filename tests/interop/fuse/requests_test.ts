@@ -3,6 +3,7 @@ import assert from "node:assert/strict";
 import { once } from "node:events";
 import { MESSAGES, type RName } from "../../../9p/wire/messages.ts";
 import { interopTest } from "../interop_test_case.ts";
+import { LAUNCHER } from "../server.ts";
 import { replyProxy } from "./reply_proxy.ts";
 import { mountOwn, Rig, rigMissing, sh, until } from "./rig.ts";
 
@@ -22,6 +23,24 @@ interopTest("fuse: requests to the node", rigMissing(), async (t) => {
   await t.step("close waits for the disk with durable: clunk, and only there", async () => {
     assert.equal(await count("Rfsync", "echo text >durable/f"), 1);
     assert.equal(await count("Rfsync", "echo text >volume/f; cat durable/f"), 0);
+  });
+
+  await t.step({
+    name: "a write is synced where the descriptor or the call asks for it",
+    ignore: rigMissing("python3") !== undefined,
+    async fn() {
+      const write = (opening: string, writing: string) =>
+        count(
+          "Rfsync",
+          `python3 -c 'from os import *; pwritev(open("volume/f", O_WRONLY | ${opening}), [b"x"], 0, ${writing})'`,
+        );
+      const counts = [
+        await write("0", "0"),
+        await write("O_SYNC", "0"),
+        await write("O_APPEND", "RWF_DSYNC"),
+      ];
+      assert.deepEqual(counts, [0, 1, 1]);
+    },
   });
 
   await t.step("a listing is asked for once, and again when it has changed", async () => {
@@ -45,6 +64,20 @@ interopTest("fuse: requests to the node", rigMissing(), async (t) => {
       assert.ok(performance.now() - began < 50_000, "before the lease ends");
     },
   );
+
+  await t.step("commands take paths inside a mount, and ask the node that is mounted", async () => {
+    await using part = await rig.mount("--aname", "/volume");
+    const lux9 = (folder: string, words: string) =>
+      sh(`cd "$2"; "$1" ${words} 2>&1 || echo failed`, LAUNCHER, folder);
+    assert.equal(
+      await lux9(`${part.directory}/g`, "explain ../f"),
+      "/volume/f: a stored file, not a computed one",
+    );
+    assert.match(await lux9("/", `why ${mount.directory}/volume/g/gone`), /ENOENT .* \/volume\/g\/gone/);
+    // It is a path of the tree too.
+    assert.equal(await lux9(part.directory, `cat --home ${rig.home} durable/f`), "text");
+    assert.match(await lux9("/", `unmount --home ${rig.home} ${part.directory}`), /use lux9 umount /);
+  });
 
   await t.step("requests behind a failed walk leave no errors of their own", async () => {
     await inMount("test ! -e volume/absent");

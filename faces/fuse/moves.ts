@@ -1,0 +1,204 @@
+import { setTimeout as sleep } from "node:timers/promises";
+import {
+  type Attr,
+  bytesOfPath,
+  type Call,
+  type Entry,
+  type Invalidation,
+  O,
+  orAborted,
+  Qt,
+  type U64,
+} from "../../9p/mod.ts";
+import { type FileSystem, isGone } from "./file_system.ts";
+import type { Dentry, Inode } from "./inodes.ts";
+import { UNINTERRUPTED } from "./kernel/request.ts";
+
+/** The bounds of one search. */
+const SEARCH_MS_MAX = 5000;
+const SEARCHED_MAX = 2000;
+const PAGE_ENTRIES = 2048;
+/** Directories that got a new name lately are searched first. */
+const HINTS_MAX = 16;
+/** How long the kernel may take to forget a directory that no program uses, ms. */
+const FORGET_MS = 20;
+
+/** A directory to search: one that the kernel knows, or a name in a directory that was searched. */
+interface Place {
+  readonly node: object;
+  readonly name?: string;
+  /** From the mount's root; it has `name`. */
+  readonly path: string;
+}
+
+/**
+ * Follows directories that others move, so that a working directory goes along. The kernel moves a directory when a lookup of the
+ * new name gives the node ID that it knows (`d_splice_alias`). So lookups recognise moved directories, and for one that is in
+ * use the new name is searched for and looked up.
+ */
+export class Moves {
+  /** The path of the mount, once it is there. */
+  mountPoint: string | undefined;
+  readonly #lost = new Set<Inode>();
+  readonly #searches = new WeakMap<Inode, Promise<boolean>>();
+  #hints: Inode[] = [];
+  #searching: Promise<unknown> = Promise.resolve();
+  #next: Promise<Map<Inode, string>> | undefined;
+
+  constructor(readonly fs: FileSystem) {}
+
+  /** The directory that the kernel knows under a name that it no longer has, and that is at `dentry` now. */
+  async recognise(dentry: Dentry, attr: Attr, call: Call): Promise<Inode | undefined> {
+    const { inodes, server } = this.fs;
+    for (const inode of inodes.withQid(attr.qid.path)) {
+      // Without a time of birth, the number may have been given to a new directory.
+      const isSame = attr.btimeSec !== 0 && attr.btimeSec === inode.attr.btimeSec &&
+        attr.btimeNsec === inode.attr.btimeNsec;
+      const { place } = inode;
+      if (!isSame || !place || place.dir.changing > 0 || lineOf(dentry.dir).includes(inode)) continue;
+      const isBack = place.dir === dentry.dir && place.name === dentry.name;
+      if (!isBack && await this.#isAt(inode, place, call)) continue;
+      if (!inodes.has(inode) || inode.place !== place) continue;
+      if (inode.node !== dentry.node) server.moved?.(inode.node, dentry.node);
+      this.#searches.delete(inode);
+      return inode;
+    }
+  }
+
+  /** Call it before the cache hears of the change. */
+  changed({ dir, name, isNew, isMoved }: Invalidation): void {
+    if (dir === undefined || name === undefined) return;
+    for (const above of this.fs.inodes.withQid(dir)) {
+      if (isNew) this.#hints = [above, ...this.#hints.filter((one) => one !== above)].slice(0, HINTS_MAX);
+      const inode = isMoved ? above.children?.get(name) : undefined;
+      if (inode?.isDirectory) this.#searches.set(inode, this.#search(inode));
+    }
+  }
+
+  /** For a directory that the server does not find. Whether it was found, as it or one above it was moved. Never throws. */
+  async find(dir: Inode, call: Call): Promise<boolean> {
+    try {
+      for (const inode of lineOf(dir).reverse()) {
+        if (!inode.place || await this.#isAt(inode, inode.place, call)) continue;
+        if (!this.#searches.has(inode)) this.#searches.set(inode, this.#search(inode));
+        return await orAborted(this.#searches.get(inode)!, call.signal);
+      }
+    } catch { /* The caller has its own error. */ }
+    return false;
+  }
+
+  async #isAt(inode: Inode, { dir, name }: Dentry, call: Call): Promise<boolean> {
+    const { server, inodes } = this.fs;
+    try {
+      return inodes.has(dir) &&
+        server.qid(await server.walk(dir.node, name, call)).path === inode.attr.qid.path;
+    } catch (thrown) {
+      if (!isGone(thrown)) throw thrown;
+      return false;
+    }
+  }
+
+  /** One search at a time, for all that were lost meanwhile. */
+  async #search(inode: Inode): Promise<boolean> {
+    this.#lost.add(inode);
+    this.#next ??= this.#searchAfter(this.#searching);
+    this.#searching = this.#next;
+    return (await this.#next).has(inode);
+  }
+
+  async #searchAfter(before: Promise<unknown>): Promise<Map<Inode, string>> {
+    await before;
+    await sleep(FORGET_MS);
+    const lost = [...this.#lost].filter((one) => this.fs.inodes.has(one));
+    this.#lost.clear();
+    this.#next = undefined;
+    const paths = await this.#pathsOf(lost);
+    // Not awaited: a program that waits for the search may hold a lock on the way.
+    if (paths.size > 0) this.#lookUp([...paths.values()]).catch(() => {});
+    return paths;
+  }
+
+  /** Breadth first, from the likely directories on. Gives each directory that it finds the server's new node. */
+  async #pathsOf(lost: readonly Inode[]): Promise<Map<Inode, string>> {
+    const { server, inodes } = this.fs;
+    const call = { ...UNINTERRUPTED, signal: AbortSignal.timeout(SEARCH_MS_MAX) };
+    const wanted = Map.groupBy(lost, ({ attr }) => attr.qid.path);
+    const paths = new Map<Inode, string>();
+    const queue = this.#startsFor(lost);
+    const searched = new Set<U64>();
+    const held = queue.map(({ node }) => node);
+    for (const node of held) server.hold(node);
+    for (const [at, { node: above, name, path }] of queue.entries()) {
+      if (wanted.size === 0 || searched.size >= SEARCHED_MAX || call.signal.aborted) break;
+      try {
+        const node = name === undefined ? above : await server.walk(above, name, call);
+        server.hold(node);
+        held.push(node);
+        const { path: qidPath } = server.qid(node);
+        if (name !== undefined && wanted.has(qidPath)) {
+          for (const inode of wanted.get(qidPath)!.filter((one) => inodes.has(one))) {
+            if (inode.node !== node) server.moved?.(inode.node, node);
+            inodes.bind(inode, node);
+            paths.set(inode, path);
+          }
+          wanted.delete(qidPath);
+        }
+        if (searched.has(qidPath)) continue;
+        searched.add(qidPath);
+        for await (const { name, qid } of this.#directoriesIn(node, call)) {
+          const place = { node, name, path: `${path}/${name}` };
+          if (wanted.has(qid.path)) queue.splice(at + 1, 0, place);
+          else if (queue.length < SEARCHED_MAX) queue.push(place);
+        }
+      } catch { /* It is not there, then. */ }
+    }
+    for (const node of held) server.drop(node);
+    return paths;
+  }
+
+  #startsFor(lost: readonly Inode[]): Place[] {
+    const { inodes, showsWholeNode } = this.fs;
+    const parents = lost.flatMap(({ place }) => place ? [place.dir] : []);
+    // No rename leaves its server, and the top of a node's tree leads to other machines.
+    const above = parents.flatMap(lineOf).filter((dir) => !showsWholeNode || dir !== inodes.root);
+    return [...new Set([...parents, ...this.#hints, ...above])].flatMap((dir) => {
+      const path = inodes.has(dir) ? inodes.pathOf(dir) : undefined;
+      return path === undefined ? [] : [{ node: dir.node, path }];
+    });
+  }
+
+  async *#directoriesIn(node: object, call: Call): AsyncGenerator<Entry> {
+    const { server } = this.fs;
+    const handle = await server.open(node, O.RDONLY, call);
+    try {
+      for (let cookie: U64 = 0; !call.signal.aborted;) {
+        const page: Entry[] = await server.list(node, handle, cookie, PAGE_ENTRIES, false, call);
+        if (page.length === 0) return;
+        yield* page.filter(({ qid }) => qid.type & Qt.DIR);
+        cookie = page.at(-1)!.cookie;
+      }
+    } finally {
+      await server.close(node, handle, UNINTERRUPTED);
+    }
+  }
+
+  /** By another process: a thread of this one that waits for its own mount cannot be killed. */
+  async #lookUp(paths: readonly string[]): Promise<void> {
+    if (this.mountPoint === undefined) return;
+    const { stdin, status } = new Deno.Command("/bin/sh", {
+      args: ["-c", "xargs -0 ls -d"],
+      stdin: "piped",
+      stdout: "null",
+      stderr: "null",
+    }).spawn();
+    const words = paths.map((path) => Uint8Array.of(...bytesOfPath(this.mountPoint + path), 0));
+    await Promise.all([ReadableStream.from(words).pipeTo(stdin), status]);
+  }
+}
+
+/** A directory and those above it, by the names that they have or had. */
+function lineOf(dir: Inode): Inode[] {
+  const line: Inode[] = [];
+  for (let at: Inode | undefined = dir; at && !line.includes(at); at = at.place?.dir) line.push(at);
+  return line;
+}

@@ -1,0 +1,64 @@
+/**
+ * Computed files and control files that are opened for reading. Their length is 0 until somebody has read them, and sendfile(2),
+ * splice(2) and mmap(2) go by the length without asking. So an open finds it out, and keeps it for this inode.
+ */
+import { type Attr, type Call, Errno, errnoOf, NineError, READS_XATTR } from "../../../9p/mod.ts";
+import { type FileSystem, stale } from "../file_system.ts";
+import type { OpenFile } from "../open_file.ts";
+import { WaitingReads } from "../waiting_reads.ts";
+
+/** A read from here returns when an output is complete. */
+const BEYOND_THE_END = 2 ** 52;
+const COUNTED_BYTES = 128 * 1024;
+
+/** Sets `file.fixed` or `file.waiting`, where the node says which kind of file it is. `attr` is from after the open. */
+export async function prepareMadeUp(fs: FileSystem, file: OpenFile, attr: Attr, call: Call): Promise<void> {
+  const reads = attr.qid.version === 0 ? await readsOf(fs, file, call) : "finite";
+  if (reads === "waiting") {
+    file.waiting = new WaitingReads((offset, into, call) => file.read(offset, into, call));
+  }
+  if (reads !== "finite") return;
+  const { connections } = fs;
+  const whole = attr.qid.version === 0 ? await measured(fs, file, call) : attr;
+  const other = file.inode.fixed?.qid.version;
+  // Both were looked up before either was open. The next lookup gives this result an inode of its own.
+  if (other && other !== whole.qid.version) throw stale();
+  file.fixed = { attr: whole, connections };
+  await fs.device.grow(file.inode.id, whole.size);
+}
+
+/** After a read. On a new connection an output is opened again, and is another one if its inputs have changed. */
+export async function checkSameResult(fs: FileSystem, file: OpenFile, call: Call): Promise<void> {
+  const { fixed } = file;
+  const { connections } = fs;
+  if (!fixed || fixed.connections === connections) return;
+  if ((await measured(fs, file, call)).qid.version !== fixed.attr.qid.version) {
+    throw new NineError("EIO", "The connection was lost, and the computed file has changed: open it again");
+  }
+  fixed.connections = connections;
+}
+
+async function readsOf(
+  { server }: FileSystem,
+  { node }: OpenFile,
+  call: Call,
+): Promise<string | undefined> {
+  try {
+    return new TextDecoder().decode(await server.getxattr(node, READS_XATTR, call));
+  } catch (thrown) {
+    if (errnoOf(thrown) === Errno.EINTR) throw thrown;
+  }
+}
+
+/** An output tells its length once it is complete. The text of a control file has to be counted. */
+async function measured(fs: FileSystem, file: OpenFile, call: Call): Promise<Attr> {
+  await file.read(BEYOND_THE_END, new Uint8Array(1), call);
+  const attr = await fs.getattr(file.inode, file, call);
+  if (attr.qid.version !== 0) return attr;
+  const into = new Uint8Array(COUNTED_BYTES);
+  for (let size = 0;;) {
+    const { length } = await file.read(size, into, call);
+    if (length === 0) return { ...attr, size, blocks: Math.ceil(size / 512) };
+    size += length;
+  }
+}

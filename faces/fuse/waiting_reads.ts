@@ -1,0 +1,52 @@
+import { type Call, orAborted } from "../../9p/mod.ts";
+import { UNINTERRUPTED } from "./kernel/request.ts";
+
+const READ_BYTES = 64 * 1024;
+
+/**
+ * The reads of a file that waits for its next bytes, as `/log/events` does. One read is always under way at the server, and no
+ * signal cancels it. So an interrupted program loses no bytes, and O_NONBLOCK and poll(2) know whether there are any.
+ */
+export class WaitingReads {
+  /** Called when `isReady` becomes true. */
+  onReady = () => {};
+  readonly #closing = new AbortController();
+  #offset = 0;
+  #reading: Promise<void>;
+  #came: { bytes: Uint8Array } | { thrown: unknown } | undefined;
+
+  constructor(readonly read: (offset: number, into: Uint8Array, call: Call) => Promise<Uint8Array>) {
+    this.#reading = this.#readNext();
+  }
+
+  /** Whether `take` would not wait. */
+  get isReady(): boolean {
+    return this.#came !== undefined;
+  }
+
+  async take(count: number, { signal }: Pick<Call, "signal">): Promise<Uint8Array> {
+    while (!this.#came) await orAborted(this.#reading, signal);
+    const came = this.#came;
+    if ("bytes" in came && came.bytes.length > count) this.#came = { bytes: came.bytes.subarray(count) };
+    else this.#reading = this.#readNext();
+    if ("thrown" in came) throw came.thrown;
+    return came.bytes.subarray(0, count);
+  }
+
+  close(): void {
+    this.#closing.abort();
+  }
+
+  async #readNext(): Promise<void> {
+    this.#came = undefined;
+    try {
+      const call = { ...UNINTERRUPTED, signal: this.#closing.signal };
+      const bytes = await this.read(this.#offset, new Uint8Array(READ_BYTES), call);
+      this.#offset += bytes.length;
+      this.#came = { bytes };
+    } catch (thrown) {
+      this.#came = { thrown };
+    }
+    this.onReady();
+  }
+}
