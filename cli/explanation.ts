@@ -1,6 +1,6 @@
 import { z } from "zod";
-import { Errno, errnoOf, NineError, Qt, reasonOf, type Tree } from "../9p/mod.ts";
-import { EXPLAIN_XATTR, recipeName } from "../servers/computed/mod.ts";
+import { Errno, errnoOf, NineError, O, Qt, reasonOf, type Tree } from "../9p/mod.ts";
+import { EXPLAIN_XATTR, looksLikeRecipe, RECIPE_HEAD_BYTES, recipeName } from "../servers/computed/mod.ts";
 import { reasonOnPath } from "../faces/client/control/mod.ts";
 import { Exit } from "./exit.ts";
 import { visible } from "./output.ts";
@@ -59,11 +59,17 @@ export async function explanationOf(tree: Tree, path: string): Promise<Found> {
   } catch (thrown) {
     const errno = errnoOf(thrown);
     if (errno !== Errno.ENODATA && errno !== Errno.EOPNOTSUPP) {
-      const reason = await reasonOnPath(tree, path, thrown) ?? reasonOf(thrown);
+      const beside = errno === Errno.ENOENT ? await fnFileOf(tree, path) : undefined;
+      const reason = beside?.isRecipe === false
+        ? `${
+          visible(beside.path)
+        } is no recipe, so it makes no file: a recipe is YAML with the keys from (or text) and pipe`
+        : await reasonOnPath(tree, path, thrown) ?? reasonOf(thrown);
       throw new NineError(errno, `${visible(path)}: ${reason}`);
     }
   }
-  const hidden = await hiddenRecipe(tree, path);
+  const beside = await fnFileOf(tree, path);
+  const hidden = beside?.isRecipe ? beside.path : undefined;
   return {
     computed: false,
     what: hidden === undefined
@@ -73,15 +79,17 @@ export async function explanationOf(tree: Tree, path: string): Promise<Found> {
   };
 }
 
-/** The recipe that would make a file of that name, were none stored there. */
-async function hiddenRecipe(tree: Tree, path: string): Promise<string | undefined> {
+/** The `.fn` file beside a path. If it is a recipe, it makes a file there unless one is stored. */
+async function fnFileOf(tree: Tree, path: string): Promise<{ path: string; isRecipe: boolean } | undefined> {
   const slash = path.lastIndexOf("/") + 1;
   const name = recipeName(path.slice(slash));
   if (name === undefined) return undefined;
   const recipe = path.slice(0, slash) + name;
   try {
     await using file = await tree.walk(recipe);
-    return file.qid.type & Qt.DIR ? undefined : recipe;
+    if (file.qid.type & (Qt.DIR | Qt.SYMLINK) || file.qid.version === 0) return undefined;
+    await file.open(O.RDONLY);
+    return { path: recipe, isRecipe: looksLikeRecipe(await file.readBytes(0, RECIPE_HEAD_BYTES)) };
   } catch {
     return undefined;
   }

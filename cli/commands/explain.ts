@@ -2,6 +2,7 @@ import type { Command } from "commander";
 import { escapeLines } from "../../9p/mod.ts";
 import { Exit } from "../exit.ts";
 import { type Explanation, explanationOf } from "../explanation.ts";
+import { locate } from "../mounted_paths.ts";
 import { print, printJson, table, visible } from "../output.ts";
 import { reach, type Where, withWhere } from "../reach.ts";
 import { durationText } from "../trace/latencies.ts";
@@ -22,7 +23,7 @@ const HASH_CHARS = 12;
 
 export function define(command: Command): void {
   withWhere(command)
-    .argument("<path>", "a computed file: the output of a recipe, or a path below /x")
+    .argument("<path>", "a computed file: the output of a recipe, or a path below /x; also inside a mount")
     .option("--json", "as JSON")
     .addHelpText(
       "after",
@@ -39,7 +40,8 @@ Examples:
     .action(explain);
 }
 
-async function explain(path: string, { json, ...where }: Options): Promise<void> {
+async function explain(given: string, { json, ...options }: Options): Promise<void> {
+  const { paths: [path], where } = await locate([given], options);
   await using tree = await reach(where);
   const clean = cleanPath(path);
   const found = await explanationOf(tree, clean);

@@ -13,12 +13,26 @@ export function define(command: Command): void {
   command
     .argument("<dir>", "the mount point")
     .option("-l, --lazy", "detach it now, although it is busy; the mount ends when it is no longer used")
-    .addHelpText("after", "\nExamples:\n  lux9 umount ~/tree\n  lux9 umount --lazy ~/tree")
+    .addHelpText(
+      "after",
+      `
+This unmounts a folder of this machine. To remove a bind or an import inside the node's tree, use lux9 unmount.
+
+Examples:
+  lux9 umount ~/tree
+  lux9 umount --lazy ~/tree`,
+    )
     .action(umount);
 }
 
 async function umount(dir: string, { lazy }: { lazy?: boolean }): Promise<void> {
   const folder = realFolder(dir);
+  if (!mountedAt(folder)) {
+    throw new Exit(
+      "failed",
+      `Nothing is mounted on ${folder}. To remove a bind or an import inside the node's tree, use lux9 unmount`,
+    );
+  }
   await unmount(folder, lazy ?? false);
   print(`Unmounted ${folder}`);
 }

@@ -1,5 +1,7 @@
 import type { Command } from "commander";
 import { control } from "../control.ts";
+import { isOurs, mountedAt, realFolder } from "../mounts.ts";
+import { shellWord } from "../output.ts";
 import { type Where, withWhere } from "../reach.ts";
 
 export function define(command: Command): void {
@@ -19,5 +21,15 @@ Examples:
 }
 
 async function unmount(first: string, second: string | undefined, options: Where): Promise<void> {
-  await control(["unmount", first, ...(second === undefined ? [] : [second])], options);
+  try {
+    await control(["unmount", first, ...(second === undefined ? [] : [second])], options);
+  } catch (thrown) {
+    const mounted = mountedAt(realFolder(first));
+    if (thrown instanceof Error && mounted && isOurs(mounted)) {
+      thrown.message += `. To unmount that folder of this machine, use lux9 umount ${
+        shellWord(mounted.path)
+      }`;
+    }
+    throw thrown;
+  }
 }

@@ -3,6 +3,7 @@ import { escapeText, type Tree } from "../../9p/mod.ts";
 import { Exit } from "../exit.ts";
 import { type LoggedError, readErrors } from "../../faces/client/control/mod.ts";
 import { explanationOf } from "../explanation.ts";
+import { locate } from "../mounted_paths.ts";
 import { print, printJson, visible } from "../output.ts";
 import { reach, type Where, withWhere } from "../reach.ts";
 import { cleanPath } from "../tree_paths.ts";
@@ -13,7 +14,7 @@ interface Options extends Where {
 
 export function define(command: Command): void {
   withWhere(command)
-    .argument("[path]", "the path that failed, as it is in the node's tree (not below the mount point)", "/")
+    .argument("[path]", "the path that failed, in the node's tree or inside a mount", "/")
     .option("--json", "as JSON")
     .addHelpText(
       "after",
@@ -24,13 +25,15 @@ compute.
 
 Examples:
   lux9 why /data/report.html
+  lux9 why ~/tree/data/report.html
   lux9 why /mesh      what other nodes were refused, or did wrong
   lux9 why`,
     )
     .action(why);
 }
 
-async function why(path: string, { json, ...where }: Options): Promise<void> {
+async function why(given: string, { json, ...options }: Options): Promise<void> {
+  const { paths: [path], where } = await locate([given], options);
   await using tree = await reach(where);
   const clean = cleanPath(path);
   const errors = (await readErrors(tree)).filter((error) => isAbout(error, clean));

@@ -4,6 +4,7 @@ import type { Difference, Explanation, Report } from "../../node/mod.ts";
 import { Exit } from "../exit.ts";
 import { plural, print, printJson, table } from "../output.ts";
 import { type Where, withWhere } from "../reach.ts";
+import { locate } from "../mounted_paths.ts";
 import { cleanPath } from "../tree_paths.ts";
 import { ask, type DraftOptions, draftsOf } from "./ask.ts";
 
@@ -39,7 +40,7 @@ Examples:
   add("explain", "show which rule decides a request", ["guest read /data/plan", "node:beta sync /data"])
     .argument("<who>", "a user, group:NAME, node:NAME or role:NAME")
     .argument("<action>", "walk, read, write, create, remove, setattr, bind, compute, sync or attach")
-    .argument("<path>", "a path in the node's tree; it need not exist")
+    .argument("<path>", "a path in the node's tree or inside a mount; it need not exist")
     .action(explain);
   withDrafts(
     add("diff", "show what drafts would change for whom", ["team.yaml", "--as team.yaml /dev/null"]),
@@ -58,8 +59,9 @@ function withDrafts(command: Command, argument: string): Command {
     .option("--agreed", "the drafts are for /agreed/policies");
 }
 
-async function explain(who: string, may: string, path: string, options: Options): Promise<void> {
-  const answer = await ask<Explanation>({ explain: { who, may, path: cleanPath(path) } }, options);
+async function explain(who: string, may: string, given: string, options: Options): Promise<void> {
+  const { paths: [path], where } = await locate([given], options);
+  const answer = await ask<Explanation>({ explain: { who, may, path: cleanPath(path) } }, where);
   if (options.json) return printJson(answer);
   print(`${answer.effect}: ${escapeText(answer.rule)}`);
   for (const alias of answer.aliases) print(`also at: ${escapeText(alias)}`);

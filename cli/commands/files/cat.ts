@@ -6,6 +6,7 @@ import { checkOutput } from "../../copy/standard_streams.ts";
 import { sayNotes } from "../../copy/translator_notes.ts";
 import { reasonOnPath } from "../../../faces/client/control/mod.ts";
 import { Exit } from "../../exit.ts";
+import { locate } from "../../mounted_paths.ts";
 import { note, printBytes, visible, warn } from "../../output.ts";
 import { reach, type Where, withWhere } from "../../reach.ts";
 import { cleanPath } from "../../tree_paths.ts";
@@ -27,9 +28,10 @@ Examples:
     .action(cat);
 }
 
-async function cat(paths: string[], options: Where & { final?: boolean }): Promise<void> {
+async function cat(given: string[], options: Where & { final?: boolean }): Promise<void> {
+  const { paths, where } = await locate(given, options);
   if (options.final) paths.forEach((path) => belowAgreed(cleanPath(path), "--final"));
-  await using tree = await reach(options);
+  await using tree = await reach(where);
   let failed = 0;
   for (const path of paths) {
     try {
