@@ -1,10 +1,11 @@
 import { type Block, isEquivocation } from "../dag/mod.ts";
 import { isLie, isSignedVote } from "../finality/mod.ts";
-import { type Change, payloadOf } from "./change.ts";
+import { type Change, type Of, payloadOf } from "./change.ts";
 import { isPolicy, mkdir, POLICIES, remove, rename, setattr, write } from "./files.ts";
-import { expire, renewOrRelease, take } from "./leases.ts";
+import { drop, expire, renewOrRelease, take } from "./leases.ts";
 import type { Chain, Ledger, Refusal } from "./ledger.ts";
 import { type Outcome, refuse } from "./outcome.ts";
+import { adopt, ruleSetInForce } from "./rule_sets.ts";
 import type { Context, Origin } from "./rules.ts";
 import { addOperations, convict, dismiss, enlist, nominate } from "./voters.ts";
 
@@ -83,15 +84,10 @@ export function forbidden(
   author: string,
   context: Context,
 ): Refusal | undefined {
-  const role = (context.last.get("members", author) ?? ledger.get("members", author))?.role ?? "removed";
   const touchesPolicies = "path" in change && isInPolicies(change.path) ||
     change.kind === "rename" && isInPolicies(change.target);
-  const needs = touchesPolicies ? "admin" : NEEDS[change.kind];
-  if (RANKS[role] < RANKS[needs]) {
-    const has = role === "removed" ? "no member" : `a ${role}`;
-    return { code: "EACCES", reason: `That needs the role ${needs}, and ${ledger.nameOf(author)} is ${has}` };
-  }
-  if (change.kind !== "write" || !isPolicy(change.path)) return undefined;
+  const refusal = lacksRole(ledger, author, touchesPolicies ? "admin" : NEEDS[change.kind], context);
+  if (refusal || change.kind !== "write" || !isPolicy(change.path)) return refusal;
   const reason = context.rules.policyFault(change.path, change.data);
   return reason === undefined ? undefined : { code: "EINVAL", reason };
 }
@@ -111,7 +107,7 @@ export function applyChange(ledger: Ledger, change: Change, origin: Origin, cont
     case "rename":
       return rename(ledger, change, author, context);
     case "take":
-      return take(ledger, change, author);
+      return take(ledger, change, author, context);
     case "renew":
     case "release":
       return renewOrRelease(ledger, change, author);
@@ -134,9 +130,30 @@ export function applyChange(ledger: Ledger, change: Change, origin: Origin, cont
         ? { ledger: convict(ledger, change.headers[0].key) }
         : refuse(ledger, "EINVAL", "These blocks prove no equivocation");
     case "mark":
+      return mark(ledger, change, author, context);
     case "withdraw":
       return { ledger };
   }
+}
+
+/** Under the first rules a mark has no effect and is never refused, whatever it carries. */
+function mark(ledger: Ledger, change: Of<"mark">, author: string, context: Context): Outcome {
+  if (change.adopt) return { ledger: adopt(ledger, change.adopt, author, context) };
+  if (!change.drop || ruleSetInForce(ledger, context) < 2) return { ledger };
+  const refusal = lacksRole(ledger, author, NEEDS.release, context);
+  return refusal ? { ledger, refusal } : { ledger: drop(ledger, change.drop) };
+}
+
+function lacksRole(
+  ledger: Ledger,
+  author: string,
+  needs: keyof typeof RANKS,
+  { last }: Context,
+): Refusal | undefined {
+  const role = (last.get("members", author) ?? ledger.get("members", author))?.role ?? "removed";
+  if (RANKS[role] >= RANKS[needs]) return undefined;
+  const has = role === "removed" ? "no member" : `a ${role}`;
+  return { code: "EACCES", reason: `That needs the role ${needs}, and ${ledger.nameOf(author)} is ${has}` };
 }
 
 function isInPolicies(path: string): boolean {

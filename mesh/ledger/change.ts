@@ -1,10 +1,12 @@
 import { Buffer } from "node:buffer";
 import { z } from "zod";
 import type { Block } from "../dag/mod.ts";
-import { COUNT, HASH, HEADER, VOTE } from "./fields.ts";
+import { COUNT, HASH, HEADER, SUPPORT, VOTE } from "./fields.ts";
 
 export const FILE_BYTES_MAX = 64 * 1024;
 const DAY_MS = 86_400_000;
+/** So many fit into a block that is nearly full. */
+const SUPPORTS_MAX = 512;
 
 const PATH = z.string().max(1024).refine(
   (path) =>
@@ -58,7 +60,12 @@ export const CHANGE = z.discriminatedUnion("kind", [
   row("lie", { votes: z.tuple([VOTE, VOTE]) }),
   row("equivocation", { headers: z.tuple([HEADER, HEADER]) }),
 
-  row("mark", {}),
+  // An earlier version refuses a block with a kind that it does not know, and ignores further fields. So the changes of later
+  // rule sets are fields of a mark, and a malformed one is ignored here too.
+  row("mark", {
+    adopt: z.array(SUPPORT.extend({ member: HASH })).max(SUPPORTS_MAX).optional().catch(undefined),
+    drop: z.object({ name: LEASE, fence: COUNT, renewal: COUNT.optional() }).optional().catch(undefined),
+  }),
   row("withdraw", { change: HASH }),
 ]);
 

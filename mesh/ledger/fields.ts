@@ -9,6 +9,10 @@ export const SIGNATURE = z.string().max(128);
 export const COUNT = z.int().min(0);
 export const REF = z.object({ key: HASH, number: COUNT.min(1), id: HASH });
 
+/** A member's word that it can follow the rule sets up to this one. */
+export const SUPPORT = z.object({ ruleSet: COUNT.min(1), signature: SIGNATURE });
+export type Support = z.infer<typeof SUPPORT>;
+
 export const HEADER = REF.extend({
   author: HASH,
   endorsement: SIGNATURE,

@@ -2,18 +2,24 @@ import { toleranceOf } from "../finality/mod.ts";
 import type { Of } from "./change.ts";
 import type { Lease, Ledger } from "./ledger.ts";
 import { type Outcome, refuse } from "./outcome.ts";
+import { ruleSetInForce } from "./rule_sets.ts";
 import type { Context } from "./rules.ts";
 
 /** A job that runs every minute has 43,200 claims in 30 days. */
-const LEASES_MAX = 50_000;
+export const CLAIMS_MAX = 50_000;
+/** From rule set 2 on, locks have this much room that claims cannot fill. */
+const LOCKS_ROOM = 10_000;
 
-export function take(ledger: Ledger, { id, name, ttlMs, keepMs, isRetry }: Of<"take">, by: string): Outcome {
+export function take(ledger: Ledger, change: Of<"take">, by: string, context: Context): Outcome {
+  const { id, name, ttlMs, keepMs, isRetry } = change;
   const old = ledger.get("leases", name);
   if (old && !(isRetry && old.state === "lost")) {
     return refuse(ledger, "EBUSY", `${ledger.nameOf(old.by)} has ${name.replace("/", " ")}`);
   }
-  if (!old && ledger.size("leases") >= LEASES_MAX) {
-    return refuse(ledger, "ENOSPC", `There are ${LEASES_MAX} locks and claims: use a shorter --keep`);
+  const max = CLAIMS_MAX + (!isClaim(name) && ruleSetInForce(ledger, context) >= 2 ? LOCKS_ROOM : 0);
+  if (!old && ledger.size("leases") >= max) {
+    // The text of a refusal is a part of the state, so it is as fixed as the rule.
+    return refuse(ledger, "ENOSPC", `There are ${max} locks and claims: use a shorter --keep`);
   }
   const next = ledger.plus("counters", "fence", 1);
   const fence = next.count("counters", "fence");
@@ -48,10 +54,17 @@ export function expire(ledger: Ledger, change: Of<"expire">, by: string, { last 
   return { ledger: ledger.with("leases", name, lost) };
 }
 
+/** Frees a lock or forgets a claim without its holder. */
+export function drop(ledger: Ledger, { name, fence, renewal }: NonNullable<Of<"mark">["drop"]>): Ledger {
+  const old = ledger.get("leases", name);
+  const isMeant = old?.fence === fence && old.renewal === (renewal ?? old.renewal);
+  return isMeant ? ledger.with("leases", name, undefined) : ledger;
+}
+
 function moved(lease: Lease, state: Lease["state"]): Lease {
   return { ...lease, state, renewal: lease.renewal + 1, expiredBy: [] };
 }
 
-function isClaim(name: string): boolean {
+export function isClaim(name: string): boolean {
   return name.startsWith("once/");
 }

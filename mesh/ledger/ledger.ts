@@ -74,7 +74,7 @@ interface Tables {
   /** The height at which an admin asked a member to vote. */
   nominees: number;
   chains: Chain;
-  /** `version`, `bytes`, `fence`, and for each member its keys. */
+  /** `version`, `bytes`, `fence`, for each member its keys, and for an era its rule set. */
   counters: number;
 }
 

@@ -1,6 +1,7 @@
 import { VOTERS_MAX } from "../finality/mod.ts";
 import type { Ledger } from "./ledger.ts";
 import { type Outcome, refuse } from "./outcome.ts";
+import { keepersOf, withFirstRuleSet } from "./rule_sets.ts";
 import type { Context, Origin } from "./rules.ts";
 
 /** A nominee has this many heights to agree, which shows that it runs and has the state. */
@@ -47,13 +48,14 @@ export function convict(ledger: Ledger, key: string): Ledger {
   return ledger.voters.some((voter) => voter.key === key) ? dismiss(next, chain.author).ledger : next;
 }
 
-export function addOperations(ledger: Ledger, offered: readonly string[], { rules }: Context): Ledger {
+export function addOperations(ledger: Ledger, offered: readonly string[], { rules, era }: Context): Ledger {
   const log = Array.from(
     { length: ledger.size("operations") },
     (_, at) => ledger.get("operations", `${at}`)!,
   );
   const { added, members } = rules.membership(log, offered);
   if (added.length === 0) return ledger;
+  const keepers = new Set(keepersOf(ledger));
   for (const [at, operation] of added.entries()) {
     ledger = ledger.with("operations", `${log.length + at}`, operation);
   }
@@ -67,7 +69,7 @@ export function addOperations(ledger: Ledger, offered: readonly string[], { rule
   for (const { member } of ledger.voters) {
     if (!canVote(ledger, member)) ledger = dismiss(ledger, member).ledger;
   }
-  return ledger;
+  return keepersOf(ledger).every((member) => keepers.has(member)) ? ledger : withFirstRuleSet(ledger, era);
 }
 
 function isVoter(ledger: Ledger, member: string): boolean {

@@ -126,13 +126,23 @@ export class Gossip {
   }
 
   #hello(peer: string, asks: boolean): void {
-    const { era, hasEra, dag, deciding } = this.#store;
+    const { era, hasEra, dag, deciding, supports: { own: support } } = this.#store;
     if (hasEra && deciding.votes.length > 0) this.sendVotes(deciding.votes, (other) => other === peer);
     const tips = hasEra ? dag.tips.slice(0, ITEMS_MAX).map(refOf) : [];
-    this.#send(peer, { kind: "hello", era: era.id, height: this.#height, state: this.#state, tips, asks });
+    this.#send(peer, {
+      kind: "hello",
+      era: era.id,
+      height: this.#height,
+      state: this.#state,
+      tips,
+      asks,
+      support,
+    });
   }
 
-  #takeHello(peer: string, { height, state, tips, asks }: Of<"hello">): void {
+  #takeHello(peer: string, { height, state, tips, asks, support }: Of<"hello">): void {
+    const entry = this.#store.supports.hear(peer, support);
+    if (entry) this.#store.output.write.push(entry);
     const first = this.heard.get(peer);
     if (!first || height < first.height) this.heard.set(peer, { height, at: this.#host.now() });
     if (asks || height < this.#height) this.#hello(peer, false);

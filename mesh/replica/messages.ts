@@ -2,7 +2,7 @@ import { z } from "zod";
 import { NineError, reasonOf } from "../../9p/mod.ts";
 import { PAYLOAD_LENGTH_MAX } from "../dag/mod.ts";
 import { VOTERS_MAX } from "../finality/mod.ts";
-import { CHECKPOINT, COUNT, HASH, HEADER, Ledger, REF, SIGNATURE, VOTE } from "../ledger/mod.ts";
+import { CHECKPOINT, COUNT, HASH, HEADER, Ledger, REF, SIGNATURE, SUPPORT, VOTE } from "../ledger/mod.ts";
 
 /** Of blocks, votes, certificates or references in one message. */
 export const ITEMS_MAX = 64;
@@ -27,7 +27,13 @@ const CERTIFICATE = z.object({
 
 const MESSAGE = z.discriminatedUnion("kind", [
   // Follows all votes that the sender holds.
-  row("hello", { height: HEIGHT, state: HASH, tips: list(REF), asks: z.boolean() }),
+  row("hello", {
+    height: HEIGHT,
+    state: HASH,
+    tips: list(REF),
+    asks: z.boolean(),
+    support: SUPPORT.optional(),
+  }),
   row("votes", { votes: list(VOTE) }),
   row("blocks", { blocks: list(HEADER.extend({ payload: z.string().max(PAYLOAD_LENGTH_MAX) })) }),
   row("want", { height: HEIGHT, refs: list(REF), numbers: list(z.tuple([HASH, COUNT])) }),

@@ -20,6 +20,7 @@ const UNKNOWN: Refusal = {
 /** Whether somebody acts on the change's answer, so that it is withdrawn where nobody gets that. */
 export function isConditional(change: Change): boolean {
   return change.kind === "take" || change.kind === "nominate" ||
+    change.kind === "mark" && change.drop !== undefined ||
     change.kind === "write" && (change.ifVersion !== undefined || change.ifHeld !== undefined);
 }
 

@@ -6,9 +6,12 @@ import {
   type Change,
   forbidden,
   isNominated,
+  keepersOf,
   type Ledger,
   payloadOf,
   type Refusal,
+  RULE_SET,
+  ruleSetInForce,
   type Unnamed,
 } from "../ledger/mod.ts";
 import { Gossip } from "./gossip.ts";
@@ -88,6 +91,31 @@ export class Replica {
   /** Whether the member is this node, or is connected. */
   reaches(member: string): boolean {
     return member === this.#host.identity.key || this.#gossip.peers.has(member);
+  }
+
+  /**
+   * What stands between the mesh and this version's rule set: members that are not known to support it, or else the change that
+   * adopts it. Neither where it is in force.
+   */
+  latestRules(): { readonly lacking: readonly string[]; readonly adoption?: Unnamed } {
+    this.#bringMembers();
+    const { provisional, context, supports } = this.#store;
+    const [members, inForce] = [keepersOf(provisional), ruleSetInForce(provisional, context)];
+    const lacking = members.filter((member) => (supports.of(member)?.ruleSet ?? inForce) < RULE_SET);
+    if (lacking.length > 0 || inForce >= RULE_SET) return { lacking };
+    const adopt = members.map((member) => ({ member, ...supports.of(member)! }));
+    return { lacking, adoption: { kind: "mark", adopt } };
+  }
+
+  /** The voters that can never sign with their seat's key again, if the others are too few to replace them. */
+  get votersLostForGood(): string[] {
+    const [{ voters }, { provisional }] = [this.final.ledger, this];
+    const lost = voters.filter(({ member, key }) => {
+      const hasNewKey = provisional.voters.some((next) => next.member === member && next.key !== key);
+      // Of one or two voters the identity signs. A voter that began an era has the identity as its key.
+      return this.#host.standing(member) === "removed" || hasNewKey && voters.length > 2 && key !== member;
+    });
+    return voters.length - lost.length < quorumOf(voters.length) ? lost.map(({ member }) => member) : [];
   }
 
   met(peer: string): void {

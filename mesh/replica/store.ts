@@ -4,6 +4,7 @@ import { applyBlocks, applyChange, type Context, firstLedger, Ledger, type Row }
 import { LeaseWatch } from "./lease_watch.ts";
 import { Outbox } from "./outbox.ts";
 import { advanced, proofAfter, type Sealed, startOf } from "./sealed.ts";
+import { Supports } from "./supports.ts";
 import type { Entry, Era, Host, Output } from "./types.ts";
 
 /** The account of the blocks that this node has signed. */
@@ -21,6 +22,7 @@ export class Store {
   readonly #host: Host;
   readonly #firstEra: Era;
   readonly outbox: Outbox;
+  readonly supports: Supports;
   readonly leases = new LeaseWatch();
   readonly #executions = new Map<string, Execution | undefined>();
   output = noOutput();
@@ -34,6 +36,7 @@ export class Store {
   constructor(host: Host, journal: Iterable<Entry>) {
     this.#host = host;
     this.outbox = new Outbox(host);
+    this.supports = new Supports(host);
     const ledger = firstLedger(host.founder);
     const state = ledger.hash(host.rules.crypto);
     this.#firstEra = { id: host.mesh, number: 0, height: 0, state, voter: host.founder };
@@ -87,6 +90,7 @@ export class Store {
       { kind: "era", era: sealed.era },
       ...this.#sealEntries(sealed.ledger.since(Ledger.EMPTY), -1),
       { kind: "due", due: this.leases.kept },
+      ...this.supports.entries,
       this.outbox.key!,
       ...this.dag.held.map(({ block, account }): Entry => ({ kind: "block", block, account })),
       { kind: "votes", votes: this.deciding.votes },
@@ -205,6 +209,9 @@ export class Store {
           break;
         case "votes":
           this.deciding = { ...this.deciding, votes: withNew(this.deciding.votes, entry.votes) };
+          break;
+        case "support":
+          this.supports.set(entry.member, entry.support);
           break;
         case "forgotten":
           isForgotten = true;

@@ -1,6 +1,6 @@
 import type { Block, Ref, Signer } from "../dag/mod.ts";
 import type { Certificate, Vote } from "../finality/mod.ts";
-import type { Ledger, Refusal, Row, Rules } from "../ledger/mod.ts";
+import type { Ledger, Refusal, Row, Rules, Support } from "../ledger/mod.ts";
 import type { Message } from "./messages.ts";
 
 /** Where a chain of checkpoints starts. The membership log vouches for it. */
@@ -54,6 +54,7 @@ export type Entry =
   | { readonly kind: "due"; readonly due: readonly (readonly [string, number])[] }
   | { readonly kind: "block"; readonly block: Block; readonly account: string }
   | { readonly kind: "votes"; readonly votes: readonly Vote[] }
+  | { readonly kind: "support"; readonly member: string; readonly support: Support }
   /** Never written: the reader adds it to a journal that is a copy, or damaged. */
   | { readonly kind: "forgotten" };
 

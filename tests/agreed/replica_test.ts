@@ -246,7 +246,8 @@ Deno.test("Replica: a mesh that does not use it writes no block, and has no time
   world.setRole("b", "member");
   world.run(5000);
   assert.ok(
-    world.isAtRest && world.nodes.every(({ journal }) => journal.every(({ kind }) => kind === "key")),
+    world.isAtRest &&
+      world.nodes.every(({ journal }) => journal.every(({ kind }) => kind === "key" || kind === "support")),
   );
 });
 
@@ -258,4 +259,21 @@ Deno.test("Replica: a former admin gains nothing by writing the mesh's first blo
   give(a, "b", block("b", [{ kind: "members", operations }, write("x", "1")]));
   world.run(MINUTE);
   assert.deepEqual([finalOf(a).get("chains", "b-key")?.sealed, textAt(a, "x")], [1, ""]);
+});
+
+Deno.test("Replica: tells voters that are lost for good from voters that are away", () => {
+  for (const how of ["away", "removed", "restored"]) {
+    const world = formedWorld(1, 3);
+    const [a, b, c] = world.nodes;
+    for (const node of [b, c]) node.crash();
+    for (const node of [b, c]) {
+      if (how === "removed") world.setRole(node.name, "removed");
+      if (how !== "restored") continue;
+      node.journal.push({ kind: "forgotten" });
+      node.start();
+    }
+    a.submit({ kind: "mark" });
+    world.run(MINUTE);
+    assert.deepEqual(a.replica!.votersLostForGood.sort(), how === "away" ? [] : ["b", "c"], how);
+  }
 });
