@@ -18,6 +18,9 @@ const LETTERS: Readonly<Record<string, Readonly<Record<string, string | undefine
   tail: { f: undefined },
 };
 
+/** Commands that take a name, and then a program with arguments of its own. */
+const WRAPPERS = ["lock", "once"];
+
 /** The command that has to be loaded for these arguments. */
 export function commandNamed(args: readonly string[]): string | undefined {
   const [first, second] = args.slice(whereWords(args));
@@ -30,6 +33,9 @@ export function usualArguments(args: readonly string[], program: Command): strin
   if (words.length === 0) return [...args];
   if (words[0] === "help") return words.length > 2 ? [...words.slice(1), "--help"] : words;
   const [command, ...rest] = commandFirst(args, program);
+  if (WRAPPERS.includes(command)) {
+    return [command, ...programApart(rest, program.commands.find((one) => one.name() === command)!)];
+  }
   return [command, ...spelledOut(rest, LETTERS[command] ?? {}, command)];
 }
 
@@ -50,6 +56,23 @@ function commandFirst(args: readonly string[], program: Command): readonly strin
   // With `alias lux9='lux9 --home DIR'`, commands that need no node work too.
   const needsNode = command.options.some(({ long }) => WHERE.includes(long!));
   return [...names, ...needsNode ? where : [], ...rest];
+}
+
+/** Puts `--` before the program's first word, so that no option is looked for from there on. */
+function programApart(args: readonly string[], { options }: Command): readonly string[] {
+  const takesValue = (flag: string) =>
+    options.some((one) => one.required && [one.short, one.long].includes(flag));
+  let hasName = false;
+  for (let at = 0; at < args.length && args[at] !== "--"; at++) {
+    const word = args[at];
+    if (word.startsWith("--")) at += takesValue(word) ? 1 : 0;
+    // In `-nw 5s` the value is the next word, and in `-nw5s` the rest of this one.
+    else if (/^-./.test(word)) {
+      at += [...word].findIndex((letter) => takesValue(`-${letter}`)) === word.length - 1 ? 1 : 0;
+    } else if (hasName) return args.toSpliced(at, 0, "--");
+    else hasName = true;
+  }
+  return args;
 }
 
 /** How many words at the beginning say which node is meant. */

@@ -54,3 +54,16 @@ Deno.test("usualArguments: help of a command within a command, and what is no op
   assert.equal(usual("ls --home -la"), "ls --home -la");
   assert.deepEqual(usualArguments([], program), []);
 });
+
+Deno.test("usualArguments: lock and once leave all from the program's first word on to the program", () => {
+  assert.equal(usual("lock x cp -n a b"), "lock x -- cp -n a b");
+  assert.equal(
+    usual("--home /h once -q x --ttl 5s git --version -- -q"),
+    "once --home /h -q x --ttl 5s -- git --version -- -q",
+  );
+  assert.equal(usual("lock -nw 5s x --home=/h ls -a"), "lock -nw 5s x --home=/h -- ls -a");
+  assert.equal(usual("lock -w5s x ls --help"), "lock -w5s x -- ls --help");
+  for (const line of ["lock x --ttl 5s -- cp -n a b", "lock -- x cp -n", "lock x --home /h"]) {
+    assert.equal(usual(line), line);
+  }
+});

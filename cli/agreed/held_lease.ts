@@ -1,33 +1,26 @@
+import { statSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
-import { InvalidArgumentError } from "commander";
-import { Errno, errnoOf, orAborted, reasonOf } from "../../9p/mod.ts";
-import type { Request } from "../../node/agreed/mod.ts";
-import { secondsOf } from "../mesh/duration.ts";
-import { reach, type Where } from "../reach.ts";
-import { ask } from "./ask.ts";
+import { Errno, errnoOf, reasonOf } from "../../9p/mod.ts";
+import { keepLeaseEnd, type LeaseEnd } from "../../node/home/mod.ts";
+import { homeOf } from "../home.ts";
+import { warn } from "../output.ts";
+import type { Where } from "../reach.ts";
+import { askAnew, isPassing, Unanswered } from "./ask_anew.ts";
+import { uptimeMs } from "./job/mod.ts";
 
 const RETRY_MS = 250;
-/** A little longer than a node waits for its voters. */
-const ANSWER_MS = 12_000;
-
-/** Milliseconds since the machine started. Unlike the timers' clock it goes on while the machine sleeps. */
-export function uptimeMs(): number {
-  return parseFloat(Deno.readTextFileSync("/proc/uptime")) * 1000;
-}
-
-/** Seconds, for commander. */
-export function parseTtl(text: string): number {
-  if (secondsOf(text) <= 86_400) return secondsOf(text);
-  throw new InvalidArgumentError("Write a time of up to a day: the lease is renewed while the command runs.");
-}
 
 /** A lock or claim that this process has taken. It renews itself every quarter of its ttl, also across a restart of the node. */
 export class HeldLease {
   readonly #stop = new AbortController();
-  /** When the last request left that became final. The voters started to count later. */
-  #sentMs: number;
+  /** When the last request left that became final. The voters started to count later. -Infinity once the lease is gone. */
+  sentMs: number;
   /** Why the last renewal failed. */
   trouble = "no answer from the voters";
+  /** Called when `sentMs` has changed. */
+  onChange: () => void = () => {};
+  /** Called when `release` begins to wait for the node. */
+  onWait: () => void = () => {};
 
   constructor(
     readonly where: Where,
@@ -35,44 +28,74 @@ export class HeldLease {
     readonly ttlMs: number,
     sentMs: number,
   ) {
-    this.#sentMs = sentMs;
+    this.sentMs = sentMs;
     this.#renew().catch(() => {});
   }
 
   /** How much of the ttl has passed: at 1 the voters may give the lease to another. */
   get age(): number {
-    return (uptimeMs() - this.#sentMs) / this.ttlMs;
+    return (uptimeMs() - this.sentMs) / this.ttlMs;
   }
 
-  /** `code` is how a job ended. Without one a claim is given back. */
-  async release(code?: number): Promise<void> {
+  /**
+   * `code` is how a job ended. Without one a claim is given back. For a node that does not answer the end is left in its home.
+   * Where that cannot be done, it is tried again for `patienceMs`. Says what is not recorded, and never throws.
+   */
+  async release(patienceMs: number, code?: number): Promise<void> {
     this.#stop.abort();
-    await this.#ask({ kind: "release", ...this.lease, code });
-  }
-
-  async #renew(): Promise<void> {
-    const { signal } = this.#stop;
-    while (this.#sentMs > -Infinity) {
-      await sleep(Math.max(0, (1 / 4 - this.age) * this.ttlMs), undefined, { signal });
-      const sentMs = uptimeMs();
+    const [end, endMs] = [{ ...this.lease, code }, uptimeMs() + patienceMs];
+    const what = `The end of ${end.name.replace(/^once\//, "job ").replace(/^lock\//, "lock ")}`;
+    for (let isFirst = true;; isFirst = false) {
       try {
-        await this.#ask({ kind: "renew", ...this.lease });
-        this.#sentMs = sentMs;
+        return void await askAnew(this.where, { kind: "release", ...end });
       } catch (thrown) {
-        this.trouble = reasonOf(thrown);
-        if (errnoOf(thrown) === Errno.ESTALE) this.#sentMs = -Infinity;
-        await sleep(RETRY_MS, undefined, { signal });
+        const reason = reasonOf(thrown);
+        // The first try may have arrived.
+        if (errnoOf(thrown) === Errno.ESTALE) {
+          return isFirst ? warn(`${what} is not recorded: ${reason}`) : undefined;
+        }
+        const nodeHasIt = errnoOf(thrown) === Errno.ETIMEDOUT && !(thrown instanceof Unanswered);
+        if (nodeHasIt) return warn(`${what} is recorded when the voters are back: ${reason}`);
+        if (await this.#leaveInHome(end)) return warn(`${what} is recorded when the node is back: ${reason}`);
+        if (!isPassing(thrown) || uptimeMs() >= endMs) return warn(`${what} is not recorded: ${reason}`);
+        if (isFirst) {
+          this.onWait();
+          warn(`${what} waits for the node: ${reason}`);
+        }
+        await sleep(RETRY_MS);
       }
     }
   }
 
-  /** A node that is stopped does not even answer the closing of a connection. */
-  #ask(request: Request): Promise<void> {
-    const signal = AbortSignal.timeout(ANSWER_MS);
-    const asking = async () => {
-      await using tree = await reach(this.where, signal);
-      await ask(tree, request, signal);
-    };
-    return orAborted(asking(), signal);
+  async #leaveInHome(end: LeaseEnd): Promise<boolean> {
+    try {
+      const home = homeOf(this.where.home);
+      // The node could not read another user's file.
+      if (this.where.addr !== undefined || statSync(home).uid !== Deno.uid()) return false;
+      await keepLeaseEnd(home, end);
+      return true;
+    } catch {
+      return false;
+    }
+  }
+
+  async #renew(): Promise<void> {
+    const { signal } = this.#stop;
+    while (this.sentMs > -Infinity) {
+      await sleep(Math.max(0, (1 / 4 - this.age) * this.ttlMs), undefined, { signal });
+      const sentMs = uptimeMs();
+      try {
+        await askAnew(this.where, { kind: "renew", ...this.lease });
+        this.sentMs = sentMs;
+      } catch (thrown) {
+        this.trouble = reasonOf(thrown);
+        if (errnoOf(thrown) !== Errno.ESTALE) {
+          await sleep(RETRY_MS, undefined, { signal });
+          continue;
+        }
+        this.sentMs = -Infinity;
+      }
+      this.onChange();
+    }
   }
 }

@@ -88,7 +88,8 @@ export const progress = new Progress({
   write: (text) => void Deno.stderr.writeSync(new TextEncoder().encode(text)),
 });
 
-function isForeground(): boolean {
+/** Whether this process has a controlling terminal, and its group is the foreground there. */
+export function isForeground(): boolean {
   // proc_pid_stat(5): pid (comm) state ppid pgrp session tty_nr tpgid
   const fields = Deno.readTextFileSync("/proc/self/stat").split(") ").at(-1)?.split(" ") ?? [];
   return fields[2] === fields[5];

@@ -34,6 +34,8 @@ export class Agreement {
   readonly host: Host;
   readonly #options: AgreementOptions;
   readonly #pending = new Map<string, (outcome: Awaited<Pending["outcome"]>) => void>();
+  /** The changes whose callers have stopped waiting, until they are final. */
+  readonly #overdue = new Set<string>();
   readonly #watchers = new Set<() => void>();
   /** Outcomes that wait for the disk. */
   #settled: Output["settled"] = [];
@@ -47,6 +49,12 @@ export class Agreement {
     this.#options = options;
     this.replica = options.replica;
     this.host = options.host;
+  }
+
+  /** Why a change is overdue. A waiter that asks again meanwhile only uses up the node's room for changes. */
+  get stall(): string | undefined {
+    if (this.#diskError) return this.#diskError.message;
+    return this.#overdue.size > 0 ? `Nothing becomes final (${this.#obstacle()})` : undefined;
   }
 
   /** To be called after the replica was told anything. */
@@ -96,6 +104,7 @@ export class Agreement {
       );
     } catch (thrown) {
       if (isConditional(change)) this.replica.withdraw(change);
+      if (!signal.aborted && this.#pending.has(change.id)) this.#overdue.add(change.id);
       this.stir();
       throw thrown;
     }
@@ -157,6 +166,7 @@ export class Agreement {
     for (const { change, refusal } of this.#settled.splice(0)) {
       this.#pending.get(change)?.({ ...final, refusal });
       this.#pending.delete(change);
+      this.#overdue.delete(change);
     }
     for (const watcher of this.#watchers) watcher();
   }
@@ -177,12 +187,24 @@ export class Agreement {
   }
 
   #timedOut(otherwise: string): NineError {
+    const waited = `Not final within ${FINAL_MS / 1000} s`;
+    return new NineError("ETIMEDOUT", `${waited} (${this.#obstacle()}). ${otherwise}`);
+  }
+
+  #obstacle(): string {
     const { replica } = this;
     const missing = replica.final.ledger.voters.filter(({ member }) => !replica.reaches(member))
       .map(({ member }) => replica.provisional.nameOf(member));
-    const why = missing.length > 0 ? `voters out of reach: ${missing.join(", ")}` : "see lux9 mesh voters";
-    return new NineError("ETIMEDOUT", `Not final within ${FINAL_MS / 1000} s (${why}). ${otherwise}`);
+    return needOfReset(replica) ??
+      `${missing.length > 0 ? `voters out of reach: ${missing.join(", ")}; ` : ""}see lux9 mesh voters`;
   }
+}
+
+/** Undefined while waiting can help. */
+export function needOfReset(replica: Replica): string | undefined {
+  const names = replica.votersLostForGood.map((member) => replica.provisional.nameOf(member)).join(", ");
+  if (names === "") return undefined;
+  return `too many voters have left the mesh or lost their keys: ${names}; only lux9 mesh voters --reset helps`;
 }
 
 export function check(refusal: Refusal | undefined): void {

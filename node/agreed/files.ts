@@ -4,6 +4,7 @@ import {
   canWrite,
   type Change,
   DURABLE_XATTR,
+  type FileLocks,
   type FileServer,
   NineError,
   O,
@@ -23,6 +24,18 @@ import { Rpc } from "./rpc.ts";
 const STATE_XATTR = "user.lux9.state";
 const RPC = ".rpc";
 
+/** The engine's locks would hold on this node alone. A WebDAV lock goes on without them after EOPNOTSUPP. */
+const NO_LOCKS: FileLocks = {
+  lock: ({ type }) => type === "unlock" ? Promise.resolve(true) : refuseLock(),
+  getlock: refuseLock,
+};
+
+function refuseLock(): Promise<never> {
+  return Promise.reject(
+    new NineError("EOPNOTSUPP", "A lock on a file of /agreed would not hold on other nodes: use lux9 lock"),
+  );
+}
+
 interface Handle {
   readonly flags: number;
   readonly draft?: Draft;
@@ -35,6 +48,7 @@ interface Handle {
 export function agreedFiles(
   folder: Folder,
   { uid, gid }: { uid: Principal; gid: Principal },
+  onDeed: Rpc["onDeed"],
 ): FileServer<Place, Handle> {
   const { places } = folder;
   const rpc = places.detached(RPC, false);
@@ -121,6 +135,7 @@ export function agreedFiles(
     walk,
     setattr,
     fsync: (place, handle, _, call) => fsync(place, handle, call),
+    locks: () => folder.isAlone ? undefined : NO_LOCKS,
 
     getattr(place, handle) {
       if (place === rpc) return plainAttr(qid(place), S.IFREG | 0o600, uid, gid);
@@ -142,7 +157,7 @@ export function agreedFiles(
         if (call.user.standing !== "owner") {
           throw new NineError("EACCES", `Only the node's owner may use ${RPC}`);
         }
-        return { flags, rpc: new Rpc(folder.agreement) };
+        return { flags, rpc: new Rpc(folder.agreement, onDeed) };
       }
       if (place.isDirectory) return { flags };
       if (!canWrite(flags)) return { flags, bytes: folder.bytesOf(place) };
@@ -185,7 +200,7 @@ export function agreedFiles(
     close: (place, { draft }) => draft && folder.closeDraft(place, draft),
 
     read(place, handle, offset, into, call) {
-      if (handle.rpc) return handle.rpc.read(into.length, call.signal);
+      if (handle.rpc) return handle.rpc.read(into.length, call);
       if (offset === 0 && folder.fileAt(place)) handle.bytes = folder.bytesOf(place);
       const part = (handle.draft?.bytes ?? handle.bytes!).subarray(offset, offset + into.length);
       into.set(part);

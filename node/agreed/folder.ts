@@ -32,6 +32,10 @@ export class Folder {
     return this.#options.agreement();
   }
 
+  get isAlone(): boolean {
+    return this.#options.isAlone();
+  }
+
   childrenOf(dir: Place): ReadonlyMap<string, Place> {
     this.places.show(this.agreement.replica.provisional);
     return dir.children!;

@@ -4,6 +4,7 @@
  * @module
  */
 export type { DrawnBlock } from "../../mesh/replica/mod.ts";
+export type { LeaseStatus } from "./leases.ts";
 export { NodeAgreed } from "./node_agreed.ts";
-export type { Answers, LeaseStatus, Request } from "./rpc.ts";
+export type { Answers, Deed, Request } from "./rpc.ts";
 export type { VotersStatus } from "./voters.ts";

@@ -1,9 +1,9 @@
 import { Buffer } from "node:buffer";
-import { type FileServer, NineError, type Principal } from "../../9p/mod.ts";
-import { isPolicy, Ledger } from "../../mesh/ledger/mod.ts";
+import { Errno, errnoOf, type FileServer, NineError, type Principal, type User } from "../../9p/mod.ts";
+import { isPolicy, type Lease, Ledger } from "../../mesh/ledger/mod.ts";
 import type { Signer } from "../../mesh/member/mod.ts";
 import { type DrawnBlock, type Host, Replica } from "../../mesh/replica/mod.ts";
-import { agreedJournal, isJournalUsed } from "../home/mod.ts";
+import { agreedJournal, isJournalUsed, keptLeaseEnds } from "../home/mod.ts";
 import type { RunningMesh } from "../membership/mod.ts";
 import { Agreement, type Final } from "./agreement.ts";
 import { agreedFiles } from "./files.ts";
@@ -11,6 +11,7 @@ import { Folder } from "./folder.ts";
 import { aloneHost, meshHost } from "./hosts.ts";
 import { Journal } from "./journal.ts";
 import { Links } from "./links.ts";
+import type { Deed } from "./rpc.ts";
 import { addVoter, removeVoter, resetVoters, type VotersStatus, votersStatus } from "./voters.ts";
 
 export interface FileEvent {
@@ -26,6 +27,8 @@ export interface NodeAgreedOptions {
   onPolicies(texts: ReadonlyMap<string, Uint8Array>): Promise<void>;
   /** Gets the changes of a mesh's files as they become final. */
   onChanged(events: readonly FileEvent[]): void;
+  /** Gets what requests to `.rpc` do, as the tree sees only that file. */
+  onDeed(deed: Deed, user: User): void;
   onTrouble(thrown: unknown, path?: string): void;
 }
 
@@ -46,7 +49,13 @@ export class NodeAgreed {
       isAlone: () => this.#links === undefined,
       onRefused: (path, error) => options.onTrouble(error, `/agreed/${path}`),
     });
-    this.server = agreedFiles(folder, options.owned) as FileServer<object>;
+    this.server = agreedFiles(folder, options.owned, (deed, user) => {
+      options.onDeed(deed, user);
+      const { action: event, path, reason } = deed;
+      // In a mesh, each change is told when it is final.
+      if (this.#links || reason || event !== "create" && event !== "write") return;
+      options.onChanged([{ event, path, user: user.name }]);
+    }) as FileServer<object>;
   }
 
   /** Undefined without a mesh. */
@@ -72,6 +81,7 @@ export class NodeAgreed {
     this.membershipChanged();
     if (isJournalUsed(journal.path)) agreement.stir();
     await this.#tell(replica.final);
+    if (replica.final.ledger.size("leases") > 0) this.#reportEnds();
   }
 
   membershipChanged(): void {
@@ -131,10 +141,36 @@ export class NodeAgreed {
     return { ...final, ledger: ledger.with("members", final.era.voter, { name, role: "removed" }) };
   }
 
+  /** Reports the ends of locks and jobs that their commands left in the home while this node did not answer. */
+  #reportEnds(): void {
+    const { home, onTrouble } = this.#options;
+    try {
+      for (const { read, remove } of keptLeaseEnds(home)) {
+        try {
+          this.#agreement!.submit({ ...read(), kind: "release" }).outcome.then(remove).catch(onTrouble);
+        } catch (thrown) {
+          onTrouble(thrown);
+          if (thrown instanceof SyntaxError || errnoOf(thrown) === Errno.EINVAL) remove();
+        }
+      }
+    } catch (thrown) {
+      onTrouble(thrown);
+    }
+  }
+
   #tell({ ledger }: Final): Promise<void> | undefined {
     const { owned, onChanged, onPolicies, onTrouble } = this.#options;
     const before = this.#told;
     this.#told = ledger;
+    const isLostHere = (lease: Lease | null) =>
+      lease?.state === "lost" && lease.by === this.#agreement!.host.identity.key;
+    // The node may have been paused, or starting, when the job ended.
+    if (
+      before !== Ledger.EMPTY &&
+      ledger.since(before, ["leases"]).some(([, , lease]) => isLostHere(lease as Lease | null))
+    ) {
+      this.#reportEnds();
+    }
     const paths = ledger.since(before, ["files"]).map(([, path]) => path);
     const events = paths.flatMap((path): FileEvent[] => {
       const [old, file] = [before.get("files", path), ledger.get("files", path)];

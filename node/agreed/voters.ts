@@ -2,7 +2,7 @@ import { NineError } from "../../9p/mod.ts";
 import { quorumOf, toleranceOf } from "../../mesh/finality/mod.ts";
 import type { Signer } from "../../mesh/member/mod.ts";
 import type { KeptMembership } from "../membership/mod.ts";
-import type { Agreement, Final } from "./agreement.ts";
+import { type Agreement, type Final, needOfReset } from "./agreement.ts";
 
 export interface VotersStatus {
   readonly era: number;
@@ -14,6 +14,8 @@ export interface VotersStatus {
   readonly tolerates: { readonly away: number; readonly lying: number };
   /** Why nothing becomes final, or why this voter does not vote. */
   readonly trouble?: string;
+  /** Where all other members depend on a single voter. */
+  readonly warning?: string;
 }
 
 export function votersStatus({ replica }: Agreement, kept: KeptMembership): VotersStatus {
@@ -24,17 +26,31 @@ export function votersStatus({ replica }: Agreement, kept: KeptMembership): Vote
   }));
   const [quorum, tolerates] = [quorumOf(voters.length), toleranceOf(voters.length)];
   const missing = voters.filter(({ isReached }) => !isReached).map(({ name }) => name);
+  const reset = needOfReset(replica);
   let trouble: string | undefined;
   if (!replica.hasEra) {
     trouble = `Era ${kept.membership.era?.number ?? 0} stands, and no member in reach has its state`;
-  } else if (missing.length > tolerates.away) {
+  } else if (reset) trouble = `Nothing becomes final: ${reset}`;
+  else if (missing.length > tolerates.away) {
     trouble = `Nothing becomes final: it takes ${quorum} of ${voters.length} voters; missing: ${
       missing.join(", ")
     }`;
   } else if (!replica.isVoting && ledger.voters.some(({ member }) => member === kept.key)) {
     trouble = "This node votes again once other members have told it what it may have forgotten";
   }
-  return { era: era.number, height, voters, quorum, tolerates, ...trouble && { trouble } };
+  const hasOthers = kept.members.filter(({ role }) => role !== "relay").length > 1;
+  const warning = voters.length === 1 && hasOthers && !reset &&
+    `${voters[0].name} is the only voter: while it sleeps or is away, no node gets or keeps a lock. ` +
+      "Let machines that are always on vote: lux9 mesh voters add NODE";
+  return {
+    era: era.number,
+    height,
+    voters,
+    quorum,
+    tolerates,
+    ...trouble && { trouble },
+    ...warning && { warning },
+  };
 }
 
 /** Resolves when the member has agreed, and that is final. */

@@ -36,8 +36,9 @@ export class AuditLog implements Auditor {
   }
 
   record({ user, action, path, from, effect, rule }: AuditEntry): void {
-    // Asking about the policies changes nothing.
-    if (this.#state === "closed" || path === "/policies/query" && effect === "allow") return;
+    // Asking about the policies changes nothing. Neither does opening `.rpc`, whose requests have records of their own.
+    const isQuestion = path === "/policies/query" || path === "/agreed/.rpc" && action === "write";
+    if (this.#state === "closed" || isQuestion && effect === "allow") return;
     this.#schedule();
     if (effect === "deny") {
       const count = (this.#refusals.get(user) ?? 0) + 1;

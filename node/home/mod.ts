@@ -11,6 +11,7 @@ export {
   journalHeader,
   startJournal,
 } from "./agreed_journal.ts";
+export { keepLeaseEnd, keptLeaseEnds, type LeaseEnd } from "./lease_ends.ts";
 export { prepareHome, prepareSocketFolder } from "./prepare_home.ts";
 export { replaceFile, syncFile } from "./replace_file.ts";
 export { takeHome, type Taken } from "./take_home.ts";

@@ -1,5 +1,16 @@
-import { type Call, errnoName, errnoOf, NineError, plainAttr, Qt, reasonOf, S } from "../../9p/mod.ts";
-import type { NodeAgreed } from "../agreed/mod.ts";
+import {
+  type Call,
+  errnoName,
+  errnoOf,
+  NineError,
+  plainAttr,
+  Qt,
+  reasonOf,
+  S,
+  type User,
+} from "../../9p/mod.ts";
+import { namesOf } from "../../namespace/mod.ts";
+import type { Deed, NodeAgreed } from "../agreed/mod.ts";
 import { agreedJournal, isInMesh, isJournalUsed } from "../home/mod.ts";
 import type { RunningMesh } from "../membership/mod.ts";
 import type { LogService } from "./log.ts";
@@ -21,7 +32,7 @@ export interface AgreedService extends Service {
 
 /** `/agreed`: files with one order in the whole mesh. Nothing of it is loaded until a client or a member uses it. */
 export function agreed(node: ServiceContext, log: LogService): AgreedService {
-  const { home, config, namespace, owned, call } = node;
+  const { home, config, namespace, owned, call, audit, policies } = node;
   let mesh: RunningMesh | undefined;
   let loading: Promise<NodeAgreed> | undefined;
   let loaded: NodeAgreed | undefined;
@@ -35,12 +46,20 @@ export function agreed(node: ServiceContext, log: LogService): AgreedService {
     log.error({ user: owned.uid, request: "agreed", path, code: errnoName(errnoOf(thrown)), reason });
   }
 
+  function onDeed({ action, path, effect, reason }: Deed, user: User): void {
+    const isRecorded = action === "read"
+      ? policies.policy.at(namespace.aliases.ofPath(namesOf(path))).verdicts(user).auditsReads
+      : audit.recordsOwner;
+    const rule = effect === "deny" ? reason! : reason ? `owner; ${reason}` : "owner";
+    if (isRecorded) audit.record({ user: user.name, action, path, effect, rule });
+  }
+
   async function make(): Promise<NodeAgreed> {
     const { NodeAgreed }: typeof import("../agreed/mod.ts") = await import(
       import.meta.resolve("../agreed/mod.ts")
     );
     return new NodeAgreed({
-      ...{ home, owned, onTrouble },
+      ...{ home, owned, onDeed, onTrouble },
       onPolicies: (texts) => node.policies.setAgreed(texts),
       onChanged: (events) => void namespace.changed(events, call).catch(onTrouble),
     });
@@ -119,6 +138,7 @@ function lazyServer(load: () => Promise<Server>, { owned, call }: ServiceContext
       node === root
         ? plainAttr(rootQid, S.IFDIR | 0o755, owned.uid, owned.gid)
         : real!.getattr(node, handle, by),
+    locks: (node, handle) => real?.locks?.(node === root ? realRoot! : node, handle),
     listxattr: (node, by) => node === root ? [] : real!.listxattr!(node, by),
     getxattr(node, name, by) {
       // ls -l asks every name for its access lists.

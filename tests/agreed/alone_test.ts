@@ -52,6 +52,38 @@ Deno.test("/agreed: files are final at once, refuse what does not fit, and outla
     assert.equal((await node.final("full")).length, 65_536);
   }));
 
+Deno.test("/agreed: the audit log and the events name what a request to .rpc does", () =>
+  inFolder(async (home) => {
+    await using node = await new LocalNode(home).start();
+    const { tree } = node;
+    await tree.writeFile("/policies/p.yaml", "rules: [{audit: read, who: everyone, path: /agreed/watched}]");
+    await using events = await tree.open("/log/events");
+    for (const path of ["watched", "plain"]) {
+      await ask(tree, { kind: "write", path, data: "", ifVersion: 0 });
+      await ask(tree, { kind: "read", path });
+    }
+    assert.match(Buffer.from(await events.readBytes(0, 4096)).toString(), /"create".*"\/agreed\/watched"/);
+    await assert.rejects(ask(tree, { kind: "write", path: "plain", data: "", ifVersion: 99 }));
+    const { holder, lease } = await ask(tree, { kind: "take", name: "lock/l", ttlMs: 600_000 });
+    await ask(tree, { kind: "renew", name: "lock/l", holder: holder! });
+    await ask(tree, {
+      kind: "write",
+      path: "plain",
+      data: "",
+      ifHeld: { name: "lock/l", fence: lease!.fence },
+    });
+    await ask(tree, { kind: "drop", name: "lock/l", fence: lease!.fence });
+    const records = (await node.text("/log/audit")).split("\n").filter((line) => line.includes("/agreed"));
+    assert.deepEqual(records.map((line) => JSON.parse(line)).map(({ action, path }) => `${action} ${path}`), [
+      "create /agreed/watched",
+      "read /agreed/watched",
+      "create /agreed/plain",
+      "take lock/l /agreed/.rpc",
+      "write /agreed/plain",
+      "drop lock/l /agreed/.rpc",
+    ]);
+  }));
+
 Deno.test("/agreed: a mount of lux9.yaml keeps the path", () =>
   inFolder(async (home) => {
     await using node = await new LocalNode(home).start("mounts: [{at: /agreed, mem: {}}]\n");
@@ -103,8 +135,14 @@ Deno.test("once: a job dies with a command that is killed at its very start, and
     await using _node = await new LocalNode(home).start();
     const once = (name: string, ...words: string[]) => lux9("once", "--home", home, name, "--", ...words);
     assert.equal((await once("a", `${home}/none`)).code, 127);
-    for (const name of "abcd") {
-      const { out } = await once(name, "sh", "-c", "echo started; kill -9 $PPID; sleep 20; echo survived");
+    const [keeper, holder] = ["$PPID", "$(cut -d' ' -f4 /proc/$PPID/stat)"];
+    for (const [name, victim] of [["a", keeper], ["b", holder]]) {
+      const { out } = await once(
+        name,
+        "sh",
+        "-c",
+        `echo started; kill -9 ${victim}; sleep 20; echo survived`,
+      );
       assert.equal(out, "started\n");
     }
   }));

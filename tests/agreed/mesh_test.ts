@@ -41,6 +41,7 @@ Deno.test("/agreed in a mesh", (t) =>
       await allMeet();
       assert.ok(await fenceOf(c, "joined") > fence);
       assert.deepEqual(await c.names("/agreed"), ["policies", ..."uvwx"]);
+      assert.match(await ok("mesh", "status", "--home", b.home), /a is the only voter/);
       await assert.rejects(mesh(b, "add-voter b"), { code: "EACCES" });
       await assert.rejects(mesh(a, "remove-voter a"), /last voter/);
       for (const name of "bc") await mesh(a, `add-voter ${name}`);
@@ -51,6 +52,21 @@ Deno.test("/agreed in a mesh", (t) =>
         [a, b, c].map(({ tree }) => works(tree.create("/agreed/name", 0o644, O.WRONLY))),
       );
       assert.equal(won.filter(Boolean).length, 1);
+    });
+
+    await t.step("a lock on a file is refused, as it would hold on one node only", async () => {
+      await using file = await a.tree.open("/agreed/u");
+      const lock = { type: "write", start: 0, length: 0, procId: 1, clientId: "test" } as const;
+      await assert.rejects(file.lock(lock), { code: "EOPNOTSUPP" });
+    });
+
+    await t.step("a member frees the lock of a node that is away", async () => {
+      const { lease } = await ask(c.tree, { kind: "take", name: "lock/dead", ttlMs: 86_400_000 });
+      await mesh(c, "pause");
+      assert.ok((await ask(b.tree, { kind: "drop", name: "lock/dead", fence: lease!.fence })).isGone);
+      assert.ok(await fenceOf(a, "dead") > lease!.fence);
+      await mesh(c, "resume");
+      await allMeet();
     });
 
     await t.step("a write apart is provisional; its fsync fails, and its text is kept", async () => {

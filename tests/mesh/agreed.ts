@@ -81,6 +81,8 @@ class Commands {
 
 /** It does not go by itself, nor at SIGTERM. */
 const STUBBORN = "trap '' TERM; while :; do say; sleep 0.1; done";
+/** The pid of `lux9`, whose keeper is the script's parent. */
+const HOLDER = "$(cut -d' ' -f4 /proc/$PPID/stat)";
 const BRIEF = "say; sleep 0.3; say";
 const FENCED_PUT =
   'echo $LUX9_FENCE | "$0" put --home "$1" --fence "$LUX9_LOCK:$LUX9_FENCE" - /agreed/fenced';
@@ -148,16 +150,18 @@ async function paused(commands: Commands): Promise<string> {
   const holder = commands.start(
     delta,
     ["lock", "paused", ...commands.ttl],
-    `say; kill -STOP $PPID $$; ${FENCED_PUT}; touch woke`,
+    `say; kill -STOP ${HOLDER} $PPID $$; ${FENCED_PUT}; touch woke`,
   );
-  const job = commands.start(delta, ["once", "asleep", ...commands.ttl], "say; kill -STOP $PPID");
+  const job = commands.start(delta, ["once", "asleep", ...commands.ttl], `say; kill -STOP ${HOLDER}`);
   await Promise.all([commands.started("paused"), commands.started("asleep")]);
   const next = await commands.start(gamma, ["lock", "paused"], `say; ${FENCED_PUT}`).ended;
   assert.equal(next.code, 0, next.err);
   await commands.start(gamma, ["once", "asleep"], BRIEF).ended;
   const [[, pid], [fence]] = commands.lines("paused");
+  const keeper = Number(Deno.readTextFileSync(`/proc/${pid}/stat`).split(" ")[3]);
   Deno.kill(pid, "SIGCONT");
   await until("the old holder writes", () => existsSync(`${commands.lab.network.folder}/woke`), WAIT_MS);
+  Deno.kill(keeper, "SIGCONT");
   for (const { child } of [holder, job]) child.kill("SIGCONT");
   const [{ code, err }] = await Promise.all([holder.ended, job.ended]);
   assert.match(`${code} ${err}`, /^75 .*does not hold lock paused \(ESTALE\)/);

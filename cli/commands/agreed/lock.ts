@@ -1,19 +1,17 @@
-import { setTimeout as sleep } from "node:timers/promises";
 import type { Command } from "commander";
-import { reasonOf, type Tree } from "../../../9p/mod.ts";
-import type { LeaseStatus } from "../../../node/agreed/mod.ts";
+import type { Tree } from "../../../9p/mod.ts";
 import { ask } from "../../agreed/ask.ts";
-import { HeldLease, parseTtl, uptimeMs } from "../../agreed/held_lease.ts";
-import { NOT_STARTED, startJob } from "../../agreed/job.ts";
+import { Job, NOT_STARTED } from "../../agreed/job/mod.ts";
+import { checkedName, checkUsage, parseTtl } from "../../agreed/lease_options.ts";
+import { listLeases } from "../../agreed/list_leases.ts";
+import { lockText, LockWaiter } from "../../agreed/lock_waiter.ts";
+import { warnOfSingleVoter } from "../../agreed/voters_warning.ts";
 import { Exit } from "../../exit.ts";
 import { secondsOf } from "../../mesh/duration.ts";
-import { print, visible, warn } from "../../output.ts";
+import { note, print, visible, warn } from "../../output.ts";
 import { reach, type Where, withWhere } from "../../reach.ts";
 import { progress } from "../../terminal/mod.ts";
 
-/** Parts of the ttl: a command starts before the first, gets SIGTERM at the second and SIGKILL at the third. */
-const [START_AGE, TERM_AGE, KILL_AGE] = [1 / 3, 0.6, 2 / 3];
-const LOOK_MS = 50;
 const TTL_SECONDS = 30;
 /** EX_TEMPFAIL of sysexits.h. */
 const NOT_HELD = 75;
@@ -22,12 +20,16 @@ interface Options extends Where {
   readonly ttl?: number;
   readonly nonblock?: boolean;
   readonly wait?: number;
+  readonly list?: boolean;
+  readonly json?: boolean;
+  readonly free?: boolean;
+  readonly force?: boolean;
 }
 
 export function define(command: Command): void {
   withWhere(command)
-    .usage("[options] <name> [-- <command...>]")
-    .argument("<name>", "the lock")
+    .usage("[options] <name> [[--] <command...>]")
+    .argument("[name]", "the lock")
     .argument("[command...]", "what to run; without it, show who holds the lock")
     .option(
       "--ttl <time>",
@@ -36,74 +38,85 @@ export function define(command: Command): void {
     )
     .option("-n, --nonblock", "give up at once if the lock is held")
     .option("-w, --wait <time>", "give up if the lock is still held after this time", secondsOf)
+    .option("--list", "list the locks that are held")
+    .option("--json", "with --list: as JSON")
+    .option("--free", "wait until the lease of a dead holder has run out; fail if the holder renews it")
+    .option("--force", "with --free: take the lock from its holder at once")
     .addHelpText(
       "after",
       `
-The command gets LUX9_LOCK, the name, and LUX9_FENCE, a number that is higher
-for each holder. If the lease cannot be renewed, the command is killed before
-it runs out. The exit code is the command's, or ${NOT_HELD} if the lock was held by
-another or was lost.
+All from the command's first word on belongs to the command. It gets LUX9_LOCK,
+the name, and LUX9_FENCE, a number that is higher for each holder. The lock is
+held until the command and all that it started have ended. If the lease cannot
+be renewed, they are killed before it runs out. The exit code is the command's,
+or ${NOT_HELD} if the lock was held by another or was lost.
 
 Examples:
-  lux9 lock backup -- ./backup.sh
-  lux9 lock --wait 5m deploy -- make deploy
-  lux9 lock backup`,
+  lux9 lock backup ./backup.sh
+  lux9 lock --wait 5m deploy make -j4 deploy
+  lux9 lock backup
+  lux9 lock --list
+  lux9 lock --free backup`,
     )
     .action(lock);
 }
 
-async function lock(name: string, words: string[], options: Options): Promise<void> {
+async function lock(given: string | undefined, words: string[], options: Options): Promise<void> {
+  const { list, json, free, force } = options;
+  checkUsage(list ? given === undefined && !free : !json, "--list takes no name, and --json is for --list");
+  checkUsage(free ? words.length === 0 : !force, "--free takes no command, and --force is for --free");
+  const name = list ? "" : checkedName(given);
+  const waiter = new LockWaiter(options, name, (options.nonblock ? 0 : options.wait ?? Infinity) * 1000);
+  using job = words.length > 0 ? new Job(words) : undefined;
+  {
+    // A node that is not there at the start is an error: the address may be wrong.
+    await using tree = await reach(options);
+    // Not for each line of a crontab.
+    if (list && !json || Deno.stderr.isTerminal()) await warnOfSingleVoter(tree);
+    if (list) {
+      return await listLeases(tree, "lock/", json, ({ node, fence, ttlMs }) => [
+        node,
+        `fence ${fence}`,
+        `ttl ${ttlMs / 1000}s`,
+      ]);
+    }
+    if (free) await freeLock(tree, waiter, force);
+  }
+  if (job) return await run(job, waiter, (options.ttl ?? TTL_SECONDS) * 1000);
   await using tree = await reach(options);
-  if (words.length === 0) {
-    return print(lockText(name, (await ask(tree, { kind: "show", name: `lock/${name}` })).lease));
-  }
-  const { held, fence } = await take(tree, name, options);
-  // Taking can have been slow. The first renewal is on its way then.
-  for (const end = uptimeMs() + held.ttlMs; held.age >= START_AGE; await sleep(LOOK_MS)) {
-    if (uptimeMs() > end) {
-      throw new Exit("failed", `The voters answer too slowly for this --ttl: ${held.trouble}`);
-    }
-  }
-  const job = startJob(words, { LUX9_LOCK: name, LUX9_FENCE: `${fence}` });
-  let lostMs: number | undefined;
-  const watch = setInterval(() => {
-    if (lostMs === undefined && held.age < TERM_AGE) return;
-    if (lostMs === undefined) job?.kill("SIGTERM");
-    lostMs ??= uptimeMs();
-    if (held.age >= KILL_AGE || uptimeMs() - lostMs >= (KILL_AGE - TERM_AGE) * held.ttlMs) {
-      job?.kill("SIGKILL");
-    }
-  }, LOOK_MS);
-  const code = await job?.ended ?? NOT_STARTED;
-  clearInterval(watch);
-  if (lostMs !== undefined || held.age >= 1) {
-    job?.kill("SIGKILL");
-    giveUp(`The lock ${visible(name)} was lost while the command ran: ${held.trouble}`);
-  }
-  await held.release().catch((thrown) => warn(`The lock may stay until its ttl ends: ${reasonOf(thrown)}`));
-  Deno.exit(code);
+  print(lockText(name, (await ask(tree, { kind: "show", name: `lock/${name}` })).lease));
 }
 
-async function take(tree: Tree, lock: string, options: Options): Promise<{ held: HeldLease; fence: number }> {
-  const [name, ttlMs] = [`lock/${lock}`, (options.ttl ?? TTL_SECONDS) * 1000];
-  const endMs = uptimeMs() + (options.nonblock ? 0 : options.wait ?? Infinity) * 1000;
-  for (;;) {
-    const sentMs = uptimeMs();
-    const { holder, lease } = await ask(tree, { kind: "take", name, ttlMs });
-    if (holder) return { held: new HeldLease(options, { name, holder }, ttlMs, sentMs), fence: lease!.fence };
-    const leftMs = Math.ceil(endMs - uptimeMs());
-    if (lease && leftMs <= 0) giveUp(lockText(lock, lease));
-    if (!lease) continue;
-    progress.tell(lockText(lock, lease));
-    const signal = AbortSignal.timeout(Math.min(leftMs, 60_000));
-    await ask(tree, { kind: "wait", name }, signal).catch((thrown) => {
-      if (!signal.aborted) throw thrown;
-    });
+async function run(job: Job, waiter: LockWaiter, ttlMs: number): Promise<never> {
+  const { held, fence } = await waiter.take(ttlMs, job.ready) ?? giveUp(waiter.obstacle);
+  held.onChange = () =>
+    job.tell(held.sentMs > -Infinity ? { kind: "renewed", sentMs: held.sentMs } : { kind: "lost" });
+  const outcome = await job.run({ LUX9_LOCK: waiter.lock, LUX9_FENCE: `${fence}` }, {
+    ttlMs,
+    sentMs: held.sentMs,
+  });
+  if (outcome === "lost") {
+    giveUp(`The lock ${visible(waiter.lock)} was lost while the command ran: ${held.trouble}`);
   }
+  held.onWait = () => job[Symbol.dispose]();
+  await held.release(ttlMs);
+  Deno.exit(outcome === "unstarted" ? NOT_STARTED : outcome);
 }
 
-function lockText(name: string, lease: LeaseStatus | undefined): string {
-  return visible(lease ? `${name} is held by ${lease.node}, fence ${lease.fence}` : `${name} is free`);
+async function freeLock(tree: Tree, waiter: LockWaiter, force: boolean | undefined): Promise<void> {
+  const name = `lock/${waiter.lock}`;
+  const { lease } = await ask(tree, { kind: "show", name });
+  if (!lease) return;
+  if (force) {
+    if ((await ask(tree, { kind: "drop", name, fence: lease.fence })).isGone) return;
+    throw new Exit("failed", "The members of the mesh have changed meanwhile: try again");
+  }
+  const held = lockText(waiter.lock, lease);
+  note(`${held}: waiting up to ${lease.ttlMs / 1000} s for its lease to run out. --force does not wait`);
+  const outcome = await waiter.outlast(lease) ?? giveUp(held);
+  if (outcome === "renewed") {
+    giveUp(`${held}, and its holder is alive: end the command there, or add --force`);
+  }
 }
 
 function giveUp(message: string): never {

@@ -1,12 +1,15 @@
 import type { Command } from "commander";
-import { reasonOf } from "../../../9p/mod.ts";
+import type { Tree } from "../../../9p/mod.ts";
 import type { LeaseStatus } from "../../../node/agreed/mod.ts";
 import { ask } from "../../agreed/ask.ts";
-import { HeldLease, parseTtl, uptimeMs } from "../../agreed/held_lease.ts";
-import { NOT_STARTED, startJob } from "../../agreed/job.ts";
+import { HeldLease } from "../../agreed/held_lease.ts";
+import { callerOf, Job, NOT_STARTED, uptimeMs } from "../../agreed/job/mod.ts";
+import { checkedName, checkUsage, parseTtl } from "../../agreed/lease_options.ts";
+import { listLeases } from "../../agreed/list_leases.ts";
+import { warnOfSingleVoter } from "../../agreed/voters_warning.ts";
 import { Exit } from "../../exit.ts";
 import { secondsOf } from "../../mesh/duration.ts";
-import { note, print, visible, warn } from "../../output.ts";
+import { note, print, visible } from "../../output.ts";
 import { reach, type Where, withWhere } from "../../reach.ts";
 
 const [KEEP, TTL] = ["30d", "1m"];
@@ -15,13 +18,18 @@ interface Options extends Where {
   readonly keep?: number;
   readonly ttl?: number;
   readonly retry?: boolean;
+  readonly rerun?: boolean;
   readonly quiet?: boolean;
+  readonly list?: boolean;
+  readonly json?: boolean;
+  readonly forget?: boolean;
+  readonly force?: boolean;
 }
 
 export function define(command: Command): void {
   withWhere(command)
-    .usage("[options] <name> [-- <command...>]")
-    .argument("<name>", "the job")
+    .usage("[options] <name> [[--] <command...>]")
+    .argument("[name]", "the job")
     .argument("[command...]", "what to run; without it, show who started the job and how it ended")
     .option(
       "--keep <time>",
@@ -30,57 +38,98 @@ export function define(command: Command): void {
     )
     .option("--ttl <time>", `take the job for lost after this time without news (default: ${TTL})`, parseTtl)
     .option("--retry", "start the job again if it was lost")
+    .option("--rerun", "start the job again if it has failed")
     .option("-q, --quiet", "say nothing if the job runs elsewhere or has succeeded")
+    .option("--list", "list the jobs that are remembered")
+    .option("--json", "with --list: as JSON")
+    .option("--forget", "forget the job, so that its name can be used again")
+    .option("--force", "with --forget: also if the job is running")
     .addHelpText(
       "after",
       `
 Of all who ask with one name, at most one starts the command, and exits with
 its code. The others say who did. They exit with 0, or with 1 if the job has
-failed or was lost.
+failed or was lost. All from the command's first word on belongs to the command.
 
 Examples:
-  lux9 once "nightly-$(date -u +%F)" -- ./job.sh
+  lux9 once "nightly-$(date -u +%F)" ./job.sh
   lux9 once nightly-2026-12-18
-  lux9 once nightly-2026-12-18 --retry -- ./job.sh`,
+  lux9 once --retry --rerun nightly-2026-12-18 ./job.sh
+  lux9 once --forget nightly-2026-12-18`,
     )
     .action(once);
 }
 
-async function once(job: string, words: string[], options: Options): Promise<void> {
-  const { keep = secondsOf(KEEP), ttl = secondsOf(TTL), retry, quiet } = options;
+async function once(given: string | undefined, words: string[], options: Options): Promise<void> {
+  const { list, json, forget, force } = options;
+  checkUsage(list ? given === undefined && !forget : !json, "--list takes no name, and --json is for --list");
+  checkUsage(forget ? words.length === 0 : !force, "--forget takes no command, and --force is for --forget");
+  checkUsage(words.length > 0 || !options.rerun, "--rerun needs the command");
+  const title = list ? "" : checkedName(given);
+  using job = words.length > 0 ? new Job(words) : undefined;
   await using tree = await reach(options);
-  const name = `once/${job}`;
-  if (words.length === 0) return print(jobText(job, (await ask(tree, { kind: "show", name })).lease));
-  for (;;) {
-    const [sentMs, ttlMs] = [uptimeMs(), ttl * 1000];
-    const { holder, lease } = await ask(tree, {
-      kind: "take",
-      name,
-      ttlMs,
-      keepMs: keep * 1000,
-      isRetry: retry,
-    });
+  // Not for each line of a crontab.
+  if (list && !json || Deno.stderr.isTerminal() && !options.quiet) await warnOfSingleVoter(tree);
+  if (list) return await listLeases(tree, "once/", json, (lease) => [lease.node, stateText(lease)]);
+  if (job) return await claim(tree, title, job, options);
+  const name = `once/${title}`;
+  const { lease } = await ask(tree, { kind: "show", name });
+  if (!forget || !lease) return print(jobText(title, lease));
+  if (lease.state === "held" && !force) {
+    throw new Exit("failed", `${jobText(title, lease)}: --force forgets it all the same`);
+  }
+  await forgetClaim(tree, name, force ? { fence: lease.fence } : lease);
+  print(`${visible(title)} is forgotten`);
+}
+
+async function claim(tree: Tree, title: string, job: Job, options: Options): Promise<void> {
+  const { keep = secondsOf(KEEP), ttl = secondsOf(TTL), retry, quiet } = options;
+  const [name, ttlMs, keepMs] = [`once/${title}`, ttl * 1000, keep * 1000];
+  // Of several who ask at once, the later ones must not repeat the rerun of the first.
+  for (let mayRerun = options.rerun;; mayRerun = false) {
+    const sentMs = uptimeMs();
+    const { holder, lease } = await ask(tree, { kind: "take", name, ttlMs, keepMs, isRetry: retry });
     // The claim that was in the way has been given back since.
     if (!lease) continue;
-    if (holder) return await run(words, new HeldLease(options, { name, holder }, ttlMs, sentMs), lease.fence);
-    if (lease.state === "lost" || lease.code) throw new Exit("failed", jobText(job, lease));
-    return quiet ? undefined : note(jobText(job, lease));
+    if (holder) {
+      return await run(job, new HeldLease(options, { name, holder }, ttlMs, sentMs), lease.fence, keepMs);
+    }
+    if (mayRerun && lease.code) await forgetClaim(tree, name, lease);
+    else if (lease.state === "lost" || lease.code) throw new Exit("failed", jobText(title, lease));
+    else return quiet ? undefined : note(jobText(title, lease));
   }
 }
 
 /** A job goes on without a quorum: nobody else starts it unasked. */
-async function run(words: string[], held: HeldLease, fence: number): Promise<never> {
-  const code = await startJob(words, { LUX9_FENCE: `${fence}` })?.ended;
-  await held.release(code).catch((thrown) => warn(`The job's end may not be recorded: ${reasonOf(thrown)}`));
+async function run(job: Job, held: HeldLease, fence: number, keepMs: number): Promise<never> {
+  // LUX9_LOCK and LUX9_FENCE belong together.
+  const isInLock = callerOf().environment.some((entry) => entry.startsWith("LUX9_LOCK="));
+  await job.ready;
+  const outcome = await job.run(isInLock ? {} : { LUX9_FENCE: `${fence}` });
+  const code = typeof outcome === "number" ? outcome : undefined;
+  held.onWait = () => job[Symbol.dispose]();
+  await held.release(keepMs, code);
   Deno.exit(code ?? NOT_STARTED);
 }
 
-function jobText(job: string, lease: LeaseStatus | undefined): string {
-  if (!lease) return `${visible(job)} has not been started`;
-  const how = {
+async function forgetClaim(
+  tree: Tree,
+  name: string,
+  { fence, renewal }: { fence: number; renewal?: number },
+): Promise<void> {
+  if ((await ask(tree, { kind: "drop", name, fence, renewal })).isGone) return;
+  throw new Exit("failed", "The job or the members of the mesh have changed meanwhile: try again");
+}
+
+function jobText(title: string, lease: LeaseStatus | undefined): string {
+  if (!lease) return `${visible(title)} has not been started`;
+  return visible(`${title} was started on ${lease.node} and ${stateText(lease)}`);
+}
+
+function stateText({ state, code }: LeaseStatus): string {
+  return {
     held: "is running",
-    ended: `ended with exit code ${lease.code}`,
+    ended: `ended with exit code ${code}`,
     lost: "was lost: --retry starts it again",
-  }[lease.state];
-  return visible(`${job} was started on ${lease.node} and ${how}`);
+  }[state];
 }

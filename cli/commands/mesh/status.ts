@@ -45,6 +45,7 @@ function statusLines({ mesh, node, role, state, members, volumes, agreed }: Mesh
       ? ["No shared volumes: lux9 share VOLUME shares one"]
       : table(volumes.map(volumeRow)),
     ...agreed ? ["", visible(`/agreed: ${agreedText(agreed)}`)] : [],
+    ...agreed?.warning ? [visible(agreed.warning)] : [],
   ];
 }
 

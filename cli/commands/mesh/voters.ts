@@ -59,8 +59,9 @@ async function voters(change: string | undefined, nodes: string[], options: Opti
 }
 
 function votersLines(
-  { voters, quorum, tolerates: { away, lying }, era, height, trouble }: VotersStatus,
+  { voters, quorum, tolerates: { away, lying }, era, height, trouble, warning }: VotersStatus,
 ): string[] {
+  const mayBeLost = voters.filter(({ isReached }) => !isReached).length > away;
   return [
     ...table(voters.map(({ name, isReached }) => [name, isReached ? "in reach" : "missing"])),
     `${quorum} of ${
@@ -68,6 +69,11 @@ function votersLines(
     } must agree: ${away} may be away, ${lying} may lie or have forgotten`,
     `Era ${era}, final up to height ${height}`,
     ...trouble ? [trouble] : [],
-    ...away === 0 ? ["Three voters that are always on go on without one: lux9 mesh voters add NODE"] : [],
+    ...mayBeLost
+      ? ["If the missing voters are lost for good, go on without them: lux9 mesh voters --reset"]
+      : [],
+    ...away === 0
+      ? [warning ?? "Three voters that are always on go on without one: lux9 mesh voters add NODE"]
+      : [],
   ];
 }
