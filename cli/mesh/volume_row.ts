@@ -64,7 +64,7 @@ function copyShortfalls(copy: Copy, isKept: boolean): string[] {
 }
 
 function outdatedText({ node }: Copy): string {
-  return `${node} runs an older version: upgrade it`;
+  return `${node} runs an older version, which does not tell its contents or protect open files and databases: upgrade it`;
 }
 
 function completeText({ complete = [] }: Here): string {

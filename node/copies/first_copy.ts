@@ -19,6 +19,8 @@ export interface FirstCopyOptions {
   /** Large contents come from all of these at once, where there are several. The peer has to be one of them. */
   readonly holders?: readonly CopyHolder[];
   readonly signal?: AbortSignal;
+  /** The try fails with ETIMEDOUT when nothing has moved for so long; 60 s. */
+  readonly stallMs?: number;
   onProgress?(progress: CloneProgress): void;
 }
 
@@ -26,8 +28,9 @@ export interface FirstCopyOptions {
 const AHEAD_BYTES = 8 * 1024 * 1024;
 /** How often the peer hears that this side is at work. */
 const ALIVE_MS = 10_000;
-/** A peer that said nothing for so long is given up. */
-const SILENT_MS = 60_000;
+const STALL_MS = 60_000;
+/** The check at the end tells of no progress, so it gets this much longer for each row. */
+const CHECK_MS_PER_ROW = 1;
 const CHANNEL = 1;
 
 /**
@@ -36,6 +39,7 @@ const CHANNEL = 1;
  */
 export async function firstCopy(stream: Duplex, options: FirstCopyOptions): Promise<Cloned> {
   const { volume, signal, onProgress, folder, contents = "whole", keyFile, holders = [] } = options;
+  const { stallMs = STALL_MS } = options;
   const link = new PeerLink(stream);
   const worker = new Worker(new URL("./first_copy_worker.ts", import.meta.url), {
     type: "module",
@@ -59,9 +63,9 @@ export async function firstCopy(stream: Duplex, options: FirstCopyOptions): Prom
   // Whoever waits for it may wait for something else first.
   done.promise.catch(() => {});
   const room = { ahead: 0, wake: () => {} };
-  let heardMs = performance.now();
-  // Then it is checked, however long that takes.
-  let hasAll = false;
+  // The peer's word that it is at work does not count: it says so also when its volume is stuck.
+  let movedMs = performance.now();
+  let rows = 0;
   const stop = () => {
     done.reject(signal?.reason);
     link.close();
@@ -69,16 +73,18 @@ export async function firstCopy(stream: Duplex, options: FirstCopyOptions): Prom
   signal?.addEventListener("abort", stop, { once: true });
   const alive = setInterval(() => {
     link.send({ kind: PEER.alive, channel: CHANNEL, payload: new Uint8Array() }).catch(() => {});
-    if (hasAll || performance.now() < heardMs + SILENT_MS || room.ahead > 0) return;
-    done.reject(
-      new NineError("ETIMEDOUT", `The peer said nothing for ${SILENT_MS / 1000} s: try another one`),
-    );
-  }, ALIVE_MS);
+    const stillMs = performance.now() - movedMs;
+    if (stillMs < stallMs + rows * CHECK_MS_PER_ROW) return;
+    done.reject(new NineError("ETIMEDOUT", `The copy made no progress for ${Math.round(stillMs / 1000)} s`));
+    link.close();
+  }, Math.min(ALIVE_MS, stallMs));
   worker.onerror = check.onerror = (event) => {
     event.preventDefault();
     done.reject(new NineError("EIO", `The first copy ended: ${event.message}`));
   };
   worker.onmessage = ({ data }: MessageEvent<FromCopyWorker>) => {
+    movedMs = performance.now();
+    if (data.kind === "progress") rows = data.progress.rows;
     if (data.kind === "took") {
       room.ahead -= data.bytes;
       room.wake();
@@ -103,7 +109,6 @@ export async function firstCopy(stream: Duplex, options: FirstCopyOptions): Prom
     let isGreeted = false;
     const heard = (async () => {
       for await (const frame of link.frames()) {
-        heardMs = performance.now();
         if (!isGreeted) {
           parseHello(frame, volume);
           isGreeted = true;
@@ -133,7 +138,6 @@ export async function firstCopy(stream: Duplex, options: FirstCopyOptions): Prom
               "The peer does not allow this copy, or is making others: try again",
             );
           }
-          hasAll = true;
           return say({ kind: "end" });
         }
       }

@@ -98,6 +98,22 @@ Deno.test("large contents of a first copy come from several peers at once, of wh
   );
 });
 
+Deno.test("a first copy ends when its source only says that it is at work", async () => {
+  await withNodes(
+    1,
+    async ([{ store, copies }], [folder]) => {
+      store.exchange = () => new Promise(() => {});
+      const [here, there] = duplexPair();
+      const met = copies.meet(NEW, there);
+      const copy = firstCopy(here, { folder: `${folder}-new`, volume: copies.volume, stallMs: 2000 });
+      await assert.rejects(copy, /made no progress/);
+      await met;
+    },
+    {},
+    { mayLetIn: () => true },
+  );
+});
+
 function keyIn(file: string): string {
   const { publicKey } = copyKey(secretIn(file));
   return Array.from(publicKey, (byte) => byte.toString(16).padStart(2, "0")).join("");

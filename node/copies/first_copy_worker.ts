@@ -94,7 +94,7 @@ async function make(
       ...{ contents, keyFile, checkPort },
       holders: holders > 1 ? holdersOf(holders) : undefined,
       onProgress(progress) {
-        if (performance.now() < toldMs + PROGRESS_MS) return;
+        if (performance.now() < toldMs + PROGRESS_MS && !progress.isChecking) return;
         toldMs = performance.now();
         scope.postMessage({ kind: "progress", progress });
       },

@@ -9,4 +9,6 @@ export type { PeerState } from "./holding/standing.ts";
 export type { Amount, Holding } from "./peer_frames.ts";
 export type { Unconfirmed } from "./unconfirmed.ts";
 export { type AuthorHere, isWordFinal, takenWork, volumeRights, workOf } from "./volume_rights.ts";
+export { chooseContents } from "./choose_contents.ts";
+export { within } from "./within.ts";
 export { firstCopy, type FirstCopyOptions } from "./first_copy.ts";

@@ -83,6 +83,7 @@ const USAGES = {
   share: "share VOLUME [with=NODE,NODE] [read-only]",
   unshare: "unshare VOLUME",
   subscribe: "subscribe VOLUME [at=PATH] [as=NAME] [contents=whole|on-demand] [merge=NAME]",
+  contents: "contents VOLUME whole|on-demand [if-kept]",
   unsubscribe: "unsubscribe VOLUME [drop] [if-kept]",
 } as const;
 

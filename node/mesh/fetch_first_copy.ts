@@ -1,7 +1,7 @@
-import { NineError, reasonOf } from "../../9p/mod.ts";
+import { Errno, errnoOf, NineError, reasonOf } from "../../9p/mod.ts";
 import { accessTo, type Member, type OperationId, type SharedVolume } from "../../mesh/member/mod.ts";
 import type { CloneProgress, ContentsChoice } from "../../state/worker/mod.ts";
-import { firstCopy, isWordFinal } from "../copies/mod.ts";
+import { firstCopy, isWordFinal, within } from "../copies/mod.ts";
 import { keyFileOf, volumeFolder } from "../home/mod.ts";
 import { pause, type RunningMesh } from "../membership/mod.ts";
 
@@ -24,7 +24,10 @@ export interface FetchOptions {
 }
 
 const FIRST_MS = 300;
-const LAST_MS = 30_000;
+const LAST_MS = 15_000;
+/** A try in which nothing moves for so long is given up. Doubled each time, as a step may be slow, and not stuck. */
+const STALL_MS = 30_000;
+const STALL_MS_MAX = 16 * 60_000;
 /** Members that are asked for contents at once. */
 const HOLDERS_MAX = 4;
 
@@ -39,6 +42,7 @@ export async function fetchFirstCopy(
   });
   // Every other round the source sends all by itself: that works also where no copy has some chunk undamaged.
   let isAlone = true;
+  let stallMs = STALL_MS;
   for (let waitMs = FIRST_MS;; waitMs = Math.min(waitMs * 2, LAST_MS)) {
     const there = holdersThere(mesh, id);
     if (there.length === 0) onReason(whyNoSource(mesh, id));
@@ -47,20 +51,31 @@ export async function fetchFirstCopy(
       const { key, name: node } = source;
       const holders = isAlone ? [] : [...new Set([source, ...there])].slice(0, HOLDERS_MAX).map(holderOf);
       try {
+        await options.makeRoom();
         // It lets in keys of which it has heard.
-        await mesh.ping(node);
+        await within(stallMs, mesh.ping(node));
         const stream = await mesh.connect(key, `sync ${id}`, signal);
         const { membership } = mesh.kept;
         const shared = membership.volumes.get(id)!;
-        await options.makeRoom();
         await firstCopy(stream, {
-          ...{ ...options, folder, holders, volume: shared.volume, signal, keyFile: keyFileOf(home) },
+          ...{
+            ...options,
+            folder,
+            holders,
+            volume: shared.volume,
+            signal,
+            stallMs,
+            keyFile: keyFileOf(home),
+          },
           ...!isWordFinal(membership, shared, key) && { unconfirmedFrom: node },
         });
         return;
       } catch (thrown) {
         signal.throwIfAborted();
         onReason(`${node}: ${reasonOf(thrown)}`);
+        if (errnoOf(thrown) !== Errno.ETIMEDOUT) continue;
+        onTrouble(node, reasonOf(thrown));
+        stallMs = Math.min(stallMs * 2, STALL_MS_MAX);
       }
     }
     // Whoever comes is tried at once.

@@ -92,6 +92,8 @@ export class NodeMesh {
         return copies.unshare(line.at(0));
       case "subscribe":
         return await copies.subscribe(line, by);
+      case "contents":
+        return await copies.choose(line);
       case "unsubscribe":
         return await copies.unsubscribe(line, by);
     }

@@ -13,11 +13,11 @@ import {
 import type { PeerStream } from "../../mesh/net/mod.ts";
 import { secretIn } from "../../state/identity/mod.ts";
 import { copyKey } from "../../state/record/mod.ts";
-import type { CloneProgress } from "../../state/worker/mod.ts";
+import type { CloneProgress, ContentsChoice } from "../../state/worker/mod.ts";
 import { changeConfig, mountedIn, unmountedIn } from "../config/mod.ts";
-import { takenWork, workOf } from "../copies/mod.ts";
+import { chooseContents, takenWork, workOf } from "../copies/mod.ts";
 import { checkVolumeName, keyFileOf } from "../home/mod.ts";
-import type { LocalSettings, MeshPart, RunningMesh } from "../membership/mod.ts";
+import { type LocalSettings, type MeshPart, pause, type RunningMesh } from "../membership/mod.ts";
 import type { NodePolicies } from "../policies/node_policies.ts";
 import type { VolumeService } from "../services/volumes.ts";
 import { fetchFirstCopy } from "./fetch_first_copy.ts";
@@ -29,6 +29,9 @@ import type { CopyStatus, VolumeStatus } from "./status.ts";
 const DATA = "/data";
 const OPENING_MS = 5000;
 const LOOK_MS = 100;
+/** Until a copy that did not open is tried again: doubled each time. */
+const AGAIN_MS = 1000;
+const AGAIN_MS_MAX = 15_000;
 
 type Wanted = LocalSettings["copies"][string];
 
@@ -119,12 +122,39 @@ export class SharedCopies implements MeshPart {
           `or lux9 unshare ${shared.name} on an admin`,
       );
     }
+    if (isHere) await this.#applyToCopy(name, line);
     const [place] = isHere ? [] : await this.#options.volumes.makeRoom(name, line.option("merge"), by);
     const at = line.option("at") ?? place;
     this.#want(shared.id, {
       ...{ name, contents },
       ...at !== undefined && { at },
     });
+  }
+
+  /** Makes the copy whole or on demand. On demand frees its contents; with `if-kept`, only if nothing is lost by that. EBUSY otherwise. */
+  async choose(line: ControlLine): Promise<void> {
+    const { id, name } = this.#named(line.at(0));
+    const own = this.#mesh.settings.copies[id];
+    if (own === undefined) throw new NineError("ENOENT", `This node has no copy of ${name}`);
+    const contents = line.at(1) as ContentsChoice;
+    if (contents !== "whole" && contents !== "on-demand") {
+      throw new NineError("EINVAL", `${JSON.stringify(contents)} is no setting: write whole or on-demand`);
+    }
+    if (!this.#options.volumes.volumes.names().includes(own.name)) {
+      // The first copy begins again.
+      if (contents !== own.contents) this.#close(id);
+      return this.#want(id, { ...own, contents });
+    }
+    const copy = await this.#opened(id);
+    if (copy === undefined) {
+      throw new NineError("EAGAIN", `The copy of ${name} is not open: see lux9 mesh status`);
+    }
+    const choose = () => copy.choose(contents, contents === "on-demand");
+    if (contents === "whole" || !line.has("if-kept")) await choose();
+    else if (!await copy.ifKeptElsewhere(choose)) {
+      throw new NineError("EBUSY", `No other node is known to have all of ${name}`);
+    }
+    if (this.#open.has(id)) this.#want(id, { ...own, contents });
   }
 
   /** With `drop` the copy is deleted; with `if-kept` too, only if nothing is lost by that. EBUSY otherwise. */
@@ -256,7 +286,25 @@ export class SharedCopies implements MeshPart {
   async #isCopyHere(name: string, volume: string): Promise<boolean> {
     const { volumes } = this.#options.volumes;
     if (!volumes.names().includes(name)) return false;
+    // It is not served yet where an earlier try failed after the first copy had come.
+    await volumes.server(name);
     return (await volumes.store(name)).index.meta("volume") === volume;
+  }
+
+  /** The options of a subscription also hold for a copy that is here from an earlier one. */
+  async #applyToCopy(name: string, line: ControlLine): Promise<void> {
+    const { volumes } = this.#options;
+    const [at, places] = [line.option("at"), volumes.placesOf(name)];
+    if (at !== undefined && places.length > 0 && !places.includes(at)) {
+      throw new NineError(
+        "EEXIST",
+        `The volume ${name} is at ${
+          places[0]
+        } already: leave out --at, or name ${at} under "mounts" in lux9.yaml`,
+      );
+    }
+    if (!line.has("contents")) return;
+    await chooseContents(await volumes.volumes.store(name), line.oneOf("contents", ["whole", "on-demand"]));
   }
 
   /** The open copy, after a short wait for one that is being opened, as when the node has just started. */
@@ -301,11 +349,25 @@ export class SharedCopies implements MeshPart {
     if (this.#open.has(id) || this.#coming.has(id)) return;
     const coming: Coming = { stop: new AbortController() };
     this.#coming.set(id, coming);
-    this.#come(id, wanted, coming).then(() => this.#coming.delete(id), (thrown) => {
-      if (coming.stop.signal.aborted) return;
-      coming.reason = reasonOf(thrown);
-      this.#options.onTrouble("mesh", `The volume ${wanted.name}: ${coming.reason}`);
-    }).finally(() => this.#open.get(id)?.renew());
+    this.#comeAtLast(id, wanted, coming).catch((thrown) => this.#options.onTrouble("mesh", reasonOf(thrown)));
+  }
+
+  /** Tries until the copy is open or not wanted any more: what kept it, such as a full disk, may end at any time. */
+  async #comeAtLast(id: OperationId, wanted: Wanted, coming: Coming): Promise<void> {
+    const { signal } = coming.stop;
+    for (let waitMs = AGAIN_MS; !this.#open.has(id); waitMs = Math.min(waitMs * 2, AGAIN_MS_MAX)) {
+      try {
+        await this.#come(id, wanted, coming);
+      } catch (thrown) {
+        if (signal.aborted) return;
+        coming.reason = reasonOf(thrown);
+        this.#options.onTrouble("mesh", `The volume ${wanted.name}: ${coming.reason}`);
+        await pause(waitMs, signal);
+      }
+      if (signal.aborted) return;
+    }
+    this.#coming.delete(id);
+    this.#open.get(id)?.renew();
   }
 
   /** Opens the copy, after it was brought here where there is none yet. */
@@ -326,20 +388,21 @@ export class SharedCopies implements MeshPart {
       });
     }
     if (volumes.placesOf(name).length === 0) {
-      await volumes.mount(name, at ?? `/vol/${name}`);
       // It has that place after the next start, too: as people would say it themselves.
       if (at !== undefined && at !== DATA) changeConfig(home, (text) => mountedIn(text, name, at));
+      await volumes.mount(name, at ?? `/vol/${name}`);
     }
     await volumes.showPast(name);
     const store = await volumes.volumes.store(name);
     signal.throwIfAborted();
     this.#claim(copyKey(store.index.meta("secret") as Uint8Array));
     const maySync = (node: string) => this.#options.policies.maySync(node, name);
-    this.#open.set(id, new SharedCopy({ id, mesh: this.#mesh, store, maySync, onTrouble }));
     const { kept } = this.#mesh;
     if (!kept.membership.volumes.get(id)?.holders.has(kept.key)) {
       kept.write({ kind: "copy", share: id, isHeld: true });
     }
+    signal.throwIfAborted();
+    this.#open.set(id, new SharedCopy({ id, mesh: this.#mesh, store, maySync, onTrouble }));
   }
 
   #tellPolicies(): void {

@@ -3,7 +3,15 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { type Duplex, reasonOf } from "../../9p/mod.ts";
 import { accessTo, type Key, type Member, type Membership, type OperationId } from "../../mesh/member/mod.ts";
 import type { VolumeStore } from "../../state/volume/mod.ts";
-import { type Amount, EqualCopies, isWordFinal, type PeerState, volumeRights } from "../copies/mod.ts";
+import type { ContentsChoice } from "../../state/worker/mod.ts";
+import {
+  type Amount,
+  chooseContents,
+  EqualCopies,
+  isWordFinal,
+  type PeerState,
+  volumeRights,
+} from "../copies/mod.ts";
 import { Redial, type RunningMesh } from "../membership/mod.ts";
 import type { CopyStatus, VolumeStatus } from "./status.ts";
 
@@ -126,6 +134,12 @@ export class SharedCopy {
       await sleep(LOOK_MS * (1 + Math.random()));
     }
     return false;
+  }
+
+  /** Whole or on demand from now on. `evicts`: the contents that are here now are given up. */
+  async choose(contents: ContentsChoice, evicts = false): Promise<void> {
+    await chooseContents(this.store, contents, evicts ? this.store.index.seq : undefined);
+    this.#equal.wantContents();
   }
 
   /** What is to be known of the copy here, as nobody has confirmed yet what it began with. */

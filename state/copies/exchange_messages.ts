@@ -9,8 +9,8 @@ export type ContentsChoice = typeof CONTENTS[number];
 
 const wish = z.strictObject({
   /** `conflicts` only asks this copy which there are. `clone` lets a new copy in and tells it everything. With `rejoin` this copy takes all that the other one has, of which `state` is asked.
-   * With `fetch` on both sides it stays open, and brings what somebody reads on either. */
-  do: z.enum(["sync", "conflicts", "clone", "state", "rejoin", "fetch"]),
+   * With `fetch` on both sides it stays open, and brings what somebody reads on either. `choose` only sets `contents` of this copy. */
+  do: z.enum(["sync", "conflicts", "clone", "state", "rejoin", "fetch", "choose"]),
   /** Whether those conflicts are wanted as well that only a name tells of, for which every name has to be looked at. */
   all: z.boolean().default(false),
   /** The public key of the new copy, in hexadecimal. */
@@ -27,6 +27,8 @@ const wish = z.strictObject({
   heals: z.boolean().default(false),
   /** What this copy does from now on, or a new copy; as before if not given. */
   contents: z.enum(CONTENTS).optional(),
+  /** With `choose`: files that have not changed since this record give up their contents here. */
+  evictsUpTo: z.int().min(0).optional(),
 });
 
 /** What whoever carries an exchange wants of it, in its first frame. */
@@ -60,6 +62,7 @@ export type Told =
   | { readonly stated: { readonly bytes: number } }
   /** This copy has what the other one has: so many bytes of it came, and so many contents are nowhere. */
   | { readonly rejoined: { readonly bytes: number; readonly absent: number } }
+  | { readonly chosen: ContentsChoice }
   | { readonly failed: string };
 
 /** What two copies whose session is over are to do then, so that the next one goes on: another session, or one of them rejoins. */

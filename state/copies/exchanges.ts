@@ -35,6 +35,8 @@ export interface ExchangesOptions {
   mergedSince(count: number): readonly string[];
   /** This copy's state at a moment at which all is in it, with the copy let in whose key this is. */
   clone(key: Uint8Array): Promise<StateSource>;
+  /** Gives up the contents of files that have not changed since that record. */
+  evict(seq: number): Promise<void>;
   /** Makes versions of what was written to files that are open. */
   settle(): Promise<void>;
   take(records: readonly SignedRecord[], absent: readonly Stored[]): Promise<readonly Refused[]>;
@@ -184,6 +186,7 @@ export class Exchanges {
       );
       return;
     }
+    if (wish.do === "choose") return await this.#choose(exchange, wish);
     if (wish.do === "state") return this.#tellState(exchange);
     if (wish.do === "rejoin") return this.#rejoin(exchange);
     if (wish.do === "fetch") return this.#stand(exchange);
@@ -202,6 +205,16 @@ export class Exchanges {
     this.#run(exchange, exchange.session, store).catch((thrown) =>
       this.#end(exchange, { failed: reasonOf(thrown) })
     );
+  }
+
+  async #choose(exchange: Exchange, { contents, evictsUpTo }: Wish): Promise<void> {
+    if (contents === undefined || contents === "whole" && evictsUpTo !== undefined) {
+      throw new NineError("EINVAL", "choose needs contents, and evicts only with on-demand");
+    }
+    this.#options.store({ name: "", heals: false, take: this.#options.take, contents })[Symbol.dispose]();
+    // Either makes the choice durable.
+    await (evictsUpTo === undefined ? this.#options.settle() : this.#options.evict(evictsUpTo));
+    this.#end(exchange, { chosen: contents });
   }
 
   #tellProgress(exchange: Exchange, progress: () => Extract<Told, { progress: unknown }>["progress"]): void {

@@ -13,6 +13,7 @@ export {
   type Told,
   type Wish,
 } from "./exchange_messages.ts";
+export { Eviction } from "./eviction.ts";
 export { Exchanges } from "./exchanges.ts";
 export { removeRejoin } from "./rejoin.ts";
 export { type Head, packFrom, type PackPlace, parseHead, parsePack, STATE } from "./state_messages.ts";

@@ -18,7 +18,7 @@ import {
 } from "../apply/mod.ts";
 import { Collector, FreePages } from "../collect/mod.ts";
 import { ContentWriter, FetchedChunks } from "../contents/mod.ts";
-import { CopyKeeper } from "../copies/mod.ts";
+import { CopyKeeper, Eviction } from "../copies/mod.ts";
 import { addRoot, nameVolume, ROOT_INO } from "./new_volume.ts";
 
 /** Nodes of an older volume that are looked at in one transaction. */
@@ -39,6 +39,7 @@ export class Keeper implements Disposable {
   readonly #log: LogReader;
   readonly #logged: LoggedOperations;
   readonly #unsettled = new Unsettled();
+  readonly #chunks: ChunkRowsWriter;
   readonly #contents: ContentWriter;
   readonly #transactions: Transactions;
   #incarnation: Incarnation;
@@ -98,7 +99,7 @@ export class Keeper implements Disposable {
       },
       placeOf(`${folder}/${DATABASE}`),
     );
-    const chunks = new ChunkRowsWriter(this.#db);
+    const chunks = this.#chunks = new ChunkRowsWriter(this.#db);
     this.#contents = new ContentWriter(disk, this.#log, chunks, this.#index.meta("key") as Uint8Array);
     undone.defer(() => this.#contents.close());
     this.#transactions = new Transactions({
@@ -373,6 +374,19 @@ export class Keeper implements Disposable {
     this.#freePages.collected();
     const packs = this.#collector.move((reason) => problems.push(reason));
     return { packs, problems };
+  }
+
+  /** Begins to give up the contents of files that have not changed since that record. Each call of the result is a step, and says whether more are left. */
+  evicting(seq: number): () => boolean {
+    const eviction = new Eviction(this.#db, this.#chunks, this.#contents.reader, seq);
+    return () => {
+      // What was written becomes a version with the contents around it.
+      this.#settleAll();
+      let isLeft = false;
+      this.#transactions.write(() => void (isLeft = eviction.step()));
+      this.makeDurable();
+      return isLeft;
+    };
   }
 
   /** Removes packs that nobody reads any more. Those that the database without its log still knows are found the next time. */

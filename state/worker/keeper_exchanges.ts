@@ -52,6 +52,22 @@ export function keeperExchanges({ keeper, folder, exclusiveWork, post }: KeeperE
     );
   };
 
+  const evict = async (seq: number) => {
+    let began: { readonly keeper: Keeper; readonly step: () => boolean } | undefined;
+    const step = () =>
+      new Promise<boolean>((done, failed) =>
+        exclusiveWork.add({
+          act(keeper) {
+            if (began?.keeper !== keeper) began = { keeper, step: keeper.evicting(seq) };
+            const isLeft = began.step();
+            return () => done(isLeft);
+          },
+          failed,
+        })
+      );
+    while (await step());
+  };
+
   const exchanges = new Exchanges({
     store: (options) => keeper().copy.store(options),
     demandStore: {
@@ -96,6 +112,7 @@ export function keeperExchanges({ keeper, folder, exclusiveWork, post }: KeeperE
       new Promise((done, failed) =>
         exclusiveWork.add({ ...receiving({ records, chunks: [], absent }, done), failed })
       ),
+    evict,
     putRight,
     post,
   });

@@ -1,5 +1,6 @@
 import { type Command, Option } from "commander";
 import type { Tree } from "../../../9p/mod.ts";
+import type { VolumeStatus } from "../../../node/mod.ts";
 import { Exit } from "../../exit.ts";
 import { homeOf } from "../../home.ts";
 import {
@@ -9,11 +10,12 @@ import {
   readPlacements,
   whileUnmounted,
 } from "../../in_place/mod.ts";
+import { orderIfKept } from "../../mesh/last_copy.ts";
 import { meshStatusOf, orderMesh } from "../../mesh/order_mesh.ts";
 import { BEFORE, takeUpFolder, takeUpVolume } from "../../mesh/take_up.ts";
 import { withMesh } from "../../mesh/with_mesh.ts";
 import { realFolder } from "../../mounts.ts";
-import { note, print, shellWord, visible } from "../../output.ts";
+import { note, plural, print, shellWord, visible } from "../../output.ts";
 import { reach, type Where, withWhere } from "../../reach.ts";
 import { progress } from "../../terminal/mod.ts";
 import { bytesText } from "../../transfer.ts";
@@ -27,11 +29,14 @@ interface Options extends Where {
   contents?: string;
   merge?: boolean;
   inPlace?: string;
+  yes?: boolean;
 }
 
 const LOOK_MS = 100;
 /** After so long a reason for waiting is printed, also where there is no terminal. */
 const PATIENCE_MS = 5000;
+/** How long contents that a connected node has are waited for while none come. */
+const OFFERED_MS = 60_000;
 
 export function define(command: Command): void {
   withWhere(command)
@@ -42,6 +47,7 @@ export function define(command: Command): void {
       new Option("--contents <when>", "whole: copy all contents; on-demand: fetch a file when it is read")
         .choices(["whole", "on-demand"]),
     )
+    .option("--yes", "with --contents on-demand: also if no connected node has all contents")
     .option("--merge", "put the files of this node's own volume of that name into it")
     .option("--in-place <dir>", "put this folder's files into it, and mount it in the folder's place")
     .addOption(localOption())
@@ -53,6 +59,9 @@ changes when they are back. ^C stops waiting; the node goes on copying. With
 --merge, the volume that was here stays as NAME-before; files that differ are
 put beside the shared ones as FILE.before. --in-place does the same with a
 folder of this machine, which stays as DIR.before.
+
+For a copy that is here already, --contents changes the setting: whole fetches
+what is missing, and on-demand frees the room of files larger than 64 KiB.
 
 Examples:
   lux9 subscribe notes
@@ -87,7 +96,9 @@ async function subscribeOn(tree: Tree, volume: string, options: Options): Promis
   const shared = (await meshStatusOf(tree)).volumes.find(({ name }) => name === volume);
   const here = shared?.here;
   const name = as ?? here?.name ?? volume;
-  const others = (await volumesOf(tree)).filter((one) => one.volume !== shared?.volume);
+  const volumes = await volumesOf(tree);
+  const others = volumes.filter((one) => one.volume !== shared?.volume);
+  const copy = volumes.find((one) => one.name === name && one.volume === shared?.volume);
   const idOf = (name: string) => others.find((one) => one.name === name)?.volume;
   const shown = folder === undefined
     ? undefined
@@ -104,18 +115,21 @@ async function subscribeOn(tree: Tree, volume: string, options: Options): Promis
     (isUnfinished ? aside : merge ? idOf(name) : undefined);
 
   const goesOn = here?.name === name && (at === undefined || here.at.includes(at)) &&
-    (folder !== undefined || isUnfinished || here.state === "arriving");
+    (folder !== undefined || isUnfinished || contents !== undefined || here.state === "arriving");
   const displaced = placementOf(home, idOf(name));
   if (!goesOn) {
     const before = own !== undefined && own === idOf(name) ? `${name}-${BEFORE}` : undefined;
-    const terms = Object.entries({ at, as, contents, merge: before })
+    const terms = Object.entries({ at, as, contents: copy ? undefined : contents, merge: before })
       .flatMap(([key, value]) => value === undefined ? [] : [`${key}=${value}`]);
     const order = () => orderMesh(tree, ["subscribe", volume, ...terms]);
     // Until the shared volume has arrived, the folder goes on showing its own.
     await (displaced === undefined ? order() : whileUnmounted(tree, home!, displaced, order));
   }
   await keepLocal(tree, name, local);
+  if (contents !== undefined && goesOn && !copy) await orderMesh(tree, ["contents", volume, contents]);
   const places = await arrived(tree, volume);
+  const isAsBefore = !goesOn && copy?.contents === contents;
+  if (contents !== undefined && copy && !isAsBefore) await switchContents(tree, volume, contents, options);
   print(`The volume ${visible(volume)} is at ${places.map(shellWord).join(" ")}`);
 
   const toTakeUp = own ?? displaced?.volume;
@@ -125,27 +139,65 @@ async function subscribeOn(tree: Tree, volume: string, options: Options): Promis
   }
 }
 
+async function switchContents(tree: Tree, volume: string, contents: string, { yes }: Options): Promise<void> {
+  const words = ["contents", volume, contents];
+  if (contents === "on-demand") {
+    if (yes) await orderMesh(tree, words);
+    else await orderIfKept(tree, volume, words, "--contents on-demand removes them from this node");
+    return print(`The contents of ${visible(volume)} are fetched on demand from now on`);
+  }
+  await orderMesh(tree, words);
+  let left = "";
+  let movedMs = performance.now();
+  await watch(tree, volume, ({ missing, copies }) => {
+    if (missing?.files === 0) return true;
+    const now = missing && `${plural(missing.files, "file")} (${bytesText(missing.bytes)})` || "some files";
+    if (now !== left || copies.some(({ state }) => state === "exchanging")) movedMs = performance.now();
+    progress.tell(`${left = now} to fetch`);
+    const isOffered = copies.some((copy) => copy.state !== "away" && !copy.missing?.files);
+    if (performance.now() < movedMs + (isOffered ? OFFERED_MS : PATIENCE_MS)) return undefined;
+    throw new Exit(
+      "failed",
+      `The contents of ${left} have not come yet. The node goes on asking: see lux9 mesh status`,
+    );
+  });
+  print(`All contents of ${visible(volume)} are here`);
+}
+
 /** Where it is, once it is whole. */
-async function arrived(tree: Tree, volume: string): Promise<readonly string[]> {
+function arrived(tree: Tree, volume: string): Promise<readonly string[]> {
+  const told = new Set<string>();
+  const startMs = performance.now();
+  return watch(tree, volume, ({ state, at, bytes = 0, bytesAll = 0, reason }) => {
+    if (state === "whole") return at;
+    progress.tell(reason === undefined ? `${bytesText(bytes)} of ${bytesText(bytesAll)}` : visible(reason));
+    if (reason !== undefined && !told.has(reason) && performance.now() > startMs + PATIENCE_MS) {
+      told.add(reason);
+      note(`${visible(reason)}. The node goes on trying`);
+    }
+    return undefined;
+  });
+}
+
+/** Looks at the copy until `look` returns something. */
+async function watch<T>(
+  tree: Tree,
+  volume: string,
+  look: (here: NonNullable<VolumeStatus["here"]>) => T | undefined,
+): Promise<T> {
   const stop = new AbortController();
   const interrupted = () =>
     stop.abort(new Exit("interrupted", "The node goes on copying: see lux9 mesh status"));
   Deno.addSignalListener("SIGINT", interrupted);
   using stack = new DisposableStack();
   stack.defer(() => Deno.removeSignalListener("SIGINT", interrupted));
-  const told = new Set<string>();
-  for (const startMs = performance.now();;) {
+  for (;;) {
     const { here } = (await meshStatusOf(tree)).volumes.find(({ name }) => name === volume) ?? {};
     if (here === undefined || here.state === "alone") {
       throw new Exit("failed", `The volume ${volume} is not shared with this node any more`);
     }
-    if (here.state === "whole") return here.at;
-    const { bytes = 0, bytesAll = 0, reason } = here;
-    progress.tell(reason === undefined ? `${bytesText(bytes)} of ${bytesText(bytesAll)}` : visible(reason));
-    if (reason !== undefined && !told.has(reason) && performance.now() > startMs + PATIENCE_MS) {
-      told.add(reason);
-      note(`${visible(reason)}. The node goes on trying`);
-    }
+    const found = look(here);
+    if (found !== undefined) return found;
     await new Promise((done) => setTimeout(done, LOOK_MS));
     stop.signal.throwIfAborted();
   }

@@ -1,0 +1,21 @@
+import { NineError } from "../../9p/mod.ts";
+import type { VolumeStore } from "../../state/volume/mod.ts";
+import type { ContentsChoice } from "../../state/worker/mod.ts";
+import { OwnExchange } from "./own_exchange.ts";
+
+/** Makes a copy whole or on demand from now on. With `evictsUpTo`, files that have not changed since that record give up their contents. */
+export async function chooseContents(
+  store: VolumeStore,
+  contents: ContentsChoice,
+  evictsUpTo?: number,
+): Promise<void> {
+  const own = await OwnExchange.begin(store, { do: "choose", contents, evictsUpTo });
+  try {
+    await Array.fromAsync(own.messages());
+  } finally {
+    own.close();
+  }
+  const { told = { failed: "The volume was closed" } } = own;
+  if ("failed" in told) throw new NineError("EIO", `The contents setting was not changed: ${told.failed}`);
+  if (evictsUpTo !== undefined) await store.collect();
+}

@@ -1,0 +1,99 @@
+import type { DatabaseSync } from "node:sqlite";
+import { type ChunkReader, decodeDescriptor, type Descriptor } from "../chunks/mod.ts";
+import { type ChunkRowsWriter, SqliteTreeIndex, unpackNode } from "../store/mod.ts";
+import { MERGE_BYTES_MAX } from "../tree/mod.ts";
+
+/** Of one transaction, during which clients wait. */
+const FILES_AT_ONCE = 2000;
+const CHUNKS_AT_ONCE = 20_000;
+
+/**
+ * Gives up the contents of current files, for a copy that is on demand from now on. They become absent, and collecting frees their room.
+ *
+ * 1. Only files that were as they are after record `seq` lose them: another copy may not have later ones.
+ * 2. Files that are small enough to merge keep theirs, so that all copies go on showing the same tree.
+ * 3. Contents that only history has stay: no other copy may have them.
+ * 4. Lists stay, so that each chunk that goes can be found from every version that has it.
+ */
+export class Eviction {
+  readonly #db: DatabaseSync;
+  readonly #chunks: ChunkRowsWriter;
+  readonly #reader: ChunkReader;
+  readonly #going: Iterator<Piece>;
+
+  constructor(db: DatabaseSync, chunks: ChunkRowsWriter, reader: ChunkReader, seq: number) {
+    this.#db = db;
+    this.#chunks = chunks;
+    this.#reader = reader;
+    this.#going = this.#pieces(seq);
+  }
+
+  /** Gives up some, in the transaction that is open. Returns whether more are left. */
+  step(): boolean {
+    for (let count = 0; count < CHUNKS_AT_ONCE; count++) {
+      const { done, value: piece } = this.#going.next();
+      if (done) return false;
+      if (this.#chunks.find(piece.id) === undefined) continue;
+      this.#chunks.remove(piece.id);
+      this.#chunks.absent.add(piece, true);
+    }
+    return true;
+  }
+
+  *#pieces(seq: number): Generator<Piece> {
+    const needed = new Set<string>();
+    const keep = (content: Descriptor) => {
+      if (content.size > MERGE_BYTES_MAX) return;
+      for (const id of this.#reader.ids(content)) needed.add(nameOf(id));
+    };
+    for (const content of this.#contents(Number.MAX_SAFE_INTEGER)) keep(content);
+    for (const { size, descriptor } of new SqliteTreeIndex(this.#db).kept(false)) {
+      if (size > 0) keep(decodeDescriptor(descriptor));
+    }
+    for (const content of this.#contents(seq)) {
+      for (const piece of this.#leaves(content, new Set())) if (!needed.has(nameOf(piece.id))) yield piece;
+    }
+  }
+
+  /** Of the files with a name. No statement stays open between two transactions. */
+  *#contents(seq: number): Generator<Descriptor> {
+    const page = this.#db.prepare(
+      "SELECT ino, data FROM node WHERE ino > ? AND since <= ? ORDER BY ino LIMIT +?",
+    );
+    for (let after = 0;;) {
+      const rows = page.all(after, seq, FILES_AT_ONCE) as { ino: number; data: Uint8Array }[];
+      for (const { ino, data } of rows) {
+        const { nlink, content } = unpackNode(ino, data);
+        if (nlink > 0 && content !== null) yield decodeDescriptor(content);
+      }
+      if (rows.length < FILES_AT_ONCE) return;
+      after = rows[rows.length - 1].ino;
+    }
+  }
+
+  /** `entered`: lists of this content, which may name each other any number of times. */
+  *#leaves({ id, depth, size }: Descriptor, entered: Set<string>): Generator<Piece> {
+    if (id === undefined) return;
+    if (depth === 0) return yield { id: id.slice(), depth, size };
+    if (entered.has(nameOf(id))) return;
+    entered.add(nameOf(id));
+    let parts: Descriptor[];
+    try {
+      const { list } = this.#reader.list(id, size);
+      parts = Array.from({ length: list.count }, (_, i) => ({
+        ...{ id: list.id(i)?.slice(), depth: depth - 1 },
+        size: list.ends[i] - list.start(i),
+      }));
+    } catch {
+      // It is absent or damaged, so the chunks in it are not known.
+      return;
+    }
+    for (const part of parts) yield* this.#leaves(part, entered);
+  }
+}
+
+type Piece = Descriptor & { readonly id: Uint8Array };
+
+function nameOf(id: Uint8Array): string {
+  return String.fromCharCode(...id);
+}
