@@ -9,8 +9,8 @@ const COMMANDS: readonly (readonly [string, string, (command: Command) => void])
   ["create", "make a snapshot of a volume", defineCreate],
   ["ls", "list the snapshots of a volume", defineList],
   ["rm", "remove snapshots", defineRemove],
-  ["diff", "list the changes between two snapshots, or since one", defineDiff],
-  ["restore", "restore a file, a folder or a volume from a snapshot", defineRestore],
+  ["diff", "list the changes between two snapshots or times, or since one", defineDiff],
+  ["restore", "restore a file, a folder or a volume from a snapshot or a time", defineRestore],
 ];
 
 export function define(command: Command): void {

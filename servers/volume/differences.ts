@@ -29,7 +29,7 @@ class Lines {
 }
 
 /**
- * Adds to the snapshots of a volume what differs between two of them: `@diff/A/B` has a line of JSON for each name, and
+ * Adds to the snapshots of a volume what differs between two of them, or two times: `@diff/A/B` has a line of JSON for each name, and
  * `@diff/A/@now` what became of a snapshot since. No listing has these. They tell names whatever the directories' permissions say,
  * so they are the owner's to read.
  */
@@ -50,16 +50,18 @@ export function withDifferences<N extends object, H>(
     return plainAttr(qid(step), mode, owned.uid, owned.gid, startedSec);
   };
 
+  function recordOf(name: string): number {
+    const seq = name === NOW ? store.index.seq : store.index.past.recordNamed(name);
+    if (seq !== undefined) return seq;
+    throw new NineError("ENOENT", `There is no snapshot ${name}, and no history of such a time`);
+  }
+
   async function lines(from: string, to: string): Promise<Lines> {
     await store.caughtUp();
     const { index } = store;
-    const [a, b] = [from, to].map((name) => {
-      const seq = name === NOW ? index.seq : index.past.snapshot(name)?.seq;
-      if (seq === undefined) throw new NineError("ENOENT", `There is no snapshot ${name}`);
-      return seq;
-    });
+    const [a, b] = [from, to].map(recordOf);
     if (a > b) {
-      throw new NineError("EINVAL", `Snapshot ${from} is later than ${to}: name the earlier one first`);
+      throw new NineError("EINVAL", `${from} is later than ${to}: name the earlier one first`);
     }
     const slice = new Slice();
     const steps = differences(index.past, index.changes, { from: a, to: b });
@@ -96,9 +98,7 @@ export function withDifferences<N extends object, H>(
       }
       if (!isStep(dir)) return new Step<N>(dir, name, 0);
       if (dir.depth === 2) throw new NineError("ENOTDIR", `${dir.name} is not a directory`);
-      if (name !== NOW && store.index.past.snapshot(name) === undefined) {
-        throw new NineError("ENOENT", `There is no snapshot ${name}`);
-      }
+      recordOf(name);
       return new Step<N>(dir, name, dir.depth + 1);
     },
     open(node, flags, call) {

@@ -18,12 +18,10 @@ import { readWhenHere } from "./absent_contents.ts";
 import { attrOf, ROOT_INO } from "./inode.ts";
 import type { StoredContent, VolumeStore } from "./store.ts";
 
-/** A time as a name: `2026-11-25`, `2026-11-25T22:10`, with seconds and `Z` if wanted. Without `Z` it is local. */
-const TIME = /^\d{4}-\d\d-\d\d(T\d\d:\d\d(:\d\d)?Z?)?$/;
+/** How the name of a time begins. */
+const TIME = /^\d{4}-\d\d-\d\d/;
 /** One version of a file, by its numbers. */
 const VERSION = /^@(\d{1,15})\.(\d{1,15})$/;
-/** The tree after one record of the journal. */
-const RECORD = /^@\d{1,15}$/;
 
 /** A file as it was, or the directory of all snapshots, which has no row. */
 export class Past {
@@ -79,18 +77,11 @@ export function snapshots(
     const { past } = store.index;
     const version = VERSION.exec(name);
     if (version !== null) return walkVersion(name, Number(version[1]), Number(version[2]), user);
-    const seq = past.snapshot(name)?.seq ?? keptRecord(name) ??
-      (TIME.test(name) ? past.recordAt(Date.parse(name) / 1000, Date.now() / 1000)?.seq : undefined);
+    const seq = past.recordNamed(name);
     if (seq === undefined) {
       throw new NineError("ENOENT", `There is no snapshot ${name}, and no history of such a time`);
     }
     return child(root, name, seq, () => past.node(ROOT_INO, seq));
-  }
-
-  /** A record that was thinned out is absent: a restore must not get an older tree in its place. */
-  function keptRecord(name: string): number | undefined {
-    const seq = Number(name.slice(1));
-    return RECORD.test(name) && store.index.past.keptUpTo(seq)?.seq === seq ? seq : undefined;
   }
 
   /** A file without the directories above it, whose permissions may have kept others out. */

@@ -42,13 +42,13 @@ const DEPTH_MAX = 10_000;
  * of the path stays where it is, and a copy takes its old place: what is outside does not change.
  */
 export function restore(options: RestoreOptions, operation: Restore, place: Place): void {
-  const found = options.past.snapshot(operation.snapshot);
-  if (found === undefined) {
+  const seq = options.past.recordNamed(operation.snapshot);
+  if (seq === undefined) {
     return options.onDamage(
       `There is no snapshot ${operation.snapshot}: nothing was restored`,
     );
   }
-  new Restoring({ ...options, seq: found.seq }, operation, place).run();
+  new Restoring({ ...options, seq }, operation, place).run();
 }
 
 type Words<Kind extends Operation["kind"]> = Omit<Extract<Operation, { kind: Kind }>, "kind" | "by" | "time">;

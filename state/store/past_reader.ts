@@ -5,6 +5,11 @@ import { checkMoment, type Moment } from "./record_times.ts";
 import { type NodeRow, unpackNode } from "./node_row.ts";
 import { statementsOf } from "./statements.ts";
 
+/** A time as a name: `2026-11-25`, `2026-11-25T22:10`, with seconds and `Z` if wanted. Without `Z` it is local. */
+const TIME_NAME = /^\d{4}-\d\d-\d\d(T\d\d:\d\d(:\d\d)?Z?)?$/;
+/** The tree after one record of the journal. */
+const RECORD_NAME = /^@\d{1,15}$/;
+
 /** The tree has a name as it was at one record of the journal. */
 export interface SnapshotRow {
   readonly name: string;
@@ -48,6 +53,21 @@ export class PastReader {
 
   snapshot(name: string): SnapshotRow | undefined {
     return this.#sql.snapshot.get(name) as SnapshotRow | undefined;
+  }
+
+  /**
+   * The record that a name below `/snap/VOLUME` stands for: a snapshot, `@RECORD`, or a time. A record that was thinned out is
+   * absent: a restore must not get an older tree in its place.
+   */
+  recordNamed(name: string): number | undefined {
+    const snapshot = this.snapshot(name);
+    if (snapshot !== undefined) return snapshot.seq;
+    const seq = Number(name.slice(1));
+    if (RECORD_NAME.test(name)) return this.keptUpTo(seq)?.seq === seq ? seq : undefined;
+    if (!TIME_NAME.test(name)) return undefined;
+    // Date.parse takes a day without a time of day as UTC.
+    const ms = Date.parse(name.includes("T") ? name : `${name}T00:00`);
+    return Number.isNaN(ms) ? undefined : this.recordAt(ms / 1000, Date.now() / 1000)?.seq;
   }
 
   /**

@@ -7,7 +7,7 @@ const ROOT_INO = 1;
 export function checkRestorable(
   index: IndexReader,
   path: readonly string[],
-  { name, seq }: SnapshotRow,
+  { name, seq }: Pick<SnapshotRow, "name" | "seq">,
 ): void {
   let [then, now]: [number, number | undefined] = [ROOT_INO, ROOT_INO];
   for (const [i, part] of path.entries()) {

@@ -54,7 +54,8 @@ export class Snapshots {
     await caughtUp(append({ kind: "unsnapshot", name, by, time: now() }));
   }
 
-  async restore(snapshot: string, path: readonly string[], before: string, by: Principal): Promise<void> {
+  /** `name` is that of a snapshot, or a time. */
+  async restore(name: string, path: readonly string[], before: string, by: Principal): Promise<void> {
     const { index, gate, following, append, caughtUp, collecting, heldFiles } = this.#options;
     // One after the other, and none while history goes that it needs.
     while (gate.closing !== undefined) await gate.closing.done.promise;
@@ -64,10 +65,14 @@ export class Snapshots {
       await caughtUp();
       following.checkAlive();
       const { past } = index();
-      const found = past.snapshot(snapshot);
-      if (found === undefined) throw new NineError("ENOENT", `There is no snapshot ${snapshot}`);
+      const seq = past.recordNamed(name);
+      if (seq === undefined) {
+        throw new NineError("ENOENT", `There is no snapshot ${name}, and no history of such a time`);
+      }
+      // The log names the record: a time could mean a later one when the operation is applied.
+      const snapshot = past.snapshot(name) ? name : `@${seq}`;
       if (past.snapshot(before)) throw new NineError("EEXIST", `The snapshot ${before} already exists`);
-      checkRestorable(index(), path, found);
+      checkRestorable(index(), path, { name, seq });
       const held = heldFiles();
       if (held.length > HELD_MAX) {
         throw new NineError(

@@ -5,11 +5,41 @@ import { verify } from "../../state/worker/mod.ts";
 import type { Client } from "../conformance/client.ts";
 import { jsonLines, TestNode } from "./node.ts";
 import { lux9 } from "./program.ts";
+import { until } from "../slowness.ts";
 import { amount } from "../amount.ts";
 
 const DATA = "mounts:\n  - {at: /data, volume: data}\n";
 const FILES = 400;
 const KILLS = amount(2, 8);
+
+Deno.test("restore and diff take a time, and the restore outlasts a kill", async () => {
+  await using node = await TestNode.start({ yaml: DATA });
+  const run = async (...words: string[]) => {
+    const { code, out, err } = await lux9(node.home, words);
+    assert.equal(code, 0, err);
+    return out;
+  };
+  const client = await node.connect();
+  const data = await client.walk(client.root, "data");
+  await client.put(data, "plan", "first");
+  const then = JSON.parse(await run("history", "/data/plan", "--json"))[0].time;
+  await until("a later second", () => Date.now() > Date.parse(then) + 2000);
+  await client.unlink(data, "plan");
+  await client.put(data, "later", "later");
+  assert.equal(await run("snapshot diff", "data", then), "+ /later\n- /plan\n");
+  for (const command of ["snapshot diff", "snapshot restore"]) {
+    const { code, err } = await lux9(node.home, [command, "data", "yesterday"]);
+    assert.deepEqual([code, /does not reach back/.test(err)], [1, true], err);
+  }
+  const said = await run("snapshot restore", "data", then);
+  assert.deepEqual(await client.names(data), ["plan"]);
+  client.wire.close();
+  await node.stop("SIGKILL");
+  await using _again = await TestNode.start({ home: node.home });
+  assert.equal(await run("cat", "/data/plan"), "first");
+  await run("snapshot restore", "data", /restore data (before-\S+)/.exec(said)![1]);
+  assert.equal(await run("ls", "/data"), "later\n");
+});
 
 Deno.test("restore: a folder and everything by the command line, compared, told in /log/events, and taken back", async () => {
   const home = await Deno.makeTempDir({ prefix: "lux9-" });

@@ -1,8 +1,11 @@
 import type { Command } from "commander";
+import { Errno, errnoOf } from "../../../9p/mod.ts";
 import type { Difference } from "../../../state/store/mod.ts";
 import { print, printJson, visible } from "../../output.ts";
 import { reach, type Where, withWhere } from "../../reach.ts";
-import { checkSnapshot, volumeOf } from "../../../faces/client/control/mod.ts";
+import { volumeOf } from "../../../faces/client/control/mod.ts";
+import { Exit } from "../../exit.ts";
+import { findMoment, TIMES_HELP } from "./moment.ts";
 
 interface Options extends Where {
   json?: boolean;
@@ -13,8 +16,8 @@ const TEXT_BYTES_MAX = 1024 ** 3;
 export function defineDiff(command: Command): void {
   withWhere(command)
     .argument("<volume>", "the volume's name")
-    .argument("<a>", "a snapshot")
-    .argument("[b]", "a later snapshot (default: the volume as it is now)")
+    .argument("<a>", "a snapshot, or a time")
+    .argument("[b]", "a later one (default: the volume as it is now)")
     .option("--json", "as JSON")
     .addHelpText(
       "after",
@@ -24,7 +27,10 @@ it was when it was last closed.
 
   +  added     -  removed     ~  moved     *  changed, and in what
 
+${TIMES_HELP}
+
 Examples:
+  lux9 snapshot diff data yesterday
   lux9 snapshot diff data monday
   lux9 snapshot diff data monday tuesday --json | jq -r '.[].path'`,
     )
@@ -35,8 +41,12 @@ async function diff(volume: string, a: string, b: string | undefined, options: O
   const { json, ...where } = options;
   await using tree = await reach(where);
   const { snapshots } = await volumeOf(tree, volume);
-  for (const name of b === undefined ? [a] : [a, b]) checkSnapshot(volume, name, snapshots);
-  const text = await tree.readFile(`/snap/${volume}/@diff/${a}/${b ?? "@now"}`, TEXT_BYTES_MAX);
+  const from = await findMoment(tree, volume, a, snapshots);
+  const to = b === undefined ? "@now" : await findMoment(tree, volume, b, snapshots);
+  const text = await tree.readFile(`/snap/${volume}/@diff/${from}/${to}`, TEXT_BYTES_MAX).catch((thrown) => {
+    if (b === undefined || errnoOf(thrown) !== Errno.EINVAL) throw thrown;
+    throw new Exit("failed", `${visible(a)} is later than ${visible(b)}: name the earlier one first`);
+  });
   const lines = new TextDecoder().decode(text).split("\n").filter((line) => line !== "");
   const found: Difference[] = lines.map((line) => JSON.parse(line));
   if (json) return printJson(found);

@@ -1,12 +1,14 @@
 import type { Command } from "commander";
-import { restoreSnapshot } from "../../../faces/client/control/mod.ts";
+import { restoreSnapshot, volumeOf } from "../../../faces/client/control/mod.ts";
+import { momentText } from "../../field_text.ts";
 import { print, shellWord, visible } from "../../output.ts";
 import { reach, type Where, withWhere } from "../../reach.ts";
+import { findMoment, TIMES_HELP } from "./moment.ts";
 
 export function defineRestore(command: Command): void {
   withWhere(command)
     .argument("<volume>", "the volume's name")
-    .argument("<name>", "the snapshot to restore from")
+    .argument("<name>", "the snapshot to restore from, or a time")
     .argument(
       "[path]",
       "a file or a folder: its path in the volume or in the node's tree (default: the whole volume)",
@@ -19,9 +21,11 @@ Files made since the snapshot are removed. Open files stay open. The state befor
 so that you can undo it. When a folder is restored, a file that was moved out of it stays at its new path, and a copy
 of its old contents appears at the old path.
 
+${TIMES_HELP}
+
 Examples:
   lux9 snapshot restore data monday docs/plan.md
-  lux9 snapshot restore data monday /data/docs
+  lux9 snapshot restore data "2h ago" /data/docs
   lux9 snapshot restore data monday`,
     )
     .action(restore);
@@ -29,9 +33,14 @@ Examples:
 
 async function restore(volume: string, name: string, path: string | undefined, where: Where): Promise<void> {
   await using tree = await reach(where);
-  const { inside, before } = await restoreSnapshot(tree, volume, name, path);
+  const { snapshots } = await volumeOf(tree, volume);
+  const moment = await findMoment(tree, volume, name, snapshots);
+  const { inside, before } = await restoreSnapshot(tree, volume, moment, path);
   const what = inside === "" ? `The volume ${volume}` : visible(`/${inside}`);
-  print(`${what} is restored from the snapshot ${visible(name)}`);
+  const source = snapshots.some((one) => one.name === name)
+    ? `the snapshot ${visible(name)}`
+    : `the history of ${momentText(moment)}`;
+  print(`${what} is restored from ${source}`);
   print(
     `To undo this: lux9 snapshot restore ${volume} ${shellWord(before)}`,
   );

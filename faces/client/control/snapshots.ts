@@ -4,8 +4,9 @@ import { volumeOf } from "./volume_status.ts";
 
 /** A snapshot's name has at most 200 characters. */
 const NAME_MAX = 150;
+const UTC_TIME = /^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\dZ$/;
 
-/** Restores atomically. Returns the path inside the volume, and the new snapshot that undoes the restore. */
+/** Restores atomically, from a snapshot or a time. Returns the path inside the volume, and the new snapshot that undoes the restore. */
 export async function restoreSnapshot(
   tree: Tree,
   volume: string,
@@ -13,10 +14,10 @@ export async function restoreSnapshot(
   path?: string,
 ): Promise<{ inside: string; before: string }> {
   const { at, snapshots } = await volumeOf(tree, volume);
-  checkSnapshot(volume, name, snapshots);
+  if (!UTC_TIME.test(name)) checkSnapshot(volume, name, snapshots);
   const inside = insideOf(path ?? "", at);
   const time = new Date().toISOString().slice(0, 23).replaceAll(":", ".");
-  const before = `before-${name.slice(0, NAME_MAX)}-${time}`;
+  const before = `before-${UTC_TIME.test(name) ? "restore" : name.slice(0, NAME_MAX)}-${time}`;
   await order(
     tree,
     ["snapshot", "restore", volume, name, before, ...(inside === "" ? [] : [inside])],
