@@ -1,5 +1,4 @@
-import { dirname } from "node:path";
-import { Errno, errnoOf, O, type Tree } from "../9p/mod.ts";
+import { type Call, Errno, errnoOf, type FileServer, O, S } from "../9p/mod.ts";
 
 /** A small real example for `/data`: things to list, read, search and sort. */
 const FILES: Record<string, string> = {
@@ -44,24 +43,38 @@ pipe: md2html:title=Plan
 `,
 };
 
-/** Writes what is not there yet below `/data`, and says how many files that were. */
-export async function fillDemo(tree: Tree): Promise<number> {
+/** Writes the files that are not there yet below `/data`, and says how many these were. `tree` is a direct session's. */
+export async function fillDemo(tree: FileServer<object>, call: Call): Promise<number> {
+  const server = tree as Required<typeof tree>;
+  const held = (node: object) => {
+    server.hold(node);
+    return node;
+  };
+  const root = held(await server.attach("", call));
+  const data = held(await server.walk(root, "data", call));
+  const uid = call.user.name;
   let made = 0;
-  for (const [name, text] of Object.entries(FILES)) {
-    const path = `/data/${name}`;
-    await unlessThere(() => tree.mkdir(dirname(path)));
-    const mode = name.endsWith(".sh") ? 0o755 : 0o644;
-    // What somebody has changed since stays as it is.
+  for (const [path, text] of Object.entries(FILES)) {
+    const [name, folder] = path.split("/").reverse();
+    if (folder) await unlessThere(() => server.make(data, folder, { mode: S.IFDIR | 0o755, uid }, call));
+    const dir = folder ? held(await server.walk(data, folder, call)) : data;
+    const mode = S.IFREG | (name.endsWith(".sh") ? 0o755 : 0o644);
+    // A file that somebody has changed since stays as it is.
     await unlessThere(async () => {
-      await using file = await tree.create(path, mode, O.WRONLY | O.EXCL);
-      await file.write(0, new TextEncoder().encode(text));
+      const { node, handle } = await server.create(dir, name, { mode, uid }, O.WRONLY | O.EXCL, call);
+      held(node);
+      const bytes = new TextEncoder().encode(text);
+      for (let at = 0; at < bytes.length;) {
+        at += await server.write(node, handle, at, bytes.subarray(at), call);
+      }
+      await server.close(node, handle, call);
       made++;
     });
   }
   return made;
 }
 
-async function unlessThere(make: () => Promise<unknown>): Promise<void> {
+async function unlessThere(make: () => unknown): Promise<void> {
   try {
     await make();
   } catch (thrown) {

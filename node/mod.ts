@@ -3,7 +3,6 @@
  *
  * @module
  */
-export { fillDemo } from "./demo.ts";
 export { returnLargeBuffers, returnMemory } from "./free_memory.ts";
 export { type NodeOptions, type RunningNode, startNode } from "./node.ts";
 export { loadMesh } from "./load_mesh.ts";

@@ -7,6 +7,7 @@ import {
   Service,
 } from "../9p/mod.ts";
 import { formatListen, type Listen, parseHttpListen, parseListen, readConfig } from "./config/mod.ts";
+import { fillDemo } from "./demo.ts";
 import { httpFolder, prepareHome, prepareSocketFolder, socketOf, takeHome } from "./home/mod.ts";
 import { type RunningHttp, startHttp } from "./http/mod.ts";
 import { type DataPlace, dataPlace } from "./services/data.ts";
@@ -21,6 +22,8 @@ export interface NodeOptions {
   readonly http?: readonly string[];
   /** The path of a socket that replaces all of these, for a node that runs only as long as one command. */
   readonly onlySocket?: string;
+  /** Adds example files to `/data` before the first client is served. */
+  readonly demo?: boolean;
   readonly version: string;
   /** Called when an idle volume's Worker has exited, and when HTTP requests have ceased. */
   readonly onRested?: () => void;
@@ -35,6 +38,8 @@ export interface RunningNode {
   readonly urls: readonly string[];
   /** What `/data` is, unless lux9.yaml says so. */
   readonly data: DataPlace | undefined;
+  /** How many example files `demo` added. */
+  readonly demoFiles: number;
   /** The numbers that users and groups have for its clients. */
   readonly principals: Principals;
   /** A session of the owner, for a client in this process. End it before `stop`. */
@@ -95,6 +100,19 @@ export async function startNode(options: NodeOptions): Promise<RunningNode> {
       principals: users.principals,
       onError: (report) => tree.onError(report),
     });
+    let demoFiles = 0;
+    if (options.demo) {
+      try {
+        await using session = directSession(engine, users.owner);
+        demoFiles = await fillDemo(session.server, {
+          user: users.owner,
+          signal: new AbortController().signal,
+        });
+      } catch (thrown) {
+        await tree.close();
+        throw thrown;
+      }
+    }
     const service = serving.service = new Service(engine);
     started.push(service);
     const addresses = listens.map(({ address, users: believes, strict }) =>
@@ -131,6 +149,7 @@ export async function startNode(options: NodeOptions): Promise<RunningNode> {
       addresses,
       urls: serving.http?.urls ?? [],
       data: dataPlace(home, config),
+      demoFiles,
       principals: users.principals,
       directSession: () => directSession(engine, users.owner),
       async stop() {

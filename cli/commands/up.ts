@@ -1,12 +1,11 @@
 import { existsSync } from "node:fs";
 import { reasonOf } from "../../9p/mod.ts";
 import { isInMesh, prepareHome } from "../../node/home/mod.ts";
-import { fillDemo, returnLargeBuffers, returnMemory, type RunningNode, startNode } from "../../node/mod.ts";
+import { returnLargeBuffers, returnMemory, type RunningNode, startNode } from "../../node/mod.ts";
 import { Exit } from "../exit.ts";
 import { homeOf, inPlaceFolder } from "../home.ts";
 import { neededWith, suggestedMountPoint } from "../mount_point.ts";
 import { shellWord, warn } from "../output.ts";
-import { reach } from "../reach.ts";
 import { progress } from "../terminal/mod.ts";
 import { VERSION } from "../version.ts";
 
@@ -40,9 +39,17 @@ export async function up(options: UpOptions): Promise<void> {
   const mount = options.mount === undefined
     ? undefined
     : await (await loadMount()).nodeMount(options.mount, { home, inProcess, allowOther });
-  const { listen = [], http } = options;
+  const { listen = [], http, demo } = options;
   const restMs = restMsOf(Deno.env.get("LUX9_REST_MS"));
-  const node = await startNode({ home, listen, http, version: VERSION, onRested: returnMemory, restMs });
+  const node = await startNode({
+    home,
+    listen,
+    http,
+    demo,
+    version: VERSION,
+    onRested: returnMemory,
+    restMs,
+  });
   // Before anybody is told that it serves: it may be told to stop at once.
   const stopped = Promise.withResolvers<void>();
   let stopping: Promise<void> | undefined;
@@ -59,14 +66,14 @@ export async function up(options: UpOptions): Promise<void> {
     Deno.addSignalListener(signal, () => (stopping ??= stop()).then(stopped.resolve, stopped.reject));
   }
   try {
-    if (options.demo) await demonstrate(home);
+    if (options.demo) console.log(demoText(node.demoFiles));
     if (options.join !== undefined) await joinMesh(home, options.join, options.name);
     if (stopping === undefined) await mount?.mount(node);
     if (stopping === undefined) await (placing = inPlace("mountPlacements", home));
     progress.end();
     console.log(welcome(home, node, mount?.folder));
   } catch (thrown) {
-    // The node that the examples were for is about to go.
+    // A stop that is under way makes these steps fail.
     if (stopping === undefined) {
       await node.stop();
       throw thrown;
@@ -87,11 +94,9 @@ async function inPlace(step: "mountPlacements" | "unmountPlacements", home: stri
   }
 }
 
-async function demonstrate(home: string): Promise<void> {
-  await using tree = await reach({ home });
-  const made = await fillDemo(tree);
-  console.log(`Added ${made} example files to /data`);
-  console.log("Try: lux9 cat /data/sensors/today.json, which is computed when it is read\n");
+function demoText(made: number): string {
+  return `Added ${made} example files to /data
+Try: lux9 cat /data/sensors/today.json, which is computed when it is read\n`;
 }
 
 async function joinMesh(home: string, invitation: string, name: string | undefined): Promise<void> {
