@@ -13,6 +13,8 @@ export interface Job {
   readonly files: readonly string[];
   /** Only tests whose name has a certain text run, so a file may have none. */
   readonly filtered?: boolean;
+  /** That text. The other tests are not asked for, and so are no skips. */
+  readonly filter?: string;
   /** The processor time that it is expected to take. */
   readonly cpuSec: number;
   /** It never gives way to the tier's time budget. */
@@ -129,6 +131,7 @@ function jobOf(files: readonly string[], isRequired: boolean, filter: string | u
     args: [...TEST_ARGS, ...filter === undefined ? [] : ["--filter", filter], ...files],
     files,
     filtered: filter !== undefined,
+    filter,
     cpuSec: cpuSecOfAll(files),
     isRequired,
     needsPrograms: files.some(needsPrograms),

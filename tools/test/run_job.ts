@@ -113,7 +113,10 @@ export async function runJob(
   const { code } = end;
   const text = output.join("");
   const xml = await Deno.readTextFile(junit).catch(() => "");
-  const outcome = job.files.length > 0 ? judge(casesOf(xml), job.files, text, job.filtered) : noTests(code);
+  const cases = casesOf(xml).filter(({ name, result }) =>
+    result !== "ignored" || name.includes(job.filter ?? "")
+  );
+  const outcome = job.files.length > 0 ? judge(cases, job.files, text, job.filtered) : noTests(code);
   const failures = [...outcome.failures];
   if (code !== 0 && failures.length === 0) failures.push(`ended with code ${code}, outside of a test`);
   const cpuMs = childrenMs(await Deno.readTextFile(times).catch(() => ""));

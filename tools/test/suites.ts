@@ -142,7 +142,7 @@ const CPU_SEC: Readonly<Record<string, number>> = {
   "tests/interop/fuse/user_test.ts": 8,
   "tests/interop/goclient_test.ts": 35,
   "tests/interop/guest_test.ts": 250,
-  "tests/interop/kernel_mount_test.ts": 40,
+  "tests/interop/kernel_mount_test.ts": 25,
   "tests/interop/mount_test.ts": 200,
   "tests/mesh/": 40,
   "tests/mesh/agreed_test.ts": 27,
