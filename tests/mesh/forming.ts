@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { invitationLine, parseInvitation } from "../../mesh/member/mod.ts";
 import { mountFuse, ninepfuseMissing } from "../interop/ninepfuse.ts";
-import { mountOwn, rigMissing } from "../interop/fuse/rig.ts";
+import { mountOwn, rigMissing, sh } from "../interop/fuse/rig.ts";
 import { until } from "../slowness.ts";
 import { allEqual, Files } from "./files.ts";
 import { Lab } from "./lab.ts";
@@ -125,4 +125,28 @@ const withoutInviter: MeshCase = {
   },
 };
 
-export const FORMING = [withoutInviter, byCommands, byMulticast, byRelay, overBadLink];
+const overIPv6: MeshCase = {
+  name: "a node says which address it lacks, listens when that comes, and IPv6 alone is enough",
+  async run() {
+    await using lab = await Lab.start([]);
+    const ip = (host: string, line: string) => sh(`"$@" ip ${line}`, ...lab.network.on(host));
+    for (const host of ["alpha", "beta"]) {
+      await lab.network.add(host);
+      await ip(host, "addr flush dev eth0");
+    }
+    const alpha = await lab.add("alpha");
+    const beta = await lab.add("beta", { yaml: 'mesh: {listen: ["tcp!2001:db8::2!5641"]}' });
+    await alpha.run("mesh", "init", "lab", "--name", "alpha");
+    assert.match((await alpha.try("invite")).err, /This machine has no address/);
+    await ip("alpha", "addr add 2001:db8::1/64 dev eth0 nodad");
+    await ip("beta", "addr add 2001:db8::3/64 dev eth0 nodad");
+    await beta.run("join", await alpha.run("invite"), "--name", "beta");
+    await lab.allMeet();
+    assert.match(await beta.run("mesh", "status"), /tcp!2001:db8::2!5641: this machine has no such address/);
+    await ip("beta", "addr add 2001:db8::2/64 dev eth0 nodad");
+    await until("beta listens", async () => (await beta.status()).listenTrouble === undefined, 10_000);
+    assert.deepEqual((await beta.status()).addresses, ["tcp!2001:db8::2!5641"]);
+  },
+};
+
+export const FORMING = [overIPv6, withoutInviter, byCommands, byMulticast, byRelay, overBadLink];

@@ -189,3 +189,15 @@ Deno.test("the socket is its owner's alone, in a folder that nobody else enters"
   assert.equal(await mode(join(node.home, "run")), 0o700);
   assert.equal(await mode(join(node.home, "run", "9p")), 0o600);
 });
+
+Deno.test("SIGUSR1 neither ends a node nor opens Deno's inspector", async () => {
+  await using node = await TestNode.start();
+  // Deno begins to listen for the signal after 500 ms.
+  for (let i = 0; i < 8; i++) {
+    node.signal("SIGUSR1");
+    await sleep(100);
+    await node.status();
+  }
+  const { code, stderr } = await node.stop();
+  assert.deepEqual({ code, stderr }, { code: 0, stderr: "" });
+});
