@@ -1,5 +1,6 @@
 import type { Command } from "commander";
 import { momentText } from "../field_text.ts";
+import { locate } from "../mounted_paths.ts";
 import { onPath } from "../on_path.ts";
 import { print, printJson, table, visible, warn } from "../output.ts";
 import { reach, type Where, withWhere } from "../reach.ts";
@@ -12,13 +13,14 @@ interface Options extends Where {
 
 export function define(command: Command): void {
   withWhere(command)
-    .argument("<path>", "a file in a volume, or the path of a removed one")
+    .argument("<path>", "a file in a volume, or the path of a removed one; also inside a mount")
     .option("--json", "as JSON")
     .addHelpText(
       "after",
       `
 Examples:
   lux9 history /data/notes.md
+  lux9 history ~/tree/data/notes.md
   lux9 cat /data/notes.md@1042        prints the version with that number
 
 It lists the versions of the file and of earlier files with the same path. The path of a removed file works too.
@@ -27,7 +29,8 @@ Where the volume has other copies, each line ends with the node that wrote the v
     .action(history);
 }
 
-async function history(path: string, { json, ...where }: Options): Promise<void> {
+async function history(given: string, { json, ...options }: Options): Promise<void> {
+  const { paths: [path], where } = await locate([given], options);
   await using tree = await reach(where);
   const { versions, more } = await onPath(path, () => versionsOf(tree, path));
   if (json) return printJson(versions);

@@ -49,7 +49,7 @@ export class Moves {
 
   /** The directory that the kernel knows under a name that it no longer has, and that is at `dentry` now. */
   async recognise(dentry: Dentry, attr: Attr, call: Call): Promise<Inode | undefined> {
-    const { inodes, server } = this.fs;
+    const { inodes } = this.fs;
     for (const inode of inodes.withQid(attr.qid.path)) {
       // Without a time of birth, the number may have been given to a new directory.
       const isSame = attr.btimeSec !== 0 && attr.btimeSec === inode.attr.btimeSec &&
@@ -57,9 +57,9 @@ export class Moves {
       const { place } = inode;
       if (!isSame || !place || place.dir.changing > 0 || lineOf(dentry.dir).includes(inode)) continue;
       const isBack = place.dir === dentry.dir && place.name === dentry.name;
-      if (!isBack && await this.#isAt(inode, place, call)) continue;
+      if (!isBack && await this.#nodeAt(inode, place, call)) continue;
       if (!inodes.has(inode) || inode.place !== place) continue;
-      if (inode.node !== dentry.node) server.moved?.(inode.node, dentry.node);
+      this.#rebind(inode, dentry.node);
       this.#searches.delete(inode);
       return inode;
     }
@@ -77,25 +77,39 @@ export class Moves {
 
   /** For a directory that the server does not find. Whether it was found, as it or one above it was moved. Never throws. */
   async find(dir: Inode, call: Call): Promise<boolean> {
+    let isFound = false;
     try {
       for (const inode of lineOf(dir).reverse()) {
-        if (!inode.place || await this.#isAt(inode, inode.place, call)) continue;
-        if (!this.#searches.has(inode)) this.#searches.set(inode, this.#search(inode));
-        return await orAborted(this.#searches.get(inode)!, call.signal);
+        if (!inode.place) continue;
+        const node = await this.#nodeAt(inode, inode.place, call);
+        if (node === inode.node) continue;
+        if (node) this.#rebind(inode, node);
+        else {
+          if (!this.#searches.has(inode)) this.#searches.set(inode, this.#search(inode));
+          if (!await orAborted(this.#searches.get(inode)!, call.signal)) return false;
+        }
+        isFound = true;
       }
     } catch { /* The caller has its own error. */ }
-    return false;
+    return isFound;
   }
 
-  async #isAt(inode: Inode, { dir, name }: Dentry, call: Call): Promise<boolean> {
+  /** The server's node for that name, if the directory has it. */
+  async #nodeAt(inode: Inode, { dir, name }: Dentry, call: Call): Promise<object | undefined> {
     const { server, inodes } = this.fs;
     try {
-      return inodes.has(dir) &&
-        server.qid(await server.walk(dir.node, name, call)).path === inode.attr.qid.path;
+      const node = inodes.has(dir) ? await server.walk(dir.node, name, call) : undefined;
+      return node && server.qid(node).path === inode.attr.qid.path ? node : undefined;
     } catch (thrown) {
       if (!isGone(thrown)) throw thrown;
-      return false;
     }
+  }
+
+  #rebind(inode: Inode, node: object): void {
+    const { server, inodes } = this.fs;
+    if (inode.node === node || !inodes.has(inode)) return;
+    server.moved?.(inode.node, node);
+    inodes.bind(inode, node);
   }
 
   /** One search at a time, for all that were lost meanwhile. */
@@ -120,7 +134,7 @@ export class Moves {
 
   /** Breadth first, from the likely directories on. Gives each directory that it finds the server's new node. */
   async #pathsOf(lost: readonly Inode[]): Promise<Map<Inode, string>> {
-    const { server, inodes } = this.fs;
+    const { server } = this.fs;
     const call = { ...UNINTERRUPTED, signal: AbortSignal.timeout(SEARCH_MS_MAX) };
     const wanted = Map.groupBy(lost, ({ attr }) => attr.qid.path);
     const paths = new Map<Inode, string>();
@@ -136,9 +150,8 @@ export class Moves {
         held.push(node);
         const { path: qidPath } = server.qid(node);
         if (name !== undefined && wanted.has(qidPath)) {
-          for (const inode of wanted.get(qidPath)!.filter((one) => inodes.has(one))) {
-            if (inode.node !== node) server.moved?.(inode.node, node);
-            inodes.bind(inode, node);
+          for (const inode of wanted.get(qidPath)!) {
+            this.#rebind(inode, node);
             paths.set(inode, path);
           }
           wanted.delete(qidPath);

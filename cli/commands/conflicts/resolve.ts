@@ -1,4 +1,5 @@
 import type { Command } from "commander";
+import { locate } from "../../mounted_paths.ts";
 import { onPath } from "../../on_path.ts";
 import { print, visible } from "../../output.ts";
 import { reach, type Where, withWhere } from "../../reach.ts";
@@ -25,7 +26,8 @@ Examples:
     .action(resolve);
 }
 
-async function resolve(paths: readonly string[], { keep, ...where }: Options): Promise<void> {
+async function resolve(given: readonly string[], { keep, ...options }: Options): Promise<void> {
+  const { paths, where } = await locate(given, options);
   await using tree = await reach(where);
   for (const path of paths) {
     const { of } = await onPath(path, () => conflictAt(tree, path));

@@ -1,6 +1,7 @@
 import type { Command } from "commander";
 import type { Tree } from "../../../9p/mod.ts";
 import { temporaryFolder } from "../../folders.ts";
+import { locate } from "../../mounted_paths.ts";
 import { onPath } from "../../on_path.ts";
 import { print, visible } from "../../output.ts";
 import { findProgram } from "../../programs.ts";
@@ -18,7 +19,8 @@ export function defineShow(command: Command): void {
     .action(show);
 }
 
-async function show(path: string, where: Where): Promise<void> {
+async function show(given: string, options: Where): Promise<void> {
+  const { paths: [path], where } = await locate([given], options);
   await using tree = await reach(where);
   const { of, lost, by, node, ofNode, sec, size } = await onPath(path, () => conflictAt(tree, path));
   const winner = ofNode === undefined ? "" : `, written on ${visible(ofNode)}`;

@@ -67,6 +67,22 @@ interopTest("fuse: never stuck", missing, async (t) => {
     assert.equal(await rig.lux9("cat", "/volume/file"), "x");
   });
 
+  await t.step("a working directory follows a move that was made while the node was away", async () => {
+    await sh('mkdir -p "$1/old/sub"; echo kept >"$1/old/sub/f"', rig.hostFolder);
+    const shell = new Deno.Command("sh", {
+      args: ["-c", 'cd "$1/host/old/sub"; echo ready; read -r _; cat f', "sh", patient.directory],
+      stdin: "piped",
+      stdout: "piped",
+    }).spawn();
+    const said = shell.stdout.pipeThrough(new TextDecoderStream())[Symbol.asyncIterator]();
+    await said.next();
+    await rig.node.end("SIGTERM");
+    await Deno.rename(`${rig.hostFolder}/old`, `${rig.hostFolder}/new`);
+    await rig.up();
+    await shell.stdin.close();
+    assert.deepEqual([await Array.fromAsync(said), (await shell.status).code], [["kept\n"], 0]);
+  });
+
   await t.step("a mount in a folder that the node serves is not entered", async () => {
     await using inner = await mountOwn(rig.address, [], rig.hostFolder);
     await assert.rejects(sh('ls "$1/host/$2"', inner.directory, basename(inner.directory)), /busy|timed out/);
