@@ -1,7 +1,8 @@
 import { Errno, errnoName, NineError } from "../../9p/mod.ts";
 import type { ChangeEvent, View } from "../../namespace/mod.ts";
 import { eventInScopes } from "../../policies/mod.ts";
-import { type Log, log as logServer, Reasons } from "../../servers/log/mod.ts";
+import { type Log, log as logServer } from "../../servers/log/mod.ts";
+import { Reasons } from "../error_reasons.ts";
 import type { Server, Service, ServiceContext } from "./service.ts";
 
 export interface LogService extends Service, Pick<Log, "event" | "error"> {

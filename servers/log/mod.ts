@@ -5,4 +5,3 @@
  */
 export { Feed, jsonLine } from "./feed.ts";
 export { type ErrorLine, type EventLine, type Log, log, type LogOptions, type StoredLog } from "./log.ts";
-export { Reasons } from "./reasons.ts";
