@@ -46,6 +46,11 @@ export const COMMANDS: readonly CommandRow[] = [
     summary: "show the reasons for errors on a path",
     load: from("./commands/why.ts"),
   },
+  {
+    name: "du",
+    summary: "show the space that files, history and snapshots take",
+    load: from("./commands/du.ts"),
+  },
   { name: "policy", summary: "explain, compare and test policies", load: from("./policy/policy.ts") },
   { name: "audit", summary: "check the audit log", load: from("./policy/audit.ts") },
   {

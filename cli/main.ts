@@ -3,6 +3,7 @@ import { errnoName, errnoOf, reasonOf } from "../9p/mod.ts";
 import { surviveAbandonedPromises } from "../os/mod.ts";
 import { commandNamed, usualArguments } from "./arguments.ts";
 import { Exit, EXITS } from "./exit.ts";
+import { adviseIfFull } from "./full_disk.ts";
 import { warn } from "./output.ts";
 import { buildProgram } from "./program.ts";
 import { readArguments } from "./raw_arguments.ts";
@@ -29,6 +30,7 @@ async function main(typed: readonly string[]): Promise<number> {
     }
     const errno = errnoOf(thrown);
     warn(`${reasonOf(thrown)} (${errnoName(errno)})`);
+    adviseIfFull(thrown);
     return EXITS.failed.code;
   } finally {
     progress.end();

@@ -2,6 +2,7 @@ import { posix } from "node:path";
 import type { Command } from "commander";
 import { type CopyOptions, copyTree, moveTree, type Place, reasonOf, S } from "../9p/mod.ts";
 import { Exit } from "./exit.ts";
+import { adviseIfFull } from "./full_disk.ts";
 import { print, visible, warn } from "./output.ts";
 import { progress } from "./terminal/mod.ts";
 
@@ -84,8 +85,10 @@ async function shown(
       signal: aborter.signal,
       onProgress: ({ files, bytes }, path) =>
         progress.tell(`${files} files, ${bytesText(bytes)}, ${visible(path)}`),
-      onError: (path, thrown) =>
-        warn(`${path === INPUT_PATH ? "standard input" : visible(path)}: ${reasonOf(thrown)}`),
+      onError(path, thrown) {
+        warn(`${path === INPUT_PATH ? "standard input" : visible(path)}: ${reasonOf(thrown)}`);
+        adviseIfFull(thrown);
+      },
       onLost: (path, what, reason) => warn(`${visible(path)}: copied without ${what}: ${reason}`),
     });
   } catch (thrown) {

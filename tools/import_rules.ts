@@ -177,7 +177,7 @@ export const IMPORT_RULES: readonly ImportRule[] = [
   },
   {
     part: "state/collect",
-    mayImport: ["state/chunks", "state/contents", "state/guard", "state/store", "state/volume"],
+    mayImport: ["9p", "state/chunks", "state/contents", "state/guard", "state/store", "state/volume"],
     reason: "what nothing refers to is found by the rows alone",
   },
   {
@@ -406,7 +406,7 @@ export const IMPORT_RULES: readonly ImportRule[] = [
   },
   {
     part: "node/audit",
-    mayImport: ["9p", "namespace", "servers/log", "node/home"],
+    mayImport: ["9p", "namespace", "servers/log", "state/disk", "node/home"],
     reason: "the audit log is verified by a command too, which needs no node for it",
   },
   {

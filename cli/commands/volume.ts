@@ -7,7 +7,9 @@ import { defineImport } from "./volume/import.ts";
 import { defineInfo } from "./volume/info.ts";
 import { defineList } from "./volume/list.ts";
 import { defineLocal } from "./volume/local.ts";
+import { definePurge } from "./volume/purge.ts";
 import { defineRemove } from "./volume/remove.ts";
+import { defineRetention } from "./volume/retention.ts";
 import { defineVerify } from "./volume/verify.ts";
 
 const COMMANDS: readonly (readonly [string, string, (command: Command) => void])[] = [
@@ -17,6 +19,8 @@ const COMMANDS: readonly (readonly [string, string, (command: Command) => void])
   ["local", "keep folders such as node_modules on this node", defineLocal],
   ["verify", "check a volume for damage", defineVerify],
   ["gc", "delete old history and unused contents", defineGc],
+  ["purge", "erase a file or folder from history", definePurge],
+  ["retention", "show or set how much history a volume keeps", defineRetention],
   ["export", "write a volume as a tar archive to the standard output", defineExport],
   ["clone", "copy a volume from another home or node", defineClone],
   ["import", "import a tar archive from the standard input into a volume", defineImport],

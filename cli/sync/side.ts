@@ -5,7 +5,7 @@ import type { Known } from "../../state/store/mod.ts";
 import type { VolumeStore } from "../../state/volume/mod.ts";
 import { Exit } from "../exit.ts";
 import { checkHome, homeOf } from "../home.ts";
-import { readConfig } from "../../node/config/mod.ts";
+import { readConfig, retentionOf } from "../../node/config/mod.ts";
 import { keyFileOf, socketOf, takeHome, volumeFolder, volumesIn } from "../../node/home/mod.ts";
 import { reach, type Where } from "../reach.ts";
 import { volumesOf } from "../../faces/client/control/mod.ts";
@@ -112,7 +112,8 @@ async function homeSide(home: string, signal: AbortSignal, advice?: string): Pro
   const stores = new Map<string, Promise<VolumeStore>>();
   const open = async (volume: string) => {
     const { VolumeStore } = await import("../../state/volume/mod.ts");
-    const { copies, merge, retention } = readConfig(home);
+    const config = readConfig(home);
+    const [{ copies, merge }, retention] = [config, retentionOf(config, volume)];
     const folder = volumeFolder(home, volume);
     if (!existsSync(folder)) throw new NineError("ENOENT", `${home} has no volume ${volume}`);
     return await VolumeStore.open(folder, { copies, merge, retention, keyFile: keyFileOf(home) });

@@ -71,6 +71,10 @@ export function errorResponse(thrown: unknown): Response {
   const isHonos = !isOurs && thrown instanceof Error && "status" in thrown;
   const code = isHonos ? "EINVAL" : errnoName(errnoOf(thrown));
   let message = reasonOf(thrown).replace(/ \(the server's answer to T\w+\)$/, "");
+  // A reply of 9P carries only the number.
+  if (code === "ENOSPC" && message !== reasonOf(thrown)) {
+    message += "; if a volume's disk is full, lux9 volume purge PATH or lux9 volume gc NAME frees space";
+  }
   if (!isOurs && !isHonos && code !== "EINTR") {
     logFault(thrown);
     message = "The request failed: the node's standard error says why";

@@ -1,9 +1,12 @@
 import { Buffer } from "node:buffer";
 import { existsSync, readdirSync } from "node:fs";
-import { basename, join } from "node:path";
+import { basename, dirname, join } from "node:path";
 import { concatenate } from "../../9p/mod.ts";
 import { syncFile } from "../home/mod.ts";
 import { NO_SEAL, parseSeal, type Seal, SEAL_START, sealOf } from "./seal.ts";
+
+/** The log may use this part of the disk's reserve, so that it records the removals on a full disk. */
+const RESERVE_PART = 1 / 16;
 
 export interface Rotation {
   /** A file of so many bytes is followed by a new one; 16 MiB. */
@@ -59,6 +62,9 @@ export class ChainFiles {
     const lines = utf8.encode(text);
     const seal = await sealOf(this.#last, lines);
     const bytes = concatenate([lines, utf8.encode(`${JSON.stringify(seal)}\n`)]);
+    const { diskFull, roomAt } = await import("../../state/disk/mod.ts");
+    const { available, reserve } = roomAt(existsSync(this.folder) ? this.folder : dirname(this.folder));
+    if (available - bytes.byteLength < reserve * (1 - RESERVE_PART)) throw diskFull(this.folder);
     try {
       if (!existsSync(this.folder)) await Deno.mkdir(this.folder, { mode: 0o700 });
       await Deno.writeFile(this.#path, bytes, { append: true, mode: 0o600 });

@@ -1,8 +1,10 @@
+import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { type Call, escapeLines, type FileServer, type Later, NineError } from "../../9p/mod.ts";
 import { outputName } from "../../servers/computed/mod.ts";
 import { FileStamp } from "../../servers/host/mod.ts";
 import { quoteWord, splitWords } from "../../servers/ctl/mod.ts";
+import { diskFull, roomAt, RoomBudget } from "../../state/disk/mod.ts";
 import { ResultCache } from "../../translators/cache/mod.ts";
 import { Compute, type Output, Outputs, Pipes } from "../../translators/compute/mod.ts";
 import type { WasmEngine } from "../../translators/engine/mod.ts";
@@ -43,7 +45,11 @@ export class Computing {
       (path) => new FileStamp(path),
       builtInFolder,
     );
-    this.#cache = new ResultCache(join(home, "cache", "results"));
+    const results = join(home, "cache", "results");
+    const room = new RoomBudget(() => existsSync(results) ? roomAt(results) : undefined);
+    this.#cache = new ResultCache(results, {
+      takeRoom: (bytes) => room.takeSpare(bytes) ? undefined : diskFull(results),
+    });
     const compute = new Compute({
       library: this.#library,
       cache: this.#cache,
@@ -52,7 +58,7 @@ export class Computing {
       runner: () => this.#start(),
     });
     this.outputs = new Outputs({ compute, files, root: () => root, beyond, outputOf, outputName, inputPath });
-    this.pipes = new Pipes(this.outputs, join(home, "cache"));
+    this.pipes = new Pipes(this.outputs, join(home, "cache"), (bytes) => this.#cache.takeRoom(bytes));
   }
 
   #start(): Later<WasmEngine> {

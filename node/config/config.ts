@@ -28,6 +28,13 @@ const local = z.strictObject({
 });
 
 const days = z.number().min(0).max(100_000);
+/** `bytesMax: null` lifts the node's bound for one volume. */
+const retention = z.strictObject({
+  everything: days,
+  hourly: days,
+  daily: days,
+  bytesMax: z.number().int().min(0).nullable(),
+}).partial();
 
 /** `order` and `create` are those of bind(1). */
 const where = { at: path, order, create: z.boolean().optional() };
@@ -44,7 +51,7 @@ const mount = z.union([
 ], { error: "must have at, and one of volume (maybe with durable: clunk), host, mem, import or bind" });
 
 /** Names at the top of the tree that command the node, wait, or show what others export. */
-const NOT_EXPORTED = /^\/(ctl|log|mesh|n|ns|status|sync|translators|volumes|x)(\.json)?(\/|$)/;
+const NOT_EXPORTED = /^\/(ctl|log|mesh|n|ns|status|sync|translators|volumes|x)(\.json|\.query)?(\/|$)/;
 
 const exported = z.strictObject({
   path: path.refine((text) => !/\/\.{0,2}\//.test(`${text}/`) || text === "/", {
@@ -76,7 +83,9 @@ const schema = z.strictObject({
   listen: z.array(textFor(parseListen)).max(64).default([]),
   http: z.array(textFor(parseHttpListen)).max(16).optional(),
   mounts: z.array(mount).max(1000).default([]),
-  retention: z.strictObject({ everything: days, hourly: days, daily: days }).optional(),
+  retention: retention.optional(),
+  volumes: z.array(z.strictObject({ volume: z.string().regex(VOLUME_NAME, VOLUME_NAME_PROBLEM), retention }))
+    .max(1000).optional(),
   copies: z.strictObject({ days }).optional(),
   merge: globs.optional(),
   local: z.array(local).max(1000).optional(),
@@ -97,6 +106,7 @@ export type Config = Omit<z.infer<typeof schema>, "mounts"> & { readonly mounts:
 export type MountConfig = z.infer<typeof mount> & { readonly place: string };
 /** What members of the mesh may do below a path of this node's tree. */
 export type ExportConfig = Readonly<z.infer<typeof exported>>;
+export type RetentionConfig = Readonly<z.infer<typeof retention>>;
 export type MeshConfig = Readonly<z.infer<typeof mesh>>;
 
 const BYTES_MAX = 1024 * 1024;

@@ -11,9 +11,11 @@ export {
   type MountConfig,
   parseConfig,
   readConfig,
+  type RetentionConfig,
 } from "./config.ts";
 export { allowedIn, deniedIn, type ExportRights } from "./edit_exports.ts";
 export { localIn } from "./edit_local.ts";
 export { mountedIn, unmountedIn } from "./edit_mounts.ts";
+export { retentionIn, retentionOf } from "./edit_retention.ts";
 export { type HttpListen, type HttpTls, parseHttpListen } from "./http_listen.ts";
 export { formatListen, type Listen, parseListen } from "./listen.ts";

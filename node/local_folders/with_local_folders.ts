@@ -17,6 +17,9 @@ import { Place } from "../../servers/volume/mod.ts";
 import type { Annexes } from "./annexes.ts";
 import type { LocalRule } from "./local_rule.ts";
 
+/** What a new local file takes of the disk, at least. */
+const FILE_BYTES = 4096;
+
 /** A file of the volume, or a local one. */
 type Node = Place | HostPlace;
 type Server = Required<
@@ -34,6 +37,8 @@ export function withLocalFolders(annexes: Annexes, rule: () => LocalRule | undef
   const volume = annexes.volume as unknown as Server;
   const of = (node: Node) => node instanceof Place ? volume : annexes.server as unknown as Server;
   const annexOf = (node: Node, call: Call) => node instanceof Place ? annexes.of(node, call) : undefined;
+  /** Local files are on the volume's disk, and leave its reserve alone. */
+  const admit = (node: Node, bytes: number) => node instanceof Place || annexes.store.admitBeside(bytes);
   /** By the handle of the open directory. */
   const listings = new WeakMap<object, SplicedListing>();
 
@@ -129,10 +134,12 @@ export function withLocalFolders(annexes: Annexes, rule: () => LocalRule | undef
     },
     create(dir, name, what, flags, call) {
       const holder = holderOf(dir, name, false, call);
+      admit(holder, FILE_BYTES);
       return of(holder).create(holder, name, what, flags, call);
     },
     make(dir, name, what, call) {
       const holder = holderOf(dir, name, (what.mode & S.IFMT) === S.IFDIR, call);
+      admit(holder, FILE_BYTES);
       return of(holder).make(holder, name, what, call);
     },
     link(node, dir, name, call) {
@@ -166,7 +173,10 @@ export function withLocalFolders(annexes: Annexes, rule: () => LocalRule | undef
     close: (node, handle, call) => of(node).close(node, handle, call),
     read: (node, handle, offset, into, call) => of(node).read(node, handle, offset, into, call),
     lend: (node, handle, offset, length, call) => of(node).lend(node, handle, offset, length, call),
-    write: (node, handle, offset, data, call) => of(node).write(node, handle, offset, data, call),
+    write(node, handle, offset, data, call) {
+      admit(node, data.byteLength);
+      return of(node).write(node, handle, offset, data, call);
+    },
     readlink: (node, call) => of(node).readlink(node, call),
     statfs: (node, call) => of(node).statfs(node, call),
     getxattr: (node, name, call) => of(node).getxattr(node, name, call),

@@ -3,5 +3,6 @@
  *
  * @module
  */
+export { parseLimit } from "./limits.ts";
 export { quotaFiles } from "./quota_files.ts";
 export { Quotas } from "./quotas.ts";

@@ -24,7 +24,7 @@ export function servicesOf(node: ServiceContext): readonly Service[] {
   const ordered = agreed(node, logged);
   return [
     namespaceControl(node),
-    status(node),
+    status(node, stored),
     logged,
     sync(node, stored),
     data(node, stored),

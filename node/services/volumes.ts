@@ -1,8 +1,8 @@
-import { type Call, errnoName, errnoOf, NineError, reasonOf } from "../../9p/mod.ts";
+import { type Call, Errno, errnoName, errnoOf, NineError, reasonOf } from "../../9p/mod.ts";
 import type { MountOptions } from "../../namespace/mod.ts";
-import { changeConfig, localIn } from "../config/mod.ts";
+import { changeConfig, localIn, retentionIn, retentionOf } from "../config/mod.ts";
 import { snapshotsOrigin, volumeOrigin } from "../policies/origins.ts";
-import { VOLUME_USAGE, volumeLines } from "../volumes/control_lines.ts";
+import { answerQuery, VOLUME_USAGE, volumeLines } from "../volumes/control_lines.ts";
 import { changeAt, receivedChanges } from "../volumes/received_changes.ts";
 import { Volumes } from "../volumes/volumes.ts";
 import type { LogService } from "./log.ts";
@@ -33,12 +33,13 @@ export function volumes(
 ): VolumeService {
   /** What other copies changed is told in the order in which it came. */
   let telling = Promise.resolve();
-  let { local } = config;
+  let { local, volumes: ownBounds } = config;
+  const retention = (name: string) => retentionOf({ retention: config.retention, volumes: ownBounds }, name);
   const localGlobs = (name: string) => local?.flatMap((one) => one.volume === name ? one.folders : []) ?? [];
   const volumes = new Volumes({
     home,
     owned,
-    retention: config.retention,
+    retention,
     copies: config.copies,
     merge: config.merge,
     localGlobs,
@@ -87,7 +88,11 @@ export function volumes(
     try {
       server = await volumes.server(name);
     } catch (thrown) {
-      return trouble(name, errnoName(errnoOf(thrown)), `The volume cannot be opened: ${reasonOf(thrown)}`);
+      trouble(name, errnoName(errnoOf(thrown)), `The volume cannot be opened: ${reasonOf(thrown)}`);
+      if (errnoOf(thrown) !== Errno.ENOSPC) return;
+      // It opens at its first use after the disk has room again.
+      volumes.defer(name);
+      server = await volumes.server(name);
     }
     await namespace.mount(server, at, call, {
       ...more,
@@ -164,6 +169,12 @@ export function volumes(
       local = changeConfig(home, (text) => localIn(text, name, change(localGlobs(name))))?.local;
       await volumes.renewLocal(name);
     },
+    async changeRetention(name, change) {
+      const store = await volumes.store(name);
+      const own = change(retentionOf({ volumes: ownBounds }, name));
+      ownBounds = changeConfig(home, (text) => retentionIn(text, name, own))?.volumes;
+      store.retain(retention(name));
+    },
     restored: (path, by) => namespace.restored(path, by),
   });
 
@@ -185,6 +196,17 @@ export function volumes(
     files: {
       volumes: { text: async () => (await status()).map((one) => statusText(one)).join("\n") },
       "volumes.json": { text: async () => jsonText(await status()) },
+      "volumes.query": {
+        mode: 0o600,
+        isListed: false,
+        async answer(line, { user }) {
+          // The answers name every file that a volume ever had, whatever the policies say of it.
+          if (user.standing !== "owner" && user.name !== owned.uid) {
+            throw new NineError("EACCES", `Only ${owned.uid} may ask what the volumes hold`);
+          }
+          return jsonText(await answerQuery(volumes, line));
+        },
+      },
     },
     commands: { volume: command, snapshot: command },
     usage: VOLUME_USAGE,

@@ -1,9 +1,11 @@
 import { type Call, NineError } from "../../9p/mod.ts";
 import { splitWords } from "../../servers/ctl/mod.ts";
+import type { RetentionConfig } from "../config/mod.ts";
 import type { Volumes } from "./volumes.ts";
 
 export const VOLUME_USAGE =
-  "volume create|serve|gc|rm NAME, volume local|unlocal NAME GLOB…, snapshot create|rm VOLUME NAME or " +
+  "volume create|serve|gc|rm NAME, volume purge NAME PATH, volume retention NAME reset|KEY=VALUE…, " +
+  "volume local|unlocal NAME GLOB…, snapshot create|rm VOLUME NAME or " +
   "snapshot restore VOLUME NAME BACKUP-NAME [PATH]";
 
 export interface VolumeLinesOptions {
@@ -20,6 +22,8 @@ export interface VolumeLinesOptions {
   hide(name: string, by: Call): void;
   /** Changes the globs of a volume's local folders, also in `lux9.yaml`. */
   changeLocal(name: string, change: (globs: readonly string[]) => string[]): Promise<void>;
+  /** Changes the bounds that a volume's history has of its own, also in `lux9.yaml`. */
+  changeRetention(name: string, change: (before: RetentionConfig) => RetentionConfig): Promise<void>;
   /** Tells that files at a path became what they were. */
   restored(path: string, by: Call): Promise<void>;
 }
@@ -56,6 +60,13 @@ export function volumeLines(options: VolumeLinesOptions): (line: string, by: Cal
         ...action === "local" ? globs : [],
       ]);
     }
+    if (command === "volume" && action === "retention" && words.length > 1) {
+      const bounds = await boundsOf(words.slice(1).filter((word) => word !== "reset"));
+      return await options.changeRetention(
+        name,
+        (before) => ({ ...!words.includes("reset", 1) && before, ...bounds }),
+      );
+    }
     switch (`${command} ${action} ${words.length}`) {
       case "volume create 1":
         return await options.show(name, by);
@@ -65,6 +76,8 @@ export function volumeLines(options: VolumeLinesOptions): (line: string, by: Cal
         return await remove(name, by);
       case "volume gc 1":
         return await (await volumes.store(name)).collect();
+      case "volume purge 2":
+        return await (await volumes.store(name)).purge(namesIn(words[1]));
       case "snapshot create 2":
         checkSnapshotName(snapshot);
         return await (await volumes.store(name)).snapshot(snapshot, by.user.name);
@@ -79,6 +92,33 @@ export function volumeLines(options: VolumeLinesOptions): (line: string, by: Cal
       `${JSON.stringify(line)}: write ${VOLUME_USAGE}`,
     );
   };
+}
+
+/** The answer of `/volumes.query` to a line, as JSON. Nothing changes by it. */
+export async function answerQuery(volumes: Volumes, line: string): Promise<unknown> {
+  const [about, name, path, ...more] = splitWords(line);
+  if (about !== "usage" && about !== "purge" || path === undefined || more.length > 0) {
+    throw new NineError("EINVAL", `${JSON.stringify(line)}: write usage|purge VOLUME PATH`);
+  }
+  return await (await volumes.store(name)).report(about, namesIn(path));
+}
+
+/** Words such as `daily=30` and `size=2GB`. */
+async function boundsOf(words: readonly string[]): Promise<RetentionConfig> {
+  const { parseLimit } = await import("../quotas/mod.ts");
+  return Object.fromEntries(words.map((word) => {
+    if (word.startsWith("size=")) {
+      return ["bytesMax", parseLimit(word.slice("size=".length), "bytes") ?? null];
+    }
+    const [, key, days] = /^(everything|hourly|daily)=(\d{1,5}(?:\.\d+)?)$/.exec(word) ?? [];
+    if (key !== undefined) return [key, Number(days)];
+    throw new NineError(
+      "EINVAL",
+      `${
+        JSON.stringify(word)
+      } is no bound: everything, hourly and daily take a number of days below 100000, and size takes bytes`,
+    );
+  }));
 }
 
 function checkSnapshotName(name: string): void {

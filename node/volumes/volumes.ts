@@ -1,8 +1,9 @@
 import { type FileServer, NineError, plainAttr, Principals, reasonOf, S } from "../../9p/mod.ts";
 import type { Usage } from "../../servers/volume/mod.ts";
 import type { Span } from "../../state/store/mod.ts";
-import type { Retention, VolumeStore } from "../../state/volume/mod.ts";
+import type { VolumeStore } from "../../state/volume/mod.ts";
 import { join } from "node:path";
+import type { RetentionConfig } from "../config/mod.ts";
 import type { Annexes, LocalRule } from "../local_folders/mod.ts";
 import { openedOnDemand } from "./opened_on_demand.ts";
 import {
@@ -20,8 +21,8 @@ export interface VolumesOptions {
   readonly home: string;
   /** Who has a new volume's root directory. */
   readonly owned: { readonly uid: string; readonly gid: string };
-  /** How long history is kept; as the store has it if not given. */
-  readonly retention: Retention | undefined;
+  /** The bounds of a volume's history; as the store has them where none is given. */
+  readonly retention?: (volume: string) => RetentionConfig;
   /** How long a copy is waited for that says nothing; as the store has it if not given. */
   readonly copies?: { readonly days: number };
   /** Globs of the files that merge as text; as the tree has them if not given. */
@@ -71,6 +72,8 @@ export class Volumes {
   /** Those that are opened when they are first used. */
   readonly #deferred = new Map<string, Served>();
   readonly #presentPaths = new Map<string, (node: object) => (readonly string[])[]>();
+  /** Those that have finished opening. */
+  readonly #stores = new Map<string, VolumeStore>();
   #isClosed = false;
 
   constructor(readonly options: VolumesOptions) {}
@@ -151,6 +154,11 @@ export class Volumes {
     if (open !== undefined) open.local.rule = await this.#localRule(name);
   }
 
+  /** Whether an open volume refuses new data for lack of room. */
+  get isAnyFull(): boolean {
+    return this.#stores.values().some(({ isFull }) => isFull);
+  }
+
   /** Whether nobody has ever made a file in it. */
   async isUnused(name: string): Promise<boolean> {
     const store = await this.store(name);
@@ -228,6 +236,7 @@ export class Volumes {
     const open = await this.#opened(name);
     this.onGoing(name);
     this.#presentPaths.delete(name);
+    this.#stores.delete(name);
     this.#open.delete(name);
     this.#deferred.delete(name);
     hide?.();
@@ -263,7 +272,7 @@ export class Volumes {
     const rule = await this.#localRule(name);
     const store: VolumeStore = await VolumeStore.open(volumeFolder(this.options.home, name), {
       owned,
-      retention,
+      retention: retention?.(name),
       copies,
       merge,
       keyFile: keyFileOf(this.options.home),
@@ -282,6 +291,7 @@ export class Volumes {
     });
     const local = { annexes, rule };
     this.#presentPaths.set(name, presentPaths(store));
+    this.#stores.set(name, store);
     await this.onOpened(name, usage);
     return {
       store,

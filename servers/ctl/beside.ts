@@ -129,7 +129,7 @@ export function besides(
       node instanceof Beside ? undefined : inner.lend?.(node, handle, offset, length, call),
     write: (node, handle, offset, data, call) =>
       node instanceof Beside
-        ? writeCtl(node.file, node.name, data, call)
+        ? writeCtl(node.file, node.name, handle as CtlHandle, data, call)
         : (inner.write ?? refused)(node, handle, offset, data, call),
     list: (dir, handle, cookie, max, withAttr, call) =>
       list(dir, handle as Listing, cookie, max, withAttr, call),

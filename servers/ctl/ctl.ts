@@ -83,7 +83,7 @@ export function ctl(tree: CtlTree, options: CtlOptions): FileServer<object, CtlH
     open: ({ file, name }, flags, call) => file && openCtl(file, name, flags, call),
     close: (_node, handle) => handle?.stream?.close(),
     read: (_node, handle, offset, into, call) => readCtl(handle!, offset, into, call),
-    write: ({ file, name }, _handle, _offset, data, call) => writeCtl(file!, name, data, call),
+    write: ({ file, name }, handle, _offset, data, call) => writeCtl(file!, name, handle!, data, call),
     getxattr({ file }, name) {
       const value = file && ctlXattr(file, name);
       if (!value) throw new NineError("EOPNOTSUPP", "Control files have no extended attributes");
@@ -115,7 +115,7 @@ function isFolder({ file }: Node): boolean {
 function isFile(what: CtlTree[string]): what is CtlFile {
   if (typeof what === "function") return false;
   return typeof what.text === "function" || typeof what.command === "function" ||
-    typeof what.stream === "function";
+    typeof what.answer === "function" || typeof what.stream === "function";
 }
 
 function modeOf(file: CtlFile | undefined): number {

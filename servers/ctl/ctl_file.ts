@@ -6,6 +6,8 @@ export interface CtlFile {
   text?(call: Call): Later<string>;
   /** Takes one line that was written, without its newline; throw NineError("EINVAL", …) for one that is wrong. */
   command?(line: string, call: Call): Later<void>;
+  /** Takes a line as a question, in place of `command`. The reads of that open file get the answer, whatever their offsets. */
+  answer?(line: string, call: Call): Later<string>;
   /** For a file that goes on for ever: what one open of it reads from. */
   stream?(call: Call): Stream;
   /** Permission bits; absent: 0444, 0200 or 0644 as the functions above say. */
@@ -25,9 +27,10 @@ export interface Stream {
 
 /** An open control file. */
 export interface CtlHandle {
-  /** What reads are answered from, made at open. */
-  readonly bytes: Uint8Array;
+  /** What reads are answered from: made at open, or the rest of the last answer. */
+  bytes: Uint8Array;
   readonly stream: Stream | undefined;
+  readonly isAnswer?: boolean;
 }
 
 /** A line that is written to a control file has at most this many bytes. */
@@ -36,8 +39,8 @@ const utf8 = new TextEncoder();
 const decoder = new TextDecoder("utf-8", { fatal: true });
 
 export function ctlMode(file: CtlFile): number {
-  const reads = file.text || file.stream ? 0o444 : 0;
-  const writes = file.command ? 0o200 : 0;
+  const reads = file.text || file.stream || file.answer ? 0o444 : 0;
+  const writes = file.command || file.answer ? 0o200 : 0;
   return S.IFREG | (file.mode ?? reads | writes);
 }
 
@@ -47,6 +50,7 @@ export function ctlXattr(file: CtlFile, name: string): Uint8Array | undefined {
 }
 
 export function openCtl(file: CtlFile, name: string, flags: number, call: Call): Later<CtlHandle> {
+  if (file.answer) return { bytes: new Uint8Array(), stream: undefined, isAnswer: true };
   const access = flags & O.ACCMODE;
   if (access !== O.WRONLY && !file.text && !file.stream) {
     throw new NineError("EACCES", `${name} is write-only`);
@@ -58,23 +62,31 @@ export function openCtl(file: CtlFile, name: string, flags: number, call: Call):
 }
 
 export function readCtl(
-  { bytes, stream }: CtlHandle,
+  handle: CtlHandle,
   offset: number,
   into: Uint8Array,
   call: Call,
 ): number | Promise<Uint8Array> {
+  const { bytes, stream, isAnswer } = handle;
   if (stream) {
     const next = stream.read(into.byteLength, call.signal);
     if (next instanceof Promise) return next;
     into.set(next);
     return next.byteLength;
   }
-  const part = bytes.subarray(Math.min(offset, bytes.byteLength)).subarray(0, into.byteLength);
+  const part = bytes.subarray(isAnswer ? 0 : Math.min(offset, bytes.byteLength)).subarray(0, into.byteLength);
   into.set(part);
+  if (isAnswer) handle.bytes = bytes.subarray(part.byteLength);
   return part.byteLength;
 }
 
-export function writeCtl(file: CtlFile, name: string, data: Uint8Array, call: Call): Later<number> {
+export function writeCtl(
+  file: CtlFile,
+  name: string,
+  handle: CtlHandle,
+  data: Uint8Array,
+  call: Call,
+): Later<number> {
   if (data.byteLength > LINE_BYTES_MAX) {
     throw new NineError(
       "EMSGSIZE",
@@ -83,7 +95,11 @@ export function writeCtl(file: CtlFile, name: string, data: Uint8Array, call: Ca
   }
   const count = data.byteLength;
   const lines = textOf(data, name).split("\n").filter((line) => line.trim() !== "");
-  return then(inOrder(lines, (line) => file.command!(line, call)), () => count);
+  const take = (line: string) =>
+    file.answer
+      ? then(file.answer(line, call), (text) => void (handle.bytes = utf8.encode(text)))
+      : file.command!(line, call);
+  return then(inOrder(lines, take), () => count);
 }
 
 function textOf(data: Uint8Array, name: string): string {

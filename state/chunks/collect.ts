@@ -61,6 +61,23 @@ export function orphanPacks(packs: PackWriter, contents: PackContents): number[]
   return packs.list().filter((pack) => pack !== packs.current && isEmpty(contents.inPack(pack)));
 }
 
+/** The ranges of a pack in which the index has no chunk, in order. */
+export function unusedRanges(
+  packs: PackWriter,
+  contents: PackContents,
+  pack: number,
+): { offset: number; length: number }[] {
+  const used = Array.from(contents.inPack(pack), ({ offset, length }) => ({ offset, length }));
+  used.sort((a, b) => a.offset - b.offset).push({ offset: packs.bytes(pack), length: 0 });
+  const unused = [];
+  let end = 0;
+  for (const { offset, length } of used) {
+    if (offset > end) unused.push({ offset: end, length: offset - end });
+    end = Math.max(end, offset + length);
+  }
+  return unused;
+}
+
 function damageOf(
   store: ChunkStore,
   { id, pack, offset, keyId }: PlacedChunk,

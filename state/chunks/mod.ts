@@ -7,7 +7,7 @@ export { appendToTail, fitsTail, splitTail } from "./append.ts";
 export { Checked } from "./checked.ts";
 export { chunkIds, chunkSum, ID_BYTES, type IdOf, isSameId } from "./chunk_id.ts";
 export type { ChunkIndex, ChunkPlace, PackContents, PlacedChunk } from "./chunk_index.ts";
-export { type Collected, copyLive, liveBytes, orphanPacks } from "./collect.ts";
+export { type Collected, copyLive, liveBytes, orphanPacks, unusedRanges } from "./collect.ts";
 export { CHUNK_AVERAGE, CHUNK_MAX, CHUNK_MIN, cutPoint, type GearTable, gearTable } from "./cut.ts";
 export { Cutter, HOLE_MIN, type Pieces } from "./cutter.ts";
 export { decodeDescriptor, type Descriptor, EMPTY, encodeDescriptor, isDescriptorOf } from "./descriptor.ts";

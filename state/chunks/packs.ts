@@ -241,6 +241,20 @@ export class PackWriter extends Packs {
     this.disk.remove(this.path(pack));
   }
 
+  /** Whether `punch` works. A file with another name, in the log or in a backup, must stay as it is. */
+  canPunch(pack: number): boolean {
+    return this.disk.stat?.(this.path(pack)).links === 1 &&
+      this.file(pack).punch?.(this.bytes(pack), 1) === true;
+  }
+
+  /** Makes durable holes of ranges in which no index that may come back has a chunk. False if that failed. */
+  punch(pack: number, ranges: readonly { readonly offset: number; readonly length: number }[]): boolean {
+    const file = this.file(pack);
+    const isPunched = ranges.every(({ offset, length }) => file.punch?.(offset, length));
+    file.syncBlocking();
+    return isPunched;
+  }
+
   override close(): void {
     for (const { file } of this.#dirty.values()) file.close();
     this.#dirty.clear();

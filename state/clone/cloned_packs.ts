@@ -1,6 +1,6 @@
 import { NineError } from "../../9p/mod.ts";
 import { type IdOf, isSameId, packName, Packs } from "../chunks/mod.ts";
-import type { Disk, DiskFile } from "../disk/mod.ts";
+import { type Disk, type DiskFile, diskFull, RoomBudget } from "../disk/mod.ts";
 import { PACKS } from "../guard/mod.ts";
 import type { PackPlace } from "../copies/mod.ts";
 
@@ -19,6 +19,7 @@ export interface ClonedChunk {
 /** The packs of a copy that is being made: they come in their order, each piece by piece, after those that an earlier try brought. */
 export class ClonedPacks implements Disposable {
   readonly #disk: Disk;
+  readonly #room: RoomBudget;
   readonly #ends = new Map<number, number>();
   readonly #syncs: Promise<void>[] = [];
   #last: { readonly number: number; readonly file: DiskFile } | undefined;
@@ -26,6 +27,7 @@ export class ClonedPacks implements Disposable {
 
   constructor(disk: Disk) {
     this.#disk = disk;
+    this.#room = new RoomBudget(() => disk.room?.());
     disk.makeFolder(PACKS);
   }
 
@@ -72,7 +74,7 @@ export class ClonedPacks implements Disposable {
     return { pack, offset };
   }
 
-  /** EINVAL for what does not come next, after a hole of at most `gapMax` bytes. */
+  /** EINVAL for what does not come next, after a hole of at most `gapMax` bytes. ENOSPC at the disk's reserve. */
   put({ pack, offset, bytes }: PackPlace & { readonly bytes: Uint8Array }, gapMax = 0): void {
     if (pack !== this.#last?.number) {
       if (pack < 1 || pack > PACK_MAX || this.#ends.has(pack)) {
@@ -85,6 +87,7 @@ export class ClonedPacks implements Disposable {
     if (!(offset >= end && offset <= end + gapMax)) {
       throw new NineError("EINVAL", `A piece of pack ${pack} is at ${offset} instead of ${end}`);
     }
+    if (!this.#room.takeSpare(bytes.byteLength)) throw diskFull("the new copy");
     this.#last.file.pwrite(bytes, offset);
     this.#ends.set(pack, offset + bytes.byteLength);
     this.#bytes += offset + bytes.byteLength - end;

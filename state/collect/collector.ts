@@ -1,22 +1,32 @@
 import type { DatabaseSync } from "node:sqlite";
-import { copyLive, decodeDescriptor, liveBytes, orphanPacks } from "../chunks/mod.ts";
+import { copyLive, decodeDescriptor, liveBytes, orphanPacks, unusedRanges } from "../chunks/mod.ts";
 import {
   type ChunkRowsWriter,
   KEPT,
   packKept,
   recordsByAge,
   run,
-  SqliteTreeIndex,
   unpackKept,
   unpackNode,
 } from "../store/mod.ts";
 import type { ContentWriter, FetchedChunks } from "../contents/mod.ts";
+import { diskUsage } from "./disk_usage.ts";
+import { keptForCopies } from "./file_rows.ts";
+import { historyFloor } from "./history_bound.ts";
 import { LiveIds } from "./live_ids.ts";
-import type { Retention } from "../volume/mod.ts";
+import { Purge } from "./purge.ts";
+import type { PurgeReport, Question, Retention, UsageReport } from "../volume/mod.ts";
 
 const DAY_SEC = 24 * 3600;
 /** A pack with less than this part of it in use is written anew. */
 const LIVE_MIN = 0.5;
+/** Other packs get holes, of whole blocks and of this size at least. */
+const BLOCK_BYTES = 4096;
+const HOLE_BYTES_MIN = 16_384;
+/** With less free space than this, a failed transaction is put down to the full disk. */
+const ROWS_BYTES = 1024 * 1024;
+/** Of `meta`: set from a purge on, until no pack has a byte that no chunk uses. */
+const IS_ERASING = "isErasing";
 
 /** Lets go of what nothing shows any more: history that need not be kept, then contents. It runs between transactions. */
 export class Collector {
@@ -24,6 +34,8 @@ export class Collector {
   readonly #chunks: ChunkRowsWriter;
   readonly #contents: ContentWriter;
   readonly #fetched: FetchedChunks;
+  /** The last `move` left packs out, for lack of room. */
+  #isUnfinished = false;
 
   constructor(db: DatabaseSync, chunks: ChunkRowsWriter, contents: ContentWriter, fetched: FetchedChunks) {
     this.#fetched = fetched;
@@ -39,9 +51,12 @@ export class Collector {
    * Only records that are whole can be kept: the last one of an hour may not be one of those when the hours are counted again,
    * with another end. So the rule chooses among what was kept before and what was never thinned, and it is noted what it chose.
    */
-  thin({ everything, hourly, daily }: Retention, nowSec: number): number {
+  thin({ everything, hourly, daily, bytesMax }: Retention, nowSec: number): number {
     const lastOlderThan = recordsByAge(this.#db, nowSec);
-    const [horizon, endOfHours, endOfDays] = [everything, hourly, daily].map(lastOlderThan);
+    const floor = bytesMax === undefined ? 0 : historyFloor(this.#db, this.#contents, bytesMax);
+    const [horizon, endOfHours, endOfDays] = [everything, hourly, daily].map((days) =>
+      Math.max(floor, lastOlderThan(days))
+    );
     this.#db.exec(
       "BEGIN IMMEDIATE; CREATE TEMP TABLE kept(seq INTEGER PRIMARY KEY); CREATE TEMP TABLE whole(seq INTEGER PRIMARY KEY)",
     );
@@ -98,71 +113,122 @@ export class Collector {
     this.#db.exec("DROP TABLE told");
   }
 
+  report({ about, path }: Question): UsageReport | PurgeReport {
+    return about === "usage"
+      ? diskUsage(this.#db, this.#contents, path)
+      : new Purge(this.#db, this.#contents, path).report();
+  }
+
+  /** Another copy has changed a file. If that brought a purged file back, its contents are fetched again. */
+  noteShown(contentOf: () => Uint8Array | null | undefined): void {
+    this.#chunks.absent.unpurge(() => {
+      const content = contentOf();
+      return content ? decodeDescriptor(content).id : undefined;
+    });
+  }
+
+  /** Takes a path out of history. The next `move` and `free` erase every byte that no chunk uses. */
+  purge(path: readonly string[]): void {
+    this.#fetched.flush();
+    const purge = new Purge(this.#db, this.#contents, path);
+    this.#transaction(() => {
+      purge.apply(this.#chunks);
+      this.#db.prepare("INSERT OR REPLACE INTO meta(key, value) VALUES(?, 1)").run(IS_ERASING);
+    });
+  }
+
   /**
-   * Moves what is live out of packs that are mostly dead. The packs it returns can be removed once nobody reads them and
-   * the database is durable.
+   * Takes dead chunks out of the index, and moves what is live out of packs that are mostly dead. The packs it returns can
+   * be freed once nobody reads them and the database is durable.
    */
   move(onDamage: (reason: string) => void): number[] {
-    const { packs } = this.#contents.store;
+    const { store: { packs }, room } = this.#contents;
     this.#fetched.flush();
     const live = this.#live();
     const isLive = (id: Uint8Array) => live.has(id);
-    this.#forgetAbsent(isLive);
-    const bytesIn = (pack: number) => liveBytes(this.#chunks, pack, isLive);
-    // What grows cannot be collected, so another begins where it is worth it.
-    const { current } = packs;
-    if (current > 0 && packs.bytes(current) > 0 && bytesIn(current) < packs.bytes(current) * LIVE_MIN) {
-      packs.roll();
-    }
-    const emptied = orphanPacks(packs, this.#chunks);
+    if (this.#chunks.hasAbsent) this.#transaction(() => this.#chunks.absent.keepOnly(isLive));
+    const isErasing = this.#isErasing();
+    const changed: number[] = [];
+    this.#isUnfinished = false;
     for (const pack of packs.list()) {
-      if (pack === packs.current || emptied.includes(pack)) continue;
-      if (bytesIn(pack) >= packs.bytes(pack) * LIVE_MIN) continue;
-      const mark = packs.mark();
-      let damaged: readonly { readonly reason: string }[];
+      const [bytes, used] = [packs.bytes(pack), liveBytes(this.#chunks, pack, isLive)];
+      if (used >= bytes && (bytes > 0 || pack === packs.current)) continue;
+      const isCopied = (used < bytes * LIVE_MIN || isErasing && !packs.canPunch(pack)) &&
+        (used === 0 || room.takeSpare(used));
       try {
-        damaged = this.#move(pack, isLive);
+        if (isCopied) this.#move(pack, isLive, onDamage);
+        else this.#removeDead(pack, isLive);
       } catch (thrown) {
-        // What was copied is nobody's, and the disk may be full.
-        packs.backTo(mark);
-        throw thrown;
+        // Freeing the packs so far may make room for the rest.
+        if (changed.length === 0 || room.takeSpare(ROWS_BYTES)) throw thrown;
+        this.#isUnfinished = true;
+        break;
       }
-      for (const { reason } of damaged) onDamage(reason);
-      if (damaged.length === 0) emptied.push(pack);
+      changed.push(pack);
     }
-    for (const pack of emptied) this.#contents.reader.forgetPack(pack);
-    return emptied;
+    for (const pack of changed) this.#contents.reader.forgetPack(pack);
+    return changed;
   }
 
-  /** The database is durable, and nobody looks for anything in these any more. */
-  remove(packs: readonly number[]): void {
-    for (const pack of packs) this.#contents.store.packs.remove(pack);
+  /**
+   * Removes those of these packs that have no chunk, and makes holes in the others. Every chunk has a durable row, and nobody
+   * looks for dead chunks any more. False if space stays taken that should be free.
+   */
+  free(changed: readonly number[]): boolean {
+    const { packs } = this.#contents.store;
+    const orphans = orphanPacks(packs, this.#chunks);
+    const isErasing = this.#isErasing();
+    let isFreed = !this.#isUnfinished;
+    for (const pack of changed) {
+      if (orphans.includes(pack)) {
+        packs.remove(pack);
+        continue;
+      }
+      const unused = unusedRanges(packs, this.#chunks, pack);
+      const holes = isErasing ? unused : unused.flatMap(wholeBlocks);
+      const isPunched = holes.length === 0 || packs.canPunch(pack) && packs.punch(pack, holes);
+      if (isErasing && !isPunched) isFreed = false;
+    }
+    if (isErasing && isFreed) this.#db.prepare("DELETE FROM meta WHERE key = ?").run(IS_ERASING);
+    return isFreed;
   }
 
-  /** What nothing needs any more is not asked for. */
-  #forgetAbsent(isLive: (id: Uint8Array) => boolean): void {
-    if (!this.#chunks.hasAbsent) return;
-    run(this.#db, "BEGIN IMMEDIATE");
+  #isErasing(): boolean {
+    return this.#db.prepare("SELECT 1 FROM meta WHERE key = ?").get(IS_ERASING) !== undefined;
+  }
+
+  #removeDead(pack: number, isLive: (id: Uint8Array) => boolean): void {
+    const dead = this.#chunks.inPack(pack).filter(({ id }) => !isLive(id)).toArray();
+    if (dead.length > 0) this.#transaction(() => dead.forEach(({ id }) => this.#chunks.remove(id)));
+  }
+
+  #move(pack: number, isLive: (id: Uint8Array) => boolean, onDamage: (reason: string) => void): void {
+    const { store } = this.#contents;
+    // What grows cannot be removed, so another begins.
+    if (pack === store.packs.current) store.packs.roll();
+    const mark = store.packs.mark();
     try {
-      this.#chunks.absent.keepOnly(isLive);
-      run(this.#db, "COMMIT");
+      const { moved, dead, damaged } = copyLive(store, this.#chunks, pack, isLive);
+      store.packs.syncBlocking();
+      this.#transaction(() => {
+        for (const { id, ...place } of moved) this.#chunks.add(id, place);
+        // What moved is in another one by now.
+        if (damaged.length === 0) this.#chunks.removeIn(pack);
+        else for (const { id } of [...dead]) this.#chunks.remove(id);
+      });
+      for (const { reason } of damaged) onDamage(reason);
     } catch (thrown) {
-      this.#rollback();
+      // What was copied is nobody's, and the disk may be full.
+      store.packs.backTo(mark);
       throw thrown;
     }
   }
 
-  #move(pack: number, isLive: (id: Uint8Array) => boolean): readonly { readonly reason: string }[] {
-    const { moved, dead, damaged } = copyLive(this.#contents.store, this.#chunks, pack, isLive);
-    this.#contents.store.packs.syncBlocking();
+  #transaction(act: () => void): void {
     run(this.#db, "BEGIN IMMEDIATE");
     try {
-      for (const { id, ...place } of moved) this.#chunks.add(id, place);
-      // What moved is in another one by now.
-      if (damaged.length === 0) this.#chunks.removeIn(pack);
-      else for (const { id } of [...dead]) this.#chunks.remove(id);
+      act();
       run(this.#db, "COMMIT");
-      return damaged;
     } catch (thrown) {
       this.#rollback();
       throw thrown;
@@ -187,13 +253,19 @@ export class Collector {
         else for (const id of this.#contents.reader.ids(descriptor)) live.add(id);
       }
     }
-    const { copies } = this.#db.prepare("SELECT count(*) AS copies FROM copy").get() as { copies: number };
-    for (const { size, descriptor } of new SqliteTreeIndex(this.#db).kept(copies <= 1)) {
-      if (size > 0) {
-        for (const id of this.#contents.reader.ids(decodeDescriptor(descriptor))) live.add(id);
-      }
+    for (const { content } of keptForCopies(this.#db)) {
+      for (const id of this.#contents.reader.ids(decodeDescriptor(content))) live.add(id);
     }
     for (const id of this.#fetched.spared()) live.add(id);
     return live;
   }
+}
+
+/** The part of a range that is worth a hole. Punching a part of a block writes that block, again at every collection. */
+function wholeBlocks(
+  { offset, length }: { offset: number; length: number },
+): { offset: number; length: number }[] {
+  const start = Math.ceil(offset / BLOCK_BYTES) * BLOCK_BYTES;
+  const end = Math.floor((offset + length) / BLOCK_BYTES) * BLOCK_BYTES;
+  return end - start >= HOLE_BYTES_MIN ? [{ offset: start, length: end - start }] : [];
 }

@@ -16,13 +16,12 @@ import {
   recut,
   splitTail,
 } from "../chunks/mod.ts";
-import { type Disk, diskFull } from "../disk/mod.ts";
+import { type Disk, diskFull, RoomBudget } from "../disk/mod.ts";
 import type { LogReader } from "../log/mod.ts";
 import { Extents, type ExtentSource } from "../operation/mod.ts";
 import type { NodeRow } from "../store/mod.ts";
 import { PACKS, type Span } from "../volume/mod.ts";
 import { NewChunks } from "./new_chunks.ts";
-import { PackRoom } from "./pack_room.ts";
 
 /** Bytes taken from the log at once. */
 const STEP = 1 << 20;
@@ -35,14 +34,14 @@ export class ContentWriter {
   readonly reader: ChunkReader;
   readonly #log: LogReader;
   readonly #block = new Uint8Array(STEP);
-  readonly room: PackRoom;
+  readonly room: RoomBudget;
   /** The files whose last version found no room, and how many bytes each needs. */
   readonly waiting = new Map<number, number>();
   #wroteChunks = false;
 
   constructor(disk: Disk, log: LogReader, index: ChunkIndex, key: Uint8Array) {
     this.#log = log;
-    this.room = new PackRoom(disk);
+    this.room = new RoomBudget(() => disk.room?.());
     const packs = new PackWriter(disk, PACKS);
     this.store = new ChunkStore({ packs, index, key });
     this.reader = new ChunkReader({ packs, index, key, checked: this.store.checked });

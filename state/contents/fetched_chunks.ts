@@ -42,9 +42,7 @@ export class FetchedChunks {
     const { store } = this.#contents;
     const name = nameOf(id);
     if (nameOf(store.idOf(bytes)) !== name) return false;
-    const spared = this.#spared.get(name);
-    if (by && spared) spared.by.add(by);
-    else if (by) this.#spared.set(name, { id: id.slice(), by: new Set([by]) });
+    if (by) this.spare(id, by);
     if (this.#pending.has(name)) return true;
     this.#contents.admitFetched(bytes.length);
     const place = store.append(id, bytes);
@@ -52,6 +50,14 @@ export class FetchedChunks {
     this.#pendingBytes += bytes.length;
     if (this.#pendingBytes >= PENDING_BYTES) this.flush();
     return true;
+  }
+
+  /** Collecting leaves the chunk alone until that exchange is released. */
+  spare(id: Uint8Array, by: object): void {
+    const name = nameOf(id);
+    const spared = this.#spared.get(name);
+    if (spared) spared.by.add(by);
+    else this.#spared.set(name, { id: id.slice(), by: new Set([by]) });
   }
 
   /** Makes them known, durably: what is written over them at once is durable in the log of operations, and could not become a version without them. */

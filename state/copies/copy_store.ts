@@ -23,6 +23,8 @@ import type { ContentWriter, FetchedChunks } from "../contents/mod.ts";
 import { type DocumentKeeper, numbersOf } from "../documents/mod.ts";
 import { damagedPieces } from "./damaged_chunks.ts";
 
+/** What the rows of a record take in the database, about. */
+const RECORD_ROWS_BYTES = 1024;
 /** Records that are looked at for one page. */
 const RECORDS_AT_ONCE = 64;
 /** Damaged chunks that other copies are asked for in one exchange. */
@@ -132,6 +134,7 @@ export class CopyStore implements SyncStore, Disposable {
 
   async take(records: readonly SignedRecord[], absent: readonly Stored[]): Promise<readonly Refused[]> {
     try {
+      if (records.length > 0) this.#options.contents.admitFetched(records.length * RECORD_ROWS_BYTES);
       return await this.#options.take(records, absent);
     } finally {
       this.#options.fetched.release(this);
@@ -155,7 +158,12 @@ export class CopyStore implements SyncStore, Disposable {
   hasChunk(id: Uint8Array): boolean {
     const { fetched, contents } = this.#options;
     if (fetched.has(id, this)) return true;
-    return !this.#damaged.has(String.fromCharCode(...id)) && contents.store.index.find(id) !== undefined;
+    if (this.#damaged.has(String.fromCharCode(...id)) || contents.store.index.find(id) === undefined) {
+      return false;
+    }
+    // Nothing may use it until the records come, and it is not asked for.
+    fetched.spare(id, this);
+    return true;
   }
 
   piecesOf({ id, depth, size }: Piece): Piece[] {

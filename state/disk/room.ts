@@ -31,11 +31,6 @@ export function roomAt(folder: string): Room {
   return { bytes, available, reserve, free: Math.max(0, available - reserve) };
 }
 
-/** Throws ENOSPC if so many more bytes in a folder would take from the reserve. */
-export function checkRoom(folder: string, bytes: number): void {
-  if (roomAt(folder).free < Math.max(bytes, 1)) throw diskFull(folder);
-}
-
 /** The error for a write that the reserve refuses. */
 export function diskFull(folder: string): NineError {
   return new NineError("ENOSPC", `The disk of ${folder} is full: ${ADVICE}`);

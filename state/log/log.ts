@@ -27,6 +27,7 @@ export interface LogPlace {
 const SEGMENT_BYTES = 64 << 20;
 /** A body from this size on is written by itself rather than copied behind its header. */
 const BODY_APART = 16384;
+const BLOCK_BYTES = 4096;
 const SCRATCH = RECORD_HEADER + BODY_APART;
 
 /**
@@ -222,12 +223,25 @@ export class Log {
     }
   }
 
+  /** Later records go to another segment, so that all before them can be dropped while the log grows. */
+  endSegment(): void {
+    if (this.#failed === undefined && this.#current.end > SEGMENT_HEADER) this.#roll();
+  }
+
   /** Drops the current segment too, if it has no record above `upTo`. */
   async shrink(upTo: number): Promise<void> {
     if (this.#failed !== undefined) return;
     this.drop(upTo);
     if (upTo < this.#last || this.#current.end === SEGMENT_HEADER) return;
-    const segment = this.#roll();
+    let segment: KeptSegment;
+    try {
+      segment = this.#roll();
+    } catch {
+      // The disk has no block for the next segment, but this one has some. Replaying passes over records that are not needed.
+      const { file, end } = this.#current;
+      if (end > 2 * BLOCK_BYTES) file.punch?.(BLOCK_BYTES, end - BLOCK_BYTES);
+      segment = this.#roll();
+    }
     this.#mark(segment, this.#synced);
     // A first segment without its header would look like a torn tail after a loss of power.
     await Promise.all([segment.file.sync(), this.#disk.syncFolder(this.#folder)]);

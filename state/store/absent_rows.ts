@@ -13,6 +13,8 @@ export interface FoundRow extends AbsentRow {
   readonly isLater: boolean;
 }
 
+/** In the column `later`: a purge gave it up, and no copy is asked for it. */
+export const PURGED = 2;
 /** Rows that are looked at in one go. */
 const PAGE_ROWS = 4096;
 const NOTHING = new Uint8Array(0);
@@ -34,6 +36,18 @@ export class AbsentRows {
     this.#sql.add.run(id, depth, size, isLater ? 1 : 0);
   }
 
+  /** The top chunk of a removed file that was purged. */
+  addPurged({ id, depth, size }: AbsentRow): void {
+    this.#isEmpty = false;
+    this.#sql.add.run(id, depth, size, PURGED);
+  }
+
+  /** A file has these contents: if they were purged, they are wanted again. */
+  unpurge(topOf: () => Uint8Array | undefined): void {
+    const id = this.#isEmpty ? undefined : topOf();
+    if (id !== undefined) this.#sql.unpurge.run(id);
+  }
+
   /** Takes out one that is here now. */
   take(id: Uint8Array): FoundRow | undefined {
     if (this.#isEmpty) return undefined;
@@ -42,8 +56,11 @@ export class AbsentRows {
   }
 
   /** Those that other copies are to be asked for; `withLater`: also those that come when somebody reads them. The table may change meanwhile. */
-  *all(withLater: boolean): Generator<AbsentRow> {
-    const sql = withLater ? this.#sql.page : this.#sql.wanted;
+  all(withLater: boolean): Generator<AbsentRow> {
+    return this.#pages(withLater ? this.#sql.unpurged : this.#sql.wanted);
+  }
+
+  *#pages(sql: StatementSync): Generator<AbsentRow> {
     for (let after: Uint8Array = NOTHING;;) {
       const rows = sql.all(after, PAGE_ROWS) as unknown as AbsentRow[];
       yield* rows;
@@ -54,7 +71,7 @@ export class AbsentRows {
 
   /** Takes out all that nothing needs any more. */
   keepOnly(isLive: (id: Uint8Array) => boolean): void {
-    for (const { id } of this.all(true)) if (!isLive(id)) this.#sql.take.get(id);
+    for (const { id } of this.#pages(this.#sql.page)) if (!isLive(id)) this.#sql.take.get(id);
   }
 }
 
@@ -64,5 +81,7 @@ const SQL = {
     "ON CONFLICT(id) DO UPDATE SET later = min(later, excluded.later)",
   take: "DELETE FROM absent WHERE id = ? RETURNING depth, size, later",
   page: "SELECT id, depth, size FROM absent WHERE id > ? ORDER BY id LIMIT +?",
+  unpurged: `SELECT id, depth, size FROM absent WHERE later <> ${PURGED} AND id > ? ORDER BY id LIMIT +?`,
+  unpurge: `UPDATE absent SET later = 1 WHERE id = ? AND later = ${PURGED}`,
   wanted: "SELECT id, depth, size FROM absent WHERE later = 0 AND id > ? ORDER BY id LIMIT +?",
 } as const;

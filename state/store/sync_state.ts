@@ -1,5 +1,6 @@
 import { createHash } from "node:crypto";
 import { DatabaseSync } from "node:sqlite";
+import { PURGED } from "./absent_rows.ts";
 
 /** What a copy has, and what it knows of others, as far as it takes to say that two copies have nothing to tell each other. */
 export interface Known {
@@ -42,7 +43,7 @@ export function headsOf(db: DatabaseSync): string {
 /** How many contents are not here, and not because nobody read them yet. */
 export function countLacking(db: DatabaseSync): number {
   const { absent } = db.prepare(
-    "SELECT count(*) AS absent FROM absent WHERE later = 0 OR " +
+    `SELECT count(*) AS absent FROM absent WHERE later = 0 OR later <> ${PURGED} AND ` +
       "(SELECT value FROM meta WHERE key = 'contents') IS NOT 'on-demand'",
   ).get() as { absent: number };
   return absent;

@@ -65,12 +65,12 @@ export class SqliteTreeIndex implements TreeIndex {
   }
 
   /** Contents that are needed to merge, or where another copy brings a file back, whether anything shows them or not; without others, none of files that are gone. */
-  *kept(isAlone: boolean): Generator<Pick<Version, "size" | "descriptor">> {
+  *kept(isAlone: boolean): Generator<Pick<Version, "size" | "descriptor"> & { readonly isRemoved: boolean }> {
     for (
       const { id, data } of this.#sql.kept.iterate() as unknown as Iterable<{ id: NodeId; data: Uint8Array }>
     ) {
       const { kept, nlink } = unpackTreeNode(id, undefined, data);
-      if (nlink > 0 || !isAlone) yield* kept;
+      if (nlink > 0 || !isAlone) yield* kept.map((version) => ({ ...version, isRemoved: nlink === 0 }));
     }
   }
 

@@ -1,6 +1,7 @@
 import type { Disk } from "../disk/mod.ts";
 import { DATABASE, DatabaseGuard, placeOf } from "../guard/mod.ts";
 import { standingOf } from "../store/mod.ts";
+import { frozenIndex } from "./frozen_index.ts";
 
 /** The pages of a larger database are looked at by the Worker, so that nobody waits: this much takes some 20 ms. */
 const DATABASE_BYTES_MAX = 16 * 1024 * 1024;
@@ -13,8 +14,10 @@ const DATABASE_BYTES_MAX = 16 * 1024 * 1024;
 export function wholeAt(disk: Disk, folder: string): number | undefined {
   const path = `${folder}/${DATABASE}`;
   try {
-    if (!isGuarded(disk)) return undefined;
-    const standing = standingOf(path);
+    // Without room the Worker cannot start, so it cannot check a large database either.
+    const frozen = frozenIndex(folder);
+    if (!isGuarded(disk, frozen === undefined ? DATABASE_BYTES_MAX : Infinity)) return undefined;
+    const standing = standingOf(frozen ?? path);
     if (standing === undefined || standing.isAnyLeft || standing.place !== placeOf(path)) return undefined;
     return standing.applied;
   } catch {
@@ -23,7 +26,7 @@ export function wholeAt(disk: Disk, folder: string): number | undefined {
 }
 
 /** Apart, as the guard must let go of the database before SQLite opens it: closing a descriptor takes SQLite's locks away. */
-function isGuarded(disk: Disk): boolean {
+function isGuarded(disk: Disk, bytesMax: number): boolean {
   using guard = new DatabaseGuard(disk);
-  return guard.isWhole(DATABASE_BYTES_MAX);
+  return guard.isWhole(bytesMax);
 }

@@ -1,30 +1,43 @@
-import type { NineError } from "../../9p/mod.ts";
+import { NineError } from "../../9p/mod.ts";
 import type { Following } from "./index_progress.ts";
 import type { Gate } from "./change_gate.ts";
+import type { Space } from "./free_space.ts";
 
 /** How often it is done. */
 const COLLECT_MS = 6 * 3600 * 1000;
+/** History that is bounded by size is collected so long after a change, and takes at most this part of the time. */
+const AFTER_CHANGE_MS = 20_000;
+const TIME_PART_MAX = 1 / 50;
+/** On a full disk it is tried so often, each time after a pause in which the Worker starts again. */
+const TRIES_MAX = 6;
+const PAUSE_MS = 700;
 
 export interface CollectingOptions {
   readonly following: Following;
   readonly gate: Gate;
-  /** Resolves when the index has everything that the log has. */
-  caughtUp(): Promise<void>;
+  readonly space: Space;
+  /** Resolves when the index has everything that the log has, and the logs have shrunk. */
+  shrink(settles: boolean): Promise<void>;
+  /** Lets the log go on in another segment, so that it can drop all earlier bytes while clients write. */
+  endSegment(): void;
   /** Has the Worker do it. */
-  begin(): void;
+  begin(purged: readonly string[] | undefined): void;
+  isBoundedBySize(): boolean;
 }
 
 /** Lets go of history that is not kept, and of contents that nothing shows any more: from time to time, and when somebody asks. */
 export class Collecting {
   readonly #options: CollectingOptions;
   readonly #timer: ReturnType<typeof setInterval>;
+  #afterChange: ReturnType<typeof setTimeout> | undefined;
   #running: Promise<void> | undefined;
-  #done: PromiseWithResolvers<void> | undefined;
+  #done: PromiseWithResolvers<boolean> | undefined;
+  #tookMs = 0;
+  #isClosed = false;
 
   constructor(options: CollectingOptions) {
     this.#options = options;
-    // What keeps it from happening is told as trouble.
-    this.#timer = setInterval(() => this.collect().catch(() => {}), COLLECT_MS);
+    this.#timer = setInterval(() => this.#unasked(), COLLECT_MS);
     if (typeof this.#timer === "number") Deno.unrefTimer(this.#timer);
   }
 
@@ -34,12 +47,33 @@ export class Collecting {
   }
 
   collect(): Promise<void> {
-    return this.#running ??= this.#collect().finally(() => this.#running = undefined);
+    return this.#running ?? this.#run(true, undefined);
   }
 
-  /** The Worker is done. */
-  done(): void {
-    this.#done?.resolve();
+  /** Collects, after the history of a path was deleted. It fails unless the bytes are gone from the disk. */
+  async purge(path: readonly string[]): Promise<void> {
+    while (this.#running !== undefined) await this.#running.catch(() => {});
+    await this.#run(true, path);
+  }
+
+  /** Resolves when everything that was written is in versions, as before a purge. */
+  catchUp(): Promise<void> {
+    return this.#withRoom(() => this.#options.shrink(true));
+  }
+
+  /** The volume, or its bounds, have changed. */
+  changed(): void {
+    if (this.#afterChange !== undefined || this.#isClosed || !this.#options.isBoundedBySize()) return;
+    this.#afterChange = setTimeout(() => {
+      this.#afterChange = undefined;
+      this.#unasked();
+    }, Math.max(AFTER_CHANGE_MS, this.#tookMs / TIME_PART_MAX));
+    if (typeof this.#afterChange === "number") Deno.unrefTimer(this.#afterChange);
+  }
+
+  /** The Worker is done. `isFreed`: no unused chunk had to stay in a pack. */
+  done(isFreed: boolean): void {
+    this.#done?.resolve(isFreed);
   }
 
   fail(error: NineError): void {
@@ -47,17 +81,74 @@ export class Collecting {
   }
 
   close(): void {
+    this.#isClosed = true;
     clearInterval(this.#timer);
+    clearTimeout(this.#afterChange);
   }
 
-  async #collect(): Promise<void> {
-    const { following, gate, caughtUp, begin } = this.#options;
-    await gate.closing?.done.promise;
-    // Where the index cannot follow, as on a full disk, this may be what makes room.
-    await caughtUp().catch(() => {});
-    following.checkAlive();
-    this.#done = Promise.withResolvers();
-    begin();
-    await this.#done.promise;
+  #unasked(): void {
+    // What keeps it from happening is told as trouble.
+    if (this.#running === undefined) this.#run(false, undefined).catch(() => {});
+    else this.changed();
   }
+
+  #run(isAsked: boolean, purged: readonly string[] | undefined): Promise<void> {
+    return this.#running = this.#collect(isAsked, purged).finally(() => this.#running = undefined);
+  }
+
+  async #collect(isAsked: boolean, purged: readonly string[] | undefined): Promise<void> {
+    const { gate, shrink, endSegment } = this.#options;
+    await gate.closing?.done.promise;
+    if (purged === undefined) {
+      // Where the index cannot follow, collecting may be what makes room.
+      await this.#withRoom(() => shrink(isAsked)).catch(() => {});
+    } else {
+      await this.#withRoom(() => {
+        endSegment();
+        return shrink(true);
+      });
+    }
+    let isFreed = await this.#withRoom(() => this.#once(purged));
+    // Each round makes room for the next.
+    for (let rounds = 1; !isFreed && rounds < TRIES_MAX && this.#options.space.isFull; rounds++) {
+      isFreed = await this.#withRoom(() => this.#once(undefined));
+    }
+    if (purged !== undefined && !isFreed) throw notErased();
+  }
+
+  async #once(purged: readonly string[] | undefined): Promise<boolean> {
+    const { following, space, shrink, begin } = this.#options;
+    following.checkAlive();
+    if (this.#isClosed) throw new NineError("EBADF", "The volume was closed");
+    const beganMs = performance.now();
+    this.#done = Promise.withResolvers();
+    begin(purged);
+    const isFreed = await this.#done.promise;
+    this.#tookMs = performance.now() - beganMs;
+    // Writes that waited in the log may have room now. A failure is reported as trouble.
+    await shrink(space.waiting.size > 0).catch(() => {});
+    return isFreed;
+  }
+
+  /** On a full disk, tries again with room from the ballast. */
+  async #withRoom<T>(act: () => Promise<T>): Promise<T> {
+    const { space } = this.#options;
+    for (let tries = 1;; tries++) {
+      try {
+        return await act();
+      } catch (thrown) {
+        if (tries === TRIES_MAX || this.#isClosed || !space.isFull) throw thrown;
+        space.release();
+      }
+      await new Promise((wake) => setTimeout(wake, PAUSE_MS));
+    }
+  }
+}
+
+function notErased(): NineError {
+  return new NineError(
+    "EBUSY",
+    "The versions have left history, but not all of their bytes are erased yet: a clone or verify is reading the volume, " +
+      "or the disk has no room to rewrite a pack. Run lux9 volume gc later",
+  );
 }

@@ -35,13 +35,24 @@ export class Space {
     this.#room = roomAt(folder);
     this.#ballast = new Ballast(realDisk(folder), this.#room);
     this.#ballast.makeRoom(this.#room);
+    // A disk that was full before a restart still is.
+    this.#wanted = Math.min(RESUME_BYTES, this.#room.reserve);
   }
 
   /** Throws ENOSPC for an operation that the disk has no room for. `bytes` go to the log, `spooled` to a spool. */
   admit(operation: Operation, bytes: number, spooled: number): void {
     const owed = spooled > 0 ? bytes : bytes + OPERATION_BYTES;
     const cost = bytes + spooled + owed;
-    const need = needOf(operation);
+    this.#take(needOf(operation), cost);
+    this.owed += owed;
+  }
+
+  /** The same for bytes that go to the disk beside the log. */
+  admitBeside(bytes: number): void {
+    this.#take("free", bytes);
+  }
+
+  #take(need: Need, cost: number): void {
     const isShort = need === "free" && this.#room.free < Math.max(this.#taken + cost, this.#wanted);
     if (isShort || this.#taken > ASKED_BYTES || performance.now() > this.#askedMs + ASKED_MS) this.#ask();
     const { free, available, reserve } = this.#room;
@@ -52,7 +63,6 @@ export class Space {
     if (need === "reserve" && available < reserve / 2) throw diskFull(this.folder);
     if (need === "ballast" && this.#taken === 0) this.#ballast.makeRoom(this.#room);
     this.#taken += cost;
-    this.owed += owed;
   }
 
   /** Whether changes should wait until the log has paid what it owes. */
@@ -70,6 +80,11 @@ export class Space {
   get canResume(): boolean {
     const room = roomForVersions(this.#ask());
     return this.waiting.values().some((bytes) => bytes + ASKED_BYTES < room);
+  }
+
+  /** Gives back some of the ballast if the disk has next to nothing left. */
+  makeRoom(): void {
+    this.#ballast.makeRoom(this.#ask());
   }
 
   /** Gives back some of the ballast, after the disk refused a write. False if none is left. */
@@ -93,7 +108,9 @@ export class Space {
 }
 
 /** New data needs free space. Small changes may use half of the reserve. Removing and finishing may use everything. */
-function needOf(operation: Operation): "free" | "reserve" | "ballast" {
+type Need = "free" | "reserve" | "ballast";
+
+function needOf(operation: Operation): Need {
   switch (operation.kind) {
     case "write":
     case "create":

@@ -1,4 +1,4 @@
-import type { NineError } from "../../9p/mod.ts";
+import { Errno, type NineError } from "../../9p/mod.ts";
 import type { Log } from "../log/mod.ts";
 import type { IndexReader } from "../store/mod.ts";
 
@@ -52,7 +52,8 @@ export class Following {
   /** What changes have to wait for, where the index is too far behind; throws where it cannot follow. */
   behind(): Promise<void> | undefined {
     const { log, behindMax = BEHIND_MAX } = this.#options;
-    this.checkAlive();
+    // Files can be removed while the Worker waits for room.
+    if (this.#dead !== undefined || this.#unstarted?.errno !== Errno.ENOSPC) this.checkAlive();
     const { applied } = this.#options.index();
     const isBehind = log.last - applied > behindMax;
     const isLong = log.bytes > BEHIND_BYTES_MAX && applied < log.last;

@@ -2,6 +2,7 @@ import type { Principal, Timestamp } from "../../9p/mod.ts";
 import type { SignedRecord } from "../record/mod.ts";
 import type { FileUse, JournalBounds } from "../store/mod.ts";
 import type { Frame } from "./exchange.ts";
+import type { Question } from "./reports.ts";
 
 /** Who has the root directory of a new volume. */
 export interface Owned {
@@ -98,6 +99,8 @@ export interface Retention {
   readonly everything: number;
   readonly hourly: number;
   readonly daily: number;
+  /** The oldest history goes sooner if all of it takes more bytes than this. */
+  readonly bytesMax?: number;
 }
 
 export const RETENTION: Retention = { everything: 2, hourly: 14, daily: 180 };
@@ -117,8 +120,13 @@ export type ToWorker =
   | ({ readonly kind: "together" } & Together)
   /** The index was renewed after an "applied" that waits. */
   | { readonly kind: "renewed" }
-  /** Let go of history that is not kept and of contents that nothing shows. */
-  | { readonly kind: "collect"; readonly retention: Retention }
+  /** Let go of history that is not kept and of contents that nothing shows, and of the history of the path `purged`. */
+  | {
+    readonly kind: "collect";
+    readonly retention: Retention;
+    readonly purged: readonly string[] | undefined;
+  }
+  | ({ readonly kind: "question"; readonly id: number } & Question)
   /** Make the database durable and empty SQLite's log, once everything is applied. */
   | { readonly kind: "shrink" }
   /** Files of the log were removed: close them. */
@@ -207,9 +215,16 @@ export type FromWorker =
     readonly came: readonly { readonly path: string; readonly of: string }[];
     readonly went: readonly { readonly path: string; readonly of: string }[];
   }
-  /** What is live of these packs is elsewhere now: they go once they are forgotten. */
+  /** Chunks have left these packs: their space is freed once the packs are forgotten. */
   | { readonly kind: "moved"; readonly packs: readonly number[]; readonly problems: readonly string[] }
-  | { readonly kind: "collected" }
+  /** `isFreed`: no unused chunk had to stay in a pack. */
+  | { readonly kind: "collected"; readonly isFreed: boolean }
+  | {
+    readonly kind: "answer";
+    readonly id: number;
+    readonly report?: unknown;
+    readonly error?: { readonly errno: number; readonly message: string };
+  }
   | { readonly kind: "shrunk" }
   /** What was found to be damaged meanwhile. */
   | { readonly kind: "found"; readonly damage: readonly string[] }

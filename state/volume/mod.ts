@@ -24,4 +24,5 @@ export {
   type ToWorker,
 } from "./messages.ts";
 export type { VolumeStoreOptions } from "./options.ts";
+export type { PurgeReport, Question, Usage, UsageReport } from "./reports.ts";
 export { VolumeStore } from "./volume_store.ts";

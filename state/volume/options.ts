@@ -2,6 +2,9 @@ import type { Principal } from "../../9p/mod.ts";
 import type { JournalBounds } from "../store/mod.ts";
 import type { Retention, Rights } from "./messages.ts";
 
+/** Bounds of history; RETENTION has those that are not given. */
+export type Bounds = Partial<Omit<Retention, "bytesMax">> & { readonly bytesMax?: number | null };
+
 export interface VolumeStoreOptions {
   /** Told of what is wrong and does not stop the volume. */
   readonly onTrouble?: (message: string) => void;
@@ -11,7 +14,7 @@ export interface VolumeStoreOptions {
   readonly onReceived?: (span: { readonly from: number; readonly to: number }) => void;
   /** Who has the root directory of a new volume. */
   readonly owned?: { readonly uid: Principal; readonly gid: Principal };
-  readonly retention?: Retention;
+  readonly retention?: Bounds;
   /** Globs of the files that merge as text, `!` in front of what does not; prose and source text if not given. */
   readonly merge?: readonly string[];
   /** How long an operation waits for others before all are made durable and applied; 50 ms. */

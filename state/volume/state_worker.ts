@@ -19,6 +19,8 @@ export interface StateWorkerOptions extends Omit<KeeperOptions, "rights"> {
 /** Who is told what becomes of the Worker, and of what it says but for that. */
 export interface StateWorkerListener {
   took(message: FromWorker): void;
+  /** It is about to be started. If this throws, it is tried again later. */
+  starting(): void;
   /** It has been started, by something that was said to it. `damage` is what was wrong and is mended. */
   woke(damage: readonly string[]): void;
   /** It goes on, although it was to rest. */
@@ -155,6 +157,7 @@ export class StateWorker implements Limited {
     if (this.#state !== "starting") {
       throw new NineError("EIO", "The volume was closed before its Worker started");
     }
+    this.#listener?.starting();
     this.#worker = new Worker(new URL("../worker/worker.ts", import.meta.url), {
       type: "module",
       name: "state",

@@ -2,6 +2,7 @@ import { DISK_FULL, realDisk } from "../disk/mod.ts";
 import { PACKS } from "../guard/mod.ts";
 import type { Log } from "../log/mod.ts";
 import type { IndexReader } from "../store/mod.ts";
+import type { Retention } from "./messages.ts";
 
 export interface StatusOptions {
   readonly folder: string;
@@ -15,11 +16,15 @@ export interface StatusOptions {
   /** Why the index does not follow. */
   readonly trouble: string | undefined;
   readonly isFull: boolean;
+  /** What the writes that wait in the log need of the disk. */
+  readonly waitingBytes: number;
+  readonly retention: Retention;
 }
 
 /** How a volume is, in words and numbers. */
 export function statusOf(options: StatusOptions): Record<string, unknown> {
   const { folder, index, log, nowSec, copyRetentionSec, isAtRest, trouble, isFull } = options;
+  const { waitingBytes, retention } = options;
   return {
     folder,
     volume: index.meta("volume"),
@@ -40,8 +45,10 @@ export function statusOf(options: StatusOptions): Record<string, unknown> {
     })),
     contents: index.meta("contents") ?? "whole",
     copies: index.copies(nowSec, copyRetentionSec),
+    retention,
     isAtRest,
     ...(isFull ? { disk: DISK_FULL } : {}),
+    ...(waitingBytes > 0 ? { waitingBytes } : {}),
     ...(trouble !== undefined ? { trouble } : {}),
   };
 }

@@ -7,6 +7,7 @@ import type { Operation } from "../operation/mod.ts";
 import { IndexReader } from "../store/mod.ts";
 import { Collecting } from "./collecting.ts";
 import type { Exchange } from "./exchange.ts";
+import { frozenIndex, lacksRoomToRead } from "./frozen_index.ts";
 import { Following } from "./index_progress.ts";
 import { Gate } from "./change_gate.ts";
 import { Gathering } from "./group_commit.ts";
@@ -16,6 +17,7 @@ import {
   type LeftFile,
   type News,
   RETENTION,
+  type Retention,
   type Rights,
   type Waiting,
 } from "./messages.ts";
@@ -24,7 +26,9 @@ import { OnDemand } from "./on_demand.ts";
 import { OpenExchanges } from "./open_exchanges.ts";
 import { OpenWrites } from "./open_writes.ts";
 import { type Opened, openVolume } from "./opening.ts";
-import type { VolumeStoreOptions } from "./options.ts";
+import type { Bounds, VolumeStoreOptions } from "./options.ts";
+import { Questions } from "./questions.ts";
+import type { Reports } from "./reports.ts";
 import { markReader } from "./reader_mark.ts";
 import { Receiving } from "./receiving.ts";
 import { RestWatch } from "./idle_watch.ts";
@@ -72,12 +76,16 @@ export class VolumeStore {
   readonly #gate = new Gate();
   readonly #snapshots: Snapshots;
   readonly #collecting: Collecting;
+  readonly #questions: Questions;
   readonly #receiving: Receiving;
   readonly #exchanges: OpenExchanges;
   readonly #onDemand: OnDemand;
   #index: IndexReader | undefined;
+  /** The index was opened in a way that allows no writer. */
+  #isFrozen = false;
   /** As the index has it; undefined until somebody asks. */
   #hasAbsent: boolean | undefined;
+  #retention: Retention;
   #nextIno: number;
   #nextEid: number;
   #onClosed: (() => void) | undefined;
@@ -92,6 +100,8 @@ export class VolumeStore {
     this.lock = lock;
     this.state = state;
     this.#space = space;
+    this.#retention = retentionOf(options.retention);
+    this.#questions = new Questions(state);
     this.#writer = new LogWriter(log, space, options.spoolAfterBytes);
     const openWrites = this.openWrites = new OpenWrites({
       last: () => log.last,
@@ -159,6 +169,12 @@ export class VolumeStore {
     });
     state.listen({
       took: (message) => this.#tookOrTold(message),
+      starting: () => {
+        space.makeRoom();
+        if (!this.#isFrozen) return;
+        if (lacksRoomToRead(folder)) throw diskFull(folder);
+        this.#reopen();
+      },
       woke: (damage) => {
         this.#following.started();
         for (const reason of damage) options.onTrouble?.(reason);
@@ -186,8 +202,11 @@ export class VolumeStore {
       died: (error) => this.#die(error),
     });
     this.#collecting = new Collecting({
-      ...parts,
-      begin: () => state.say({ kind: "collect", retention: options.retention ?? RETENTION }),
+      ...{ ...parts, space },
+      endSegment: () => log.endSegment(),
+      shrink: (settles) => this.#shrinking.shrink(settles),
+      begin: (purged) => state.say({ kind: "collect", retention: this.#retention, purged }),
+      isBoundedBySize: () => this.#retention.bytesMax !== undefined,
     });
     this.#resting.watch();
   }
@@ -202,7 +221,10 @@ export class VolumeStore {
 
   /** As it was at the last renewal. */
   get index(): IndexReader {
-    return this.#index ??= new IndexReader(`${this.folder}/${DATABASE}`);
+    if (this.#index !== undefined) return this.#index;
+    const frozen = this.state.worker === undefined ? frozenIndex(this.folder) : undefined;
+    this.#isFrozen = frozen !== undefined;
+    return this.#index = new IndexReader(frozen ?? `${this.folder}/${DATABASE}`);
   }
 
   nextIno(): number {
@@ -219,6 +241,7 @@ export class VolumeStore {
     }
     const logged = this.#writer.append(operation);
     this.#gathering.begin();
+    this.#collecting.changed();
     return logged;
   }
 
@@ -245,8 +268,8 @@ export class VolumeStore {
     }
   }
 
-  /** Has other copies asked for that. */
-  fetch(
+  /** Has other copies asked for that. ENOSPC where it could not be stored. */
+  async fetch(
     content: Uint8Array,
     start: number,
     end: number,
@@ -254,7 +277,8 @@ export class VolumeStore {
     withLists = false,
   ): Promise<void> {
     const { size } = decodeDescriptor(content);
-    return this.#onDemand.fetch({ descriptor: content, size, start, end, withLists }, signal);
+    this.#space.admitBeside(Math.min(end, size) - Math.min(start, size));
+    await this.#onDemand.fetch({ descriptor: content, size, start, end, withLists }, signal);
   }
 
   async sync(): Promise<void> {
@@ -303,6 +327,30 @@ export class VolumeStore {
   /** Lets go of history that is not kept, and of contents that nothing shows any more. */
   collect(): Promise<void> {
     return this.#collecting.collect();
+  }
+
+  /** Deletes the old versions of all files that are or were at or below a path, and erases their bytes. */
+  purge(path: readonly string[]): Promise<void> {
+    return this.#collecting.purge(path);
+  }
+
+  /** What a path takes on the disk, or what a purge of it would do. */
+  async report<About extends keyof Reports>(about: About, path: readonly string[]): Promise<Reports[About]> {
+    // A purge must not be asked about less than it then deletes.
+    await (about === "purge" ? this.#collecting.catchUp() : this.lag());
+    this.#following.checkAlive();
+    return await this.#questions.ask(about, path);
+  }
+
+  /** From now on history has these bounds. */
+  retain(bounds: Bounds): void {
+    this.#retention = retentionOf(bounds);
+    this.#collecting.changed();
+  }
+
+  /** Throws ENOSPC if so many bytes in other files of the volume's folder would take from the reserve. */
+  admitBeside(bytes: number): void {
+    this.#space.admitBeside(bytes);
   }
 
   /** Names the tree as it is now. EEXIST where the name is taken; it is there when this resolves. */
@@ -356,6 +404,8 @@ export class VolumeStore {
       isAtRest: this.state.worker === undefined,
       trouble: this.#following.stuck?.message,
       isFull: this.isFull,
+      waitingBytes: this.#space.waiting.values().reduce((sum, bytes) => sum + bytes, 0),
+      retention: this.#retention,
     });
   }
 
@@ -411,6 +461,7 @@ export class VolumeStore {
   #failAll(error: NineError): void {
     this.#collecting.fail(error);
     this.#shrinking.fail(error);
+    this.#questions.fail(error);
     this.#receiving.fail(error);
     this.#exchanges.fail(error);
   }
@@ -418,7 +469,8 @@ export class VolumeStore {
   /** Whether the Worker has something to do, or is about to have. */
   #isBusy(): boolean {
     return this.log.last > this.index.applied || this.#gate.closing !== undefined ||
-      this.#collecting.running !== undefined || this.#shrinking.isRunning || this.#receiving.isReceiving ||
+      this.#collecting.running !== undefined || this.#shrinking.isRunning || this.#questions.isAny ||
+      this.#receiving.isReceiving ||
       this.#exchanges.isAnySoon;
   }
 
@@ -458,9 +510,12 @@ export class VolumeStore {
       for (const pack of message.packs) this.contents.forgetPack(pack);
       this.state.say({ kind: "forgotten", packs: message.packs });
     } else if (message.kind === "collected") {
-      this.#collecting.done();
+      this.#collecting.done(message.isFreed);
       this.#resting.worked();
       this.#resting.watch();
+    } else if (message.kind === "answer") {
+      this.#questions.took(message);
+      this.#resting.worked();
     } else if (message.kind === "shrunk") {
       this.#shrinking.done();
     } else if (message.kind === "failed") {
@@ -550,6 +605,10 @@ export class VolumeStore {
     this.#index?.[Symbol.dispose]();
     this.#index = undefined;
   }
+}
+
+function retentionOf({ bytesMax, ...days }: Bounds = {}): Retention {
+  return { ...RETENTION, ...days, ...typeof bytesMax === "number" && { bytesMax } };
 }
 
 /** The even number at or above which none was given out: this node makes even ones. */

@@ -5,7 +5,17 @@ import { DATABASE, type DatabaseGuard, LOG, placeOf } from "../guard/mod.ts";
 import { LogReader } from "../log/mod.ts";
 import { ChunkRowsWriter, Copies, IndexWriter, mayBeBehind, openDatabase } from "../store/mod.ts";
 import type { Author, NodeId } from "../tree/mod.ts";
-import type { KeeperOptions, LeftFile, LostWrite, Retention, Rights, Together } from "../volume/mod.ts";
+import type {
+  KeeperOptions,
+  LeftFile,
+  LostWrite,
+  PurgeReport,
+  Question,
+  Retention,
+  Rights,
+  Together,
+  UsageReport,
+} from "../volume/mod.ts";
 import { MACHINE, startNewIncarnation, type Surroundings } from "../identity/mod.ts";
 import { bringFromFormat3, type Conflicts, giveWay } from "../documents/mod.ts";
 import {
@@ -363,11 +373,17 @@ export class Keeper implements Disposable {
     return true;
   }
 
-  /** Thins history and moves contents together; returns the packs that can be removed, and what is damaged. */
-  collect(retention: Retention): { packs: number[]; problems: string[] } {
+  /** What a path takes on the disk, or what a purge of it would do. */
+  report(question: Question): UsageReport | PurgeReport {
+    return this.#collector.report(question);
+  }
+
+  /** Thins history and moves contents together; returns the packs that have space to free, and what is damaged. */
+  collect(retention: Retention, purged?: readonly string[]): { packs: number[]; problems: string[] } {
     this.#guard.pay();
     const problems: string[] = [];
     const nowSec = this.#surroundings.nowSec();
+    if (purged !== undefined) this.#collector.purge(purged);
     this.#collector.thin(retention, nowSec);
     if (!mayBeBehind(this.#db, nowSec)) this.#transactions.write(() => this.#copies.noteNow(nowSec));
     this.#incarnation.documents.collect();
@@ -389,11 +405,15 @@ export class Keeper implements Disposable {
     };
   }
 
-  /** Removes packs that nobody reads any more. Those that the database without its log still knows are found the next time. */
-  removePacks(packs: readonly number[]): void {
-    if (packs.length === 0) return;
+  /**
+   * Frees the space in packs that nobody reads any more, and says whether all of it is free. Chunks that the database
+   * without its log still knows are found the next time.
+   */
+  removePacks(packs: readonly number[]): boolean {
+    // A fetched chunk has its bytes before its row.
+    this.#fetched.flush();
     this.checkpoint();
-    if (this.#checkpoints.isAllOver) this.#collector.remove(packs);
+    return this.#checkpoints.isAllOver && this.#collector.free(packs);
   }
 
   /**
@@ -458,7 +478,10 @@ export class Keeper implements Disposable {
 
   /** Makes the index show of these nodes what the tree shows. */
   #reconcile(nodes: Set<NodeId>, version: number, isHeld: (ino: number) => boolean): void {
-    for (const ino of this.#incarnation.reconcile(nodes, version, isHeld)) this.#changed.add(ino);
+    for (const ino of this.#incarnation.reconcile(nodes, version, isHeld)) {
+      this.#changed.add(ino);
+      this.#collector.noteShown(() => this.#index.node(ino)?.content);
+    }
   }
 
   #bringFromFormat5(): void {

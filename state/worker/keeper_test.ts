@@ -261,7 +261,8 @@ Deno.test("what is written over a damaged content stays in the log, and all else
     const troubles: string[] = [];
     const onTrouble = (message: string) => troubles.push(message);
     store = await VolumeStore.open(folder, { onTrouble });
-    const place = write(store, ino, 200_000, 10);
+    // An append alone would not need the damaged chunk.
+    const place = write(store, ino, 199_999, 11);
     settle(store, ino);
     create(store, "other");
     await store.caughtUp();

@@ -49,6 +49,8 @@ const exchanges = keeperExchanges({
 });
 /** Who asked for collecting waits until all is in order. */
 let isCollecting = false;
+/** Whether the last collection freed all that it found unused. */
+let isFreed = false;
 let isShrinkDue = false;
 /** It ends once there is nothing to do; and whether all was brought over since that was said. */
 let isResting = false;
@@ -104,9 +106,11 @@ function take(message: ToWorker): void {
       return resume();
     case "collect":
       // Also while applying does not work: it may be what makes room.
-      scope.postMessage({ kind: "moved", ...ready().collect(message.retention) });
+      scope.postMessage({ kind: "moved", ...ready().collect(message.retention, message.purged) });
       // Disks forget while a node runs, too.
       return checks.again();
+    case "question":
+      return answer(message);
     case "shrink":
       isShrinkDue = true;
       return applySome();
@@ -114,7 +118,7 @@ function take(message: ToWorker): void {
       return keeper?.forgetDropped();
     case "forgotten":
       // Those that a new copy is made of are found the next time.
-      if (!exchanges.needsPacks) ready().removePacks(message.packs);
+      isFreed = !exchanges.needsPacks && ready().removePacks(message.packs);
       isCollecting = true;
       return applySome();
     case "rights":
@@ -154,6 +158,15 @@ function take(message: ToWorker): void {
       isClosing = true;
       exchanges.end();
       return whenRenewed === undefined ? applySome() : resume();
+  }
+}
+
+/** A question changes nothing, so its failure is the asker's alone. */
+function answer(question: Extract<ToWorker, { kind: "question" }>): void {
+  try {
+    scope.postMessage({ kind: "answer", id: question.id, report: ready().report(question) });
+  } catch (thrown) {
+    scope.postMessage({ kind: "answer", id: question.id, error: errorMessage(thrown) });
   }
 }
 
@@ -208,7 +221,7 @@ function tidySome(current: Keeper): void {
       return;
     }
     isApplying = false;
-    if (isCollecting) scope.postMessage({ kind: "collected" });
+    if (isCollecting) scope.postMessage({ kind: "collected", isFreed });
     isCollecting = false;
     if (isResting) rest(current);
   } catch (thrown) {
@@ -256,7 +269,7 @@ function stay(): void {
 function fail(thrown: unknown): void {
   scope.postMessage({ kind: "stuck", ...errorMessage(thrown) });
   // What could be let go has gone: on a full disk that may be what makes room.
-  if (isCollecting) scope.postMessage({ kind: "collected" });
+  if (isCollecting) scope.postMessage({ kind: "collected", isFreed });
   isCollecting = isShrinkDue = false;
   if (isResting) stay();
   letGo();

@@ -45,6 +45,11 @@ export class CutDisk {
       }
       case "write":
         return this.#file(step.path).write(step.bytes, step.offset);
+      case "punch": {
+        const file = this.#file(step.path);
+        const length = Math.min(step.length, file.size - step.offset);
+        return length > 0 ? file.write(new Uint8Array(length), step.offset) : undefined;
+      }
       case "resize":
         return this.#file(step.path).truncate(step.size);
       case "syncBegins": {

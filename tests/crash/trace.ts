@@ -5,6 +5,7 @@ export type Step =
   & (
     | { readonly kind: "open"; readonly path: string; readonly create: boolean; readonly truncate: boolean }
     | { readonly kind: "write"; readonly path: string; readonly offset: number; readonly bytes: Uint8Array }
+    | { readonly kind: "punch"; readonly path: string; readonly offset: number; readonly length: number }
     | { readonly kind: "resize"; readonly path: string; readonly size: number }
     | { readonly kind: "rename" | "link"; readonly path: string; readonly to: string }
     | { readonly kind: "remove" | "makeFolder"; readonly path: string }
@@ -116,7 +117,7 @@ function* steps(
       if (path === undefined || args.includes(", FALLOC_FL_KEEP_SIZE, ")) return;
       if (!args.includes("FALLOC_FL_PUNCH_HOLE")) break;
       const [offset, length] = args.split(", ").slice(-2).map(Number);
-      return yield { kind: "write", path, offset, bytes: new Uint8Array(length), ms };
+      return yield { kind: "punch", path, offset, length, ms };
     }
     case "link":
     case "rename": {

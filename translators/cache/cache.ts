@@ -1,5 +1,6 @@
 import { renameSync } from "node:fs";
 import { join } from "node:path";
+import type { NineError } from "../../9p/mod.ts";
 import { Result } from "./result.ts";
 import { aboutOf, isWhole, readResult, removeFile } from "./result_file.ts";
 import { RoomBeside } from "./room_beside.ts";
@@ -15,6 +16,8 @@ export interface CacheOptions {
   readonly filesMax?: number;
   /** Bytes of files that are on the disk beside those, of which one user may have half; 2 GiB. */
   readonly besideBytesMax?: number;
+  /** Takes so many bytes of the disk, or returns why the disk has no room for them. */
+  takeRoom?(bytes: number): NineError | undefined;
 }
 
 /** Results up to this size also stay in memory. */
@@ -23,6 +26,8 @@ export const SMALL_TOTAL_MAX = 16 * 1024 * 1024;
 /** Checked at once when it is first used after a start; a longer one in pieces. */
 const CHECKED_BYTES = 1024 * 1024;
 const TRAILER_BYTES = 160;
+/** The shortest file takes a block of the disk. */
+const BLOCK_BYTES = 4096;
 /** What a result in memory takes beside its bytes: most results are short. */
 const HELD_BYTES = 1024;
 /** Of results in memory, those that still have no file included. */
@@ -51,6 +56,7 @@ export class ResultCache {
   readonly #beside: RoomBeside;
   readonly #bytesMax: number;
   readonly #filesMax: number;
+  readonly #takeRoom: CacheOptions["takeRoom"];
   #bytes = 0;
   #smallBytes = 0;
   #spools = 0;
@@ -66,6 +72,7 @@ export class ResultCache {
   constructor(readonly folder: string, options: CacheOptions = {}) {
     this.#bytesMax = options.bytesMax ?? 1024 ** 3;
     this.#filesMax = options.filesMax ?? 100_000;
+    this.#takeRoom = options.takeRoom;
     this.#beside = new RoomBeside(options.besideBytesMax ?? 2 * 1024 ** 3);
     Deno.mkdirSync(folder, { recursive: true, mode: 0o700 });
     const found: { key: string; bytes: number; usedAt: number }[] = [];
@@ -165,7 +172,18 @@ export class ResultCache {
 
   /** For an output of that user's run, should it be long; its inputs take so much of the disk beside. */
   spool(user: string, inputBytes = 0): Spool {
-    return new Spool(join(this.folder, `tmp.${Deno.pid}.${++this.#spools}`), user, this.#beside, inputBytes);
+    const path = join(this.folder, `tmp.${Deno.pid}.${++this.#spools}`);
+    return new Spool(path, user, this.#beside, inputBytes, (bytes) => this.takeRoom(bytes));
+  }
+
+  /** Takes so many bytes of the disk, and lets old results go for them if it must. Returns why that is not enough. */
+  takeRoom(bytes: number): NineError | undefined {
+    for (;;) {
+      const refusal = this.#takeRoom?.(bytes);
+      const key = refusal && this.#shares.first("bytes", (key) => !this.#entries.get(key)!.result?.isOpen);
+      if (key === undefined) return refusal;
+      this.#remove(key);
+    }
   }
 
   /** Keeps an output that is in memory, made for that user. It can be read at once; its file follows. */
@@ -176,7 +194,7 @@ export class ResultCache {
     // As much as a trailer is, give or take: it is made when the file is.
     const fileBytes = bytes.byteLength + TRAILER_BYTES;
     this.#forget(key);
-    if (!this.#makeRoom(fileBytes)) return result;
+    if (!this.#makeRoom(fileBytes) || this.takeRoom(fileBytes + BLOCK_BYTES)) return result;
     this.#unwritten.put(result);
     this.#add(key, fileBytes, user, result);
     return result;

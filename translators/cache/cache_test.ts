@@ -1,7 +1,7 @@
 import { deepStrictEqual, match, ok, strictEqual } from "node:assert/strict";
 import { createHash } from "node:crypto";
 import { join } from "node:path";
-import { Errno } from "../../9p/mod.ts";
+import { Errno, NineError } from "../../9p/mod.ts";
 import { SMALL_TOTAL_MAX } from "./cache.ts";
 import { type About, type Result, ResultCache } from "./mod.ts";
 import { Shares } from "./shares.ts";
@@ -329,5 +329,22 @@ Deno.test("ResultCache keeps a result that is open where there is no room beside
     ok(cache.besideBytes < 102_000);
     for (const result of open) result!.release();
     strictEqual(cache.besideBytes, 0);
+    await cache.close();
+  }));
+
+Deno.test("ResultCache gives up old results on a full disk, and then keeps no new one and stops a long output", () =>
+  inFolder(async (folder) => {
+    const full = new NineError("ENOSPC", "The disk is full");
+    let diskBytes = 30_000;
+    const cache: ResultCache = new ResultCache(folder, {
+      takeRoom: (bytes) => cache.bytes + bytes > diskBytes ? full : undefined,
+    });
+    const bytes = filled(10_000);
+    for (let n = 0; n < 3; n++) cache.putBytes(key(n), bytes, about(bytes), "ann");
+    deepStrictEqual([0, 1, 2].map((n) => cache.peek(key(n)) !== undefined), [false, true, true]);
+    diskBytes = 0;
+    deepStrictEqual(contents(cache.putBytes(key(3), bytes, about(bytes), "ann")), bytes);
+    const spool = cache.spool("ann");
+    deepStrictEqual([spool.grow(100_000), spool.refusal, cache.files], [false, full, 0]);
     await cache.close();
   }));

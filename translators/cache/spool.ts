@@ -17,11 +17,13 @@ export class Spool {
     readonly user: string,
     readonly room: RoomBeside,
     readonly inputBytes: number,
+    readonly takeDisk: (bytes: number) => NineError | undefined,
   ) {}
 
-  /** The file holds so much now. False where it is new, and there was no room for one more. */
+  /** The file holds so much now. False where it is new and there was no room for one more, or the disk is full. */
   grow(bytes: number): boolean {
     if (this.#bytes === 0) this.refusal = this.room.refusal(this.user, this.inputBytes);
+    if (bytes > this.#bytes) this.refusal ??= this.takeDisk(bytes - this.#bytes);
     this.room.take(this.user, bytes - this.#bytes);
     this.#bytes = bytes;
     return this.refusal === undefined;

@@ -17,7 +17,12 @@ const LIMITS = { pipelines: 64, bytes: 4 * 1024 ** 3 };
 export class Pipes {
   readonly #spools = new Set<Spool>();
 
-  constructor(readonly outputs: Outputs, readonly folder: string) {}
+  /** `takeRoom` takes so many bytes of the disk, or returns why it has no room for them. */
+  constructor(
+    readonly outputs: Outputs,
+    readonly folder: string,
+    readonly takeRoom: (bytes: number) => NineError | undefined = () => undefined,
+  ) {}
 
   /** EMFILE, and EFBIG from a write, where the user has too much under way. */
   open(pipeline: string, { user }: Call): Opened & { write(offset: number, data: Uint8Array): number } {
@@ -33,6 +38,8 @@ export class Pipes {
       write: (offset, data) => {
         if (running) throw new NineError("EPIPE", "The input ended with the first read");
         this.#checkRoom(user.name, "bytes", data.byteLength);
+        const refusal = this.takeRoom(data.byteLength);
+        if (refusal) throw refusal;
         return spool.append(offset, data);
       },
       async read(offset, { byteLength }, call) {

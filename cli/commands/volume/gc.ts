@@ -12,10 +12,11 @@ export function defineGc(command: Command): void {
       "after",
       `
 Deletes history that the retention rule does not keep, and then the contents that no file, version or snapshot uses.
-Snapshots are kept. The node also does this by itself.
+Snapshots are kept. It works on a full disk. The node also does this by itself.
 
 Examples:
-  lux9 volume gc data`,
+  lux9 volume gc data
+  lux9 volume retention data --size 1GB && lux9 volume gc data`,
     )
     .action(gc);
 }

@@ -6,4 +6,4 @@
 export { type LoggedError, readErrors, reasonOnPath } from "./error_log.ts";
 export { order } from "./order.ts";
 export { checkSnapshot, restoreSnapshot } from "./snapshots.ts";
-export { volumeOf, volumesOf, type VolumeStatus } from "./volume_status.ts";
+export { purgeOf, usageOf, volumeOf, volumesOf, type VolumeStatus } from "./volume_status.ts";

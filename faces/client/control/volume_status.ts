@@ -1,5 +1,9 @@
-import { NineError, type Tree } from "../../../9p/mod.ts";
+import { Errno, errnoOf, NineError, type Tree } from "../../../9p/mod.ts";
 import type { CopySeen } from "../../../state/store/mod.ts";
+import type { PurgeReport, Retention, UsageReport } from "../../../state/volume/mod.ts";
+import { ask } from "./order.ts";
+
+const QUERY = "/volumes.query";
 
 /** What the node says of a volume. */
 export interface VolumeStatus {
@@ -25,6 +29,11 @@ export interface VolumeStatus {
   readonly local?: readonly string[];
   /** Folders of the machine that keep the local files of directories which are gone. */
   readonly localOrphans?: readonly string[];
+  readonly retention: Retention;
+  /** Begins with `disk full`, while that is so. */
+  readonly disk?: string;
+  /** Bytes of answered writes that stay in the log until the disk has room. */
+  readonly waitingBytes?: number;
   readonly trouble?: string;
 }
 
@@ -37,6 +46,20 @@ export async function volumeOf(tree: Tree, name: string): Promise<VolumeStatus> 
   const volumes = await volumesOf(tree);
   const found = volumes.find((one) => one.name === name);
   if (found !== undefined) return found;
+  // A volume that does not open is not listed. Others than the owner may not ask why.
+  await usageOf(tree, name, "/").catch((thrown) => {
+    if (errnoOf(thrown) !== Errno.ENOENT && errnoOf(thrown) !== Errno.EACCES) throw thrown;
+  });
   const names = volumes.map(({ name }) => name).join(", ");
   throw new NineError("ENOENT", `The node has no volume ${JSON.stringify(name)}; it has ${names || "none"}`);
+}
+
+/** What a path, from the root of the volume on, takes on the disk. */
+export async function usageOf(tree: Tree, volume: string, path: string): Promise<UsageReport> {
+  return JSON.parse(await ask(tree, ["usage", volume, path], QUERY));
+}
+
+/** What a purge of that path would delete and leave. */
+export async function purgeOf(tree: Tree, volume: string, path: string): Promise<PurgeReport> {
+  return JSON.parse(await ask(tree, ["purge", volume, path], QUERY));
 }

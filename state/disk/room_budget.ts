@@ -1,19 +1,20 @@
-import { type Disk, type Room, roomForVersions } from "../disk/mod.ts";
+import { type Room, roomForVersions } from "./room.ts";
 
 /** The disk is asked again after so many bytes or milliseconds. */
 const ASKED_BYTES = 1024 * 1024;
 const ASKED_MS = 100;
 
-/** Decides whether packs may grow, so that the database always has room to remove files and history. */
-export class PackRoom {
-  readonly #disk: Disk;
+/** Grants bytes of a disk to a writer, without asking the disk for every write. */
+export class RoomBudget {
+  readonly #ask: () => Room | undefined;
   #room: Room | undefined;
   #askedMs = -Infinity;
   /** Bytes that were granted since the disk was asked. */
   #taken = 0;
 
-  constructor(disk: Disk) {
-    this.#disk = disk;
+  /** `ask` returns undefined for a disk without a limit. */
+  constructor(ask: () => Room | undefined) {
+    this.#ask = ask;
   }
 
   /** For writes that were acknowledged: they may use most of the reserve. */
@@ -30,7 +31,7 @@ export class PackRoom {
     const isStale = this.#room === undefined || performance.now() > this.#askedMs + ASKED_MS ||
       this.#taken + bytes > Math.min(ASKED_BYTES, limitOf(this.#room));
     if (isStale) {
-      this.#room = this.#disk.room?.();
+      this.#room = this.#ask();
       this.#askedMs = performance.now();
       this.#taken = 0;
     }

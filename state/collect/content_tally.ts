@@ -1,0 +1,32 @@
+import { decodeDescriptor } from "../chunks/mod.ts";
+import type { ContentWriter } from "../contents/mod.ts";
+import { LiveIds } from "./live_ids.ts";
+
+/** Adds up what contents take in packs, each chunk once. */
+export class ContentTally {
+  readonly #contents: ContentWriter;
+  readonly #ids = new LiveIds();
+  /** Versions of a file share most of their lists, and none is walked twice. */
+  readonly #entered = new Set<string>();
+
+  constructor(contents: ContentWriter) {
+    this.#contents = contents;
+  }
+
+  has(id: Uint8Array): boolean {
+    return this.#ids.has(id);
+  }
+
+  /** Returns the bytes of the content's chunks that are here and were not counted before. */
+  add(content: Uint8Array | null): number {
+    if (content === null || content.length === 0) return 0;
+    const { reader, store } = this.#contents;
+    let bytes = 0;
+    for (const id of reader.ids(decodeDescriptor(content), this.#entered)) {
+      if (this.#ids.has(id)) continue;
+      this.#ids.add(id);
+      bytes += store.index.find(id)?.length ?? 0;
+    }
+    return bytes;
+  }
+}

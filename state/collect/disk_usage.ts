@@ -1,0 +1,64 @@
+import type { DatabaseSync } from "node:sqlite";
+import { NineError, S } from "../../9p/mod.ts";
+import type { ContentWriter } from "../contents/mod.ts";
+import type { NodeRow } from "../store/mod.ts";
+import type { Usage, UsageReport } from "../volume/mod.ts";
+import { ContentTally } from "./content_tally.ts";
+import { currentRows, keptForCopies, pastRows } from "./file_rows.ts";
+import { filesEver, namesEver, NOW } from "./names_ever.ts";
+
+const ENTRIES_MAX = 10_000;
+
+type Entry = Usage & { name: string; isFolder: boolean; isRemoved: boolean };
+
+/**
+ * What a path takes in packs. As du(1) does with hard links, it counts a chunk for the first file that has it; but a chunk
+ * of any current file is never history. ENOENT for a path that history does not know.
+ */
+export function diskUsage(db: DatabaseSync, contents: ContentWriter, path: readonly string[]): UsageReport {
+  const names = [...namesEver(db, path)];
+  if (names.length === 0) {
+    throw new NineError("ENOENT", `The volume has no /${path.join("/")}, nor has its history`);
+  }
+  const files = filesEver(db, names);
+  const total: Usage = { current: 0, snapshots: 0, history: 0 };
+  const entries = new Map<string | undefined, Entry>();
+  for (const { top: name, depth, until } of names) {
+    if (name === undefined) continue;
+    const entry = entries.get(name) ?? { name, isFolder: false, isRemoved: true, ...total };
+    entry.isFolder ||= depth > 1;
+    entry.isRemoved &&= until < NOW;
+    entries.set(name, entry);
+  }
+  const tally = new ContentTally(contents);
+
+  function count(kind: keyof Usage, rows: () => Iterable<{ node: NodeRow; since: number }>): void {
+    // Thinning may have left a version without its name: it counts for the volume alone.
+    const isInside = (ino: number, since: number) =>
+      path.length === 0 || since < (files.get(ino)?.until ?? 0);
+    for (const { node, since } of rows()) {
+      if (!isInside(node.ino, since)) continue;
+      const bytes = tally.add(node.content);
+      total[kind] += bytes;
+      const entry = entries.get(files.get(node.ino)?.top);
+      if (entry === undefined) continue;
+      entry[kind] += bytes;
+      entry.isFolder ||= (node.mode & S.IFMT) === S.IFDIR;
+    }
+    if (path.length > 0 && kind !== "history") { for (const { node } of rows()) tally.add(node.content); }
+  }
+
+  count("current", () => currentRows(db).map((node) => ({ node, since: NOW - 1 })));
+  count("snapshots", () => pastRows(db, "snapshots"));
+  count("history", () => pastRows(db, "history"));
+  const sumOf = ({ current, snapshots, history }: Usage) => current + snapshots + history;
+  const sorted = [...entries.values()].filter((entry) => !entry.isRemoved || sumOf(entry) > 0)
+    .sort((a, b) => sumOf(b) - sumOf(a) || (a.name < b.name ? -1 : 1));
+  return {
+    ...total,
+    entries: sorted.slice(0, ENTRIES_MAX),
+    more: Math.max(0, sorted.length - ENTRIES_MAX),
+    ...path.length === 0 &&
+      { forCopies: keptForCopies(db).reduce((sum, { content }) => sum + tally.add(content), 0) },
+  };
+}

@@ -1,0 +1,23 @@
+import type { DatabaseSync } from "node:sqlite";
+import type { ContentWriter } from "../contents/mod.ts";
+import { ContentTally } from "./content_tally.ts";
+import { currentRows, pastRows } from "./file_rows.ts";
+
+/** What a row of the past takes in the database, with its indexes, about. */
+const ROW_BYTES = 256;
+
+/**
+ * The record up to which history must go so that the rest takes at most `bytesMax`; 0 if all of it fits. Contents that
+ * current files or snapshots have cost history nothing.
+ */
+export function historyFloor(db: DatabaseSync, contents: ContentWriter, bytesMax: number): number {
+  const tally = new ContentTally(contents);
+  for (const { content } of currentRows(db)) tally.add(content);
+  for (const { node } of pastRows(db, "snapshots")) tally.add(node.content);
+  let bytes = 0;
+  for (const { node, until } of pastRows(db, "history")) {
+    bytes += ROW_BYTES + tally.add(node.content);
+    if (bytes > bytesMax) return until;
+  }
+  return 0;
+}

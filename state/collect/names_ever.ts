@@ -1,0 +1,90 @@
+import type { DatabaseSync } from "node:sqlite";
+
+const ROOT_INO = 1;
+/** The `until` of a name that is there now. */
+export const NOW = Number.MAX_SAFE_INTEGER;
+
+/** A name at or below a path, and the records between which it was there. */
+export interface NameEver {
+  readonly ino: number;
+  readonly since: number;
+  readonly until: number;
+  /** The name in the path that it is, or is below; undefined for the path itself. */
+  readonly top: string | undefined;
+  readonly depth: number;
+  /** Its row in `edge_past`, if the name itself ended while it was there. */
+  readonly pastRowid: number | undefined;
+}
+
+interface Edge {
+  readonly rowid: number;
+  readonly name: string;
+  readonly ino: number;
+  readonly since: number;
+  readonly until: number;
+}
+
+const EDGES = `SELECT 0 AS rowid, name, ino, since, ${NOW} AS until FROM edge WHERE WHICH UNION ALL ` +
+  "SELECT rowid, name, ino, since, until FROM edge_past WHERE WHICH";
+
+/** Every name that is or was at or below a path, as far as history is kept. */
+export function* namesEver(db: DatabaseSync, path: readonly string[]): Generator<NameEver> {
+  const named = db.prepare(EDGES.replaceAll("WHICH", "parent = :parent AND name = :name"));
+  const inside = db.prepare(EDGES.replaceAll("WHICH", "parent = :parent"));
+  let found: NameEver[] = [{
+    ino: ROOT_INO,
+    since: 0,
+    until: NOW,
+    top: undefined,
+    depth: 0,
+    pastRowid: undefined,
+  }];
+  for (const name of path) {
+    found = found.flatMap((folder) =>
+      during(folder, named.all({ parent: folder.ino, name }) as unknown as Edge[])
+        .map((one) => ({ ...one, top: undefined, depth: 0 }))
+    );
+  }
+  // The tree has no cycle at any one record, so the spans end every walk.
+  for (let next = found.pop(); next !== undefined; next = found.pop()) {
+    yield next;
+    for (const one of during(next, inside.all({ parent: next.ino }) as unknown as Edge[])) found.push(one);
+  }
+}
+
+function during(folder: NameEver, edges: readonly Edge[]): NameEver[] {
+  return edges.flatMap(({ rowid, name, ino, ...edge }) => {
+    const [since, until] = [Math.max(folder.since, edge.since), Math.min(folder.until, edge.until)];
+    const pastRowid = edge.until === until && until < NOW ? rowid : undefined;
+    return since < until
+      ? [{ ino, since, until, top: folder.top ?? name, depth: folder.depth + 1, pastRowid }]
+      : [];
+  });
+}
+
+/** A file that is or was at or below a path. */
+export interface FileEver {
+  readonly top: string | undefined;
+  /** Its rows from before this record belong to the path. NOW unless the file went on under another path. */
+  readonly until: number;
+  /** It has a name there now. */
+  readonly isThere: boolean;
+}
+
+/** The files of those names, each with the last name that it had. */
+export function filesEver(db: DatabaseSync, names: Iterable<NameEver>): Map<number, FileEver> {
+  const files = new Map<number, FileEver>();
+  for (const { ino, top, until } of names) {
+    if (until > (files.get(ino)?.until ?? 0)) files.set(ino, { top, until, isThere: until === NOW });
+  }
+  const later = db.prepare(
+    "SELECT 1 FROM edge WHERE ino = :ino UNION ALL SELECT 1 FROM edge_past WHERE ino = :ino AND until > :until LIMIT 1",
+  );
+  for (const [ino, file] of files) {
+    // A file that was removed while it was open has rows from after its last name.
+    if (!file.isThere && later.get({ ino, until: file.until }) === undefined) {
+      files.set(ino, { ...file, until: NOW });
+    }
+  }
+  return files;
+}

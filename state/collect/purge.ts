@@ -1,0 +1,123 @@
+import { Buffer } from "node:buffer";
+import type { DatabaseSync } from "node:sqlite";
+import { S } from "../../9p/mod.ts";
+import { decodeDescriptor } from "../chunks/mod.ts";
+import type { ContentWriter } from "../contents/mod.ts";
+import type { ChunkRowsWriter, NodeRow } from "../store/mod.ts";
+import type { PurgeReport } from "../volume/mod.ts";
+import { ContentTally } from "./content_tally.ts";
+import { currentRows, IN_SNAPSHOT, keptForCopies, type PastRow, pastRows } from "./file_rows.ts";
+import { type FileEver, filesEver, type NameEver, namesEver } from "./names_ever.ts";
+
+/**
+ * Takes out of history the versions of all files that are or were at or below a path. Current files and snapshots stay
+ * whole. Collecting then erases the chunks that nothing else has.
+ */
+export class Purge {
+  readonly #db: DatabaseSync;
+  readonly #contents: ContentWriter;
+  readonly #names: readonly NameEver[];
+  readonly #files: ReadonlyMap<number, FileEver>;
+  /** The current rows of those files. */
+  readonly #current = new Map<number, NodeRow>();
+  readonly #purged: PastRow[] = [];
+  /** The contents that stay, but for those that only other copies need. */
+  readonly #staying: ContentTally;
+
+  constructor(db: DatabaseSync, contents: ContentWriter, path: readonly string[]) {
+    this.#db = db;
+    this.#contents = contents;
+    this.#names = [...namesEver(db, path)];
+    this.#files = filesEver(db, this.#names);
+    this.#staying = new ContentTally(contents);
+    for (const node of currentRows(db)) {
+      this.#staying.add(node.content);
+      if (this.#files.has(node.ino) && !isDirectory(node)) this.#current.set(node.ino, node);
+    }
+    for (const { node } of pastRows(db, "snapshots")) this.#staying.add(node.content);
+    for (const row of pastRows(db, "history")) {
+      if (this.#isPurged(row)) this.#purged.push(row);
+      else this.#staying.add(row.node.content);
+    }
+  }
+
+  /** To be called once, in place of `apply`. */
+  report(): PurgeReport {
+    const versions = this.#purged.map(({ node }) => node).filter(({ size }) => size > 0);
+    const bytesBeside = (tally: ContentTally) =>
+      versions.reduce((sum, { content }) => sum + tally.add(content), 0);
+    const all = bytesBeside(new ContentTally(this.#contents));
+    const merged = new ContentTally(this.#contents);
+    let mergeBytes = 0;
+    const purged = this.#purgedContents();
+    for (const { content, isRemoved } of keptForCopies(this.#db)) {
+      if (isRemoved && purged.has(keyOf(content))) continue;
+      if (this.#staying.add(content) > 0 && purged.has(keyOf(content))) mergeBytes += merged.add(content);
+    }
+    const bytes = bytesBeside(this.#staying);
+    const current = [...this.#current.values()];
+    const snapshots = this.#db.prepare("SELECT name, seq FROM snapshot ORDER BY seq, name").all();
+    return {
+      isKnown: this.#names.length > 0,
+      versions: new Set(versions.map(({ ino, version }) => `${ino}.${version}`)).size,
+      ...{ bytes, mergeBytes, sharedBytes: Math.max(0, all - bytes - mergeBytes) },
+      currentFiles: current.filter(({ ino }) => this.#files.get(ino)!.isThere).length,
+      openFiles: current.filter(({ nlink }) => nlink === 0).length,
+      snapshots: (snapshots as { name: string; seq: number }[])
+        .filter(({ seq }) => this.#names.some(({ since, until }) => since <= seq && seq < until)).map((
+          { name },
+        ) => name),
+    };
+  }
+
+  /** Deletes the rows, within the transaction that is open. */
+  apply(chunks: ChunkRowsWriter): void {
+    const db = this.#db;
+    const removeNode = db.prepare("DELETE FROM node_past WHERE rowid = ?");
+    for (const { rowid } of this.#purged) removeNode.run(rowid);
+    const removeName = db.prepare(`DELETE FROM edge_past WHERE rowid = ? AND NOT ${IN_SNAPSHOT}`);
+    for (const { pastRowid } of this.#names) if (pastRowid !== undefined) removeName.run(pastRowid);
+    const removeXattrs = db.prepare(
+      `DELETE FROM xattr_past WHERE ino = ? AND since < ? AND NOT ${IN_SNAPSHOT}`,
+    );
+    for (const [ino, { until }] of this.#files) removeXattrs.run(ino, until);
+    this.#giveUpRemoved(chunks);
+  }
+
+  /**
+   * A removed file's contents are kept until all copies have seen the removal, since one of them may have renamed it
+   * meanwhile. That copy has them too, and a purge does not wait for it: they become absent here.
+   */
+  #giveUpRemoved(chunks: ChunkRowsWriter): void {
+    const purged = this.#purgedContents();
+    const givenUp: Uint8Array[] = [];
+    for (const { content, isRemoved } of keptForCopies(this.#db)) {
+      if (isRemoved && purged.has(keyOf(content))) givenUp.push(content);
+      else this.#staying.add(content);
+    }
+    for (const { id, depth, size } of givenUp.map(decodeDescriptor)) {
+      if (id === undefined || this.#staying.has(id)) continue;
+      chunks.remove(id);
+      chunks.absent.addPurged({ id, depth, size });
+    }
+  }
+
+  #purgedContents(): Set<string> {
+    return new Set(this.#purged.map(({ node }) => keyOf(node.content)));
+  }
+
+  /** Directories stay, so that the past of other files can be walked to. So do rows with a file's present contents. */
+  #isPurged({ node, since }: PastRow): boolean {
+    if (isDirectory(node) || since >= (this.#files.get(node.ino)?.until ?? 0)) return false;
+    const current = this.#current.get(node.ino);
+    return !this.#files.get(node.ino)!.isThere || keyOf(current?.content) !== keyOf(node.content);
+  }
+}
+
+function isDirectory({ mode }: NodeRow): boolean {
+  return (mode & S.IFMT) === S.IFDIR;
+}
+
+function keyOf(content: Uint8Array | null | undefined): string {
+  return content ? Buffer.from(content).toString("latin1") : "";
+}

@@ -1,0 +1,46 @@
+/** Bytes of stored contents. Each chunk counts once: as current, or else for snapshots, or else as history. */
+export interface Usage {
+  current: number;
+  snapshots: number;
+  history: number;
+}
+
+/** What a path of a volume takes on the disk. */
+export interface UsageReport extends Usage {
+  /** The names in it, removed ones too, largest first. */
+  readonly entries:
+    readonly (Usage & { readonly name: string; readonly isFolder: boolean; readonly isRemoved: boolean })[];
+  /** How many more names it has than `entries` may hold. They are in the totals. */
+  readonly more: number;
+  /** Only of a whole volume: contents of removed files and bases of merges, which other copies may still need. */
+  readonly forCopies?: number;
+}
+
+/** What a purge deletes, and what it leaves. */
+export interface PurgeReport {
+  /** False if neither the tree nor its history has the path. */
+  readonly isKnown: boolean;
+  readonly versions: number;
+  /** Bytes of those versions that nothing else has. */
+  readonly bytes: number;
+  /** Bytes of those versions that stay, because current files, snapshots or the history of other paths have them too. */
+  readonly sharedBytes: number;
+  /** Bytes of those versions that stay, because texts are merged from them. */
+  readonly mergeBytes: number;
+  /** Files that are at the path now, and removed ones that a program still has open. */
+  readonly currentFiles: number;
+  readonly openFiles: number;
+  /** Snapshots that have files at the path. */
+  readonly snapshots: readonly string[];
+}
+
+/** What the main isolate may ask the Worker. A path is its names from the root on. */
+export interface Question {
+  readonly about: keyof Reports;
+  readonly path: readonly string[];
+}
+
+export interface Reports {
+  readonly usage: UsageReport;
+  readonly purge: PurgeReport;
+}
