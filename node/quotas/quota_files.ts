@@ -63,7 +63,7 @@ export function quotaFiles(quotas: Quotas, { users, config, owned, audit }: Serv
   return {
     ...files,
     ...{ create: fixed, make: fixed, remove: fixed, rename: fixed, link: fixed },
-    ...{ getxattr: noAttributes, setxattr: noAttributes, listxattr: () => [], statfs: plainStatfs },
+    ...{ setxattr: noAttributes, listxattr: () => [], statfs: plainStatfs },
     readlink() {
       throw new NineError("EINVAL", "Not a symbolic link");
     },

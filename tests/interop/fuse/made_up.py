@@ -56,6 +56,10 @@ class MadeUp(unittest.TestCase):
         with ThreadPoolExecutor(4) as threads:
             list(threads.map(read, range(40)))
 
+    def test_no_listed_control_file_is_sent_as_empty(self):
+        for path in *MOUNT.glob("quota/*/*/*"), *MOUNT.glob("translators/built-in/wc/stat*"), MOUNT / "ns":
+            self.assertNotEqual(sent(os.open(path, os.O_RDONLY)), b"", path)
+
     def test_a_read_that_would_wait_heeds_o_nonblock_and_poll(self):
         fd = os.open(MOUNT / "log/events", os.O_RDONLY)
         os.set_blocking(fd, False)
