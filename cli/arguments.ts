@@ -2,10 +2,14 @@
  * Arguments as people type them, turned into those that the commands take: `lux9 --home DIR ls` is `lux9 ls --home DIR`,
  * `help translator install` shows that command, and `ls -la` and `cp -av` mean what they mean elsewhere.
  */
+import { statSync } from "node:fs";
 import type { Command } from "commander";
 
 /** Options of each command that speaks to a node; they may also stand before the command. */
 const WHERE = ["--home", "--addr", "--aname", "-a"];
+
+/** The socket of a home, and the names that people give to others. */
+const SOCKET_NAME = /\/run\/9p$|^\/(var\/)?run\/|\.sock(et)?$/;
 
 /** What a letter means in a command where it is no option of its own. `undefined`: it is the default, and left out. */
 const LETTERS: Readonly<Record<string, Readonly<Record<string, string | undefined>>>> = {
@@ -48,7 +52,8 @@ function commandFirst(args: readonly string[], program: Command): readonly strin
     const at = whereWords(rest);
     const inner = command.commands.find((one) => [one.name(), ...one.aliases()].includes(rest[at]));
     if (!inner) break;
-    where.push(...rest.slice(0, at));
+    // Before the command, `-a` has no other meaning.
+    where.push(...rest.slice(0, at).map((word) => word === "-a" ? "--addr" : word));
     names.push(rest[at]);
     [command, rest] = [inner, rest.slice(at + 1)];
   }
@@ -99,7 +104,7 @@ function spelledOut(
     if (command === "tail" && /^-\d+$/.test(arg)) words.push("-n", arg.slice(1));
     // `-h` alone has always shown the help.
     else if (!/^-[A-Za-z]+$/.test(arg) || arg === "-h" || isValue(args, i, command)) words.push(arg);
-    else words.push(...spelledLetters(arg.slice(1), letters, args[i + 1]));
+    else words.push(...spelledLetters(arg.slice(1), letters, () => hasAddressAfter(args, i, command)));
   }
   return words;
 }
@@ -107,21 +112,36 @@ function spelledOut(
 function spelledLetters(
   cluster: string,
   letters: Readonly<Record<string, string | undefined>>,
-  next: string | undefined,
+  hasAddress: () => boolean,
 ): string[] {
   const words: string[] = [];
   for (const [i, letter] of [...cluster].entries()) {
     // `-a` has an address behind it, or its usual meaning.
-    const namesAddress = letter === "a" && i === cluster.length - 1 && isAddress(next);
+    const namesAddress = letter === "a" && i === cluster.length - 1 && hasAddress();
     if (!(letter in letters) || namesAddress) words.push(`-${letter}`);
     else if (letters[letter] !== undefined) words.push(letters[letter]);
   }
   return words;
 }
 
-/** `tcp!host!5640`, `unix!/run/9p`, `host:5640`. A path of the tree begins with a slash. */
-function isAddress(word: string | undefined): boolean {
-  return word !== undefined && !word.startsWith("/") && (word.includes("!") || /^[^/]+:\d+$/.test(word));
+/**
+ * Whether the word after the `-a` at `at` is an address: `tcp!host!5640`, `unix!/run/9p`, `host:5640`, or the path of a socket.
+ * Any other path is a file for `ls -a` or `cp -a`.
+ */
+function hasAddressAfter(args: readonly string[], at: number, command: string): boolean {
+  const word = args[at + 1];
+  if (word === undefined) return false;
+  if (!word.startsWith("/") && (word.includes("!") || /^[^/]+:(\d+|9pfs)$/.test(word))) return true;
+  if (!word.includes("/")) return false;
+  const others = args.filter((one, i) => i !== at + 1 && !/^-./.test(one) && !isValue(args, i, command));
+  if (command !== "ls" && others.length < 2) return false;
+  try {
+    return statSync(word).isSocket();
+  } catch {
+    // A node that has stopped leaves no socket, and the files must not go to the default node instead. The sources of `put`
+    // are on this machine, so a missing one is an error either way.
+    return SOCKET_NAME.test(word) || command === "put" && others.length === 2;
+  }
 }
 
 /** Whether a word is what the option before it takes. */

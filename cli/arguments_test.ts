@@ -1,5 +1,7 @@
 import assert from "node:assert/strict";
+import { relative } from "node:path";
 import type { Command } from "commander";
+import { inFolder } from "../tests/scenarios/lux9_command.ts";
 import { usualArguments } from "./arguments.ts";
 import { buildProgram } from "./program.ts";
 
@@ -23,6 +25,24 @@ Deno.test("usualArguments: -a is the address where an address follows", () => {
   assert.equal(usual("cat -a /x"), "cat -a /x");
   assert.equal(usual("bind -a /x /y"), "bind -a /x /y");
 });
+
+Deno.test("usualArguments: -a is the address where the path of a socket follows, also of a node that has stopped", () =>
+  inFolder((folder) => {
+    const socket = `${folder}/s`;
+    using _listener = Deno.listen({ transport: "unix", path: socket });
+    const near = `./${relative(Deno.cwd(), socket)}`;
+    for (const address of [socket, near, `${folder}/run/9p`, `${folder}/node.sock`, "host:9pfs"]) {
+      for (const line of ["ls -a @", "ls -a @ /data", "get -a @ /a b", "put -a @ - /b", "cp /a /b -a @"]) {
+        assert.equal(usual(line.replace("@", address)), line.replace("@", address));
+      }
+    }
+    assert.equal(usual(`put -ra ${folder}/gone a /b`), `put -r -a ${folder}/gone a /b`);
+    assert.equal(usual(`-a ${folder}/gone ls /`), `ls --addr ${folder}/gone /`);
+    assert.equal(usual(`put -a ${socket} /data`), `put --archive ${socket} /data`);
+    assert.equal(usual(`put -a ${folder} a /data`), `put --archive ${folder} a /data`);
+    assert.equal(usual("cp -a /data/9p /data/x /data/y"), "cp --archive /data/9p /data/x /data/y");
+    return Promise.resolve();
+  }));
 
 Deno.test("usualArguments: where a node is may stand before the command", () => {
   assert.equal(usual("--home /h ls -l"), "ls --home /h -l");
