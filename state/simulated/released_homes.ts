@@ -42,6 +42,14 @@ export function withMeshHome(act: (home: string) => Promise<void>): Promise<void
   return withUnpacked("mesh_home_of_format_6", (folder) => act(`${folder}/alpha`));
 }
 
+/**
+ * The same as the released commit c273337 wrote it (volume format 7), with a file and a finished job in `/agreed`. Its node was
+ * killed right after it had taken `last.txt`.
+ */
+export function withKilledMeshHome(act: (home: string) => Promise<void>): Promise<void> {
+  return withUnpacked("mesh_home_of_c273337", (folder) => act(`${folder}/alpha`));
+}
+
 async function withUnpacked(name: string, act: (folder: string) => Promise<void>): Promise<void> {
   const archive = fileURLToPath(new URL(`testdata/${name}.tar.br`, import.meta.url));
   const folder = await Deno.makeTempDir({ prefix: "lux9-homes-" });
