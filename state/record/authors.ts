@@ -22,6 +22,8 @@ export interface AuthorState {
   readonly seen: ReadonlyMap<Author, number>;
 }
 
+type Inspect = (changes: Incoming["changes"]) => void;
+
 /** A record that no copy takes, or, with `later`, one that may be right at another time. */
 export class BadRecord extends Error {
   override readonly name = "BadRecord";
@@ -88,7 +90,11 @@ export class Authors {
    * Takes note of a record that is to be applied next, and says what it does. Throws BadRecord, and nothing is noted. `inspect` throws Malformed for what is wrong in what it
    * does, the same on every copy.
    */
-  accept(signed: SignedRecord, inspect: (changes: Incoming["changes"]) => void = () => {}): Incoming {
+  accept(signed: SignedRecord, inspect?: Inspect): Incoming;
+  /** @deprecated The time of day no longer counts. */
+  accept(signed: SignedRecord, nowSec: number, inspect?: Inspect): Incoming;
+  accept(signed: SignedRecord, second?: Inspect | number, third?: Inspect): Incoming {
+    const inspect = (typeof second === "number" ? third : second) ?? (() => {});
     const { record, hash } = signed;
     const { author, number, previous, seen, vouches } = record;
     const state = this.#states.get(author);

@@ -23,9 +23,13 @@ const KEY_DIGITS = 16;
 
 /**
  * All copies that were let in, this one first; a key as which several write, as after a restored backup, comes once for each. Those that were not heard of for `retentionSec` are
- * left out, now that it is `nowSec`.
+ * left out, now that it is `nowSec`. Without `retentionSec`, the second argument is the time since which they have to have been heard of.
  */
-export function copiesSeen(db: DatabaseSync, nowSec: number, retentionSec: number): CopySeen[] {
+export function copiesSeen(db: DatabaseSync, nowSec: number, retentionSec?: number): CopySeen[] {
+  if (retentionSec === undefined) {
+    const presentSec = Math.floor(Date.now() / 1000);
+    return copiesSeen(db, presentSec, presentSec - nowSec);
+  }
   const meta = (key: string) => db.prepare("SELECT value FROM meta WHERE key = ?").get(key)?.value;
   const self = authorOf(meta("incarnation") as Uint8Array);
   const own = hex(copyKey(meta("secret") as Uint8Array).publicKey);

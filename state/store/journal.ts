@@ -20,6 +20,8 @@ import { type Author, authorBytes, authorOf, type Changes, type DocId } from "..
 import { type Moment, Moments, momentSum } from "./record_times.ts";
 import { statementsOf } from "./statements.ts";
 
+type Appended = [changes: readonly Changes[], vouches?: readonly Uint8Array[]];
+
 /** With more records, or bytes of changes, the older ones go. */
 export interface JournalBounds {
   readonly records: number;
@@ -87,12 +89,11 @@ export class Journal {
    * Adds what transaction `seq` did, of that time in seconds since 1970. `vouches`: public keys of copies that belong to the volume from now on, to be told with the
    * first of them.
    */
-  append(
-    seq: number,
-    sec: number,
-    changes: readonly Changes[],
-    vouches: readonly Uint8Array[] = [],
-  ): Entry[] {
+  append(seq: number, sec: number, ...what: Appended): Entry[];
+  /** @deprecated The Lamport clock no longer bounds a record's time. */
+  append(seq: number, sec: number, clock: number, ...what: Appended): Entry[];
+  append(seq: number, sec: number, ...rest: Appended | [number, ...Appended]): Entry[] {
+    const [changes, vouches = []] = (typeof rest[0] === "number" ? rest.slice(1) : rest) as Appended;
     this.#moments.add(seq, sec);
     for (const each of vouches) this.#sql.letIn.run(each, Math.floor(sec));
     return changes.map((each, i) => {

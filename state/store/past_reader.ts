@@ -67,14 +67,17 @@ export class PastReader {
     if (!TIME_NAME.test(name)) return undefined;
     // Date.parse takes a day without a time of day as UTC.
     const ms = Date.parse(name.includes("T") ? name : `${name}T00:00`);
-    return Number.isNaN(ms) ? undefined : this.recordAt(ms / 1000, Date.now() / 1000)?.seq;
+    return Number.isNaN(ms) ? undefined : this.recordAt(ms / 1000)?.seq;
   }
 
   /**
    * The last record at that time, in seconds since 1970, of those that history was not thinned between; undefined before the
    * first. `nowSec` is the time at which it is asked.
    */
-  recordAt(sec: number, nowSec: number): { readonly seq: number; readonly sec: number } | undefined {
+  recordAt(
+    sec: number,
+    nowSec: number = Date.now() / 1000,
+  ): { readonly seq: number; readonly sec: number } | undefined {
     const last = this.#lastAt(sec, nowSec);
     if (last === undefined) return undefined;
     checkMoment(last);
