@@ -35,13 +35,15 @@ export function shortfalls(here: Here): string[] {
   const { copies, unsent, missing, complete = [] } = here;
   const connected = copies.filter(({ state }) => state !== "away");
   const isKept = connected.some(({ node }) => complete.includes(node));
+  // Which nodes have all is judged by the files that this node knows of.
+  const isBehind = connected.some(({ behind = 0, unsent }) => behind < 0 || unsent?.files);
   return [
     ...copies.length === 0 ? ["no other node has a copy"] : [],
     ...copies.length > 0 && connected.length === 0 ? ["no other copy is connected"] : [],
     ...unsent?.files ? [`${amountText(unsent)} not sent yet`] : [],
     ...copies.flatMap((copy) => copyShortfalls(copy, isKept)),
     ...missing?.files && !isKept ? [`the contents of ${amountText(missing)} are not here`] : [],
-    ...here.complete === undefined ? [] : [completeText(here)],
+    ...here.complete === undefined || isBehind ? [] : [completeText(here)],
   ];
 }
 

@@ -14,6 +14,7 @@ Deno.test("volumeRow: says what is missing in files and bytes, and which nodes h
       { isEqual: true, missing: SOME, complete: ["beta"], copies: [{ ...SAME, state: "equal" }] },
       "equal, all contents are on beta",
     ],
+    [{ copies: [{ ...SAME, unsent: SOME }] }, "beta has not sent 2 files (3.0 MB)"],
     [{}, "no other node has a copy, all contents are on alpha"],
     [
       { missing: SOME, complete: [] },

@@ -1,21 +1,20 @@
-import { type Duplex, Errno, errnoOf, NineError, reasonOf } from "../../9p/mod.ts";
+import { type Duplex, Errno, errnoOf, reasonOf } from "../../9p/mod.ts";
 import type { Rights, VolumeStore } from "../../state/volume/mod.ts";
 import type { Wish } from "../../state/worker/mod.ts";
 import { ExchangeSchedule } from "./exchange_schedule.ts";
 import { Healing } from "./healing.ts";
-import { OwnHolding } from "./holding/own_holding.ts";
-import { type PeerState, peerStates } from "./holding/standing.ts";
+import type { PeerState } from "./holding/standing.ts";
+import { Survey } from "./holding/survey.ts";
 import { leadExchange } from "./lead_exchange.ts";
 import { type CopyPeer, type Met, MetPeers, toldOf } from "./met_peers.ts";
 import { StateConfirmation } from "./state_confirmation.ts";
 import type { Unconfirmed } from "./unconfirmed.ts";
 import { isDone, whyNotDone } from "./outcome.ts";
 import { type Outcome, type Part, PeerCopy } from "./peer_copy.ts";
-import type { Amount, Holding, PeerKnown, PeerOpen } from "./peer_frames.ts";
+import type { PeerKnown, PeerOpen } from "./peer_frames.ts";
 import { isGone, PeerRequests } from "./peer_requests.ts";
 import { PeerLink } from "./peer_link.ts";
 import { Stalls } from "./stalls.ts";
-import { within } from "./within.ts";
 
 export interface EqualCopiesOptions {
   readonly store: VolumeStore;
@@ -35,10 +34,6 @@ export interface EqualCopiesOptions {
 
 /** When nobody has read for so long what is elsewhere, nobody is asked any more. */
 const FETCH_MS = 30_000;
-/** How long a status waits for the index and for the answers of peers. */
-const SURVEY_MS = 1500;
-/** How long a command waits for an answer before it gives up contents. */
-const KEPT_MS = 10_000;
 
 /** Keeps the copy of a volume on this node equal to those on other nodes, over a stream to each. */
 export class EqualCopies implements Disposable {
@@ -49,10 +44,8 @@ export class EqualCopies implements Disposable {
   readonly #confirmation: StateConfirmation;
   readonly #requests: PeerRequests;
   readonly #healing = new Healing();
-  readonly #holding: OwnHolding;
+  readonly survey: Survey;
   readonly #stalls: Stalls;
-  /** How many commands are about to give up the contents here. */
-  #leaving = 0;
   #lacking = 0;
   #rights: Rights | undefined;
   #has = "";
@@ -64,7 +57,10 @@ export class EqualCopies implements Disposable {
     this.#options = options;
     const { store } = options;
     this.#volume = String(store.index.meta("volume"));
-    this.#holding = new OwnHolding(store);
+    this.survey = new Survey({
+      ...{ store, met: this.#met, isDamaged: () => this.#healing.isWanted },
+      isDenied: () => this.unconfirmed?.deniedBy !== undefined,
+    });
     this.#stalls = new Stalls({
       ...{ met: this.#met, stallMs: options.stallMs, has: () => this.#has },
       onSilent: (met, reason) => this.#trouble(met, reason),
@@ -90,7 +86,7 @@ export class EqualCopies implements Disposable {
     });
     this.#now();
     store.onRecords = () => {
-      this.#holding.renewed();
+      this.survey.own.renewed();
       if (store.index.seq === this.#seq) return;
       this.#now();
       this.#look();
@@ -134,11 +130,7 @@ export class EqualCopies implements Disposable {
     const copy: PeerCopy = new PeerCopy({
       ...{ link, store: this.#options.store, volume: this.#volume, isFirst: leads },
       has: () => this.#now(),
-      holding: async () => {
-        await this.#holding.count();
-        if (this.#isClosed) throw new NineError("EBADF", "The copy was closed");
-        return { ...this.holding, ...this.#leaving > 0 && { hasAll: false } };
-      },
+      holding: () => this.survey.answer(),
       onHas: (has) => {
         // Hints leave out what a third peer promised to tell, so this may be the first news.
         if (met.has !== has) this.#heard(met, { has, told: [], lacks: false });
@@ -179,51 +171,9 @@ export class EqualCopies implements Disposable {
     return this.#confirmation.unconfirmed;
   }
 
-  /** What this copy holds, as of the last `survey`. Contents that were found to be damaged are not held. */
-  get holding(): Holding {
-    return { ...this.#holding.now(), ...this.#healing.isWanted && { hasAll: false } };
-  }
-
-  /** How each peer that is connected is, by its answer to the last `survey`. */
+  /** How each peer that is connected is. */
   peers(): PeerState[] {
-    return this.#isClosed ? [] : peerStates(this.holding, this.#met.facts());
-  }
-
-  /** Counts the contents here and asks the peers for theirs. Does not wait long, and not again for a peer that is late. */
-  async survey(): Promise<void> {
-    const answers = [...this.#met].map(({ copies }) => {
-      const questions = copies.at(-1)?.questions;
-      return questions !== undefined && questions.waitedMs < SURVEY_MS ? questions.ask() : undefined;
-    });
-    await within(SURVEY_MS, Promise.all([this.#holding.count(), ...answers]));
-  }
-
-  /** The changed files that the copy with these keys has not got. */
-  async unseenBy(keys: readonly Uint8Array[]): Promise<Amount | undefined> {
-    return this.#isClosed ? undefined : await this.#holding.unseenBy(keys);
-  }
-
-  /**
-   * Calls `act` at a moment at which a peer has all changes and all current contents of this copy, and returns whether there was one.
-   * Meanwhile peers hear that this copy holds nothing, so two copies never give up their contents for each other.
-   */
-  async ifKeptElsewhere(act: () => Promise<void>): Promise<boolean> {
-    this.#leaving++;
-    try {
-      const { store } = this.#options;
-      await within(SURVEY_MS, Promise.resolve(store.lag()));
-      const answers = await Promise.all([...this.#met].map(({ copies }) => {
-        const questions = copies.at(-1)?.questions;
-        return questions && within(KEPT_MS, questions.askAnew());
-      }));
-      if (this.#isClosed || store.log.last > store.index.applied) return false;
-      const { has, unsent } = this.holding;
-      if (unsent.files > 0 || !answers.some((answer) => answer?.hasAll && answer.has === has)) return false;
-      await act();
-      return true;
-    } finally {
-      this.#leaving--;
-    }
+    return this.survey.peers();
   }
 
   /** Asks all peers for the contents that are to be here and are not. */
@@ -238,7 +188,7 @@ export class EqualCopies implements Disposable {
     this.#isClosed = true;
     clearTimeout(this.#timer);
     this.#confirmation[Symbol.dispose]();
-    this.#holding.close();
+    this.survey.own.close();
     this.#stalls[Symbol.dispose]();
     const { store } = this.#options;
     store.onRecords =

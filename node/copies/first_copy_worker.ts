@@ -1,7 +1,8 @@
 /** Makes a first copy: it writes to a new database for as long as that takes, which the main isolate has no time for. */
-import { type ErrnoName, errnoName, errnoOf, NineError, reasonOf } from "../../9p/mod.ts";
+import { type ErrnoName, errnoName, NineError } from "../../9p/mod.ts";
 import { FRAME, type Frame } from "../../state/volume/mod.ts";
 import {
+  errorMessage,
   type Holder,
   type Holders,
   receiveClone,
@@ -101,7 +102,7 @@ async function make(
     });
     scope.postMessage({ kind: "done", cloned });
   } catch (thrown) {
-    const errno = errnoName(errnoOf(thrown)) as ErrnoName;
-    scope.postMessage({ kind: "failed", errno, reason: reasonOf(thrown) });
+    const { errno, message } = errorMessage(thrown);
+    scope.postMessage({ kind: "failed", errno: errnoName(errno) as ErrnoName, reason: message });
   }
 }

@@ -12,7 +12,9 @@ export function whyNotDone({ own, peer, stalledMs }: Outcome): string | undefine
     return `The exchange made no progress for ${Math.round(stalledMs / 1000)} s: it is started again`;
   }
   if (own !== undefined && "failed" in own) return own.failed;
-  if (own !== undefined && "ended" in own && own.ended?.kind === "refused") return own.ended.reason;
+  if (own !== undefined && "ended" in own && own.ended?.kind === "refused") {
+    return own.ended.by === "them" ? `On the other node: ${own.ended.reason}` : own.ended.reason;
+  }
   if (peer.failed === "later") return undefined;
   if (peer.failed === "busy") return "The peer is busy, or does not allow it";
   if (peer.failed !== undefined) return "The exchange was interrupted: it is tried again";

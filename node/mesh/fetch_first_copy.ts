@@ -72,7 +72,8 @@ export async function fetchFirstCopy(
         return;
       } catch (thrown) {
         signal.throwIfAborted();
-        onReason(`${node}: ${reasonOf(thrown)}`);
+        const isFull = errnoOf(thrown) === Errno.ENOSPC;
+        onReason(isFull ? "The disk of this node is full: make room" : `${node}: ${reasonOf(thrown)}`);
         if (errnoOf(thrown) !== Errno.ETIMEDOUT) continue;
         onTrouble(node, reasonOf(thrown));
         stallMs = Math.min(stallMs * 2, STALL_MS_MAX);

@@ -11,29 +11,21 @@ import {
   volumeKeyStatement,
 } from "../../mesh/member/mod.ts";
 import type { PeerStream } from "../../mesh/net/mod.ts";
-import { secretIn } from "../../state/identity/mod.ts";
 import { copyKey } from "../../state/record/mod.ts";
-import type { CloneProgress, ContentsChoice } from "../../state/worker/mod.ts";
-import { changeConfig, mountedIn, unmountedIn } from "../config/mod.ts";
+import type { ContentsChoice } from "../../state/worker/mod.ts";
+import { changeConfig, unmountedIn } from "../config/mod.ts";
 import { chooseContents, takenWork, workOf } from "../copies/mod.ts";
-import { checkVolumeName, keyFileOf } from "../home/mod.ts";
-import { type LocalSettings, type MeshPart, pause, type RunningMesh } from "../membership/mod.ts";
+import { checkVolumeName } from "../home/mod.ts";
+import type { MeshPart, RunningMesh } from "../membership/mod.ts";
 import type { NodePolicies } from "../policies/node_policies.ts";
 import type { VolumeService } from "../services/volumes.ts";
-import { fetchFirstCopy } from "./fetch_first_copy.ts";
+import { ComingCopy, isCopyHere, type Wanted } from "./coming_copy.ts";
 import type { ControlLine } from "./control_line.ts";
 import { SharedCopy } from "./shared_copy.ts";
 import type { CopyStatus, VolumeStatus } from "./status.ts";
 
-/** Where a node has the volume `data`, without being told. */
-const DATA = "/data";
 const OPENING_MS = 5000;
 const LOOK_MS = 100;
-/** Until a copy that did not open is tried again: doubled each time. */
-const AGAIN_MS = 1000;
-const AGAIN_MS_MAX = 15_000;
-
-type Wanted = LocalSettings["copies"][string];
 
 export interface SharedCopiesOptions {
   readonly home: string;
@@ -46,19 +38,12 @@ export interface SharedCopiesOptions {
   onTrouble(about: string, reason: string): void;
 }
 
-/** One that is not open yet: it is opened, or its first copy is on its way. */
-interface Coming {
-  readonly stop: AbortController;
-  reason?: string;
-  progress?: CloneProgress;
-}
-
 /** The volumes that the mesh shares, and those of them that have a copy here or are to have one. */
 export class SharedCopies implements MeshPart {
   readonly #options: SharedCopiesOptions;
   readonly #mesh: RunningMesh;
   readonly #open = new Map<OperationId, SharedCopy>();
-  readonly #coming = new Map<OperationId, Coming>();
+  readonly #coming = new Map<OperationId, ComingCopy>();
   /** By shared volume: what this node last said that it had taken. */
   readonly #takenSaid = new Map<OperationId, string>();
   #isClosed = false;
@@ -114,7 +99,7 @@ export class SharedCopies implements MeshPart {
     const name = line.option("as") ?? shared.name;
     checkVolumeName(name);
     const contents = line.oneOf("contents", ["whole", "on-demand"]);
-    const isHere = await this.#isCopyHere(name, shared.volume);
+    const isHere = await isCopyHere(this.#options.volumes, name, shared.volume);
     if (!isHere && shared.holders.size === 0) {
       throw new NineError(
         "ENOENT",
@@ -282,15 +267,6 @@ export class SharedCopies implements MeshPart {
     }
   }
 
-  /** Whether a volume of that name is a copy of the shared one, as after a pause of the subscription. */
-  async #isCopyHere(name: string, volume: string): Promise<boolean> {
-    const { volumes } = this.#options.volumes;
-    if (!volumes.names().includes(name)) return false;
-    // It is not served yet where an earlier try failed after the first copy had come.
-    await volumes.server(name);
-    return (await volumes.store(name)).index.meta("volume") === volume;
-  }
-
   /** The options of a subscription also hold for a copy that is here from an earlier one. */
   async #applyToCopy(name: string, line: ControlLine): Promise<void> {
     const { volumes } = this.#options;
@@ -347,62 +323,26 @@ export class SharedCopies implements MeshPart {
 
   #start(id: OperationId, wanted: Wanted): void {
     if (this.#open.has(id) || this.#coming.has(id)) return;
-    const coming: Coming = { stop: new AbortController() };
+    const onTrouble = (about: string, reason: string) =>
+      this.#options.onTrouble(about, `The volume ${wanted.name}: ${reason}`);
+    const coming = new ComingCopy({
+      ...{ ...this.#options, id, wanted, onTrouble },
+      claim: (secret) => this.#claim(copyKey(secret)),
+      onOpen: (store) => {
+        const { kept } = this.#mesh;
+        if (!kept.membership.volumes.get(id)?.holders.has(kept.key)) {
+          kept.write({ kind: "copy", share: id, isHeld: true });
+        }
+        if (this.#coming.get(id) !== coming) return;
+        const maySync = (node: string) => this.#options.policies.maySync(node, wanted.name);
+        const copy = new SharedCopy({ id, mesh: this.#mesh, store, maySync, onTrouble });
+        this.#open.set(id, copy);
+        this.#coming.delete(id);
+        copy.renew();
+      },
+    });
     this.#coming.set(id, coming);
-    this.#comeAtLast(id, wanted, coming).catch((thrown) => this.#options.onTrouble("mesh", reasonOf(thrown)));
-  }
-
-  /** Tries until the copy is open or not wanted any more: what kept it, such as a full disk, may end at any time. */
-  async #comeAtLast(id: OperationId, wanted: Wanted, coming: Coming): Promise<void> {
-    const { signal } = coming.stop;
-    for (let waitMs = AGAIN_MS; !this.#open.has(id); waitMs = Math.min(waitMs * 2, AGAIN_MS_MAX)) {
-      try {
-        await this.#come(id, wanted, coming);
-      } catch (thrown) {
-        if (signal.aborted) return;
-        coming.reason = reasonOf(thrown);
-        this.#options.onTrouble("mesh", `The volume ${wanted.name}: ${coming.reason}`);
-        await pause(waitMs, signal);
-      }
-      if (signal.aborted) return;
-    }
-    this.#coming.delete(id);
-    this.#open.get(id)?.renew();
-  }
-
-  /** Opens the copy, after it was brought here where there is none yet. */
-  async #come(id: OperationId, { name, at, contents }: Wanted, coming: Coming): Promise<void> {
-    const { home, volumes } = this.#options;
-    const onTrouble = (node: string, reason: string) =>
-      this.#options.onTrouble(node, `The volume ${name}: ${reason}`);
-    const { signal } = coming.stop;
-    const { volume } = this.#mesh.kept.membership.volumes.get(id)!;
-    if (!await this.#isCopyHere(name, volume)) {
-      this.#claim(copyKey(secretIn(keyFileOf(home))));
-      await fetchFirstCopy({
-        ...{ home, mesh: this.#mesh, id, name, contents, signal, onTrouble },
-        // A volume of that name may have been made since, as /data is when somebody looks at it.
-        makeRoom: async () => void await volumes.makeRoom(name, undefined, this.#options.call),
-        onProgress: (progress) => coming.progress = progress,
-        onReason: (reason) => coming.reason = reason,
-      });
-    }
-    if (volumes.placesOf(name).length === 0) {
-      // It has that place after the next start, too: as people would say it themselves.
-      if (at !== undefined && at !== DATA) changeConfig(home, (text) => mountedIn(text, name, at));
-      await volumes.mount(name, at ?? `/vol/${name}`);
-    }
-    await volumes.showPast(name);
-    const store = await volumes.volumes.store(name);
-    signal.throwIfAborted();
-    this.#claim(copyKey(store.index.meta("secret") as Uint8Array));
-    const maySync = (node: string) => this.#options.policies.maySync(node, name);
-    const { kept } = this.#mesh;
-    if (!kept.membership.volumes.get(id)?.holders.has(kept.key)) {
-      kept.write({ kind: "copy", share: id, isHeld: true });
-    }
-    signal.throwIfAborted();
-    this.#open.set(id, new SharedCopy({ id, mesh: this.#mesh, store, maySync, onTrouble }));
+    coming.run().catch((thrown) => onTrouble("mesh", reasonOf(thrown)));
   }
 
   #tellPolicies(): void {
@@ -413,7 +353,7 @@ export class SharedCopies implements MeshPart {
   }
 
   #close(id: OperationId): void {
-    this.#coming.get(id)?.stop.abort();
+    this.#coming.get(id)?.stop();
     this.#coming.delete(id);
     this.#open.get(id)?.close();
     this.#open.delete(id);

@@ -93,16 +93,18 @@ export class SharedCopy {
     const { mesh, id } = this.#options;
     const holders = mesh.kept.membership.volumes.get(id)?.holders;
     const others = mesh.kept.members.filter(({ key }) => key !== mesh.kept.key && holders?.has(key));
-    await this.#equal.survey();
+    await this.#equal.survey.run();
     const lacks = new Map<Key, Amount | undefined>();
     const same = this.#equal.peers().flatMap(({ peer, hasSameRecords }) => hasSameRecords ? [peer.key] : []);
     for (const { key } of others) {
-      if (!same.includes(key)) lacks.set(key, await this.#equal.unseenBy(this.#keysOf(key).map(bytesOf)));
+      if (!same.includes(key)) {
+        lacks.set(key, await this.#equal.survey.own.unseenBy(this.#keysOf(key).map(bytesOf)));
+      }
     }
     if (this.#equal.isClosed) return { copies: [] };
     // Nothing is awaited from here on, so that all is of one moment.
     const peers = this.#equal.peers();
-    const { contents, unsent, missing, hasAll } = this.#equal.holding;
+    const { contents, unsent, missing, hasAll } = this.#equal.survey.holding;
     const copies = others.map(({ key, name }): CopyStatus => {
       const met = peers.find(({ peer }) => peer.key === key);
       const behind = met === undefined ? this.#behindWhenSeen(key) : undefined;
@@ -129,7 +131,7 @@ export class SharedCopy {
   /** Calls `act` as soon as another node has all changes and contents of this copy. False, without calling it, if none has within seconds. */
   async ifKeptElsewhere(act: () => Promise<void>): Promise<boolean> {
     for (const untilMs = performance.now() + KEPT_MS; performance.now() < untilMs;) {
-      if (await this.#equal.ifKeptElsewhere(act)) return true;
+      if (await this.#equal.survey.ifKeptElsewhere(act)) return true;
       // Two nodes that try at the same time do not keep each other from it for ever.
       await sleep(LOOK_MS * (1 + Math.random()));
     }

@@ -24,4 +24,5 @@ export {
   type Told,
   type Wish,
 } from "../copies/mod.ts";
+export { errorMessage } from "./error_message.ts";
 export { type Verified, verify } from "../verify/mod.ts";

@@ -4,7 +4,7 @@ import type { Amount, Holding } from "../peer_frames.ts";
 
 const FILES_AT_ONCE = 500;
 
-export const NOTHING: Amount = { files: 0, bytes: 0 };
+const NOTHING: Amount = { files: 0, bytes: 0 };
 
 /** Finds out which contents of the current files this copy has, while clients go on. */
 export class OwnHolding {
@@ -21,6 +21,10 @@ export class OwnHolding {
   /** The index was renewed: files and contents may have come or gone. */
   renewed(): void {
     this.#renewals++;
+  }
+
+  get isClosed(): boolean {
+    return this.#isClosed;
   }
 
   close(): void {
@@ -47,7 +51,8 @@ export class OwnHolding {
   }
 
   /** The changed files that another copy has not got; `keys` are those that it writes with. */
-  async unseenBy(keys: readonly Uint8Array[]): Promise<Amount> {
+  async unseenBy(keys: readonly Uint8Array[]): Promise<Amount | undefined> {
+    if (this.#isClosed) return undefined;
     const { index } = this.#store;
     const slice = new Slice();
     const unseen = { files: 0, bytes: 0 };

@@ -34,7 +34,7 @@ Deno.test("peerStates: equal only where this copy could be destroyed without a l
 });
 
 async function allAre(state: string, count: number, { copies }: Node): Promise<boolean> {
-  await copies.survey();
+  await copies.survey.run();
   return copies.peers().filter((one) => one.state === state && one.hasSameRecords).length === count;
 }
 
@@ -49,7 +49,7 @@ Deno.test("EqualCopies: contents are kept elsewhere only when a peer has them, a
       await firstCopy(here, { folder: `${folder}-new`, volume: server.copies.volume, contents: "on-demand" });
       const laptop = await openNode(`${folder}-new`, 2);
       try {
-        const isKept = ({ copies }: Node) => copies.ifKeptElsewhere(() => Promise.resolve());
+        const isKept = ({ copies }: Node) => copies.survey.ifKeptElsewhere(() => Promise.resolve());
         connect([server, laptop], 0, 1);
         await until("the laptop is equal", () => allAre("equal", 1, laptop));
         await until(
@@ -64,7 +64,9 @@ Deno.test("EqualCopies: contents are kept elsewhere only when a peer has them, a
         const { content } = index.node(index.edge(1, "shared")!.ino)!;
         await laptop.store.fetch(content!, 0, 1_000_000, new AbortController().signal);
         await until("the server is equal, too", () => allAre("equal", 1, server));
-        assert.ok(await server.copies.ifKeptElsewhere(async () => assert.equal(await isKept(laptop), false)));
+        assert.ok(
+          await server.copies.survey.ifKeptElsewhere(async () => assert.equal(await isKept(laptop), false)),
+        );
       } finally {
         await laptop.store.close();
       }

@@ -19,12 +19,13 @@ interface Copy {
   readonly state: string;
   readonly equalAt?: string;
   readonly behind?: number;
+  readonly missing?: { files: number };
   readonly reason?: string;
 }
 interface Volume {
   readonly name: string;
   readonly holders: string[];
-  readonly here?: { state: string; reason?: string; copies: Copy[] };
+  readonly here?: { state: string; reason?: string; missing?: { files: number }; copies: Copy[] };
 }
 interface Mesh {
   readonly mesh: string;
@@ -119,6 +120,8 @@ function copyText({ here }: Volume, { name, way }: Member): Child {
     return [
       here.state === "alone"
         ? "is no longer shared"
+        : here.missing?.files
+        ? `lacks the contents of ${plural(here.missing.files, "file")}`
         : here.state === "whole"
         ? "is complete here"
         : "is arriving",
@@ -128,6 +131,7 @@ function copyText({ here }: Volume, { name, way }: Member): Child {
   const copy = here?.copies.find(({ node }) => node === name);
   if (!copy) return "has a copy there";
   const { state, behind = 0, equalAt, reason } = copy;
+  if (behind === 0 && copy.missing?.files) return `lacks the contents of ${plural(copy.missing.files, "file")}`;
   if (state === "equal") return "is up to date";
   const words: Record<string, string> = {
     away: "may be behind",

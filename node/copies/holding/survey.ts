@@ -1,0 +1,89 @@
+import { NineError } from "../../../9p/mod.ts";
+import type { VolumeStore } from "../../../state/volume/mod.ts";
+import type { MetPeers } from "../met_peers.ts";
+import type { Holding } from "../peer_frames.ts";
+import { within } from "../within.ts";
+import { OwnHolding } from "./own_holding.ts";
+import { type PeerState, peerStates } from "./standing.ts";
+
+/** How long a status waits for the index and for the answers of peers. */
+const SURVEY_MS = 1500;
+/** How long a command waits for an answer before it gives up contents. */
+const KEPT_MS = 10_000;
+
+export interface SurveyOptions {
+  readonly store: VolumeStore;
+  readonly met: MetPeers;
+  /** Contents here were found to be damaged, and are not healed yet. */
+  isDamaged(): boolean;
+  /** A member whose word counts shows another tree for the same records. */
+  isDenied(): boolean;
+}
+
+/** Finds out what this copy and the connected ones hold. */
+export class Survey {
+  readonly own: OwnHolding;
+  readonly #options: SurveyOptions;
+  /** How many commands are about to give up the contents here. */
+  #leaving = 0;
+
+  constructor(options: SurveyOptions) {
+    this.#options = options;
+    this.own = new OwnHolding(options.store);
+  }
+
+  /** What this copy holds, as of the last `run`. */
+  get holding(): Holding {
+    const { isDamaged, isDenied } = this.#options;
+    return { ...this.own.now(), ...(isDamaged() || isDenied()) && { hasAll: false } };
+  }
+
+  /** How each connected peer is, by its answer to the last `run`. */
+  peers(): PeerState[] {
+    const { met, isDenied } = this.#options;
+    if (this.own.isClosed) return [];
+    // With another tree, a peer's word says nothing about the files here.
+    return peerStates(
+      this.holding,
+      met.facts().map((one) => isDenied() ? { ...one, holding: undefined } : one),
+    );
+  }
+
+  /** Counts the contents here and asks the peers for theirs. Does not wait long, and not again for a peer that is late. */
+  async run(): Promise<void> {
+    const answers = this.#questions.map((one) => one.waitedMs < SURVEY_MS ? one.ask() : undefined);
+    await within(SURVEY_MS, Promise.all([this.own.count(), ...answers]));
+  }
+
+  /** For a peer that asks. */
+  async answer(): Promise<Holding> {
+    await this.own.count();
+    if (this.own.isClosed) throw new NineError("EBADF", "The copy was closed");
+    return { ...this.holding, ...this.#leaving > 0 && { hasAll: false } };
+  }
+
+  /**
+   * Calls `act` at a moment at which a peer has all changes and all current contents of this copy, and returns whether there was one.
+   * Meanwhile peers hear that this copy holds nothing, so two copies never give up their contents for each other.
+   */
+  async ifKeptElsewhere(act: () => Promise<void>): Promise<boolean> {
+    if (this.own.isClosed) return false;
+    this.#leaving++;
+    try {
+      const { store } = this.#options;
+      await within(SURVEY_MS, Promise.resolve(store.lag()));
+      const answers = await Promise.all(this.#questions.map((one) => within(KEPT_MS, one.askAnew())));
+      if (this.own.isClosed || store.log.last > store.index.applied) return false;
+      const { has, unsent } = this.holding;
+      if (unsent.files > 0 || !answers.some((answer) => answer?.hasAll && answer.has === has)) return false;
+      await act();
+      return true;
+    } finally {
+      this.#leaving--;
+    }
+  }
+
+  get #questions() {
+    return [...this.#options.met].flatMap(({ copies }) => copies.at(-1)?.questions ?? []);
+  }
+}
