@@ -28,7 +28,15 @@ export {
   WATCHED_XATTR,
   type Watcher,
 } from "./invalidation.ts";
-export { answerSeek, checkListable, READS_XATTR, seekXattr, type Whence } from "./xattrs.ts";
+export {
+  answerSeek,
+  checkListable,
+  OTHERS_CHANGE_XATTR,
+  type OthersChange,
+  READS_XATTR,
+  seekXattr,
+  type Whence,
+} from "./xattrs.ts";
 export { type Lock, LockTable, LockType } from "./server/locks.ts";
 export { NOBODY, NONUNAME, Principals } from "./principal.ts";
 export { canRead, canWrite, O, pathOfText, type Qid, Qt, S, type U64 } from "./qid.ts";

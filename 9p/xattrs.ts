@@ -8,6 +8,11 @@ import { bytesOfName } from "./name_bytes.ts";
  */
 export const READS_XATTR = "user.lux9.reads";
 
+/** With a qid.version behind it: what other copies of a volume did to a file's contents since that version. It is in no list. */
+export const OTHERS_CHANGE_XATTR = "lux9.others@";
+/** `continued`: the file still has what this node wrote last, at the same place. */
+export type OthersChange = "none" | "continued" | "replaced";
+
 /** SEEK_DATA and SEEK_HOLE of lseek(2). */
 export type Whence = "data" | "hole";
 

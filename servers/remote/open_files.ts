@@ -1,5 +1,6 @@
 import {
   type CachingCall,
+  canWrite,
   ConnectionLost,
   Errno,
   errnoOf,
@@ -8,6 +9,8 @@ import {
   NineError,
   O,
   orAborted,
+  OTHERS_CHANGE_XATTR,
+  type OthersChange,
   Qt,
   type RemoteFile,
   reopening,
@@ -114,6 +117,7 @@ export class OpenFiles {
       lock: async (lock, { signal }) => {
         try {
           const isTaken = await this.use(handle, signal, (file) => file.lock(lock, signal));
+          handle.usesLocks = true;
           if (isTaken) handle.locks = withLock(handle.locks, lock);
           return isTaken;
         } finally {
@@ -177,12 +181,31 @@ export class OpenFiles {
         try {
           await file.open(flags);
           for (const lock of locks) await this.#relock(file, lock);
+          await this.#checkContents(handle, file);
         } catch (thrown) {
           file.letGo();
           throw thrown;
         }
         return { life, file };
       }),
+    );
+  }
+
+  /** Throws where going on with the file would mix its writes with those of another copy of its volume. */
+  async #checkContents({ file: before, flags, locks, usesLocks }: Handle, file: RemoteFile): Promise<void> {
+    if (locks.length === 0 && (usesLocks || !canWrite(flags))) return;
+    const { version } = before.qid;
+    if (version === file.qid.version || file.client.dialect !== "9P2000.L") return;
+    const answer = await file.getxattr(OTHERS_CHANGE_XATTR + version).catch((thrown) => {
+      if (file.client.end) throw thrown;
+      // It is in no volume, or on a server that does not know the question.
+      return undefined;
+    });
+    const change = (answer ? new TextDecoder().decode(answer) : "none") as OthersChange;
+    if (change === "none" || change === "continued" && (flags & O.APPEND) !== 0) return;
+    throw new NineError(
+      "EIO",
+      `The connection to ${this.link.name} was lost, and another node has changed the file meanwhile: open it again`,
     );
   }
 

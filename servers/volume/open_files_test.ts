@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { O } from "../../9p/mod.ts";
+import { O, OTHERS_CHANGE_XATTR } from "../../9p/mod.ts";
 import { call, dump, file, get, mkdir, now, type Place, put, rewrite, walk } from "./_fixture.ts";
 import { type Pair, type Side, withPair } from "./_pair.ts";
 import type { Handle } from "./volume.ts";
@@ -156,6 +156,29 @@ Deno.test("open files: a database takes in other copies' commits between its tra
     assert.throws(() => new Descriptor(a, "db-journal", O.RDWR, true), { code: "EACCES" });
     db.close();
   }));
+
+Deno.test("open files: a client that was away learns what other copies did to its file", () =>
+  withPair(
+    ({ server, root }) => ["own", "longer", "other"].forEach((name) => put(server, root, name, "0")),
+    async (pair) => {
+      const { a, b } = pair;
+      const files = ["own", "longer", "other"].map((name) => {
+        const place = walk(a.server, a.root, name);
+        const { version } = a.server.qid(place);
+        rewrite(a.server, place, "0a");
+        return { place, version };
+      });
+      await meet(pair);
+      now(b.server.setattr(walk(b.server, b.root, "own"), { mode: 0o600 }, undefined, call));
+      overwrite(b, "longer", "0ab");
+      overwrite(b, "other", "0bb");
+      await meet(pair);
+      const answers = files.map(({ place, version }) =>
+        new TextDecoder().decode(now(a.server.getxattr(place, OTHERS_CHANGE_XATTR + version, call)))
+      );
+      assert.deepEqual(answers, ["none", "continued", "replaced"]);
+    },
+  ));
 
 /** Opens `db` in WAL mode. */
 function connect(side: Side, creates: boolean) {

@@ -1,4 +1,12 @@
-import { answerSeek, type Call, checkListable, type Later, NineError } from "../../9p/mod.ts";
+import {
+  answerSeek,
+  type Call,
+  checkListable,
+  type Later,
+  NineError,
+  OTHERS_CHANGE_XATTR,
+} from "../../9p/mod.ts";
+import { othersChange } from "./changes_since.ts";
 import { historyAsked, historyBelow, historyOf } from "./history.ts";
 import type { Inode } from "./inode.ts";
 import { MOMENTS_XATTR, momentsOf } from "./moments.ts";
@@ -25,6 +33,10 @@ export function getxattr(tree: Tree, place: Place, name: string, call: Call): La
     return historyBelow(tree, place, path, before, call);
   }
   const { contents } = place.inode;
+  if (contents && name.startsWith(OTHERS_CHANGE_XATTR)) {
+    const version = Number(name.slice(OTHERS_CHANGE_XATTR.length));
+    return new TextEncoder().encode(othersChange(tree.store, place.inode, version));
+  }
   const value =
     (contents && answerSeek(name, (whence, offset) => contents.seek(tree.store, whence, offset))) ??
       (isShown(name, call) ? find(tree, place.inode, name) : undefined);

@@ -7,6 +7,7 @@ import {
   COMPANIONS,
   type HeldFiles,
   isHot,
+  journalModeOf,
   splitCompanion,
 } from "../store/mod.ts";
 import { type Author, conflictName, creatorOf, lostName, type NodeId, ROOT } from "../tree/mod.ts";
@@ -15,6 +16,8 @@ import type { Applier, Place } from "./applier.ts";
 const ROOT_INO = 1;
 const SUFFIXES = ["", ...COMPANIONS] as const;
 type Suffix = Companion | "";
+/** Makes one batch of the operations that `act` applies. */
+type Write = (act: () => void) => void;
 
 export interface DatabaseOptions extends OpenFilesOptions {
   readonly documents: DocumentKeeper;
@@ -82,7 +85,9 @@ export class Database {
     }
     const database = this.#before.get("");
     this.#isLocked = database !== undefined && options.held.uses?.get(database) === "database";
-    this.#ownHot = database === undefined ? undefined : this.#hot().find((suffix) => this.#isOwn(suffix));
+    this.#ownHot = database === undefined
+      ? undefined
+      : this.#hot().find((suffix) => this.#isOwn(this.#shown(suffix)!));
   }
 
   /** The files whose contents must outlast the change, for `repair`. */
@@ -95,18 +100,33 @@ export class Database {
     return [this.#parent, ...this.#before.values(), ...SUFFIXES.flatMap((each) => this.#shown(each) ?? [])];
   }
 
-  /** To be called once the index shows the change. `write` makes a batch of the operations. */
-  repair(write: (act: () => void) => void): void {
+  /** To be called once the index shows the change. */
+  repair(write: Write): void {
     const { index } = this.#options;
     if (!index.node(this.#parent)?.nlink) return;
     if (this.#isDisturbed() && (this.#isLocked || this.#isOwnHotAtStake())) {
-      if (this.#keepsNames()) write(() => this.#takeNames());
+      if (this.#keepsNames()) this.#takeNames(write);
       else this.#leaveNames(write);
     }
     for (const suffix of this.#hot().filter((suffix) => this.#isMispaired(suffix))) {
       const ino = this.#shown(suffix)!;
       write(() => this.#move(ino, this.#conflictName(this.#name + suffix, ino)));
     }
+    const useless = this.#uselessConflicts();
+    if (useless.length > 0) write(() => useless.forEach((ino) => this.#remove(ino)));
+  }
+
+  /** Conflict files of the shared memory, which SQLite rebuilds, and of an empty journal or log. */
+  #uselessConflicts(): number[] {
+    const { index, tree, held, headOf } = this.#options;
+    const [folder, database] = [this.#nodeOf(this.#parent), this.#shown("")];
+    if (folder === undefined || database === undefined) return [];
+    const inos = tree.conflicts(folder).flatMap(({ name, shown }) => {
+      const { database, suffix } = splitCompanion(name);
+      const ino = database === this.#name && suffix !== "" && index.edge(this.#parent, shown!.name)?.ino;
+      return ino && !held.uses?.has(ino) && (suffix === "-shm" || index.node(ino)!.size === 0) ? [ino] : [];
+    });
+    return inos.length > 0 && journalModeOf(headOf(index.node(database)!) ?? new Uint8Array()) ? inos : [];
   }
 
   #isDisturbed(): boolean {
@@ -122,13 +142,15 @@ export class Database {
     if (this.#hasLost(hot, suffix)) return true;
     if (this.#shown(suffix) !== hot) return false;
     if (this.#hasLost(database, "") || this.#isMispaired(suffix)) return true;
+    const node = this.#nodeOf(this.#shown(""));
+    if (node !== undefined && node !== this.#nodesBefore.get("")) return true;
     const isRenamed = this.#options.index.node(database)!.nlink > 0;
     return !isRenamed && this.#options.tree.edges(this.#nodeOf(hot)!).some(({ removed }) => removed);
   }
 
   #keepsNames(): boolean {
     const isOthers = (suffix: Suffix) => this.#shown(suffix) !== this.#before.get(suffix);
-    if (this.#hot().some((suffix) => isOthers(suffix) || !this.#isOwn(suffix))) return false;
+    if (this.#hot().some((suffix) => isOthers(suffix) || !this.#isOwn(this.#shown(suffix)!))) return false;
     if (this.#ownHot) return true;
     // Without commits in a journal or log, this copy has nothing that counts for more than a newer database.
     if (isOthers("")) return false;
@@ -141,32 +163,52 @@ export class Database {
   }
 
   /** The other copy's database becomes a conflict file. What is beside it is not hot, and goes. */
-  #takeNames(): void {
-    for (const [suffix, ino] of this.#before) {
-      const other = this.#shown(suffix);
-      if (other === ino) continue;
-      if (other !== undefined && suffix !== "") this.#remove(other);
-      else if (other !== undefined) this.#move(other, this.#conflictName(this.#name, other));
-      this.#move(ino, this.#name + suffix);
-    }
+  #takeNames(write: Write): void {
+    const files = [...this.#before].filter(([suffix, ino]) => this.#shown(suffix) !== ino);
+    this.#detach(files, write);
+    write(() => {
+      for (const [suffix, ino] of files) {
+        const other = this.#shown(suffix);
+        if (other !== undefined && suffix !== "") this.#remove(other);
+        else if (other !== undefined) this.#move(other, this.#conflictName(this.#name, other));
+        this.#move(ino, this.#name + suffix);
+      }
+    });
   }
 
-  #leaveNames(write: (act: () => void) => void): void {
+  /** SQLite notices that the name leads to another file, and from then on leaves the journal and log of that name alone. */
+  #leaveNames(write: Write): void {
     const files = [...this.#before];
     const isConflict = this.#isOwnHotAtStake() ||
-      files.some(([suffix, ino]) => suffix !== "-shm" && this.#hasLost(ino, suffix));
-    // SQLite notices that the name leads to another file, and from then on leaves the journal and log of that name alone.
-    const staying = files.filter(([suffix, ino]) => this.#shown(suffix) === ino && suffix !== this.#ownHot);
-    this.#options.detach(new Set(staying.map(([, ino]) => ino)));
+      files.some(([suffix, ino]) => suffix !== "-shm" && this.#hasLost(ino, suffix) && this.#isOwn(ino));
+    this.#detach(files, write);
+    if (!isConflict) return;
     const name = this.#conflictName(this.#name, this.#before.get("")!, this.#options.documents.author);
     write(() => {
       for (const [suffix, ino] of files) {
         // A program ends its transaction by removing the journal's old name: under a new one, it would undo the commit.
         const isNeeded = suffix === "-shm" ? this.#isLocked : suffix !== "-journal" || !this.#isLocked;
-        if (isConflict && isNeeded) this.#move(ino, name + suffix);
-        else if (this.#hasLost(ino, suffix) || this.#shown(suffix) === ino) this.#remove(ino);
+        if (isNeeded) this.#move(ino, name + suffix);
       }
     });
+  }
+
+  /**
+   * Leaves these files without names, so that they can get new ones as files of this copy alone: two copies that both renamed
+   * one file would take it from each other for ever. What this copy wrote and is about to have twice is removed.
+   */
+  #detach(files: readonly [Suffix, number][], write: Write): void {
+    const { index, detach } = this.#options;
+    const doubles = files.flatMap(([suffix, ino]) =>
+      this.#isOwn(ino) &&
+        (this.#hasLost(ino, suffix) || suffix === this.#ownHot && this.#shown(suffix) === ino)
+        ? [this.#nameOf(ino)!]
+        : []
+    );
+    detach(new Set(files.map(([, ino]) => ino).filter((ino) => index.node(ino)!.nlink > 0)));
+    if (doubles.length === 0) return;
+    const inos = doubles.flatMap(({ parent, name }) => index.edge(parent, name)?.ino ?? []);
+    write(() => inos.forEach((ino) => this.#remove(ino)));
   }
 
   /** The regular file that has one of the names. */
@@ -187,12 +229,14 @@ export class Database {
     });
   }
 
-  #isOwn(suffix: Suffix): boolean {
+  #isOwn(ino: number): boolean {
     const { index, documents } = this.#options;
-    return index.node(this.#shown(suffix)!)!.author === documents.author;
+    return index.node(ino)!.author === documents.author;
   }
 
   #isMispaired(suffix: Suffix): boolean {
+    // Claimed files keep their contents: another copy may have written the same once more.
+    if ((["", suffix] as const).every((each) => this.claimed.includes(this.#shown(each)!))) return false;
     const [database, hot] = [this.#nodeOf(this.#shown("")), this.#nodeOf(this.#shown(suffix))];
     return database !== undefined && hot !== undefined &&
       this.#options.documents.areConcurrent(database, hot);

@@ -193,11 +193,25 @@ export async function operate(shell: Shell): Promise<string | undefined> {
       if (!await contents.bring(any.row, any.row.size, any.row.size + word.length)) return;
       copy.log("write", { ino: any.row.ino, offset: any.row.size, bytes: new TextEncoder().encode(word) });
       copy.writing.add(any.row.ino);
+      copy.held.add(any.row.ino);
+      copy.uses.set(any.row.ino, any.row.size % 4 === 0 ? "shared" : "private");
       done.replaces(before, before + word);
       done.writes(word);
       return `echo ${JSON.stringify(word)} >> ${told} (and it stays open)`;
     }
     case 20: {
+      const stranded = isAlone ? strandedOf(copy) : undefined;
+      if (stranded && !there) {
+        copy.link(stranded.ino, path);
+        copy.log("write", {
+          ino: stranded.ino,
+          offset: stranded.size,
+          bytes: new TextEncoder().encode(word),
+        });
+        copy.writing.add(stranded.ino);
+        done.writes(word);
+        return `echo ${JSON.stringify(word)} to an open file that has lost its name, and gets ${path}`;
+      }
       if (copy.held.size >= HELD_MAX || random(2)) {
         used.push(...namesOf([...copy.writing]));
         copy.letGo();
@@ -205,6 +219,7 @@ export async function operate(shell: Shell): Promise<string | undefined> {
       }
       if (!any) return;
       copy.held.add(any.row.ino);
+      if (isFile) copy.uses.set(any.row.ino, any.row.size % 4 === 0 ? "shared" : "private");
       return `open ${told}`;
     }
     case 21:
@@ -240,6 +255,12 @@ export async function operate(shell: Shell): Promise<string | undefined> {
       return `dd conv=notrunc seek=${offset} of=${told} (${JSON.stringify(word)})`;
     }
   }
+}
+
+/** A file that is open for writing, has no name, and has all its contents here. */
+function strandedOf(copy: PoweredCopy): NodeRow | undefined {
+  return [...copy.uses.keys()].flatMap((ino) => copy.index.node(ino) ?? [])
+    .find((row) => row.nlink === 0 && copy.lacking(row).length === 0);
 }
 
 /** Letters that no word has. */

@@ -7,7 +7,7 @@ import { Checked, ChunkReader, decodeDescriptor, Packs } from "../chunks/mod.ts"
 import { type Disk, realDisk } from "../disk/mod.ts";
 import { Log } from "../log/mod.ts";
 import { encode, type Operation } from "../operation/mod.ts";
-import { IndexReader, type NodeRow } from "../store/mod.ts";
+import { type FileUse, type HeldFiles, IndexReader, type NodeRow } from "../store/mod.ts";
 import { DATABASE, LOG, PACKS } from "../volume/mod.ts";
 import { copyFolder, newsFrom } from "./folder_exchange.ts";
 import { DatabaseGuard } from "../guard/mod.ts";
@@ -92,6 +92,8 @@ export class Copy {
   #nextEid: number;
   #isOpen = true;
   held = new Set<number>();
+  /** Of these, the files that are open for writing. */
+  readonly uses = new Map<number, FileUse>();
 
   constructor(readonly clock: Clock, readonly folder: string, parts = openParts(folder)) {
     this.parts = parts;
@@ -127,9 +129,13 @@ export class Copy {
     const news = newsFrom(from.folder, this.folder);
     const { number } = this.log("receive", {});
     this.apply();
-    assert.deepEqual(this.keeper.copy.receive(news, number, this.held), []);
+    assert.deepEqual(this.keeper.copy.receive(news, number, this.heldFiles()), []);
     this.index.renew();
     return this.keeper.takeChanged();
+  }
+
+  protected heldFiles(): HeldFiles {
+    return Object.assign(new Set(this.held), { uses: this.uses });
   }
 
   #reader(): ChunkReader {
@@ -274,7 +280,12 @@ export class Copy {
   }
 
   ln(path: string, to: string): void {
-    this.do("link", { ino: this.at(path), ...this.place(to), eid: this.#nextEid += 2 });
+    this.link(this.at(path), to);
+  }
+
+  /** Also of a file that is open and has no name. */
+  link(ino: number, to: string): void {
+    this.do("link", { ino, ...this.place(to), eid: this.#nextEid += 2 });
   }
 
   rm(path: string): void {

@@ -4,6 +4,7 @@ import { join } from "node:path";
 import { DatabaseSync } from "node:sqlite";
 import { Log } from "../log/mod.ts";
 import type { SignedRecord } from "../record/mod.ts";
+import { sameContents } from "../store/mod.ts";
 import { Demands, type Head, type Refused, type Stored, type SyncStore, type Unmet } from "../sync/mod.ts";
 import { type Author, authorBytes } from "../tree/mod.ts";
 import { DATABASE, LOG } from "../volume/mod.ts";
@@ -191,6 +192,7 @@ export class PoweredCopy extends Copy {
     this.settleAll();
     for (const ino of this.held) if (this.index.node(ino)?.nlink === 0) this.log("forget", { ino });
     this.held.clear();
+    this.uses.clear();
   }
 
   /** When contents come here. */
@@ -223,9 +225,16 @@ export class PoweredCopy extends Copy {
     this.settleAll();
     const { number } = this.log("receive", {});
     await this.catchUp();
-    const refused = this.keeper.copy.receive({ records, chunks: [], absent }, number, this.held);
+    const writers = [...this.uses].flatMap(([ino, use]) =>
+      use === "private" ? this.index.node(ino) ?? [] : []
+    );
+    const refused = this.keeper.copy.receive({ records, chunks: [], absent }, number, this.heldFiles());
     this.index.renew();
     this.keeper.takeChanged();
+    for (const before of writers) {
+      const after = this.index.node(before.ino);
+      assert.ok(after && sameContents(before, after), `File ${before.ino} changed under its writer`);
+    }
     return refused;
   }
 }

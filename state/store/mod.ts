@@ -34,7 +34,7 @@ export { Untrimmed } from "./untrimmed.ts";
 export { believedSec, mayBeBehind, recordsByAge } from "./wrong_clock.ts";
 export { FORMAT, formatOf, openDatabase, run } from "./schema.ts";
 export { statementsOf } from "./statements.ts";
-export { newConflictName } from "./conflict_name.ts";
+export { newConflictName, ownAuthor } from "./conflict_name.ts";
 export { type MeshNames, nodeNames } from "./node_names.ts";
 export type { FileUse, HeldFiles } from "./file_use.ts";
 export {

@@ -1,0 +1,167 @@
+/**
+ * Programs that use one SQLite database in WAL mode on several copies at random, with connections that stay open across exchanges.
+ * Run by the test beside this, and by hand with `deno run -A FILE FIRST COUNT`.
+ *
+ * A database is its header and its commits. A log names the commits of the database that it belongs to, and then its own.
+ */
+import assert from "node:assert/strict";
+import { lostName } from "../tree/mod.ts";
+import { type Random, randomFrom } from "../tree/simulation.ts";
+import { type Copy, meet, World } from "./copies.ts";
+
+const DATABASE = "SQLite format 3\0..\x02\x02";
+const LOG = "\x37\x7f\x06w";
+const SUFFIXES = ["", "-wal", "-shm"];
+const ROUNDS_MAX = 8;
+const utf8 = new TextEncoder();
+
+/** A program that has `db` open, and the file server's part in that. */
+class Connection {
+  readonly #copy: Copy;
+  readonly #inos: readonly number[];
+
+  constructor(copy: Copy, word: string) {
+    this.#copy = copy;
+    this.#inos = SUFFIXES.map((suffix) => copy.find(`db${suffix}`) ?? copy.writeNew(`db${suffix}`, ""));
+    this.#inos.forEach((ino, i) => {
+      copy.held.add(ino);
+      copy.uses.set(ino, i === 0 ? "database" : "private");
+    });
+    this.#write(2, word);
+  }
+
+  commit(word: string): void {
+    this.#rescue(word);
+    this.#write(1, (this.#read(1) || `${LOG}${this.#read(0).slice(DATABASE.length)}|`) + word);
+  }
+
+  checkpoint(word: string): void {
+    if (this.#read(1) === "") return;
+    this.#rescue(word);
+    const commits = commitsOf(this.#read(0), this.#read(1));
+    this.#copy.batch(() => {
+      this.#write(0, DATABASE + commits);
+      this.#write(1, "");
+    });
+  }
+
+  /** SQLite leaves a database as it is whose name leads to another file. So does a program that is killed. */
+  close(isKilled: boolean): void {
+    const copy = this.#copy;
+    if (!isKilled && copy.find("db") === this.#inos[0]) {
+      this.checkpoint("");
+      copy.batch(() => ["db-shm", "db-wal"].forEach((name) => copy.rm(name)));
+    }
+    for (const ino of this.#inos) if (copy.index.node(ino)!.nlink === 0) copy.log("forget", { ino });
+    copy.apply();
+    copy.held.clear();
+    copy.uses.clear();
+  }
+
+  /** Its files belong together, and another program that opens the name gets all of them or none. */
+  check(): void {
+    commitsOf(this.#read(0), this.#read(1));
+    const isShown = this.#inos.map((ino, i) => this.#copy.find(`db${SUFFIXES[i]}`) === ino);
+    assert.ok(isShown.every((each) => each === isShown[0]), `A connection has some of the names: ${isShown}`);
+  }
+
+  #rescue(word: string): void {
+    const copy = this.#copy;
+    const name = `db.conflict-00000000-${word.slice(0, -1).padStart(8, "0")}`;
+    this.#inos.forEach((ino, i) => copy.index.node(ino)!.nlink === 0 && copy.link(ino, name + SUFFIXES[i]));
+  }
+
+  #read(which: number): string {
+    return this.#copy.textOf(this.#copy.index.node(this.#inos[which])!);
+  }
+
+  #write(which: number, text: string): void {
+    const copy = this.#copy;
+    const { ino, mode, uid, gid, flags, atime, mtime } = copy.index.node(this.#inos[which])!;
+    copy.log("attributes", { ino, mode, uid, gid, flags, atime, mtime, size: 0 });
+    if (text !== "") copy.log("write", { ino, offset: 0, bytes: utf8.encode(text) });
+    copy.log("settle", { ino });
+    if (!copy.isBatching) copy.apply();
+  }
+}
+
+/** Throws where the log is that of another database. */
+function commitsOf(database: string, log: string): string {
+  const commits = database.slice(DATABASE.length);
+  if (log === "") return commits;
+  const [base, own] = log.slice(LOG.length).split("|");
+  assert.equal(base, commits, "A log is beside a database that it does not belong to");
+  return commits + own;
+}
+
+/** The commits of each database that a copy shows. */
+function databasesOf(copy: Copy): string[] {
+  return copy.entries().filter(({ path }) => (lostName(path) ?? path) === "db").map(({ path }) =>
+    commitsOf(copy.read(path), copy.find(`${path}-wal`) ? copy.read(`${path}-wal`) : "")
+  );
+}
+
+function run(copies: readonly Copy[], random: Random, log: (line: string) => void): void {
+  const connections = new Map<Copy, Connection>();
+  const committed: string[] = [];
+  const receive = (to: Copy, from: Copy) => {
+    to.receive(from);
+    log(`${copies.indexOf(to)} receives from ${copies.indexOf(from)}: ${JSON.stringify(to.tree())}`);
+    databasesOf(to);
+    connections.get(to)?.check();
+  };
+  for (let step = 1; step <= 30; step++) {
+    const number = random(copies.length);
+    const [copy, word, act] = [copies[number], `${step},`, random(10)];
+    const connection = connections.get(copy);
+    if (act < 4) receive(copy, copies[(number + 1 + random(copies.length - 1)) % copies.length]);
+    else if (connection === undefined) {
+      if (copy.find("db") === undefined) continue;
+      log(`${number} opens`);
+      connections.set(copy, new Connection(copy, word));
+    } else if (act < 7) {
+      log(`${number} commits ${word}`);
+      connection.commit(word);
+      committed.push(word);
+    } else if (act < 8) {
+      log(`${number} checkpoints`);
+      connection.checkpoint(word);
+    } else {
+      const isKilled = random(3) === 0;
+      log(`${number} ${isKilled ? "is killed" : "closes"}`);
+      connection.close(isKilled);
+      connections.delete(copy);
+    }
+  }
+  for (let round = 0; new Set(copies.map(({ index }) => index.heads())).size > 1; round++) {
+    assert.ok(round < ROUNDS_MAX, "The copies go on repairing for ever");
+    for (const to of copies) for (const from of copies) if (to !== from) receive(to, from);
+  }
+  meet(copies);
+  const kept = databasesOf(copies[0]).map((commits) => `,${commits}`).join();
+  for (const word of committed) assert.ok(kept.includes(`,${word}`), `Commit ${word} is in no database`);
+  assert.ok(copies[0].find("db"), "No database has the name");
+}
+
+/** Runs schedules, and says of the first that fails which it was and what led there. */
+export async function simulateDatabases(first: number, count: number): Promise<void> {
+  for (let seed = first; seed < first + count; seed++) {
+    const script: string[] = [];
+    const random = randomFrom(seed);
+    try {
+      await World.with(
+        2 + random(2),
+        (copies) => run(copies, random, (line) => script.push(line)),
+        (copy) => void copy.write("db", DATABASE),
+      );
+    } catch (thrown) {
+      throw new Error(`Seed ${seed}:\n${script.join("\n")}\n${(thrown as Error).message}`, { cause: thrown });
+    }
+  }
+}
+
+if (import.meta.main) {
+  const [first, count] = Deno.args.map(Number);
+  assert.ok(count > 0, "FIRST COUNT are given");
+  await simulateDatabases(first, count);
+}
