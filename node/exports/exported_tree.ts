@@ -174,7 +174,8 @@ export function exportedTree(tree: Server, options: ExportedTreeOptions): Server
       });
     },
 
-    locks: (node, handle) => handle instanceof WayListing ? undefined : tree.locks?.(node, handle),
+    locks: (node, handle, isLocked) =>
+      handle instanceof WayListing ? undefined : tree.locks?.(node, handle, isLocked),
     fsync: (node, handle, dataOnly, call) =>
       handle instanceof WayListing ? undefined : tree.fsync?.(node, handle, dataOnly, call),
     readlink(node, call) {

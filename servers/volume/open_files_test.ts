@@ -123,6 +123,7 @@ Deno.test("open files: all writes through a descriptor end up in one file, and n
       "unused = BBB",
       "unused.conflict = a",
     ]);
+    assert.equal(b.store.index.conflicts(), 6);
   }));
 
 Deno.test("open files: a descriptor that writes no more causes no conflict, and its file cannot be opened for writing again", () =>

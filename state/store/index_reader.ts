@@ -7,9 +7,13 @@ import { copiesSeen, type CopySeen } from "./copies_seen.ts";
 import { checkEdge, type EdgeRow } from "./edge_row.ts";
 import { type NodeHead, type NodeRow, unpackHead, unpackNode, xattrSum } from "./node_row.ts";
 import { PastReader } from "./past_reader.ts";
-import { type Author, authorOf } from "../tree/mod.ts";
+import { type Author, authorOf, lostName } from "../tree/mod.ts";
 import { countLacking, headsOf } from "./sync_state.ts";
 import { unseenFiles } from "./unseen_files.ts";
+
+/** Up to so many names, conflicts are counted at each call; beyond, for one part in so many of the time. */
+const COUNTED_NAMES_MAX = 100_000;
+const COUNT_PAUSE_FACTOR = 100;
 
 /**
  * The index as it was at one moment, the last `renew`: a reader sees all of an operation or nothing of it, and that
@@ -24,6 +28,7 @@ export class IndexReader implements Disposable {
   readonly #xattrs: StatementSync;
   readonly #meta: StatementSync;
   readonly #unsettled: StatementSync;
+  #conflicts = { count: 0, untilMs: 0 };
   readonly chunks: ChunkRows;
   readonly past: PastReader;
   readonly changes: ChangeReader;
@@ -94,10 +99,16 @@ export class IndexReader implements Disposable {
     return headsOf(this.#db);
   }
 
-  /** How many files are shown under a conflict name. */
+  /** How many files have a conflict name, also for their own: so has a file whose writer went on after it lost. */
   conflicts(): number {
-    const { count } = this.#db.prepare("SELECT count(*) AS count FROM tree_edge WHERE conflictIn IS NOT NULL")
-      .get() as { count: number };
+    const beganMs = performance.now();
+    if (beganMs < this.#conflicts.untilMs) return this.#conflicts.count;
+    const names = this.#db.prepare("SELECT name FROM edge WHERE name GLOB '*.conflict-*'").all();
+    const count = names.filter(({ name }) => lostName(name as string) !== undefined).length;
+    // It looks at every name, a million in a tenth of a second, so a large volume is not counted each time.
+    const tookMs = performance.now() - beganMs;
+    const isLarge = this.lastEid() > COUNTED_NAMES_MAX;
+    this.#conflicts = { count, untilMs: isLarge ? beganMs + tookMs * COUNT_PAUSE_FACTOR : 0 };
     return count;
   }
 

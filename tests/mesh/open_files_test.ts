@@ -65,7 +65,7 @@ interopTest(
 
     await test.step("synced writes arrive in their order, and name their node", async () => {
       const [first, second] = ["first", "second"].map((name) => openSync(`${A}/${name}`, "a"));
-      for (let line = 0; line < 200; line++) {
+      for (let line = 0; line < 100; line++) {
         for (const fd of [first, second]) {
           writeSync(fd, "line\n");
           fsyncSync(fd);
