@@ -37,6 +37,9 @@ export async function takeLease(
   await agreement.room(signal);
   const pending = agreement.submit(take);
   const { ledger, refusal } = await agreement.outcomeOf(pending, signal);
+  if (refusal?.code === "ENOSPC" && isClaim(take.name)) {
+    throw new NineError("ENOSPC", `${refusal.reason}, and make room with lux9 once --forget`);
+  }
   if (refusal?.code !== "EBUSY") check(refusal);
   const [holder, lease] = [pending.change.id, leaseStatus(ledger, take.name)];
   return ledger.get("leases", take.name)?.holder === holder ? { holder, lease } : { lease };

@@ -34,12 +34,12 @@ export function votersStatus({ replica }: Agreement, kept: KeptMembership): Vote
   else if (missing.length > tolerates.away) {
     trouble = `Nothing becomes final: it takes ${quorum} of ${voters.length} voters; missing: ${
       missing.join(", ")
-    }`;
+    }. If they are lost for good: lux9 mesh voters --reset`;
   } else if (!replica.isVoting && ledger.voters.some(({ member }) => member === kept.key)) {
     trouble = "This node votes again once other members have told it what it may have forgotten";
   }
   const hasOthers = kept.members.filter(({ role }) => role !== "relay").length > 1;
-  const warning = voters.length === 1 && hasOthers && !reset &&
+  const warning = voters.length === 1 && hasOthers && !trouble &&
     `${voters[0].name} is the only voter: while it sleeps or is away, no node gets or keeps a lock. ` +
       "Let machines that are always on vote: lux9 mesh voters add NODE";
   return {

@@ -4,6 +4,9 @@ import { Buffer } from "node:buffer";
 import { existsSync } from "node:fs";
 import { O } from "../../9p/mod.ts";
 import { ask } from "../../cli/agreed/ask.ts";
+import { CLAIMS_MAX } from "../../mesh/ledger/mod.ts";
+import { Journal } from "../../node/agreed/journal.ts";
+import { agreedJournal } from "../../node/home/mod.ts";
 import { ruledNode } from "../policies/ruled_node.ts";
 import { inFolder, lux9, run } from "../scenarios/lux9_command.ts";
 import { MOUNTS } from "../scenarios/privileges.ts";
@@ -82,6 +85,34 @@ Deno.test("/agreed: the audit log and the events name what a request to .rpc doe
       "write /agreed/plain",
       "drop lock/l /agreed/.rpc",
     ]);
+  }));
+
+Deno.test("/agreed: a journal that is full of claims refuses a further job, and no lock", () =>
+  inFolder(async (home) => {
+    await using node = await new LocalNode(home).start();
+    await node.tree.writeFile("/agreed/x", "");
+    await node.stop();
+    const journal = new Journal(agreedJournal(home));
+    await journal.read();
+    const claim = {
+      holder: "h",
+      by: "alone",
+      fence: 1,
+      state: "ended",
+      renewal: 1,
+      ttlMs: 1000,
+      keepMs: 1e9,
+      expiredBy: [],
+    };
+    const rows = Array.from({ length: CLAIMS_MAX }, (_, at) => ["leases", `once/${at}`, claim] as const);
+    await journal.append([{ kind: "rows", rows }, { kind: "sealed", certificates: [], at: 0 }]);
+    journal.close();
+    await node.start();
+    assert.ok((await ask(node.tree, { kind: "take", name: "lock/l", ttlMs: 600_000 })).holder);
+    await assert.rejects(ask(node.tree, { kind: "take", name: "once/j", ttlMs: 1000 }), {
+      code: "ENOSPC",
+      message: /--forget/,
+    });
   }));
 
 Deno.test("/agreed: a mount of lux9.yaml keeps the path", () =>

@@ -145,6 +145,10 @@ Deno.test("/agreed in a mesh", (t) =>
       await assert.rejects(mesh(b, "reset-voters"), { code: "EACCES" });
       await b.stop();
       await c.tree.writeFile("/agreed/u", "in the old era");
+      assert.doesNotMatch(
+        (await meshStatusOf(a.tree)).agreed!.trouble ?? "",
+        /only lux9 mesh voters --reset/,
+      );
       await mesh(a, "reset-voters");
       assert.ok(await fenceOf(a, "after") > fence + 1e9);
       await mesh(c, "resume");

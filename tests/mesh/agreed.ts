@@ -128,19 +128,25 @@ async function partition(commands: Commands): Promise<string> {
   const holder = commands.start(beta, ["lock", "cut", ...commands.ttl], STUBBORN);
   await commands.started("cut");
   await lab.network.cut(["beta", "delta"], ["alpha", "gamma", "epsilon"]);
-  const [minority, put] = await Promise.all([
+  const waiter = commands.start(delta, ["lock", "patient"], BRIEF);
+  const [minority, put, impatient] = await Promise.all([
     commands.start(delta, ["once", "split"], BRIEF).ended,
     delta.try("put", "--final", "/dev/null", "/agreed/stands"),
+    commands.start(delta, ["lock", "patient", "--wait", "12s"], BRIEF).ended,
     commands.start(epsilon, ["once", "split"], BRIEF).ended,
     commands.start(gamma, ["lock", "cut"], BRIEF).ended,
   ]);
   assert.match(minority.err, /withdrawn.*ETIMEDOUT/);
+  assert.match(`${impatient.code} ${impatient.err}`, /^75 .*voters out of reach/);
   assert.match(put.err, /The change stands.*ETIMEDOUT/);
   assert.equal((await holder.ended).code, NOT_HELD);
   await lab.network.heal();
   await lab.allMeet(WAIT_MS);
   assert.match((await commands.start(delta, ["once", "split"], BRIEF).ended).err, /started on epsilon/);
   await gamma.run("cat", "--final", "/agreed/stands");
+  const waited = await waiter.ended;
+  assert.match(`${waited.code} ${waited.err}`, /^0 .*Still waiting/);
+  commands.holders("patient", 1);
   return `partition 2|3: no overlap (${commands.holders("cut", 2)}); ` +
     `ETIMEDOUT in the minority, one start (${commands.holders("split", 1)})`;
 }

@@ -61,7 +61,6 @@ async function voters(change: string | undefined, nodes: string[], options: Opti
 function votersLines(
   { voters, quorum, tolerates: { away, lying }, era, height, trouble, warning }: VotersStatus,
 ): string[] {
-  const mayBeLost = voters.filter(({ isReached }) => !isReached).length > away;
   return [
     ...table(voters.map(({ name, isReached }) => [name, isReached ? "in reach" : "missing"])),
     `${quorum} of ${
@@ -69,10 +68,7 @@ function votersLines(
     } must agree: ${away} may be away, ${lying} may lie or have forgotten`,
     `Era ${era}, final up to height ${height}`,
     ...trouble ? [trouble] : [],
-    ...mayBeLost
-      ? ["If the missing voters are lost for good, go on without them: lux9 mesh voters --reset"]
-      : [],
-    ...away === 0
+    ...away === 0 && !trouble
       ? [warning ?? "Three voters that are always on go on without one: lux9 mesh voters add NODE"]
       : [],
   ];
