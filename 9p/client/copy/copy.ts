@@ -449,7 +449,10 @@ class Copy {
       const onLost = (what: string, reason: string) => this.#lost(below, what, reason);
       return await keepAll(made, source, attr, onLost, signal);
     }
-    await made.change(this.#changeOf(attr), signal);
+    const change = this.#changeOf(attr);
+    // A change between the last write and the close can leave an empty version in a volume's history.
+    if (!change.mtime && ((await made.attr(signal)).mode & 0o7777) === change.mode) return;
+    await made.change(change, signal);
   }
 
   #changeOf(attr: CopyAttr): Change {

@@ -176,3 +176,24 @@ Deno.test("copyTree ends when its signal is aborted", async () => {
   // Nobody waits for the clunk after a cancelled walk.
   await until("all fids are back", () => tree.client.inFlight === 0 && tree.client.fids.inUse === 1);
 });
+
+Deno.test("copyTree sets no mode that a new file has already", async () => {
+  await using node = await served(mem());
+  await using tree = await Tree.dial(node.address);
+  const side = remoteSide(tree);
+  const changed: string[] = [];
+  const watched: typeof side = {
+    ...side,
+    async create(path, mode) {
+      const file = await side.create(path, mode);
+      return Object.assign(file, { change: () => Promise.resolve(void changed.push(path)) });
+    },
+  };
+  for (const mode of [0o644, 0o444]) {
+    await tree.writeFile(`/${mode}`, "x", mode);
+    await copyTree({ side, path: `/${mode}` }, { side: watched, path: `/${mode}.copy` }, {
+      preserve: "mode",
+    });
+  }
+  assert.deepEqual(changed, [`/${0o444}.copy`]);
+});
