@@ -20,6 +20,8 @@ const NO_NETWORK = {
 };
 const VERSION_LINE = new RegExp(`^lux9 +${RegExp.escape(VERSION)}\n`);
 const SYSTEM_PATH = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
+/** The prefix of the installation from a clone. */
+const CLONED = "installer/.local";
 const isRoot = Deno.uid() === 0;
 /** Whoever uses what root installed; else who installed it. */
 const user = isRoot ? { uid: NOBODY, gid: NOBODY } : {};
@@ -38,7 +40,10 @@ Deno.test("lux9 as npm installs it", async (t) => {
 
     await npm("pack", "--pack-destination", folder, checkout);
     await npm("install", "-g", "--prefix", path("packed"), path(`lux9-${VERSION}.tgz`));
-    await npm("install", "-g", "--prefix", path("cloned"), `git+file://${checkout}`);
+    // The README's own line, which has to stay within the user's folder.
+    const [line] = /^npm install .*/m.exec(await Deno.readTextFile(join(ROOT, "README.md")))!;
+    assert.match(line, / --prefix ~\/\.local /);
+    await run(["sh", "-c", line], { cwd: checkout, env: installed });
     await Deno.remove(checkout, { recursive: true });
 
     const home = await newFolder(path("home"), user);
@@ -84,12 +89,12 @@ Deno.test("lux9 as npm installs it", async (t) => {
     });
 
     await t.step("from a clone, after the owner's first start nobody needs the network", async () => {
-      const { PATH } = env("cloned");
+      const { PATH } = env(CLONED);
       await run(["lux9", "version"], {
         cwd: folder,
         env: { ...installed, PATH: `${PATH}:${Deno.env.get("PATH")}` },
       });
-      const said = await run(["lux9", "version"], { cwd: home, env: env("cloned"), ...user });
+      const said = await run(["lux9", "version"], { cwd: home, env: env(CLONED), ...user });
       assert.match(said, VERSION_LINE);
       await run(["lux9", "version"], { cwd: home, env: env("packed"), ...user });
     });
@@ -104,8 +109,8 @@ Deno.test("lux9 as npm installs it", async (t) => {
     await t.step("lux9 uninstall and npm uninstall take all of it away", async () => {
       const uninstall = [path("packed/bin/lux9"), "uninstall", "--yes", "--home", path("no-home")];
       assert.match(await run(uninstall, { cwd: folder, env: installed }), /^Removed:.*It leaves:/s);
-      await npm("uninstall", "-g", "--prefix", path("cloned"), "lux9");
-      for (const prefix of ["packed", "cloned"]) {
+      await npm("uninstall", "-g", "--prefix", path(CLONED), "lux9");
+      for (const prefix of ["packed", CLONED]) {
         const left = await run(["find", path(prefix), "-name", "*lux9*"], { cwd: folder });
         assert.equal(left, "");
       }
