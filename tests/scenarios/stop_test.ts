@@ -53,7 +53,7 @@ for (const signal of SIGNALS) {
   });
 }
 
-Deno.test("a node that is told to stop before it has made its examples stops as any other", async () => {
+Deno.test("a node that is told to stop right after its first answer stops as any other", async () => {
   const home = await makeHome();
   try {
     const child = new Deno.Command(LAUNCHER, {
