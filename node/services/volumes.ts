@@ -172,6 +172,7 @@ export function volumes(
     async changeRetention(name, change) {
       const store = await volumes.store(name);
       const own = change(retentionOf({ volumes: ownBounds }, name));
+      store.makeRoom();
       ownBounds = changeConfig(home, (text) => retentionIn(text, name, own))?.volumes;
       store.retain(retention(name));
     },

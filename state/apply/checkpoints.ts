@@ -7,6 +7,9 @@ const BYTES_MAX = 64 * 1024 * 1024;
 const TRANSACTIONS_MAX = 2000;
 /** Or when it has grown so long; on a tight disk sooner. */
 const WAL_BYTES_MAX = 32 * 1024 * 1024;
+/** On a full disk: what an operation may add to the database's own log, and the fewest in a transaction. */
+const OPERATION_BYTES = 8192;
+const OPERATIONS_MIN = 16;
 
 export interface CheckpointsOptions {
   readonly disk: Disk;
@@ -35,6 +38,8 @@ export class Checkpoints {
   #walBytesMax = WAL_BYTES_MAX;
   /** How long the database's own log was after the last one, until it begins anew: a reader may keep it from that. */
   #walBytes = 0;
+  /** Unused bytes before the last transaction, if the disk was down to its reserve. */
+  #available = Infinity;
 
   constructor(options: CheckpointsOptions) {
     this.#options = options;
@@ -53,10 +58,17 @@ export class Checkpoints {
       this.#transactions > TRANSACTIONS_MAX || this.#isWalLong();
   }
 
+  /** How many operations the next transaction may have. One that is too large for the disk would never be applied. */
+  operationsThatFit(): number {
+    const room = this.#options.disk.room?.();
+    this.#available = room === undefined || room.free > 0 ? Infinity : room.available;
+    return Math.max(OPERATIONS_MIN, Math.floor(this.#available / OPERATION_BYTES));
+  }
+
   #isWalLong(): boolean {
     const size = this.#walSize();
     if (size < this.#walBytes) this.#walBytes = 0;
-    return size > this.#walBytes + this.#walBytesMax;
+    return size > this.#walBytes + this.#walBytesMax || size > this.#available;
   }
 
   #walSize(): number {

@@ -1,5 +1,5 @@
 import type { DatabaseSync } from "node:sqlite";
-import { copyLive, decodeDescriptor, liveBytes, orphanPacks, unusedRanges } from "../chunks/mod.ts";
+import { copyLive, decodeDescriptor, orphanPacks, type PlacedChunk, unusedRanges } from "../chunks/mod.ts";
 import {
   type ChunkRowsWriter,
   KEPT,
@@ -23,8 +23,9 @@ const LIVE_MIN = 0.5;
 /** Other packs get holes, of whole blocks and of this size at least. */
 const BLOCK_BYTES = 4096;
 const HOLE_BYTES_MIN = 16_384;
-/** With less free space than this, a failed transaction is put down to the full disk. */
-const ROWS_BYTES = 1024 * 1024;
+/** Deleting a row may put three pages into SQLite's log, in each of the two steps of a round. */
+const ROW_BYTES = 2 * 3 * 4096;
+const ROWS_MIN = 32;
 /** Of `meta`: set from a purge on, until no pack has a byte that no chunk uses. */
 const IS_ERASING = "isErasing";
 
@@ -34,14 +35,32 @@ export class Collector {
   readonly #chunks: ChunkRowsWriter;
   readonly #contents: ContentWriter;
   readonly #fetched: FetchedChunks;
-  /** The last `move` left packs out, for lack of room. */
-  #isUnfinished = false;
+  /** How many rows each step of a round may change. */
+  #rowsMax = Infinity;
+  #isMore = false;
 
   constructor(db: DatabaseSync, chunks: ChunkRowsWriter, contents: ContentWriter, fetched: FetchedChunks) {
     this.#fetched = fetched;
     this.#db = db;
     this.#chunks = chunks;
     this.#contents = contents;
+  }
+
+  /**
+   * Begins a round of collecting on a disk with so many unused bytes. Deleting rows needs room in SQLite's log, so on a
+   * full disk a round deletes only some, those with the largest contents first, and the space that it frees serves the next.
+   */
+  beginRound(available = Infinity): void {
+    const { bytes } = this.#db.prepare(
+      "SELECT page_count * page_size AS bytes FROM pragma_page_count, pragma_page_size",
+    ).get() as { bytes: number };
+    this.#rowsMax = available > 2 * bytes ? Infinity : Math.max(ROWS_MIN, Math.floor(available / ROW_BYTES));
+    this.#isMore = false;
+  }
+
+  /** Whether the round left rows for another. */
+  get isMore(): boolean {
+    return this.#isMore;
   }
 
   /**
@@ -78,11 +97,7 @@ export class Collector {
       this.#db.prepare("INSERT OR IGNORE INTO kept SELECT seq FROM whole WHERE seq >= ?").run(horizon);
       let gone = 0;
       for (const table of ["node_past", "edge_past", "xattr_past"]) {
-        const { changes } = this.#db.prepare(
-          `DELETE FROM ${table} WHERE until <= ? AND NOT EXISTS ` +
-            "(SELECT 1 FROM kept WHERE kept.seq >= since AND kept.seq < until)",
-        ).run(horizon);
-        gone += Number(changes);
+        gone += this.#removeUnkept(table, horizon, this.#rowsMax - gone);
       }
       const from = Math.max(before.from, horizon);
       const points = this.#db.prepare("SELECT seq FROM kept WHERE seq < ? ORDER BY seq").all(from);
@@ -90,7 +105,7 @@ export class Collector {
         KEPT,
         packKept({ from, points: (points as { seq: number }[]).map(({ seq }) => seq) }),
       );
-      this.#forgetMoments(from);
+      if (!this.#isMore) this.#forgetMoments(from);
       this.#db.exec("DROP TABLE kept; DROP TABLE whole");
       run(this.#db, "COMMIT");
       return gone;
@@ -98,6 +113,26 @@ export class Collector {
       this.#rollback();
       throw thrown;
     }
+  }
+
+  /** Deletes at most so many rows that ended by `horizon` and that no kept record shows. Returns how many. */
+  #removeUnkept(table: string, horizon: number, max: number): number {
+    const unkept = `FROM ${table} WHERE until <= ? AND NOT EXISTS ` +
+      "(SELECT 1 FROM kept WHERE kept.seq >= since AND kept.seq < until)";
+    const count = () => this.#db.prepare(`SELECT count(*) AS count ${unkept}`).get(horizon)!.count as number;
+    if (max === Infinity || count() <= max) {
+      return Number(this.#db.prepare(`DELETE ${unkept}`).run(horizon).changes);
+    }
+    const hasSize = table === "node_past";
+    const rows = this.#db.prepare(`SELECT rowid, ino${hasSize ? ", data" : ""} ${unkept}`).iterate(horizon);
+    const sized = Array.from(rows as Iterable<{ rowid: number; ino: number; data: Uint8Array }>, (row) => ({
+      rowid: row.rowid,
+      size: hasSize ? unpackNode(row.ino, row.data).size : 0,
+    }));
+    const remove = this.#db.prepare(`DELETE FROM ${table} WHERE rowid = ?`);
+    for (const { rowid } of sized.sort((a, b) => b.size - a.size).slice(0, max)) remove.run(rowid);
+    this.#isMore = true;
+    return max;
   }
 
   /** Times of records before `from` that no time and no history of a file leads to; the last of each hour tells where the next thinning ends. */
@@ -132,7 +167,7 @@ export class Collector {
     this.#fetched.flush();
     const purge = new Purge(this.#db, this.#contents, path);
     this.#transaction(() => {
-      purge.apply(this.#chunks);
+      this.#isMore = !purge.apply(this.#chunks, this.#rowsMax);
       this.#db.prepare("INSERT OR REPLACE INTO meta(key, value) VALUES(?, 1)").run(IS_ERASING);
     });
   }
@@ -149,21 +184,22 @@ export class Collector {
     if (this.#chunks.hasAbsent) this.#transaction(() => this.#chunks.absent.keepOnly(isLive));
     const isErasing = this.#isErasing();
     const changed: number[] = [];
-    this.#isUnfinished = false;
+    let rowsLeft = this.#rowsMax;
     for (const pack of packs.list()) {
-      const [bytes, used] = [packs.bytes(pack), liveBytes(this.#chunks, pack, isLive)];
-      if (used >= bytes && (bytes > 0 || pack === packs.current)) continue;
-      const isCopied = (used < bytes * LIVE_MIN || isErasing && !packs.canPunch(pack)) &&
-        (used === 0 || room.takeSpare(used));
-      try {
-        if (isCopied) this.#move(pack, isLive, onDamage);
-        else this.#removeDead(pack, isLive);
-      } catch (thrown) {
-        // Freeing the packs so far may make room for the rest.
-        if (changed.length === 0 || room.takeSpare(ROWS_BYTES)) throw thrown;
-        this.#isUnfinished = true;
-        break;
+      const bytes = packs.bytes(pack);
+      const dead: PlacedChunk[] = [];
+      let [used, rows] = [0, 0];
+      for (const chunk of this.#chunks.inPack(pack)) {
+        rows++;
+        if (isLive(chunk.id)) used += chunk.length;
+        else dead.push(chunk);
       }
+      if (used >= bytes && (bytes > 0 || pack === packs.current)) continue;
+      const isCopied = (used < bytes * LIVE_MIN || isErasing && !packs.canPunch(pack)) && rows <= rowsLeft &&
+        (used === 0 || room.takeSpare(used));
+      if (isCopied) this.#move(pack, isLive, onDamage);
+      else this.#removeDead(dead, rowsLeft);
+      rowsLeft = Math.max(0, rowsLeft - (isCopied ? rows : dead.length));
       changed.push(pack);
     }
     for (const pack of changed) this.#contents.reader.forgetPack(pack);
@@ -178,7 +214,7 @@ export class Collector {
     const { packs } = this.#contents.store;
     const orphans = orphanPacks(packs, this.#chunks);
     const isErasing = this.#isErasing();
-    let isFreed = !this.#isUnfinished;
+    let isFreed = !this.#isMore;
     for (const pack of changed) {
       if (orphans.includes(pack)) {
         packs.remove(pack);
@@ -197,9 +233,11 @@ export class Collector {
     return this.#db.prepare("SELECT 1 FROM meta WHERE key = ?").get(IS_ERASING) !== undefined;
   }
 
-  #removeDead(pack: number, isLive: (id: Uint8Array) => boolean): void {
-    const dead = this.#chunks.inPack(pack).filter(({ id }) => !isLive(id)).toArray();
-    if (dead.length > 0) this.#transaction(() => dead.forEach(({ id }) => this.#chunks.remove(id)));
+  /** Neighbours go together, so that they make one hole. */
+  #removeDead(dead: PlacedChunk[], max: number): void {
+    this.#isMore ||= dead.length > max;
+    const removed = dead.sort((a, b) => a.offset - b.offset).slice(0, max);
+    if (removed.length > 0) this.#transaction(() => removed.forEach(({ id }) => this.#chunks.remove(id)));
   }
 
   #move(pack: number, isLive: (id: Uint8Array) => boolean, onDamage: (reason: string) => void): void {

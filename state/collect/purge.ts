@@ -49,7 +49,7 @@ export class Purge {
     const all = bytesBeside(new ContentTally(this.#contents));
     const merged = new ContentTally(this.#contents);
     let mergeBytes = 0;
-    const purged = this.#purgedContents();
+    const purged = contentsOf(this.#purged);
     for (const { content, isRemoved } of keptForCopies(this.#db)) {
       if (isRemoved && purged.has(keyOf(content))) continue;
       if (this.#staying.add(content) > 0 && purged.has(keyOf(content))) mergeBytes += merged.add(content);
@@ -70,30 +70,42 @@ export class Purge {
     };
   }
 
-  /** Deletes the rows, within the transaction that is open. */
-  apply(chunks: ChunkRowsWriter): void {
+  /**
+   * Deletes about so many of the rows at most, within the transaction that is open, and says whether that was all. The
+   * largest versions go first. Names go last, from the bottom up: the next call finds the rest by them.
+   */
+  apply(chunks: ChunkRowsWriter, rowsMax: number): boolean {
     const db = this.#db;
+    const versions = this.#purged.sort((a, b) => b.node.size - a.node.size).slice(0, rowsMax);
     const removeNode = db.prepare("DELETE FROM node_past WHERE rowid = ?");
-    for (const { rowid } of this.#purged) removeNode.run(rowid);
-    const removeName = db.prepare(`DELETE FROM edge_past WHERE rowid = ? AND NOT ${IN_SNAPSHOT}`);
-    for (const { pastRowid } of this.#names) if (pastRowid !== undefined) removeName.run(pastRowid);
+    for (const { rowid } of versions) removeNode.run(rowid);
+    this.#giveUpRemoved(chunks, versions);
+    let rows = versions.length;
     const removeXattrs = db.prepare(
       `DELETE FROM xattr_past WHERE ino = ? AND since < ? AND NOT ${IN_SNAPSHOT}`,
     );
-    for (const [ino, { until }] of this.#files) removeXattrs.run(ino, until);
-    this.#giveUpRemoved(chunks);
+    for (const [ino, { until }] of this.#files) {
+      if (rows >= rowsMax) return false;
+      rows += Number(removeXattrs.run(ino, until).changes);
+    }
+    const removeName = db.prepare(`DELETE FROM edge_past WHERE rowid = ? AND NOT ${IN_SNAPSHOT}`);
+    for (const { pastRowid } of this.#names.toReversed()) {
+      if (rows >= rowsMax) return false;
+      if (pastRowid !== undefined) rows += Number(removeName.run(pastRowid).changes);
+    }
+    return true;
   }
 
   /**
    * A removed file's contents are kept until all copies have seen the removal, since one of them may have renamed it
    * meanwhile. That copy has them too, and a purge does not wait for it: they become absent here.
    */
-  #giveUpRemoved(chunks: ChunkRowsWriter): void {
-    const purged = this.#purgedContents();
+  #giveUpRemoved(chunks: ChunkRowsWriter, deleted: readonly PastRow[]): void {
+    const [purged, now] = [contentsOf(this.#purged), contentsOf(deleted)];
     const givenUp: Uint8Array[] = [];
     for (const { content, isRemoved } of keptForCopies(this.#db)) {
-      if (isRemoved && purged.has(keyOf(content))) givenUp.push(content);
-      else this.#staying.add(content);
+      if (!isRemoved || !purged.has(keyOf(content))) this.#staying.add(content);
+      else if (now.has(keyOf(content))) givenUp.push(content);
     }
     for (const { id, depth, size } of givenUp.map(decodeDescriptor)) {
       if (id === undefined || this.#staying.has(id)) continue;
@@ -102,16 +114,16 @@ export class Purge {
     }
   }
 
-  #purgedContents(): Set<string> {
-    return new Set(this.#purged.map(({ node }) => keyOf(node.content)));
-  }
-
   /** Directories stay, so that the past of other files can be walked to. So do rows with a file's present contents. */
   #isPurged({ node, since }: PastRow): boolean {
     if (isDirectory(node) || since >= (this.#files.get(node.ino)?.until ?? 0)) return false;
     const current = this.#current.get(node.ino);
     return !this.#files.get(node.ino)!.isThere || keyOf(current?.content) !== keyOf(node.content);
   }
+}
+
+function contentsOf(rows: readonly PastRow[]): Set<string> {
+  return new Set(rows.map(({ node }) => keyOf(node.content)));
 }
 
 function isDirectory({ mode }: NodeRow): boolean {

@@ -209,7 +209,8 @@ export class LogReader {
     }
     let start: number | undefined;
     for (const index of segmentsIn(this.#disk, this.#folder)) {
-      const header = this.#segment(index).header;
+      // The writer may have dropped it since the listing.
+      const header = this.#exists(index) ? this.#segment(index).header : undefined;
       if (header === undefined) continue;
       if (header.first > number && start !== undefined) break;
       start = index;

@@ -1,12 +1,16 @@
 import type { Disk, Room } from "../disk/mod.ts";
 import { BALLAST } from "../guard/mod.ts";
 
-/** The ballast is this part of the reserve, within these bounds. */
-const PART = 1 / 2;
+/** The ballast is as large as the reserve, within these bounds. */
 const BYTES_MIN = 1024 * 1024;
 const BYTES_MAX = 4 * 1024 * 1024;
 /** It is given back in so many portions, since a program that fills the disk may take each of them. */
-const PORTIONS = 4;
+const PORTIONS = 8;
+/** How many portions each purpose leaves: applying removals must not take the room for freeing their space. */
+const PORTIONS_LEFT = { applying: 4, removing: 3, freeing: 0 } as const;
+
+/** Opening a volume counts as freeing, which cannot begin without it. */
+export type Purpose = keyof typeof PORTIONS_LEFT;
 
 /**
  * An empty file that holds blocks of the disk. Other programs do not keep the reserve, and opening a volume, removing a
@@ -19,7 +23,7 @@ export class Ballast {
 
   constructor(disk: Disk, { reserve }: Room) {
     this.#disk = disk;
-    this.#bytes = Math.min(Math.max(reserve * PART, BYTES_MIN), BYTES_MAX);
+    this.#bytes = Math.min(Math.max(reserve, BYTES_MIN), BYTES_MAX);
     if (disk.list("").includes(BALLAST)) this.#held = disk.stat?.(BALLAST).allocated ?? 0;
   }
 
@@ -28,14 +32,14 @@ export class Ballast {
     if (this.#held < this.#bytes && free > 2 * this.#bytes) this.#hold(Math.ceil(this.#bytes));
   }
 
-  /** Gives a portion back if the disk has less than half a portion left. */
-  makeRoom({ available }: Room): void {
-    if (available < this.#bytes / PORTIONS / 2) this.release();
+  /** Gives a portion back if the disk has less than a portion left. */
+  makeRoom({ available }: Room, purpose: Purpose): void {
+    if (available < this.#bytes / PORTIONS) this.release(purpose);
   }
 
-  /** Gives a portion back. False if none is left. */
-  release(): boolean {
-    if (this.#held === 0) return false;
+  /** Gives a portion back. False if none is left for that purpose. */
+  release(purpose: Purpose): boolean {
+    if (Math.round(this.#held / this.#bytes * PORTIONS) <= PORTIONS_LEFT[purpose]) return false;
     this.#hold(Math.max(0, Math.floor(this.#held - this.#bytes / PORTIONS)));
     return true;
   }

@@ -11,6 +11,7 @@ const TIME_PART_MAX = 1 / 50;
 /** On a full disk it is tried so often, each time after a pause in which the Worker starts again. */
 const TRIES_MAX = 6;
 const PAUSE_MS = 700;
+const ROUNDS_MAX = 1000;
 
 export interface CollectingOptions {
   readonly following: Following;
@@ -32,6 +33,7 @@ export class Collecting {
   #afterChange: ReturnType<typeof setTimeout> | undefined;
   #running: Promise<void> | undefined;
   #done: PromiseWithResolvers<boolean> | undefined;
+  #isMore = false;
   #tookMs = 0;
   #isClosed = false;
 
@@ -56,9 +58,19 @@ export class Collecting {
     await this.#run(true, path);
   }
 
-  /** Resolves when everything that was written is in versions, as before a purge. */
-  catchUp(): Promise<void> {
-    return this.#withRoom(() => this.#options.shrink(true));
+  /** Has the log applied and shrunk. False where the index cannot follow: collecting may be what makes room for that. */
+  async catchUp(settles = true): Promise<boolean> {
+    const { space, shrink } = this.#options;
+    for (let tries = 1;; tries++) {
+      if (await shrink(settles).then(() => true, () => false)) return true;
+      if (tries === 2 || !space.isFull) return false;
+      await pause();
+    }
+  }
+
+  /** The Worker has ended a round. `isMore`: it left rows for the next. */
+  moved(isMore: boolean): void {
+    this.#isMore = isMore;
   }
 
   /** The volume, or its bounds, have changed. */
@@ -97,29 +109,26 @@ export class Collecting {
   }
 
   async #collect(isAsked: boolean, purged: readonly string[] | undefined): Promise<void> {
-    const { gate, shrink, endSegment } = this.#options;
+    const { gate, space, endSegment } = this.#options;
     await gate.closing?.done.promise;
-    if (purged === undefined) {
-      // Where the index cannot follow, collecting may be what makes room.
-      await this.#withRoom(() => shrink(isAsked)).catch(() => {});
-    } else {
-      await this.#withRoom(() => {
-        endSegment();
-        return shrink(true);
-      });
+    if (purged !== undefined) await this.#withRoom(() => Promise.resolve(endSegment()));
+    // On a full disk each round makes room: for the next one, and for applying the latest removals.
+    let behind = 0;
+    for (let round = 1;; round++) {
+      const wasFull = space.isFull;
+      const isCaughtUp = await this.catchUp(isAsked);
+      const isFreed = await this.#withRoom(() => this.#once(purged));
+      if (round < ROUNDS_MAX && (this.#isMore || wasFull && !isCaughtUp && ++behind < TRIES_MAX)) continue;
+      if (purged !== undefined && !(isFreed && isCaughtUp)) throw notErased();
+      return;
     }
-    let isFreed = await this.#withRoom(() => this.#once(purged));
-    // Each round makes room for the next.
-    for (let rounds = 1; !isFreed && rounds < TRIES_MAX && this.#options.space.isFull; rounds++) {
-      isFreed = await this.#withRoom(() => this.#once(undefined));
-    }
-    if (purged !== undefined && !isFreed) throw notErased();
   }
 
   async #once(purged: readonly string[] | undefined): Promise<boolean> {
     const { following, space, shrink, begin } = this.#options;
     following.checkAlive();
     if (this.#isClosed) throw new NineError("EBADF", "The volume was closed");
+    space.makeRoom("freeing");
     const beganMs = performance.now();
     this.#done = Promise.withResolvers();
     begin(purged);
@@ -138,17 +147,21 @@ export class Collecting {
         return await act();
       } catch (thrown) {
         if (tries === TRIES_MAX || this.#isClosed || !space.isFull) throw thrown;
-        space.release();
+        space.release("freeing");
       }
-      await new Promise((wake) => setTimeout(wake, PAUSE_MS));
+      await pause();
     }
   }
+}
+
+function pause(): Promise<void> {
+  return new Promise((wake) => setTimeout(wake, PAUSE_MS));
 }
 
 function notErased(): NineError {
   return new NineError(
     "EBUSY",
-    "The versions have left history, but not all of their bytes are erased yet: a clone or verify is reading the volume, " +
-      "or the disk has no room to rewrite a pack. Run lux9 volume gc later",
+    "Not all bytes are erased yet: a clone or verify is reading the volume, or the disk has no room even for this. " +
+      "Purge again later",
   );
 }

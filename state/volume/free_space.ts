@@ -1,6 +1,6 @@
 import { diskFull, realDisk, type Room, roomAt, roomForVersions } from "../disk/mod.ts";
 import type { Operation } from "../operation/mod.ts";
-import { Ballast } from "./ballast.ts";
+import { Ballast, type Purpose } from "./ballast.ts";
 
 /** The disk is asked again after so many bytes or milliseconds. */
 const ASKED_BYTES = 1024 * 1024;
@@ -34,7 +34,7 @@ export class Space {
   constructor(readonly folder: string) {
     this.#room = roomAt(folder);
     this.#ballast = new Ballast(realDisk(folder), this.#room);
-    this.#ballast.makeRoom(this.#room);
+    this.#ballast.makeRoom(this.#room, "freeing");
     // A disk that was full before a restart still is.
     this.#wanted = Math.min(RESUME_BYTES, this.#room.reserve);
   }
@@ -61,7 +61,7 @@ export class Space {
       throw diskFull(this.folder);
     }
     if (need === "reserve" && available < reserve / 2) throw diskFull(this.folder);
-    if (need === "ballast" && this.#taken === 0) this.#ballast.makeRoom(this.#room);
+    if (need === "ballast" && this.#taken === 0) this.#ballast.makeRoom(this.#room, "applying");
     this.#taken += cost;
   }
 
@@ -83,13 +83,13 @@ export class Space {
   }
 
   /** Gives back some of the ballast if the disk has next to nothing left. */
-  makeRoom(): void {
-    this.#ballast.makeRoom(this.#ask());
+  makeRoom(purpose: Purpose): void {
+    this.#ballast.makeRoom(this.#ask(), purpose);
   }
 
-  /** Gives back some of the ballast, after the disk refused a write. False if none is left. */
-  release(): boolean {
-    return this.#ballast.release();
+  /** Gives back some of the ballast, after the disk refused a write. False if none is left for that purpose. */
+  release(purpose: Purpose): boolean {
+    return this.#ballast.release(purpose);
   }
 
   /** How many bytes the disk has, and how many of them are left for new data. */

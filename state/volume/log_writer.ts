@@ -63,7 +63,7 @@ export class LogWriter {
     try {
       return this.#log.append(type, payload);
     } catch (thrown) {
-      if (errnoOf(thrown) !== Errno.ENOSPC || !this.#space.release()) throw thrown;
+      if (errnoOf(thrown) !== Errno.ENOSPC || !this.#space.release("removing")) throw thrown;
       return this.#log.append(type, payload);
     }
   }

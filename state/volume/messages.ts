@@ -215,8 +215,13 @@ export type FromWorker =
     readonly came: readonly { readonly path: string; readonly of: string }[];
     readonly went: readonly { readonly path: string; readonly of: string }[];
   }
-  /** Chunks have left these packs: their space is freed once the packs are forgotten. */
-  | { readonly kind: "moved"; readonly packs: readonly number[]; readonly problems: readonly string[] }
+  /** Chunks have left these packs: their space is freed once the packs are forgotten. `isMore`: another round is needed. */
+  | {
+    readonly kind: "moved";
+    readonly packs: readonly number[];
+    readonly problems: readonly string[];
+    readonly isMore: boolean;
+  }
   /** `isFreed`: no unused chunk had to stay in a pack. */
   | { readonly kind: "collected"; readonly isFreed: boolean }
   | {

@@ -42,7 +42,7 @@ export async function openVolume<T>(
         return await openLocked({ disk, folder, lock, space }, options, use);
       } catch (thrown) {
         if (errnoOf(thrown) !== Errno.ENOSPC) throw thrown;
-        if (!space.release()) throw diskFull(folder);
+        if (!space.release("freeing")) throw diskFull(folder);
       }
     }
   } catch (thrown) {

@@ -20,6 +20,8 @@ export interface UsageReport extends Usage {
 export interface PurgeReport {
   /** False if neither the tree nor its history has the path. */
   readonly isKnown: boolean;
+  /** The disk has no room to apply the latest changes: a purge may delete more than this says. */
+  readonly isBehind?: boolean;
   readonly versions: number;
   /** Bytes of those versions that nothing else has. */
   readonly bytes: number;

@@ -170,7 +170,7 @@ export class VolumeStore {
     state.listen({
       took: (message) => this.#tookOrTold(message),
       starting: () => {
-        space.makeRoom();
+        space.makeRoom("applying");
         if (!this.#isFrozen) return;
         if (lacksRoomToRead(folder)) throw diskFull(folder);
         this.#reopen();
@@ -191,7 +191,7 @@ export class VolumeStore {
         options.onRested?.();
       },
       failed: (error) => {
-        if (error.errno === Errno.ENOSPC) space.release();
+        if (error.errno === Errno.ENOSPC) space.release("applying");
         this.#following.unstarted(error);
         this.#failAll(error);
         this.#exchanges.clear();
@@ -337,15 +337,21 @@ export class VolumeStore {
   /** What a path takes on the disk, or what a purge of it would do. */
   async report<About extends keyof Reports>(about: About, path: readonly string[]): Promise<Reports[About]> {
     // A purge must not be asked about less than it then deletes.
-    await (about === "purge" ? this.#collecting.catchUp() : this.lag());
+    const isBehind = about === "purge" && !await this.#collecting.catchUp();
+    await this.lag();
     this.#following.checkAlive();
-    return await this.#questions.ask(about, path);
+    return { ...await this.#questions.ask(about, path), ...isBehind && { isBehind } };
   }
 
   /** From now on history has these bounds. */
   retain(bounds: Bounds): void {
     this.#retention = retentionOf(bounds);
     this.#collecting.changed();
+  }
+
+  /** Makes room for a small file, as `lux9.yaml` with new bounds, on a disk without a free block. */
+  makeRoom(): void {
+    this.#space.makeRoom("applying");
   }
 
   /** Throws ENOSPC if so many bytes in other files of the volume's folder would take from the reserve. */
@@ -505,6 +511,7 @@ export class VolumeStore {
       return;
     }
     if (message.kind === "moved") {
+      this.#collecting.moved(message.isMore);
       for (const problem of message.problems) this.options.onTrouble?.(problem);
       this.#renew();
       for (const pack of message.packs) this.contents.forgetPack(pack);
@@ -525,7 +532,7 @@ export class VolumeStore {
       this.#shrinking.fail(new NineError(message.errno, message.message));
     } else if (message.kind === "stuck") {
       const error = new NineError(message.errno, message.message);
-      if (error.errno === Errno.ENOSPC) this.#space.release();
+      if (error.errno === Errno.ENOSPC) this.#space.release("applying");
       this.#following.trouble(error);
       this.#shrinking.fail(error);
     } else if (message.kind === "holds") {

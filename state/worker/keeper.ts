@@ -44,6 +44,7 @@ const TIDY_BYTES = 1024 * 1024;
  */
 export class Keeper implements Disposable {
   readonly #surroundings: Surroundings;
+  readonly #disk: Disk;
   readonly #db: DatabaseSync;
   readonly #index: IndexWriter;
   readonly #log: LogReader;
@@ -82,6 +83,7 @@ export class Keeper implements Disposable {
   ) {
     this.#options = options;
     this.#rights = options.rights;
+    this.#disk = disk;
     this.#guard = guard;
     this.#surroundings = surroundings;
     this.#db = openDatabase(`${folder}/${DATABASE}`);
@@ -242,6 +244,11 @@ export class Keeper implements Disposable {
    */
   apply(last: number, damage: string[], together: readonly Together[] = []): void {
     const from = this.applied + 1;
+    const fitting = this.applied + this.#checkpoints.operationsThatFit();
+    last = Math.min(
+      last,
+      together.reduce((end, group) => end > group.from && end < group.to ? group.to : end, fitting),
+    );
     let isRestored = false;
     this.#damage = damage;
     this.#transaction(() => {
@@ -378,18 +385,25 @@ export class Keeper implements Disposable {
     return this.#collector.report(question);
   }
 
-  /** Thins history and moves contents together; returns the packs that have space to free, and what is damaged. */
-  collect(retention: Retention, purged?: readonly string[]): { packs: number[]; problems: string[] } {
+  /** Thins history and moves contents together; returns the packs that have space to free, what is damaged, and whether a full disk left work for another call. */
+  collect(
+    retention: Retention,
+    purged?: readonly string[],
+  ): { packs: number[]; problems: string[]; isMore: boolean } {
     this.#guard.pay();
     const problems: string[] = [];
     const nowSec = this.#surroundings.nowSec();
+    this.#collector.beginRound(this.#disk.room?.().available);
     if (purged !== undefined) this.#collector.purge(purged);
-    this.#collector.thin(retention, nowSec);
+    if (!this.#collector.isMore) this.#collector.thin(retention, nowSec);
     if (!mayBeBehind(this.#db, nowSec)) this.#transactions.write(() => this.#copies.noteNow(nowSec));
-    this.#incarnation.documents.collect();
-    this.#freePages.collected();
     const packs = this.#collector.move((reason) => problems.push(reason));
-    return { packs, problems };
+    const { isMore } = this.#collector;
+    if (!isMore) {
+      this.#incarnation.documents.collect();
+      this.#freePages.collected();
+    }
+    return { packs, problems, isMore };
   }
 
   /** Begins to give up the contents of files that have not changed since that record. Each call of the result is a step, and says whether more are left. */

@@ -64,6 +64,9 @@ Deno.test("trace: what strace writes is read, and what is not understood is refu
       `write(9<{/m}>, "{one\ntwo\n}", 8) = 8`,
       `<... fdatasync resumed>) = 0`,
       `ftruncate(5<{/r/a}>, 12) = 0`,
+      `fallocate(5<{/r/a}>, FALLOC_FL_KEEP_SIZE, 0, 4096) = 0`,
+      `fallocate(5<{/r/a}>, FALLOC_FL_KEEP_SIZE|FALLOC_FL_PUNCH_HOLE, 2, 8) = 0`,
+      `link("{/r/a}", "{/r/b}") = 0`,
       `unlink("{/r/a}") = -1 ENOENT (No such file or directory)`,
       `unlink("{/r/a}") = 0`,
     ),
@@ -75,10 +78,12 @@ Deno.test("trace: what strace writes is read, and what is not understood is refu
       { kind: "mark", text: "two", ...common },
       { kind: "syncEnds", thread: "7", isDone: true, ...common },
       { kind: "resize", path: "a", size: 12, ...common },
+      { kind: "punch", path: "a", offset: 2, length: 8, ...common },
+      { kind: "link", path: "a", to: "b", ...common },
       { kind: "remove", path: "a", ...common },
     ],
   );
-  assert.throws(() => stepsOf(`link("{/r/a}", "{/r/b}") = 0`), /is not understood/);
+  assert.throws(() => stepsOf(`symlink("{/r/a}", "{/r/b}") = 0`), /is not understood/);
   assert.throws(
     () => stepsOf(`mmap(NULL, 4096, PROT_READ|PROT_WRITE, MAP_SHARED, 5<{/r/a}>, 0) = 0x7f0000000000`),
     /is not understood/,

@@ -148,3 +148,22 @@ Deno.test("the audit log leaves the reserve alone, and writes what waited when t
   await audit.close();
   assert.match(Deno.readTextFileSync(`${disk.folder}/audit/00000001.jsonl`), /"path":"\/4999"/);
 });
+
+Deno.test("gc and purge free many small files on a disk without a free block, whose rows alone need more than the ballast", async (t) => {
+  if (!skipUnless(t.name, MOUNTS)) return;
+  for (const free of [(disk: SmallDisk) => disk.store.collect(), (disk: SmallDisk) => disk.store.purge([])]) {
+    await using disk = new SmallDisk(DISK_BYTES / 2);
+    await disk.open({ retention: { everything: 0, hourly: 0, daily: 0 } });
+    const names = Array.from({ length: 800 }, (_, i) => String(i).padEnd(100, "-"));
+    for (const name of names) await disk.write(name, 10_000, { step: 10_000 });
+    await disk.close();
+    disk.fill();
+    await disk.open({ retention: { everything: 0, hourly: 0, daily: 0 } });
+    for (const name of names.slice(10)) await disk.remove(name);
+    await free(disk);
+    assert.ok(disk.available > 5 * MIB, `${disk.available} bytes are free`);
+    disk.checkFiles();
+    await disk.close();
+    assert.deepEqual(verify(disk.path).problems, []);
+  }
+});

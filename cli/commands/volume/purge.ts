@@ -39,7 +39,7 @@ async function purge(given: string, { yes, json, ...options }: Options): Promise
   const report = await purgeOf(tree, volume.name, inside);
   const { isKnown, versions, bytes } = report;
   const what = `${plural(versions, "version")} of ${visible(path)}`;
-  if (bytes > 0 && !yes) {
+  if ((bytes > 0 || report.isBehind) && !yes) {
     const others = volume.copies.length > 1 ? ", and other copies may not have them" : "";
     throw new Exit(
       "usage",
@@ -48,7 +48,7 @@ async function purge(given: string, { yes, json, ...options }: Options): Promise
   }
   // A file that was removed within a second has no history, but its bytes are in the log and in packs.
   await order(tree, ["volume", "purge", volume.name, inside], "/ctl");
-  if (!isKnown) {
+  if (!isKnown && !report.isBehind) {
     throw new Exit("failed", `${visible(path)} is not in the volume ${volume.name}, nor in its history`);
   }
   const unreached = unreachedBy(report, await volumeOf(tree, volume.name), path);
