@@ -75,7 +75,7 @@ export class IndexReader implements Disposable {
   }
 
   /** The copies of the volume, and how far each is. Those that were not heard of for `retentionSec` are not waited for. */
-  copies(nowSec: number, retentionSec: number): CopySeen[] {
+  copies(nowSec: number, retentionSec?: number): CopySeen[] {
     return copiesSeen(this.#db, nowSec, retentionSec);
   }
 

@@ -29,6 +29,8 @@ Deno.test("who was let in says what it has as so many names and no more, and is 
       const times = store.statements().slice(1).map(({ time }) => time);
       index.renew();
       const [, ...seen] = index.copies(now, 0).map(({ seen }) => Date.parse(seen) / 1000);
+      // The first release took only the time since which a copy has to have been heard of.
+      assert.ok(index.copies(0).every(({ seen, isLeftOut }) => Date.parse(seen) > 0 && !isLeftOut));
       assert.ok(seen.length >= left.length && seen.every((sec) => sec < now + DAY), `${seen}`);
       return times.sort((a, b) => a - b);
     });
