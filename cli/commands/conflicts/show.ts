@@ -23,10 +23,10 @@ async function show(given: string, options: Where): Promise<void> {
   const { paths: [path], where } = await locate([given], options);
   await using tree = await reach(where);
   const { of, lost, by, node, ofNode, sec, size } = await onPath(path, () => conflictAt(tree, path));
-  const winner = ofNode === undefined ? "" : `, written on ${visible(ofNode)}`;
-  print(`${visible(path)} lost its ${lost} to ${visible(of)}${winner}`);
-  const writer = node === undefined ? "" : ` on ${visible(node)}`;
-  print(`written ${new Date(sec * 1000).toISOString()} by ${by}${writer}, ${bytesText(size)}`);
+  print(`${visible(path)} lost its ${lost} to ${visible(of)}`);
+  print(`written ${new Date(sec * 1000).toISOString()} by ${by}, ${bytesText(size)}`);
+  if (node !== undefined) print(`the conflict file was written on ${visible(node)}`);
+  if (ofNode !== undefined) print(`the version that won was written on ${visible(ofNode)}`);
   if (!await onPath(of, () => isThere(tree, of))) return print(`${visible(of)} does not exist any more`);
   const texts = await Promise.all([of, path].map((each) => textOf(tree, each)));
   if (texts.includes(undefined)) return print("The files are not text, or too long to compare");
