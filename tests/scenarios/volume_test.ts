@@ -184,10 +184,11 @@ Deno.test("volumes: verify looks at a volume where nothing may be written, stopp
 
 /** Writes until the disk is full; says how many bytes it took. */
 async function fill(client: Client, fid: number): Promise<number> {
-  const data = crypto.getRandomValues(new Uint8Array(32 * 1024));
+  const data = new Uint8Array(32 * 1024);
   for (let at = 0;; at += data.byteLength) {
     try {
-      await client.write(fid, at, data);
+      // Equal bytes would be stored once.
+      await client.write(fid, at, crypto.getRandomValues(data));
     } catch (thrown) {
       await refuses("ENOSPC", Promise.reject(thrown));
       return at;
