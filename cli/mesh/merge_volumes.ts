@@ -11,11 +11,28 @@ export interface Merged {
   readonly beside: readonly string[];
 }
 
+/** The folder of a git repository that both sides have, in the target. */
+interface Repository {
+  readonly path: string;
+  /** Lines of `HASH REF`. */
+  readonly packedRefs: string;
+}
+
 const PIECE_BYTES = 256 * 1024;
+const SQLITE_HEADER = "SQLite format 3\0";
+const SQLITE_ENDINGS = ["-wal", "-journal", "-shm"];
+const PACKED_REFS_BYTES_MAX = 64 * 1024 * 1024;
+const REF_BYTES_MAX = 1024;
+/** Names in a repository's folder whose mere presence changes what git does (gitrepository-layout(5)). */
+const GIT_STATE =
+  /^((MERGE|CHERRY_PICK|REVERT|REBASE)_HEAD|BISECT_\w+|rebase-merge|rebase-apply|sequencer|shallow|.*\.lock)$/;
 
 /**
  * Puts all files of a directory into another one. Nothing there changes: what differs stands beside it, with `ending`. A second
  * call adds only what the first one did not.
+ *
+ * A new file can change the meaning of its neighbours: SQLite applies any log beside a database, and git prefers a branch's own
+ * file to `packed-refs`. Such files get `ending` too.
  */
 export async function mergeInto(from: Place, to: Place, ending: string): Promise<Merged> {
   let added = 0;
@@ -32,23 +49,45 @@ export async function mergeInto(from: Place, to: Place, ending: string): Promise
     added += files;
   }
 
-  async function merge(source: Place, target: Place): Promise<void> {
-    for await (const { name } of source.side.entries(source.path)) {
-      await put(below(source, name), below(target, name));
+  async function merge(source: Place, target: Place, outer?: Repository): Promise<void> {
+    const names = new Set<string>();
+    for await (const { name } of source.side.entries(source.path)) names.add(name);
+    const repository = await repositoryAt(target, names) ?? outer;
+    const databases = new Map<string, string[]>();
+    for (const name of names) {
+      if (!SQLITE_ENDINGS.some((ending) => names.has(name + ending))) continue;
+      if (await textOf(below(source, name), SQLITE_HEADER.length) !== SQLITE_HEADER) continue;
+      const endings = SQLITE_ENDINGS.filter((ending) => names.delete(name + ending));
+      databases.set(name, await logsOf(below(source, name), endings));
+    }
+    for (const name of names) {
+      await put(below(source, name), below(target, name), databases.get(name) ?? [], repository);
     }
   }
 
-  async function put(source: Place, wanted: Place): Promise<void> {
+  /** `logs` are the endings of the files that must stay with `source`. */
+  async function put(source: Place, wanted: Place, logs: string[], repository?: Repository): Promise<void> {
     const own = await source.side.stat(source.path, false);
     if (own === undefined) return;
     for (let tries = 0;; tries++) {
-      const path = tries === 0 ? wanted.path : `${wanted.path}.${ending}${tries === 1 ? "" : `-${tries}`}`;
-      const target = { side: wanted.side, path };
-      const other = await target.side.stat(path, false);
-      if (other === undefined) await copy(source, target);
-      else if (isDirectory(own) && isDirectory(other)) await merge(source, target);
+      const target = tries === 0 ? wanted : plus(wanted, `.${ending}${tries === 1 ? "" : `-${tries}`}`);
+      const other = await target.side.stat(target.path, false);
+      const states = await Promise.all(logs.map((log) => compare(plus(source, log), plus(target, log))));
+      if (states.includes("differs") || other !== undefined && states.includes("absent")) continue;
+      if (other === undefined) {
+        if (tries === 0 && repository !== undefined) {
+          const effect = await effectOn(repository, source, target);
+          if (effect === "none") return;
+          if (effect === "changes") continue;
+        }
+        // Logs first: a database without its log would pass for another one in a second call.
+        for (const [index, log] of logs.entries()) {
+          if (states[index] === "absent") await copy(plus(source, log), plus(target, log));
+        }
+        await copy(source, target);
+      } else if (isDirectory(own) && isDirectory(other)) await merge(source, target, repository);
       else if (!await isSame(source, own, target, other)) continue;
-      if (tries > 0) beside.push(path);
+      if (tries > 0) beside.push(target.path);
       return;
     }
   }
@@ -61,6 +100,53 @@ type Attr = NonNullable<Awaited<ReturnType<CopySide["stat"]>>>;
 
 function below({ side, path }: Place, name: string): Place {
   return { side, path: `${path.replace(/\/$/, "")}/${name}` };
+}
+
+function plus({ side, path }: Place, ending: string): Place {
+  return { side, path: path + ending };
+}
+
+/** Those of `endings` whose files hold data. SQLite makes `-shm` anew from the log. */
+async function logsOf(database: Place, endings: readonly string[]): Promise<string[]> {
+  const attrs = await Promise.all(endings.map((ending) => database.side.stat(database.path + ending, false)));
+  return endings.filter((ending, index) => ending !== "-shm" && attrs[index]?.size);
+}
+
+async function repositoryAt(target: Place, ownNames: ReadonlySet<string>): Promise<Repository | undefined> {
+  for (const name of ["HEAD", "objects", "refs"]) {
+    if (!ownNames.has(name) || !await target.side.stat(below(target, name).path, false)) return undefined;
+  }
+  const packedRefs = await textOf(below(target, "packed-refs"), PACKED_REFS_BYTES_MAX);
+  return { path: below(target, "").path, packedRefs };
+}
+
+/** What `source` would do to the repository as the new file or folder `target`. */
+async function effectOn(
+  { path, packedRefs }: Repository,
+  source: Place,
+  target: Place,
+): Promise<"adds" | "changes" | "none"> {
+  const name = target.path.slice(path.length);
+  if (GIT_STATE.test(name)) return "changes";
+  if (!name.startsWith("refs/")) return "adds";
+  if (packedRefs.includes(` ${name}/`)) return "changes";
+  if (!packedRefs.includes(` ${name}\n`)) return "adds";
+  const hash = (await textOf(source, REF_BYTES_MAX)).trim();
+  return hash !== "" && packedRefs.includes(`${hash} ${name}\n`) ? "none" : "changes";
+}
+
+/** The start of a regular file; empty for anything else. */
+async function textOf({ side, path }: Place, bytesMax: number): Promise<string> {
+  const attr = await side.stat(path, false);
+  if (attr === undefined || (attr.mode & S.IFMT) !== S.IFREG) return "";
+  await using source = await side.source(path, attr.size);
+  return new TextDecoder().decode(await readWhole(source, new Uint8Array(Math.min(attr.size, bytesMax))));
+}
+
+async function compare(source: Place, target: Place): Promise<"absent" | "same" | "differs"> {
+  const [own, other] = await Promise.all([source, target].map(({ side, path }) => side.stat(path, false)));
+  if (other === undefined) return "absent";
+  return own !== undefined && await isSame(source, own, target, other) ? "same" : "differs";
 }
 
 async function isSame(a: Place, own: Attr, b: Place, other: Attr): Promise<boolean> {

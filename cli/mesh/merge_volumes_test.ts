@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { served } from "../../9p/client/_served.ts";
-import { remoteSide, Tree } from "../../9p/mod.ts";
+import { remoteSide, S, Tree } from "../../9p/mod.ts";
 import { mem } from "../../servers/mem/mod.ts";
 import { mergeInto } from "./merge_volumes.ts";
 
@@ -40,4 +40,69 @@ Deno.test("mergeInto: adds what is missing, leaves what is equal, and puts besid
   assert.equal(await text("/shared/own"), "2");
   // Once more, as after an interruption, adds nothing.
   assert.equal((await merge()).added, 0);
+});
+
+/** Merges `own` into `shared`, twice, and returns the files that the shared folder gained. */
+async function gained(own: Record<string, string>, shared: Record<string, string>) {
+  await using there = await served(mem());
+  await using tree = await Tree.dial(there.address);
+  const folders = new Set<string>();
+  for (const [root, files] of Object.entries({ own, shared })) {
+    for (const [name, text] of Object.entries(files)) {
+      let folder = "";
+      for (const part of [root, ...name.split("/").slice(0, -1)]) {
+        if (!folders.has(folder += `/${part}`)) await tree.mkdir(folder);
+        folders.add(folder);
+      }
+      await tree.writeFile(`/${root}/${name}`, bytes(text));
+    }
+  }
+  const side = remoteSide(tree);
+  const merge = () => mergeInto({ side, path: "/own" }, { side, path: "/shared" }, "before");
+  await merge();
+  assert.equal((await merge()).added, 0);
+  const found: Record<string, string> = {};
+  async function collect(folder: string): Promise<void> {
+    for await (const { name } of tree.list(`/shared/${folder}`)) {
+      const path = folder + name;
+      if (((await side.stat(`/shared/${path}`, false))!.mode & S.IFMT) === S.IFDIR) await collect(`${path}/`);
+      else found[path] = new TextDecoder().decode(await tree.readFile(`/shared/${path}`));
+      if (found[path] === shared[path]) delete found[path];
+    }
+  }
+  await collect("");
+  return found;
+}
+
+Deno.test("mergeInto: an SQLite log or journal stays with its own database", async () => {
+  const [mine, ours] = ["SQLite format 3\0mine", "SQLite format 3\0ours"];
+  for (const log of ["-wal", "-journal"]) {
+    const own = { db: mine, [`db${log}`]: "commit", "db-shm": "index" };
+    const beside = { "db.before": mine, [`db.before${log}`]: "commit" };
+    assert.deepEqual(await gained(own, { db: ours }), beside);
+    assert.deepEqual(await gained(own, { db: mine }), beside);
+    assert.deepEqual(await gained(own, { db: mine, [`db${log}`]: "other" }), beside);
+    assert.deepEqual(await gained(own, { db: mine, [`db${log}`]: "commit" }), {});
+    assert.deepEqual(await gained(own, { x: "" }), { db: mine, [`db${log}`]: "commit" });
+  }
+  assert.deepEqual(await gained({ db: mine, "db-wal": "" }, { db: mine }), {});
+  assert.deepEqual(await gained({ trip: "a", "trip-journal": "b" }, { trip: "a" }), { "trip-journal": "b" });
+});
+
+Deno.test("mergeInto: a shared git repository keeps its branches and its state", async () => {
+  const packed = "# pack-refs\nnew refs/heads/main\nnew refs/heads/fix/one\n";
+  const shared = { "HEAD": "main", "objects/new": "", "refs/heads/other": "", "packed-refs": packed };
+  const own = {
+    ...{ "HEAD": "main", "MERGE_HEAD": "old", "rebase-merge/onto": "old", "objects/old": "commit" },
+    ...{ "refs/heads/main": "old", "refs/heads/fix/one": "old", "refs/heads/mine": "old" },
+  };
+  assert.deepEqual(await gained(own, shared), {
+    "MERGE_HEAD.before": "old",
+    "rebase-merge.before/onto": "old",
+    "objects/old": "commit",
+    "refs/heads/main.before": "old",
+    "refs/heads/fix.before/one": "old",
+    "refs/heads/mine": "old",
+  });
+  assert.deepEqual(await gained({ ...shared, "refs/heads/main": "new\n" }, shared), {});
 });
