@@ -31,6 +31,7 @@ export {
 export {
   answerSeek,
   checkListable,
+  DISK_FREE_XATTR,
   OTHERS_CHANGE_XATTR,
   type OthersChange,
   READS_XATTR,

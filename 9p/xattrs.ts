@@ -13,6 +13,12 @@ export const OTHERS_CHANGE_XATTR = "lux9.others@";
 /** `continued`: the file still has what this node wrote last, at the same place. */
 export type OthersChange = "none" | "continued" | "replaced";
 
+/**
+ * Of a file whose old contents keep their room when it is overwritten: the bytes that the disk has left for new contents,
+ * in decimal. Unlike statfs, it leaves quotas out. It is in no list.
+ */
+export const DISK_FREE_XATTR = "lux9.free";
+
 /** SEEK_DATA and SEEK_HOLE of lseek(2). */
 export type Whence = "data" | "hole";
 

@@ -2,6 +2,7 @@ import { type FileServer, NineError, plainAttr, Principals, reasonOf, S } from "
 import type { Usage } from "../../servers/volume/mod.ts";
 import type { Span } from "../../state/store/mod.ts";
 import type { VolumeStore } from "../../state/volume/mod.ts";
+import { existsSync } from "node:fs";
 import { join } from "node:path";
 import type { RetentionConfig } from "../config/mod.ts";
 import type { Annexes, LocalRule } from "../local_folders/mod.ts";
@@ -166,12 +167,23 @@ export class Volumes {
     return store.index.lastEid() === 0 && (await this.#opened(name)).local.annexes.isEmpty;
   }
 
-  /** EEXIST where it is there. */
+  /** EEXIST where it is there, ENOSPC on a full disk. */
   async create(name: string): Promise<Server> {
-    if (this.names().includes(name) || this.#deferred.has(name)) {
+    const { diskFull, roomAt } = await import("../../state/disk/mod.ts");
+    if (this.names().includes(name) || this.served().includes(name)) {
       throw new NineError("EEXIST", `The volume ${name} already exists`);
     }
-    return await this.server(name);
+    const { home } = this.options;
+    const isFull = () => roomAt(existsSync(this.folder) ? this.folder : home).free === 0;
+    // Its database and ballast would take the reserve of the others.
+    if (isFull()) throw diskFull("the node's home");
+    try {
+      return await this.server(name);
+    } catch (thrown) {
+      // Half a volume would take the name, and could be neither used nor removed.
+      if (isFull() && !this.#stores.has(name)) await removeVolume(home, name).catch(() => {});
+      throw thrown;
+    }
   }
 
   /** Removes a volume that is open, with its history, or what is there of a clone that is not whole. `hide` takes away its past from the tree. */

@@ -2,6 +2,7 @@ import {
   answerSeek,
   type Call,
   checkListable,
+  DISK_FREE_XATTR,
   type Later,
   NineError,
   OTHERS_CHANGE_XATTR,
@@ -26,6 +27,7 @@ const XATTRS_BYTES_MAX = 256 * 1024;
 
 export function getxattr(tree: Tree, place: Place, name: string, call: Call): Later<Uint8Array> {
   if (name === MOMENTS_XATTR) return momentsOf(tree, place, call);
+  if (name === DISK_FREE_XATTR) return new TextEncoder().encode(`${tree.store.space().free}`);
   const asked = historyAsked(name);
   if (asked !== undefined) {
     const { before, path } = asked;

@@ -10,6 +10,7 @@ import {
   unpackNode,
 } from "../store/mod.ts";
 import type { ContentWriter, FetchedChunks } from "../contents/mod.ts";
+import { dropAbandonedParts } from "./abandoned_parts.ts";
 import { diskUsage } from "./disk_usage.ts";
 import { keptForCopies } from "./file_rows.ts";
 import { historyFloor } from "./history_bound.ts";
@@ -160,6 +161,11 @@ export class Collector {
       const content = contentOf();
       return content ? decodeDescriptor(content).id : undefined;
     });
+  }
+
+  /** Takes failed uploads out of history. */
+  dropParts(): void {
+    this.#transaction(() => this.#isMore = !dropAbandonedParts(this.#db, this.#rowsMax));
   }
 
   /** Takes a path out of history. The next `move` and `free` erase every byte that no chunk uses. */

@@ -125,3 +125,24 @@ Deno.test("history that is larger than its bound loses the oldest versions, but 
       "a time without history shows the snapshot",
     );
   }));
+
+Deno.test("collecting drops failed uploads, but no file that had another name", () =>
+  World.with(1, ([copy]) => {
+    const part = (digit: number) => `.lux9-part-${`${digit}`.repeat(24)}`;
+    copy.write(part(1), "failed upload");
+    copy.rm(part(1));
+    copy.mkdir(part(2));
+    copy.write(`${part(2)}/inside`, "failed copy");
+    copy.write("moved", "kept though moved");
+    copy.mv("moved", `${part(2)}/moved`);
+    for (const path of [`${part(2)}/inside`, `${part(2)}/moved`, part(2)]) copy.rm(path);
+    copy.write("renamed", "kept though renamed");
+    copy.mv("renamed", part(1));
+    copy.rm(part(1));
+    copy.write(part(3), "kept as it arrived");
+    copy.mv(part(3), "whole");
+    copy.rm("whole");
+    collect(copy, RETENTION);
+    const kept = ["kept though moved", "kept though renamed", "kept as it arrived"];
+    assert.equal(usageOf(copy).history, kept.join("").length);
+  }));

@@ -1,4 +1,5 @@
 import { statfsSync } from "node:fs";
+import { basename, isAbsolute } from "node:path";
 import { NineError } from "../../9p/mod.ts";
 
 /** The reserve is this many bytes, or this part of a small disk. */
@@ -31,9 +32,10 @@ export function roomAt(folder: string): Room {
   return { bytes, available, reserve, free: Math.max(0, available - reserve) };
 }
 
-/** The error for a write that the reserve refuses. */
+/** The error for a write that the reserve refuses. Guests read it too, so it names no path of the machine. */
 export function diskFull(folder: string): NineError {
-  return new NineError("ENOSPC", `The disk of ${folder} is full: ${ADVICE}`);
+  const name = isAbsolute(folder) ? JSON.stringify(basename(folder)) : folder;
+  return new NineError("ENOSPC", `The disk of ${name} is full: ${ADVICE}`);
 }
 
 /** Bytes for moving acknowledged writes from the log into packs. The last quarter of the reserve is the database's. */

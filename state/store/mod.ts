@@ -46,3 +46,4 @@ export {
   journalModeOf,
   splitCompanion,
 } from "./sqlite_files.ts";
+export { isPartName } from "./part_names.ts";

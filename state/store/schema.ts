@@ -208,7 +208,8 @@ function migrate(db: DatabaseSync, path: string): void {
       db.exec(`PRAGMA user_version = ${format + 1}`);
       run(db, "COMMIT");
     } catch (thrown) {
-      db.exec("ROLLBACK");
+      // On a full disk SQLite has ended the transaction by itself.
+      if (db.isTransaction) db.exec("ROLLBACK");
       throw thrown;
     }
   }

@@ -7,6 +7,8 @@ import type { Space } from "./free_space.ts";
 const COLLECT_MS = 6 * 3600 * 1000;
 /** History that is bounded by size is collected so long after a change, and takes at most this part of the time. */
 const AFTER_CHANGE_MS = 20_000;
+/** A failed upload that has filled the disk is collected so long after its removal. */
+const AFTER_PART_MS = 500;
 const TIME_PART_MAX = 1 / 50;
 /** On a full disk it is tried so often, each time after a pause in which the Worker starts again. */
 const TRIES_MAX = 6;
@@ -31,6 +33,7 @@ export class Collecting {
   readonly #options: CollectingOptions;
   readonly #timer: ReturnType<typeof setInterval>;
   #afterChange: ReturnType<typeof setTimeout> | undefined;
+  #afterPart: ReturnType<typeof setTimeout> | undefined;
   #running: Promise<void> | undefined;
   #done: PromiseWithResolvers<boolean> | undefined;
   #isMore = false;
@@ -83,6 +86,17 @@ export class Collecting {
     if (typeof this.#afterChange === "number") Deno.unrefTimer(this.#afterChange);
   }
 
+  /** An unfinished upload was removed. History does not keep it, so collecting gives its room back. */
+  partRemoved(): void {
+    if (this.#afterPart !== undefined || this.#isClosed || !this.#options.space.isLow) return;
+    this.#afterPart = setTimeout(() => {
+      this.#afterPart = undefined;
+      if (this.#running === undefined) this.#run(true, undefined).catch(() => {});
+      else this.partRemoved();
+    }, Math.max(AFTER_PART_MS, this.#tookMs));
+    if (typeof this.#afterPart === "number") Deno.unrefTimer(this.#afterPart);
+  }
+
   /** The Worker is done. `isFreed`: no unused chunk had to stay in a pack. */
   done(isFreed: boolean): void {
     this.#done?.resolve(isFreed);
@@ -96,6 +110,7 @@ export class Collecting {
     this.#isClosed = true;
     clearInterval(this.#timer);
     clearTimeout(this.#afterChange);
+    clearTimeout(this.#afterPart);
   }
 
   #unasked(): void {

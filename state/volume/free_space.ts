@@ -76,6 +76,11 @@ export class Space {
     return this.#ask().free === 0 || this.#wanted > 0 || this.waiting.size > 0;
   }
 
+  /** Whether the disk is full, or about to be. */
+  get isLow(): boolean {
+    return this.isFull || this.#room.free < 2 * this.#room.reserve;
+  }
+
   /** Whether one of the waiting files would find room now. */
   get canResume(): boolean {
     const room = roomForVersions(this.#ask());

@@ -4,7 +4,7 @@ import { diskFull, realDisk } from "../disk/mod.ts";
 import { DATABASE, PACKS } from "../guard/mod.ts";
 import type { Log } from "../log/mod.ts";
 import type { Operation } from "../operation/mod.ts";
-import { IndexReader } from "../store/mod.ts";
+import { IndexReader, isPartName } from "../store/mod.ts";
 import { Collecting } from "./collecting.ts";
 import type { Exchange } from "./exchange.ts";
 import { frozenIndex, lacksRoomToRead } from "./frozen_index.ts";
@@ -242,6 +242,7 @@ export class VolumeStore {
     const logged = this.#writer.append(operation);
     this.#gathering.begin();
     this.#collecting.changed();
+    if (operation.kind === "unlink" && isPartName(operation.name)) this.#collecting.partRemoved();
     return logged;
   }
 

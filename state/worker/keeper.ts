@@ -395,6 +395,7 @@ export class Keeper implements Disposable {
     const nowSec = this.#surroundings.nowSec();
     this.#collector.beginRound(this.#disk.room?.().available);
     if (purged !== undefined) this.#collector.purge(purged);
+    if (!this.#collector.isMore) this.#collector.dropParts();
     if (!this.#collector.isMore) this.#collector.thin(retention, nowSec);
     if (!mayBeBehind(this.#db, nowSec)) this.#transactions.write(() => this.#copies.noteNow(nowSec));
     const packs = this.#collector.move((reason) => problems.push(reason));

@@ -21,8 +21,20 @@ Deno.test("a full disk: status says so, du shows why, purge frees it, and local 
     const command = (...words: string[]) => lux9(...words, "--home", home);
     const large = join(files, "large");
     await Deno.writeFile(large, randomBytes(20 * MIB));
+    const doc = join(files, "doc");
+    await Deno.writeTextFile(doc, "old");
+    await command("put", doc, "/data/doc");
+    await Deno.writeTextFile(doc, "new");
     assert.equal((await command("put", large, "/data/large")).code, 0);
     await command("rm", "/data/large");
+    assert.match((await command("put", large, "/data/doc")).err, /No space left.*"\/data\/doc" is unchanged/);
+
+    // The same as a failed upload does.
+    const part = `/data/.lux9-part-${"0".repeat(24)}`;
+    await Deno.writeFile(large, randomBytes(20 * MIB));
+    assert.match((await command("put", large, part)).err, /No space left/);
+    await until("the part's room is free", () => roomAt(home).free > 5 * MIB);
+
     await command("mkdir", "/data/target");
     assert.match((await command("put", large, "/data/target/local")).err, /No space left.*volume purge/s);
     const { available, reserve } = roomAt(home);
@@ -30,6 +42,9 @@ Deno.test("a full disk: status says so, du shows why, purge frees it, and local 
     await Deno.writeFile(join(home, "other"), new Uint8Array(available)).catch(() => {});
 
     assert.match((await command("status")).out, /disk full: .*lux9 volume purge PATH/);
+    assert.match((await command("put", doc, "/data/doc")).err, /is unchanged/);
+    assert.equal((await command("cat", "/data/doc")).out, "old");
+    assert.match((await command("volume", "create", "more")).err, /is full/);
     assert.match((await command("du")).out, /^ +0 B +21\.0 MB +0 B +\/data\/large \(removed\)$/m);
     const asked = await command("volume", "purge", "/data/large");
     assert.deepEqual(
@@ -40,6 +55,7 @@ Deno.test("a full disk: status says so, du shows why, purge frees it, and local 
     const purged = await command("volume", "purge", "/data/large", "--yes");
     assert.match(purged.out, /21\.0 MB erased\nPurge cannot reach:/, purged.err);
     await until("there is room", async () => !(await command("status")).out.includes("disk full"));
+    assert.equal((await command("volume", "create", "more")).code, 0);
     assert.match((await command("volume", "purge", "/data/typo")).err, /is not in the volume data/);
 
     const set = await command("volume", "retention", "data", "--size", "2MB", "--json");

@@ -368,7 +368,8 @@ class Copy {
     const { side } = this.#target;
     const { signal } = this.#options;
     const empty = () => on(to, side.empty(to, signal));
-    return overwrite({ side: { ...side, empty }, path: to }, old, { source, size: attr.size, fill, signal });
+    const { size, isSparse } = attr;
+    return overwrite({ side: { ...side, empty }, path: to }, old, { source, size, isSparse, fill, signal });
   }
 
   /** Removes a new file that is not whole, and throws the reason. */

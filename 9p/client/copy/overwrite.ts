@@ -1,6 +1,6 @@
 /** Gives a file new contents in place, so that it keeps its owner and its other names, and its old contents if there is no room. */
 import { Errno } from "../../errno.ts";
-import { errnoOf } from "../../error.ts";
+import { errnoOf, NineError, reasonOf } from "../../error.ts";
 import type { Source } from "../writing.ts";
 import type { Place } from "./same.ts";
 import type { CopyAttr, CopySink } from "./side.ts";
@@ -15,6 +15,7 @@ export interface Overwriting {
   readonly source: Source;
   /** Of the source, bytes; 0 where it is not known. */
   readonly size: number;
+  readonly isSparse: boolean;
   /** Writes the new contents to the emptied file. */
   fill(file: CopySink, source: Source): Promise<void>;
   readonly signal: AbortSignal | undefined;
@@ -23,13 +24,16 @@ export interface Overwriting {
 /**
  * `old` is the file at `target`. Where the new contents may not fit, the file is first made to grow, which a quota refuses.
  * Where that cannot tell, as for a stream or on a full disk, the old contents wait in a temporary file, and are put back.
+ * A full volume cannot take them back, since emptying a file frees nothing there: its room is checked first.
  */
 export async function overwrite(target: Place, old: CopyAttr, overwriting: Overwriting): Promise<void> {
   const { side, path } = target;
   const { fill, signal } = overwriting;
-  const { source, size } = await begin(overwriting.source, overwriting.size);
-  const mayGrow = old.size > 0 && old.version !== 0 && (size ?? Infinity) > old.size;
-  const free = mayGrow ? await side.freeBytes?.(path, signal) : undefined;
+  const { source, size, count } = await begin(overwriting.source, overwriting.size);
+  const hasContents = old.size > 0 && old.version !== 0;
+  const free = hasContents ? await side.freeBytes?.(path, signal) : undefined;
+  const needed = size === undefined || overwriting.isSparse ? count : size;
+  if (free !== undefined && needed > free) await checkDisk(target, needed, signal);
   const isTight = free !== undefined && (size ?? Infinity) - old.size > free;
   if (isTight && size !== undefined) await checkGrowth(target, old, size);
   using saved = isTight ? await save(target, old, signal) : undefined;
@@ -38,13 +42,33 @@ export async function overwrite(target: Place, old: CopyAttr, overwriting: Overw
     await fill(file, source);
   } catch (thrown) {
     // Interrupting is the usual way to end an endless stream.
-    if (saved && !signal?.aborted) await putBack(file, old, saved).catch(() => {});
-    throw thrown;
+    if (signal?.aborted) throw thrown;
+    const isBack = saved && await putBack(file, old, saved).then(() => true, () => false);
+    if (isBack || !hasContents || !NO_ROOM.has(errnoOf(thrown))) throw thrown;
+    const hasHistory = await side.freeBesideHistory?.(path, signal).catch(() => undefined) !== undefined;
+    const lost = `${JSON.stringify(path)} is cut short${
+      hasHistory ? ", and its history has the old contents" : ""
+    }`;
+    throw new NineError(errnoOf(thrown), `${reasonOf(thrown)}: ${lost}`);
   }
 }
 
-/** The source once more, of which the beginning has come, and its size if that is known. */
-async function begin(source: Source, size: number): Promise<{ source: Source; size?: number }> {
+async function checkDisk({ side, path }: Place, needed: number, signal?: AbortSignal): Promise<void> {
+  const free = await side.freeBesideHistory?.(path, signal);
+  if (free === undefined || !(needed > free)) return;
+  throw new NineError(
+    "ENOSPC",
+    `No space left on device: ${
+      JSON.stringify(path)
+    } is unchanged, as it needs ${needed} bytes and ${free} are free`,
+  );
+}
+
+/** The source once more, of which `count` bytes have come, and its size if that is known. */
+async function begin(
+  source: Source,
+  size: number,
+): Promise<{ source: Source; size?: number; count: number }> {
   const first = new Uint8Array(size > 0 ? Math.min(size + 1, FIRST_BYTES) : FIRST_BYTES);
   let count = 0;
   let isEnded = false;
@@ -66,7 +90,7 @@ async function begin(source: Source, size: number): Promise<{ source: Source; si
     given += part.byteLength;
     return part.byteLength;
   }
-  return { source: { read }, size: isEnded ? count : size || undefined };
+  return { source: { read }, size: isEnded ? count : size || undefined, count };
 }
 
 function pauses(reading: Promise<void>): Promise<boolean> {

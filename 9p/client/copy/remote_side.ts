@@ -1,6 +1,7 @@
 import { Errno } from "../../errno.ts";
 import { errnoOf } from "../../error.ts";
 import { O, Qt, S } from "../../qid.ts";
+import { DISK_FREE_XATTR } from "../../xattrs.ts";
 import type { RemoteFile } from "../file.ts";
 import { pieces } from "../reading.ts";
 import type { Tree } from "../tree.ts";
@@ -57,6 +58,11 @@ export function remoteSide(tree: Tree): CopySide {
     async freeBytes(path, signal) {
       const space = await tree.statfs(path, signal).catch(() => undefined);
       return space?.blocks ? space.bavail * space.bsize : undefined;
+    },
+    async freeBesideHistory(path, signal) {
+      await using file = await tree.walk(path, {}, signal);
+      const value = await file.getxattr(DISK_FREE_XATTR, signal).catch(() => undefined);
+      return value?.length ? Number(new TextDecoder().decode(value)) : undefined;
     },
     async isComputed(path, signal) {
       await using file = await tree.walk(path, {}, signal);

@@ -95,6 +95,8 @@ export interface CopySide {
   file(path: string, follow?: boolean, signal?: AbortSignal): Promise<CopyFile>;
   /** By how many bytes the file may surely grow; undefined where its server does not say. */
   freeBytes?(path: string, signal?: AbortSignal): Promise<number | undefined>;
+  /** How many bytes of new contents the file's disk can take, where history keeps the old ones; else undefined. */
+  freeBesideHistory?(path: string, signal?: AbortSignal): Promise<number | undefined>;
   /** Whether a recipe makes the file. */
   isComputed?(path: string, signal?: AbortSignal): Promise<boolean>;
 

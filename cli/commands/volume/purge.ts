@@ -49,7 +49,11 @@ async function purge(given: string, { yes, json, ...options }: Options): Promise
   // A file that was removed within a second has no history, but its bytes are in the log and in packs.
   await order(tree, ["volume", "purge", volume.name, inside], "/ctl");
   if (!isKnown && !report.isBehind) {
-    throw new Exit("failed", `${visible(path)} is not in the volume ${volume.name}, nor in its history`);
+    throw new Exit(
+      "failed",
+      `${visible(path)} is not in the volume ${volume.name}, nor in its history. ` +
+        "If an earlier purge left bytes of it, they are erased now",
+    );
   }
   const unreached = unreachedBy(report, await volumeOf(tree, volume.name), path);
   if (json) return printJson({ path, volume: volume.name, ...report, unreached });
@@ -67,7 +71,8 @@ function unreachedBy(
   const others = copies.filter(({ isThis }) => !isThis).map(({ name, key }) => name || key);
   return [
     currentFiles > 0 &&
-    `${plural(currentFiles, "current file")}: run lux9 rm -r ${shellWord(path)}, and purge again`,
+    `${plural(currentFiles, "current file")}: only to destroy ${currentFiles > 1 ? "them" : "it"} too, ` +
+      `run lux9 rm -r ${shellWord(path)}, and purge again`,
     openFiles > 0 &&
     `${plural(openFiles, "removed file")} that a program has open: purge again when it has ended`,
     ...snapshots.map((snapshot) =>
