@@ -15,6 +15,8 @@ const FAULTS = {
   readdress: 1,
   command: 4,
 };
+/** Done, failed, refused without --yes, no node, and a lock that was not had in time. */
+const EXIT_CODES = [0, 1, 2, 3, 75];
 const LEFT_BYTES = [0, 100_000, 3 << 20, 20 << 20];
 
 export type FaultKind = keyof typeof FAULTS;
@@ -46,7 +48,9 @@ export class Faults {
         if (!machine.isUp) return "is down";
         // A command may fail, as on a full disk, but it has to end and to do no harm.
         const { code, err } = await machine.node.try(...words);
-        if (code > 3) throw new Error(`${machine.name}: lux9 ${words.join(" ")} ended with ${code}: ${err}`);
+        if (!EXIT_CODES.includes(code)) {
+          throw new Error(`${machine.name}: lux9 ${words.join(" ")} ended with ${code}: ${err}`);
+        }
         return `lux9 ${words.join(" ")}: ${code} ${err.trim()}`;
       },
     };
@@ -69,6 +73,10 @@ export class Faults {
     const words = this.random.pick([
       ["snapshot"],
       ["volume", "gc", "data"],
+      ["volume", "purge", "/data", "--yes"],
+      ["du", "/data"],
+      // Without --yes, so it has to refuse where it would remove the last contents.
+      ["subscribe", "data", "--contents", machine === this.machines.at(-1) ? "on-demand" : "whole"],
       ["conflicts", "ls"],
       ["mesh", "status"],
       ["lock", "--wait", "1s", "door", "--", "true"],

@@ -13,7 +13,8 @@ import { Machine } from "./machine.ts";
 import { type Round, User } from "./user.ts";
 
 const COPIES = { alpha: "shares", beta: "whole", gamma: "on-demand" };
-const YAML = "{}\n";
+/** History is bounded, or an hour of it would fill the disks. */
+const YAML = "retention: {bytesMax: 30000000}\n";
 /** A round is so many bursts of work and faults, each followed by a probe of `equal`. */
 const BURSTS = 3;
 const STRIKES = 4;
