@@ -93,3 +93,19 @@ Deno.test("of history another copy may not have had the contents, and verify say
     assert.deepEqual(b.tree(), ["file = two"]);
   }, begun);
 });
+
+Deno.test("a dead chunk that an exchange found present, and did not ask for, stays until the exchange ends", async () => {
+  await World.with(1, ([copy]) => {
+    copy.write("file", "the other copy is about to name this");
+    const id = decodeDescriptor(copy.row("file").content!).id!;
+    copy.rm("file");
+    {
+      using store = storeOf(copy);
+      assert.ok(store.hasChunk(id));
+      collect(copy);
+      assert.ok(copy.index.chunks.find(id));
+    }
+    collect(copy);
+    assert.equal(copy.index.chunks.find(id), undefined);
+  });
+});
