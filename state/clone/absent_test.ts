@@ -19,7 +19,8 @@ Deno.test("bytes that no copy has are not here, and nothing is damaged by that; 
   const folder = await Deno.makeTempDir({ prefix: "lux9-absent-" });
   try {
     {
-      await using a = await Volume.open(`${folder}/a`);
+      // In one pack, so that only the last list is at the end of one.
+      await using a = await Volume.open(`${folder}/a`, { spoolAfterBytes: Infinity });
       await receiveClone(`${folder}/b`, await a.source());
       await a.put("small", noise(1000, 1));
       await a.put("large", noise(5_000_000, 2));

@@ -18,8 +18,11 @@ async function withFolder(act: (folder: string) => Promise<void>): Promise<void>
   }
 }
 
-async function made(folder: string): Promise<Volume> {
-  const volume = await Volume.open(folder);
+/** For tests that name places in the first pack: a spool would become another. */
+const ONE_PACK = { spoolAfterBytes: Infinity };
+
+async function made(folder: string, options = {}): Promise<Volume> {
+  const volume = await Volume.open(folder, options);
   await volume.put("large", noise(3_000_000, 1));
   await volume.mkdir("folder");
   await volume.put("folder/a.txt", "one\n");
@@ -122,7 +125,7 @@ Deno.test("a clone that is interrupted anywhere is no volume, and the next try m
 
 Deno.test("a clone that was stopped goes on with the contents that came, as far as they are sound", async () => {
   await withFolder(async (folder) => {
-    await using source = await made(`${folder}/a`);
+    await using source = await made(`${folder}/a`, ONE_PACK);
     // How many bytes of contents come in a try that is cut after so many messages with some.
     const attempt = async (messages: number): Promise<number> => {
       const plain = await source.source();
@@ -264,7 +267,7 @@ Deno.test("what a source tells that is not sound makes no volume", async () => {
 
 Deno.test("a clone of a copy with damaged contents is there without them, says of which files, and another copy brings them", async () => {
   await withFolder(async (folder) => {
-    await using source = await made(`${folder}/a`);
+    await using source = await made(`${folder}/a`, ONE_PACK);
     await receiveClone(`${folder}/whole`, await source.source());
     {
       using file = Deno.openSync(`${folder}/a/packs/000001`, { read: true, write: true });
@@ -288,7 +291,7 @@ Deno.test("a clone of a copy with damaged contents is there without them, says o
 
 Deno.test("a clone takes no other bytes for a chunk because their sum is right, and no sum that is none", async () => {
   await withFolder(async (folder) => {
-    await using source = await made(`${folder}/a`);
+    await using source = await made(`${folder}/a`, ONE_PACK);
     await source.store.caughtUp();
     using db = new DatabaseSync(`${folder}/a/index.sqlite`);
     const { id, offset, length } = db.prepare("SELECT * FROM chunk ORDER BY length DESC").get() as {
