@@ -21,6 +21,8 @@ export interface TransferOptions extends CopyHabits {
   readonly preserve?: boolean;
   /** Both. */
   readonly archive?: boolean;
+  /** Replaces the warning for each file that is copied without an attribute. */
+  readonly onLost?: CopyOptions["onLost"];
 }
 
 /** Adds `-n` and `-v`, as cp(1) and mv(1) have them. */
@@ -52,6 +54,7 @@ export async function transfer(source: Place, target: Place, options: TransferOp
   await shown(async (common) => {
     const { failed } = await copyTree(source, target, {
       ...common,
+      onLost: options.onLost ?? common.onLost,
       // As cp(1): one file is new where it is copied to, a folder is the same folder.
       preserve: keepsAll ? "all" : recursive ? true : "mode",
       umask: Deno.umask(),

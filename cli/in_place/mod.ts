@@ -1,6 +1,13 @@
 /** Folders of the machine that show a volume: `--in-place` of `lux9 share` and `subscribe` (docs/decisions/40-in-place-and-bundle.md). */
-export { adviceFor, isMounted, mountPlacements, pathOfVolume, unmountPlacements } from "./mounting.ts";
+export {
+  adviceFor,
+  isMounted,
+  mountPlacements,
+  pathOfVolume,
+  restoreCommand,
+  unmountPlacements,
+} from "./mounting.ts";
 export { isCommitted, markShared, readPlacements } from "./placements.ts";
 export { adoptFolder, checkAdoptable, isShared, replaceFolder } from "./replace_folder.ts";
-export { restoreFolder } from "./restore_folder.ts";
+export { placementToRestore, restoreFolder } from "./restore_folder.ts";
 export { placementOf, removeShownFolder, whileUnmounted } from "./shown_folder.ts";

@@ -30,11 +30,17 @@ export async function mountPlacements(home: string): Promise<void> {
 }
 
 /** What to do about a folder that is not mounted. */
-export function adviceFor({ folder, name, subscribed }: Placement): string {
+export function adviceFor(placement: Placement): string {
+  const { folder, subscribed } = placement;
   const command = subscribed === undefined
     ? `share ${shellWord(folder)} --in-place`
     : `subscribe ${subscribed} --in-place ${shellWord(folder)}`;
-  return `To mount it: lux9 ${command}. For a plain folder: lux9 unshare ${name} --restore`;
+  return `To mount it: lux9 ${command}. For a plain folder: ${restoreCommand(placement)}`;
+}
+
+/** A subscriber gives up only its own copy: `unshare` would end the share for all. */
+export function restoreCommand({ name, subscribed }: Placement): string {
+  return `lux9 ${subscribed === undefined ? `unshare ${name}` : `unsubscribe ${subscribed}`} --restore`;
 }
 
 export async function unmountPlacements(home: string): Promise<void> {

@@ -13,7 +13,7 @@ import { print, visible, warn } from "../output.ts";
 import { transfer } from "../transfer.ts";
 import { removeTree } from "../tree_paths.ts";
 import { changedPaths, residentsOf, stampsOf, writersIn } from "./activity.ts";
-import { adviceFor, mountPlacement, pathOfVolume } from "./mounting.ts";
+import { adviceFor, mountPlacement, openMountPoint, pathOfVolume } from "./mounting.ts";
 import {
   asideOf,
   inodeOf,
@@ -78,8 +78,11 @@ export async function replaceFolder(tree: Tree, replacement: Replacement): Promi
   return placement;
 }
 
-/** Throws what keeps the volume `name` from taking the place of a plain folder. Makes a folder that is not there. */
-export function checkAdoptable(home: string, folder: string, name: string): void {
+/**
+ * Throws what keeps the volume `name` from taking the place of a plain folder. Makes a folder that is not there, and opens the closed
+ * mount point that a lost home has left. Returns whether the folder is empty, so that nothing has to be set aside.
+ */
+export function checkAdoptable(home: string, folder: string, name: string): boolean {
   const other = readPlacements(home).find((one) => one.name === name && one.folder !== folder);
   if (other) {
     throw new Exit(
@@ -88,7 +91,10 @@ export function checkAdoptable(home: string, folder: string, name: string): void
     );
   }
   if (inodeOf(folder) === undefined) Deno.mkdirSync(folder, { recursive: true });
+  checkMountable(home, folder);
+  if (openMountPoint(folder)) return true;
   checkReplaceable(home, folder);
+  return false;
 }
 
 /** The same as `replaceFolder` with a shared volume that is here. `fill` puts the folder's files into it, durably. */
@@ -102,7 +108,7 @@ export async function adoptFolder(
   const begun = readPlacements(home).find((one) => one.folder === folder);
   if (begun && isCommitted(begun)) await mountPlacement(tree, home, begun);
   else {
-    checkAdoptable(home, folder, name);
+    const isEmpty = checkAdoptable(home, folder, name);
     if (begun) removePlacement(home, begun);
     const { volume } = await volumeOf(tree, name);
     const subscribed = (await meshStatusOf(tree)).volumes.find(({ here }) => here?.name === name)?.name;
@@ -114,7 +120,7 @@ export async function adoptFolder(
       inode: inodeOf(folder)!,
       stage: "copying",
     } as const;
-    await copyAndSwap(tree, home, placement, fill);
+    await (isEmpty ? mountPlacement(tree, home, placement) : copyAndSwap(tree, home, placement, fill));
   }
   print(`${visible(folder)} shows the volume ${name} whenever lux9 up runs`);
 }
@@ -161,8 +167,12 @@ async function copyAndSwap(
   }
 }
 
-function checkReplaceable(home: string, folder: string): void {
-  const refuse = (reason: string) => new Exit("failed", `Cannot share ${folder} in place: ${reason}`);
+function refusal(folder: string, reason: string): Exit {
+  return new Exit("failed", `Cannot share ${folder} in place: ${reason}`);
+}
+
+function checkMountable(home: string, folder: string): void {
+  const refuse = (reason: string) => refusal(folder, reason);
   const missing = fuseMissing();
   if (missing) throw refuse(missing);
   const hidden = hiddenBy(folder, neededWith(home));
@@ -177,6 +187,11 @@ function checkReplaceable(home: string, folder: string): void {
     }
   }
   if (!lstatSync(folder, { throwIfNoEntry: false })?.isDirectory()) throw refuse("it is not a folder");
+}
+
+function checkReplaceable(home: string, folder: string): void {
+  const refuse = (reason: string) => refusal(folder, reason);
+  checkMountable(home, folder);
   if (inodeOf(asideOf(folder)) !== undefined) throw refuse(`${asideOf(folder)} exists; move it away`);
   try {
     accessSync(dirname(folder), constants.R_OK | constants.W_OK);

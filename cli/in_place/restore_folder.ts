@@ -1,13 +1,16 @@
 import { dirname } from "node:path";
 import { remoteSide, type Tree } from "../../9p/mod.ts";
+import { isInMesh } from "../../node/home/mod.ts";
+import type { VolumeStatus } from "../../node/mod.ts";
 import { unmount } from "../commands/umount.ts";
 import { machineSide } from "../copy/machine_side.ts";
 import { Exit } from "../exit.ts";
-import { print, visible, warn } from "../output.ts";
+import { meshStatusOf } from "../mesh/order_mesh.ts";
+import { plural, print, visible, warn } from "../output.ts";
 import { run } from "../programs.ts";
 import { transfer } from "../transfer.ts";
 import { volumesOf } from "../../faces/client/control/mod.ts";
-import { adviceFor, isMounted, openMountPoint, pathOfVolume } from "./mounting.ts";
+import { adviceFor, isMounted, mountPlacement, openMountPoint, pathOfVolume } from "./mounting.ts";
 import {
   isCommitted,
   lockPlacements,
@@ -17,16 +20,40 @@ import {
   renameDurably,
 } from "./placements.ts";
 
-/** Turns a folder that shows a volume into a plain one with the same files. The volume and `DIR.before` stay. */
-export async function restoreFolder(tree: Tree, home: string, name: string): Promise<void> {
-  using _lock = lockPlacements(home);
-  const placement = readPlacements(home).find((one) => one.name === name);
+/** The folder of a volume, by the volume's name here or in the mesh, and the share if there still is one. */
+export async function placementToRestore(
+  tree: Tree,
+  home: string,
+  name: string,
+): Promise<{ placement: Placement; shared?: VolumeStatus }> {
+  const volumes = isInMesh(home) ? (await meshStatusOf(tree)).volumes : [];
+  const placements = readPlacements(home);
+  const id = volumes.find((one) => one.name === name)?.volume;
+  const placement = placements.find((one) => one.volume === id) ??
+    placements.find((one) => one.name === name || one.subscribed === name);
   if (!placement) throw new Exit("failed", `The volume ${name} was not shared in place: leave out --restore`);
-  const { folder } = placement;
-  if (isMounted(home, placement)) await unmount(folder, false, "leave the folder, and close its files");
+  return { placement, shared: volumes.find(({ here }) => here?.name === placement.name) };
+}
+
+/** Turns a folder that shows a volume into a plain one with the same files. The volume and `DIR.before` stay. */
+export async function restoreFolder(tree: Tree, home: string, placement: Placement): Promise<void> {
+  using _lock = lockPlacements(home);
+  const { folder, name } = placement;
+  const wasMounted = isMounted(home, placement);
+  if (wasMounted) await unmount(folder, false, "leave the folder, and close its files");
   const isVacant = isCommitted(placement) && openMountPoint(folder);
   if (isVacant && (await volumesOf(tree)).some((one) => one.name === name)) {
-    await copyOut(tree, placement);
+    try {
+      await copyOut(tree, placement);
+    } catch (thrown) {
+      const isBack = wasMounted && await mountPlacement(tree, home, placement).then(() => true, () => false);
+      warn(
+        isBack
+          ? `Not all files could be copied, so ${folder} still shows the volume`
+          : `The files are in the volume, and ${folder} is not mounted. ${adviceFor(placement)}`,
+      );
+      throw thrown;
+    }
     print(`${visible(folder)} is a plain folder again, with the files of the volume ${name}`);
   } else print(`${visible(folder)} stays as it is: nothing was copied from the volume ${name}`);
   removePlacement(home, placement);
@@ -39,14 +66,17 @@ async function copyOut(tree: Tree, placement: Placement): Promise<void> {
   const path = await Deno.makeTempDir({ dir: dirname(folder), prefix: `${name}.restoring-` });
   try {
     using machine = machineSide();
-    await transfer(source, { side: machine, path }, { archive: true });
+    // One line for each attribute: a user who restores a server's volume loses the owner of every file.
+    const lost = new Map<string, number>();
+    const onLost = (_path: string, what: string) => void lost.set(what, (lost.get(what) ?? 0) + 1);
+    await transfer(source, { side: machine, path }, { archive: true, onLost });
+    for (const [what, count] of lost) warn(`${plural(count, "file")} copied, each without ${visible(what)}`);
     const { code, text } = await run("sync", ["-f", path]);
     if (code !== 0) throw new Exit("failed", text);
     // The kernel replaces only an empty folder.
     renameDurably(path, folder);
   } catch (thrown) {
     await Deno.remove(path, { recursive: true }).catch(() => {});
-    warn(`The files are in the volume, and ${folder} is not mounted. ${adviceFor(placement)}`);
     throw thrown;
   }
 }

@@ -7,7 +7,7 @@ import { userFolder } from "../../node/users/mod.ts";
 import { Exit } from "../exit.ts";
 import { absolute } from "../folders.ts";
 import { homeOf, isHome } from "../home.ts";
-import { isCommitted, readPlacements } from "../in_place/mod.ts";
+import { isCommitted, readPlacements, restoreCommand } from "../in_place/mod.ts";
 import { isWithin } from "../mount_point.ts";
 import { realFolder } from "../mounts.ts";
 import { print, shellWord, table, visible } from "../output.ts";
@@ -97,8 +97,8 @@ function leftBehind(home: string): Item[] {
 }
 
 async function obstaclesTo(home: string, removed: readonly Item[]): Promise<string[]> {
-  const obstacles = readPlacements(home).filter(isCommitted).map(({ folder, name }) =>
-    `${folder} needs Lux9: first run lux9 unshare ${name} --restore`
+  const obstacles = readPlacements(home).filter(isCommitted).map((placement) =>
+    `${placement.folder} needs Lux9: first run ${restoreCommand(placement)}`
   );
   await using tree = await reach({ home }).catch(() => undefined);
   if (tree) obstacles.push(`A node runs on ${home}: stop it first`);

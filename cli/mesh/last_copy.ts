@@ -1,8 +1,9 @@
 import { Errno, errnoOf, type Tree } from "../../9p/mod.ts";
+import type { VolumeStatus } from "../../node/mod.ts";
 import { Exit } from "../exit.ts";
-import { visible } from "../output.ts";
+import { visible, warn } from "../output.ts";
 import { meshStatusOf, orderMesh } from "./order_mesh.ts";
-import { shortfalls } from "./volume_row.ts";
+import { amountText, shortfalls } from "./volume_row.ts";
 
 /** Orders something that removes the contents of a shared volume here, unless they may be the last ones. Exit code 2 then. */
 export async function orderIfKept(
@@ -29,4 +30,14 @@ export async function orderIfKept(
       ),
     );
   }
+}
+
+/** For a copy that is on its own from now on, and so fetches nothing. `shared` is its status from before. */
+export function warnOfMissing(shared: VolumeStatus | undefined, remedy: string): void {
+  const missing = shared?.here?.missing;
+  if (!missing?.files) return;
+  warn(
+    `The contents of ${amountText(missing)} are not here, and cannot be read any more. ` +
+      `To fetch them: ${remedy}`,
+  );
 }

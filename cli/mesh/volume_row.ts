@@ -72,9 +72,11 @@ function outdatedText({ node }: Copy): string {
 function completeText({ complete = [] }: Here): string {
   return complete.length === 0
     ? "no connected node has all contents"
-    : `all contents are on ${complete.join(" and ")}`;
+    : `all contents are on ${
+      [complete.slice(0, -1).join(", "), complete.at(-1)].filter(Boolean).join(" and ")
+    }`;
 }
 
-function amountText({ files, bytes }: Amount): string {
+export function amountText({ files, bytes }: Amount): string {
   return `${plural(files, "file")} (${bytesText(bytes)})`;
 }

@@ -55,5 +55,10 @@ Deno.test("the last contents of a shared volume go only with --yes, and a copy c
 
     await on(server, "subscribe", "photos", "--contents", "on-demand", "--yes");
     await says(server, /contents of 1 file \(3\.0 MB\) are not here, no connected node has all contents/);
+    for (const command of ["unsubscribe", "unshare"]) {
+      const { err } = await lux9(command, "photos", "--home", server.home);
+      assert.match(err, /contents of 1 file \(3\.0 MB\) are not here, and cannot be read/);
+      if (command === "unsubscribe") await on(server, "subscribe", "photos");
+    }
   });
 });

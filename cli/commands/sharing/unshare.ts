@@ -1,9 +1,11 @@
 import type { Command } from "commander";
-import { isInMesh } from "../../../node/home/mod.ts";
+import type { Tree } from "../../../9p/mod.ts";
+import type { VolumeStatus } from "../../../node/mod.ts";
 import { Exit } from "../../exit.ts";
 import { homeOf } from "../../home.ts";
-import { isShared, restoreFolder } from "../../in_place/mod.ts";
-import { orderMesh } from "../../mesh/order_mesh.ts";
+import { placementToRestore, restoreFolder } from "../../in_place/mod.ts";
+import { warnOfMissing } from "../../mesh/last_copy.ts";
+import { meshStatusOf, orderMesh } from "../../mesh/order_mesh.ts";
 import { withMesh } from "../../mesh/with_mesh.ts";
 import { print, visible } from "../../output.ts";
 import { type Where, withWhere } from "../../reach.ts";
@@ -24,12 +26,27 @@ async function unshare(volume: string, { restore, ...where }: Where & { restore?
     throw new Exit("usage", "--restore needs a node of this machine: name it with --home, without --addr");
   }
   await withMesh(where, async (tree) => {
+    let name = volume;
     if (restore) {
       const home = homeOf(where.home);
-      await restoreFolder(tree, home, volume);
-      if (!isInMesh(home) || !await isShared(tree, volume)) return;
+      const { placement, shared } = await placementToRestore(tree, home, volume);
+      if (shared !== undefined) await checkMayUnshare(tree, shared);
+      await restoreFolder(tree, home, placement);
+      if (shared === undefined) return;
+      name = shared.name;
     }
-    await orderMesh(tree, ["unshare", volume]);
-    print(`The volume ${visible(volume)} is not shared any more`);
+    const before = (await meshStatusOf(tree)).volumes.find((one) => one.name === name);
+    await orderMesh(tree, ["unshare", name]);
+    print(`The volume ${visible(name)} is not shared any more`);
+    warnOfMissing(before, `share it again, and run lux9 subscribe ${name} --contents whole`);
   });
+}
+
+async function checkMayUnshare(tree: Tree, { name, sharer }: VolumeStatus): Promise<void> {
+  const { node, role } = await meshStatusOf(tree);
+  if (role === "admin" || sharer === node) return;
+  throw new Exit(
+    "failed",
+    `Only ${sharer} or an admin can end the share of ${name}. For a plain folder here: lux9 unsubscribe ${name} --restore`,
+  );
 }

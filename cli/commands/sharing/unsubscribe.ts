@@ -1,7 +1,8 @@
 import type { Command } from "commander";
+import { Exit } from "../../exit.ts";
 import { homeOf } from "../../home.ts";
-import { placementOf, removeShownFolder } from "../../in_place/mod.ts";
-import { orderIfKept } from "../../mesh/last_copy.ts";
+import { placementOf, placementToRestore, removeShownFolder, restoreFolder } from "../../in_place/mod.ts";
+import { orderIfKept, warnOfMissing } from "../../mesh/last_copy.ts";
 import { meshStatusOf, orderMesh } from "../../mesh/order_mesh.ts";
 import { withMesh } from "../../mesh/with_mesh.ts";
 import { print, visible } from "../../output.ts";
@@ -10,6 +11,7 @@ import { type Where, withWhere } from "../../reach.ts";
 interface Options extends Where {
   drop?: boolean;
   yes?: boolean;
+  restore?: boolean;
 }
 
 export function define(command: Command): void {
@@ -17,28 +19,43 @@ export function define(command: Command): void {
     .argument("<volume>", "a shared volume that has a copy here")
     .option("--drop", "delete the copy, with its history and snapshots")
     .option("--yes", "with --drop: also if no connected node has all changes and contents")
+    .option("--restore", "after --in-place: make the folder a plain one, with the volume's files")
     .addHelpText(
       "after",
       `
 The copy stays unless --drop is given, and no longer changes with the others.
+--drop also removes a folder that shows the volume, unless --restore is given.
 
 Examples:
   lux9 unsubscribe notes
-  lux9 unsubscribe photos --drop`,
+  lux9 unsubscribe photos --drop
+  lux9 unsubscribe Documents --restore`,
     )
     .action(unsubscribe);
 }
 
-async function unsubscribe(volume: string, { drop, yes, ...where }: Options): Promise<void> {
+async function unsubscribe(volume: string, { drop, yes, restore, ...where }: Options): Promise<void> {
+  if (restore && where.addr !== undefined) {
+    throw new Exit("usage", "--restore needs a node of this machine: name it with --home, without --addr");
+  }
   await withMesh(where, async (tree) => {
-    const shared = (await meshStatusOf(tree)).volumes.find(({ name }) => name === volume);
-    const words = ["unsubscribe", volume, ...drop ? ["drop"] : []];
-    if (drop && !yes) await orderIfKept(tree, volume, words, "--drop deletes the copy permanently");
+    const home = where.addr === undefined ? homeOf(where.home) : undefined;
+    let name = volume;
+    if (restore) {
+      const { placement, shared } = await placementToRestore(tree, home!, volume);
+      await restoreFolder(tree, home!, placement);
+      if (shared === undefined && !drop) return;
+      name = shared?.name ?? volume;
+    }
+    const shared = (await meshStatusOf(tree)).volumes.find((one) => one.name === name);
+    const words = ["unsubscribe", name, ...drop ? ["drop"] : []];
+    if (drop && !yes) await orderIfKept(tree, name, words, "--drop deletes the copy permanently");
     else await orderMesh(tree, words);
-    if (!drop || where.addr !== undefined) return;
-    const home = homeOf(where.home);
+    print(`The copy of ${visible(name)} here is ${drop ? "deleted" : "on its own from now on"}`);
+    if (!drop) return warnOfMissing(shared, `lux9 subscribe ${name} --contents whole`);
     const placement = placementOf(home, shared?.volume);
-    if (placement !== undefined) await removeShownFolder(home, placement);
+    if (placement === undefined) return;
+    await removeShownFolder(home!, placement);
+    print(`The folder ${visible(placement.folder)} is removed with it`);
   });
-  print(`The copy of ${visible(volume)} here is ${drop ? "deleted" : "on its own from now on"}`);
 }

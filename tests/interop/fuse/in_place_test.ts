@@ -150,6 +150,32 @@ interopTest("in place: two machines that have the same folder come to one volume
   await beta.crash();
   for (const name of ["docs", "twice"]) assert.equal(await list(`${here}/${name}`), merged);
 
-  await beta.lux9("unsubscribe", "docs", "--drop");
+  assert.match(await beta.lux9("unsubscribe", "docs", "--drop"), /docs is removed/);
   assert.equal(existsSync(`${here}/docs`), false);
+
+  // A lost home leaves a closed mount point and docs.before.
+  await Deno.mkdir(`${here}/docs`, { mode: 0 });
+  await alpha.lux9("put", `${there}/docs/same`, "/vol/docs/far.bin");
+  await beta.lux9(
+    "subscribe",
+    "docs",
+    "--in-place",
+    `${here}/docs`,
+    "--as",
+    "own",
+    "--contents",
+    "on-demand",
+  );
+  assert.equal(await sh('cd "$1"; echo of-* far*', `${here}/docs`), "of-alpha of-beta far.bin");
+
+  await assert.rejects(beta.lux9("unshare", "docs", "--restore"), /lux9 unsubscribe docs --restore/);
+  await beta.lux9("mesh", "pause");
+  await assert.rejects(beta.lux9("unsubscribe", "docs", "--restore"), /far\.bin/);
+  assert.ok(mountedAt(`${here}/docs`));
+  await beta.lux9("mesh", "resume");
+  await shows(`${here}/docs/far.bin`, "same");
+  assert.match(await beta.lux9("unsubscribe", "docs", "--restore"), /plain folder again[^]*on its own/);
+  assert.equal(mountedAt(`${here}/docs`), undefined);
+  assert.equal(await list(`${here}/docs`), merged);
+  assert.match(await alpha.lux9("mesh", "status"), /vol\/docs/);
 });
