@@ -194,8 +194,12 @@ function seen(folder: string): string[] {
   const db = new DatabaseSync(`${folder}/${DATABASE}`, { readOnly: true });
   using index = new IndexReader(`${folder}/${DATABASE}`);
   const hex = (bytes: Uint8Array | null) => bytes && bytes.toHex();
+  // The log is applied again in another folder, which writes as another author.
   const text = (value: unknown) =>
-    JSON.stringify(value, (_, part) => part instanceof Uint8Array ? hex(part) : part);
+    JSON.stringify(
+      value,
+      (key, part) => key === "author" ? undefined : part instanceof Uint8Array ? hex(part) : part,
+    );
   for (const row of db.prepare("SELECT eid, parent, name, ino FROM edge ORDER BY eid").all()) {
     lines.push(text(row));
   }
