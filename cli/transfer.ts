@@ -76,7 +76,8 @@ export async function transferAway(source: Place, target: Place): Promise<void> 
   }, "Stopped: the source is removed only after the whole copy has arrived");
 }
 
-async function shown(
+/** Runs copies with progress and warnings. ^C ends them, and removes the files that are not whole. */
+export async function shown(
   copy: (common: CopyOptions) => Promise<void>,
   stopped = "Stopped: everything copied so far is kept",
 ): Promise<void> {

@@ -1,8 +1,9 @@
 import { Buffer } from "node:buffer";
-import { type CopySide, copyTree, type Place, reasonOf, S, type Source } from "../../9p/mod.ts";
+import { type CopySide, copyTree, type Place, S, type Source } from "../../9p/mod.ts";
 import { Exit } from "../exit.ts";
-import { visible, warn } from "../output.ts";
+import { visible } from "../output.ts";
 import { progress } from "../terminal/mod.ts";
+import { shown } from "../transfer.ts";
 
 export interface Merged {
   /** Files that are in the other directory now, too. */
@@ -39,14 +40,15 @@ export async function mergeInto(from: Place, to: Place, ending: string): Promise
   const beside: string[] = [];
 
   async function copy(source: Place, target: Place): Promise<void> {
-    const { files, failed } = await copyTree(source, target, {
-      preserve: "all",
-      onProgress: ({ files }, path) => progress.tell(`${added + files} files added, ${visible(path)}`),
-      onError: (path, thrown) => warn(`${visible(path)}: ${reasonOf(thrown)}`),
-      onLost: (path, what, reason) => warn(`${visible(path)}: copied without ${what}: ${reason}`),
-    });
-    if (failed > 0) throw new Exit("failed", `${visible(source.path)} was not copied whole`);
-    added += files;
+    await shown(async (common) => {
+      const { files, failed } = await copyTree(source, target, {
+        ...common,
+        preserve: "all",
+        onProgress: ({ files }, path) => progress.tell(`${added + files} files added, ${visible(path)}`),
+      });
+      if (failed > 0) throw new Exit("failed", `${visible(source.path)} was not copied whole`);
+      added += files;
+    }, "Stopped: the same command adds the rest");
   }
 
   async function merge(source: Place, target: Place, outer?: Repository): Promise<void> {

@@ -42,6 +42,32 @@ Deno.test("mergeInto: adds what is missing, leaves what is equal, and puts besid
   assert.equal((await merge()).added, 0);
 });
 
+Deno.test("mergeInto: ^C leaves no incomplete file under the name of the whole one", async () => {
+  await using there = await served(mem());
+  await using tree = await Tree.dial(there.address);
+  for (const folder of ["/own", "/shared"]) await tree.mkdir(folder);
+  await tree.writeFile("/own/large", new Uint8Array(4_000_000).fill(1));
+  const side = remoteSide(tree);
+  // A real signal would end the test runner.
+  const { addSignalListener } = Deno;
+  let interrupt = () => {};
+  Deno.addSignalListener = (_signal, listener) => interrupt = listener;
+  using stack = new DisposableStack();
+  stack.defer(() => Deno.addSignalListener = addSignalListener);
+  const source: typeof side.source = async (...given) => {
+    const opened = await side.source(...given);
+    const read = opened.read.bind(opened);
+    opened.read = (...given) => {
+      interrupt();
+      return read(...given);
+    };
+    return opened;
+  };
+  const from = { side: { ...side, source }, path: "/own" };
+  await assert.rejects(mergeInto(from, { side, path: "/shared" }, "before"), /Stopped/);
+  assert.deepEqual(await Array.fromAsync(tree.list("/shared")), []);
+});
+
 /** Merges `own` into `shared`, twice, and returns the files that the shared folder gained. */
 async function gained(own: Record<string, string>, shared: Record<string, string>) {
   await using there = await served(mem());

@@ -60,5 +60,14 @@ Deno.test("the last contents of a shared volume go only with --yes, and a copy c
       assert.match(err, /contents of 1 file \(3\.0 MB\) are not here, and cannot be read/);
       if (command === "unsubscribe") await on(server, "subscribe", "photos");
     }
+
+    await on(laptop, "put", `${folder}/photo`, "/data/");
+    await on(server, "share", "data", "--read-only");
+    await says(laptop, /subscribe data/);
+    assert.match(
+      (await lux9("subscribe", "data", "--merge", "--home", laptop.home)).err,
+      /may only read data/,
+    );
+    assert.match(await on(laptop, "ls", "/data"), /photo/);
   });
 });

@@ -114,6 +114,14 @@ async function subscribeOn(tree: Tree, volume: string, options: Options): Promis
   const own = others.find((one) => one.volume === shown?.volume)?.volume ??
     (isUnfinished ? aside : merge ? idOf(name) : undefined);
 
+  if (own !== undefined && here === undefined && shared?.access === "read") {
+    throw new Exit(
+      "failed",
+      `This node may only read ${volume}, so its own files cannot be merged into it. ` +
+        `To have both volumes: lux9 subscribe ${volume} --as OTHER`,
+    );
+  }
+
   const goesOn = here?.name === name && (at === undefined || here.at.includes(at)) &&
     (folder !== undefined || isUnfinished || contents !== undefined || here.state === "arriving");
   const displaced = placementOf(home, idOf(name));
