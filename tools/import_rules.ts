@@ -381,7 +381,7 @@ export const IMPORT_RULES: readonly ImportRule[] = [
   },
   {
     part: "faces/mcp",
-    mayImport: ["9p", "faces/client/history", "faces/files", "faces/http"],
+    mayImport: ["9p", "faces/client/history", "faces/files", "faces/http", "state/disk"],
     reason: "an agent's session is the same in a node and in a command",
   },
   {

@@ -1,5 +1,5 @@
 import type { Command } from "commander";
-import { NineError, type Scope } from "../../9p/mod.ts";
+import { Errno, errnoOf, NineError, type Scope } from "../../9p/mod.ts";
 import { changedPaths, Journal, newSession, serveStdio, type Session, undo } from "../../faces/mcp/mod.ts";
 import { Exit } from "../exit.ts";
 import { momentText } from "../field_text.ts";
@@ -70,10 +70,20 @@ async function serve({ scope: scopes = USUAL_SCOPES, ...options }: Options): Pro
     version: VERSION,
     scopes,
     async agent(client) {
-      session ??= journal.start(newSession({ user: connection.owner, scopes, client }));
+      session ??= started(journal, newSession({ user: connection.owner, scopes, client }));
       return { session, journal, files: await connection.files() };
     },
   });
+}
+
+/** On a full disk an agent still reads. Its session is then listed at its first change. */
+function started(journal: Journal, session: Session): Session {
+  try {
+    return journal.start(session);
+  } catch (thrown) {
+    if (errnoOf(thrown) !== Errno.ENOSPC) throw thrown;
+    return session;
+  }
 }
 
 function list(options: Options): void {

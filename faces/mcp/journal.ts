@@ -2,6 +2,7 @@
 import { join } from "node:path";
 import { DatabaseSync } from "node:sqlite";
 import { NineError, type Scope } from "../../9p/mod.ts";
+import { diskFull, roomAt } from "../../state/disk/mod.ts";
 
 export interface Session {
   readonly id: string;
@@ -45,10 +46,10 @@ const BYTES_PER_USER_MAX = 1024 ** 3;
 const CHANGE_BYTES = 8192;
 /** Of one user's sessions that changed nothing. */
 const EMPTY_SESSIONS_MAX = 200;
+/** The part of the disk's reserve that backups may take, so that small files can be removed from a full disk. */
+const RESERVE_PART = 1 / 4;
 
 const SCHEMA = `
-  PRAGMA busy_timeout = 5000;
-  PRAGMA auto_vacuum = FULL;
   CREATE TABLE IF NOT EXISTS sessions (id TEXT PRIMARY KEY, user TEXT, active INTEGER, json TEXT);
   CREATE TABLE IF NOT EXISTS changes (
     number INTEGER PRIMARY KEY AUTOINCREMENT, session TEXT REFERENCES sessions ON DELETE CASCADE,
@@ -63,11 +64,16 @@ export function newSession(who: Omit<Session, "id" | "started">): Session {
 
 export class Journal implements Disposable {
   readonly #db: DatabaseSync;
+  readonly #home: string;
 
   constructor(home: string, readonly bytesPerUserMax = BYTES_PER_USER_MAX) {
     Deno.mkdirSync(join(home, "mcp"), { recursive: true, mode: 0o700 });
     this.#db = new DatabaseSync(join(home, "mcp", "sessions.sqlite"));
-    this.#db.exec(SCHEMA);
+    this.#home = home;
+    this.#db.exec("PRAGMA busy_timeout = 5000");
+    // Setting this writes even where it is set, which a full disk refuses.
+    const isNew = this.#db.prepare("PRAGMA page_count").get()!.page_count === 0;
+    this.#writing(() => this.#db.exec(`${isNew ? "PRAGMA auto_vacuum = FULL;" : ""}${SCHEMA}`));
   }
 
   [Symbol.dispose](): void {
@@ -116,7 +122,7 @@ export class Journal implements Disposable {
     this.#db.prepare("DELETE FROM sessions WHERE id = ?").run(id);
   }
 
-  /** Durably notes a change that is about to be made, and returns its number. EDQUOT if the user's backups are full. */
+  /** Durably notes a change that is about to be made, and returns its number. EDQUOT if the user's backups are full, ENOSPC if the disk is. */
   begin(
     session: Session,
     { path, before, after }: Omit<Change, "number" | "status">,
@@ -124,6 +130,8 @@ export class Journal implements Disposable {
   ): number {
     const json = JSON.stringify({ ...backup, bytes: undefined });
     const cost = CHANGE_BYTES + json.length + (backup?.bytes.length ?? 0);
+    const { available, reserve } = roomAt(this.#home);
+    if (available - cost < reserve * (1 - RESERVE_PART)) throw diskFull("the undo data");
     return this.#transaction(() => {
       const { used } = this.#db.prepare(
         "SELECT total(cost) AS used FROM changes JOIN sessions ON session = id WHERE user = ?",
@@ -180,13 +188,24 @@ export class Journal implements Disposable {
   }
 
   #transaction<T>(work: () => T): T {
-    this.#db.exec("BEGIN IMMEDIATE");
+    return this.#writing(() => {
+      this.#db.exec("BEGIN IMMEDIATE");
+      try {
+        const result = work();
+        this.#db.exec("COMMIT");
+        return result;
+      } finally {
+        if (this.#db.isTransaction) this.#db.exec("ROLLBACK");
+      }
+    });
+  }
+
+  /** SQLite's errors from `exec` have no number, so the disk is asked whether it is the cause. */
+  #writing<T>(work: () => T): T {
     try {
-      const result = work();
-      this.#db.exec("COMMIT");
-      return result;
-    } finally {
-      if (this.#db.isTransaction) this.#db.exec("ROLLBACK");
+      return work();
+    } catch (thrown) {
+      throw thrown instanceof NineError || roomAt(this.#home).free > 0 ? thrown : diskFull("the undo data");
     }
   }
 }

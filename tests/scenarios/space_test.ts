@@ -2,6 +2,8 @@
 import assert from "node:assert/strict";
 import { randomBytes } from "node:crypto";
 import { join } from "node:path";
+import { Errno } from "../../9p/mod.ts";
+import { Journal, newSession } from "../../faces/mcp/mod.ts";
 import { roomAt } from "../../state/disk/mod.ts";
 import { until } from "../slowness.ts";
 import { lux9, run } from "./lux9_command.ts";
@@ -37,9 +39,17 @@ Deno.test("a full disk: status says so, du shows why, purge frees it, and local 
 
     await command("mkdir", "/data/target");
     assert.match((await command("put", large, "/data/target/local")).err, /No space left.*volume purge/s);
+    {
+      using journal = new Journal(home);
+      const backup = { bytes: new Uint8Array(10 * MIB), mode: 0o644, owner: "ann", group: "ann", xattrs: {} };
+      const change = { path: "/data/doc", before: "other", after: "absent" } as const;
+      const begin = () => journal.begin(newSession({ user: "ann", client: "test" }), change, backup);
+      assert.throws(begin, { errno: Errno.ENOSPC });
+    }
     const { available, reserve } = roomAt(home);
     assert.ok(available > reserve * 0.75, `${available} bytes are left`);
     await Deno.writeFile(join(home, "other"), new Uint8Array(available)).catch(() => {});
+    new Journal(home)[Symbol.dispose]();
 
     assert.match((await command("status")).out, /disk full: .*lux9 volume purge PATH/);
     assert.match((await command("put", doc, "/data/doc")).err, /is unchanged/);
