@@ -105,6 +105,11 @@ export class ChunkReader {
     return this.#index.find(id) === undefined && this.#index.isAbsent?.(id) === true;
   }
 
+  /** Whether contents are neither here nor absent. A volume without other copies collects those of removed files. */
+  isCollected({ id }: Descriptor): boolean {
+    return id !== undefined && this.#index.find(id) === undefined && !this.isAbsent(id);
+  }
+
   /**
    * The chunks that are not here of those which these bytes of a content need, each with what it is: of what is in a list that is not here nothing is known. `withLists`:
    * also lists of the rest of it.

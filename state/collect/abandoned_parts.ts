@@ -1,7 +1,10 @@
 import type { DatabaseSync } from "node:sqlite";
 import { S } from "../../9p/mod.ts";
-import { isPartName, unpackNode } from "../store/mod.ts";
-import { IN_SNAPSHOT } from "./file_rows.ts";
+import { decodeDescriptor } from "../chunks/mod.ts";
+import type { ContentWriter } from "../contents/mod.ts";
+import { type ChunkRowsWriter, isPartName, unpackNode } from "../store/mod.ts";
+import { ContentTally } from "./content_tally.ts";
+import { currentRows, IN_SNAPSHOT, keptForCopies, pastRows } from "./file_rows.ts";
 
 /** True of a row `gone` of `edge_past` whose file never had another name, and has none now. */
 const IS_ONLY_NAME = "NOT EXISTS (SELECT 1 FROM edge WHERE ino = gone.ino) AND NOT EXISTS " +
@@ -12,27 +15,62 @@ const IS_ONLY_NAME = "NOT EXISTS (SELECT 1 FROM edge WHERE ino = gone.ino) AND N
  * full. A file that ever had another name stays, so nobody erases a file's history by renaming it. As in a purge,
  * directories and the rows of snapshots stay. False if more than about `rowsMax` rows had to go.
  */
-export function dropAbandonedParts(db: DatabaseSync, rowsMax: number): boolean {
+export function dropAbandonedParts(
+  db: DatabaseSync,
+  contents: ContentWriter,
+  chunks: ChunkRowsWriter,
+  rowsMax: number,
+): boolean {
   const named = db.prepare(
     `SELECT DISTINCT ino, name FROM edge_past AS gone WHERE name GLOB '.lux9-*' AND ${IS_ONLY_NAME}`,
   ).all() as { ino: number; name: string }[];
   const inside = db.prepare(
     `SELECT DISTINCT ino FROM edge_past AS gone WHERE parent = ? AND ${IS_ONLY_NAME}`,
   );
-  const anyVersion = db.prepare("SELECT data FROM node_past WHERE ino = ? LIMIT 1");
+  const versionsOf = db.prepare("SELECT data FROM node_past WHERE ino = ?");
   const removals = ["node_past", "xattr_past", "edge_past"].map((table) =>
     db.prepare(`DELETE FROM ${table} WHERE ino = ? AND NOT ${IN_SNAPSHOT}`)
   );
   const isOpen = db.prepare("SELECT 1 FROM node WHERE ino = ?");
   const parts = new Set(named.filter(({ name }) => isPartName(name)).map(({ ino }) => ino));
+  const dropped = new Set<string>();
   let rows = 0;
   for (const ino of parts) {
-    if (rows >= rowsMax) return false;
-    const row = anyVersion.get(ino) as { data: Uint8Array } | undefined;
-    if (row === undefined || isOpen.get(ino) !== undefined) continue;
-    if ((unpackNode(ino, row.data).mode & S.IFMT) === S.IFDIR) {
+    if (rows >= rowsMax) break;
+    const versions = versionsOf.all(ino).map(({ data }) => unpackNode(ino, data as Uint8Array));
+    if (versions.length === 0 || isOpen.get(ino) !== undefined) continue;
+    if ((versions[0].mode & S.IFMT) === S.IFDIR) {
       for (const child of inside.all(ino)) parts.add(child.ino as number);
-    } else for (const removal of removals) rows += Number(removal.run(ino).changes);
+      continue;
+    }
+    for (const { content } of versions) if (content !== null) dropped.add(content.toHex());
+    for (const removal of removals) rows += Number(removal.run(ino).changes);
   }
-  return true;
+  if (rows > 0) giveUp(db, contents, chunks, dropped);
+  return rows < rowsMax;
+}
+
+/** Contents of removed files are also kept for other copies. As in a purge, those of parts become absent instead. */
+function giveUp(
+  db: DatabaseSync,
+  contents: ContentWriter,
+  chunks: ChunkRowsWriter,
+  dropped: ReadonlySet<string>,
+): void {
+  const { parts, others = [] } = Object.groupBy(
+    keptForCopies(db, contents.reader),
+    ({ content, isRemoved }) => isRemoved && dropped.has(content.toHex()) ? "parts" : "others",
+  );
+  if (parts === undefined) return;
+  const staying = new ContentTally(contents);
+  for (const { content } of others) staying.add(content);
+  for (const { content } of currentRows(db)) staying.add(content);
+  for (const  of of["snapshots", "history"] as const) {
+    for (const { node } of pastRows(db, of)) staying.add(node.content);
+  }
+  for (const { id, depth, size } of parts.map(({ content }) => decodeDescriptor(content))) {
+    if (id === undefined || staying.has(id)) continue;
+    chunks.remove(id);
+    chunks.absent.addPurged({ id, depth, size });
+  }
 }

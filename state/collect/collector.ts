@@ -165,7 +165,10 @@ export class Collector {
 
   /** Takes failed uploads out of history. */
   dropParts(): void {
-    this.#transaction(() => this.#isMore = !dropAbandonedParts(this.#db, this.#rowsMax));
+    this.#fetched.flush();
+    this.#transaction(() => {
+      this.#isMore = !dropAbandonedParts(this.#db, this.#contents, this.#chunks, this.#rowsMax);
+    });
   }
 
   /** Takes a path out of history. The next `move` and `free` erase every byte that no chunk uses. */
@@ -297,7 +300,7 @@ export class Collector {
         else for (const id of this.#contents.reader.ids(descriptor)) live.add(id);
       }
     }
-    for (const { content } of keptForCopies(this.#db)) {
+    for (const { content } of keptForCopies(this.#db, this.#contents.reader)) {
       for (const id of this.#contents.reader.ids(decodeDescriptor(content))) live.add(id);
     }
     for (const id of this.#fetched.spared()) live.add(id);

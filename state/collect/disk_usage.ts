@@ -59,6 +59,11 @@ export function diskUsage(db: DatabaseSync, contents: ContentWriter, path: reado
     entries: sorted.slice(0, ENTRIES_MAX),
     more: Math.max(0, sorted.length - ENTRIES_MAX),
     ...path.length === 0 &&
-      { forCopies: keptForCopies(db).reduce((sum, { content }) => sum + tally.add(content), 0) },
+      {
+        forCopies: keptForCopies(db, contents.reader).reduce(
+          (sum, { content }) => sum + tally.add(content),
+          0,
+        ),
+      },
   };
 }

@@ -1,4 +1,5 @@
 import type { DatabaseSync } from "node:sqlite";
+import { type ChunkReader, decodeDescriptor } from "../chunks/mod.ts";
 import { type NodeRow, SqliteTreeIndex, unpackNode } from "../store/mod.ts";
 
 /** True of a row of the past that a snapshot shows. */
@@ -33,9 +34,13 @@ export function* pastRows(db: DatabaseSync, of: "snapshots" | "history"): Genera
 }
 
 /** Contents that no row need show: bases of merges, and removed files that another copy may bring back. */
-export function* keptForCopies(db: DatabaseSync): Generator<{ content: Uint8Array; isRemoved: boolean }> {
+export function* keptForCopies(
+  db: DatabaseSync,
+  reader: ChunkReader,
+): Generator<{ content: Uint8Array; isRemoved: boolean }> {
   const { copies } = db.prepare("SELECT count(*) AS copies FROM copy").get() as { copies: number };
   for (const { size, descriptor, isRemoved } of new SqliteTreeIndex(db).kept(copies <= 1)) {
-    if (size > 0) yield { content: descriptor, isRemoved };
+    if (size === 0 || isRemoved && reader.isCollected(decodeDescriptor(descriptor))) continue;
+    yield { content: descriptor, isRemoved };
   }
 }

@@ -50,7 +50,7 @@ export class Purge {
     const merged = new ContentTally(this.#contents);
     let mergeBytes = 0;
     const purged = contentsOf(this.#purged);
-    for (const { content, isRemoved } of keptForCopies(this.#db)) {
+    for (const { content, isRemoved } of keptForCopies(this.#db, this.#contents.reader)) {
       if (isRemoved && purged.has(keyOf(content))) continue;
       if (this.#staying.add(content) > 0 && purged.has(keyOf(content))) mergeBytes += merged.add(content);
     }
@@ -103,7 +103,7 @@ export class Purge {
   #giveUpRemoved(chunks: ChunkRowsWriter, deleted: readonly PastRow[]): void {
     const [purged, now] = [contentsOf(this.#purged), contentsOf(deleted)];
     const givenUp: Uint8Array[] = [];
-    for (const { content, isRemoved } of keptForCopies(this.#db)) {
+    for (const { content, isRemoved } of keptForCopies(this.#db, this.#contents.reader)) {
       if (!isRemoved || !purged.has(keyOf(content))) this.#staying.add(content);
       else if (now.has(keyOf(content))) givenUp.push(content);
     }

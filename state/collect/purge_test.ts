@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";
+import { randomBytes } from "node:crypto";
 import { copyKey, newCopyKey } from "../record/mod.ts";
 import { type Copy, meet, World } from "../simulated/copies.ts";
 import { type PurgeReport, RETENTION, type Retention, type UsageReport } from "../volume/mod.ts";
@@ -146,3 +147,30 @@ Deno.test("collecting drops failed uploads, but no file that had another name", 
     const kept = ["kept though moved", "kept though renamed", "kept as it arrived"];
     assert.equal(usageOf(copy).history, kept.join("").length);
   }));
+
+Deno.test("a volume that collected a removed file while it was alone still collects once it has another copy", () =>
+  World.with(1, ([copy]) => {
+    copy.write("large", randomBytes(200_000).toString("hex"));
+    copy.rm("large");
+    purge(copy, "large");
+    copy.keeper.copy.letIn(copyKey(newCopyKey()).publicKey);
+    copy.write("other", "a secret");
+    copy.rm("other");
+    assert.equal(usageOf(copy).history, "a secret".length);
+    purge(copy, "other");
+    assert.equal(isInPacks(copy, "secret"), false);
+  }));
+
+Deno.test("a failed upload is not kept for other copies", () =>
+  World.with(2, ([a, b]) => {
+    const part = `.lux9-part-${"0".repeat(24)}`;
+    a.write(part, "failed upload");
+    a.write("twin", "also a file");
+    a.write(".lux9-00000000", "also a file");
+    meet([a, b]);
+    for (const name of [part, ".lux9-00000000"]) a.rm(name);
+    collect(a, RETENTION);
+    assert.deepEqual([usageOf(a).forCopies, a.index.lacking()], [0, 0]);
+    a.check();
+    assert.deepEqual(meet([a, b]), ["twin = also a file"]);
+  }, (first) => first.keeper.copy.letIn(copyKey(newCopyKey()).publicKey)));

@@ -44,7 +44,9 @@ export function* damagedPieces(
 
   function* needed(): Generator<Uint8Array> {
     yield* index.contents();
-    for (const { size, descriptor } of documents.tree.kept(false)) if (size > 0) yield descriptor;
+    for (const { size, descriptor, isRemoved } of documents.tree.kept(false)) {
+      if (size > 0 && !(isRemoved && reader.isCollected(decodeDescriptor(descriptor)))) yield descriptor;
+    }
   }
 
   for (const content of needed()) {

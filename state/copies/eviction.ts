@@ -48,7 +48,8 @@ export class Eviction {
     };
     for (const content of this.#contents(Number.MAX_SAFE_INTEGER)) keep(content);
     for (const { size, descriptor } of new SqliteTreeIndex(this.#db).kept(false)) {
-      if (size > 0) keep(decodeDescriptor(descriptor));
+      const content = size > 0 && decodeDescriptor(descriptor);
+      if (content && !this.#reader.isCollected(content)) keep(content);
     }
     for (const content of this.#contents(seq)) {
       for (const piece of this.#leaves(content, new Set())) if (!needed.has(nameOf(piece.id))) yield piece;
