@@ -4,8 +4,11 @@
  *
  * Deno starts to listen 500 ms after its start, also while it still loads the program. So this module is run by `--preload`,
  * and imports nothing.
+ *
+ * With its first listener, Deno also catches SIGHUP and then ends. So this module ignores it again under nohup.
  */
-const SIGUSR1 = 10;
+const [SIGHUP, SIGUSR1] = [1, 10];
+const SIG_IGN = Deno.UnsafePointer.create(1n);
 
 // Deno installs its handler once, for the first listener of a signal (`register` in ext/signals/lib.rs). That must be now, or it
 // would later replace the handler below.
@@ -19,3 +22,4 @@ const libc = Deno.dlopen("libc.so.6", {
 });
 // Not SIG_IGN: programs that this process starts would inherit that.
 libc.symbols.signal(SIGUSR1, libc.symbols.getpid);
+if (Deno.env.has("LUX9_NOHUP")) libc.symbols.signal(SIGHUP, SIG_IGN);

@@ -8,6 +8,11 @@ export function parseTtl(text: string): number {
   throw new InvalidArgumentError("Write a time of up to a day: the lease is renewed while the command runs.");
 }
 
+/** Seconds, for commander. A plain number is seconds, as for flock(1), and 0 does not wait. */
+export function parseWait(text: string): number {
+  return /^\d{1,7}(\.\d{1,9})?$/.test(text) ? Number(text) : secondsOf(text);
+}
+
 /** The name of a lock or job. Throws the usage. */
 export function checkedName(name: string | undefined): string {
   if (name === undefined) throw new Exit("usage", "The name is missing: give one, or --list");

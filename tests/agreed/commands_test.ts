@@ -87,9 +87,43 @@ Deno.test("lock and once", (t) =>
       assert.equal(await Deno.readTextFile(`${home}/got`), "INT\n");
     });
 
+    await t.step("^C that ends the command frees the lock, and ends the shell's loop too", async () => {
+      const inner = `[ -e looping ] && exec touch repeated; touch looping; exec sleep 600`;
+      const loop = `for i in 1 2; do '${LAUNCHER}' lock --home . loop sh -c '${inner}'; done`;
+      await Deno.writeTextFile(`${home}/loop`, loop);
+      const args = ["-qec", "exec bash loop", "/dev/null"];
+      const child = new Deno.Command("script", { args, cwd: home, stdin: "piped", stdout: "null" }).spawn();
+      const keys = child.stdin.getWriter();
+      await exists("looping");
+      await keys.write(Uint8Array.of(3));
+      const { code } = await child.status;
+      await keys.close();
+      assert.deepEqual([code, existsSync(`${home}/repeated`), await leaseOf("lock/loop")], [
+        130,
+        false,
+        undefined,
+      ]);
+    });
+
+    await t.step("signals that the caller ignores, as under nohup, end nothing", async () => {
+      const inner = "touch deaf; until [ -e deaf.stop ]; do sleep .1; done; exit 5";
+      const words = [LAUNCHER, "lock", "--home", home, "deaf", "sh", "-c", inner];
+      const { child, code } = start("env", "--ignore-signal=HUP,INT,TERM", ...words);
+      await exists("deaf");
+      for (const signal of ["SIGHUP", "SIGINT", "SIGTERM"] as const) {
+        child.kill(signal);
+      }
+      await Deno.writeTextFile(`${home}/deaf.stop`, "");
+      assert.deepEqual([await code, await leaseOf("lock/deaf")], [5, undefined]);
+    });
+
     await t.step("the lock is held until a daemon has ended, and is listed", async () => {
       const { holder } = await holdWithDaemon("waits", "exit 7");
       assert.match((await command("lock", "--list")).out, /^waits +this node +fence \d+ +ttl 30s\n$/);
+      for (const seconds of ["0", "0.5"]) {
+        const { code, err } = await command("lock", "-w", seconds, "waits", "true");
+        assert.match(`${code} ${err}`, /^75 .*waits is held by/);
+      }
       await until("it says why", () =>
         /held until these have ended too: sh \(/.test(holder.said), WAIT_MS);
       await Deno.writeTextFile(`${home}/waits.stop`, "");

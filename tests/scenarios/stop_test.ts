@@ -190,6 +190,13 @@ Deno.test("the socket is its owner's alone, in a folder that nobody else enters"
   assert.equal(await mode(join(node.home, "run", "9p")), 0o600);
 });
 
+Deno.test("under nohup a node outlasts SIGHUP", async () => {
+  await using node = await TestNode.start({ before: ["nohup"] });
+  node.signal("SIGHUP");
+  await node.status();
+  assert.equal((await node.stop()).code, 0);
+});
+
 Deno.test("SIGUSR1 neither ends a node nor opens Deno's inspector", async () => {
   await using node = await TestNode.start();
   // Deno begins to listen for the signal after 500 ms.

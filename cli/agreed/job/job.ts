@@ -6,7 +6,7 @@ import { isForeground, progress } from "../../terminal/mod.ts";
 import { callerOf, hasSignal, lastArguments } from "./caller.ts";
 import { Channel, type Order, type Plan, type Report } from "./channel.ts";
 import { descendants, killDescendants, type Process } from "./descendants.ts";
-import { adoptOrphans, c, closeOnExec, SIGNALS } from "./libc.ts";
+import { adoptOrphans, c, closeOnExec, SIG_DFL, SIG_IGN, SIGNALS } from "./libc.ts";
 
 const PASSED_ON = ["SIGINT", "SIGTERM", "SIGHUP", "SIGQUIT", "SIGWINCH"] as const;
 const FLAGS = ["--quiet", "-A", "--no-config", "--no-lock", "--node-modules-dir=none", ...NO_INSPECTOR];
@@ -20,16 +20,22 @@ export type Outcome = number | "unstarted" | "lost";
 /** A command with all that it starts. They die with this process even after `kill -9`: nobody would renew their lease. */
 export class Job implements Disposable {
   readonly #words: readonly string[];
+  readonly #caller = callerOf();
   readonly #keeper: Deno.ChildProcess;
   readonly #channel: Channel<Report, Order>;
   readonly #reports: AsyncGenerator<Report, undefined>;
   readonly #listeners = new DisposableStack();
+  #wasInterrupted = false;
   /** Resolves when `run` would start the command without delay. */
   readonly ready: Promise<unknown>;
 
   /** `words` are the last arguments of this process. Starts the keeper, and not the command yet. */
   constructor(words: readonly string[]) {
     this.#words = words;
+    // Deno has put its own handlers in their place, which would end this process and so the command.
+    for (const name of PASSED_ON) {
+      if (hasSignal(this.#caller.ignored, SIGNALS[name])) c.signal(SIGNALS[name], SIG_IGN);
+    }
     // The standard streams and further descriptors of the caller are the command's, so the pair has whatever numbers are free.
     const pair = new Int32Array(2);
     if (c.socketpair(AF_UNIX, SOCK_STREAM, 0, pair) < 0) {
@@ -48,7 +54,7 @@ export class Job implements Disposable {
   /** Says why, where the command cannot be started. */
   async run(variables: Readonly<Record<string, string>>, lease?: Plan["lease"]): Promise<Outcome> {
     progress.end();
-    const [caller, sharesTerminal] = [callerOf(), isForeground()];
+    const [caller, sharesTerminal] = [this.#caller, isForeground()];
     const environment = caller.environment.filter((entry) =>
       !Object.hasOwn(variables, entry.split("=", 1)[0])
     )
@@ -58,7 +64,10 @@ export class Job implements Disposable {
       this.#listeners.defer(() => Deno.removeSignalListener(signal, listener));
     };
     for (const name of PASSED_ON.filter((name) => !hasSignal(caller.ignored, SIGNALS[name]))) {
-      listen(name, () => this.tell({ kind: "signal", signal: SIGNALS[name] }));
+      listen(name, () => {
+        this.#wasInterrupted ||= sharesTerminal && name === "SIGINT";
+        this.tell({ kind: "signal", signal: SIGNALS[name] });
+      });
     }
     // It would stop the renewals, and not the command.
     if (!sharesTerminal) listen("SIGTSTP", () => {});
@@ -92,6 +101,15 @@ export class Job implements Disposable {
     const { code } = await this.#keeper.status;
     killDescendants(({ pid }) => strangers.has(pid));
     return code;
+  }
+
+  /** Ends this process as the command has ended. After ^C, bash leaves a loop or a script only if its child died of the signal. */
+  exit(code: number): never {
+    if (this.#wasInterrupted && code === 128 + SIGNALS.SIGINT) {
+      c.signal(SIGNALS.SIGINT, SIG_DFL);
+      c.kill(Deno.pid, SIGNALS.SIGINT);
+    }
+    Deno.exit(code);
   }
 
   tell(order: Order): void {

@@ -20,6 +20,8 @@ const SIGINFO_BYTES = 128;
 const { SIGHUP, SIGINT, SIGQUIT, SIGKILL, SIGTERM, SIGCHLD, SIGCONT, SIGWINCH } = SIGNALS;
 
 async function keep(fd: number): Promise<void> {
+  // Also while it waits in the caller's process group: `lux9` may ignore them, and otherwise its end closes the channel.
+  for (const signal of [SIGHUP, SIGINT, SIGQUIT, SIGTERM]) c.signal(signal, SIG_IGN);
   closeOnExec(fd);
   const channel = new Channel<Order, Report>(fd);
   const orders = channel.messages();
@@ -28,7 +30,6 @@ async function keep(fd: number): Promise<void> {
   if (plan?.kind !== "run") return;
 
   c.setName(PR_SET_NAME, new TextEncoder().encode(`${NAME}\0`));
-  for (const signal of [SIGHUP, SIGINT, SIGQUIT, SIGTERM]) c.signal(signal, SIG_IGN);
   c.signal(SIGCHLD, SIG_DFL);
   adoptOrphans();
   const terminalGroup = plan.sharesTerminal ? c.getpgrp() : undefined;

@@ -2,12 +2,11 @@ import type { Command } from "commander";
 import type { Tree } from "../../../9p/mod.ts";
 import { ask } from "../../agreed/ask.ts";
 import { Job, NOT_STARTED } from "../../agreed/job/mod.ts";
-import { checkedName, checkUsage, parseTtl } from "../../agreed/lease_options.ts";
+import { checkedName, checkUsage, parseTtl, parseWait } from "../../agreed/lease_options.ts";
 import { listLeases } from "../../agreed/list_leases.ts";
 import { lockText, LockWaiter } from "../../agreed/lock_waiter.ts";
 import { warnOfSingleVoter } from "../../agreed/voters_warning.ts";
 import { Exit } from "../../exit.ts";
-import { secondsOf } from "../../mesh/duration.ts";
 import { note, print, visible, warn } from "../../output.ts";
 import { reach, type Where, withWhere } from "../../reach.ts";
 import { progress } from "../../terminal/mod.ts";
@@ -37,7 +36,7 @@ export function define(command: Command): void {
       parseTtl,
     )
     .option("-n, --nonblock", "give up at once if the lock is held")
-    .option("-w, --wait <time>", "give up if the lock is still held after this time", secondsOf)
+    .option("-w, --wait <time>", "give up if the lock is still held after this time", parseWait)
     .option("--list", "list the locks that are held")
     .option("--json", "with --list: as JSON")
     .option("--free", "wait until the lease of a dead holder has run out; fail if the holder renews it")
@@ -100,7 +99,7 @@ async function run(job: Job, waiter: LockWaiter, ttlMs: number): Promise<never> 
   }
   held.onWait = () => job[Symbol.dispose]();
   await held.release(ttlMs);
-  Deno.exit(outcome === "unstarted" ? NOT_STARTED : outcome);
+  job.exit(outcome === "unstarted" ? NOT_STARTED : outcome);
 }
 
 async function freeLock(tree: Tree, waiter: LockWaiter, force: boolean | undefined): Promise<void> {

@@ -109,7 +109,7 @@ async function run(job: Job, held: HeldLease, fence: number, keepMs: number): Pr
   const code = typeof outcome === "number" ? outcome : undefined;
   held.onWait = () => job[Symbol.dispose]();
   await held.release(keepMs, code);
-  Deno.exit(code ?? NOT_STARTED);
+  job.exit(code ?? NOT_STARTED);
 }
 
 async function forgetClaim(
