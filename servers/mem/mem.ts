@@ -44,6 +44,8 @@ export function mem(options: MemOptions = {}): FileServer<Place, Handle> {
   const clock = options.clock ?? wallTime;
   const space = new Space(options.bytesMax ?? 1024 ** 3);
   let lastPath = 0;
+  /** With the root. As on tmpfs, each hard link counts. */
+  let nameCount = 1;
 
   function inodeFor(what: Creation, gid: Principal): Inode {
     const { flags = 0, rdev = 0, target = "" } = what;
@@ -81,6 +83,7 @@ export function mem(options: MemOptions = {}): FileServer<Place, Handle> {
     space.take(bytesOfName(name));
     const place = new Place(dir, name, inode);
     directory.add(place);
+    nameCount++;
     inode.nlink++;
     dir.inode.touched(by, clock());
     return place;
@@ -93,6 +96,7 @@ export function mem(options: MemOptions = {}): FileServer<Place, Handle> {
     parent.inode.directory!.remove(place);
     place.removed = true;
     space.take(-bytesOfName(place.name));
+    nameCount--;
     inode.nlink--;
     inode.ctime = clock();
     inode.freeIfUnused();
@@ -267,7 +271,8 @@ export function mem(options: MemOptions = {}): FileServer<Place, Handle> {
     statfs: (): StatFs => {
       const blocks = Math.floor(space.bytesMax / 4096);
       const free = Math.floor((space.bytesMax - space.bytesUsed) / 4096);
-      return { ...plainStatfs(), blocks, bfree: free, bavail: free, files: lastPath, ffree: 2 ** 32 };
+      const ffree = Math.floor((space.bytesMax - space.bytesUsed) / (INODE_BYTES + bytesOfName("")));
+      return { ...plainStatfs(), blocks, bfree: free, bavail: free, files: nameCount + ffree, ffree };
     },
 
     getxattr({ inode: { bytes, xattrs } }, name) {

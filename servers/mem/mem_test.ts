@@ -40,6 +40,16 @@ function tree(options: MemOptions = {}) {
   };
 }
 
+Deno.test("mem.statfs counts the files that there are, and those that there is room for", async () => {
+  const { server, root, mkdir } = tree({ bytesMax: MIB });
+  mkdir("stays");
+  const gone = mkdir("gone");
+  await server.remove!(gone, call);
+  const { files, ffree } = await server.statfs!(root, call);
+  assert.equal(files - ffree, 2);
+  assert.ok(ffree > 1000 && ffree < 2000, `${ffree}`);
+});
+
 Deno.test("mem.write beyond the bytes that all files may hold is ENOSPC, and the rest stays usable", () => {
   const { create, write, read, attr, server } = tree({ bytesMax: MIB });
   const first = create("first");
