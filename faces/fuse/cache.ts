@@ -1,7 +1,6 @@
 import {
   type Attr,
   type Call,
-  canWrite,
   type FileServer,
   type Invalidation,
   S,
@@ -156,20 +155,22 @@ export class KernelCache {
     // The pages of a closed file go at its next open.
     if (inode.opens.length === 0) return;
     this.#queue(inode, async () => {
-      await this.#followLength(inode);
       await this.device.invalidatePages(inode.id);
+      await this.#followLength(inode);
     });
   }
 
-  /** FUSE passes on O_APPEND, but not RWF_APPEND: such a write goes to the end that the kernel knows. */
+  /** sendfile(2) and copy_file_range(2) stop at the end that the kernel knows, and a write with RWF_APPEND goes there. */
   async #followLength(inode: Inode): Promise<void> {
-    const writer = inode.opens.find(({ flags, appends }) => canWrite(flags) && !appends);
-    if (!writer) return;
+    const file = inode.opens.find(({ appends, fixed, isStream }) => !appends && !fixed && !isStream);
+    if (!file) return;
     const { cuts } = inode;
     try {
-      const { size } = await this.server.getattr(writer.node, writer.handle, UNINTERRUPTED);
+      const { size } = await this.server.getattr(file.node, file.handle, UNINTERRUPTED);
+      // A last page that was read before this answer ends in zeros, which the new length would show.
+      await this.device.invalidatePages(inode.id);
       if (cuts === inode.cuts) await this.device.grow(inode.id, size);
-    } catch { /* The writer's next call tells why. */ }
+    } catch { /* The next call on the file tells why. */ }
   }
 
   #dropName(inode: Inode, dentry: Dentry, expiresOnly: boolean): void {

@@ -2,6 +2,7 @@ import type { Command } from "commander";
 import { type RemoteAttr, S } from "../../../9p/mod.ts";
 import { sourcePath } from "../../copy/source_path.ts";
 import { describe, modeText, typeName } from "../../file_text.ts";
+import { locate } from "../../mounted_paths.ts";
 import { print, printJson, table, visible } from "../../output.ts";
 import { onPath } from "../../on_path.ts";
 import { reach, type Where, withWhere } from "../../reach.ts";
@@ -27,7 +28,8 @@ Examples:
     .action(stat);
 }
 
-async function stat(paths: string[], { follow, json, ...where }: Options): Promise<void> {
+async function stat(given: string[], { follow, json, ...options }: Options): Promise<void> {
+  const { paths, where } = await locate(given, options);
   await using tree = await reach(where);
   const all: Record<string, unknown>[] = [];
   for (const path of paths) {

@@ -119,6 +119,13 @@ class Calls(unittest.TestCase):
         os.pwritev(fd, [b"two"], 0, os.RWF_APPEND)
         self.assertEqual((self.there / "f").read_bytes(), b"onetwo")
 
+    def test_sendfile_follows_what_others_have_appended(self):
+        other = opened(self.there / "f", os.O_APPEND)
+        os.write(other, b"one")
+        fd, (_, sink) = os.open("f", os.O_RDONLY), os.pipe()
+        os.write(other, b"two")
+        self.soon(lambda: os.sendfile(sink, fd, 3, 9) == 3)
+
     def test_holes_are_found_and_mapped_pages_are_none(self):
         fd, mib = opened("f"), 1 << 20
         os.pwrite(fd, b"x" * mib, mib)

@@ -75,6 +75,7 @@ interopTest("fuse: requests to the node", rigMissing(), async (t) => {
     );
     assert.match(await lux9("/", `why ${mount.directory}/volume/g/gone`), /ENOENT .* \/volume\/g\/gone/);
     assert.match(await lux9(mount.directory, "history --json ./volume/f"), /"version"/);
+    assert.match(await lux9(part.directory, "stat f"), /^path +\/volume\/f$/m);
     // It is a path of the tree too.
     assert.equal(await lux9(part.directory, `cat --home ${rig.home} durable/f`), "text");
     assert.match(await lux9("/", `unmount --home ${rig.home} ${part.directory}`), /use lux9 umount /);
