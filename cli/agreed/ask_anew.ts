@@ -12,7 +12,7 @@ const RENEWAL_MS = 12_000;
 /** The node itself has not answered in time, so it may not have the request. */
 export class Unanswered extends NineError {
   constructor(ms: number) {
-    super("ETIMEDOUT", `The node did not answer within ${Math.ceil(ms / 1000)} s`);
+    super("ETIMEDOUT", `No answer from the node or its voters within ${Math.ceil(ms / 1000)} s`);
   }
 }
 

@@ -10,6 +10,8 @@ import { uptimeMs } from "./job/mod.ts";
 
 /** A command starts only before this part of the ttl has passed. */
 const START_AGE = 1 / 3;
+/** However short the patience is, the voters get this long to grant a free lock. `--nonblock` waits for their answer. */
+const FIRST_ANSWER_MS = 3000;
 const LOOK_MS = 50;
 const RETRY_MS = 1000;
 
@@ -33,8 +35,8 @@ export class LockWaiter {
 
   /** Undefined when the patience has run out. Resolves only after `ready`, with a lease that is fresh then. */
   async take(ttlMs: number, ready: Promise<unknown>): Promise<Taken | undefined> {
-    // The first request gets its full time, however short the patience is.
-    for (let withinMs = Infinity; withinMs > 0; withinMs = this.#leftMs) {
+    const firstMs = this.patienceMs === 0 ? Infinity : Math.max(this.#leftMs, FIRST_ANSWER_MS);
+    for (let withinMs = firstMs; withinMs > 0; withinMs = this.#leftMs) {
       const sentMs = uptimeMs();
       try {
         const { holder, lease } = await askAnew(

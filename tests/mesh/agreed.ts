@@ -129,15 +129,17 @@ async function partition(commands: Commands): Promise<string> {
   await commands.started("cut");
   await lab.network.cut(["beta", "delta"], ["alpha", "gamma", "epsilon"]);
   const waiter = commands.start(delta, ["lock", "patient"], BRIEF);
-  const [minority, put, impatient] = await Promise.all([
+  const [minority, put, impatient, hasty] = await Promise.all([
     commands.start(delta, ["once", "split"], BRIEF).ended,
     delta.try("put", "--final", "/dev/null", "/agreed/stands"),
     commands.start(delta, ["lock", "patient", "--wait", "12s"], BRIEF).ended,
+    commands.start(delta, ["lock", "hasty", "--wait", "1s"], BRIEF).ended,
     commands.start(epsilon, ["once", "split"], BRIEF).ended,
     commands.start(gamma, ["lock", "cut"], BRIEF).ended,
   ]);
   assert.match(minority.err, /withdrawn.*ETIMEDOUT/);
   assert.match(`${impatient.code} ${impatient.err}`, /^75 .*voters out of reach/);
+  assert.match(`${hasty.code} ${hasty.err}`, /^75 .*No answer .* within 3 s/);
   assert.match(put.err, /The change stands.*ETIMEDOUT/);
   assert.equal((await holder.ended).code, NOT_HELD);
   await lab.network.heal();
