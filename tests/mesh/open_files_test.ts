@@ -84,6 +84,11 @@ interopTest(
       using one = new DatabaseSync(`${A}/turns.db`);
       using two = new DatabaseSync(`${B}/turns.db`);
       for (let i = 0; i < 4; i++) {
+        // Equal bytes do not mean that every record of the last commit has arrived.
+        await until("both say equal", async () => {
+          return (await Promise.all(lab.nodes.map((node) => node.status())))
+            .every(({ volumes }) => volumes[0].here?.isEqual);
+        }, WAIT_MS);
         insert([one, two][i % 2], `${i}`);
         await allEqual();
       }
