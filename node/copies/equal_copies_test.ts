@@ -5,7 +5,7 @@ import type { VolumeStore } from "../../state/volume/mod.ts";
 import { verify } from "../../state/worker/mod.ts";
 import { duplexPair } from "./_duplex_pair.ts";
 import { connect, get, keyOf, names, noise, openNode, put, withNodes } from "./_volumes.ts";
-import { firstCopy } from "./first_copy.ts";
+import { firstCopy } from "./first_copy/first_copy.ts";
 
 Deno.test("two copies are one after edits on both sides, and stay so as either is changed", async () => {
   await withNodes(2, async (nodes) => {

@@ -11,4 +11,4 @@ export type { Unconfirmed } from "./unconfirmed.ts";
 export { type AuthorHere, isWordFinal, takenWork, volumeRights, workOf } from "./volume_rights.ts";
 export { chooseContents } from "./choose_contents.ts";
 export { within } from "./within.ts";
-export { firstCopy, type FirstCopyOptions } from "./first_copy.ts";
+export { firstCopy, type FirstCopyOptions } from "./first_copy/first_copy.ts";

@@ -7,7 +7,7 @@ import { DATABASE } from "../../state/volume/mod.ts";
 import { until } from "../../tests/slowness.ts";
 import { duplexPair } from "./_duplex_pair.ts";
 import { connect, get, keyOf, openNode, put, withNodes } from "./_volumes.ts";
-import { firstCopy } from "./first_copy.ts";
+import { firstCopy } from "./first_copy/first_copy.ts";
 
 /** As a member that changes what it hands on: records and their signatures stay what they are. */
 function forge(folder: string): void {

@@ -42,7 +42,7 @@ export interface ReadsOptions {
   around(number: number): readonly number[];
 }
 
-/** As in `state/volume/on_demand.ts`: what is written takes so much around it. */
+/** As in `state/volume/copies/on_demand.ts`: what is written takes so much around it. */
 const AROUND_BYTES = 1024 * 1024;
 
 /** Contents that come to a copy when somebody reads them there or writes to them. */

@@ -2,14 +2,14 @@ import { NineError } from "../../9p/mod.ts";
 import { DatabaseSync, type StatementSync } from "node:sqlite";
 import { ChangeReader } from "./change_reader.ts";
 import { ChunkRows } from "./chunk_rows.ts";
-import { type MeshNames, nodeNames } from "./node_names.ts";
-import { copiesSeen, type CopySeen } from "./copies_seen.ts";
+import { type MeshNames, nodeNames } from "./copies/node_names.ts";
+import { copiesSeen, type CopySeen } from "./copies/copies_seen.ts";
 import { checkEdge, type EdgeRow } from "./edge_row.ts";
 import { type NodeHead, type NodeRow, unpackHead, unpackNode, xattrSum } from "./node_row.ts";
 import { PastReader } from "./past_reader.ts";
 import { type Author, authorOf, lostName } from "../tree/mod.ts";
-import { countLacking, headsOf } from "./sync_state.ts";
-import { unseenFiles } from "./unseen_files.ts";
+import { countLacking, headsOf } from "./copies/sync_state.ts";
+import { unseenFiles } from "./copies/unseen_files.ts";
 
 /** Up to so many names, conflicts are counted at each call; beyond, for one part in so many of the time. */
 const COUNTED_NAMES_MAX = 100_000;

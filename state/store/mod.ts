@@ -6,8 +6,8 @@
 export { ChangeReader, type Named, type Span } from "./change_reader.ts";
 export { type ChunkRow, ChunkRows, ChunkRowsWriter } from "./chunk_rows.ts";
 export { type AbsentRow, AbsentRows, type FoundRow } from "./absent_rows.ts";
-export { Copies, type CopyRow, type StatementRow } from "./copies.ts";
-export { copiesSeen, type CopySeen } from "./copies_seen.ts";
+export { Copies, type CopyRow, type StatementRow } from "./copies/copies.ts";
+export { copiesSeen, type CopySeen } from "./copies/copies_seen.ts";
 export { type Difference, differences, sameAttributes, sameContents } from "./difference.ts";
 export type { EdgeRow } from "./edge_row.ts";
 export { IndexReader } from "./index_reader.ts";
@@ -26,16 +26,16 @@ export { Moments } from "./record_times.ts";
 export { type Extent, StoredDocuments } from "./stored_documents.ts";
 export { type TreeEdgeColumns, treeRecords, unpackTreeEdge, unpackTreeNode } from "./tree_rows.ts";
 export { SqliteTreeIndex } from "./tree_index.ts";
-export { type Known, knownIn } from "./sync_state.ts";
-export { type Standing, standingOf, volumeIdIn } from "./standing.ts";
+export { type Known, knownIn } from "./copies/sync_state.ts";
+export { type Standing, standingOf, volumeIdIn } from "./copies/standing.ts";
 export { edgeSum, type NodeRow, packNode, unpackNode, xattrSum } from "./node_row.ts";
 export { columnsOf, packRows, RowsReader, type Value } from "./rows_stream.ts";
 export { Untrimmed } from "./untrimmed.ts";
-export { believedSec, mayBeBehind, recordsByAge } from "./wrong_clock.ts";
+export { believedSec, mayBeBehind, recordsByAge } from "./copies/wrong_clock.ts";
 export { FORMAT, formatOf, openDatabase, run } from "./schema.ts";
 export { statementsOf } from "./statements.ts";
 export { newConflictName, ownAuthor } from "./conflict_name.ts";
-export { type MeshNames, nodeNames } from "./node_names.ts";
+export { type MeshNames, nodeNames } from "./copies/node_names.ts";
 export type { FileUse, HeldFiles } from "./file_use.ts";
 export {
   type Companion,

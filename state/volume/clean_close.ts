@@ -1,7 +1,7 @@
 import type { Disk } from "../disk/mod.ts";
 import { DATABASE, DatabaseGuard, placeOf } from "../guard/mod.ts";
 import { standingOf } from "../store/mod.ts";
-import { frozenIndex } from "./frozen_index.ts";
+import { frozenIndex } from "./space/frozen_index.ts";
 
 /** The pages of a larger database are looked at by the Worker, so that nobody waits: this much takes some 20 ms. */
 const DATABASE_BYTES_MAX = 16 * 1024 * 1024;

@@ -5,9 +5,9 @@
  */
 export { DATABASE, DATABASE_LOG, GUARD, LOG, PACKS } from "../guard/mod.ts";
 export { haveNothingToTell, knownAtRest, STATEMENT_SEC, volumeIdAt } from "./closed_volume.ts";
-export { cloningFolder } from "./cloning_folder.ts";
+export { cloningFolder } from "./copies/cloning_folder.ts";
 export { lockFolder } from "./folder_lock.ts";
-export { Exchange, FRAME, type Frame, FrameReader, packFrame } from "./exchange.ts";
+export { Exchange, FRAME, type Frame, FrameReader, packFrame } from "./copies/exchange.ts";
 export {
   COPY_DAYS,
   type FromWorker,

@@ -3,7 +3,7 @@ import { type Disk, diskFull, realDisk } from "../disk/mod.ts";
 import { LOG } from "../guard/mod.ts";
 import { Log } from "../log/mod.ts";
 import { lockFolder } from "./folder_lock.ts";
-import { Space } from "./free_space.ts";
+import { Space } from "./space/free_space.ts";
 import type { LeftFile, Waiting } from "./messages.ts";
 import type { VolumeStoreOptions } from "./options.ts";
 import { rightsAt } from "./reader_mark.ts";

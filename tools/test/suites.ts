@@ -44,7 +44,7 @@ const CPU_SEC: Readonly<Record<string, number>> = {
   "node/copies/bad_peers_test.ts": 5,
   "node/copies/equal_copies_test.ts": 12,
   "node/copies/exchange_schedule_test.ts": 2,
-  "node/copies/first_copy_test.ts": 12,
+  "node/copies/first_copy/first_copy_test.ts": 12,
   "node/copies/holding/standing_test.ts": 7,
   "node/copies/rights_test.ts": 6,
   "node/copies/stalls_test.ts": 2,

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { until } from "../../../tests/slowness.ts";
 import { duplexPair } from "../_duplex_pair.ts";
 import { connect, keyOf, type Node, noise, openNode, put, withNodes } from "../_volumes.ts";
-import { firstCopy } from "../first_copy.ts";
+import { firstCopy } from "../first_copy/first_copy.ts";
 import type { Holding } from "../peer_frames.ts";
 import { type PeerFacts, peerStates } from "./standing.ts";
 

@@ -1,5 +1,5 @@
 import type { DatabaseSync, StatementSync } from "node:sqlite";
-import { statementsOf } from "./statements.ts";
+import { statementsOf } from "../statements.ts";
 
 /** A copy that was let into the volume. */
 export interface CopyRow {

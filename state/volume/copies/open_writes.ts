@@ -1,5 +1,5 @@
-import { NineError } from "../../9p/mod.ts";
-import type { FileUse } from "../store/mod.ts";
+import { NineError } from "../../../9p/mod.ts";
+import type { FileUse } from "../../store/mod.ts";
 
 /** Most programs close a file right after fsync(2), which makes the version. */
 const CLOSE_MS = 50;

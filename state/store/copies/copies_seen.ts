@@ -1,6 +1,6 @@
 import type { DatabaseSync } from "node:sqlite";
-import { copyKey, unpackSeen } from "../record/mod.ts";
-import { authorOf } from "../tree/mod.ts";
+import { copyKey, unpackSeen } from "../../record/mod.ts";
+import { authorOf } from "../../tree/mod.ts";
 import { believedSec } from "./wrong_clock.ts";
 
 /** A copy of the volume, as far as this one knows of it. */

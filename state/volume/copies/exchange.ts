@@ -1,4 +1,4 @@
-import { NineError } from "../../9p/mod.ts";
+import { NineError } from "../../../9p/mod.ts";
 
 /** What a frame of an exchange holds. */
 export const FRAME = {

@@ -1,7 +1,7 @@
 import { statSync } from "node:fs";
 import { pathToFileURL } from "node:url";
-import { roomAt } from "../disk/mod.ts";
-import { DATABASE, DATABASE_LOG } from "../guard/mod.ts";
+import { roomAt } from "../../disk/mod.ts";
+import { DATABASE, DATABASE_LOG } from "../../guard/mod.ts";
 
 /** SQLite makes a file of 32 KiB for its shared memory before it reads anything. */
 const SHARED_BYTES = 64 * 1024;

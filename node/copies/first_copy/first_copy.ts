@@ -1,10 +1,10 @@
-import { type Duplex, NineError } from "../../9p/mod.ts";
-import type { Cloned, CloneProgress, ContentsChoice } from "../../state/worker/mod.ts";
+import { type Duplex, NineError } from "../../../9p/mod.ts";
+import type { Cloned, CloneProgress, ContentsChoice } from "../../../state/worker/mod.ts";
 import type { FromCopyWorker, ToCopyWorker } from "./first_copy_messages.ts";
 import { type CopyHolder, HolderLink } from "./holder_link.ts";
-import { closeSchema, openSchema, parseHello, parseJson, PEER, PEER_PROTOCOL } from "./peer_frames.ts";
-import { PeerLink } from "./peer_link.ts";
-import { writeUnconfirmed } from "./unconfirmed.ts";
+import { closeSchema, openSchema, parseHello, parseJson, PEER, PEER_PROTOCOL } from "../peer_frames.ts";
+import { PeerLink } from "../peer_link.ts";
+import { writeUnconfirmed } from "../unconfirmed.ts";
 
 export interface FirstCopyOptions {
   /** Of the new copy: not there yet, or empty. */
@@ -46,7 +46,7 @@ export async function firstCopy(stream: Duplex, options: FirstCopyOptions): Prom
     name: "first copy",
   });
   // In a Worker, Deno 2.9 takes a second to start another one.
-  const check = new Worker(new URL("../../state/clone/rows_check_worker.ts", import.meta.url), {
+  const check = new Worker(new URL("../../../state/clone/rows_check_worker.ts", import.meta.url), {
     type: "module",
     name: "check",
   });

@@ -1,6 +1,6 @@
 /** Makes a first copy: it writes to a new database for as long as that takes, which the main isolate has no time for. */
-import { type ErrnoName, errnoName, NineError } from "../../9p/mod.ts";
-import { FRAME, type Frame } from "../../state/volume/mod.ts";
+import { type ErrnoName, errnoName, NineError } from "../../../9p/mod.ts";
+import { FRAME, type Frame } from "../../../state/volume/mod.ts";
 import {
   errorMessage,
   type Holder,
@@ -9,9 +9,9 @@ import {
   type Source,
   STATE,
   type Wish,
-} from "../../state/worker/mod.ts";
+} from "../../../state/worker/mod.ts";
 import type { FromCopyWorker, ToCopyWorker } from "./first_copy_messages.ts";
-import { freePayload } from "./peer_frames.ts";
+import { freePayload } from "../peer_frames.ts";
 
 /** Deno's types here are those of a window. */
 const scope = self as unknown as {

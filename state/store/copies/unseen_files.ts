@@ -1,7 +1,7 @@
 import type { DatabaseSync } from "node:sqlite";
-import { unpackSeen } from "../record/mod.ts";
-import { authorOf } from "../tree/mod.ts";
-import { type NodeHead, unpackHead } from "./node_row.ts";
+import { unpackSeen } from "../../record/mod.ts";
+import { authorOf } from "../../tree/mod.ts";
+import { type NodeHead, unpackHead } from "../node_row.ts";
 
 /** Rows of the index that one page looks through. */
 const PAGE_ROWS = 5000;

@@ -1,7 +1,7 @@
-import { Errno, errnoOf } from "../../9p/mod.ts";
-import { diskFull } from "../disk/mod.ts";
-import type { Log } from "../log/mod.ts";
-import { encode, type Operation, type Write } from "../operation/mod.ts";
+import { Errno, errnoOf } from "../../../9p/mod.ts";
+import { diskFull } from "../../disk/mod.ts";
+import type { Log } from "../../log/mod.ts";
+import { encode, type Operation, type Write } from "../../operation/mod.ts";
 import type { Space } from "./free_space.ts";
 
 /** Where an operation of the log is. */

@@ -1,5 +1,5 @@
 import { DatabaseSync } from "node:sqlite";
-import { FORMAT, formatOf } from "./schema.ts";
+import { FORMAT, formatOf } from "../schema.ts";
 
 /** What has to be known of a database before it is only read. */
 export interface Standing {

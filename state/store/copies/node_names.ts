@@ -1,6 +1,6 @@
 import { Buffer } from "node:buffer";
 import type { DatabaseSync } from "node:sqlite";
-import { authorOf } from "../tree/mod.ts";
+import { authorOf } from "../../tree/mod.ts";
 
 /** As many digits of a copy's key as `lux9 volume info` shows. */
 const KEY_DIGITS = 16;

@@ -1,6 +1,6 @@
-import { NineError } from "../../9p/mod.ts";
-import type { Following } from "./index_progress.ts";
-import type { Gate } from "./change_gate.ts";
+import { NineError } from "../../../9p/mod.ts";
+import type { Following } from "../index_progress.ts";
+import type { Gate } from "../change_gate.ts";
 import type { Space } from "./free_space.ts";
 
 /** How often it is done. */

@@ -1,5 +1,5 @@
-import type { ErrnoName } from "../../9p/mod.ts";
-import type { Cloned, CloneProgress, ContentsChoice } from "../../state/worker/mod.ts";
+import type { ErrnoName } from "../../../9p/mod.ts";
+import type { Cloned, CloneProgress, ContentsChoice } from "../../../state/worker/mod.ts";
 
 /** What the main isolate says to the Worker that makes a first copy. */
 export type ToCopyWorker =

@@ -1,7 +1,7 @@
-import type { NineError } from "../../9p/mod.ts";
-import type { Log } from "../log/mod.ts";
+import type { NineError } from "../../../9p/mod.ts";
+import type { Log } from "../../log/mod.ts";
 import type { Space } from "./free_space.ts";
-import type { Following } from "./index_progress.ts";
+import type { Following } from "../index_progress.ts";
 
 /** The logs shrink after so long without a change, if they have grown by so many bytes. */
 const QUIET_MS = 2000;

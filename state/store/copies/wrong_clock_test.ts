@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
-import { Moments } from "./record_times.ts";
-import { PastReader } from "./past_reader.ts";
-import { openDatabase } from "./schema.ts";
+import { Moments } from "../record_times.ts";
+import { PastReader } from "../past_reader.ts";
+import { openDatabase } from "../schema.ts";
 import { believedSec, mayBeBehind, recordsByAge } from "./wrong_clock.ts";
 
 const HOUR = 3600;

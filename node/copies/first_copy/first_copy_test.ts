@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
-import { secretIn } from "../../state/identity/mod.ts";
-import { copyKey } from "../../state/record/mod.ts";
-import { VolumeStore } from "../../state/volume/mod.ts";
-import { verify } from "../../state/worker/mod.ts";
-import { until } from "../../tests/slowness.ts";
-import { duplexPair } from "./_duplex_pair.ts";
-import { connect, get, keyOf, names, noise, put, withNodes } from "./_volumes.ts";
+import { secretIn } from "../../../state/identity/mod.ts";
+import { copyKey } from "../../../state/record/mod.ts";
+import { VolumeStore } from "../../../state/volume/mod.ts";
+import { verify } from "../../../state/worker/mod.ts";
+import { until } from "../../../tests/slowness.ts";
+import { duplexPair } from "../_duplex_pair.ts";
+import { connect, get, keyOf, names, noise, put, withNodes } from "../_volumes.ts";
 import { firstCopy } from "./first_copy.ts";
 
 const NEW = { key: keyOf(99), name: "new" };

@@ -1,9 +1,9 @@
-import { NineError } from "../../9p/mod.ts";
-import type { Log } from "../log/mod.ts";
+import { NineError } from "../../../9p/mod.ts";
+import type { Log } from "../../log/mod.ts";
 import { Exchange } from "./exchange.ts";
-import type { Following } from "./index_progress.ts";
+import type { Following } from "../index_progress.ts";
 import type { OpenWrites } from "./open_writes.ts";
-import type { StateWorker } from "./state_worker.ts";
+import type { StateWorker } from "../state_worker.ts";
 
 /** The main isolate's ends of the exchanges that the Worker holds with other copies. */
 export class OpenExchanges {

@@ -1,6 +1,6 @@
 import { createHash } from "node:crypto";
 import { DatabaseSync } from "node:sqlite";
-import { PURGED } from "./absent_rows.ts";
+import { PURGED } from "../absent_rows.ts";
 
 /** What a copy has, and what it knows of others, as far as it takes to say that two copies have nothing to tell each other. */
 export interface Known {

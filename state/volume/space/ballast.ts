@@ -1,5 +1,5 @@
-import type { Disk, Room } from "../disk/mod.ts";
-import { BALLAST } from "../guard/mod.ts";
+import type { Disk, Room } from "../../disk/mod.ts";
+import { BALLAST } from "../../guard/mod.ts";
 
 /** The ballast is as large as the reserve, within these bounds. */
 const BYTES_MIN = 1024 * 1024;

@@ -1,6 +1,6 @@
 import { Buffer } from "node:buffer";
-import { NineError } from "../../9p/mod.ts";
-import type { FromWorker, ToWorker } from "./messages.ts";
+import { NineError } from "../../../9p/mod.ts";
+import type { FromWorker, ToWorker } from "../messages.ts";
 
 /** So much is fetched at a time around what is read; it also comes over a slow line within the time. */
 const FETCH_BYTES = 2 * 1024 * 1024;

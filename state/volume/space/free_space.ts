@@ -1,5 +1,5 @@
-import { diskFull, realDisk, type Room, roomAt, roomForVersions } from "../disk/mod.ts";
-import type { Operation } from "../operation/mod.ts";
+import { diskFull, realDisk, type Room, roomAt, roomForVersions } from "../../disk/mod.ts";
+import type { Operation } from "../../operation/mod.ts";
 import { Ballast, type Purpose } from "./ballast.ts";
 
 /** The disk is asked again after so many bytes or milliseconds. */

@@ -1,12 +1,12 @@
-import { errnoOf, type NineError, reasonOf } from "../../9p/mod.ts";
-import type { Log } from "../log/mod.ts";
-import type { Operation } from "../operation/mod.ts";
-import type { Following } from "./index_progress.ts";
-import type { Gate } from "./change_gate.ts";
-import type { News } from "./messages.ts";
-import { now } from "./now.ts";
+import { errnoOf, type NineError, reasonOf } from "../../../9p/mod.ts";
+import type { Log } from "../../log/mod.ts";
+import type { Operation } from "../../operation/mod.ts";
+import type { Following } from "../index_progress.ts";
+import type { Gate } from "../change_gate.ts";
+import type { News } from "../messages.ts";
+import { now } from "../now.ts";
 import type { OpenWrites } from "./open_writes.ts";
-import type { StateWorker } from "./state_worker.ts";
+import type { StateWorker } from "../state_worker.ts";
 
 export interface ReceivingOptions {
   readonly log: Log;
