@@ -17,6 +17,8 @@ import type { Registered } from "./copy_progress.ts";
 const AT_ONCE = { operations: 4096, part: 4 };
 const IDLE = { operations: 512, part: 1 / 3 };
 const COLLECTED = { operations: 64, part: 1 / 8 };
+/** Removed contents of this size are worth a trim of their documents, however few keys are dead. */
+const REMOVED_BYTES_MIN = 1024 * 1024;
 /** What is done to the journal at once. */
 const SAVED_AT_ONCE = 8;
 const RECORDS_AT_ONCE = 250;
@@ -80,6 +82,20 @@ export class Tidying {
     this.heard();
     const { operations, part } = COLLECTED;
     for (const id of this.#options.documents.overgrown(operations, part)) this.#overgrown.add(id);
+    if (this.#options.registered.hasOthers) this.#noteRemoved();
+  }
+
+  /** Contents of removed files are kept for other copies until their documents are trimmed. */
+  #noteRemoved(): void {
+    const { tree, untrimmed } = this.#options;
+    const bytesIn = new Map<DocId, number>();
+    for (const id of tree.keeping()) {
+      const { nlink, kept, home } = tree.node(id)!;
+      if (nlink > 0 || home === undefined) continue;
+      const bytes = kept.reduce((sum, { size }) => sum + size, 0);
+      bytesIn.set(home, (bytesIn.get(home) ?? 0) + bytes);
+    }
+    for (const [doc, bytes] of bytesIn) if (bytes >= REMOVED_BYTES_MIN) untrimmed.add(doc, -1);
   }
 
   /** Whether `step` has something to do: at once, or when there is nothing else. */

@@ -44,6 +44,10 @@ export class Registered {
     this.#passed = undefined;
   }
 
+  get hasOthers(): boolean {
+    return this.#options.copies.all().length > 1;
+  }
+
   get passed(): Passed {
     const { journal } = this.#options;
     if (this.#passed === undefined || this.#lastId !== journal.lastId) {

@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { randomBytes } from "node:crypto";
 import { DatabaseSync } from "node:sqlite";
 import { packSeen, SEEN_MAX, unpackSeen } from "../record/mod.ts";
 import { DATABASE, GUARD, type VolumeStoreOptions } from "../volume/mod.ts";
@@ -294,3 +295,21 @@ function seenIn(folder: string): number[] {
     db.close();
   }
 }
+
+Deno.test("a large file's contents go once all copies have seen its removal, also in a folder that seldom changes", async () => {
+  await withCopies(2, { retention: { bytesMax: 0 } }, async ([a, b]) => {
+    const keptAfterCollecting = async () => {
+      await a.store.collect();
+      return (await a.store.report("usage", [])).forCopies!;
+    };
+    await a.put("large", randomBytes(600_000).toString("hex"));
+    await meet(a, b);
+    await a.rm("large");
+    assert.ok(await keptAfterCollecting() > 1_000_000);
+    await meet(a, b);
+    for (let i = 0; i < 20 && await keptAfterCollecting() > 0; i++) await wait(1000);
+    assert.equal(await keptAfterCollecting(), 0);
+    await meet(a, b);
+    assert.deepEqual(b.tree(), a.tree());
+  });
+});
