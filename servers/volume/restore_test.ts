@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { O } from "../../9p/mod.ts";
+import { until } from "../../tests/slowness.ts";
 import {
   call,
   dump,
@@ -266,6 +267,7 @@ Deno.test("a file that is open over a snapshot is read from what that made a ver
       const { node, handle } = now(server.create(root, "open", file, O.RDWR, call));
       server.hold(node);
       now(server.write(node, handle, 0, new TextEncoder().encode("first"), call));
+      const written = store.log.last;
       await store.snapshot("then", "me");
       const other = now(server.create(root, "other", file, O.RDWR, call));
       server.hold(other.node);
@@ -277,7 +279,7 @@ Deno.test("a file that is open over a snapshot is read from what that made a ver
         now(server.close(other.node, other.handle, call));
         await store.caughtUp();
       }
-      assert.ok(store.log.first > 20, `The log begins with ${store.log.first}`);
+      await until("the write has left the log", () => store.log.first > written, 20_000);
       assert.equal(get(server, node), "first");
       now(server.write(node, handle, 5, new TextEncoder().encode(" second"), call));
       assert.equal(get(server, node), "first second");
