@@ -4,6 +4,7 @@ import {
   type FileUse,
   HEAD_BYTES,
   journalModeOf,
+  lostName,
   newConflictName,
   splitCompanion,
 } from "../../state/store/mod.ts";
@@ -89,16 +90,16 @@ export class OpenFiles {
   }
 
   /**
-   * SQLite begins no transaction on a database whose name leads to another file by now, as its journal would lie beside that
-   * one. But the kernel may show it the old name for a moment longer.
+   * To be called before a file is made, opened for writing or removed. SQLite finds a journal or log by the name that it opened
+   * the database with. If another copy's version has that name by now, it would apply that version's journal to its own file,
+   * and then remove it. The asker is known only by its lock: on the displaced database, while nobody locks the new one.
    */
-  checkNew(dir: Place, name: string): void {
-    if (!name.endsWith("-journal")) return;
+  checkJournal(dir: Place, name: string, isRemoval = false): void {
+    // A connection in WAL mode holds its lock all the time, and removes no log once its database has moved.
+    if (!name.endsWith("-journal") && (isRemoval || !name.endsWith("-wal"))) return;
     const { database } = splitCompanion(name);
     const isLocked = (inode: Inode | undefined) => inode && this.#open.get(inode)?.isLocked?.();
-    const hasMoved = this.#open.entries().some(([inode, { former }]) =>
-      former?.dir === dir && former.name === database && isLocked(inode)
-    );
+    const hasMoved = this.#open.values().some((open) => open.isLocked?.() && hadName(open, dir, database));
     if (!hasMoved || isLocked(this.#tree.child(dir, database)?.inode)) return;
     throw new NineError(
       "EACCES",
@@ -229,4 +230,11 @@ export class OpenFiles {
 /** A place of the file, if possible one that has a name. */
 function placeOf({ descriptors }: Open): Place {
   return descriptors.values().find(({ removed }) => !removed) ?? descriptors.values().next().value!;
+}
+
+/** After a restart of the node only its conflict name tells which name an open file had. */
+function hadName(open: Open, dir: Place, name: string): boolean {
+  if (open.former?.dir === dir && open.former.name === name) return true;
+  const place = placeOf(open);
+  return !place.removed && place.parent === dir && lostName(place.name) === name;
 }

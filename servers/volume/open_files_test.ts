@@ -7,6 +7,7 @@ import type { Handle } from "./volume.ts";
 /** Enough of SQLite's headers to be taken for its files. */
 const ROLLBACK = "SQLite format 3\0..\x01\x01";
 const WAL_MODE = "SQLite format 3\0..\x02\x02";
+const JOURNAL = "journal";
 const WAL = "\x37\x7f\x06w";
 
 /** A file as a program has it open. */
@@ -29,6 +30,10 @@ class Descriptor {
     const bytes = new TextEncoder().encode(text);
     this.#offset = offset + now(this.#server.write(this.#place, this.#handle, offset, bytes, call));
     return this;
+  }
+
+  get path(): string {
+    return this.#place.path.slice(1);
   }
 
   read(): string {
@@ -156,6 +161,30 @@ Deno.test("open files: a database takes in other copies' commits between its tra
     assert.equal(db.read(), ROLLBACK + "12");
     assert.throws(() => new Descriptor(a, "db-journal", O.RDWR, true), { code: "EACCES" });
     db.close();
+  }));
+
+Deno.test("open files: a connection whose database lost its name cannot use or remove the journal or log of the new one", () =>
+  withPair(({ server, root }) => put(server, root, "db", ROLLBACK), async (pair) => {
+    const { a, b } = pair;
+    const idle = new Descriptor(a, "db").lock().write(ROLLBACK + "a").lock(false);
+    overwrite(b, "db", ROLLBACK + "1", ROLLBACK + "2", ROLLBACK + "half of a commit");
+    for (const name of ["db-journal", "db-wal"]) put(b.server, b.root, name, JOURNAL);
+    const shown = await meet(pair);
+    assert.equal(idle.read(), ROLLBACK + "a");
+    // After a restart of the node, a mount opens the file again by its conflict name.
+    for (const open of [() => idle, () => new Descriptor(a, idle.path)]) {
+      const connection = open().lock();
+      for (const name of ["db-journal", "db-wal"]) {
+        assert.throws(() => new Descriptor(a, name), { code: "EACCES" });
+      }
+      assert.throws(() => remove(a, "db-journal"), { code: "EACCES" });
+      connection.close();
+    }
+    assert.deepEqual(await meet(pair), shown);
+    const current = new Descriptor(a, "db").lock();
+    new Descriptor(a, "db-journal").close();
+    remove(a, "db-journal");
+    current.close();
   }));
 
 Deno.test("open files: a client that was away learns what other copies did to its file", () =>

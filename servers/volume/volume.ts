@@ -61,7 +61,7 @@ export function volume(
 
   function make(dir: Place, name: string, what: Creation, call: Call): Place {
     tree.checkFree(dir, name);
-    tree.open.checkNew(dir, name);
+    tree.open.checkJournal(dir, name);
     const type = what.mode & S.IFMT;
     const inherits = (dir.inode.mode & S.ISGID) !== 0;
     const setgid = inherits && type === S.IFDIR ? S.ISGID : 0;
@@ -172,6 +172,7 @@ export function volume(
         }
         const { size } = inode;
         tree.open.checkCurrent(place, wasNamed);
+        if (!place.removed) tree.open.checkJournal(place.parent, place.name);
         if (truncates) cut(tree, place, 0, {}, call);
         if (truncates && handle.writes) handle.reserved = options.usage?.reserve(inode, size);
         if (truncates && !handle.writes) tree.settle(place, call.user.name);
@@ -313,6 +314,7 @@ function remove(tree: Tree, place: Place, call: Call): void {
   if (inode.isDirectory && inode.size > 0) {
     throw new NineError("ENOTEMPTY", `${place.path} has ${inode.size} entries`);
   }
+  tree.open.checkJournal(parent, name, true);
   const [by, now] = [call.user.name, tree.now()];
   const held = inode.holds > 0;
   const logged = tree.log("unlink", by, now, { ino: inode.ino, parent: parent.inode.ino, name, held });

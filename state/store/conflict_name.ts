@@ -2,6 +2,8 @@ import { type Author, authorOf, conflictName } from "../tree/mod.ts";
 import type { IndexReader } from "./index_reader.ts";
 import { COMPANION_BYTES_MAX } from "./sqlite_files.ts";
 
+export { lostName } from "../tree/mod.ts";
+
 /** The author that this copy writes as. */
 export function ownAuthor(index: Pick<IndexReader, "meta">): Author {
   return authorOf(index.meta("incarnation") as Uint8Array);

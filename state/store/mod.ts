@@ -34,7 +34,7 @@ export { Untrimmed } from "./untrimmed.ts";
 export { believedSec, mayBeBehind, recordsByAge } from "./copies/wrong_clock.ts";
 export { FORMAT, formatOf, openDatabase, run } from "./schema.ts";
 export { statementsOf } from "./statements.ts";
-export { newConflictName, ownAuthor } from "./conflict_name.ts";
+export { lostName, newConflictName, ownAuthor } from "./conflict_name.ts";
 export { type MeshNames, nodeNames } from "./copies/node_names.ts";
 export type { FileUse, HeldFiles } from "./file_use.ts";
 export {

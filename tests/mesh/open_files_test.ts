@@ -111,7 +111,10 @@ interopTest(
               committed.push(id);
             } catch (thrown) {
               // SQLite does not write to a database with a rollback journal that was moved.
-              assert.match(`${mode} ${thrown}`, /^DELETE .*(readonly database|unable to open)/);
+              assert.match(
+                `${mode} ${thrown}`,
+                /^DELETE .*(readonly database|unable to open|disk I\/O error)/,
+              );
               connections[side].close();
               connections[side] = new DatabaseSync(`${mounts[side]}/${name}`);
             }
