@@ -2,6 +2,7 @@ import { Buffer } from "node:buffer";
 import { existsSync, readdirSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
 import { concatenate } from "../../9p/mod.ts";
+import { diskFull, roomAt } from "../../state/disk/mod.ts";
 import { syncFile } from "../home/mod.ts";
 import { NO_SEAL, parseSeal, type Seal, SEAL_START, sealOf } from "./seal.ts";
 
@@ -62,7 +63,6 @@ export class ChainFiles {
     const lines = utf8.encode(text);
     const seal = await sealOf(this.#last, lines);
     const bytes = concatenate([lines, utf8.encode(`${JSON.stringify(seal)}\n`)]);
-    const { diskFull, roomAt } = await import("../../state/disk/mod.ts");
     const { available, reserve } = roomAt(existsSync(this.folder) ? this.folder : dirname(this.folder));
     if (available - bytes.byteLength < reserve * (1 - RESERVE_PART)) throw diskFull(this.folder);
     try {

@@ -1,20 +1,20 @@
 import { existsSync } from "node:fs";
 import { escapeJson, escapeText } from "../../9p/mod.ts";
 import { quoteWord } from "../../servers/ctl/mod.ts";
+import { DISK_FULL, roomAt } from "../../state/disk/mod.ts";
 import type { Service, ServiceContext } from "./service.ts";
 import type { VolumeService } from "./volumes.ts";
 
 /** `/status`: the process, its listeners, what it holds, and whether its disk is full. */
 export function status(node: ServiceContext, { volumes }: VolumeService): Service {
-  async function now(): Promise<Record<string, unknown>> {
-    const { DISK_FULL, roomAt } = await import("../../state/disk/mod.ts");
+  function now(): Record<string, unknown> {
     const isFull = volumes.isAnyFull || existsSync(node.home) && roomAt(node.home).free === 0;
     return { ...node.status(), ...isFull && { disk: DISK_FULL } };
   }
   return {
     files: {
-      status: { text: async () => statusText(await now()) },
-      "status.json": { text: async () => jsonText(await now()) },
+      status: { text: () => statusText(now()) },
+      "status.json": { text: () => jsonText(now()) },
     },
   };
 }

@@ -4,6 +4,7 @@ import type { Span } from "../../state/store/mod.ts";
 import type { VolumeStore } from "../../state/volume/mod.ts";
 import { existsSync } from "node:fs";
 import { join } from "node:path";
+import { diskFull, roomAt } from "../../state/disk/mod.ts";
 import type { RetentionConfig } from "../config/mod.ts";
 import type { Annexes, LocalRule } from "../local_folders/mod.ts";
 import { openedOnDemand } from "./opened_on_demand.ts";
@@ -169,7 +170,6 @@ export class Volumes {
 
   /** EEXIST where it is there, ENOSPC on a full disk. */
   async create(name: string): Promise<Server> {
-    const { diskFull, roomAt } = await import("../../state/disk/mod.ts");
     if (this.names().includes(name) || this.served().includes(name)) {
       throw new NineError("EEXIST", `The volume ${name} already exists`);
     }
