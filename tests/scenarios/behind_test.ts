@@ -72,13 +72,15 @@ Deno.test("files that another program renames, replaces and removes", async () =
     await refuses(stale, client.info(fids.replaced), "replaced");
     await refuses(stale, client.truncate(fids.replaced, 0), "replaced");
     await refuses(stale, open(fids.inDir), "in a folder that was replaced");
-    await refuses(stale, open(fids.inMoved), "in a folder that was renamed");
+    // The node learns where a folder went when the first client walks to its new name.
+    if (client === clients[0]) await refuses(stale, open(fids.inMoved), "in a folder that was renamed");
     await refuses(stale, client.remove(fids.replaced), "replaced");
     // A new walk finds what is there.
     assert.equal(await client.get(data, "walked-elsewhere"), "first walked");
     assert.equal(await client.get(data, "replaced"), "second replaced");
     assert.equal(await client.get(data, "dir", "file"), "second dir");
     assert.equal(await client.get(data, "moved-elsewhere", "file"), "first moved");
+    assert.equal(await open(fids.inMoved), "first moved");
     await refuses("ENOENT", client.walk(data, "removed"));
   }
   assert.equal(
