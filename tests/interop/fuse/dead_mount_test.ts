@@ -24,7 +24,11 @@ interopTest(
   async () => {
     await using rig = await Rig.start();
     await using mount = await rig.mount();
-    const sweeper = await sh('grep -ls "^PPid:.$1$" /proc/[0-9]*/status | cut -d/ -f3', `${mount.pid}`);
+    const children = await sh('grep -ls "^PPid:.$1$" /proc/[0-9]*/status | cut -d/ -f3', `${mount.pid}`);
+    const sweeper = await sh(
+      'for pid in $1; do if grep -qs lux9-sweeper "/proc/$pid/cmdline"; then echo "$pid"; fi; done',
+      children,
+    );
     const status = () => Deno.readTextFileSync(`/proc/${sweeper}/status`);
     const SIGUSR1_BIT = 1n << 9n;
     await until(
