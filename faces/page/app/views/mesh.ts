@@ -131,7 +131,9 @@ function copyText({ here }: Volume, { name, way }: Member): Child {
   const copy = here?.copies.find(({ node }) => node === name);
   if (!copy) return "has a copy there";
   const { state, behind = 0, equalAt, reason } = copy;
-  if (behind === 0 && copy.missing?.files) return `lacks the contents of ${plural(copy.missing.files, "file")}`;
+  if (behind === 0 && copy.missing?.files) {
+    return `lacks the contents of ${plural(copy.missing.files, "file")}`;
+  }
   if (state === "equal") return "is up to date";
   const words: Record<string, string> = {
     away: "may be behind",
