@@ -19,8 +19,6 @@ export interface Handle {
   file: RemoteFile;
   /** Locks as they were taken and given back. */
   locks: readonly LockRequest[];
-  /** It has had a lock: without one, its program expects others to change the file. */
-  usesLocks?: boolean;
   /** The era of the first write that no fsync has followed. */
   wroteIn?: number | undefined;
   /** The life in which the listing began that goes on now. */

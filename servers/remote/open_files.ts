@@ -117,7 +117,6 @@ export class OpenFiles {
       lock: async (lock, { signal }) => {
         try {
           const isTaken = await this.use(handle, signal, (file) => file.lock(lock, signal));
-          handle.usesLocks = true;
           if (isTaken) handle.locks = withLock(handle.locks, lock);
           return isTaken;
         } finally {
@@ -191,9 +190,12 @@ export class OpenFiles {
     );
   }
 
-  /** Throws where going on with the file would mix its writes with those of another copy of its volume. */
-  async #checkContents({ file: before, flags, locks, usesLocks }: Handle, file: RemoteFile): Promise<void> {
-    if (locks.length === 0 && (usesLocks || !canWrite(flags))) return;
+  /**
+   * Throws where going on with the file would mix its writes with those of another copy of its volume. Locks are no protection:
+   * SQLite trusts its cache if the new version has the same change counter, as the winner of a conflict can.
+   */
+  async #checkContents({ file: before, flags, locks }: Handle, file: RemoteFile): Promise<void> {
+    if (locks.length === 0 && !canWrite(flags)) return;
     const { version } = before.qid;
     if (version === file.qid.version || file.client.dialect !== "9P2000.L") return;
     const answer = await file.getxattr(OTHERS_CHANGE_XATTR + version).catch((thrown) => {

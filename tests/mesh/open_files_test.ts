@@ -144,12 +144,20 @@ interopTest(
       const fd = openSync(`${A}/restarted`, "w+");
       writeSync(fd, "AAAA");
       fsyncSync(fd);
+      await create("restarted.db", "DELETE");
+      using db = new DatabaseSync(`${A}/restarted.db`);
+      insert(db, "before");
       await allEqual();
       await a.stop("SIGKILL");
+      {
+        using other = new DatabaseSync(`${B}/restarted.db`);
+        insert(other, "meanwhile");
+      }
       Deno.writeTextFileSync(`${B}/restarted`, "BBBBBBBB");
       await a.start();
       await until("a has it", async () => await a.run("cat", "/data/restarted") === "BBBBBBBB", WAIT_MS);
       assert.throws(() => writeSync(fd, "aaaa"), { code: "EIO" });
+      assert.throws(() => insert(db, "after"), /disk I\/O error|malformed/);
       closeSync(fd);
     });
   },
