@@ -160,6 +160,19 @@ Deno.test("what was left to a name is back where somebody moved that meanwhile, 
   }
 });
 
+Deno.test("trimming brings nothing back that another copy removes meanwhile", () => {
+  const [a, b] = copies(2, (copy) => {
+    copy.mkdir("d");
+    for (const name of ["f", "g"]) copy.write(name, "old");
+  });
+  for (const path of ["d", "f", "g"]) a.chmod(path, 0o700);
+  meet([a, b]);
+  b.trim([a]);
+  for (const path of ["d", "f", "g"]) a.rm(path);
+  a.write("g", "new");
+  assertEquals(meet([a, b]), ["g = new"]);
+});
+
 Deno.test("trimming brings nothing back, in whatever order documents let go of a file", () => {
   const [a, b, c] = copies(3, (copy) => {
     copy.mkdir("d");

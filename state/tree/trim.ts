@@ -194,6 +194,8 @@ class LiveRecords {
         const isBack = rows.some((row) => row.removed && row.alive && !row.version && !row.directory);
         if (this.#keepsStale || isBack) return values;
         const held = this.#held(parts.slot, facts, rows);
+        // A removal keeps the counter, and loses against an edge that was set meanwhile: a live one must not be set again.
+        if (held !== undefined && !held.edge.removed) return "all";
         // A name that was removed, of a file that has others, stays while older edges elsewhere would bring it back.
         const stays = held !== undefined && (!held.row.removed || held.row.alive || docs.size > 1);
         const attributes = facts.home === this.#old.id ? facts.attributes : undefined;
