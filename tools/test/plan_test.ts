@@ -3,8 +3,8 @@ import { existsSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 import { sourceFiles } from "../source_files.ts";
 import { type Job, plan } from "./plan.ts";
-import { chooseHeavy } from "./rotation.ts";
-import { ALWAYS, isHeavy, PLACES } from "./suites.ts";
+import { chooseHeavy, ROTATED_CPU_SEC_MAX } from "./rotation.ts";
+import { ALWAYS, cpuSecOf, isHeavy, PLACES } from "./suites.ts";
 import { ALL, QUICK, SHORT, SHORT_CPU_SEC, type Tier } from "./tiers.ts";
 
 const ROOT = fileURLToPath(new URL("../..", import.meta.url));
@@ -45,9 +45,9 @@ Deno.test("plan: a new unit test is in the quick tier, and a new file of tests/ 
   assert.deepEqual([filesOf(jobs), leftOut], [["new/unit_test.ts"], ["tests/new/nodes_test.ts"]]);
 });
 
-Deno.test("plan: a commit always chooses the same, and every heavy suite has its turn", () => {
+Deno.test("plan: a commit always chooses the same, and every heavy suite that fits has its turn", () => {
   assert.deepEqual(planOf(SHORT, "a"), planOf(SHORT, "a"));
-  const waiting = new Set(TESTS.filter(isHeavy));
+  const waiting = new Set(TESTS.filter((file) => isHeavy(file) && cpuSecOf(file) <= ROTATED_CPU_SEC_MAX));
   for (let commit = 0; commit < 500 && waiting.size > 0; commit++) {
     const { leftOut } = planOf(SHORT, String(commit));
     for (const file of waiting) if (!leftOut.includes(file)) waiting.delete(file);
