@@ -81,6 +81,22 @@ export const IMPORT_RULES: readonly ImportRule[] = [
     reason: "the simulator runs it as a node does; clock, keys, disk and network are arguments",
   },
   {
+    part: "mesh/copies",
+    mayImport: ["9p", "mesh/member", "state/volume", "state/worker"],
+    reason:
+      "it keeps copies equal over any stream to a peer; who connects, and who is a member, is told to it",
+  },
+  {
+    part: "mesh/membership",
+    mayImport: ["9p", "mesh/member", "mesh/net", "state/disk", "node/config", "node/home"],
+    reason: "who is a member and who is there is known without a tree; what to do with members is told to it",
+  },
+  {
+    part: "mesh/agreed",
+    mayImport: ["9p", "signing", "policies/text", "mesh/*", "state/disk", "node/home", "mesh/membership"],
+    reason: "it gives a replica a disk, peers and files; a service puts it into the tree",
+  },
+  {
     part: "mesh/*",
     mayImport: ["9p", "mesh/dag"],
     reason: "the mesh carries bytes between nodes and knows no tree; node/ wires the two together",
@@ -425,25 +441,9 @@ export const IMPORT_RULES: readonly ImportRule[] = [
     reason: "the Worker wires the faces together, and reaches the tree only by 9P",
   },
   {
-    part: "node/copies",
-    mayImport: ["9p", "mesh/member", "state/volume", "state/worker"],
-    reason:
-      "it keeps copies equal over any stream to a peer; who connects, and who is a member, is told to it",
-  },
-  {
     part: "node/local_folders",
     mayImport: ["9p", "servers/host", "servers/volume", "state/tree", "state/volume"],
     reason: "local folders join a volume and a folder of the machine, and know no mesh",
-  },
-  {
-    part: "node/membership",
-    mayImport: ["9p", "mesh/member", "mesh/net", "state/disk", "node/config", "node/home"],
-    reason: "who is a member and who is there is known without a tree; what to do with members is told to it",
-  },
-  {
-    part: "node/agreed",
-    mayImport: ["9p", "signing", "policies/text", "mesh/*", "state/disk", "node/home", "node/membership"],
-    reason: "it gives a replica a disk, peers and files; a service puts it into the tree",
   },
   {
     part: "node",
@@ -468,6 +468,7 @@ export const IMPORT_RULES: readonly ImportRule[] = [
       "9p",
       "os",
       "yaml",
+      "mesh/agreed",
       "mesh/member",
       "servers/*",
       "translators/*",

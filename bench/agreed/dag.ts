@@ -8,7 +8,7 @@ import {
   signBlock,
   type Signer,
 } from "../../mesh/dag/mod.ts";
-import { CRYPTO, signerOfSecret } from "../../node/agreed/hosts.ts";
+import { CRYPTO, signerOfSecret } from "../../mesh/agreed/hosts.ts";
 import { seeded } from "../../state/disk/mod.ts";
 
 const signers = [..."abcdefgh"].map((letter) => signerOfSecret(btoa(letter.repeat(32))));

@@ -1,6 +1,6 @@
 import { Buffer } from "node:buffer";
 import { Errno, errnoOf, NineError, O, type Tree } from "../../9p/mod.ts";
-import type { Answers, Request } from "../../node/agreed/mod.ts";
+import type { Answers, Request } from "../../mesh/agreed/mod.ts";
 import { Exit } from "../exit.ts";
 
 const RPC = "/agreed/.rpc";

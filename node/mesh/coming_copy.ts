@@ -5,7 +5,7 @@ import type { VolumeStore } from "../../state/volume/mod.ts";
 import type { CloneProgress } from "../../state/worker/mod.ts";
 import { changeConfig, mountedIn } from "../config/mod.ts";
 import { keyFileOf } from "../home/mod.ts";
-import { type LocalSettings, pause, type RunningMesh } from "../membership/mod.ts";
+import { type LocalSettings, pause, type RunningMesh } from "../../mesh/membership/mod.ts";
 import type { VolumeService } from "../services/volumes.ts";
 import { fetchFirstCopy } from "./fetch_first_copy.ts";
 

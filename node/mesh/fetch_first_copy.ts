@@ -1,9 +1,9 @@
 import { Errno, errnoOf, NineError, reasonOf } from "../../9p/mod.ts";
 import { accessTo, type Member, type OperationId, type SharedVolume } from "../../mesh/member/mod.ts";
 import type { CloneProgress, ContentsChoice } from "../../state/worker/mod.ts";
-import { firstCopy, isWordFinal, within } from "../copies/mod.ts";
+import { firstCopy, isWordFinal, within } from "../../mesh/copies/mod.ts";
 import { keyFileOf, volumeFolder } from "../home/mod.ts";
-import { pause, type RunningMesh } from "../membership/mod.ts";
+import { pause, type RunningMesh } from "../../mesh/membership/mod.ts";
 
 export interface FetchOptions {
   readonly home: string;

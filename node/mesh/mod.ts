@@ -4,6 +4,6 @@
  *
  * @module
  */
-export { type Founding, foundMesh, joinWithoutNode } from "../membership/mod.ts";
+export { type Founding, foundMesh, joinWithoutNode } from "../../mesh/membership/mod.ts";
 export { NodeMesh } from "./node_mesh.ts";
 export type { CopyStatus, MemberStatus, MeshStatus, VolumeStatus } from "./status.ts";

@@ -2,7 +2,7 @@ import { reasonOf } from "../../9p/mod.ts";
 import type { Key, Member } from "../../mesh/member/mod.ts";
 import type { PeerStream } from "../../mesh/net/mod.ts";
 import type { Exports } from "../exports/exports.ts";
-import type { MeshPart, RunningMesh } from "../membership/mod.ts";
+import type { MeshPart, RunningMesh } from "../../mesh/membership/mod.ts";
 import { type PeerTrees, peerTrees } from "../peers/peer_trees.ts";
 import type { ServiceContext } from "../services/service.ts";
 

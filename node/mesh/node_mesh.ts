@@ -6,7 +6,13 @@ import { Feed } from "../../servers/log/mod.ts";
 import { allowedIn, changeConfig, deniedIn } from "../config/mod.ts";
 import type { Exports } from "../exports/exports.ts";
 import { isInMesh } from "../home/mod.ts";
-import { checkInNoMesh, foundMesh, KeptMembership, MeshFolder, RunningMesh } from "../membership/mod.ts";
+import {
+  checkInNoMesh,
+  foundMesh,
+  KeptMembership,
+  MeshFolder,
+  RunningMesh,
+} from "../../mesh/membership/mod.ts";
 import type { AgreedService } from "../services/agreed.ts";
 import type { LogService } from "../services/log.ts";
 import type { Server, ServiceContext } from "../services/service.ts";

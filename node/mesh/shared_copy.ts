@@ -11,8 +11,8 @@ import {
   isWordFinal,
   type PeerState,
   volumeRights,
-} from "../copies/mod.ts";
-import { Redial, type RunningMesh } from "../membership/mod.ts";
+} from "../../mesh/copies/mod.ts";
+import { Redial, type RunningMesh } from "../../mesh/membership/mod.ts";
 import type { CopyStatus, VolumeStatus } from "./status.ts";
 
 /** How long changes that are on their way to another node are waited for. */

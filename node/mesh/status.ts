@@ -1,9 +1,9 @@
 import { parseAddress } from "../../9p/mod.ts";
 import type { Key, Member } from "../../mesh/member/mod.ts";
 import { isOpen, type Peer } from "../../mesh/net/mod.ts";
-import type { VotersStatus } from "../agreed/mod.ts";
-import type { Amount, Holding } from "../copies/mod.ts";
-import { type RunningMesh, versionTrouble } from "../membership/mod.ts";
+import type { VotersStatus } from "../../mesh/agreed/mod.ts";
+import type { Amount, Holding } from "../../mesh/copies/mod.ts";
+import { type RunningMesh, versionTrouble } from "../../mesh/membership/mod.ts";
 
 /** A member as this node sees it. */
 export interface MemberStatus {

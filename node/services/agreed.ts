@@ -10,9 +10,9 @@ import {
   type User,
 } from "../../9p/mod.ts";
 import { namesOf } from "../../namespace/mod.ts";
-import type { Deed, NodeAgreed } from "../agreed/mod.ts";
+import type { Deed, NodeAgreed } from "../../mesh/agreed/mod.ts";
 import { agreedJournal, isInMesh, isJournalUsed } from "../home/mod.ts";
-import type { RunningMesh } from "../membership/mod.ts";
+import type { RunningMesh } from "../../mesh/membership/mod.ts";
 import type { LogService } from "./log.ts";
 import type { Server, Service, ServiceContext } from "./service.ts";
 
@@ -55,8 +55,8 @@ export function agreed(node: ServiceContext, log: LogService): AgreedService {
   }
 
   async function make(): Promise<NodeAgreed> {
-    const { NodeAgreed }: typeof import("../agreed/mod.ts") = await import(
-      import.meta.resolve("../agreed/mod.ts")
+    const { NodeAgreed }: typeof import("../../mesh/agreed/mod.ts") = await import(
+      import.meta.resolve("../../mesh/agreed/mod.ts")
     );
     return new NodeAgreed({
       ...{ home, owned, onDeed, onTrouble },

@@ -5,7 +5,7 @@ import { existsSync } from "node:fs";
 import { O } from "../../9p/mod.ts";
 import { ask } from "../../cli/agreed/ask.ts";
 import { CLAIMS_MAX } from "../../mesh/ledger/mod.ts";
-import { Journal } from "../../node/agreed/journal.ts";
+import { Journal } from "../../mesh/agreed/journal.ts";
 import { agreedJournal } from "../../node/home/mod.ts";
 import { ruledNode } from "../policies/ruled_node.ts";
 import { inFolder, lux9, run } from "../scenarios/lux9_command.ts";

@@ -9,8 +9,8 @@ import {
   type SharedVolume,
   volumeKeyStatement,
 } from "../../mesh/member/mod.ts";
-import { ExchangeSchedule } from "../../node/copies/exchange_schedule.ts";
-import { type AuthorHere, volumeRights } from "../../node/copies/volume_rights.ts";
+import { ExchangeSchedule } from "../../mesh/copies/exchange_schedule.ts";
+import { type AuthorHere, volumeRights } from "../../mesh/copies/volume_rights.ts";
 import { Copy, keyOf } from "../../state/sync/_copy.ts";
 import type { Rights } from "../../state/volume/mod.ts";
 

@@ -1,6 +1,6 @@
 import type { Command } from "commander";
 import type { Tree } from "../../../9p/mod.ts";
-import type { LeaseStatus } from "../../../node/agreed/mod.ts";
+import type { LeaseStatus } from "../../../mesh/agreed/mod.ts";
 import { ask } from "../../agreed/ask.ts";
 import { HeldLease } from "../../agreed/held_lease.ts";
 import { callerOf, Job, NOT_STARTED, uptimeMs } from "../../agreed/job/mod.ts";

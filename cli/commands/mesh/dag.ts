@@ -1,5 +1,5 @@
 import { type Command, Option } from "commander";
-import type { DrawnBlock } from "../../../node/agreed/mod.ts";
+import type { DrawnBlock } from "../../../mesh/agreed/mod.ts";
 import { dagSvg } from "../../mesh/dag_svg.ts";
 import { readMesh } from "../../mesh/order_mesh.ts";
 import { withMesh } from "../../mesh/with_mesh.ts";

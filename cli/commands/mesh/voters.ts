@@ -1,5 +1,5 @@
 import { Argument, type Command } from "commander";
-import type { VotersStatus } from "../../../node/agreed/mod.ts";
+import type { VotersStatus } from "../../../mesh/agreed/mod.ts";
 import { Exit } from "../../exit.ts";
 import { orderMesh, readMesh } from "../../mesh/order_mesh.ts";
 import { recoveryWords } from "../../mesh/recovery_key.ts";

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { Operations, recoverySigner, recoveryText, signerOf } from "../../mesh/member/mod.ts";
+import { Operations, recoverySigner, recoveryText, signerOf } from "../member/mod.ts";
 import { SimulatedDisk } from "../../state/disk/mod.ts";
 import { MeshFolder } from "./mesh_folder.ts";
 

@@ -1,6 +1,6 @@
 import { Errno, errnoOf, NineError, reasonOf } from "../../9p/mod.ts";
-import { admit, type InvitationLine, joinRequest } from "../../mesh/member/mod.ts";
-import type { Net, PeerStream } from "../../mesh/net/mod.ts";
+import { admit, type InvitationLine, joinRequest } from "../member/mod.ts";
+import type { Net, PeerStream } from "../net/mod.ts";
 import { REFUSAL, tellWhyRefused } from "./refusal.ts";
 import { FrameStream } from "./frame_stream.ts";
 import type { KeptMembership } from "./kept_membership.ts";

@@ -1,9 +1,9 @@
 import { Buffer } from "node:buffer";
 import { Errno, errnoOf, type FileServer, NineError, type Principal, type User } from "../../9p/mod.ts";
-import { isPolicy, type Lease, Ledger } from "../../mesh/ledger/mod.ts";
-import type { Signer } from "../../mesh/member/mod.ts";
-import { type DrawnBlock, type Host, Replica } from "../../mesh/replica/mod.ts";
-import { agreedJournal, isJournalUsed, keptLeaseEnds } from "../home/mod.ts";
+import { isPolicy, type Lease, Ledger } from "../ledger/mod.ts";
+import type { Signer } from "../member/mod.ts";
+import { type DrawnBlock, type Host, Replica } from "../replica/mod.ts";
+import { agreedJournal, isJournalUsed, keptLeaseEnds } from "../../node/home/mod.ts";
 import type { RunningMesh } from "../membership/mod.ts";
 import { Agreement, type Final } from "./agreement.ts";
 import { agreedFiles } from "./files.ts";

@@ -1,7 +1,7 @@
 import { type Duplex, NineError, reasonOf } from "../../9p/mod.ts";
-import type { Count, InvitationLine, Key, Member, Operation } from "../../mesh/member/mod.ts";
-import { type Net, type NetCheck, type Peer, type PeerStream, startNet } from "../../mesh/net/mod.ts";
-import type { MeshConfig } from "../config/mod.ts";
+import type { Count, InvitationLine, Key, Member, Operation } from "../member/mod.ts";
+import { type Net, type NetCheck, type Peer, type PeerStream, startNet } from "../net/mod.ts";
+import type { MeshConfig } from "../../node/config/mod.ts";
 import { joinBy, letIn } from "./join.ts";
 import { askWhyRefused } from "./refusal.ts";
 import type { KeptMembership } from "./kept_membership.ts";

@@ -1,15 +1,15 @@
 import { Buffer } from "node:buffer";
 import { hash } from "node:crypto";
-import type { Crypto, Signer } from "../../mesh/dag/mod.ts";
-import type { Ledger, Member, Rules } from "../../mesh/ledger/mod.ts";
+import type { Crypto, Signer } from "../dag/mod.ts";
+import type { Ledger, Member, Rules } from "../ledger/mod.ts";
 import {
   isSignedBy,
   type Membership,
   Operations,
   type Signer as ByteSigner,
   signerOf,
-} from "../../mesh/member/mod.ts";
-import type { Host } from "../../mesh/replica/mod.ts";
+} from "../member/mod.ts";
+import type { Host } from "../replica/mod.ts";
 import { agreedPolicyProblem } from "../../policies/text/mod.ts";
 import { newSecret } from "../../signing/mod.ts";
 import type { KeptMembership } from "../membership/mod.ts";

@@ -6,7 +6,7 @@ import {
   type Key,
   type Membership,
   type SharedVolume,
-} from "../../mesh/member/mod.ts";
+} from "../member/mod.ts";
 import type { Rights } from "../../state/volume/mod.ts";
 
 /** Whether a member's word counts for all copies of a shared volume: the sharer's, and that of admins. A state that came from another one is to be confirmed. */

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import type { Entry } from "../../mesh/replica/mod.ts";
+import type { Entry } from "../replica/mod.ts";
 import { inFolder } from "../../tests/scenarios/lux9_command.ts";
 import { Journal } from "./journal.ts";
 

@@ -3,7 +3,7 @@
  *
  * @module
  */
-export type { DrawnBlock } from "../../mesh/replica/mod.ts";
+export type { DrawnBlock } from "../replica/mod.ts";
 export type { LeaseStatus } from "./leases.ts";
 export { NodeAgreed } from "./node_agreed.ts";
 export type { Answers, Deed, Request } from "./rpc.ts";

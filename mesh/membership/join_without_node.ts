@@ -1,5 +1,5 @@
-import { parseInvitation } from "../../mesh/member/mod.ts";
-import { readConfig } from "../config/mod.ts";
+import { parseInvitation } from "../member/mod.ts";
+import { readConfig } from "../../node/config/mod.ts";
 import { checkInNoMesh } from "./founding.ts";
 import { KeptMembership } from "./kept_membership.ts";
 import { MeshFolder } from "./mesh_folder.ts";

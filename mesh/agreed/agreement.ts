@@ -1,7 +1,7 @@
 import { setImmediate } from "node:timers";
 import { errnoOf, type Later, NineError, reasonOf } from "../../9p/mod.ts";
-import { CHANGE, type Change, type Refusal, type Unnamed } from "../../mesh/ledger/mod.ts";
-import { type Host, isConditional, type Output, type Replica } from "../../mesh/replica/mod.ts";
+import { CHANGE, type Change, type Refusal, type Unnamed } from "../ledger/mod.ts";
+import { type Host, isConditional, type Output, type Replica } from "../replica/mod.ts";
 import type { Journal } from "./journal.ts";
 
 /** How long a request waits for a quorum. */

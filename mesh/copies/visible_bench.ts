@@ -1,4 +1,4 @@
-/** How long a small file takes to be visible on another node, without a network between them: `deno run -A node/copies/visible_bench.ts`. */
+/** How long a small file takes to be visible on another node, without a network between them: `deno run -A mesh/copies/visible_bench.ts`. */
 import { connect, get, put, withNodes } from "./_volumes.ts";
 
 const ROUNDS = 100;

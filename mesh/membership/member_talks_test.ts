@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import type { Key } from "../../mesh/member/mod.ts";
+import type { Key } from "../member/mod.ts";
 import { until } from "../../tests/slowness.ts";
 import { duplexPair } from "../copies/_duplex_pair.ts";
 import { FrameStream } from "./frame_stream.ts";

@@ -1,6 +1,6 @@
 import { Buffer } from "node:buffer";
 import { type Later, NineError, then } from "../../9p/mod.ts";
-import { type File, isPolicy, type Unnamed } from "../../mesh/ledger/mod.ts";
+import { type File, isPolicy, type Unnamed } from "../ledger/mod.ts";
 import { type Agreement, check } from "./agreement.ts";
 import { Draft } from "./draft.ts";
 import { type Place, Places } from "./places.ts";

@@ -10,7 +10,7 @@ import {
   type Received,
   type Signer,
   signerOf,
-} from "../../mesh/member/mod.ts";
+} from "../member/mod.ts";
 import type { MeshFolder } from "./mesh_folder.ts";
 
 /** What others said is written this much later, ms. */

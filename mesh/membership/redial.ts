@@ -1,4 +1,4 @@
-import type { Key } from "../../mesh/member/mod.ts";
+import type { Key } from "../member/mod.ts";
 
 const FIRST_MS = 500;
 const LAST_MS = 30_000;

@@ -1,6 +1,12 @@
 import { NineError } from "../../9p/mod.ts";
-import type { Key } from "../../mesh/member/mod.ts";
-import { agreedJournal, isInMesh, startJournal, VOLUME_NAME, VOLUME_NAME_PROBLEM } from "../home/mod.ts";
+import type { Key } from "../member/mod.ts";
+import {
+  agreedJournal,
+  isInMesh,
+  startJournal,
+  VOLUME_NAME,
+  VOLUME_NAME_PROBLEM,
+} from "../../node/home/mod.ts";
 import { KeptMembership } from "./kept_membership.ts";
 import { MeshFolder } from "./mesh_folder.ts";
 

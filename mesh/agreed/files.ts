@@ -15,7 +15,7 @@ import {
   S,
   then,
 } from "../../9p/mod.ts";
-import { provisionalVersion, sizeOf } from "../../mesh/ledger/mod.ts";
+import { provisionalVersion, sizeOf } from "../ledger/mod.ts";
 import type { Draft } from "./draft.ts";
 import type { Folder } from "./folder.ts";
 import { nameOf, pathIn, type Place } from "./places.ts";

@@ -1,11 +1,4 @@
-import {
-  admit,
-  invite,
-  joinRequest,
-  recoverySigner,
-  recoveryText,
-  type Role,
-} from "../../mesh/member/mod.ts";
+import { admit, invite, joinRequest, recoverySigner, recoveryText, type Role } from "../member/mod.ts";
 import { SimulatedDisk } from "../../state/disk/mod.ts";
 import { KeptMembership } from "./kept_membership.ts";
 import { MeshFolder } from "./mesh_folder.ts";

@@ -1,7 +1,7 @@
 import { Buffer } from "node:buffer";
 import { setTimeout as sleep } from "node:timers/promises";
 import { errnoOf, NineError, reasonOf, turns } from "../../9p/mod.ts";
-import { type Message, type Output, parseMessage } from "../../mesh/replica/mod.ts";
+import { type Message, type Output, parseMessage } from "../replica/mod.ts";
 import type { RunningMesh } from "../membership/mod.ts";
 import type { Agreement } from "./agreement.ts";
 

@@ -1,4 +1,4 @@
-import { Ledger, parentOf, type Refusal } from "../../mesh/ledger/mod.ts";
+import { Ledger, parentOf, type Refusal } from "../ledger/mod.ts";
 import type { Pending } from "./agreement.ts";
 import type { Draft } from "./draft.ts";
 
