@@ -56,7 +56,8 @@ function reasonAgainst(
   const wanted = partOf(target, rules);
   if (!wanted) return `${target} is in no part that tools/import_rules.ts knows; add a row for its folder`;
   if (wanted.name === source.name) return undefined;
-  if (!source.rule.mayImport.some((pattern) => fits(pattern, wanted.name))) {
+  // Every part may import os/, which imports nothing of ours.
+  if (!["os", ...source.rule.mayImport].some((pattern) => fits(pattern, wanted.name))) {
     const allowed = source.rule.mayImport.join(", ") || "nothing of ours";
     return `${source.name} may import ${allowed}: ${source.rule.reason}`;
   }
