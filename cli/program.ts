@@ -12,7 +12,7 @@ export async function buildProgram(whole: (row: CommandRow) => boolean): Promise
     .exitOverride()
     .showSuggestionAfterError()
     .hook("preAction", (_, command) => {
-      // Who asks for JSON is a program.
+      // JSON is read by programs, which need no progress line.
       if (!command.opts().json) progress.begin(nameOf(command));
     })
     .addHelpText(
@@ -21,11 +21,13 @@ export async function buildProgram(whole: (row: CommandRow) => boolean): Promise
     );
   for (const row of COMMANDS) {
     const command = program.command(row.name).summary(row.summary).description(sentence(row.summary));
+    command.helpGroup(`${row.group}:`);
     if (!whole(row)) continue;
     const { define } = await row.load();
     define(command);
   }
-  return program;
+  // Joins the last group, where commander would give it a heading of its own.
+  return program.commandsGroup(`${COMMANDS.at(-1)!.group}:`).helpCommand(true);
 }
 
 /** `volume gc` */

@@ -1,8 +1,8 @@
 import type { Command } from "commander";
 import { escapeLines } from "../../9p/mod.ts";
 import { Exit } from "../exit.ts";
-import { type Explanation, explanationOf } from "../explanation.ts";
-import { locate } from "../mounted_paths.ts";
+import { type Explanation, explanationOf } from "../text/explanation.ts";
+import { locate } from "../mount/mounted_paths.ts";
 import { print, printJson, table, visible } from "../output.ts";
 import { reach, type Where, withWhere } from "../reach.ts";
 import { durationText } from "../trace/latencies.ts";

@@ -1,6 +1,6 @@
 import type { Command } from "commander";
-import { momentText } from "../field_text.ts";
-import { locate } from "../mounted_paths.ts";
+import { momentText } from "../text/field_text.ts";
+import { locate } from "../mount/mounted_paths.ts";
 import { onPath } from "../on_path.ts";
 import { print, printJson, table, visible, warn } from "../output.ts";
 import { reach, type Where, withWhere } from "../reach.ts";

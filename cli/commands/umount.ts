@@ -2,7 +2,7 @@ import type { Command } from "commander";
 import { Exit } from "../exit.ts";
 import type { Mounted } from "../../servers/host/mod.ts";
 import { findFusermount } from "../mount/fuse_missing.ts";
-import { isFuse, isOurs, mountedAt, realFolder, waitForMount } from "../mounts.ts";
+import { isFuse, isOurs, mountedAt, realFolder, waitForMount } from "../mount/mounts.ts";
 import { print, shellWord } from "../output.ts";
 import { findProgram, run } from "../programs.ts";
 

@@ -8,7 +8,7 @@ import { machineSide } from "../copy/machine_side.ts";
 import { Exit } from "../exit.ts";
 import { meshStatusOf } from "../mesh/order_mesh.ts";
 import { fuseMissing } from "../mount/fuse_missing.ts";
-import { hiddenBy, isWithin, neededWith } from "../mount_point.ts";
+import { hiddenBy, isWithin, neededWith } from "../mount/mount_point.ts";
 import { print, visible, warn } from "../output.ts";
 import { transfer } from "../transfer.ts";
 import { removeTree } from "../tree_paths.ts";

@@ -1,5 +1,5 @@
 import { unmount } from "../commands/umount.ts";
-import { mountedAt } from "../mounts.ts";
+import { mountedAt } from "./mounts.ts";
 import { warn } from "../output.ts";
 
 /** A dead mount fails at once. One that takes longer than this waits for its node, ms. */

@@ -4,7 +4,7 @@ import { resolve } from "node:path";
 import { type Address, formatAddress } from "../../9p/mod.ts";
 import { processClaim } from "../../node/users/mod.ts";
 import { Exit } from "../exit.ts";
-import { waitForMount } from "../mounts.ts";
+import { waitForMount } from "./mounts.ts";
 import { shellWord } from "../output.ts";
 import { findProgram, kernelHas9p, runDaemon } from "../programs.ts";
 import { fuseMissing } from "./fuse_missing.ts";

@@ -3,7 +3,7 @@ import { escapeLines, reasonOf } from "../../9p/mod.ts";
 import { FuseSession, mountDevice, type MountPoint, type SessionOptions } from "../../faces/fuse/mod.ts";
 import { unmount } from "../commands/umount.ts";
 import { Exit } from "../exit.ts";
-import { mountedAt } from "../mounts.ts";
+import { mountedAt } from "./mounts.ts";
 import { findFusermount } from "./fuse_missing.ts";
 import { startSweeper } from "./sweeper.ts";
 

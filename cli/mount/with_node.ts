@@ -2,7 +2,7 @@ import { formatAddress, reasonOf } from "../../9p/mod.ts";
 import type { RunningNode } from "../../node/mod.ts";
 import { prepareMount } from "../commands/mount.ts";
 import { unmount } from "../commands/umount.ts";
-import { mountedAt, realFolder } from "../mounts.ts";
+import { mountedAt, realFolder } from "./mounts.ts";
 import { warn } from "../output.ts";
 import { addressOf } from "../reach.ts";
 import { clearDeadMount } from "./dead_mount.ts";

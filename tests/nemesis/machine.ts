@@ -4,7 +4,7 @@ import { statfsSync } from "node:fs";
 import { createInterface } from "node:readline";
 import { fileURLToPath } from "node:url";
 import { Qt } from "../../9p/qid.ts";
-import { mountedAt } from "../../cli/mounts.ts";
+import { mountedAt } from "../../cli/mount/mounts.ts";
 import type { Client } from "../conformance/client.ts";
 import { mustRun, run } from "../interop/command.ts";
 import { guard } from "../interop/guard.ts";

@@ -1,5 +1,5 @@
 import type { Command } from "commander";
-import { locate } from "../../mounted_paths.ts";
+import { locate } from "../../mount/mounted_paths.ts";
 import { onPath } from "../../on_path.ts";
 import { print, visible } from "../../output.ts";
 import { reach, type Where, withWhere } from "../../reach.ts";

@@ -6,7 +6,7 @@ import { checkOutput } from "../../copy/standard_streams.ts";
 import { sayNotes } from "../../copy/translator_notes.ts";
 import { reasonOnPath } from "../../../faces/client/control/mod.ts";
 import { Exit } from "../../exit.ts";
-import { locate } from "../../mounted_paths.ts";
+import { locate } from "../../mount/mounted_paths.ts";
 import { note, printBytes, visible, warn } from "../../output.ts";
 import { reach, type Where, withWhere } from "../../reach.ts";
 import { cleanPath } from "../../tree_paths.ts";

@@ -8,8 +8,8 @@ import {
   type Tree,
 } from "../../../9p/mod.ts";
 import { Exit } from "../../exit.ts";
-import { shortSize } from "../../file_size.ts";
-import { describe, longRow, nameText, typeName } from "../../file_text.ts";
+import { shortSize } from "../../text/file_size.ts";
+import { describe, longRow, nameText, typeName } from "../../text/file_text.ts";
 import { print, printJson, printLines, table, visible, warn } from "../../output.ts";
 import { reach, type Where, withWhere } from "../../reach.ts";
 

@@ -1,8 +1,8 @@
 import type { Command } from "commander";
 import { type RemoteAttr, S } from "../../../9p/mod.ts";
 import { sourcePath } from "../../copy/source_path.ts";
-import { describe, modeText, typeName } from "../../file_text.ts";
-import { locate } from "../../mounted_paths.ts";
+import { describe, modeText, typeName } from "../../text/file_text.ts";
+import { locate } from "../../mount/mounted_paths.ts";
 import { print, printJson, table, visible } from "../../output.ts";
 import { onPath } from "../../on_path.ts";
 import { reach, type Where, withWhere } from "../../reach.ts";

@@ -1,6 +1,6 @@
 import type { Command } from "commander";
 import type { MemberStatus } from "../../../node/mod.ts";
-import { momentText } from "../../field_text.ts";
+import { momentText } from "../../text/field_text.ts";
 import { readMesh } from "../../mesh/order_mesh.ts";
 import { withMesh } from "../../mesh/with_mesh.ts";
 import { print, printJson, table, visible } from "../../output.ts";

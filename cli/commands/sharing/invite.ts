@@ -3,7 +3,7 @@ import { createInvitation, USES_MAX } from "../../../faces/client/invitation/mod
 import { secondsOf } from "../../mesh/duration.ts";
 import { meshStatusOf } from "../../mesh/order_mesh.ts";
 import { withMesh } from "../../mesh/with_mesh.ts";
-import { momentText } from "../../field_text.ts";
+import { momentText } from "../../text/field_text.ts";
 import { note, plural, print, printJson } from "../../output.ts";
 import { type Where, withWhere } from "../../reach.ts";
 

@@ -8,7 +8,7 @@ import { homeOf } from "../../home.ts";
 import { isCommitted, isShared, markShared, readPlacements, replaceFolder } from "../../in_place/mod.ts";
 import { meshStatusOf, orderMesh } from "../../mesh/order_mesh.ts";
 import { withMesh } from "../../mesh/with_mesh.ts";
-import { realFolder } from "../../mounts.ts";
+import { realFolder } from "../../mount/mounts.ts";
 import { onPath } from "../../on_path.ts";
 import { print, shellWord, visible, warn } from "../../output.ts";
 import { reach, type Where, withWhere } from "../../reach.ts";

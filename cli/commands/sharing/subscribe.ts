@@ -14,7 +14,7 @@ import { orderIfKept } from "../../mesh/last_copy.ts";
 import { meshStatusOf, orderMesh } from "../../mesh/order_mesh.ts";
 import { BEFORE, takeUpFolder, takeUpVolume } from "../../mesh/take_up.ts";
 import { withMesh } from "../../mesh/with_mesh.ts";
-import { realFolder } from "../../mounts.ts";
+import { realFolder } from "../../mount/mounts.ts";
 import { note, plural, print, shellWord, visible } from "../../output.ts";
 import { reach, type Where, withWhere } from "../../reach.ts";
 import { progress } from "../../terminal/mod.ts";

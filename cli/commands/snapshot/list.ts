@@ -1,5 +1,5 @@
 import type { Command } from "commander";
-import { momentText } from "../../field_text.ts";
+import { momentText } from "../../text/field_text.ts";
 import { print, printJson, table, visible } from "../../output.ts";
 import { reach, type Where, withWhere } from "../../reach.ts";
 import { volumeOf } from "../../../faces/client/control/mod.ts";

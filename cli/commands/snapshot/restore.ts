@@ -1,6 +1,6 @@
 import type { Command } from "commander";
 import { restoreSnapshot, volumeOf } from "../../../faces/client/control/mod.ts";
-import { momentText } from "../../field_text.ts";
+import { momentText } from "../../text/field_text.ts";
 import { print, shellWord, visible } from "../../output.ts";
 import { reach, type Where, withWhere } from "../../reach.ts";
 import { findMoment, TIMES_HELP } from "./moment.ts";

@@ -8,7 +8,7 @@ import { reach, type Where, withWhere } from "../../reach.ts";
 import { TarWriter } from "../../tar/mod.ts";
 import { progress } from "../../terminal/mod.ts";
 import { bytesText } from "../../transfer.ts";
-import { exportTree } from "../../volume_export.ts";
+import { exportTree } from "../../archive/volume_export.ts";
 
 interface Options extends Where {
   snapshot?: string;

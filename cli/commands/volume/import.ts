@@ -9,7 +9,7 @@ import { reach, type Where, withWhere } from "../../reach.ts";
 import { decompressed, TarReader } from "../../tar/mod.ts";
 import { progress } from "../../terminal/mod.ts";
 import { bytesText } from "../../transfer.ts";
-import { importTree } from "../../volume_import.ts";
+import { importTree } from "../../archive/volume_import.ts";
 
 interface Options extends Where {
   over?: boolean;

@@ -1,5 +1,5 @@
 import type { Command } from "commander";
-import { fieldText, momentText } from "../../field_text.ts";
+import { fieldText, momentText } from "../../text/field_text.ts";
 import { plural, print, printJson, table, visible } from "../../output.ts";
 import { reach, type Where, withWhere } from "../../reach.ts";
 import type { CopySeen } from "../../../state/store/mod.ts";

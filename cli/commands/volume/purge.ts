@@ -2,7 +2,7 @@ import type { Command } from "commander";
 import { order, purgeOf, volumeOf, volumesOf, type VolumeStatus } from "../../../faces/client/control/mod.ts";
 import type { PurgeReport } from "../../../state/volume/mod.ts";
 import { Exit } from "../../exit.ts";
-import { locate } from "../../mounted_paths.ts";
+import { locate } from "../../mount/mounted_paths.ts";
 import { plural, print, printJson, shellWord, visible } from "../../output.ts";
 import { reach, type Where, withWhere } from "../../reach.ts";
 import { bytesText } from "../../transfer.ts";

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { mountedAt } from "../../../cli/mounts.ts";
+import { mountedAt } from "../../../cli/mount/mounts.ts";
 import { interopTest } from "../interop_test_case.ts";
 import { LAUNCHER } from "../server.ts";
 import { Rig, rigMissing, sh, until } from "./rig.ts";

@@ -1,7 +1,7 @@
 /** `lux9 share DIR --in-place`, also where it is killed. */
 import assert from "node:assert/strict";
 import { existsSync } from "node:fs";
-import { mountedAt } from "../../../cli/mounts.ts";
+import { mountedAt } from "../../../cli/mount/mounts.ts";
 import { interopTest } from "../interop_test_case.ts";
 import { LAUNCHER } from "../server.ts";
 import { Rig, rigMissing, sh, until } from "./rig.ts";

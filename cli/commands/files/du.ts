@@ -1,0 +1,68 @@
+import type { Command } from "commander";
+import { usageOf, volumesOf } from "../../../faces/client/control/mod.ts";
+import type { Usage, UsageReport } from "../../../state/volume/mod.ts";
+import { locate } from "../../mount/mounted_paths.ts";
+import { note, plural, print, printJson, table, visible } from "../../output.ts";
+import { reach, type Where, withWhere } from "../../reach.ts";
+import { bytesText } from "../../transfer.ts";
+import { inVolume } from "../../volume_path.ts";
+
+interface Options extends Where {
+  json?: boolean;
+}
+
+type Shown = UsageReport & { readonly path: string; readonly volume: string };
+
+export function define(command: Command): void {
+  withWhere(command)
+    .argument("[paths...]", "folders or files in volumes, also removed ones; all volumes if none is given")
+    .option("--json", "as JSON")
+    .addHelpText(
+      "after",
+      `
+It shows the bytes that contents take on this node's disk. Equal contents count once: as current if a file has them
+now, or else for snapshots, or else as history.
+
+Examples:
+  lux9 du
+  lux9 du /data/photos
+  lux9 volume purge /data/old.iso     frees the history of a file`,
+    )
+    .action(du);
+}
+
+async function du(given: string[], { json, ...options }: Options): Promise<void> {
+  const { paths, where } = await locate(given, options);
+  await using tree = await reach(where);
+  const volumes = await volumesOf(tree);
+  const asked = paths.length > 0
+    ? paths.map((path) => inVolume(volumes, path))
+    : volumes.map((volume) => ({ volume, path: volume.at[0] ?? `${volume.name}:`, inside: "/" }));
+  const shown: Shown[] = [];
+  for (const { volume, path, inside } of asked) {
+    shown.push({ path, volume: volume.name, ...await usageOf(tree, volume.name, inside) });
+  }
+  if (json) return printJson(shown);
+  const rows = [["current", "history", "snapshots", "path"], ...shown.flatMap(rowsOf)];
+  for (const line of table(rows, [0, 1, 2])) print(line);
+  for (const { volume, forCopies = 0 } of shown) {
+    if (forCopies > 0) {
+      note(`${volume} also keeps ${bytesText(forCopies)} to merge the changes of other copies`);
+    }
+  }
+}
+
+function rowsOf({ path, entries, more, ...total }: Shown): string[][] {
+  const row = ({ current, history, snapshots }: Usage, text: string) => [
+    ...[current, history, snapshots].map(bytesText),
+    text,
+  ];
+  const folder = visible(path.replace(/\/$/, ""));
+  return [
+    ...entries.map((one) =>
+      row(one, `${folder}/${visible(one.name)}${one.isFolder ? "/" : ""}${one.isRemoved ? " (removed)" : ""}`)
+    ),
+    ...more > 0 ? [["", "", "", `and ${plural(more, "smaller name")}`]] : [],
+    row(total, visible(path)),
+  ];
+}

@@ -1,0 +1,67 @@
+import type { Command } from "commander";
+import { escapeText, type Tree } from "../../../9p/mod.ts";
+import { Exit } from "../../exit.ts";
+import { type LoggedError, readErrors } from "../../../faces/client/control/mod.ts";
+import { explanationOf } from "../../text/explanation.ts";
+import { locate } from "../../mount/mounted_paths.ts";
+import { print, printJson, visible } from "../../output.ts";
+import { reach, type Where, withWhere } from "../../reach.ts";
+import { cleanPath } from "../../tree_paths.ts";
+
+interface Options extends Where {
+  json?: boolean;
+}
+
+export function define(command: Command): void {
+  withWhere(command)
+    .argument("[path]", "the path that failed, in the node's tree or inside a mount", "/")
+    .option("--json", "as JSON")
+    .addHelpText(
+      "after",
+      `
+Over 9P a program receives an error number at most. The node logs the full reason. This command shows the errors on
+the path and below it, newest last. If there are none, it shows whether a stored file hides a file that a recipe would
+compute.
+
+Examples:
+  lux9 why /data/report.html
+  lux9 why ~/tree/data/report.html
+  lux9 why /mesh      what other nodes were refused, or did wrong
+  lux9 why`,
+    )
+    .action(why);
+}
+
+async function why(given: string, { json, ...options }: Options): Promise<void> {
+  const { paths: [path], where } = await locate([given], options);
+  await using tree = await reach(where);
+  const clean = cleanPath(path);
+  const errors = (await readErrors(tree)).filter((error) => isAbout(error, clean));
+  if (json) return printJson(errors);
+  const hides = errors.length === 0 ? await hidesRecipe(tree, clean) : undefined;
+  if (hides !== undefined) return print(hides);
+  if (errors.length === 0) {
+    throw new Exit(
+      "failed",
+      `No errors on ${visible(clean)}: the node keeps the last 1000 since its start`,
+    );
+  }
+  for (const { time, code, request, path, reason } of errors) {
+    print(`${time}  ${code}  ${request}  ${visible(path ?? "?")}\n    ${escapeText(reason)}`);
+  }
+}
+
+/** That a stored file stands where a recipe would make one is no error, and yet what somebody may wonder about. */
+async function hidesRecipe(tree: Tree, path: string): Promise<string | undefined> {
+  if (tree.client.dialect !== "9P2000.L") return undefined;
+  const found = await explanationOf(tree, path).catch(() => undefined);
+  if (found === undefined || found.computed || found.hidden === undefined) return undefined;
+  return `${visible(path)}: ${found.what}`;
+}
+
+function isAbout({ path }: LoggedError, wanted: string): boolean {
+  if (wanted === "/") return true;
+  // What keeps a node away is about its files, too.
+  if (path === wanted.replace(/^\/n\/([^/]+).*/, "/mesh/peers/$1")) return true;
+  return path !== undefined && (path === wanted || path.startsWith(`${wanted}/`));
+}

@@ -1,0 +1,28 @@
+import type { Command } from "commander";
+import { control, orderFlags, type OrderOptions } from "../../control.ts";
+import { type Where, withWhere } from "../../reach.ts";
+
+export function define(command: Command): void {
+  // As in Plan 9, -a is "after" here.
+  withWhere(command, "--addr <address>")
+    .argument("<old>", "the path to bind")
+    .argument("<new>", "the path where it appears")
+    .option("-b, --before", "make a union with what is mounted there; the new one comes first")
+    .option("-a, --after", "make a union with what is mounted there; the new one comes last")
+    .option("-c, --create", "create new files of the union in this one")
+    .addHelpText(
+      "after",
+      `
+A bind lasts until the node stops. Write permanent binds into the node's lux9.yaml.
+
+Examples:
+  lux9 bind /data/photos /photos
+  lux9 bind -b -c /data/mine /data/shared
+  lux9 bind --addr 'tcp!host!5640' /data /d   (-a means after here)`,
+    )
+    .action(bind);
+}
+
+async function bind(old: string, place: string, options: Where & OrderOptions): Promise<void> {
+  await control(["bind", ...orderFlags(options), old, place], options);
+}

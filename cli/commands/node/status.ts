@@ -1,0 +1,28 @@
+import type { Command } from "commander";
+import { formatAddress } from "../../../9p/mod.ts";
+import { fieldText } from "../../text/field_text.ts";
+import { print, printBytes, table } from "../../output.ts";
+import { addressOf, reach, type Where, withWhere } from "../../reach.ts";
+
+interface Options extends Where {
+  json?: boolean;
+}
+
+export function define(command: Command): void {
+  withWhere(command)
+    .option("--json", "as JSON")
+    .addHelpText("after", "\nExamples:\n  lux9 status\n  lux9 status --json | jq .connections")
+    .action(status);
+}
+
+async function status({ json, ...where }: Options): Promise<void> {
+  await using tree = await reach(where);
+  const bytes = await tree.readFile("/status.json");
+  if (json) return printBytes(bytes);
+  const { client } = tree;
+  const rows = Object.entries({
+    reached: `${formatAddress(addressOf(where))} (${client.dialect}, msize ${client.msize})`,
+    ...JSON.parse(new TextDecoder().decode(bytes)) as Record<string, unknown>,
+  }).map(([key, value]) => [key, fieldText(key, value)]);
+  for (const line of table(rows)) print(line);
+}

@@ -1,0 +1,154 @@
+import { existsSync } from "node:fs";
+import { reasonOf } from "../../../9p/mod.ts";
+import { isInMesh, prepareHome } from "../../../node/home/mod.ts";
+import { returnLargeBuffers, returnMemory, type RunningNode, startNode } from "../../../node/mod.ts";
+import { Exit } from "../../exit.ts";
+import { homeOf, inPlaceFolder } from "../../home.ts";
+import { neededWith, suggestedMountPoint } from "../../mount/mount_point.ts";
+import { shellWord, warn } from "../../output.ts";
+import { progress } from "../../terminal/mod.ts";
+import { VERSION } from "../../version.ts";
+
+export interface UpOptions {
+  readonly home?: string;
+  readonly listen?: readonly string[];
+  readonly http?: readonly string[];
+  readonly demo?: boolean;
+  readonly mount?: string;
+  readonly inProcess?: boolean;
+  readonly allowOther?: boolean;
+  /** An invitation, and the name for this node in the mesh. */
+  readonly join?: string;
+  readonly name?: string;
+}
+
+const loadMount = (): Promise<typeof import("../../mount/with_node.ts")> =>
+  import(import.meta.resolve("../../mount/with_node.ts"));
+const loadInPlace = (): Promise<typeof import("../../in_place/mod.ts")> =>
+  import(import.meta.resolve("../../in_place/mod.ts"));
+
+/** Runs a node in the foreground until SIGINT or SIGTERM. */
+export async function up(options: UpOptions): Promise<void> {
+  const { inProcess, allowOther } = options;
+  if ((inProcess || allowOther) && options.mount === undefined) {
+    throw new Exit("usage", "--in-process and --allow-other are options of a mount: add --mount DIR");
+  }
+  returnLargeBuffers();
+  const home = homeOf(options.home);
+  prepareHome(home);
+  const mount = options.mount === undefined
+    ? undefined
+    : await (await loadMount()).nodeMount(options.mount, { home, inProcess, allowOther });
+  const { listen = [], http, demo } = options;
+  const restMs = restMsOf(Deno.env.get("LUX9_REST_MS"));
+  const node = await startNode({
+    home,
+    listen,
+    http,
+    demo,
+    version: VERSION,
+    onRested: returnMemory,
+    restMs,
+  });
+  // Before anybody is told that it serves: it may be told to stop at once.
+  const stopped = Promise.withResolvers<void>();
+  let stopping: Promise<void> | undefined;
+  let placing: Promise<void> | undefined;
+  const stop = async () => {
+    progress.begin("stopping");
+    await mount?.unmount();
+    await placing;
+    await inPlace("unmountPlacements", home);
+    await node.stop();
+  };
+  for (const signal of ["SIGINT", "SIGTERM"] as const) {
+    // A second signal hurries nothing: what is in flight is written and synced first.
+    Deno.addSignalListener(signal, () => (stopping ??= stop()).then(stopped.resolve, stopped.reject));
+  }
+  try {
+    if (options.demo) console.log(demoText(node.demoFiles));
+    if (options.join !== undefined) await joinMesh(home, options.join, options.name);
+    if (stopping === undefined) await mount?.mount(node);
+    if (stopping === undefined) await (placing = inPlace("mountPlacements", home));
+    progress.end();
+    console.log(welcome(home, node, mount?.folder));
+  } catch (thrown) {
+    // A stop that is under way makes these steps fail.
+    if (stopping === undefined) {
+      await node.stop();
+      throw thrown;
+    }
+  }
+  await stopped.promise;
+  progress.end();
+  console.log("Stopped: all data is on disk, and all sockets are closed");
+  Deno.exit(0);
+}
+
+/** Never throws: the node has to start and stop in any case. */
+async function inPlace(step: "mountPlacements" | "unmountPlacements", home: string): Promise<void> {
+  try {
+    if (existsSync(inPlaceFolder(home))) await (await loadInPlace())[step](home);
+  } catch (thrown) {
+    warn(reasonOf(thrown));
+  }
+}
+
+function demoText(made: number): string {
+  return `Added ${made} example files to /data
+Try: lux9 cat /data/sensors/today.json, which is computed when it is read\n`;
+}
+
+async function joinMesh(home: string, invitation: string, name: string | undefined): Promise<void> {
+  // A service starts with the same words each time.
+  if (isInMesh(home)) return;
+  // Most nodes start without.
+  const { usualNodeName } = await import("../../mesh/node_name.ts");
+  const { control } = await import("../../control.ts");
+  await control(["mesh", "join", invitation.replace(/\s+/g, ""), name ?? usualNodeName()], { home });
+}
+
+/** What to try next. */
+function welcome(home: string, { addresses, urls, data }: RunningNode, mounted: string | undefined): string {
+  const own = home === homeOf(undefined) ? "" : ` --home ${shellWord(home)}`;
+  const tcp = addresses.slice(1).map((address) => `  ${address}`);
+  return [
+    `lux9 ${VERSION} serves your tree`,
+    ...[...addresses, ...urls].map((address) => `  ${address}`),
+    "",
+    ...(urls.length > 0 ? [`Open it in a browser: lux9 open${own}`, ""] : []),
+    ...(mounted === undefined ? howToMount(home, own) : [`It is mounted on ${mounted}`]),
+    "",
+    "Without mounting:",
+    `  lux9 ls${own} /`,
+    `  lux9 put${own} FILE /data/`,
+    `  lux9 tail${own} /log/events`,
+    "",
+    `${whereFilesAre(data)}Stop with ^C.`,
+    ...(tcp.length > 0
+      ? []
+      : ["For other machines and guests, add --listen 'tcp!127.0.0.1!5640,users=none'"]),
+  ].join("\n");
+}
+
+function howToMount(home: string, own: string): string[] {
+  const point = suggestedMountPoint(neededWith(home));
+  return [
+    "Mount it, in another terminal:",
+    `  mkdir -p ${point} && lux9 mount${own} ${point}`,
+    `or next time: lux9 up${own} --mount ${point}`,
+  ];
+}
+
+function whereFilesAre(data: RunningNode["data"]): string {
+  if (data === undefined) return "";
+  if ("folder" in data) {
+    return `Your files are in ${data.folder}; lux9 help volume import shows how to move them into a volume, with history. `;
+  }
+  return `Your files are in the volume ${data.volume}, which keeps older versions: see lux9 snapshot and lux9 history. `;
+}
+
+/** What the environment says; undefined where it says nothing that is a number. */
+function restMsOf(said: string | undefined): number | undefined {
+  return said !== undefined && /^\d{1,9}$/.test(said) ? Number(said) : undefined;
+}

@@ -1,0 +1,68 @@
+import { dirname, join } from "node:path";
+import { fileURLToPath } from "node:url";
+import { userFolder } from "../../node/users/mod.ts";
+import { dataFolder } from "../folders.ts";
+import { homeOf, isHome } from "../home.ts";
+import { mountedAt, realFolder } from "./mounts.ts";
+
+/** What must stay in view while a tree is mounted: where it is, and what it is to people. */
+export interface Needed {
+  readonly path: string;
+  readonly what: string;
+}
+
+/** What every command needs, and the home of a node: the one that `--home` names, else the user's own, if it is there. */
+export function neededWith(option: string | undefined): Needed[] {
+  const packages = Deno.env.get("DENO_DIR");
+  const home = option === undefined && dataFolder() === undefined ? undefined : homeOf(option);
+  return [
+    { path: dirname(fileURLToPath(new URL("..", import.meta.url))), what: "the program itself" },
+    { path: Deno.execPath(), what: "Deno, which runs the program" },
+    // Of an installed package it may be in the user's cache.
+    ...(packages?.startsWith("/") ? [{ path: packages, what: "the program's packages" }] : []),
+    ...(home !== undefined && isHome(home) ? [{ path: home, what: "the node's home" }] : []),
+  ];
+}
+
+/** What a mount on that folder would hide; undefined where that is nothing of these. */
+export function hiddenBy(folder: string, needed: readonly Needed[]): Needed | undefined {
+  return needed.find(({ path }) => isWithin(realFolder(path), folder));
+}
+
+/** Whether a path is that folder or in it. */
+export function isWithin(path: string, folder: string): boolean {
+  return path === folder || path.startsWith(folder.endsWith("/") ? folder : `${folder}/`);
+}
+
+const NAMES = ["tree", "lux9-tree"];
+const NAMES_MAX = 20;
+
+/**
+ * A folder to suggest for a mount, as a shell takes it: one in the user's own folder that is not there yet or is empty,
+ * and that hides nothing. `/mnt` where none is found, as in a folder that the user cannot enter.
+ */
+export function suggestedMountPoint(needed: readonly Needed[], above = userFolder() ?? "/mnt"): string {
+  for (let i = 0; i < NAMES_MAX; i++) {
+    const name = NAMES[i] ?? `lux9-tree${i}`;
+    const folder = join(above, name);
+    if (isFree(folder) && hiddenBy(realFolder(folder), needed) === undefined) {
+      return above === userFolder() ? `~/${name}` : folder;
+    }
+  }
+  return "/mnt";
+}
+
+/** What is mounted is not looked at: its server may hang. */
+function isFree(folder: string): boolean {
+  if (mountedAt(realFolder(folder))) return false;
+  try {
+    return Deno.readDirSync(folder)[Symbol.iterator]().next().done === true;
+  } catch (thrown) {
+    return thrown instanceof Deno.errors.NotFound;
+  }
+}
+
+/** How many things a mount on that folder hides, for a warning. */
+export function entriesIn(folder: string): number {
+  return [...Deno.readDirSync(folder)].length;
+}

@@ -1,0 +1,40 @@
+import { basename, dirname, join, resolve } from "node:path";
+import { type Mounted, readMounts } from "../../servers/host/mod.ts";
+
+/**
+ * The folder without symlinks in its path, as the kernel lists it. What is mounted on it is not looked at: asking a
+ * file system whose server is gone would hang. A path that leads nowhere stays as it is.
+ */
+export function realFolder(folder: string): string {
+  const path = resolve(folder);
+  try {
+    const inPlace = join(Deno.realPathSync(dirname(path)), basename(path));
+    return mountedAt(inPlace) ? inPlace : Deno.realPathSync(inPlace);
+  } catch {
+    return path;
+  }
+}
+
+/** What is mounted on that folder at last, undefined where it is no mount point. `folder` is a `realFolder`. */
+export function mountedAt(folder: string): Mounted | undefined {
+  return readMounts().findLast((mount) => mount.path === folder);
+}
+
+/** Whether it is of a kind that `lux9 mount` makes and `lux9 umount` takes off. */
+export function isOurs({ type }: Mounted): boolean {
+  return isFuse({ type }) || type === "9p";
+}
+
+export function isFuse({ type }: Pick<Mounted, "type">): boolean {
+  return type === "fuse" || type.startsWith("fuse.");
+}
+
+/** Waits until the folder is mounted, or is not; false after `ms`. */
+export async function waitForMount(folder: string, wanted: boolean, ms: number): Promise<boolean> {
+  const until = performance.now() + ms;
+  while ((mountedAt(folder) !== undefined) !== wanted) {
+    if (performance.now() > until) return false;
+    await new Promise((done) => setTimeout(done, 20));
+  }
+  return true;
+}

@@ -1,0 +1,22 @@
+import { escapeJson } from "../../9p/mod.ts";
+import { timeText } from "./file_text.ts";
+import { visible } from "../output.ts";
+import { bytesText } from "../transfer.ts";
+
+const ISO_TIME = /^\d{4,}-\d\d-\d\dT[\d:.]+Z$/;
+
+/**
+ * A field of a status as text. A terminal shows sizes and times for people, as `156.6 MB` and the local time; what reads a
+ * pipe gets them whole, as it always did.
+ */
+export function fieldText(key: string, value: unknown, isForPeople = Deno.stdout.isTerminal()): string {
+  if (Array.isArray(value)) return value.map((one) => fieldText(key, one, isForPeople)).join(", ");
+  if (typeof value === "string") return visible(momentText(value, isForPeople));
+  if (isForPeople && typeof value === "number" && /[a-z]Bytes$/.test(key)) return bytesText(value);
+  return visible(escapeJson(value));
+}
+
+/** `2026-12-18T18:29:37.000Z` as `2026-12-18 19:29:37` where people read it; any other text as it is. */
+export function momentText(time: string, isForPeople = Deno.stdout.isTerminal()): string {
+  return isForPeople && ISO_TIME.test(time) ? timeText(Math.floor(Date.parse(time) / 1000)) : time;
+}
