@@ -1,4 +1,4 @@
-import { NineError } from "./error.ts";
+import { NineError } from "../os/mod.ts";
 
 /** Where a 9P server is: a Plan 9 dial string, taken apart. */
 export type Address =

@@ -4,8 +4,9 @@
  * @module
  */
 export { concatenate } from "./concatenate.ts";
-export { Errno, type ErrnoName, errnoName, errnoOfPhrase, phraseOf } from "./errno.ts";
-export { errnoOf, NineError, reasonOf, withoutStack } from "./error.ts";
+export { errnoOfPhrase, phraseOf } from "./phrases.ts";
+export { Errno, type ErrnoName, errnoName } from "../os/mod.ts";
+export { errnoOf, NineError, reasonOf, withoutStack } from "../os/mod.ts";
 export { bytesOfName, bytesOfPath, nameOfBytes, pathOfBytes } from "./name_bytes.ts";
 export { escapeJson, escapeLines, escapeText } from "./escape.ts";
 export {

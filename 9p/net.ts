@@ -1,6 +1,5 @@
+import { Errno, type ErrnoName, NineError, reasonOf } from "../os/mod.ts";
 import { type Address, formatAddress } from "./address.ts";
-import { Errno, type ErrnoName } from "./errno.ts";
-import { NineError, reasonOf } from "./error.ts";
 import type { Duplex } from "./server/connection.ts";
 
 /**

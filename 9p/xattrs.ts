@@ -1,5 +1,5 @@
 /** Extended attributes by which a mount asks what 9P has no message for, and the limit that keeps stored ones listable. */
-import { NineError } from "./error.ts";
+import { NineError } from "../os/mod.ts";
 import { bytesOfName } from "./name_bytes.ts";
 
 /**

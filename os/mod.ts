@@ -1,9 +1,14 @@
 /**
- * What every process and Worker of Lux9 sets up for itself.
+ * What all parts need from the operating system: errors, durable files, retries, and the set-up of a process. Every part may
+ * import it.
  *
  * @module
  */
 export { ABANDONED, surviveAbandonedPromises } from "./abandoned_promises.ts";
+export { type BackOff, backOffMs } from "./back_off.ts";
+export { Errno, type ErrnoName, errnoName } from "./errno.ts";
+export { errnoOf, NineError, reasonOf, withoutStack } from "./error.ts";
+export { replaceFile, replaceFileSync, syncFile } from "./replace_file.ts";
 export { Subscribers } from "./subscribers.ts";
 
 /** Flags for `deno run`, so that SIGUSR1 does not open the inspector. The launcher has the same. */

@@ -1,5 +1,5 @@
-import { NineError } from "../error.ts";
 import { NONUNAME, type Principals } from "../principal.ts";
+import { NineError } from "../../os/mod.ts";
 import { Qt, S } from "../qid.ts";
 import type { Attr, Principal } from "../server/file_server.ts";
 import { makedev } from "../server/modes.ts";

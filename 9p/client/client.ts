@@ -1,6 +1,6 @@
-import { errnoOfPhrase, phraseOf } from "../errno.ts";
-import { NineError, withoutStack } from "../error.ts";
+import { NineError, withoutStack } from "../../os/mod.ts";
 import { escapeJson } from "../escape.ts";
+import { errnoOfPhrase, phraseOf } from "../phrases.ts";
 import { Principals } from "../principal.ts";
 import type { Duplex } from "../server/connection.ts";
 import { type Codec, codecOf, IOHDRSZ, NOTAG, typeName } from "../wire/codec.ts";

@@ -1,7 +1,6 @@
 import assert from "node:assert/strict";
-import { Errno } from "../errno.ts";
-import { errnoOf, type NineError } from "../error.ts";
 import { Qt } from "../qid.ts";
+import { Errno, errnoOf, type NineError } from "../../os/mod.ts";
 import { Scripted } from "./_scripted.ts";
 import { Client } from "./client.ts";
 import { RemoteFile } from "./file.ts";

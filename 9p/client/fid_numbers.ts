@@ -1,4 +1,4 @@
-import { NineError } from "../error.ts";
+import { NineError } from "../../os/mod.ts";
 import { NOFID } from "../wire/codec.ts";
 
 /** The numbers that a session has for fids, each given again only after it was given back. */

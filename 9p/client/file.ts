@@ -1,6 +1,5 @@
-import { Errno } from "../errno.ts";
-import { errnoOf, NineError } from "../error.ts";
 import { type Identity, IDENTITY_XATTR, parseIdentity } from "../identity.ts";
+import { Errno, errnoOf, NineError } from "../../os/mod.ts";
 import { O, type Qid, Qt } from "../qid.ts";
 import type { Change, LockRequest, StatFs } from "../server/file_server.ts";
 import type { RemoteAttr } from "./attr.ts";

@@ -1,6 +1,6 @@
 import process from "node:process";
-import { NineError, reasonOf } from "../error.ts";
 import type { Duplex } from "../server/connection.ts";
+import { NineError, reasonOf } from "../../os/mod.ts";
 import { HEADER_BYTES } from "../wire/codec.ts";
 import { ioBuffer } from "../wire/io_buffer.ts";
 import { Reader } from "../wire/reader.ts";

@@ -1,5 +1,5 @@
-import { NineError } from "../error.ts";
 import type { U64 } from "../qid.ts";
+import { NineError } from "../../os/mod.ts";
 import { checkName } from "../server/dialects/names.ts";
 import type { Page, RemoteEntry } from "./dialects/verbs.ts";
 import { verbsOf } from "./dialects/verbs_of.ts";

@@ -1,5 +1,4 @@
-import { Errno } from "../errno.ts";
-import { NineError } from "../error.ts";
+import { Errno, NineError } from "../../os/mod.ts";
 import type { Client } from "./client.ts";
 
 /** Whether a request failed because its connection is gone, and not by the server's answer. */

@@ -1,4 +1,4 @@
-import { NineError } from "../error.ts";
+import { NineError } from "../../os/mod.ts";
 
 /** The names of a path from the root of a tree, without `.` and empty ones; `..` takes back the name before it. */
 export function namesOf(path: string): string[] {

@@ -1,6 +1,5 @@
-import { Errno } from "../errno.ts";
-import { errnoOf, NineError } from "../error.ts";
 import { verbsOf } from "./dialects/verbs_of.ts";
+import { Errno, errnoOf, NineError } from "../../os/mod.ts";
 import type { RemoteFile } from "./file.ts";
 
 /**

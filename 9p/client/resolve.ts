@@ -1,5 +1,5 @@
-import { NineError } from "../error.ts";
 import { Qt } from "../qid.ts";
+import { NineError } from "../../os/mod.ts";
 import { RemoteFile } from "./file.ts";
 import { namesOf } from "./path.ts";
 import { walkUntilLink } from "./walk.ts";

@@ -1,7 +1,6 @@
+import { Errno, errnoOf, NineError } from "../../os/mod.ts";
 import { type Address, parseAddress } from "../address.ts";
 import { concatenate } from "../concatenate.ts";
-import { errnoOf, NineError } from "../error.ts";
-import { Errno } from "../errno.ts";
 import { dial } from "../net.ts";
 import { NONUNAME } from "../principal.ts";
 import { O, S } from "../qid.ts";

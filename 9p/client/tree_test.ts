@@ -1,7 +1,6 @@
 import assert from "node:assert/strict";
+import { Errno, errnoOf } from "../../os/mod.ts";
 import { mem } from "../../servers/mem/mod.ts";
-import { Errno } from "../errno.ts";
-import { errnoOf } from "../error.ts";
 import { O, S } from "../qid.ts";
 import { type Dialect, DIALECTS } from "../wire/field.ts";
 import { served } from "./_served.ts";

@@ -1,6 +1,5 @@
-import { Errno } from "../errno.ts";
-import { errnoOf, NineError } from "../error.ts";
 import { standsForBytes } from "../name_bytes.ts";
+import { Errno, errnoOf, NineError } from "../../os/mod.ts";
 import { type Qid, Qt } from "../qid.ts";
 import { MAXWELEM } from "../wire/messages.ts";
 import type { Client } from "./client.ts";

@@ -1,5 +1,5 @@
-import { NineError } from "../error.ts";
 import { RemoteFile } from "./file.ts";
+import { NineError } from "../../os/mod.ts";
 import { verbsOf } from "./dialects/verbs_of.ts";
 import { abandon } from "./walk.ts";
 

@@ -1,5 +1,5 @@
-import { NineError } from "../error.ts";
 import { HEADER_BYTES } from "../wire/codec.ts";
+import { NineError } from "../../os/mod.ts";
 import { MESSAGES } from "../wire/messages.ts";
 import { ioBuffer } from "../wire/io_buffer.ts";
 import { Reader } from "../wire/reader.ts";

@@ -1,5 +1,5 @@
-import { errnoOf, NineError, reasonOf } from "../error.ts";
 import type { Principals } from "../principal.ts";
+import { errnoOf, NineError, reasonOf } from "../../os/mod.ts";
 import { Qt, type U64 } from "../qid.ts";
 import { Budget } from "./budget.ts";
 import type { Fid, OpenUse } from "./fid.ts";

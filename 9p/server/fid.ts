@@ -1,5 +1,5 @@
-import { NineError } from "../error.ts";
 import { canRead, canWrite, Qt, type U64 } from "../qid.ts";
+import { NineError } from "../../os/mod.ts";
 import type { User } from "./file_server.ts";
 import type { Request } from "./request.ts";
 

@@ -1,5 +1,5 @@
-import { NineError } from "../error.ts";
 import type { U64 } from "../qid.ts";
+import { NineError } from "../../os/mod.ts";
 import { excludes, type Lock, type LockOwner, LockTable, LockType, sameOwner } from "./locks.ts";
 
 /** A request for a lock that others hold. */

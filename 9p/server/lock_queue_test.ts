@@ -1,7 +1,6 @@
 import assert from "node:assert/strict";
-import { errnoOf } from "../error.ts";
-import { Errno } from "../errno.ts";
 import { LockQueue } from "./lock_queue.ts";
+import { Errno, errnoOf } from "../../os/mod.ts";
 import { type Lock, type LockOwner, LockType } from "./locks.ts";
 
 const [FILE, OTHER] = [7, 8];

@@ -1,4 +1,4 @@
-import { NineError } from "../error.ts";
+import { NineError } from "../../os/mod.ts";
 import type { U64 } from "../qid.ts";
 
 /** fcntl(2) lock types, as 9P2000.L carries them. */

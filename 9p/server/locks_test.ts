@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { NineError } from "../error.ts";
+import { NineError } from "../../os/mod.ts";
 import { type Lock, type LockOwner, LockTable, LockType } from "./locks.ts";
 
 const FILE = 7;

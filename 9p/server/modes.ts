@@ -1,6 +1,6 @@
 /** What a file's attributes look like in each dialect, and what a client's words mean as attributes. */
-import { NineError } from "../error.ts";
 import { NONUNAME, type Principals } from "../principal.ts";
+import { NineError } from "../../os/mod.ts";
 import { O, Qt, S } from "../qid.ts";
 import type { Dialect } from "../wire/field.ts";
 import type { Body } from "../wire/messages.ts";

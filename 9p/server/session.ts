@@ -1,6 +1,6 @@
-import { errnoOf, NineError, reasonOf } from "../error.ts";
-import { Errno, phraseOf } from "../errno.ts";
 import { type Codec, codecOf, typeName } from "../wire/codec.ts";
+import { Errno, errnoOf, NineError, reasonOf } from "../../os/mod.ts";
+import { phraseOf } from "../phrases.ts";
 import type { Dialect } from "../wire/field.ts";
 import type { Body, RName } from "../wire/messages.ts";
 import type { Reader } from "../wire/reader.ts";

@@ -1,8 +1,7 @@
 import assert from "node:assert/strict";
+import { Errno, errnoOf, NineError } from "../../os/mod.ts";
 import { served } from "../client/_served.ts";
 import { Client } from "../client/client.ts";
-import { errnoOf, NineError } from "../error.ts";
-import { Errno } from "../errno.ts";
 import { NONUNAME } from "../principal.ts";
 import { Qt } from "../qid.ts";
 import { dial } from "../net.ts";

@@ -1,5 +1,5 @@
+import { NineError } from "../../os/mod.ts";
 import { type Address, formatAddress } from "../address.ts";
-import { NineError } from "../error.ts";
 import { isListenedOn } from "./unix_peer.ts";
 
 /** Opens a listening socket. A unix socket is for its owner only, and one that nobody answers on is taken over. */

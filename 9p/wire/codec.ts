@@ -1,5 +1,5 @@
-import { NineError } from "../error.ts";
 import type { Dialect, DialectField, Field, Random } from "./field.ts";
+import { NineError } from "../../os/mod.ts";
 import { type Body, type Message, type MessageName, MESSAGES, NAME_BY_TYPE, stat } from "./messages.ts";
 import type { Reader } from "./reader.ts";
 import { statField } from "./stat.ts";

@@ -1,5 +1,5 @@
-import { NineError } from "../error.ts";
 import { bytesOfPath } from "../name_bytes.ts";
+import { NineError } from "../../os/mod.ts";
 import type { Qid, U64 } from "../qid.ts";
 import { release } from "./release.ts";
 

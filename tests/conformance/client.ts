@@ -1,5 +1,4 @@
 /** The everyday operations in whichever dialect the connection speaks, so that one test can hold for all of them. */
-import { Errno } from "../../9p/errno.ts";
 import { NONUNAME } from "../../9p/principal.ts";
 import { O, type Qid, Qt } from "../../9p/qid.ts";
 import { IOHDRSZ, NOFID } from "../../9p/wire/codec.ts";
@@ -7,6 +6,7 @@ import type { Dialect } from "../../9p/wire/field.ts";
 import type { Message } from "../../9p/wire/messages.ts";
 import { Reader } from "../../9p/wire/reader.ts";
 import { Dm, readStat, type Stat, untouched } from "../../9p/wire/stat.ts";
+import { Errno } from "../../os/mod.ts";
 import { Refused, type Wire } from "./wire.ts";
 
 export type Access = "r" | "w" | "rw";

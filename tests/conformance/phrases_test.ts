@@ -1,6 +1,7 @@
 /** R47: the phrase of every errno, as the two clients read it that see nothing else. */
 import assert from "node:assert/strict";
-import { Errno, errnoOfPhrase, phraseOf } from "../../9p/errno.ts";
+import { Errno } from "../../os/mod.ts";
+import { errnoOfPhrase, phraseOf } from "../../9p/phrases.ts";
 import { LINUX_PHRASES, readBy9pfuse } from "./phrases.ts";
 
 /** Where 9pfuse has no word for an errno: what it makes of the phrase instead. ERANGE is its "no idea". */

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
-import { Errno, type ErrnoName, errnoName } from "../../9p/errno.ts";
 import { NONUNAME } from "../../9p/principal.ts";
 import type { Qid } from "../../9p/qid.ts";
 import type { Dialect } from "../../9p/wire/field.ts";
+import { Errno, type ErrnoName, errnoName } from "../../os/mod.ts";
 import { Client } from "./client.ts";
 import { type Feature, type Features, LACKS, type Subject } from "./subject.ts";
 import { Closed, isError, Refused, Wire } from "./wire.ts";

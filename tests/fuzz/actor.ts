@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
-import { Errno } from "../../9p/errno.ts";
 import { type Qid, Qt, S, type U64 } from "../../9p/qid.ts";
 import { Dm } from "../../9p/wire/stat.ts";
+import { Errno } from "../../os/mod.ts";
 import type { Access, Client } from "../conformance/client.ts";
 import { Refused } from "../conformance/wire.ts";
 import type { Random } from "./random.ts";

@@ -1,9 +1,9 @@
+import { errnoOfPhrase } from "../../9p/phrases.ts";
 import { NONUNAME } from "../../9p/principal.ts";
 import type { Dialect } from "../../9p/wire/field.ts";
+import { Errno, type ErrnoName } from "../../os/mod.ts";
 import { Client } from "../conformance/client.ts";
 import { Refused, Wire } from "../conformance/wire.ts";
-import { errnoOfPhrase } from "../../9p/errno.ts";
-import { Errno, type ErrnoName } from "../../9p/errno.ts";
 import assert from "node:assert/strict";
 
 export interface ConnectOptions {

@@ -1,7 +1,7 @@
 /** A node that has run out of descriptors: an error for the request that needed one, and everything else goes on. */
 import assert from "node:assert/strict";
-import { Errno } from "../../9p/errno.ts";
 import type { Client } from "../conformance/client.ts";
+import { Errno } from "../../os/mod.ts";
 import { Refused } from "../conformance/wire.ts";
 import { refuses } from "./connect.ts";
 import { TestNode } from "./node.ts";

@@ -1,6 +1,5 @@
-import { Errno } from "../../errno.ts";
-import { errnoOf, NineError, reasonOf } from "../../error.ts";
 import { isSameFile } from "../../identity.ts";
+import { Errno, errnoOf, NineError, reasonOf } from "../../../os/mod.ts";
 import { type Qid, S } from "../../qid.ts";
 import type { Change } from "../../server/file_server.ts";
 import { splitPath } from "../path.ts";

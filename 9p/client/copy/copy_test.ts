@@ -1,8 +1,7 @@
 import assert from "node:assert/strict";
+import { Errno, errnoOf } from "../../../os/mod.ts";
 import { until } from "../../../tests/slowness.ts";
 import { mem } from "../../../servers/mem/mod.ts";
-import { Errno } from "../../errno.ts";
-import { errnoOf } from "../../error.ts";
 import { DIALECTS } from "../../wire/field.ts";
 import { served } from "../_served.ts";
 import { Tree } from "../tree.ts";

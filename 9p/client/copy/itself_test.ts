@@ -1,8 +1,7 @@
 /** What is copied or moved onto itself or into itself, by whatever names. */
 import assert from "node:assert/strict";
-import { errnoName } from "../../errno.ts";
-import { errnoOf } from "../../error.ts";
 import { folders, untelling } from "./_folders.ts";
+import { errnoName, errnoOf } from "../../../os/mod.ts";
 import { copyTree } from "./copy.ts";
 import { localSide } from "./local_side.ts";
 import { moveTree } from "./move.ts";

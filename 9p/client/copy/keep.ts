@@ -1,6 +1,5 @@
-import { Errno } from "../../errno.ts";
-import { errnoOf, reasonOf } from "../../error.ts";
 import { S } from "../../qid.ts";
+import { Errno, errnoOf, reasonOf } from "../../../os/mod.ts";
 import type { Change } from "../../server/file_server.ts";
 import type { CopyAttr, CopyFile } from "./side.ts";
 

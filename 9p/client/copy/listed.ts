@@ -1,5 +1,5 @@
-import { NineError } from "../../error.ts";
 import type { U64 } from "../../qid.ts";
+import { NineError } from "../../../os/mod.ts";
 import type { CopySide } from "./side.ts";
 import type { Slots } from "./slots.ts";
 

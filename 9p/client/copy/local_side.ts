@@ -1,8 +1,7 @@
 import { lchown, lstat, lutimes, realpath, statfs } from "node:fs/promises";
 import { dirname } from "node:path";
-import { Errno } from "../../errno.ts";
-import { errnoOf, NineError } from "../../error.ts";
 import { type Identity, machineIdentity } from "../../identity.ts";
+import { Errno, errnoOf, NineError } from "../../../os/mod.ts";
 import { S } from "../../qid.ts";
 import type { Change, Timestamp } from "../../server/file_server.ts";
 import type { Source } from "../writing.ts";

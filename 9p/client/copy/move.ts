@@ -1,6 +1,5 @@
-import { Errno } from "../../errno.ts";
-import { errnoOf, NineError } from "../../error.ts";
 import { S } from "../../qid.ts";
+import { Errno, errnoOf, NineError } from "../../../os/mod.ts";
 import { splitPath } from "../path.ts";
 import { type CopyOptions, type CopyResult, copyTree } from "./copy.ts";
 import { isSamePlace, type Place } from "./same.ts";

@@ -1,7 +1,6 @@
 /** Gives a file new contents in place, so that it keeps its owner and its other names, and its old contents if there is no room. */
-import { Errno } from "../../errno.ts";
-import { errnoOf, NineError, reasonOf } from "../../error.ts";
 import type { Source } from "../writing.ts";
+import { Errno, errnoOf, NineError, reasonOf } from "../../../os/mod.ts";
 import type { Place } from "./same.ts";
 import type { CopyAttr, CopySink } from "./side.ts";
 

@@ -1,6 +1,5 @@
-import { Errno } from "../../errno.ts";
-import { errnoOf } from "../../error.ts";
 import { O, Qt, S } from "../../qid.ts";
+import { Errno, errnoOf } from "../../../os/mod.ts";
 import { DISK_FREE_XATTR } from "../../xattrs.ts";
 import type { RemoteFile } from "../file.ts";
 import { pieces } from "../reading.ts";

@@ -1,6 +1,5 @@
-import { Errno } from "../../errno.ts";
-import { errnoOf } from "../../error.ts";
 import { isSameFile } from "../../identity.ts";
+import { Errno, errnoOf } from "../../../os/mod.ts";
 import { S } from "../../qid.ts";
 import type { CopySide } from "./side.ts";
 

@@ -1,7 +1,6 @@
 import { nextTick } from "node:process";
-import { Errno } from "../../errno.ts";
-import { errnoOf, NineError } from "../../error.ts";
 import { IDENTITY_XATTR, parseIdentity } from "../../identity.ts";
+import { Errno, errnoOf, NineError } from "../../../os/mod.ts";
 import { O, Qt, S, type U64 } from "../../qid.ts";
 import type { Call, Created, Creation, FileServer, Later } from "../../server/file_server.ts";
 import { ioBuffer } from "../../wire/io_buffer.ts";

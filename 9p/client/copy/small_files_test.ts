@@ -1,8 +1,7 @@
 import assert from "node:assert/strict";
+import { Errno, errnoOf, NineError } from "../../../os/mod.ts";
 import { mem } from "../../../servers/mem/mod.ts";
 import { assertBytes } from "../../../tests/assert_bytes.ts";
-import { Errno } from "../../errno.ts";
-import { errnoOf, NineError } from "../../error.ts";
 import type { FileServer } from "../../server/file_server.ts";
 import { served } from "../_served.ts";
 import { Tree } from "../tree.ts";

@@ -1,5 +1,5 @@
-import { NineError } from "../../error.ts";
 import { canRead, canWrite, O, Qt, S } from "../../qid.ts";
+import { NineError } from "../../../os/mod.ts";
 import type { Change, Timestamp } from "../../server/file_server.ts";
 import { major, minor, Open } from "../../server/modes.ts";
 import type { Dialect } from "../../wire/field.ts";

@@ -1,5 +1,5 @@
-import { NineError } from "../../error.ts";
 import { NONUNAME } from "../../principal.ts";
+import { NineError } from "../../../os/mod.ts";
 import { S } from "../../qid.ts";
 import type { Change, LockRequest, Timestamp } from "../../server/file_server.ts";
 import { LockType } from "../../server/locks.ts";

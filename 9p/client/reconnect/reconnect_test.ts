@@ -1,8 +1,7 @@
 import assert from "node:assert/strict";
+import { Errno, errnoOf, NineError } from "../../../os/mod.ts";
 import { type Random, seeded } from "../../../state/disk/mod.ts";
 import { amount } from "../../../tests/amount.ts";
-import { Errno } from "../../errno.ts";
-import { errnoOf, NineError } from "../../error.ts";
 import { O, Qt } from "../../qid.ts";
 import { ConnectionLost } from "../lost.ts";
 import { attemptFailed, connectionLost, patienceMs } from "./away.ts";

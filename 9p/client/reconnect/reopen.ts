@@ -1,5 +1,5 @@
-import { NineError } from "../../error.ts";
 import { O, type Qid, Qt } from "../../qid.ts";
+import { NineError } from "../../../os/mod.ts";
 import type { LockRequest } from "../../server/file_server.ts";
 
 /** What is known of an open file, which ended with its connection. */

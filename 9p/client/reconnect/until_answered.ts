@@ -1,6 +1,5 @@
-import { Errno } from "../../errno.ts";
-import { errnoOf, NineError } from "../../error.ts";
 import { ConnectionLost } from "../lost.ts";
+import { Errno, errnoOf, NineError } from "../../../os/mod.ts";
 import { decide, type Found, namesToLookAt, type Unanswered } from "./unanswered.ts";
 
 /** A request under which the connection dies again and again may be what ends the server. */

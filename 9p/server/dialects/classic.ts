@@ -1,6 +1,6 @@
 /** The requests that 9P2000 and 9P2000.u have and 9P2000.L does not. */
-import { NineError } from "../../error.ts";
 import { NONUNAME } from "../../principal.ts";
+import { NineError } from "../../../os/mod.ts";
 import { O, Qt, S } from "../../qid.ts";
 import { IOHDRSZ } from "../../wire/codec.ts";
 import type { Message } from "../../wire/messages.ts";

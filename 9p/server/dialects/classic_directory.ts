@@ -1,7 +1,6 @@
 /** Reading directories in 9P2000 and 9P2000.u: read(5) gives whole stat entries, in order (rule R28). */
-import { errnoOf, NineError } from "../../error.ts";
-import { Errno } from "../../errno.ts";
 import { S, type U64 } from "../../qid.ts";
+import { Errno, errnoOf, NineError } from "../../../os/mod.ts";
 import { writeStat } from "../../wire/stat.ts";
 import { Writer } from "../../wire/writer.ts";
 import type { Fid } from "../fid.ts";

@@ -1,7 +1,6 @@
 /** The requests that all dialects share. */
-import { NineError } from "../../error.ts";
-import { Errno } from "../../errno.ts";
 import { O, type Qid, Qt } from "../../qid.ts";
+import { Errno, NineError } from "../../../os/mod.ts";
 import { codecOf, IOHDRSZ, NOFID } from "../../wire/codec.ts";
 import { type Dialect, DIALECTS } from "../../wire/field.ts";
 import { type Body, type Message, MESSAGES } from "../../wire/messages.ts";

@@ -1,5 +1,5 @@
-import { NineError } from "../../error.ts";
 import type { Message } from "../../wire/messages.ts";
+import { NineError } from "../../../os/mod.ts";
 import { type Fid, isDirectory } from "../fid.ts";
 import { type Later, then } from "../file_server.ts";
 import type { Request } from "../request.ts";

@@ -1,6 +1,6 @@
 /** The requests that only 9P2000.L has, but for locks. */
-import { NineError } from "../../error.ts";
 import { NONUNAME } from "../../principal.ts";
+import { NineError } from "../../../os/mod.ts";
 import { O, S } from "../../qid.ts";
 import { IOHDRSZ } from "../../wire/codec.ts";
 import { type Message, MESSAGES } from "../../wire/messages.ts";

@@ -1,6 +1,6 @@
 /** The requests of 9P2000.L for byte-range locks, as fcntl(2) has them. flock(2) arrives as a lock of the whole file. */
-import { NineError } from "../../error.ts";
 import type { U64 } from "../../qid.ts";
+import { NineError } from "../../../os/mod.ts";
 import type { Message } from "../../wire/messages.ts";
 import type { Fid } from "../fid.ts";
 import type { FileLocks, Later, LockRequest } from "../file_server.ts";

@@ -1,4 +1,4 @@
-import { NineError } from "../../error.ts";
+import { NineError } from "../../../os/mod.ts";
 
 /** NAME_MAX of Linux, in bytes of UTF-8. */
 export const NAME_BYTES_MAX = 255;

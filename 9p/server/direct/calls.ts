@@ -1,6 +1,5 @@
-import { Errno } from "../../errno.ts";
-import { errnoOf, NineError, reasonOf } from "../../error.ts";
 import type { Engine } from "../engine.ts";
+import { Errno, errnoOf, NineError, reasonOf } from "../../../os/mod.ts";
 import type { Call, Later, User } from "../file_server.ts";
 import { pathOf } from "../request.ts";
 import { isHarmless } from "../session.ts";

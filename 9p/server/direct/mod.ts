@@ -3,9 +3,8 @@
  *
  * @module
  */
-import type { ErrnoName } from "../../errno.ts";
-import { NineError } from "../../error.ts";
 import { O, S } from "../../qid.ts";
+import { type ErrnoName, NineError } from "../../../os/mod.ts";
 import { checkNewName } from "../dialects/names.ts";
 import type { Engine } from "../engine.ts";
 import {

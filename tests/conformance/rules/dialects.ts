@@ -1,8 +1,8 @@
 /** R36 and R48: what each dialect carries, and how a client gets it. */
 import assert from "node:assert/strict";
-import { Errno } from "../../../9p/errno.ts";
 import { Dm } from "../../../9p/wire/stat.ts";
 import { MESSAGES } from "../../../9p/wire/messages.ts";
+import { Errno } from "../../../os/mod.ts";
 import { ALL, CLASSIC, NUMERIC, refused, type Rule, rule } from "../rule.ts";
 
 export const dialects: Rule[] = [

@@ -1,7 +1,7 @@
 /** R37 and R47: what a client makes of an error. */
 import assert from "node:assert/strict";
-import { Errno } from "../../../9p/errno.ts";
 import { MESSAGES } from "../../../9p/wire/messages.ts";
+import { Errno } from "../../../os/mod.ts";
 import type { Client } from "../client.ts";
 import { LINUX_PHRASES, NINEPFUSE_WORDS, readBy9pfuse } from "../phrases.ts";
 import { CLASSIC, LINUX, refused, type Rule, rule, type Trial } from "../rule.ts";
