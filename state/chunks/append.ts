@@ -6,16 +6,19 @@ import type { ChunkSink } from "./store.ts";
 
 /** A tail that would be longer is cut into ordinary chunks. */
 const TAIL_BYTES_MAX = 128 * 1024;
-/** A shorter content costs less to store again than the two lists of a tail. */
+/** A shorter body is cheaper to store again than the two lists that a tail needs. */
 const BODY_BYTES_MIN = 2048;
-/** A chunk of a tail is joined with the next one until it has the first size; up to the second if the next is as long. */
+/**
+ * A tail chunk is always joined with the next one below the first size. Below the second size it is joined if
+ * the next one is at least as long.
+ */
 const JOINED_ALWAYS = 256;
 const JOINED_MAX = 8192;
 
 /**
- * A content that was appended to. Cutting it anew would store its last chunk and its last list again for every line of a
- * log. So its top list has two entries: the body, which stays as it is, and a tail of short chunks. This is an ordinary
- * content to every reader, but not the canonical form of its bytes.
+ * A content that was appended to. Cutting it again would store its last chunk and its last list anew for
+ * every line of a log file. So its top list has two entries: the unchanged body, and a tail of short chunks.
+ * Readers see an ordinary content, but it is not the canonical form of its bytes.
  */
 export interface Tailed {
   readonly body: Descriptor;
@@ -36,13 +39,16 @@ export function splitTail(reader: ChunkReader, content: Descriptor): Tailed {
   return { body: { size: top[0].length, depth: content.depth - 1, id: top[0].id }, tail };
 }
 
-/** Whether so many bytes are better appended to the tail than cut together with the body. */
+/** Whether it is cheaper to append `bytes` bytes to the tail than to cut them together with the body. */
 export function fitsTail({ body, tail }: Tailed, bytes: number): boolean {
   return body.id !== undefined && body.depth < DEPTH_MAX && body.size >= Math.max(BODY_BYTES_MIN, bytes) &&
     lengthOf(tail) + bytes <= TAIL_BYTES_MAX;
 }
 
-/** Appends bytes that fit the tail. Chunks are joined as the digits of a binary counter are, so the tail's list stays short. */
+/**
+ * Appends bytes that fit the tail. Chunks are joined like the carries of a binary counter, so the tail's list
+ * stays short.
+ */
 export function appendToTail(
   sink: ChunkSink,
   reader: ChunkReader,

@@ -6,17 +6,20 @@ const PACK_STEP = 2 ** 30;
 const WAYS = 4;
 
 /**
- * Which chunks were found to be as they should since start: a memory of fixed size. Each place has four slots that
- * it shares with some others, of which the one added first goes; that one is checked again, which costs time and nothing
- * else. With a single slot, two chunks of one file that met in it were hashed anew at every read.
+ * A fixed-size, four-way set-associative cache of the chunks that were verified since start. A full set
+ * evicts its oldest entry, and that chunk is merely verified again. With one way, two colliding chunks of one
+ * file were hashed again at every read.
  */
 export class Checked {
-  /** Zero where there is none, so that pages of memory that hold none are never touched. Made with the first chunk: many readers never have any. */
+  /**
+   * Zero marks an empty slot, so unused pages of memory are never touched. Allocated at the first `add`,
+   * which many readers never call.
+   */
   #slots: Float64Array | undefined;
   readonly #bits: number;
   readonly #shift: number;
 
-  /** `bits`: there are 2^bits slots of 8 bytes. 2^18, 2 MiB, hold the chunks of some 8 GiB. */
+  /** The cache has 2^bits slots of 8 bytes. The default (2 MiB) covers about 8 GiB of chunks. */
   constructor(bits = 18) {
     this.#bits = bits;
     this.#shift = 32 - bits;
@@ -43,7 +46,7 @@ export class Checked {
   }
 }
 
-/** Offsets are below 2^30, as packs are. Never zero. */
+/** Offsets in a pack are below 2^30. The key is never zero. */
 function keyOf({ pack, offset }: ChunkPlace): number {
   return pack * PACK_STEP + offset + 1;
 }

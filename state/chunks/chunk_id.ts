@@ -3,27 +3,28 @@ import { crc32 } from "node:zlib";
 
 /** Bytes of a chunk's id. */
 export const ID_BYTES = 32;
-/** A block of SHA-256. */
+/** The block size of SHA-256. */
 const BLOCK = 64;
 
-/** The function that names a chunk by its bytes. Each call gives an array of its own. */
+/** Computes a chunk's id from its bytes. Each call returns a new array. */
 export type IdOf = (bytes: Uint8Array) => Uint8Array;
 
 /**
- * SHA-256 of the key, filled up to a block, the bytes, and the key again: without the key nobody can tell whether a
- * chunk holds what they guess, nor go on from the id of one to that of a longer one. It is the envelope of Kaliski and
- * Robshaw (CryptoBytes 1:1, 1995); HMAC takes 6 µs more a chunk here, which for a small file is all there is.
+ * An id is the SHA-256 of the key (padded to a block), the bytes, and the key again. Without the key nobody
+ * can confirm a guess of a chunk's bytes, or mount a length-extension attack. This is the envelope method of
+ * Kaliski and Robshaw (CryptoBytes 1:1, 1995). HMAC takes 6 µs more per chunk here, which matters for small
+ * files.
  */
 export function chunkIds(key: Uint8Array): IdOf {
   const before = new Uint8Array(BLOCK);
   before.set(key.subarray(0, BLOCK));
-  // digest() gives a Buffer, whose slice() is a view: whoever wants to keep an id would be surprised.
+  // digest() returns a Buffer, whose slice() is a view. Callers that keep an id expect slice() to copy.
   return (bytes) => new Uint8Array(createHash("sha256").update(before).update(bytes).update(key).digest());
 }
 
 /**
- * A CRC-32 of a chunk's id and bytes, signed so that SQLite needs four bytes for it. It tells damage on the disk many times
- * faster than the id does. It tells nothing of bytes that somebody else has sent.
+ * A CRC-32 of a chunk's id and bytes, signed so that SQLite stores it in four bytes. It detects damage on the
+ * disk many times faster than the id does. It does not authenticate bytes that a peer sent.
  */
 export function chunkSum(id: Uint8Array, bytes: Uint8Array): number {
   return crc32(bytes, crc32(id)) | 0;

@@ -2,24 +2,27 @@
 export interface ChunkPlace {
   /** Number of the pack. */
   readonly pack: number;
-  /** Of its first byte in the pack. */
+  /** The offset of the chunk's first byte in the pack. */
   readonly offset: number;
-  /** Its bytes in the pack. */
+  /** The chunk's length in the pack. */
   readonly length: number;
-  /** With which key it is encrypted; 0: with none. */
+  /** The key that encrypts the chunk, or 0 if it is not encrypted. */
   readonly keyId: number;
-  /** `chunkSum` of bytes that were found to have its id. Chunks that were stored before format 7 have none. */
+  /** The `chunkSum` of bytes that matched the id. Chunks that were stored before format 7 have none. */
   readonly sum?: number | null;
 }
 
-/** Who knows where chunks are: state/store keeps it in SQLite. */
+/** Maps chunk ids to places in packs. state/store implements it in SQLite. */
 export interface ChunkIndex {
   find(id: Uint8Array): ChunkPlace | undefined;
-  /** Whether it is known why one is not here: no copy that was met had it, or nobody read it yet. */
+  /**
+   * Whether a chunk is missing for a known reason: no peer had it, or it is fetched on demand and was not
+   * read yet.
+   */
   isAbsent?(id: Uint8Array): boolean;
-  /** Whether there is any of which that is known. */
+  /** Whether any chunk is absent in that sense. */
   readonly hasAbsent?: boolean;
-  /** Says where a chunk is from now on, whatever was known of it. The id is the caller's again after the call. */
+  /** Sets a chunk's place, replacing any earlier one. The caller may reuse `id` after the call. */
   add(id: Uint8Array, place: ChunkPlace): void;
 }
 
@@ -28,7 +31,7 @@ export interface PlacedChunk extends ChunkPlace {
   readonly id: Uint8Array;
 }
 
-/** For collecting garbage: the chunks that the index has in one pack, in any order. */
+/** Lists the indexed chunks of one pack, in any order, for garbage collection. */
 export interface PackContents {
   inPack(pack: number): Iterable<PlacedChunk>;
 }

@@ -4,31 +4,37 @@ import type { PackWriter } from "./packs.ts";
 import type { ChunkStore } from "./store.ts";
 
 /**
- * Collecting garbage, a pack at a time. It is safe against a crash at every step if they are done in this order:
+ * The result of collecting one pack. Garbage collection is crash-safe at every step if it keeps this order:
  *
- * 1. `copyLive` copies what is live to the pack that grows. The index knows nothing of it: a crash leaves dead bytes.
- * 2. `packs.sync`, then one transaction of the index: the moved chunks' new places, and the dead chunks go.
- * 3. When that is durable, `packs.remove`. A crash before it leaves a pack that `orphanPacks` finds at the next start.
+ * 1. `copyLive` copies the live chunks to the current pack. The index is unchanged, so a crash leaves
+ *    only dead bytes.
+ * 2. `packs.sync`, then one index transaction that sets the new places and deletes the dead chunks.
+ * 3. Once that is durable, `packs.remove`. After a crash before this step, `orphanPacks` finds the pack
+ *    at the next start.
  *
- * Between the look at what is live and the transaction no content may be built: `put` relies on chunks that are there.
+ * No content may be built between marking the live chunks and the transaction, because `put` reuses stored
+ * chunks.
  */
 export interface Collected {
   /** The live chunks, at their new places. */
   readonly moved: PlacedChunk[];
-  /** The dead ones, to be taken out of the index. There may be millions, so they are looked for when they are asked for. */
+  /** The dead chunks, to be deleted from the index. There may be millions, so they are listed lazily. */
   readonly dead: Iterable<PlacedChunk>;
-  /** Live ones that are not what they should be: they stay where they are, and so does the pack. */
+  /** Live chunks that are damaged. They are not moved, so the pack must be kept. */
   readonly damaged: { readonly chunk: PlacedChunk; readonly reason: string }[];
 }
 
-/** How many bytes of a pack are of live chunks; `packs.bytes` tells how many it has. */
+/** The total size of a pack's live chunks. `packs.bytes` gives the size of the whole pack. */
 export function liveBytes(contents: PackContents, pack: number, isLive: (id: Uint8Array) => boolean): number {
   let bytes = 0;
   for (const { id, length } of contents.inPack(pack)) if (isLive(id)) bytes += length;
   return bytes;
 }
 
-/** Copies the live chunks of a pack, which is not the one that grows, in the order in which they lie there. */
+/**
+ * Copies the live chunks of a pack to the current pack, in order of offset. `pack` must not be the current
+ * one.
+ */
 export function copyLive(
   store: ChunkStore,
   contents: PackContents,
@@ -56,7 +62,7 @@ export function copyLive(
   return collected;
 }
 
-/** Packs of which the index names no chunk, as a crash leaves them; not the one that grows. */
+/** The packs that hold no indexed chunk, apart from the current one. A crash can leave such packs. */
 export function orphanPacks(packs: PackWriter, contents: PackContents): number[] {
   return packs.list().filter((pack) => pack !== packs.current && isEmpty(contents.inPack(pack)));
 }
@@ -88,7 +94,7 @@ function damageOf(
   } catch (thrown) {
     return thrown instanceof Error ? thrown.message : String(thrown);
   }
-  // Encrypted bytes are checked by whoever has the key; their id is of the plain ones.
+  // The id is a hash of the plaintext, so only a holder of the key can verify an encrypted chunk.
   if (keyId !== 0 || isSameId(store.idOf(into), id)) return undefined;
   return `Chunk ${hex(id)} is damaged: the ${into.length} bytes at ${offset} of ${
     store.packs.path(pack)

@@ -6,14 +6,18 @@ export const CHUNK_AVERAGE = 65536;
 export const CHUNK_MAX = 262144;
 
 /**
- * A cut is where the top bits of the rolling hash are all zero: two bits more than log2 of the average before it, two
- * fewer behind it ("normalized chunking", level 2), which draws the lengths together. The hash has 32 bits and moves up
- * one a byte, so the lowest bit asked depends on 15 bytes, and the highest on 32.
+ * A chunk ends where the top bits of the rolling hash are all zero. Below the average length the mask has
+ * log2(average) + 2 bits, and above it two fewer than log2(average). This "normalized chunking" (level 2)
+ * keeps lengths near the average. The 32-bit hash shifts left once per byte, so the mask's lowest bit depends
+ * on 15 bytes and its highest on 32.
  */
 const BITS_BEFORE = 14;
 const BITS_BEHIND = 18;
 
-/** 256 numbers of 32 bits, one a byte value, from the volume's key: where a file is cut tells an outsider nothing. */
+/**
+ * One 32-bit number per byte value. It derives from the volume's key, so that cut points reveal nothing to an
+ * outsider.
+ */
 export type GearTable = Int32Array;
 
 export function gearTable(key: Uint8Array): GearTable {
@@ -26,9 +30,10 @@ export function gearTable(key: Uint8Array): GearTable {
 }
 
 /**
- * Where the chunk that starts at `from` ends: FastCDC (Xia et al., "FastCDC: a Fast and Efficient Content-Defined
- * Chunking Approach for Data Deduplication", USENIX ATC 2016). It depends on the bytes of that chunk alone, so that
- * after a change the cuts are soon the same as before. `to` is where the data ends, or at least CHUNK_MAX further.
+ * Returns the end of the chunk that starts at `from`, by FastCDC (Xia et al., "FastCDC: a Fast and Efficient
+ * Content-Defined Chunking Approach for Data Deduplication", USENIX ATC 2016). The cut depends only on that
+ * chunk's bytes, so after a change the cuts soon match the old ones again. `to` is the end of the data, or at
+ * least CHUNK_MAX after `from`.
  */
 export function cutPoint(gear: GearTable, bytes: Uint8Array, from: number, to: number): number {
   if (to - from <= CHUNK_MIN) return to;
@@ -38,10 +43,10 @@ export function cutPoint(gear: GearTable, bytes: Uint8Array, from: number, to: n
     find(gear, bytes, middle, end, BITS_BEHIND) || end;
 }
 
-/** How many bytes the hash knows of. */
+/** The window of the rolling hash, in bytes. */
 const MEMORY = 32;
 
-/** The first cut behind a byte in from…end, or 0. Small, for the compiler: more bytes a turn are slower (cut_bench.ts). */
+/** The first cut point after a byte in from…end, or 0. Unrolling the loop makes it slower (cut_bench.ts). */
 function find(gear: GearTable, bytes: Uint8Array, from: number, end: number, shift: number): number {
   let hash = 0;
   for (let at = from - MEMORY; at < from; at++) hash = (hash << 1) + gear[bytes[at]] | 0;

@@ -1,4 +1,7 @@
-/** Cutting, naming and reading of chunks: `deno bench -A state/chunks/cut_bench.ts`. The packs are below TMPDIR. */
+/**
+ * Benchmarks cutting, hashing and reading chunks: `deno bench -A state/chunks/cut_bench.ts`. The packs go
+ * below TMPDIR.
+ */
 import { createHash, createHmac, getRandomValues } from "node:crypto";
 import { realDisk } from "../disk/mod.ts";
 import { chunkIds } from "./chunk_id.ts";

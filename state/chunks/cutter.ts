@@ -1,26 +1,28 @@
 import { CHUNK_MAX, cutPoint, type GearTable } from "./cut.ts";
 
-/** A run of zeros of at least this length is a hole: it is kept as a length, and cut off from the data around it. */
+/**
+ * A run of at least this many zeros is a hole. Only its length is stored, and it ends the chunk before it.
+ */
 export const HOLE_MIN = 65536;
-/** Bytes that wait for a cut, at most, and some more so that they are not moved for every chunk. */
+/** The buffer for uncut bytes holds several chunks, so that it is not compacted after every cut. */
 const BUFFER = 4 * CHUNK_MAX;
 const ZEROS = new Uint8Array(HOLE_MIN);
 
-/** Takes pieces in order. A view given to `data` is valid during the call. */
+/** Receives chunks and holes in order. The view passed to `data` is valid only during the call. */
 export interface Pieces {
   data(bytes: Uint8Array): void;
   hole(length: number): void;
 }
 
 /**
- * Cuts a stream of bytes into chunks and holes. The pieces depend on the bytes alone, not on how they came: holes are
- * the runs of zeros, as long as they are, of HOLE_MIN bytes or more, and what is between two of them is cut from its
- * beginning on.
+ * Cuts a stream of bytes into chunks and holes. The result depends only on the bytes, not on how they were
+ * split into writes. Every maximal run of HOLE_MIN or more zeros is a hole, and cutting starts afresh after
+ * each hole.
  */
 export class Cutter {
   readonly #gear: GearTable;
   readonly #pieces: Pieces;
-  /** Zeros that came last, and may become a hole. */
+  /** The number of trailing zeros, which may still become a hole. */
   #zeros = 0;
   #buffer = new Uint8Array(0);
   #from = 0;
@@ -46,7 +48,7 @@ export class Cutter {
     }
   }
 
-  /** The same as to write this many zeros. */
+  /** Equivalent to writing `count` zeros. */
   zeros(count: number): void {
     this.#zeros += count;
   }
@@ -65,7 +67,7 @@ export class Cutter {
     this.#pieces.hole(count);
   }
 
-  /** Cuts off whatever is certain: a chunk is, once CHUNK_MAX bytes of its run are there. */
+  /** Buffers the bytes and emits every chunk whose end is certain, which takes CHUNK_MAX bytes of data. */
   #take(bytes: Uint8Array, from: number, to: number): void {
     while (from < to) {
       if (this.#from === this.#to && to - from >= CHUNK_MAX) {
@@ -80,7 +82,7 @@ export class Cutter {
     }
   }
 
-  /** How many bytes the buffer can take, of those wanted, after making room if it has little. */
+  /** Grows or compacts the buffer if it is short of room for `wanted` bytes. Returns its free space. */
   #room(wanted: number): number {
     const needed = Math.min(BUFFER, this.#to - this.#from + wanted);
     if (needed > this.#buffer.length) {
@@ -124,8 +126,8 @@ function zerosEnd(bytes: Uint8Array, at: number): number {
 }
 
 /**
- * Where the next zeros start, behind `from`, that are a hole or go on to the end of `bytes`; else that end. Any run of
- * HOLE_MIN bytes holds one of the places that are HOLE_MIN apart, so only those are looked at.
+ * The start of the next run of zeros that is a hole or reaches the end of `bytes`, or else that end. Every
+ * run of HOLE_MIN bytes covers one of the positions that are HOLE_MIN apart, so only those are probed.
  */
 function nextZeros(bytes: Uint8Array, from: number): number {
   for (let at = from; at < bytes.length; at += HOLE_MIN) {

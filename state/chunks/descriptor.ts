@@ -2,11 +2,12 @@ import { NineError } from "../../9p/mod.ts";
 import { ID_BYTES } from "./chunk_id.ts";
 
 /**
- * What a file's content is: so many bytes, found by one id. Equal contents of one volume have equal descriptors.
+ * Identifies a file's content by its size and one chunk id. Equal contents of one volume have equal
+ * descriptors, except for those with a tail (append.ts).
  *
- * - no id: nothing but zeros, or nothing at all;
+ * - no id: the content is all zeros, or empty;
  * - depth 0: the chunk with this id is the content;
- * - depth n: the chunk with this id is a list (list.ts) of what has depth n − 1.
+ * - depth n: the chunk with this id is a list (list.ts) whose entries have depth n − 1.
  */
 export interface Descriptor {
   readonly size: number;
@@ -30,7 +31,7 @@ export function encodeDescriptor({ size, depth, id }: Descriptor): Uint8Array {
   return bytes;
 }
 
-/** Throws EIO for what no descriptor is. The id is a copy. */
+/** Throws EIO if the bytes are not a descriptor. The id is a copy. */
 export function decodeDescriptor(bytes: Uint8Array): Descriptor {
   const form = bytes[0];
   const wanted = form === 0 ? PLAIN_BYTES : PLAIN_BYTES + ID_BYTES;
@@ -46,7 +47,10 @@ export function decodeDescriptor(bytes: Uint8Array): Descriptor {
     : { size, depth: form - 1, id: bytes.slice(PLAIN_BYTES, PLAIN_BYTES + ID_BYTES) };
 }
 
-/** Whether these bytes, which may come from anywhere, are a descriptor of a content of that size, or none of an empty one. */
+/**
+ * Whether untrusted bytes are a valid descriptor of a content of this size. An empty content may have no
+ * descriptor.
+ */
 export function isDescriptorOf(size: number, bytes: Uint8Array): boolean {
   if (bytes.length === 0) return size === 0;
   try {

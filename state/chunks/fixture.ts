@@ -9,7 +9,7 @@ import {
   type PlacedChunk,
 } from "./mod.ts";
 
-/** An index in memory, as a test can copy it to have what a crash leaves. */
+/** An in-memory index. A test can copy it to get the state that a crash would leave. */
 export class MemoryIndex implements PackContents {
   readonly chunks = new Map<string, PlacedChunk>();
   finds = 0;
@@ -34,7 +34,7 @@ export class MemoryIndex implements PackContents {
 
 export const KEY = new Uint8Array(32).map((_, i) => i * 5);
 
-/** A store, and a reader that knows nothing yet. */
+/** A store, and a reader with empty caches. */
 export function chunkStore(
   { disk = new SimulatedDisk() as Disk, index = new MemoryIndex(), packBytes = 1 << 20 } = {},
 ): { disk: Disk; index: MemoryIndex; store: ChunkStore; reader: ChunkReader; packs: PackWriter } {

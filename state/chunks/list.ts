@@ -3,11 +3,14 @@ import { ID_BYTES } from "./chunk_id.ts";
 import { DEPTH_MAX, type Descriptor, EMPTY } from "./descriptor.ts";
 
 /**
- * A list chunk: entries `length[8] id[32]`, little-endian, one after the other. `length` is how many bytes of the
- * content an entry stands for; an id of zeros is a hole of that length.
+ * A list chunk is a sequence of entries `length[8] id[32]`, little-endian. `length` is the number of content
+ * bytes that the entry covers. An id of zeros marks a hole of that length.
  */
 const ENTRY = 8 + ID_BYTES;
-/** Entries of a list. Behind the minimum it ends where an id says so, so that a change leaves the lists around it as they are. */
+/**
+ * Bounds on the entries of a list. Between them the ids decide where a list ends, so that a change leaves the
+ * neighbouring lists unchanged.
+ */
 const LIST_MIN = 64;
 const LIST_MAX = 4096;
 /** An id ends a list with a probability of 1/1024. */
@@ -15,13 +18,13 @@ const END_MASK = 0x3ff;
 
 const TWO32 = 0x1_0000_0000;
 
-/** A decoded list, and, once somebody looked for them, where its chunks are. */
+/** A decoded list chunk. */
 export class List {
   /** Where each entry ends, counted from the start of the list. */
   readonly ends: Float64Array;
   readonly #bytes: Uint8Array;
 
-  /** Takes `bytes` over. Throws EIO where they are no list of `size` bytes of content. */
+  /** Takes ownership of `bytes`. Throws EIO unless they are a list that covers `size` bytes of content. */
   constructor(bytes: Uint8Array, size: number) {
     const count = bytes.length / ENTRY;
     if (!Number.isInteger(count) || count === 0 || count > LIST_MAX) {
@@ -75,7 +78,7 @@ export class List {
   }
 }
 
-/** A chunk or a list, and how many bytes of the content it stands for. */
+/** A chunk or a list, and the number of content bytes that it covers. */
 export interface ListEntry {
   readonly length: number;
   readonly id: Uint8Array;
@@ -97,13 +100,16 @@ interface Level {
   size: number;
 }
 
-/** Builds the descriptor of a content from its chunks and holes in order, with at most one list a level in memory. */
+/**
+ * Builds a content's descriptor from its chunks and holes, in order. Holds at most one list per level in
+ * memory.
+ */
 export class ListBuilder {
   readonly #put: (bytes: Uint8Array) => Uint8Array;
   readonly #levels: Level[] = [];
   #size = 0;
 
-  /** `put` stores a list and gives its id. */
+  /** `put` stores a list and returns its id. */
   constructor(put: (bytes: Uint8Array) => Uint8Array) {
     this.#put = put;
   }

@@ -1,5 +1,5 @@
 /**
- * The chunk store of a volume: contents are cut where they say so themselves, and equal pieces are kept once.
+ * A volume's chunk store: content-defined chunking, with deduplication.
  *
  * @module
  */

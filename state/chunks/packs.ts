@@ -1,26 +1,26 @@
 import { NineError, reasonOf } from "../../9p/mod.ts";
 import type { Disk, DiskFile, DiskMapping } from "../disk/mod.ts";
 
-/** Bytes after which another pack is begun. */
+/** A new pack begins when the current one would exceed this size. */
 export const PACK_BYTES = 256 << 20;
 /** Offsets in a pack have 30 bits. */
 const ADOPTED_BYTES_MAX = 512 << 20;
-/** Packs that are open at once. */
+/** The most packs that are open at once. */
 const OPEN_MAX = 64;
 
-/** `000001`. */
+/** A pack's file name, such as `000001`. */
 export function packName(pack: number): string {
   return String(pack).padStart(6, "0");
 }
 
 /**
- * The pack files of a chunk store, for reading: the bytes of chunks back to back, and nothing else; where each is, the
- * index knows. A pack only grows at its end. Ranges that no chunk uses may become holes.
+ * Reads the pack files of a chunk store. A pack holds only the bytes of chunks, back to back; the index has
+ * their places. Packs are append-only, but unused ranges may become holes.
  */
 export class Packs {
   protected readonly disk: Disk;
   protected readonly folder: string;
-  /** The one used last is last. */
+  /** Open packs, least recently used first. */
   readonly #open = new Map<number, DiskFile>();
   #lastPack = -1;
   #lastFile: DiskFile | undefined;
@@ -30,7 +30,7 @@ export class Packs {
     this.folder = folder;
   }
 
-  /** Fills `into`. ENOENT where there is no such pack (its chunks have moved), EIO where it is too short. */
+  /** Fills `into`. Throws ENOENT if the pack is gone (its chunks have moved), and EIO if it is too short. */
   read(pack: number, offset: number, into: Uint8Array): void {
     const got = this.file(pack).pread(into, offset);
     if (got < into.length) {
@@ -41,7 +41,7 @@ export class Packs {
     }
   }
 
-  /** Shows a part of a pack in memory, for the kernel to send from; undefined where the disk cannot. */
+  /** Maps part of a pack into memory for the kernel to send from. Undefined if the disk cannot map files. */
   map(pack: number, offset: number, length: number): DiskMapping | undefined {
     return this.file(pack).map?.(offset, length);
   }
@@ -53,7 +53,7 @@ export class Packs {
     );
   }
 
-  /** Closes a pack's file: if it was removed, its space is free then. */
+  /** Closes a pack's file. This frees the space of a pack that was removed. */
   forget(pack: number): void {
     if (pack === this.#lastPack) this.#lastPack = -1;
     this.#open.get(pack)?.close();
@@ -73,7 +73,7 @@ export class Packs {
   }
 
   protected file(pack: number): DiskFile {
-    // Most reads are of the pack that was read last, which is where it should be in the order.
+    // Most reads are from the pack that was read last, which is already last in the LRU order.
     if (pack === this.#lastPack) return this.#lastFile!;
     let file = this.#open.get(pack);
     if (file === undefined) {
@@ -94,25 +94,25 @@ interface Dirty {
   readonly change: number;
 }
 
-/** How far packs were written at some moment. */
+/** The write position of the packs at some moment. */
 export interface PackMark {
   readonly pack: number;
   readonly end: number;
 }
 
 /**
- * The pack files, for the one who writes them. Chunks must be durable before anybody relies on an index that names
- * them: `sync` first, then commit the index.
+ * Writes pack files. Chunks must be durable before the index refers to them: call `sync`, then commit the
+ * index.
  */
 export class PackWriter extends Packs {
   readonly #packBytes: number;
   #file: DiskFile | undefined;
   #pack: number;
   #end = 0;
-  /** Packs with bytes that are not durable, and the number of the last change of each. */
+  /** Packs with unsynced bytes, each with the number of its last change. */
   readonly #dirty = new Map<number, Dirty>();
   #changes = 0;
-  /** How many packs were begun, and of how many the names are durable. */
+  /** How many packs were begun, and how many of them have a durable directory entry. */
   #begun = 1;
   #named = 0;
   #failed: NineError | undefined;
@@ -124,19 +124,19 @@ export class PackWriter extends Packs {
     this.#pack = this.list().at(-1) ?? 0;
   }
 
-  /** The pack that grows; it is never removed. */
+  /** The pack that is appended to. It is never removed. */
   get current(): number {
     return this.#pack;
   }
 
-  /** Lets another pack grow from now on, so that this one can be collected. */
+  /** Begins a new pack, so that the current one can be collected. */
   roll(): void {
     if (this.#failed !== undefined) throw this.#failed;
     if (this.#file === undefined && this.#pack > 0) this.#resume();
     if (this.#pack > 0) this.#begin();
   }
 
-  /** Writes a chunk. Where it throws (ENOSPC), the store is as it was. */
+  /** Writes a chunk. If it throws (ENOSPC), the store is unchanged. */
   append(bytes: Uint8Array): { pack: number; offset: number } {
     if (this.#failed !== undefined) throw this.#failed;
     if (this.#file === undefined && this.#pack > 0) this.#resume();
@@ -145,7 +145,7 @@ export class PackWriter extends Packs {
     }
     const file = this.#file!;
     const offset = this.#end;
-    // Whatever a failed write leaves behind the end is written over by the next.
+    // The next append overwrites any bytes that a failed write leaves past the end.
     file.pwrite(bytes, offset);
     this.#end = offset + bytes.length;
     this.#dirty.set(this.#pack, { file, change: ++this.#changes });
@@ -153,15 +153,16 @@ export class PackWriter extends Packs {
   }
 
   /**
-   * Makes a durable file that no longer changes the pack that grows, by a hard link, and returns its number. Undefined if
-   * `isWorthIt` refuses its size, or if the disk has no links.
+   * Makes a durable, finished file the current pack by a hard link, and returns the pack's number. Undefined
+   * if `isWorthIt` refuses the file's size, or if the disk has no hard links.
    */
   adopt(path: string, isWorthIt: (size: number) => boolean): number | undefined {
     if (this.#failed !== undefined) throw this.#failed;
     const { disk } = this;
     if (disk.stat === undefined || disk.link === undefined) return undefined;
     const { inode, links, size } = disk.stat(path);
-    // A crash undid the transaction that adopted it. A hole in one name of a file would be a hole in the other.
+    // The file is already a pack if a crash undid the transaction that adopted it. It must not become two
+    // packs: a hole punched in one would also be in the other.
     const adopted = links > 1
       ? this.list().findLast((pack) => disk.stat!(this.path(pack)).inode === inode)
       : undefined;
@@ -175,15 +176,15 @@ export class PackWriter extends Packs {
     return this.#pack;
   }
 
-  /** How far the packs are written, for `backTo`. */
+  /** The current write position, for `backTo`. */
   mark(): PackMark {
     if (this.#file === undefined && this.#pack > 0) this.#resume();
     return { pack: this.#pack, end: this.#end };
   }
 
   /**
-   * Takes back what was appended since: for a transaction of the index that failed, so that trying again on a full disk
-   * does not fill it with what nobody knows.
+   * Discards everything appended since the mark. Called after a failed index transaction, so that retries do
+   * not fill a nearly full disk with unindexed bytes.
    */
   backTo({ pack, end }: PackMark): void {
     for (; this.#pack > pack; this.#pack--) {
@@ -202,7 +203,9 @@ export class PackWriter extends Packs {
     this.#dirty.set(pack, { file: this.#file, change: ++this.#changes });
   }
 
-  /** Makes all chunks durable that were written before the call. It does not block. Once it failed, it always will. */
+  /**
+   * Makes all chunks written before the call durable, without blocking. After one failure it always fails.
+   */
   async sync(): Promise<void> {
     if (this.#failed !== undefined) throw this.#failed;
     const dirty = [...this.#dirty];
@@ -216,7 +219,7 @@ export class PackWriter extends Packs {
     this.#settle(dirty, begun);
   }
 
-  /** The same, blocking. */
+  /** Like `sync`, but blocks. */
   syncBlocking(): void {
     if (this.#failed !== undefined) throw this.#failed;
     const dirty = [...this.#dirty];
@@ -230,8 +233,8 @@ export class PackWriter extends Packs {
   }
 
   /**
-   * Removes a pack of which no index that may come back names a chunk: the index without it is durable. Who has it open
-   * reads on.
+   * Removes a pack. The index must durably have no chunk in it. Readers that have the pack open can go on
+   * reading.
    */
   remove(pack: number): void {
     if (pack === this.#pack) throw new NineError("EBUSY", `${this.path(pack)} is the pack that grows`);
@@ -241,13 +244,19 @@ export class PackWriter extends Packs {
     this.disk.remove(this.path(pack));
   }
 
-  /** Whether `punch` works. A file with another name, in the log or in a backup, must stay as it is. */
+  /**
+   * Whether `punch` works on a pack. A file with another hard link, in the log or in a backup, must not
+   * change.
+   */
   canPunch(pack: number): boolean {
     return this.disk.stat?.(this.path(pack)).links === 1 &&
       this.file(pack).punch?.(this.bytes(pack), 1) === true;
   }
 
-  /** Makes durable holes of ranges in which no index that may come back has a chunk. False if that failed. */
+  /**
+   * Punches holes and syncs them. The index must durably have no chunk in the ranges. Returns false on
+   * failure.
+   */
   punch(pack: number, ranges: readonly { readonly offset: number; readonly length: number }[]): boolean {
     const file = this.file(pack);
     const isPunched = ranges.every(({ offset, length }) => file.punch?.(offset, length));
@@ -264,12 +273,12 @@ export class PackWriter extends Packs {
     super.close();
   }
 
-  /** How many bytes a pack has, those of dead chunks too. */
+  /** The size of a pack, dead chunks included. */
   bytes(pack: number): number {
     return this.file(pack).size();
   }
 
-  /** The last pack goes on behind all that is in it, whether an index knows it or not. */
+  /** Reopens the last pack and appends after all its bytes, indexed or not. */
   #resume(): void {
     const file = this.disk.open(this.path(this.#pack));
     this.#file = file;
@@ -298,7 +307,10 @@ export class PackWriter extends Packs {
     }
   }
 
-  /** The kernel may have dropped what was to become durable, so no index may rely on it: it is written again after a new start. */
+  /**
+   * After a failed sync the kernel may have dropped the dirty pages, so the index must not refer to them. The
+   * chunks are written again after a restart.
+   */
   #fail(thrown: unknown): NineError {
     const reason = `${reasonOf(thrown)}; the packs accept no writes until they are opened again`;
     return this.#failed ??= new NineError("EIO", reason);

@@ -8,9 +8,9 @@ import { List } from "./list.ts";
 import type { Packs } from "./packs.ts";
 import { PackWindows } from "./windows.ts";
 
-/** Decoded lists kept, in bytes of their chunks. */
+/** The size of the cache of decoded lists, in bytes of their chunks. */
 const LISTS_BYTES = 8 << 20;
-/** Lists of one content that are remembered as entered: each stands for some megabytes, or more. */
+/** The most lists of one content that are remembered as visited. Each covers at least some megabytes. */
 const ENTERED_MAX = 65_536;
 
 export interface ChunkReaderOptions {
@@ -19,11 +19,11 @@ export interface ChunkReaderOptions {
   /** The volume's key, 32 bytes. */
   readonly key: Uint8Array;
   readonly checked?: Checked;
-  /** Told that a chunk is damaged, before whoever reads it is. */
+  /** Called when a chunk is found damaged, before the read throws. */
   onDamaged?(): void;
 }
 
-/** A list with the places of its chunks, as far as they were asked for. */
+/** A list, with the places of those of its chunks that were looked up so far. */
 export interface KnownList {
   readonly list: List;
   readonly places: (ChunkPlace | undefined)[];
@@ -37,11 +37,11 @@ export class ChunkReader {
   readonly #index: Pick<ChunkIndex, "find" | "isAbsent">;
   readonly #idOf: IdOf;
   readonly #onDamaged: (() => void) | undefined;
-  /** By the id as a string; the one used last is last. */
+  /** Cached lists by id, least recently used first. */
   readonly #lists = new Map<string, KnownList>();
   #listsBytes = 0;
   #scratch = new Uint8Array(0);
-  /** Goes up when places may have changed. */
+  /** Incremented whenever cached places may be stale. */
   generation = 0;
 
   constructor({ packs, index, key, checked = new Checked(), onDamaged }: ChunkReaderOptions) {
@@ -53,17 +53,17 @@ export class ChunkReader {
     this.#idOf = chunkIds(key);
   }
 
-  /** A content to read several times: it remembers where its chunks are. */
+  /** Opens a content for repeated reads, which cache the places of its chunks. */
   open(descriptor: Descriptor): Content {
     return new Content(this, descriptor);
   }
 
-  /** Fills `into` from `offset` on. Returns how many bytes there were. */
+  /** Fills `into` from `offset` on. Returns the number of bytes read. */
   read(descriptor: Descriptor, offset: number, into: Uint8Array): number {
     return this.open(descriptor).read(offset, into);
   }
 
-  /** A whole chunk, checked; `anew`: whether it was in order before or not. The bytes are the caller's. */
+  /** Reads and verifies a whole chunk into a new array. `anew` verifies it even if it was verified before. */
   chunk(id: Uint8Array, anew = false): Uint8Array {
     const place = this.place(id);
     const bytes = new Uint8Array(place.length);
@@ -72,14 +72,17 @@ export class ChunkReader {
     return bytes;
   }
 
-  /** The ids of all chunks of a content, each list before what is in it; a chunk may come several times, a list that is entered again does not. For finding what is live. */
+  /**
+   * The ids of all chunks of a content, each list before its entries, for marking live chunks. An id may be
+   * yielded several times, but a list that was already visited is not entered again.
+   */
   *ids(descriptor: Descriptor, entered = new Set<string>()): Generator<Uint8Array> {
     const { id, depth, size } = descriptor;
     if (id === undefined) return;
     yield id;
-    // Of what is in a list that is not here nothing is known.
+    // The entries of an absent list are unknown.
     if (depth === 0 || this.isAbsent(id)) return;
-    // Eight lists that others wrote can name each other 2^96 times.
+    // Eight lists crafted by a peer can reach one chunk by 2^96 paths.
     const name = `${depth} ${size} ${hex(id)}`;
     if (entered.has(name)) return;
     if (entered.size >= ENTERED_MAX) entered.clear();
@@ -90,7 +93,10 @@ export class ChunkReader {
     }
   }
 
-  /** Undefined where the chunk is what was written, and that is no such list: then nothing is in it. */
+  /**
+   * Undefined if the chunk is undamaged but not a valid list: it then has no entries. Throws if it is
+   * damaged.
+   */
   #listOf(id: Uint8Array, size: number): List | undefined {
     try {
       return this.list(id, size).list;
@@ -100,19 +106,22 @@ export class ChunkReader {
     }
   }
 
-  /** Whether a chunk is not here, and it is known why. */
+  /** Whether a chunk is missing for a known reason (`ChunkIndex.isAbsent`). */
   isAbsent(id: Uint8Array): boolean {
     return this.#index.find(id) === undefined && this.#index.isAbsent?.(id) === true;
   }
 
-  /** Whether contents are neither here nor absent. A volume without other copies collects those of removed files. */
+  /**
+   * Whether a content was garbage-collected: it is neither stored nor absent. A volume without other replicas
+   * collects the contents of removed files.
+   */
   isCollected({ id }: Descriptor): boolean {
     return id !== undefined && this.#index.find(id) === undefined && !this.isAbsent(id);
   }
 
   /**
-   * The chunks that are not here of those which these bytes of a content need, each with what it is: of what is in a list that is not here nothing is known. `withLists`:
-   * also lists of the rest of it.
+   * The missing chunks that the bytes `start`…`end` of a content need, each as a descriptor. A missing list
+   * is yielded without its entries, which are unknown. `withLists` adds the missing lists outside the range.
    */
   *lacking(
     { id, depth, size }: Descriptor,
@@ -125,7 +134,7 @@ export class ChunkReader {
     if (id === undefined || !isWanted && !(withLists && depth > 0)) return;
     if (this.#index.find(id) === undefined) return yield { id: id.slice(), depth, size };
     if (depth === 0) return;
-    // Few chunks can make up a content of 2^53 bytes.
+    // A few chunks can make up a content of 2^53 bytes, so each list is visited only once.
     if (!isWanted || start <= 0 && end >= size) {
       const name = `${isWanted} ${depth} ${size} ${id}`;
       if (seen.has(name)) return;
@@ -135,7 +144,7 @@ export class ChunkReader {
     try {
       list = this.list(id, size).list;
     } catch {
-      // It is damaged, or whoever wrote it named as a list what is none: what is in it nobody knows.
+      // The list is damaged, or its writer referred to a chunk that is not a list. Its entries are unknown.
       return;
     }
     for (let i = 0; i < list.count; i++) {
@@ -145,20 +154,20 @@ export class ChunkReader {
     }
   }
 
-  /** Closes what is open. */
+  /** Closes all mappings and pack files. */
   close(): void {
     this.windows.close();
     this.packs.close();
   }
 
-  /** To be called when chunks were moved out of a pack and it was removed: its file is closed. */
+  /** Closes a pack's file. Call it after the pack's chunks were moved and the pack was removed. */
   forgetPack(pack: number): void {
     this.windows.forget(pack);
     this.packs.forget(pack);
     this.forgetPlaces();
   }
 
-  // What follows is for Content.
+  // The methods from here on are for `Content`.
 
   forgetPlaces(): void {
     this.generation++;
@@ -205,12 +214,14 @@ export class ChunkReader {
     return made;
   }
 
-  /** The list of that id, if it is in memory. */
+  /** The list with this id, if it is cached. */
   knownList(id: Uint8Array): KnownList | undefined {
     return this.#lists.get(String.fromCharCode(...id));
   }
 
-  /** Throws EIO if the bytes of a chunk are not those that were written. Where the sum is missing or wrong, the id decides. */
+  /**
+   * Throws EIO if a chunk's bytes are damaged. If the checksum is missing or does not match, the id decides.
+   */
   check(id: Uint8Array, place: ChunkPlace, bytes: Uint8Array): void {
     if (this.checked.has(place)) return;
     if (place.sum === chunkSum(id, bytes)) this.checked.add(place);
@@ -229,7 +240,7 @@ export class ChunkReader {
     this.checked.add(place);
   }
 
-  /** Copies a part of a chunk that was not checked yet, and checks it. */
+  /** Reads and verifies a whole chunk, and copies a part of it. */
   readPart(id: Uint8Array, place: ChunkPlace, from: number, into: Uint8Array): void {
     if (this.#scratch.length === 0) this.#scratch = new Uint8Array(CHUNK_MAX);
     const whole = this.#scratch.subarray(0, place.length);
@@ -239,7 +250,9 @@ export class ChunkReader {
   }
 }
 
-/** Bytes that are together in a pack and together in the reply, and the chunks among them that are to be checked. */
+/**
+ * Bytes that are contiguous both in a pack and in the reply, and the chunks among them that need verifying.
+ */
 interface Run {
   readonly pack: number;
   readonly offset: number;
@@ -252,7 +265,9 @@ interface Run {
 export class Content {
   readonly descriptor: Descriptor;
   readonly #reader: ChunkReader;
-  /** Of a content that is one chunk: where it is. Of others: the list. Both as of a generation of the reader. */
+  /**
+   * The place of a one-chunk content, or the top list of a longer one. Valid for `#generation` of the reader.
+   */
   #place: ChunkPlace | undefined;
   #list: KnownList | undefined;
   #generation = -1;
@@ -264,8 +279,8 @@ export class Content {
   }
 
   /**
-   * Fills `into` from `offset` on. Returns how many bytes there were. Chunks that lie side by side come in one pread.
-   * Where one is not what it should be it throws EIO, and `into` holds nothing that may be used.
+   * Fills `into` from `offset` on, and returns the number of bytes read. Adjacent chunks take one pread. If a
+   * chunk is damaged it throws EIO, and the bytes in `into` must not be used.
    */
   read(offset: number, into: Uint8Array): number {
     const { size, depth, id } = this.descriptor;
@@ -280,7 +295,7 @@ export class Content {
       this.#read(id, depth, offset, wanted);
     } catch (thrown) {
       if (!(thrown instanceof NineError)) throw thrown;
-      // The chunks may have moved to another pack a moment ago, or a damaged one been healed there.
+      // The chunks may just have moved to another pack, or a damaged one may have been stored again there.
       this.#reader.forgetPlaces();
       try {
         this.#read(id, depth, offset, wanted);
@@ -292,8 +307,8 @@ export class Content {
   }
 
   /**
-   * Where these bytes lie in memory at this moment, so that they are sent without a copy: address, length, address,
-   * length, … Undefined where `read` is to be asked: for holes, and for chunks that were not checked yet.
+   * The current memory addresses of these bytes, for sending them without a copy: address, length, address,
+   * length, … Undefined if the caller must use `read`: for holes, and for chunks that were not verified yet.
    */
   spans(offset: number, count: number): number[] | undefined {
     const { id, depth, size } = this.descriptor;
@@ -338,7 +353,10 @@ export class Content {
     return true;
   }
 
-  /** The first offset from this one on that is in a chunk, or in a hole; the size where there is none. Only lists are read. */
+  /**
+   * As SEEK_DATA and SEEK_HOLE: the first offset from `offset` on that is in a chunk or in a hole, or else
+   * the size. Reads only lists.
+   */
   seek(whence: "data" | "hole", offset: number): number {
     const { size, depth, id } = this.descriptor;
     return this.#seek(whence === "hole", offset, size, depth, id) ?? size;
@@ -366,7 +384,7 @@ export class Content {
     }
   }
 
-  /** Each chunk and hole in order. The id is a view that goes with the next one. */
+  /** Yields each chunk and hole in order. The id is a view that is valid until the next one. */
   *entries(): Generator<{ length: number; id: Uint8Array | undefined }> {
     const { size, depth, id } = this.descriptor;
     if (size > 0) yield* this.#entries(size, depth, id);
@@ -400,7 +418,7 @@ export class Content {
     this.#endRun(into);
   }
 
-  /** Reads the bytes from `offset` of a list's content to the places from…to of `into`. */
+  /** Reads a list's content from `offset` on into `into[from…to]`. */
   #readList(
     { list, places }: KnownList,
     depth: number,
@@ -427,7 +445,7 @@ export class Content {
     }
   }
 
-  /** Reads a part of a chunk, now or together with what comes next. */
+  /** Reads part of a chunk, either at once or in one pread with the following parts. */
   #piece(
     id: Uint8Array,
     place: ChunkPlace,

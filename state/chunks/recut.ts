@@ -6,39 +6,46 @@ import { ListBuilder } from "./list.ts";
 import type { Content } from "./reader.ts";
 import type { ChunkSink } from "./store.ts";
 
-/** Bytes taken from the source at once. */
+/** Bytes read from the new content at once. */
 const STEP = 131072;
 
-/** Of a content that is changed: half a TiB of what is cut here, and of what others cut as little as they like. */
+/**
+ * The most chunks and holes that a changed content may have. That is half a TiB as this node cuts, but a peer
+ * may cut much smaller chunks.
+ */
 const PIECES_MAX = 2 ** 23;
 const PIECES_FIRST = 256;
 
-/** What a content has become. */
+/** The bytes of a content after a change. */
 export interface ChangedContent {
   readonly size: number;
   /** Fills `into` from `offset` on, which is within `size`. */
   read(offset: number, into: Uint8Array): void;
-  /** How many bytes from `offset` on are known to be zeros without reading them; 0 where nothing is known. */
+  /** How many bytes from `offset` on are known to be zeros without reading them, or 0. */
   zerosAt?(offset: number): number;
 }
 
-/** Bytes of a content that may not be what they were. */
+/** A range of a content that may have changed. */
 export interface Change {
   readonly offset: number;
   readonly length: number;
 }
 
 /**
- * The descriptor of a content that was changed in some places: the same as if it were cut anew as a whole, but what is
- * read and hashed is only what is around the changes. `changes` are in any order, and may overlap; that the size
- * is another need not be among them.
+ * Returns the descriptor of a partly changed content. The result equals that of cutting the whole content
+ * again, but only the bytes around the changes are read and hashed. `changes` may be in any order and may
+ * overlap. They need not include a change of size.
  *
- * What comes behind a border of pieces depends on the bytes behind it alone: cutting begins anew there, and a run of
- * zeros that goes across it is shorter than a hole, so that its rest is no hole either. Hence cutting may stop where old
- * and new have the same border behind a change. It may start at an old border before a change that is also one of the
- * new: between two chunks, if the byte before is not zero, as otherwise a run of zeros may have become a hole that goes
- * across; at the end of a hole, if the byte behind is unchanged; and at the start. It needs 40 bytes of memory a
- * chunk, and throws EFBIG where there are more than PIECES_MAX.
+ * The pieces after a boundary depend only on the bytes after it. Cutting restarts there, and a run of zeros
+ * that crosses the boundary is shorter than a hole, so its remainder is no hole either. Cutting can therefore
+ * stop at the first boundary after a change that the old and the new content share. It can start at an old
+ * boundary before a change if that is sure to be a new boundary too:
+ *
+ * - between two chunks, if the byte before is not zero (otherwise a new hole may cross the boundary);
+ * - at the end of a hole, if the byte after it is unchanged;
+ * - at the start of the content.
+ *
+ * Needs 40 bytes of memory per chunk, and throws EFBIG for more than PIECES_MAX.
  */
 export function recut(
   store: ChunkSink,
@@ -58,9 +65,9 @@ export function recut(
   };
   const isHole = (piece: number) => pieces.id(piece) === undefined;
 
-  // The first change that ends behind what is being read.
+  // The index of the first change that ends after the read position.
   let near = 0;
-  // An old hole is not read where it is unchanged: it may be larger than any disk.
+  // The unchanged part of an old hole is not read: it may be larger than any disk.
   const zerosAt = (offset: number) => {
     const known = Math.min(now.size - offset, now.zerosAt?.(offset) ?? 0);
     if (known > 0 || offset >= old.descriptor.size) return known;
@@ -73,7 +80,7 @@ export function recut(
   let piece = 0;
   for (let range = 0; range < ranges.length;) {
     const changedAt = ranges[range].offset;
-    // The last border before the change from which cutting gives what it would from the beginning.
+    // Find the last boundary before the change from which cutting gives the same pieces as from the start.
     let start = piece;
     while (start < pieces.length && starts[start + 1] <= changedAt) start++;
     for (; start > piece; start--) {
@@ -122,7 +129,7 @@ export function recut(
 
 interface Pieces {
   readonly length: number;
-  /** Where each begins, and where the last one ends. */
+  /** The start of each piece, followed by the end of the last. */
   readonly starts: Float64Array;
   /** Undefined for a hole. */
   id(piece: number): Uint8Array | undefined;
@@ -177,7 +184,7 @@ function pieceAt(starts: Float64Array, offset: number): number {
   return low;
 }
 
-/** The changes in order, apart from each other; what one size has more than the other is the last. */
+/** Sorts the changes and merges those that touch. A change of size counts as a last, unbounded change. */
 function merged(
   changes: readonly Change[],
   oldSize: number,

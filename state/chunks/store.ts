@@ -11,11 +11,11 @@ import type { PackWriter } from "./packs.ts";
 /** Takes the chunks of a content that is being cut. */
 export interface ChunkSink {
   readonly gear: GearTable;
-  /** Returns the chunk's id. `offset` is where it is in the content; a list has none. */
+  /** Returns the chunk's id. `offset` is the chunk's position in the content; a list has none. */
   put(bytes: Uint8Array, offset?: number): Uint8Array;
 }
 
-/** Puts chunks into packs, equal ones once. For the one isolate that writes. */
+/** Writes chunks to packs, and stores equal chunks once. Only one isolate may write. */
 export class ChunkStore implements ChunkSink {
   readonly packs: PackWriter;
   readonly index: ChunkIndex;
@@ -24,7 +24,7 @@ export class ChunkStore implements ChunkSink {
   readonly checked = new Checked();
   #scratch = new Uint8Array(0);
 
-  /** `key`: the volume's, 32 bytes. */
+  /** `key` is the volume's key, 32 bytes. */
   constructor({ packs, index, key }: { packs: PackWriter; index: ChunkIndex; key: Uint8Array }) {
     this.packs = packs;
     this.index = index;
@@ -33,8 +33,8 @@ export class ChunkStore implements ChunkSink {
   }
 
   /**
-   * Stores a chunk unless it is stored, and gives its id. That an older one is still what it should be is looked at
-   * before it is relied on; if it is not, the chunk is stored anew, and so healed wherever it is used.
+   * Stores a chunk unless it is already stored, and returns its id. A stored chunk is verified before it is
+   * reused. If it is damaged it is stored again, which repairs every file that uses it.
    */
   put(bytes: Uint8Array): Uint8Array {
     const id = this.idOf(bytes);
@@ -48,26 +48,26 @@ export class ChunkStore implements ChunkSink {
     return known !== undefined && this.#holds(known, bytes);
   }
 
-  /** Tells the index where a chunk was just written. */
+  /** Adds a chunk that was just written to the index. */
   enter(id: Uint8Array, place: ChunkPlace): void {
     this.index.add(id, place);
     this.checked.add(place);
   }
 
-  /** Writes bytes that are known to have this id. The index is not told. */
+  /** Writes bytes that are known to have this id, without updating the index. */
   append(id: Uint8Array, bytes: Uint8Array): ChunkPlace {
     const { pack, offset } = this.packs.append(bytes);
     return { pack, offset, length: bytes.length, keyId: 0, sum: chunkSum(id, bytes) };
   }
 
-  /** A content that comes as a stream: cut as it comes, so that it may be of any size. */
+  /** Stores a content of any size as a stream. */
   content(): ContentBuilder {
     return new ContentBuilder(this);
   }
 
-  /** A content that is at hand. */
+  /** Stores a content that is wholly in memory. */
   putContent(bytes: Uint8Array): Descriptor {
-    // Too short to be cut or to be a hole: the builder would come to the same, and costs more than all the rest.
+    // Too short to be cut or to be a hole. The builder would give the same result at a much higher cost.
     if (bytes.length > 0 && bytes.length <= CHUNK_MIN) {
       return { size: bytes.length, depth: 0, id: this.put(bytes) };
     }
@@ -92,7 +92,7 @@ export class ChunkStore implements ChunkSink {
   }
 }
 
-/** Takes a content in order, and gives its descriptor. */
+/** Receives a content's bytes in order, and returns its descriptor. */
 export class ContentBuilder {
   readonly #lists: ListBuilder;
   readonly #cutter: Cutter;
@@ -109,7 +109,7 @@ export class ContentBuilder {
     this.#cutter.write(bytes);
   }
 
-  /** The same as to write this many zeros, and costs nothing. */
+  /** Equivalent to writing `count` zeros, in constant time. */
   zeros(count: number): void {
     this.#cutter.zeros(count);
   }

@@ -1,12 +1,12 @@
 import type { DiskMapping } from "../disk/mod.ts";
 import type { Packs } from "./packs.ts";
 
-/** What is mapped at once, and what a chunk may reach beyond it, bytes. */
+/** The size of one mapping, and the overlap that lets a chunk extend past its end. */
 const WINDOW_BYTES = 4 << 20;
 const BEYOND_BYTES = 256 << 10;
-/** Of a volume together: 128 MiB of addresses, the memory behind which is the system's cache of files. */
+/** The most mappings per volume: 128 MiB of address space, backed by the kernel's page cache. */
 const WINDOWS_MAX = 32;
-/** A mapping is given back when nobody has used it for so long, ms. */
+/** A mapping is unmapped after this idle time. */
 const IDLE_MS = 4000;
 
 interface Window {
@@ -15,10 +15,13 @@ interface Window {
   usedMs: number;
 }
 
-/** Parts of packs in memory, for replies that the kernel takes from there. Bytes of a pack never change. */
+/**
+ * Maps parts of packs into memory, so that the kernel can send replies straight from them. Stored bytes never
+ * change.
+ */
 export class PackWindows {
   readonly #packs: Packs;
-  /** By pack and number, the one used last is last. */
+  /** By pack and window number, least recently used first. */
   readonly #windows = new Map<string, Window>();
   #sweep: ReturnType<typeof setInterval> | undefined;
 
@@ -26,7 +29,10 @@ export class PackWindows {
     this.#packs = packs;
   }
 
-  /** Where bytes of a pack are until the turn of the event loop ends; undefined where they cannot be mapped. */
+  /**
+   * The address of bytes of a pack, valid until this turn of the event loop ends. Undefined if they cannot be
+   * mapped.
+   */
   address(pack: number, offset: number, length: number): number | undefined {
     const number = Math.floor(offset / WINDOW_BYTES);
     const at = offset - number * WINDOW_BYTES;
@@ -53,7 +59,7 @@ export class PackWindows {
     for (const key of [...this.#windows.keys()]) this.#unmap(key);
   }
 
-  /** Soon, as what was lent of it a moment ago is yet to be sent in this turn. */
+  /** Unmaps in a microtask, because an address that was just returned may still be sent in this turn. */
   #unmap(key: string): void {
     const { mapping } = this.#windows.get(key)!;
     this.#windows.delete(key);

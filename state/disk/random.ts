@@ -1,4 +1,4 @@
-/** Numbers that look random and come again with the same seed. */
+/** A seeded pseudo-random generator. */
 export interface Random {
   /** A whole number from 0 up to, not including, `end`. */
   below(end: number): number;
@@ -6,7 +6,7 @@ export interface Random {
   chance(probability: number): boolean;
 }
 
-/** Mulberry32 (Tommy Ettinger, public domain): 32 bits of state, enough to choose what a power loss takes. */
+/** Mulberry32 (Tommy Ettinger, public domain). Its 32 bits of state are enough to simulate power losses. */
 export function seeded(seed: number): Random {
   let state = seed | 0;
   const next = () => {

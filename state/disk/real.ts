@@ -18,7 +18,7 @@ const CALL_MAX = 0x4000_0000;
 
 const encoder = new TextEncoder();
 
-/** The disk below a folder of this machine, which is made if it is not there; its files are the owner's alone. */
+/** The disk below a host folder, which is created if missing. Only the owner can access its files. */
 export function realDisk(root: string): Disk {
   const disk = new RealDisk(root);
   disk.makeFolder("");
@@ -26,8 +26,8 @@ export function realDisk(root: string): Disk {
 }
 
 /**
- * The same for who only looks: files are opened for reading alone, so that it works on a file system that cannot be written to and for who may
- * not write there. It makes nothing, whatever is asked: EROFS for a change, and `create` opens what is there.
+ * Like `realDisk`, but read-only, so that it works on a read-only file system and without write permission.
+ * It never creates anything: changes throw EROFS, and `create` opens only existing files.
  */
 export function readingDisk(root: string): Disk {
   return new ReadingDisk(root);
@@ -74,7 +74,7 @@ class RealDisk implements Disk {
       () => `Make the folder ${full}`,
     );
     if (first === undefined) return;
-    // Every folder made has its name in the one above it.
+    // Sync the parent of every new folder, since the parent holds its name.
     for (let made = full;; made = dirname(made)) {
       syncFolderAt(dirname(made));
       if (made === first || made === dirname(made)) return;
@@ -180,7 +180,7 @@ class RealFile implements DiskFile {
       const size = c.pwrite(fd, rest as Uint8Array<ArrayBuffer>, rest.length, offset + done);
       if (interrupted(size)) continue;
       if (size < 0) throw failure(errno(), `Write ${bytes.length} bytes at ${offset} of ${this.path}`);
-      // pwrite(2) promises a failure's number only if asked again; a disk that takes nothing and says nothing is full.
+      // pwrite(2) wrote nothing and reported no error. Treat that as a full disk.
       if (size === 0) {
         throw new NineError("ENOSPC", `Write ${bytes.length} bytes at ${offset} of ${this.path}`);
       }
@@ -242,7 +242,9 @@ class RealFile implements DiskFile {
     this.#end();
   }
 
-  /** A descriptor that another thread works with stays, lest its number come to mean another file. */
+  /**
+   * Closing waits for syncs on other threads, or the descriptor's number could be reused for another file.
+   */
   #end(): void {
     if (this.#fd < 0 || this.#syncing > 0) return;
     c.close(this.#fd);

@@ -2,14 +2,14 @@ import { statfsSync } from "node:fs";
 import { basename, isAbsolute } from "node:path";
 import { NineError } from "../../9p/mod.ts";
 
-/** The reserve is this many bytes, or this part of a small disk. */
+/** The reserve is this many bytes, or this fraction of a small disk. */
 const RESERVE_BYTES = 64 * 1024 * 1024;
 const RESERVE_PART = 1 / 20;
 
 const ADVICE = "removed files stay in history; lux9 du shows its size, " +
   "and lux9 volume purge PATH or lux9 volume gc NAME frees space";
 
-/** What a status says while the reserve refuses writes. */
+/** The status text while writes are refused to protect the reserve. */
 export const DISK_FULL = `disk full: ${ADVICE}`;
 
 /** How full a file system is, in bytes. */
@@ -32,7 +32,7 @@ export function roomAt(folder: string): Room {
   return { bytes, available, reserve, free: Math.max(0, available - reserve) };
 }
 
-/** The error for a write that the reserve refuses. Guests read it too, so it names no path of the machine. */
+/** The error for a write that would use up the reserve. Guests see it too, so it contains no host path. */
 export function diskFull(folder: string): NineError {
   const name = isAbsolute(folder) ? JSON.stringify(basename(folder)) : folder;
   return new NineError("ENOSPC", `The disk of ${name} is full: ${ADVICE}`);

@@ -1,15 +1,15 @@
 import { type Room, roomForVersions } from "./room.ts";
 
-/** The disk is asked again after so many bytes or milliseconds. */
+/** Free space is queried again after this many bytes or milliseconds. */
 const ASKED_BYTES = 1024 * 1024;
 const ASKED_MS = 100;
 
-/** Grants bytes of a disk to a writer, without asking the disk for every write. */
+/** Grants disk space to a writer, without querying the disk for every write. */
 export class RoomBudget {
   readonly #ask: () => Room | undefined;
   #room: Room | undefined;
   #askedMs = -Infinity;
-  /** Bytes that were granted since the disk was asked. */
+  /** Bytes granted since the last query. */
   #taken = 0;
 
   /** `ask` returns undefined for a disk without a limit. */
@@ -22,7 +22,7 @@ export class RoomBudget {
     return bytes === 0 || this.#take(bytes, roomForVersions);
   }
 
-  /** For everything that can wait, or be done without: it leaves the reserve alone. */
+  /** For writes that can wait or be skipped. They must leave the reserve untouched. */
   takeSpare(bytes: number): boolean {
     return this.#take(bytes, ({ free }) => free);
   }

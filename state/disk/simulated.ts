@@ -7,27 +7,27 @@ import { SimulatedFolder } from "./simulated_folder.ts";
 type Folder = SimulatedFolder<SimulatedContent>;
 
 export interface SimulatedDiskOptions {
-  /** Decides how long syncs take, and nothing else: what a power loss takes has a seed of its own. */
+  /** Seeds only the duration of syncs. `powerLoss` takes its own seed. */
   readonly seed?: number;
-  /** How many bytes there is room for; without end if it is not given. */
+  /** Free space in bytes. Unlimited by default. */
   readonly free?: number;
 }
 
 /**
- * A disk in memory, for tests: `powerLoss` gives what is left of it. The rules are the weakest that a file system may
- * have and still keep what fdatasync(2) promises:
+ * An in-memory disk for tests. `powerLoss` returns the state that survives. The rules are the weakest that
+ * still keep the promise of fdatasync(2):
  *
- * - of what was written and not synced, each sector or page (512 or 4096 bytes, one for the whole loss) is there as it
- *   was after any of the writes that touched it, whatever happened to its neighbours; one of them may be torn in its
- *   middle. The length of the file is any that it had since the last sync. What was never written reads as zeros;
- * - which names a folder has is as it was at any moment since its last sync, in order: a new file whose folder was not
- *   synced may be gone although the file was, and a removed one may be back;
- * - a sync under way when the power goes has promised nothing yet.
+ * - Each sector or page with unsynced writes survives as it was after any one of them, independently of
+ *   its neighbours. The unit is 512 or 4096 bytes, chosen once per power loss. One unit may be torn.
+ * - A file's size is any that it had since its last sync. Bytes that were never written read as zeros.
+ * - A folder's entries are those of any moment since its last sync. So a synced file may be gone if its
+ *   folder was not synced, and a removed file may be back.
+ * - A sync that is still running at the power loss guarantees nothing.
  */
 export class SimulatedDisk implements Disk {
   /** How many bytes can still be added to files. A test may set it, so that the disk fills up or is freed. */
   free: number;
-  /** How many of the next syncs of files fail; what they were to make durable is then lost with the power. */
+  /** How many of the next file syncs fail. A later power loss loses the writes that they covered. */
   failSyncs = 0;
   readonly #folders = new Map<string, Folder>();
   readonly #random: Random;
@@ -100,7 +100,7 @@ export class SimulatedDisk implements Disk {
     folder.keep(folder.mark());
   }
 
-  /** The disk after the power went and came back: this one is dead, and every call on it is EIO. */
+  /** Returns the disk as it is after a power loss. Every later call on this one throws EIO. */
   powerLoss(seed: number): SimulatedDisk {
     this.#off = true;
     const random = seeded(seed);
@@ -119,12 +119,12 @@ export class SimulatedDisk implements Disk {
     return after;
   }
 
-  /** For files: throws once the power is gone. */
+  /** Used by files. Throws after a power loss. */
   check(): void {
     if (this.#off) throw new NineError("EIO", "The simulated disk has lost its power");
   }
 
-  /** For files: how long a sync takes, in turns of the microtask queue. */
+  /** Used by files. Simulates the duration of a sync, in microtask turns. */
   async pause(): Promise<void> {
     for (let turns = this.#random.below(8); turns >= 0; turns--) await null;
     this.check();

@@ -1,19 +1,19 @@
 import type { Random } from "./random.ts";
 
-/** A write of bytes, or, with none, a cut or growth to `size`. */
+/** A write or, without `bytes`, a resize to `size`. */
 interface Change {
   readonly offset: number;
   readonly bytes?: Uint8Array;
-  /** How long the file was after it. */
+  /** The file's size after the change. */
   readonly size: number;
 }
 
-/** What is in a file of the simulated disk: as it is, as it is durably, and each change between the two. */
+/** A file of the simulated disk: its current bytes, its durable bytes, and the changes between the two. */
 export class SimulatedContent {
   readonly #current: Bytes;
   readonly #durable: Bytes;
   #changes: Change[] = [];
-  /** How many changes are durable or given up; the first in `#changes` has this number. */
+  /** How many changes are durable or lost. This is also the number of the first one in `#changes`. */
   #kept = 0;
 
   constructor(durable: Bytes = new Bytes()) {
@@ -21,7 +21,7 @@ export class SimulatedContent {
     this.#current = durable.copy();
   }
 
-  /** One that has these bytes durably. */
+  /** A content whose bytes are already durable. */
   static of(bytes: Uint8Array): SimulatedContent {
     const durable = new Bytes();
     durable.write(bytes, 0);
@@ -38,7 +38,7 @@ export class SimulatedContent {
     return found.length;
   }
 
-  /** `bytes` stay with the content. */
+  /** Takes ownership of `bytes`. */
   write(bytes: Uint8Array, offset: number): void {
     this.#change({ offset, bytes, size: Math.max(this.size, offset + bytes.length) });
   }
@@ -47,26 +47,26 @@ export class SimulatedContent {
     this.#change({ offset: Math.min(size, this.size), size });
   }
 
-  /** The changes up to now, for `keep` and `lose`. */
+  /** Marks the changes so far, for `keep` and `lose`. */
   mark(): number {
     return this.#kept + this.#changes.length;
   }
 
-  /** The changes up to `mark` are durable. */
+  /** Makes the changes up to `mark` durable. */
   keep(mark: number): void {
     for (; this.#kept < mark; this.#kept++) apply(this.#durable, this.#changes.shift()!);
   }
 
-  /** The changes up to `mark` will never be durable, as after a sync that failed. */
+  /** The changes up to `mark` will never become durable, as after a failed sync. */
   lose(mark: number): void {
     for (; this.#kept < mark; this.#kept++) this.#changes.shift();
   }
 
-  /** What is left after a loss of power that takes or leaves `unit` bytes at a time. */
+  /** The content after a power loss that keeps or loses `unit` bytes at a time. */
   afterLoss(random: Random, unit: number): SimulatedContent {
     const after = this.#durable.copy();
     const sizes = [after.size, ...this.#changes.map(({ size }) => size)];
-    // Some losses take nearly all, some nearly nothing.
+    // Some power losses lose nearly everything, and some nearly nothing.
     const kept = [0, 0.5, 0.9, 1][random.below(4)];
     const size = random.chance(kept) ? sizes.at(-1)! : sizes[random.below(sizes.length)];
     const end = Math.max(...sizes);
@@ -89,7 +89,7 @@ export class SimulatedContent {
   }
 }
 
-/** By number of the unit, the changes that touch it, in order. */
+/** Maps each unit's number to the changes that touch it, in order. */
 function touches(changes: readonly Change[], unit: number, end: number): Map<number, Change[]> {
   const touched = new Map<number, Change[]>();
   for (const change of changes) {
@@ -116,7 +116,7 @@ function applyWithin(bytes: Bytes, change: Change, from: number, to: number): vo
   else bytes.write(change.bytes.subarray(start - change.offset, end - change.offset), start);
 }
 
-/** Bytes that grow; what was never written is zero. */
+/** A growable byte array. Unwritten bytes are zero. */
 class Bytes {
   size = 0;
   #room = new Uint8Array(0);

@@ -2,7 +2,7 @@ import type { Random } from "./random.ts";
 
 type Names<Entry> = Map<string, Entry>;
 
-/** The names of a folder of the simulated disk: as they are, and each change that is not durable yet. */
+/** A folder of the simulated disk: its current entries, and the changes that are not durable yet. */
 export class SimulatedFolder<Entry> {
   readonly names: Names<Entry>;
   readonly #durable: Names<Entry>;
@@ -19,17 +19,17 @@ export class SimulatedFolder<Entry> {
     this.#changes.push(change);
   }
 
-  /** The changes up to now, for `keep`. */
+  /** Marks the changes so far, for `keep`. */
   mark(): number {
     return this.#kept + this.#changes.length;
   }
 
-  /** The changes up to `mark` are durable. */
+  /** Makes the changes up to `mark` durable. */
   keep(mark: number): void {
     for (; this.#kept < mark; this.#kept++) this.#changes.shift()!(this.#durable);
   }
 
-  /** What is left after a loss of power: all changes up to some moment. */
+  /** The entries after a power loss, which keeps a random prefix of the changes. */
   survivors(random: Random): Names<Entry> {
     const names = new Map(this.#durable);
     for (const change of this.#changes.slice(0, random.below(this.#changes.length + 1))) change(names);

@@ -5,16 +5,16 @@ import { DATABASE, DATABASE_LOG, GUARD, PACKS } from "./layout.ts";
 import { readWal } from "./database_wal.ts";
 
 /**
- * The guard, numbers little-endian:
+ * The format of the guard file, with little-endian numbers:
  *
- *     magic[8] pageSize[4] pages[4] applied[8] salt[4+4] frames[4] crc32[4]      at 0, and again at 2048
+ *     magic[8] pageSize[4] pages[4] applied[8] salt[4+4] frames[4] crc32[4]     at 0, and again at 2048
  *
- * and from 4096 on for each group of 16 pages of the database
+ * Then, from offset 4096 on, for each group of 16 database pages:
  *
  *     crc32[4] whole[4] sums[16*4] parityCrc32[4] parity[pageSize]
  *
- * `whole` is the CRC-32 of all pages of the group together, `sums` are those of each, `parity` is all of them XORed. The first CRC is of `whole` and
- * `sums`. Pages behind the end are zeros.
+ * `whole` is the CRC-32 of the whole group, `sums` has the CRC-32 of each page, and `parity` is the XOR of
+ * the pages. The first CRC covers `whole` and `sums`. Pages past the end of the database count as zeros.
  */
 const MAGIC = "LUX9GRD1";
 const HEADER_BYTES = 40;
@@ -25,7 +25,7 @@ const SUMS_BYTES = 4 + 4 + GROUP * 4;
 const PARITY_AT = SUMS_BYTES + 4;
 const PAGE_SIZE = 4096;
 
-/** Who only looks waits so often, and so long, for a node that may be writing. */
+/** A read-only check retries this often, at this interval, because a node may be writing. */
 const TRIES_MAX = 3;
 const TRY_MS = 100;
 
@@ -36,39 +36,43 @@ interface Sums {
 
 interface Header {
   readonly pageSize: number;
-  /** Of the database, as far as it is guarded. */
+  /** The number of database pages that the guard covers. */
   readonly pages: number;
-  /** The last operation that the database has without its own log. */
+  /** The last operation that the database file contains without its WAL. */
   readonly applied: number;
-  /** The filling of that log which was brought over, and how many frames it had then. */
+  /** The salt of the WAL that was checkpointed last, and its number of frames at that time. */
   readonly salt: string;
   readonly frames: number;
 }
 
 /**
- * Tells whether the pages of the database are what was written, and mends what is not: SQLite itself takes any page for what it finds, and a flipped bit in an
- * index makes it answer that a name is not there. A page may change only when it is brought over from the database's log, which happens
- * here alone, and the log has it until the guard knows it.
+ * Detects and repairs damaged database pages, by checksums and parity. SQLite has no page checksums: after a
+ * bit flip in an index it reports that a name does not exist.
  *
- * 1. Before SQLite opens the database, each page that its log does not have is what the guard says, or is made so from the
- *    others of its group.
- * 2. What the log of operations has lost is in these pages: whatever is wrong with the database's log, it can be done without.
- * 3. No frame of the database's log is written over before the guard knows its page.
+ * A page changes only when SQLite's write-ahead log (WAL) is checkpointed. Every checkpoint goes through this
+ * class, and the WAL keeps a page until the guard has recorded it. The invariants:
  *
- * The database's descriptor stays open as long as this is: closing it would take SQLite's locks from it.
+ * 1. Before SQLite opens the database, each page that is not in the WAL matches the guard, or is rebuilt
+ *    from the rest of its group.
+ * 2. Every operation that was dropped from the operation log is in these pages, so a damaged WAL can
+ *    always be discarded.
+ * 3. No WAL frame is overwritten before the guard has recorded its page.
+ *
+ * The guard keeps its descriptor of the database open until it is disposed: closing it would release SQLite's
+ * POSIX locks.
  */
 export class DatabaseGuard implements Disposable {
   readonly #disk: Disk;
   #database: DiskFile | undefined;
   #guard: DiskFile | undefined;
   #header: Header | undefined;
-  /** Pages that are or were in the database's log and that the guard does not know. */
+  /** Pages that are or were in the WAL, and whose checksums the guard has not recorded yet. */
   #owed = new Set<number>();
-  /** What the database holds since everything was brought over, until the guard knows it. */
+  /** The header fields of a finished checkpoint that the guard has not recorded yet. */
   #due: { readonly applied: number; readonly salt: string; readonly frames: number } | undefined;
-  /** Whether what the database's log had was lost since it was last said that nothing was. */
+  /** Set when WAL frames were lost. The caller resets it. */
   hasLost = false;
-  /** The next group that was not checked since start, Infinity when all were. */
+  /** The next group to check, or Infinity once all were checked. */
   #next = 0;
   #group = new Uint8Array(GROUP * PAGE_SIZE);
 
@@ -76,7 +80,7 @@ export class DatabaseGuard implements Disposable {
     this.#disk = disk;
   }
 
-  /** The last operation that the database has without its own log; undefined where nobody knows. */
+  /** The last operation that the database file contains without its WAL, if known. */
   get applied(): number | undefined {
     return this.#header?.applied;
   }
@@ -87,8 +91,8 @@ export class DatabaseGuard implements Disposable {
   }
 
   /**
-   * To be called once, before SQLite opens the database: puts its log away where it is not to be relied on, and checks pages for
-   * some time. Says what was wrong and is mended; EIO for what cannot be.
+   * Call once, before SQLite opens the database. Discards a stale WAL, and checks pages for up to
+   * `millisecondsMax`. Returns the problems that it repaired, and throws EIO for damage beyond repair.
    */
   open(millisecondsMax: number): string[] {
     const problems: string[] = [];
@@ -96,8 +100,8 @@ export class DatabaseGuard implements Disposable {
     this.#header = this.#readHeader(problems);
     if (this.#header === undefined) {
       this.#checkThere(pages);
-      // Power may go before the guard was written for the first time: the log has all pages until then, but for the first,
-      // which is all that there is of an empty database.
+      // Power may fail before the guard is first written. Until then every page is in the WAL, except that an
+      // empty database has its one page in the file.
       const inWal = this.#inWal();
       if (pages <= 1 || Array.from({ length: pages }, (_, i) => i + 1).every((page) => inWal.has(page))) {
         problems.length = 0;
@@ -111,8 +115,8 @@ export class DatabaseGuard implements Disposable {
   }
 
   /**
-   * Whether the database was closed whole, with nothing in its log, and has every page as it was written: then it can be
-   * opened at once. One that is larger than `bytesMax` is not looked at, and counts as one that was not.
+   * Whether the database was closed cleanly, with an empty WAL and no damaged page, so that it can be opened
+   * at once. False, without a check, for a database larger than `bytesMax`.
    */
   isWhole(bytesMax: number): boolean {
     if (!this.#exists(DATABASE) || !this.#exists(GUARD)) return false;
@@ -125,7 +129,7 @@ export class DatabaseGuard implements Disposable {
     return true;
   }
 
-  /** Goes on checking pages where it was; adds to `problems` what is mended. EIO for what cannot be. */
+  /** Continues checking pages, and adds its repairs to `problems`. Throws EIO for damage beyond repair. */
   check(millisecondsMax: number, problems: string[]): void {
     const groups = Math.ceil((this.#header?.pages ?? 0) / GROUP);
     const end = performance.now() + millisecondsMax;
@@ -141,7 +145,7 @@ export class DatabaseGuard implements Disposable {
     if (hopeless.length > 0) throw beyond(hopeless);
   }
 
-  /** Takes all pages for good as they are. */
+  /** Rebuilds the guard, trusting all pages as they are. */
   remake(): void {
     const pages = this.#pagesInFile();
     for (let group = 0; group * GROUP < pages; group++) this.#note(group, pages);
@@ -149,12 +153,12 @@ export class DatabaseGuard implements Disposable {
     this.#next = Infinity;
   }
 
-  /** Checks all pages again from now on. */
+  /** Restarts the check at the first page. */
   again(): void {
     this.#next = 0;
   }
 
-  /** To be called before the database's log is brought over. ENOSPC where there is no room for what will have to be known. */
+  /** Call before a checkpoint. Throws ENOSPC if there is no room for the checksums that it will need. */
   before(): void {
     this.pay();
     let highest = 0;
@@ -163,18 +167,18 @@ export class DatabaseGuard implements Disposable {
       highest = Math.max(highest, page);
     }
     const [end, size] = [this.#groupAt(Math.ceil(highest / GROUP)), this.#guardFile().size()];
-    // What is only made longer has no room of its own yet.
+    // Write zeros: merely extending the file would allocate no blocks.
     if (size < end) this.#guardFile().pwrite(new Uint8Array(end - size), size);
   }
 
-  /** All that is in the log was brought over, and with it every operation up to `applied`. */
+  /** Call after a complete checkpoint, which put every operation up to `applied` into the database file. */
   broughtOver(applied: number): void {
     const { salt, found } = this.#wal(false);
     this.#due = { applied, salt, frames: found };
     this.pay();
   }
 
-  /** To be called around `close`, with which SQLite brings the log over if nobody else has the database open. */
+  /** Wraps `close`, in which SQLite checkpoints unless another connection has the database open. */
   closing(close: () => void, applied: number): void {
     let isRoom = true;
     try {
@@ -188,20 +192,22 @@ export class DatabaseGuard implements Disposable {
     try {
       if (isRoom) return this.pay();
     } catch {
-      // What follows is for both.
+      // Handled below, like a lack of room.
     }
-    // On a full disk the next start makes it anew, rather than hold pages against what they were.
+    // On a full disk, let the next start rebuild the guard. It must not compare pages with stale checksums.
     this.#disk.remove(GUARD);
   }
 
-  /** To be called before anything is written to the database's log, which may begin anew then. */
+  /**
+   * Records the last checkpoint in the guard. Call before any write to the WAL, which may restart the WAL.
+   */
   pay(): void {
     if (this.#due === undefined) return;
     const pages = this.#pagesInFile();
     const before = this.#header?.pages ?? 0;
     const groups = new Set<number>();
     for (const page of this.#owed) groups.add(Math.floor((page - 1) / GROUP));
-    // Where the database grew, its last group before has other pages.
+    // If the database changed size, the group at the smaller end has changed too.
     if (before !== pages) groups.add(Math.floor((Math.min(before, pages) - 1) / GROUP));
     for (const group of groups) {
       if (group >= 0 && group * GROUP < Math.max(pages, 1)) this.#note(group, pages);
@@ -212,7 +218,7 @@ export class DatabaseGuard implements Disposable {
     this.#due = undefined;
   }
 
-  /** What is wrong now, for who only looks; a node may be writing meanwhile. */
+  /** Lists the current damage and repairs nothing. A node may be writing meanwhile. */
   *damage(): Generator<string> {
     if (!this.#exists(GUARD)) return yield `${GUARD} is missing: a node creates it when it opens the volume`;
     const problems: string[] = [];
@@ -225,7 +231,7 @@ export class DatabaseGuard implements Disposable {
     for (let group = 0; group * GROUP < this.#header.pages; group++) {
       if (!this.#isGood(group)) suspects.push(group);
     }
-    // A node that is writing puts it right a moment later.
+    // A node that is checkpointing updates the guard a moment later.
     for (let tries = 0; tries < TRIES_MAX && suspects.length > 0; tries++) {
       Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, TRY_MS);
       this.#header = this.#readHeader([]) ?? this.#header;
@@ -241,7 +247,7 @@ export class DatabaseGuard implements Disposable {
     this.#database = this.#guard = undefined;
   }
 
-  /** A database that is not there, where there is what belongs to one, is not to be begun anew. */
+  /** Refuses to start an empty database beside existing packs. */
   #checkThere(pages: number): void {
     if (pages > 0 || !this.#disk.list(PACKS).length) return;
     throw new NineError(
@@ -250,7 +256,7 @@ export class DatabaseGuard implements Disposable {
     );
   }
 
-  /** Where frames are bad the log is done without, unless what is before them is newer than the pages. */
+  /** Reports lost WAL frames. Discards the WAL if its good frames end before the last checkpoint. */
   #checkWal(problems: string[]): void {
     if (!this.#exists(DATABASE_LOG)) return;
     const { salt, frames, found, isDamaged } = this.#wal(true);
@@ -261,17 +267,19 @@ export class DatabaseGuard implements Disposable {
         `${DATABASE_LOG} was good up to frame ${frames} of ${found}: the rest was restored from the log of operations`,
       );
     }
-    // The pages that it has are older than those in the database.
+    // Its pages are older than those in the database.
     if (isOld) this.#disk.remove(DATABASE_LOG);
   }
 
-  /** Whether the pages, the sums and the parity of a group are what was written. */
+  /** Whether a group's pages, checksums and parity are all intact. */
   #isGood(group: number): boolean {
     const { sums, parity } = this.#record(group);
     return sums !== undefined && parity !== undefined && crc32(this.#read(group)) === sums.whole;
   }
 
-  /** Mends a group that is not good, but for pages that the database's log has. Returns those that it could not. */
+  /**
+   * Repairs a damaged group, ignoring pages that are in the WAL. Returns the pages that it could not repair.
+   */
   #mend(group: number, inWal: ReadonlySet<number>, problems: string[]): number[] {
     const pages = this.#read(group);
     const { sums, parity } = this.#record(group);
@@ -279,9 +287,9 @@ export class DatabaseGuard implements Disposable {
     const wrong = wrongPages(pages, sums);
     const bad = wrong.filter((i) => !inWal.has(first + i)).map((i) => first + i);
     if (wrong.length === 0) {
-      // What has pages in the log may be half written, as power went meanwhile. It is noted anew once they are brought over.
+      // A power loss during a checkpoint may have torn the group's record. The next checkpoint rewrites it.
       if (hasAny(inWal, first)) return [];
-      // Damage is one thing at a time: where the sums are not to be had, the pages are taken as they are.
+      // Assume a single fault: if the guard's record is damaged, trust the pages.
       this.#note(group, this.#header!.pages);
       problems.push(`${GUARD} was damaged for pages ${first} to ${first + GROUP - 1}, and was rebuilt`);
       return [];
@@ -296,7 +304,7 @@ export class DatabaseGuard implements Disposable {
     return [];
   }
 
-  /** What is wrong with a group, but for pages that the database's log has. */
+  /** Describes the damage in a group, ignoring pages that are in the WAL. */
   *#wrongIn(group: number, inWal: ReadonlySet<number>): Generator<string> {
     const first = group * GROUP + 1;
     const { sums, parity } = this.#record(group);
@@ -309,7 +317,7 @@ export class DatabaseGuard implements Disposable {
     }
   }
 
-  /** Takes the pages of a group for good as they are. */
+  /** Writes the checksums and parity of a group, trusting its pages as they are. */
   #note(group: number, pages: number): void {
     const bytes = this.#read(group, pages);
     const record = new Uint8Array(PARITY_AT + PAGE_SIZE);
@@ -325,7 +333,7 @@ export class DatabaseGuard implements Disposable {
     this.#guardFile().pwrite(record, this.#groupAt(group));
   }
 
-  /** What the guard has of a group, each part of it undefined where that is not as it was written. */
+  /** Reads a group's checksums and parity. Each is undefined if it is damaged. */
   #record(group: number): { readonly sums: Sums | undefined; readonly parity: Uint8Array | undefined } {
     const bytes = new Uint8Array(PARITY_AT + PAGE_SIZE);
     const view = new DataView(bytes.buffer);
@@ -339,7 +347,7 @@ export class DatabaseGuard implements Disposable {
     };
   }
 
-  /** A view that goes with the next one; pages that are not there are zeros. */
+  /** Reads a group's pages into a view that is valid until the next call. Missing pages read as zeros. */
   #read(group: number, pages = this.#header?.pages ?? 0): Uint8Array {
     const first = group * GROUP;
     const wanted = Math.max(0, Math.min(GROUP, pages - first)) * PAGE_SIZE;
@@ -375,7 +383,7 @@ export class DatabaseGuard implements Disposable {
     }
   }
 
-  /** The pages that are in the database's log, and those that go when it is brought over. */
+  /** The pages in the WAL, and those that its checkpoint will truncate away. */
   #inWal(): ReadonlySet<number> {
     if (!this.#exists(DATABASE_LOG)) return new Set();
     const { pages, size } = this.#wal(true);
@@ -388,7 +396,7 @@ export class DatabaseGuard implements Disposable {
     return this.#disk.list("").includes(name);
   }
 
-  /** Undefined where there is none, or none that can be read. */
+  /** Undefined if the header is missing or damaged. */
   #readHeader(problems: string[]): Header | undefined {
     const bytes = new Uint8Array(GROUPS_AT);
     if (this.#guardFile().pread(bytes, 0) === 0) return undefined;
@@ -429,7 +437,7 @@ export class DatabaseGuard implements Disposable {
     view.setUint32(28, two, true);
     view.setUint32(32, header.frames, true);
     view.setUint32(HEADER_BYTES - 4, crc32(bytes.subarray(0, HEADER_BYTES - 4)), true);
-    // The second copy waits for the next sync, which comes before the first one is written over.
+    // The second copy becomes durable with the next sync, which precedes the next write of the first copy.
     this.#guardFile().pwrite(bytes, HEADER_AT[0]);
     this.#guardFile().syncBlocking();
     this.#guardFile().pwrite(bytes, HEADER_AT[1]);
@@ -454,7 +462,7 @@ function beyond(pages: readonly number[]): NineError {
   );
 }
 
-/** Which pages of a group are not what their sums say, from 0 on; none where there are no sums. */
+/** The indexes, within a group, of the pages that do not match their checksums. Empty without checksums. */
 function wrongPages(group: Uint8Array, sums: Sums | undefined): number[] {
   return sums?.pages.flatMap((sum, i) =>
     crc32(group.subarray(i * PAGE_SIZE, (i + 1) * PAGE_SIZE)) === sum ? [] : [i]
@@ -481,7 +489,7 @@ function xorOf(group: Uint8Array): Uint8Array {
   return new Uint8Array(parity.buffer);
 }
 
-/** The page that the others and the parity say. */
+/** Rebuilds a page from the parity and the other pages of its group. */
 function without(group: Uint8Array, page: number, parity: Uint8Array): Uint8Array {
   const others = group.slice();
   others.fill(0, page * PAGE_SIZE, (page + 1) * PAGE_SIZE);

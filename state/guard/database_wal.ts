@@ -1,12 +1,12 @@
 import type { DiskFile } from "../disk/mod.ts";
 
 /**
- * SQLite's write-ahead log, as its documentation has it (https://www.sqlite.org/fileformat2.html#walformat):
+ * SQLite's write-ahead log (https://www.sqlite.org/fileformat2.html#walformat):
  *
- *     magic[4] version[4] pageSize[4] sequence[4] salt[8] checksum[8]           once
- *     page[4] commit[4] salt[8] checksum[8] and the page                        for each frame
+ *     magic[4] version[4] pageSize[4] sequence[4] salt[8] checksum[8]       once
+ *     page[4] commit[4] salt[8] checksum[8] and the page                    for each frame
  *
- * Numbers are big-endian. The checksum of a frame covers all that is before it, so that the first bad one ends the log.
+ * Numbers are big-endian. Checksums are cumulative, so the first bad frame ends the WAL.
  */
 const HEADER = 32;
 const FRAME_HEADER = 24;
@@ -16,23 +16,26 @@ const PAGE_MIN = 512;
 const PAGE_MAX = 65_536;
 
 export interface DatabaseWal {
-  /** Tells one filling of the file from the next; empty where the file is none that SQLite would read. */
+  /** Changes whenever the WAL restarts. Empty if SQLite would not accept the file. */
   readonly salt: string;
-  /** How many frames SQLite would take: up to the last commit before the first bad one. */
+  /** The number of frames that SQLite would accept: up to the last commit before the first bad frame. */
   readonly frames: number;
-  /** How many frames of this filling follow each other, good or bad. */
+  /** The number of consecutive frames with this salt, good or bad. */
   readonly found: number;
-  /** Whether a frame is bad that others follow: what a killed process left unfinished is the last one. */
+  /** Whether more frames follow a bad one. A killed process can only leave the last frame unfinished. */
   readonly isDamaged: boolean;
-  /** How many pages the database has with those SQLite would take; 0 where there are none. */
+  /** The database's size in pages after the accepted frames, or 0 if there are none. */
   readonly size: number;
-  /** The pages that are in those SQLite would take. */
+  /** The pages in the accepted frames. */
   readonly pages: ReadonlySet<number>;
 }
 
 const NONE: DatabaseWal = { salt: "", frames: 0, found: 0, isDamaged: false, size: 0, pages: new Set() };
 
-/** Reads the log as SQLite does when it opens the database; without `checks` every frame of this filling counts as good. */
+/**
+ * Reads the WAL as SQLite does on opening. Without `checks`, every frame with the current salt counts as
+ * good.
+ */
 export function readWal(file: DiskFile, checks: boolean): DatabaseWal {
   const end = file.size();
   const header = new Uint8Array(HEADER);
@@ -53,7 +56,7 @@ export function readWal(file: DiskFile, checks: boolean): DatabaseWal {
   let [frames, found, bad, size] = [0, 0, 0, 0];
   for (let at = HEADER; at + bytes <= end; at += bytes) {
     file.pread(frame, at);
-    // Where the salt of a frame alone is wrong, others of this filling follow.
+    // If the next frame has the right salt, this frame's salt is damaged and the WAL goes on.
     if (saltAt(frameView, 8) !== salt && !isOf(file, at + bytes, salt)) break;
     found++;
     if (bad > 0) continue;
@@ -83,7 +86,7 @@ function saltAt(view: DataView, at: number): string {
   return `${view.getUint32(at)}.${view.getUint32(at + 4)}`;
 }
 
-/** Two running sums over words of four bytes, in whichever order of bytes the log was begun. */
+/** SQLite's WAL checksum: two running sums over 32-bit words, in the byte order that the header names. */
 class WalSum {
   #first = 0;
   #second = 0;
@@ -105,7 +108,7 @@ class WalSum {
     return this;
   }
 
-  /** Whether the sums are those at a place. */
+  /** Whether the sums equal those stored at `at`. */
   is(view: DataView, at: number): boolean {
     return view.getInt32(at) === this.#first && view.getInt32(at + 4) === this.#second;
   }

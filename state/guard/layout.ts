@@ -1,8 +1,8 @@
-/** What is where in the folder of a volume. */
+/** The names in a volume's folder. */
 export const DATABASE = "index.sqlite";
-/** SQLite's own, of what is not in the database yet. */
+/** SQLite's write-ahead log (WAL). */
 export const DATABASE_LOG = `${DATABASE}-wal`;
-/** What the pages of the database are held against, and mended from. */
+/** Checksums and parity for the database's pages. */
 export const GUARD = "index.guard";
 /** Holds blocks of the disk for the time when other programs have filled it. */
 export const BALLAST = "ballast";

@@ -1,5 +1,5 @@
 /**
- * What the files of a volume are called, and the guard that knows what its database's pages were when they were written.
+ * The names of a volume's files, and the guard that detects and repairs damaged database pages.
  *
  * @module
  */

@@ -1,8 +1,9 @@
 import { statSync } from "node:fs";
 
 /**
- * What a copy of the file does not have: its inode and when that was made. A file system that is copied as a whole, block by block, has both, too. Devices
- * may have other numbers after each start of the machine, and so count only where nobody knows when the file was made.
+ * Identifies a file by inode number and birth time, which a copy of the file does not share (a block-level
+ * copy of the whole file system does). Device numbers may change at a reboot, so they are used only if the
+ * birth time is unknown.
  */
 export function placeOf(path: string): string {
   const { ino, dev, birthtimeMs } = statSync(path, { bigint: true });

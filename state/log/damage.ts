@@ -1,18 +1,18 @@
 import { NineError } from "../../9p/mod.ts";
 import { segmentName } from "./segment.ts";
 
-/** Records that were durable and are no longer what was written. */
+/** A range of records that were durable and are now corrupt. */
 export interface LogDamage {
   readonly segment: number;
-  /** Where the bad bytes start in it, and how many there are up to the next good record. */
+  /** The offset of the bad bytes in the segment, and their length up to the next good record. */
   readonly offset: number;
   readonly bytes: number;
   /** The numbers of the records that are lost, both included. */
   readonly first: number;
   readonly last: number;
-  /** One bit was wrong, and is right again: nothing is lost. */
+  /** A single flipped bit was repaired, so nothing is lost. */
   readonly isMended?: boolean;
-  /** Where it is one record: what is there in its place, of which some is wrong. */
+  /** If only one record is damaged: its type and payload as read, partly wrong. */
   readonly found?: { readonly type: number; readonly payload: Uint8Array };
 }
 

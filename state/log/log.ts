@@ -8,15 +8,15 @@ import { encodeHeader, SEGMENT_HEADER, segmentName, writeMark } from "./segment.
 import { SPOOLED, type SpoolPlace, Spools } from "./spools.ts";
 
 export interface LogOptions {
-  /** The number of the last record that nobody needs any more. The log goes on after it. 0 if not given. */
+  /** Records up to this number are no longer needed, and the log continues after it. The default is 0. */
   readonly after?: number;
-  /** How long a segment grows, in bytes; 64 MiB if not given. */
+  /** The size at which a new segment begins. The default is 64 MiB. */
   readonly segmentBytes?: number;
-  /** 32 bits, another for each segment; random if not given. */
+  /** Returns a different 32-bit salt for each segment. The default is random. */
   readonly salt?: () => number;
 }
 
-/** Where a record went. */
+/** The place of an appended record. */
 export interface LogPlace {
   readonly number: number;
   readonly segment: number;
@@ -25,22 +25,22 @@ export interface LogPlace {
 }
 
 const SEGMENT_BYTES = 64 << 20;
-/** A body from this size on is written by itself rather than copied behind its header. */
+/** A body of at least this size gets its own write, instead of being copied after its header. */
 const BODY_APART = 16384;
 const BLOCK_BYTES = 4096;
 const SCRATCH = RECORD_HEADER + BODY_APART;
 
 /**
- * The operation log: records with numbers that follow each other, in segment files. A record is a type byte and a
- * payload, and this layer knows nothing of either.
+ * The operation log, a write-ahead log of consecutively numbered records in segment files. A record is a type
+ * byte and a payload, both opaque to this layer.
  *
- * `append` returns once the record is in the kernel: it survives the death of the process. `sync` waits for the disk.
- * After a power loss the log holds all that was synced, and of the rest a beginning, in order.
+ * `append` returns once the record is in the kernel, so it survives a crash of the process. `sync` waits for
+ * the disk. After a power loss the log holds all synced records, and a prefix of the others.
  */
 export class Log {
-  /** What was cut off when the log was opened: it had been appended and not been synced. */
+  /** The unsynced tail that was truncated when the log was opened. */
   readonly torn: TornTail | undefined;
-  /** Durable records that opening found to be bad; segments that were wholly durable are checked by replaying them. */
+  /** The damage found on opening. Fully durable segments are checked only when they are replayed. */
   readonly damage: readonly LogDamage[];
   readonly #disk: Disk;
   readonly #folder: string;
@@ -60,7 +60,7 @@ export class Log {
   #failed: NineError | undefined;
   readonly #scratch = new Uint8Array(SCRATCH);
 
-  /** Opens a log, or starts one: the torn tail is cut off, and what is needed no more is removed. */
+  /** Opens or creates a log. Truncates a torn tail, and removes the segments that are no longer needed. */
   constructor(
     disk: Disk,
     folder: string,
@@ -82,18 +82,18 @@ export class Log {
     for (const segment of found.segments) this.#segments.set(segment.index, segment);
     const last = found.segments.at(-1);
     if (last === undefined || last.last < this.#last) {
-      // There is nothing, or nothing that is needed, or what was durable is gone from the end.
+      // The log is empty, or has no needed record, or has lost durable records from its end.
       if (found.last <= after) { for (const segment of found.segments) this.#remove(segment); }
       this.#roll();
     } else {
       this.#behind = found.segments.filter((segment) => segment !== last && segment.last > found.synced);
-      // Whether it was synced after the last segment was made, nobody knows.
+      // The folder may not have been synced since the last segment was created.
       this.#isFolderDirty = true;
       this.#current = last;
     }
   }
 
-  /** Number of the last record, or of the one before the first. */
+  /** The number of the last record, or `first` − 1 if there is none. */
   get last(): number {
     return this.#last;
   }
@@ -103,12 +103,12 @@ export class Log {
     return this.#synced;
   }
 
-  /** Number of the oldest record there is. */
+  /** The number of the oldest record that is still kept. */
   get first(): number {
     return this.#segments.values().next().value!.first;
   }
 
-  /** How long all segments and spools are together. */
+  /** The total size of all segments and spools. */
   get bytes(): number {
     let bytes = this.#spools.bytes;
     for (const { end } of this.#segments.values()) bytes += end;
@@ -116,8 +116,8 @@ export class Log {
   }
 
   /**
-   * Appends a record; its payload is `head`, then `body`. Both are the caller's again when it returns. Where it throws
-   * (ENOSPC, EIO), the log is as it was and takes the next record if the disk does.
+   * Appends a record whose payload is `head` followed by `body`. The caller may reuse both afterwards. If it
+   * throws (ENOSPC, EIO), the log is unchanged and later appends may succeed.
    */
   append(type: number, head: Uint8Array, body?: Uint8Array): LogPlace {
     if (this.#failed !== undefined) throw this.#failed;
@@ -144,8 +144,8 @@ export class Log {
   }
 
   /**
-   * The same, with the body in the spool of a stream, behind the stream's last body. A log that has streams takes only
-   * types below 128.
+   * Like `append`, but appends the body to the spool of `stream`. A log that uses streams takes only types
+   * below 128.
    */
   appendSpooled(
     type: number,
@@ -166,14 +166,15 @@ export class Log {
     }
   }
 
-  /** Ends a stream, or all of them: its spool stays as it is from now on. */
+  /** Ends one stream, or all. The spool of an ended stream never changes again. */
   endStream(stream?: number): void {
     this.#spools.end(stream);
   }
 
   /**
-   * Resolves when every record appended before the call is durable. One fdatasync runs at a time, and all who call
-   * meanwhile share the next. Once it failed, it and `append` fail for ever: what the kernel dropped, nobody knows.
+   * Resolves when every record appended before the call is durable. This is a group commit: one fdatasync
+   * runs at a time, and all callers that arrive meanwhile share the next. After a failure, `sync` and
+   * `append` always fail, because the kernel may have dropped any unsynced page.
    */
   sync(): Promise<void> {
     if (this.#failed !== undefined) return Promise.reject(this.#failed);
@@ -182,12 +183,12 @@ export class Log {
     }
     return this.#waiting ??= this.#running.then(() => {
       this.#waiting = undefined;
-      // Somebody who asked a moment earlier may have started one; it holds all that was appended before.
+      // Another caller may just have started a sync. That one covers all of this caller's records.
       return this.#running ?? this.sync();
     });
   }
 
-  /** Fills `into` from the place of a payload, or from within it. */
+  /** Fills `into` with bytes of a payload, given their segment and offset. */
   read(segment: number, offset: number, into: Uint8Array): void {
     if (segment < 0) return this.#spools.read(segment, offset, into);
     const found = this.#segments.get(segment);
@@ -208,7 +209,7 @@ export class Log {
     }
   }
 
-  /** The records from a number on, up to the last there is now; see `LogReader.records`. */
+  /** The records from number `from` up to the current last one. See `LogReader.records`. */
   *records(from: number, onDamage?: (damage: LogDamage) => void): Generator<LogRecord> {
     using reader = new LogReader(this.#disk, this.#folder);
     yield* reader.records(from, { to: this.#last, onDamage });
@@ -223,12 +224,12 @@ export class Log {
     }
   }
 
-  /** Later records go to another segment, so that all before them can be dropped while the log grows. */
+  /** Begins a new segment, so that the records so far can be dropped while the log grows. */
   endSegment(): void {
     if (this.#failed === undefined && this.#current.end > SEGMENT_HEADER) this.#roll();
   }
 
-  /** Drops the current segment too, if it has no record above `upTo`. */
+  /** Like `drop`, but also drops the current segment if it has no record above `upTo`. */
   async shrink(upTo: number): Promise<void> {
     if (this.#failed !== undefined) return;
     this.drop(upTo);
@@ -237,18 +238,19 @@ export class Log {
     try {
       segment = this.#roll();
     } catch {
-      // The disk has no block for the next segment, but this one has some. Replaying passes over records that are not needed.
+      // The disk has no block for a new segment, so free the blocks of this one. Replay skips unneeded
+      // records.
       const { file, end } = this.#current;
       if (end > 2 * BLOCK_BYTES) file.punch?.(BLOCK_BYTES, end - BLOCK_BYTES);
       segment = this.#roll();
     }
     this.#mark(segment, this.#synced);
-    // A first segment without its header would look like a torn tail after a loss of power.
+    // After a power loss, a first segment without its header would look like a torn tail.
     await Promise.all([segment.file.sync(), this.#disk.syncFolder(this.#folder)]);
     if (this.#failed === undefined) this.drop(upTo);
   }
 
-  /** Closes its files. What was not synced is in the kernel. */
+  /** Closes the log's files without syncing them. */
   close(): void {
     for (const { file } of this.#segments.values()) file.close();
     this.#spools.close();
@@ -272,7 +274,7 @@ export class Log {
     const record = size <= SCRATCH ? this.#scratch : new Uint8Array(size);
     record.set(head, RECORD_HEADER);
     if (isApart) {
-      // Two writes cost less than a copy of this size. The body goes first: without its header it is nothing.
+      // Two writes cost less than a copy of this size. The body goes first: without its header it is ignored.
       seal(record, { salt, offset, number, type, head: head.length, body });
       file.pwrite(body, offset + size);
     } else {
@@ -282,12 +284,12 @@ export class Log {
     file.pwrite(record.subarray(0, size), offset);
   }
 
-  /** Takes back what a failed append left behind the last record. */
+  /** Truncates the bytes that a failed append left after the last record. */
   #cutBack(segment: KeptSegment): void {
     try {
       segment.file.truncate(segment.end);
     } catch {
-      // It is no whole record, so whoever opens the log cuts it; the next append writes over it.
+      // The bytes are not a whole record, so recovery truncates them, or the next append overwrites them.
     }
   }
 
@@ -325,7 +327,7 @@ export class Log {
       if (this.#spools.isAny) await this.#spools.sync();
       for (const segment of [...behind, current]) {
         if (segment === current && isFolderDirty) await this.#disk.syncFolder(this.#folder);
-        // What was dropped meanwhile, nobody needs.
+        // A segment that was dropped meanwhile needs no sync.
         if (this.#segments.has(segment.index)) await segment.file.sync();
       }
     } catch (thrown) {
@@ -346,7 +348,8 @@ export class Log {
     try {
       writeMark(segment.file, last);
     } catch {
-      // A lost mark makes nothing undurable: at worst a flipped bit in the next moments passes for a torn tail.
+      // Durability does not depend on the mark. At worst, recovery mistakes a recent bit flip for a torn
+      // tail.
     }
   }
 

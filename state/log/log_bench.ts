@@ -1,4 +1,4 @@
-/** What a record costs: `deno bench -A state/log/log_bench.ts`. The log is below TMPDIR. */
+/** Benchmarks appending records: `deno bench -A state/log/log_bench.ts`. The log goes below TMPDIR. */
 import { crc32 } from "node:zlib";
 import { realDisk } from "../disk/mod.ts";
 import { Log } from "./mod.ts";

@@ -3,15 +3,17 @@ import type { DiskFile } from "../disk/mod.ts";
 import { get32, isWhole, lengthAt, numberAt, PAYLOAD_MAX, put32, RECORD_HEADER } from "./record.ts";
 
 /**
- * Records up to this length are looked through bit by bit, and of longer ones the beginning, where an operation says what it is about. A record in which more
- * than one bit is wrong passes for one with another bit wrong once in 2^32 tries, and there are 2^15 of them.
+ * Repair tries every bit of a record up to this length. Of a longer record it tries only the beginning, which
+ * holds the operation's fields. With several bits wrong, each of the at most 2^15 tries has a chance of 2^-32
+ * to match the CRC falsely.
  */
 const TRIED_MAX = 4096;
 const TRIED_OF_LONGER = RECORD_HEADER + 512;
 
 /**
- * Turns the one bit back that makes the record at `at` what was written, and says whether there is one. `expected` is its number. Of a
- * long record bits behind its beginning are left: it is known what is lost then.
+ * Repairs a single flipped bit in the record at `at`, whose number is `expected`. Returns whether it
+ * succeeded. A flip late in a long record is not repaired, but the intact beginning then shows which write
+ * was lost.
  */
 export function mend(file: DiskFile, at: number, salt: number, expected: number): boolean {
   const size = file.size();
@@ -33,7 +35,7 @@ export function mend(file: DiskFile, at: number, salt: number, expected: number)
   return false;
 }
 
-/** The same in memory, for a record of the right length. */
+/** Repairs a single flipped bit in memory, in a record whose length field is right. */
 function mendBit(record: Uint8Array, salt: number, at: number, expected: number): boolean {
   const sumOf = () => crc32(record.subarray(4), salt + at >>> 0);
   const isRight = () => sumOf() === get32(record, 0);

@@ -1,5 +1,5 @@
 /**
- * The operation log of a volume: what was answered is in it, whatever happens to the process.
+ * A volume's operation log: a write-ahead log in which every acknowledged change survives a crash.
  *
  * @module
  */

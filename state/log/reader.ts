@@ -7,7 +7,9 @@ import { Scan } from "./scan.ts";
 import { readHeader, readMark, type SegmentHeader, segmentName, segmentsIn } from "./segment.ts";
 import { SPOOLED, type SpoolPlace, SpoolReader } from "./spools.ts";
 
-/** A record as it was appended. `payload` is a view that goes with the next record: whoever keeps it copies it. */
+/**
+ * A record as it was appended. `payload` is a view that is valid until the next record: copy it to keep it.
+ */
 export interface LogRecord {
   readonly number: number;
   readonly type: number;
@@ -15,34 +17,36 @@ export interface LogRecord {
   readonly segment: number;
   /** Where the payload starts in the segment, for `read`. */
   readonly offset: number;
-  /** Where the body is, if it is in a spool. `payload` has it all the same. */
+  /** The body's place, if it is in a spool. `payload` includes the body either way. */
   readonly body?: SpoolPlace;
 }
 
 export interface RecordsOptions {
-  /** The last number wanted; all there are if not given. */
+  /** The last number to read. By default, reading goes to the end of the log. */
   readonly to?: number;
   readonly onDamage?: (damage: LogDamage) => void;
-  /** Records of which one bit is wrong are put right where they are, and told as mended. Not for who only looks. */
+  /** Repairs single flipped bits on disk, and reports them with `isMended`. Needs write access. */
   readonly mends?: boolean;
 }
 
 interface OpenSegment {
   readonly file: DiskFile;
-  /** Undefined where it is damaged. */
+  /** Undefined if the header is damaged. */
   readonly header: SegmentHeader | undefined;
 }
 
 /**
- * Reads a log that this or another isolate writes. It sees what has been appended by the time it looks; whoever knows
- * up to which number that is says so, as the record after it may be half written.
+ * Reads a log that this or another isolate writes. It sees everything appended so far. A caller that knows
+ * the last complete record should pass it as `to`, because the next one may be half written.
  */
 export class LogReader {
   readonly #disk: Disk;
   readonly #folder: string;
   readonly #open = new Map<number, OpenSegment>();
   readonly #spools: SpoolReader;
-  /** Where the last `records` ended, so that the next one goes on there. A `records` that runs has it to itself. */
+  /**
+   * Where the last call of `records` stopped, so that the next can resume. Unset while a call is using it.
+   */
   #place: { segment: number; scan: Scan } | undefined;
 
   constructor(disk: Disk, folder: string) {
@@ -52,8 +56,8 @@ export class LogReader {
   }
 
   /**
-   * The records from a number on, in order, each checked. Damaged ones are left out and told to `onDamage`; without it,
-   * the damage is thrown as EIO. Numbers that the log has no more count as damage.
+   * Yields the records from number `from` on, in order and verified. Damaged records are skipped and reported
+   * to `onDamage`, or thrown as EIO without it. Records that were already dropped count as damage.
    */
   *records(
     from: number,
@@ -65,7 +69,7 @@ export class LogReader {
     let scan = this.#place?.segment === segment ? this.#place.scan : undefined;
     if (scan?.expected === from) scan.refresh();
     else if (scan?.number === from) {
-      // Who left off at a record it had been given goes on with that one.
+      // The caller stopped at a record that was already yielded, and wants that record again.
       scan = new Scan(file, header!.salt, from, scan.payloadAt - RECORD_HEADER);
     } else scan = new Scan(file, header!.salt, header!.first);
     this.#place = undefined;
@@ -76,8 +80,8 @@ export class LogReader {
   }
 
   /**
-   * Fills `into` from the place of a payload, or from within it. The bytes are not checked again: a record was checked
-   * when it was replayed, or written by this process.
+   * Fills `into` with bytes of a payload, given their segment and offset. The bytes are not verified again:
+   * this process has either written the record or verified it on replay.
    */
   read(segment: number, offset: number, into: Uint8Array): void {
     if (segment < 0) return this.#spools.read(segment, offset, into);
@@ -90,7 +94,7 @@ export class LogReader {
     }
   }
 
-  /** Up to which number records were noted to be durable. */
+  /** The highest record number that is marked as durable. */
   get synced(): number {
     let synced = 0;
     for (const index of segmentsIn(this.#disk, this.#folder)) {
@@ -101,7 +105,7 @@ export class LogReader {
     return synced;
   }
 
-  /** Closes the files that were removed from the log: only then is their space free. */
+  /** Closes the files that were dropped from the log, which frees their space. */
   forgetDropped(): void {
     this.forgetBefore(segmentsIn(this.#disk, this.#folder)[0] ?? Infinity);
   }
@@ -133,7 +137,7 @@ export class LogReader {
     told: ((damage: LogDamage) => void) | undefined,
     mends: boolean,
   ): Generator<LogRecord> {
-    // What is before the records that are wanted is of no interest, whatever became of it.
+    // Damage before the wanted records does not matter.
     const report = (damage: LogDamage) => {
       if (damage.last >= from) this.#report({ ...damage, first: Math.max(damage.first, from) }, told);
     };
@@ -176,7 +180,7 @@ export class LogReader {
         }
         const next = this.#following(segment);
         if (next === undefined) {
-          // Who says up to where there are records is told of those that are gone from the end, too.
+          // If the caller gave `to`, records that are missing from the end are damage too.
           const last = to === Infinity ? expected : to;
           if (found === "bad" || to !== Infinity) {
             const place = { segment, offset, bytes, first: expected, last };
@@ -201,7 +205,7 @@ export class LogReader {
     onDamage(damage);
   }
 
-  /** The last segment that starts at or before a number, or the oldest. */
+  /** The last segment that starts at or before `number`, or else the oldest. */
   #startOf(number: number): number | undefined {
     const place = this.#place;
     if (place !== undefined && (place.scan.expected === number || place.scan.number === number)) {
@@ -242,7 +246,7 @@ export class LogReader {
     const path = this.#path(index);
     const file = this.#disk.open(path);
     const found = { file, header: readHeader(file, path) };
-    // Without a header nothing in it can be found; one that is being written is looked at again.
+    // A segment without a header is unreadable. It is not cached, since the header may still be on its way.
     if (found.header === undefined) file.close();
     else this.#open.set(index, found);
     return found;
@@ -253,7 +257,7 @@ export class LogReader {
   }
 }
 
-/** What stands where one record was, if it is as long as it says. */
+/** The type and payload of a single damaged record, if its length field matches the damaged range. */
 function foundAt(file: DiskFile, { offset, bytes, first, last }: LogDamage): LogDamage["found"] {
   const record = new Uint8Array(bytes);
   if (first !== last || file.pread(record, offset) < RECORD_HEADER) return undefined;

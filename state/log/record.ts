@@ -1,25 +1,28 @@
 import { crc32 } from "node:zlib";
 
 /**
- * A record in a segment, numbers little-endian:
+ * A record in a segment, with little-endian numbers:
  *
  *     crc32[4] length[4] number[8] type[1] payload[length]
  *
- * The CRC is of everything after itself and starts from the segment's salt plus the record's offset, so that a record
- * counts only where it was written: a client may well store a copy of a log in a file, whose bytes are then payload.
+ * The CRC covers the rest of the record. It is seeded with the segment's salt plus the record's offset, so a
+ * record is valid only where it was written. Otherwise a log that a client stores as a file could pass for
+ * records.
  */
 export const RECORD_HEADER = 17;
-/** Longest payload in bytes: the largest 9P message (8 MiB) with all that an operation says besides. */
+/**
+ * The longest payload in bytes: enough for the largest 9P message (8 MiB) and an operation's other fields.
+ */
 export const PAYLOAD_MAX = 16 << 20;
 
 const TWO32 = 0x1_0000_0000;
 
-/** Writes a record's header for the payload that stands after it in `into`, or goes on in `body`. */
+/** Writes a record's header into `into`. The payload follows the header there, and continues in `body`. */
 export function seal(
   into: Uint8Array,
   { salt, offset, number, type, head, body }: {
     salt: number;
-    /** Of the record in its segment. */
+    /** The record's offset in its segment. */
     offset: number;
     number: number;
     type: number;
@@ -44,12 +47,14 @@ export function lengthAt(bytes: Uint8Array, at: number): number {
   return get32(bytes, at + 4);
 }
 
-/** The number that a header claims, unchecked; beyond 2^53 it is not exact, and never what is expected. */
+/**
+ * The number that a header claims, unchecked. Above 2^53 it is inexact, but never equals an expected number.
+ */
 export function numberAt(bytes: Uint8Array, at: number): number {
   return get32(bytes, at + 8) + get32(bytes, at + 12) * TWO32;
 }
 
-/** Whether the whole record at `at` of `bytes`, which is at `offset` of its segment, is as it was written. */
+/** Whether the record at `at` in `bytes` matches its CRC. `offset` is the record's offset in its segment. */
 export function isWhole(
   bytes: Uint8Array,
   at: number,

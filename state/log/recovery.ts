@@ -12,23 +12,23 @@ import {
 } from "./segment.ts";
 import { SPOOLED, SpoolReader } from "./spools.ts";
 
-/** A segment that is kept. */
+/** A segment that is part of the open log. */
 export interface KeptSegment extends SegmentHeader {
   readonly index: number;
   readonly file: DiskFile;
-  /** Number of its last record; one less than `first` where it has none. */
+  /** The number of its last record, or `first` − 1 if it is empty. */
   last: number;
   /** Where the next record goes. */
   end: number;
 }
 
-/** What was behind the last good record, and is no longer: it had been appended and never been durable. */
+/** The bytes after the last good record, which recovery truncated. They were appended but never synced. */
 export interface TornTail {
   readonly segment: number;
   readonly offset: number;
   /** How many bytes were cut off, also in later segments. */
   readonly bytes: number;
-  /** The number that the first record cut off had. */
+  /** The number of the first truncated record. */
   readonly first: number;
 }
 
@@ -36,11 +36,11 @@ export interface Recovered {
   readonly segments: KeptSegment[];
   /** Number of the last record. */
   readonly last: number;
-  /** Up to here records are known to be durable. */
+  /** Records up to this number are known to be durable. */
   readonly synced: number;
   readonly torn: TornTail | undefined;
   readonly damage: LogDamage[];
-  /** Greater than the number of every segment there was. */
+  /** Greater than the number of every segment that was found. */
   readonly nextSegment: number;
 }
 
@@ -54,12 +54,15 @@ interface Found {
 }
 
 /**
- * Finds out what a log holds, after whatever ended the process that wrote it.
+ * Recovers a log after any kind of stop. The records that it keeps
  *
- * The records kept are 1. in order without a gap, but for damage; 2. all that were durable by the last mark; 3. none
- * after the first that is missing and was not durable: what was appended later may depend on it. So a bad record up to
- * the mark is damage and those behind it stay, and one past the mark is where power or death cut the log, and all
- * behind it go. What goes is gone for good before this returns, lest a record written in its place be followed by it.
+ * 1. are consecutive, apart from damage;
+ * 2. include all that the last mark calls durable;
+ * 3. end before the first missing record that was not durable, since later records may depend on it.
+ *
+ * So a bad record up to the mark is damage, and later records are kept. A bad record past the mark begins the
+ * torn tail, which is truncated. The truncation is durable on return: otherwise old records could reappear
+ * after a new one.
  */
 export function recover(disk: Disk, folder: string, after: number): Recovered {
   const all = segmentsIn(disk, folder).map((index): Found => {
@@ -78,7 +81,7 @@ export function recover(disk: Disk, folder: string, after: number): Recovered {
     break;
   }
   const last = (state.expected ?? after + 1) - 1;
-  // Marked as durable, and not even there at the end.
+  // Records that are marked as durable are missing from the end.
   if (last < synced && found.length > 0) {
     const { index, size } = found[found.length - 1];
     state.damage.push({ segment: index, offset: size, bytes: 0, first: last + 1, last: synced });
@@ -86,7 +89,7 @@ export function recover(disk: Disk, folder: string, after: number): Recovered {
   return { ...state, last: Math.max(last, synced), synced, nextSegment };
 }
 
-/** Removes the segments of which nothing is needed, as each record is at most `after`. */
+/** Removes the segments that hold only records up to `after`. */
 function withoutApplied(disk: Disk, all: readonly Found[], after: number): Found[] {
   const start = Math.max(
     0,
@@ -109,14 +112,14 @@ interface State {
   expected: number | undefined;
 }
 
-/** Takes a segment over as far as it is good. False where the log ends in it, or before it. */
+/** Keeps the good part of a segment. Returns false if the log ends in or before that segment. */
 function keep(all: readonly Found[], at: number, synced: number, state: State): boolean {
   const { header, index, path, file, size } = all[at];
   const next = all[at + 1]?.header;
   const expected = state.expected ?? state.after + 1;
   if (header === undefined) {
     if (expected > synced) return false;
-    // All its records are lost; how many they were, the next good segment says.
+    // All its records are lost. The next good segment shows how many they were.
     const last = (all.slice(at + 1).find(({ header }) => header !== undefined)?.header?.first ?? synced + 1) -
       1;
     if (last >= expected) {
@@ -127,7 +130,7 @@ function keep(all: readonly Found[], at: number, synced: number, state: State): 
     return true;
   }
   if (header.first > expected) {
-    // A segment that is the first was not begun before the records it lacks had gone elsewhere.
+    // Only a gap after another segment can be a torn tail. Before the first segment it is always damage.
     if (state.expected !== undefined && expected > synced) return false;
     const before = state.segments.at(-1);
     const place = { segment: before?.index ?? index, offset: before?.end ?? 0, bytes: 0 };
@@ -138,7 +141,7 @@ function keep(all: readonly Found[], at: number, synced: number, state: State): 
   const kept: KeptSegment = { ...header, index, file, last: header.first - 1, end: SEGMENT_HEADER };
   state.segments.push(kept);
   if (next !== undefined && next.first - 1 <= synced) {
-    // All durable: replay checks it.
+    // The whole segment is durable, so replay checks it.
     finish(kept, size, next.first, state);
     return true;
   }
@@ -151,7 +154,7 @@ function scanAll(kept: KeptSegment, synced: number, state: State): boolean {
     const offset = scan.at;
     const first = scan.expected;
     let found = scan.next();
-    // Power may have taken a body and left its record. Replaying checks the bodies that were durable.
+    // A power loss may keep a record and lose its spooled body. Replay checks the bodies that were durable.
     const isUnsynced = found === "record" && first > Math.max(synced, state.after);
     const isSpooled = kept.hasSpools && scan.type >= SPOOLED;
     if (isUnsynced && isSpooled && !state.spools.expand(scan.payload).isWhole) found = "bad";
@@ -180,13 +183,15 @@ function finish(kept: KeptSegment, end: number, expected: number, state: State):
   state.expected = expected;
 }
 
-/** Ends the log where `state` is: the segments from `from` on go, and what the last kept one has behind its end. */
+/**
+ * Ends the log at `state`: truncates the last kept segment, and removes the other segments from `from` on.
+ */
 function cutAt(disk: Disk, folder: string, found: readonly Found[], from: number, state: State): void {
   const kept = state.segments.at(-1);
   const isKept = kept?.index === found[from].index;
   const gone = found.slice(isKept ? from + 1 : from);
   let bytes = gone.reduce((sum, { size }) => sum + size, 0);
-  // The last first: what is left after a crash in the middle is cut again.
+  // Remove the newest first, so that the next recovery can finish the job after a crash.
   for (const { path, file } of gone.reverse()) {
     file.close();
     disk.remove(path);

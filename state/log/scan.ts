@@ -5,9 +5,9 @@ import { SEGMENT_HEADER } from "./segment.ts";
 /** Bytes read at once. */
 const WINDOW = 1 << 20;
 
-/** Goes through the records of one segment, checking each. */
+/** Iterates over the records of one segment, and verifies each. */
 export class Scan {
-  /** Of the record last found. `payload` is a view that goes with the next one. */
+  /** The fields of the current record. `payload` is a view that is valid until the next record. */
   number = 0;
   type = 0;
   payload: Uint8Array = new Uint8Array(0);
@@ -37,13 +37,16 @@ export class Scan {
     return this.#size;
   }
 
-  /** Forgets what it read ahead: a record that was being written then may be whole now. */
+  /** Discards the read-ahead: a record that was half written then may be complete now. */
   refresh(): void {
     this.#windowAt = this.#windowEnd = 0;
     this.#size = this.file.size();
   }
 
-  /** The next record; or `bad` where there is none that is whole and has the number expected, and the scan stays. */
+  /**
+   * Advances to the next record. Returns `bad` and stays in place if that record is corrupt or has the wrong
+   * number.
+   */
   next(): "record" | "end" | "bad" {
     if (this.at >= this.#size) {
       this.#size = this.file.size();
@@ -53,12 +56,12 @@ export class Scan {
   }
 
   /**
-   * After `bad`: goes to the next place where a good record stands, with the number expected or a later one, and says
-   * whether there is one. The scan then gives it as the next.
+   * After `bad`, searches for the next good record with at least the expected number, and returns whether
+   * there is one. `next` then returns that record.
    */
   resume(): boolean {
     for (let at = this.at + 1; at + RECORD_HEADER <= this.#size; at++) {
-      // Each record between takes a header at least, so the number is bounded by the bytes.
+      // Each skipped record takes at least a header, so the distance bounds the number.
       const last = this.expected + Math.ceil((at - this.at) / RECORD_HEADER);
       if (!this.#take(at, this.expected, last)) continue;
       this.at = at;
@@ -86,14 +89,14 @@ export class Scan {
     return true;
   }
 
-  /** Has `length` bytes from `at` on in the window, and says where there. */
+  /** Loads `length` bytes from `at` on into the window, and returns their offset in it. */
   #bring(at: number, length: number): number {
     if (at < this.#windowAt || at + length > this.#windowEnd) {
       if (length > this.#window.length) this.#window = new Uint8Array(length);
       const got = this.file.pread(this.#window, at);
       this.#windowAt = at;
       this.#windowEnd = at + got;
-      // A file that became shorter under us has nothing but zeros there, which no record is.
+      // If the file was truncated meanwhile, fill with zeros, which are never a valid record.
       if (got < length) this.#window.fill(0, got, length);
     }
     return at - this.#windowAt;

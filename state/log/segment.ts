@@ -4,14 +4,14 @@ import type { Disk, DiskFile } from "../disk/mod.ts";
 import { get32, get64, put32, put64 } from "./record.ts";
 
 /**
- * The first bytes of a segment file, numbers little-endian:
+ * The header of a segment file, with little-endian numbers:
  *
- *     magic[8] salt[4] crc32[4] first[8] zeros[8]    at 0, and again at 64: a flipped bit does not cost the segment
+ *     magic[8] salt[4] crc32[4] first[8] zeros[8]    at 0, and again at 64 in case of a flipped bit
  *     synced[8] crc32[4]                             at 32
  *
- * `first` is the number of its first record. `synced` is a number up to which all records, here and in earlier
- * segments, were durable when it was written; it tells a tail that power took from a bit that flipped. It is written
- * after each sync and itself not waited for.
+ * `first` is the number of the segment's first record. `synced` is the mark: all records up to it, in this
+ * and earlier segments, were durable when it was written. Recovery uses the mark to tell a torn tail from
+ * damage. The mark is written after each sync, and is not synced itself.
  */
 export const SEGMENT_HEADER = 128;
 const MARK_AT = 32;
@@ -49,7 +49,7 @@ export function encodeHeader(salt: number, first: number, hasSpools = false): Ui
   return bytes;
 }
 
-/** What a segment says of itself; undefined where neither copy is whole. A newer format is ENOTSUP. */
+/** Reads a segment's header. Undefined if both copies are damaged. Throws ENOTSUP for a newer format. */
 export function readHeader(file: DiskFile, path: string): SegmentHeader | undefined {
   const bytes = new Uint8Array(SEGMENT_HEADER);
   if (file.pread(bytes, 0) < SEGMENT_HEADER) return undefined;
@@ -69,7 +69,7 @@ export function readHeader(file: DiskFile, path: string): SegmentHeader | undefi
   return undefined;
 }
 
-/** Notes in a segment that all records up to `number` are durable. */
+/** Writes a segment's mark: all records up to `number` are durable. */
 export function writeMark(file: DiskFile, number: number): void {
   const bytes = new Uint8Array(MARK_BYTES);
   put64(bytes, 0, number);
@@ -77,7 +77,7 @@ export function writeMark(file: DiskFile, number: number): void {
   file.pwrite(bytes, MARK_AT);
 }
 
-/** The number that was noted last, or 0. It stands by itself, and is good where the rest of the header is not. */
+/** Reads a segment's mark, or 0. The mark has its own CRC, so it is usable even if the header is damaged. */
 export function readMark(file: DiskFile): number {
   const bytes = new Uint8Array(MARK_BYTES);
   if (file.pread(bytes, MARK_AT) < MARK_BYTES) return 0;

@@ -41,7 +41,7 @@ export class SpoolReader {
     this.folder = folder;
   }
 
-  /** Fills `into`; EIO where the spool is missing or too short. */
+  /** Fills `into`. Throws EIO if the spool is missing or too short. */
   read(segment: number, position: number, into: Uint8Array): void {
     if (this.#pread(segment, position, into) === into.length) return;
     throw new NineError(
@@ -50,7 +50,7 @@ export class SpoolReader {
     );
   }
 
-  /** The payload that a spooled record stands for: a view that goes with the next call. */
+  /** The full payload of a spooled record, as a view that is valid until the next call. */
   expand(stored: Uint8Array): { payload: Uint8Array; body: SpoolPlace; isWhole: boolean } {
     const head = stored.length - REFERENCE_BYTES;
     const body = { segment: -get64(stored, head), position: get64(stored, head + 8) };
@@ -92,10 +92,10 @@ export class SpoolReader {
 
 interface Spool {
   readonly segment: number;
-  /** No later record refers to it. */
+  /** No record after this number refers to the spool. */
   last: number;
   end: number;
-  /** It has bytes that are not durable. */
+  /** Whether the spool has unsynced bytes. */
   isDirty: boolean;
 }
 
@@ -106,7 +106,7 @@ export class Spools extends SpoolReader {
   readonly #growing = new Map<number, Spool>();
   #isFolderDirty = false;
 
-  /** Takes up the spools of a log that ends with record `last` and is durable up to `synced`. */
+  /** Opens the spools of a log that ends with record `last` and is durable up to `synced`. */
   constructor(disk: Disk, folder: string, last: number, synced: number) {
     super(disk, folder);
     for (const name of disk.list(folder).filter((name) => SPOOL_NAME.test(name))) {
@@ -128,7 +128,7 @@ export class Spools extends SpoolReader {
   append(stream: number, number: number, body: Uint8Array): { place: SpoolPlace; reference: Uint8Array } {
     const spool = this.#growing.get(stream) ?? this.#begin(stream, number);
     const { segment, end: position } = spool;
-    // The next body overwrites whatever a failed write leaves behind the end.
+    // The next body overwrites any bytes that a failed write leaves past the end.
     this.file(segment).pwrite(body, position);
     spool.end += body.length;
     spool.last = number;
@@ -141,7 +141,7 @@ export class Spools extends SpoolReader {
     return { place: { segment, position }, reference };
   }
 
-  /** Takes back record `number`, which could not be appended: another record will have that number. */
+  /** Removes a spool begun for record `number`, whose append failed. The next record reuses the number. */
   abort(number: number): void {
     const spool = this.#all.get(-number);
     if (spool !== undefined) this.#remove(spool);

@@ -3,15 +3,15 @@ import { NineError } from "../../9p/mod.ts";
 import { type Operation, RECORD_TYPES } from "./operation.ts";
 import { Packer, Unpacker } from "./packed.ts";
 
-/** A record as the log has it. Of a write it is all but the bytes, which follow. */
+/** An operation as a log record. For a write it lacks the data, which the caller appends. */
 export interface Encoded {
   readonly type: number;
-  /** A view that dies with the next `encode`. */
+  /** A view that is valid until the next `encode`. */
   readonly payload: Uint8Array<ArrayBuffer>;
 }
 
 const packer = new Packer();
-/** Stands for a size that is to stay. */
+/** Encodes "the size does not change". */
 const UNCHANGED = -1;
 
 export function encode(operation: Operation): Encoded {
@@ -65,7 +65,7 @@ export function encode(operation: Operation): Encoded {
   return { type, payload: packer.packed() };
 }
 
-/** The operation of a record; its bytes are views of the payload. EIO for what is none. */
+/** Decodes a record. Byte fields are views of the payload. Throws EIO if the record is not an operation. */
 export function decode(type: number, payload: Uint8Array): Operation {
   const from = new Unpacker(payload);
   const common = { by: from.text(), time: timeOf(from) };
@@ -159,7 +159,7 @@ function timeOf(from: Unpacker): Timestamp {
 function integersOf(from: Unpacker): number[] {
   const count = from.u32();
   const integers: number[] = [];
-  // Not all at once: the count may be that of a damaged record.
+  // Do not preallocate: the count may come from a damaged record.
   for (let i = 0; i < count; i++) integers.push(from.integer());
   return integers;
 }

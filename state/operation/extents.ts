@@ -3,9 +3,9 @@ import { NineError } from "../../9p/mod.ts";
 /** A piece of a file that is in the log. */
 export interface Logged {
   readonly segment: number;
-  /** Of its first byte. */
+  /** The offset of the piece's first byte in the segment. */
   readonly position: number;
-  /** Why it cannot be read, where that is so. */
+  /** The reason, if the piece cannot be read. */
   readonly lost?: string;
 }
 
