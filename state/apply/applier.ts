@@ -9,10 +9,10 @@ import type { Unsettled } from "./unversioned_writes.ts";
 const NAME_BYTES_MAX = 255;
 const MONTH_SEC = 30 * 24 * 3600;
 
-/** Where an operation was found in the log. */
+/** An operation's place in the log. */
 export interface Place {
   readonly number: number;
-  /** Of a write: where its bytes are. */
+  /** For a write: the place of its data. */
   readonly segment: number;
   readonly position: number;
 }
@@ -21,19 +21,19 @@ export interface ApplierOptions {
   readonly index: IndexWriter;
   readonly unsettled: Unsettled;
   readonly documents: DocumentKeeper;
-  /** Makes contents of the settled version and of what was written since, in order. */
+  /** Builds a file's new content from its last version and the writes since then, in order. */
   readonly contents: (base: NodeRow, spans: readonly Span[]) => { content: Uint8Array | null; size: number };
-  /** Whether what was written may as well stay in the log where this keeps it from being settled. */
+  /** Whether writes may stay in the log after this error has prevented settling them. */
   readonly leaves: (thrown: unknown) => boolean;
-  /** Told of what cannot be read, and is left as it is. */
+  /** Called for damage that was found and could not be repaired. */
   readonly onDamage: (reason: string) => void;
-  /** Makes of it the operations that it stands for, and applies them. */
+  /** Expands a restore into ordinary operations, and applies them. */
   readonly restore: (operation: Restore, place: Place) => void;
 }
 
 /**
- * Applies operations to the documents and to the index. They were checked before they were logged, so nothing is refused here: what does not
- * fit (a name that is not there) does nothing.
+ * Applies operations to the documents and to the index. Operations were validated before they were logged, so
+ * none is refused here. One that does not apply, such as the removal of a missing name, is ignored.
  */
 export class Applier {
   constructor(readonly options: ApplierOptions) {}
@@ -74,7 +74,7 @@ export class Applier {
         return index.setXattr(operation.ino, operation.name, operation.value);
       }
       case "snapshot":
-        // What was written before it was settled before it, by operations of the side that reads the log.
+        // The main isolate has logged a `settle` for every written file before this operation.
         return void index.addSnapshot(operation.name, operation.time.sec, operation.by);
       case "unsnapshot":
         return index.removeSnapshot(operation.name);
@@ -85,19 +85,20 @@ export class Applier {
     }
   }
 
-  /** The file has contents that are kept already, as a new version. */
+  /** Gives a file a content that is already stored, as a new version. */
   replace(ino: number, { content, size }: NodeRow, number: number, by: string): void {
     const row = this.options.index.changeVersion(ino);
     if (row === undefined) return;
-    // What could not be settled before goes with what it was written over.
+    // Writes that could not be settled are discarded together with the old content.
     this.options.unsettled.take(ino);
     Object.assign(row, { content, size, version: number, muid: by, author: this.options.documents.author });
     this.options.documents.version(ino);
   }
 
   /**
-   * What was written to the file becomes its contents. Where what it was written over is damaged, or of no size that can be changed, it stays in the log, for
-   * the next time that the file is settled: it may be written over by then.
+   * Turns a file's logged writes into a new version. If the previous content is damaged, or too large to
+   * change, the writes stay in the log until the next attempt. By then the file may have been overwritten
+   * completely.
    */
   settle(ino: number): void {
     const { index, unsettled } = this.options;
@@ -109,7 +110,7 @@ export class Applier {
       if (base === undefined) return;
       made = this.options.contents(base, change.spans);
     } catch (thrown) {
-      // After an error of SQLite, the transaction may be rolled back already.
+      // After an SQLite error, the transaction may already be rolled back.
       if (!(thrown instanceof NineError)) throw thrown;
       const isBase = errnoOf(thrown) === Errno.EIO || errnoOf(thrown) === Errno.EFBIG;
       if (!isBase && !this.options.leaves(thrown)) throw thrown;
@@ -124,14 +125,15 @@ export class Applier {
     row.author = this.options.documents.author;
     if (change.time !== undefined) {
       row.mtime = change.time;
-      // A name or an attribute may have come to it after what was written. What is a month later came before it, by a clock that was ahead.
+      // Keep a later ctime, from a link or an attribute change after the write. But a ctime that is over a
+      // month later was set before the write, by a clock that was ahead.
       const isAhead = row.ctime.sec > change.time.sec + MONTH_SEC;
       row.ctime = isAhead ? change.time : later(row.ctime, change.time);
     }
     this.options.documents.version(ino);
   }
 
-  /** Nobody holds the file any longer. One that has a name stays. */
+  /** Deletes an orphan once no client has it open. A file that has a name stays. */
   forget(ino: number): void {
     const { index, unsettled } = this.options;
     if ((index.node(ino)?.nlink ?? 1) > 0) return;
@@ -139,7 +141,10 @@ export class Applier {
     index.removeNode(ino);
   }
 
-  /** What took the name away is lost, as with a record of the log that is damaged: what had it keeps another. */
+  /**
+   * Frees a name that is unexpectedly taken, because the operation that removed it was lost to damage in the
+   * log. The old file is kept under another name.
+   */
   #makeRoom({ parent, name, by, time }: Create | Link, place: Place): void {
     const { index, onDamage } = this.options;
     const before = index.edge(parent, name);
@@ -222,7 +227,7 @@ export class Applier {
   }
 }
 
-/** A file has a name of this kind once at most, as its number is its own. */
+/** The name cannot collide with another of its kind, because it contains the inode number. */
 function asideName(name: string, ino: number): string {
   const mark = `.lost-${ino}`;
   let kept = name;

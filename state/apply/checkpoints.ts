@@ -2,12 +2,12 @@ import type { DatabaseSync } from "node:sqlite";
 import type { Disk } from "../disk/mod.ts";
 import { DATABASE_LOG, type DatabaseGuard } from "../guard/mod.ts";
 
-/** The database's own log is brought into it after so many bytes or transactions, if not before; then log segments go. */
+/** A checkpoint is due after this many bytes or transactions. Log segments can be dropped after it. */
 const BYTES_MAX = 64 * 1024 * 1024;
 const TRANSACTIONS_MAX = 2000;
-/** Or when it has grown so long; on a tight disk sooner. */
+/** A checkpoint is also due when the WAL has grown by this much, or less on a nearly full disk. */
 const WAL_BYTES_MAX = 32 * 1024 * 1024;
-/** On a full disk: what an operation may add to the database's own log, and the fewest in a transaction. */
+/** For a full disk: the most that one operation adds to the WAL, and the smallest size of a transaction. */
 const OPERATION_BYTES = 8192;
 const OPERATIONS_MIN = 16;
 
@@ -15,30 +15,31 @@ export interface CheckpointsOptions {
   readonly disk: Disk;
   readonly db: DatabaseSync;
   readonly guard: DatabaseGuard;
-  /** After so many operations one is due. */
+  /** A checkpoint is due after this many operations. */
   readonly operationsMax: number;
-  /** The last operation that is applied. */
+  /** The number of the last applied operation. */
   applied(): number;
 }
 
 /**
- * How far the database is durable without the log of operations, and when its own log, SQLite's, is brought over into it. A page that only SQLite's log has may be
- * lost by one flipped bit there, so the log of operations goes on to have what it came of.
+ * Checkpoints SQLite's write-ahead log (WAL), and tracks which operations the operation log may drop. One
+ * flipped bit in the WAL can lose any page that is only there. So the operation log keeps an operation until
+ * it is checkpointed.
  */
 export class Checkpoints {
   readonly #options: CheckpointsOptions;
-  /** What the database holds on disk without its own log. */
+  /** The last operation that the database file holds durably without its WAL. */
   #durable: number;
   #isAllOver = false;
   #needless = 0;
-  /** What was applied since the last one. */
+  /** The work since the last checkpoint. */
   #bytes = 0;
   #operations = 0;
   #transactions = 0;
   #walBytesMax = WAL_BYTES_MAX;
-  /** How long the database's own log was after the last one, until it begins anew: a reader may keep it from that. */
+  /** The WAL's size after the last checkpoint, until the WAL restarts. A reader may delay the restart. */
   #walBytes = 0;
-  /** Unused bytes before the last transaction, if the disk was down to its reserve. */
+  /** The free bytes before the last transaction, if the disk was down to its reserve. */
   #available = Infinity;
 
   constructor(options: CheckpointsOptions) {
@@ -47,18 +48,21 @@ export class Checkpoints {
     this.#boundWal();
   }
 
-  /** Operations up to this number are durable in the database: the log need not have them. */
+  /** The operation log may drop the operations up to this number. */
   get needless(): number {
     return this.#needless;
   }
 
-  /** Whether so much was applied since the last one that another is due. */
+  /** Whether enough was applied since the last checkpoint to make another. */
   get isDue(): boolean {
     return this.#bytes > BYTES_MAX || this.#operations > this.#options.operationsMax ||
       this.#transactions > TRANSACTIONS_MAX || this.#isWalLong();
   }
 
-  /** How many operations the next transaction may have. One that is too large for the disk would never be applied. */
+  /**
+   * The most operations that the next transaction may have. A transaction too large for the disk would never
+   * commit.
+   */
   operationsThatFit(): number {
     const room = this.#options.disk.room?.();
     this.#available = room === undefined || room.free > 0 ? Infinity : room.available;
@@ -82,19 +86,19 @@ export class Checkpoints {
     this.#options.db.exec(`PRAGMA journal_size_limit = ${Math.floor(this.#walBytesMax / 2)}`);
   }
 
-  /** A transaction was made, of so many operations with so many bytes. */
+  /** Counts a committed transaction. */
   note(bytes: number, operations: number): void {
     this.#bytes += bytes;
     this.#operations += operations;
     this.#transactions++;
   }
 
-  /** Whether the database had everything without its own log when that was last brought over. */
+  /** Whether the last checkpoint copied the whole WAL into the database. */
   get isAllOver(): boolean {
     return this.#isAllOver;
   }
 
-  /** Makes one; the log needs to have operations from `first` on. */
+  /** Makes a checkpoint. The operation log must keep the operations from `first` on. */
   make(first: number): void {
     this.makeDurable();
     this.bringOver();
@@ -104,18 +108,18 @@ export class Checkpoints {
     this.need(first);
   }
 
-  /** The log needs to have operations from `first` on, and those that the database has in its own log alone. */
+  /** Makes the operation log keep the operations from `first` on, and all that are not checkpointed yet. */
   need(first: number): void {
     this.#needless = Math.min(this.#durable, first - 1);
   }
 
-  /** Empties the database's own log, after everything was brought over. False where somebody looks at an older state. */
+  /** Truncates the WAL after a complete checkpoint. False if a reader still uses an older state. */
   empty(): boolean {
     const { busy } = this.#options.db.prepare("PRAGMA wal_checkpoint(TRUNCATE)").get() as { busy: number };
     return busy === 0;
   }
 
-  /** SQLite syncs its log only where it has something to bring over; what counts here is every commit so far. */
+  /** Makes every commit so far durable. SQLite itself syncs the WAL only when it has frames to checkpoint. */
   makeDurable(): void {
     const { disk } = this.#options;
     const wal = disk.open(DATABASE_LOG, { create: true });
@@ -124,7 +128,7 @@ export class Checkpoints {
     disk.syncFolderBlocking("");
   }
 
-  /** Brings over what there is to. */
+  /** Copies as much of the WAL as possible into the database. */
   bringOver(): void {
     const { guard, db } = this.#options;
     const applied = this.#options.applied();
@@ -134,7 +138,7 @@ export class Checkpoints {
       checkpointed: number;
     };
     this.#isAllOver = log === checkpointed;
-    // Somebody looks at an older state.
+    // A reader still uses an older state.
     if (!this.#isAllOver) return;
     guard.broughtOver(applied);
     this.#durable = applied;

@@ -7,29 +7,29 @@ import type { LostWrite, Together } from "../volume/mod.ts";
 import type { Applier, Place } from "./applier.ts";
 import type { Unsettled } from "./unversioned_writes.ts";
 
-/** A transaction has at most so many operations, and so many bytes of contents. */
+/** The most operations, and bytes of payload, in one transaction. */
 const OPERATIONS_MAX = 5000;
 const BYTES_MAX = 64 * 1024 * 1024;
-/** What one record has was done within about so long. */
+/** The operations of one journal record span about this long at most. */
 const RECORD_SEC_MAX = 1;
 
-/** What came of the log in one transaction. */
+/** The result of applying one transaction's worth of the log. */
 export interface AppliedSome {
-  /** The last operation that is applied with it. */
+  /** The number of the last applied operation. */
   readonly applied: number;
   readonly operations: number;
   readonly bytes: number;
-  /** When the last of them was done, seconds since 1970; undefined where there was none. */
+  /** The time of the last operation in seconds since 1970, if there was one. */
   readonly sec: number | undefined;
-  /** Where the last of them is; undefined where there was none. */
+  /** The segment of the last operation, if there was one. */
   readonly segment: number | undefined;
-  /** Something became as it was in a snapshot. */
+  /** Whether one of the operations was a restore. */
   readonly isRestored: boolean;
 }
 
 /**
- * The operations as the log has them: as many as one transaction is to have, and once more those that wrote what is in no version yet. What is damaged is told, and
- * missed only as far as it has to be.
+ * Reads operations from the log: in batches of one transaction and, after a restart, the unsettled writes
+ * again. It reports damaged records, and loses as little as possible to them.
  */
 export class LoggedOperations {
   readonly #log: LogReader;
@@ -43,7 +43,10 @@ export class LoggedOperations {
     this.#unsettled = unsettled;
   }
 
-  /** Applies some from `from` on, up to `last` at most, within the transaction that is open. Adds to `damage` what could not be had. */
+  /**
+   * Applies a batch of the operations `from`…`last` in the open transaction. Adds any damage that it finds to
+   * `damage`.
+   */
   apply(
     applier: Applier,
     from: number,
@@ -67,12 +70,14 @@ export class LoggedOperations {
     for (const record of this.#log.records(from, { to: last, onDamage, mends: true })) {
       const { number, type, payload, segment } = record;
       const operation = decode(type, payload);
-      // Records tell when things were; what is applied late is not put together with what came long after it.
+      // History takes its times from records, so a backlog must not put operations far apart in time into
+      // one.
       const { sec } = operation.time;
       if (since !== undefined && Math.abs(sec - since) > RECORD_SEC_MAX && mayEnd()) break;
       since ??= sec;
       if (operation.kind === "restore" && (applied >= from || this.#unsettled.isAnyNew)) {
-        // It looks at rows that are stored, so it begins a transaction, and finds everything settled that can be.
+        // A restore reads committed rows. So settle all files that can be, and start it in the next
+        // transaction.
         for (const ino of this.#unsettled.inos) applier.settle(ino);
         isLater = true;
         break;
@@ -86,12 +91,12 @@ export class LoggedOperations {
       const isBoundary = operation.kind === "snapshot";
       if (isBoundary || (++operations >= OPERATIONS_MAX || bytes >= BYTES_MAX) && mayEnd()) break;
     }
-    // What the log is to have and has not will not come.
+    // Operations that are missing from the log will never arrive, so skip them.
     if (applied < from && !isLater) applied = last;
     return { applied, operations, bytes, sec: time, segment: lastSegment, isRestored };
   }
 
-  /** Takes up again what the log holds, up to operation `applied`, of files that were not settled. */
+  /** After a restart, reloads the writes of unsettled files from the log, up to operation `applied`. */
   resume(applied: number, damage: string[]): void {
     const unsettled = this.#index.unsettled();
     if (unsettled.size === 0) return;
@@ -114,7 +119,7 @@ export class LoggedOperations {
     }
   }
 
-  /** What was found since the last time to be lost of what was written. */
+  /** Returns the writes that were found damaged since the last call. */
   takeLost(): LostWrite[] {
     const lost = this.#lost;
     this.#lost = [];
@@ -122,8 +127,8 @@ export class LoggedOperations {
   }
 
   /**
-   * Says what became of a damaged record, unless it is lost altogether. Where the bytes of a write are damaged it is known whose they are, and they are
-   * missed only there.
+   * Salvages a damaged record and describes the outcome, or returns undefined if it is wholly lost. If only
+   * the data of a write is damaged, the file and range are known, and only reads of that range fail.
    */
   #takeDamaged(
     { first, last, isMended, found, segment, offset, bytes }: LogDamage,
@@ -149,13 +154,13 @@ export class LoggedOperations {
       this.#lost.push({ number: first, ino, reason: lost });
       return lost;
     } catch {
-      // What it is about is damaged as well.
+      // The operation's fields are damaged too.
       return undefined;
     }
   }
 }
 
-/** The bytes of a write are in a spool, or the end of its record. */
+/** A write's data is either in a spool or at the end of its record. */
 function placeOf({ number, payload, segment, offset, body }: LogRecord, operation: Operation): Place {
   if (body !== undefined) return { number, ...body };
   const bytes = operation.kind === "write" ? operation.bytes.byteLength : 0;

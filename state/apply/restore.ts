@@ -15,13 +15,13 @@ export interface RestoreOptions {
   readonly changes: ChangeReader;
   readonly index: IndexWriter;
   readonly applier: Applier;
-  /** Numbers for files that come back. */
+  /** Allocates inode numbers for recreated files. */
   readonly nextIno: () => number;
-  /** Told where there is no such snapshot; nothing is done then. */
+  /** Called if the snapshot does not exist. Nothing is restored then. */
   readonly onDamage: (reason: string) => void;
 }
 
-/** With the record of the journal that the snapshot shows. */
+/** `seq` is the journal record that the snapshot names. */
 interface RestoreTo extends RestoreOptions {
   readonly seq: number;
 }
@@ -31,15 +31,17 @@ const PAGE = 1000;
 const DEPTH_MAX = 10_000;
 
 /**
- * What is at a path becomes as it was, by operations like those of a client, all in the transaction that is open and that
- * nothing else was done in. It costs as much as there is difference:
+ * Restores a path from a snapshot by ordinary operations. All run in the open transaction, which must be
+ * empty so far. The cost is proportional to the difference:
  *
- * 1. Names below the path that were not there go; a file that was there under another name waits in a folder of its own.
- * 2. Names that were there come back, to the same file if that is within reach, else to a copy of what it was.
- * 3. Contents and attributes become what they were.
+ * 1. Remove the names below the path that the snapshot lacks. A file that has another name in the
+ *    snapshot is parked in a hidden folder.
+ * 2. Add the snapshot's missing names. Each leads to the same file if that is in reach, or else to a copy.
+ * 3. Restore contents and attributes.
  *
- * A file stays what it is if it has a name below the path now, or one outside that it had then. One that was moved out
- * of the path stays where it is, and a copy takes its old place: what is outside does not change.
+ * A file keeps its identity if it has a name below the path now, or still has a name outside the path that it
+ * had in the snapshot. Nothing outside the path changes: a file that was moved out stays there, and a copy
+ * takes its old place.
  */
 export function restore(options: RestoreOptions, operation: Restore, place: Place): void {
   const seq = options.past.recordNamed(operation.snapshot);
@@ -58,18 +60,18 @@ class Restoring {
   readonly #operation: Restore;
   readonly #place: Place;
   readonly #held: ReadonlySet<number>;
-  /** Numbers of files as they were: what the path led to, and whether it was above the others. */
+  /** The inode that the path led to in the snapshot, and a cache of which inodes were at or below it. */
   #target = ROOT_INO;
   readonly #was = new Map<number, boolean>();
-  /** Directories that what is in reach is below. */
+  /** A file is in reach if it is one of these or below one of them. */
   readonly #reach = new Set<number>();
   readonly #isKept = new Map<number, boolean>();
-  /** Where files wait for a name. */
+  /** The hidden folder in which files are parked until they get their name. */
   #waiting: { readonly ino: number; readonly rootBefore: NodeRow; readonly name: string } | undefined;
   readonly #waits = new Map<number, string>();
-  /** Files that were made for files that are gone. */
+  /** Maps the inode of a deleted file to that of its new copy. */
   readonly #copies = new Map<number, number>();
-  /** Files that are to be as others were. */
+  /** Maps a current inode to the snapshot's inode whose contents and attributes it must get. */
   readonly #due = new Map<number, number>();
 
   constructor(options: RestoreTo, operation: Restore, place: Place) {
@@ -88,16 +90,16 @@ class Restoring {
     if (at === undefined) return;
     const there = at === "everything" ? ROOT_INO : index.edge(at.parent, at.name)?.ino;
     if (there !== undefined) this.#reach.add(there);
-    // It comes to the path, whatever it is below of by then.
+    // The target will be moved to the path, wherever it is now.
     if (this.#keeps(this.#target)) this.#reach.add(this.#target);
     const fits = there === this.#target;
 
-    // In the order of their numbers, which are the same whenever the log is applied. In which order they changed depends on which
-    // operations were one transaction, and operations that follow call what is made now by its number.
+    // Sort by number, so that replaying the log gives the same result. The order of changes depends on how
+    // operations were batched, and later operations refer to the files created here by inode number.
     const changed = [...changes.files(span)].flat().sort(ascending).filter((ino) => this.#wasBelow(ino, 0));
     const kept = changed.filter((ino) => this.#keeps(ino));
     const folders = kept.filter((ino) => isDirectory(index.node(ino)!));
-    // All that is to go or to come is found before anything moves.
+    // Find all names to remove and to add before anything moves.
     const come = folders.flatMap((ino) => changes.come(ino, span)).sort(byNumber);
     const inFolders = new Set(folders);
     const gone = [...changes.gone(span)].flat().filter(({ parent }) => inFolders.has(parent)).sort(byNumber);
@@ -113,11 +115,13 @@ class Restoring {
     this.#endWaiting();
     for (const ino of kept) this.#due.set(ino, ino);
     for (const [now, then] of this.#due) this.#becomes(now, then);
-    // A name that came to the root at the path is a change of its own.
+    // If the path's own name was added to the root, the root's times have changed for real.
     if (at === "everything" || fits || at.parent !== ROOT_INO) this.#rootAsBefore();
   }
 
-  /** Where the path is now, its folders made anew where they are gone; undefined where it was nothing then. */
+  /**
+   * The path's current parent and name. Recreates missing parents. Undefined if the snapshot lacks the path.
+   */
   #locate(names: string[]): { readonly parent: number; readonly name: string } | "everything" | undefined {
     const { past, index } = this.#options;
     const { seq } = this.#options;
@@ -144,13 +148,14 @@ class Restoring {
     return { parent, name };
   }
 
-  /** The name goes, and all that is below it, but for files that will have a name again: these wait. */
+  /** Removes a name and everything below it. Files that will get a name again are parked instead. */
   #clear(parent: number, name: string, ino: number): void {
     const { index, past } = this.#options;
     const row = index.node(ino);
     if (row === undefined) return;
     if (this.#keeps(ino)) {
-      // A name in the folder that nobody sees would be what others, who remove the rest, leave of the file.
+      // A file with other links need not be parked. If other replicas removed those links concurrently, the
+      // hidden name would be the only one left.
       if (row.nlink > 1) return this.#do("unlink", { ino, parent, name, held: false });
       const waiting = this.#waitingFolder();
       const toName = String(index.nextEid());
@@ -170,7 +175,7 @@ class Restoring {
     this.#do("unlink", { ino, parent, name, held: this.#held.has(ino) });
   }
 
-  /** The name leads again to what it led to. */
+  /** Adds a name that leads to the snapshot's file `then`, or to a copy of it. */
   #put(parent: number, name: string, then: number): void {
     const { past, index } = this.#options;
     const { seq } = this.#options;
@@ -198,7 +203,7 @@ class Restoring {
     const ino = this.#create(parent, name, row);
     this.#due.set(ino, then);
     if (!isDirectory(row)) return void this.#copies.set(then, ino);
-    // What was within reach may come into it, and is so still.
+    // Files that are moved into the new folder must stay in reach.
     this.#reach.add(ino);
     for (let eid = 0;;) {
       const page = past.list(then, seq, eid, PAGE);
@@ -241,7 +246,7 @@ class Restoring {
     return ino;
   }
 
-  /** Whether the file was at the path, or below it. */
+  /** Whether the file was at or below the path in the snapshot. */
   #wasBelow(ino: number, depth: number): boolean {
     if (this.#target === ROOT_INO) return this.#options.past.node(ino, this.#options.seq) !== undefined;
     const known = this.#was.get(ino);
@@ -252,7 +257,7 @@ class Restoring {
     return was;
   }
 
-  /** Whether the file that was below the path will be the same file. It is asked before it moves. */
+  /** Whether a file of the snapshot keeps its identity. Must first be asked before the file moves. */
   #keeps(ino: number): boolean {
     const known = this.#isKept.get(ino);
     if (known !== undefined) return known;
@@ -266,9 +271,9 @@ class Restoring {
     const row = index.node(ino);
     if (row === undefined || row.nlink === 0 || !this.#wasBelow(ino, 0)) return false;
     if (this.#target === ROOT_INO || this.#isInReach(ino, 0)) return true;
-    // A directory has one place, and that is outside now; the folder above the path may have moved with it.
+    // A directory has only one name, which is now outside the path. The path's parent may have moved with it.
     if (isDirectory(row)) return false;
-    // Another name of it, which was outside then and is as it was.
+    // Look for another link that was outside the path in the snapshot, and is unchanged.
     return changes.namesOf(ino, index.seq).some(({ parent, since }) =>
       since <= this.#options.seq && !this.#wasBelow(parent, 0)
     );
@@ -281,7 +286,7 @@ class Restoring {
     return changes.namesOf(ino, index.seq).some(({ parent }) => this.#isInReach(parent, depth + 1));
   }
 
-  /** A folder that nobody ever sees: it goes in the same transaction. */
+  /** The folder for parked files. No client sees it, since it is removed in the same transaction. */
   #waitingFolder(): number {
     if (this.#waiting !== undefined) return this.#waiting.ino;
     const { index } = this.#options;
@@ -300,7 +305,7 @@ class Restoring {
     this.#do("unlink", { ino: parent, parent: ROOT_INO, name, held: false });
   }
 
-  /** The folder that is gone has left its traces in the times of the root. */
+  /** Resets the root's times, which the hidden folder changed. */
   #rootAsBefore(): void {
     if (this.#waiting === undefined || this.#due.has(ROOT_INO)) return;
     this.#attributes(this.#options.index.node(ROOT_INO)!, this.#waiting.rootBefore);

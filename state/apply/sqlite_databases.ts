@@ -23,14 +23,14 @@ export interface DatabaseOptions extends OpenFilesOptions {
   readonly documents: DocumentKeeper;
   readonly applier: Applier;
   readonly held: HeldFiles;
-  /** Of the operations that repair a database. */
+  /** The log place to use for the operations that repair a database. */
   readonly place: Place;
   readonly time: Timestamp;
-  /** Gives the names of these files to new files with the same contents. */
+  /** Moves the names of these files to new files with the same contents. */
   detach(inos: ReadonlySet<number>): void;
 }
 
-/** The SQLite databases that these changed nodes may be files of, as the index shows them before the change. */
+/** The SQLite databases that these changed nodes may belong to, according to the index before the change. */
 export function databasesAmong(options: DatabaseOptions, nodes: Iterable<NodeId>): Database[] {
   const { index, tree, held } = options;
   const found = new Map<string, Database>();
@@ -52,16 +52,21 @@ export function databasesAmong(options: DatabaseOptions, nodes: Iterable<NodeId>
 }
 
 /**
- * An SQLite database with its journal or log, while changes of other copies come in. Copies decide conflicts file by file, and
- * SQLite applies whichever journal it finds beside a database. So this copy repairs the result, by renames like a user's, which
- * copies of any release understand. Afterwards:
+ * Keeps an SQLite database consistent with its journal or WAL while changes from other replicas are merged.
+ * Replicas resolve conflicts file by file, but SQLite applies any journal that it finds beside a database:
  *
- * 1. No hot journal or log is beside a database that was written without knowledge of it.
- * 2. The files that a program here has locked, or that have commits of this copy in a journal or log, are together: under
- *    their names, or under one conflict name, or without names until the program writes to them.
+ *     A commits to app.db-wal. Concurrently, B rewrites app.db.
+ *     Merging file by file would pair A's app.db-wal with B's app.db, and corrupt it.
+ *     Instead A's two files keep their names, and B's app.db becomes a conflict file.
  *
- * They keep their names unless another copy's hot journal or log is shown there. Each copy decides this from the same tree, so
- * at most one of them insists.
+ * The repair uses ordinary renames, which replicas of every release understand. Afterwards:
+ *
+ * 1. No hot journal or WAL is beside a database that was written concurrently with it.
+ * 2. The files of a database stay together if a local program has locked it, or if its journal or WAL
+ *    has commits of this replica. They are all under their names, or all under one conflict name, or all
+ *    unlinked until the program writes to them. They keep their names unless another replica's hot
+ *    journal or WAL is shown there. Every replica decides this from the same tree, so at most one of
+ *    them claims the names.
  */
 export class Database {
   readonly #options: DatabaseOptions;
@@ -71,7 +76,7 @@ export class Database {
   readonly #before = new Map<Suffix, number>();
   readonly #nodesBefore = new Map<Suffix, NodeId | undefined>();
   readonly #isLocked: boolean;
-  /** The hot journal or log among them, if this copy wrote it. */
+  /** The hot journal or WAL among them, if this replica wrote it. */
   readonly #ownHot: Suffix | undefined;
 
   constructor(options: DatabaseOptions, parent: number, name: string) {
@@ -90,7 +95,7 @@ export class Database {
       : this.#hot().find((suffix) => this.#isOwn(this.#shown(suffix)!));
   }
 
-  /** The files whose contents must outlast the change, for `repair`. */
+  /** The files whose contents must survive the merge, because `repair` needs them. */
   get claimed(): number[] {
     return this.#isLocked || this.#ownHot ? [...this.#before.values()] : [];
   }
@@ -100,7 +105,7 @@ export class Database {
     return [this.#parent, ...this.#before.values(), ...SUFFIXES.flatMap((each) => this.#shown(each) ?? [])];
   }
 
-  /** To be called once the index shows the change. */
+  /** Call once the index shows the merged tree. */
   repair(write: Write): void {
     const { index } = this.#options;
     if (!index.node(this.#parent)?.nlink) return;
@@ -116,7 +121,7 @@ export class Database {
     if (useless.length > 0) write(() => useless.forEach((ino) => this.#remove(ino)));
   }
 
-  /** Conflict files of the shared memory, which SQLite rebuilds, and of an empty journal or log. */
+  /** Conflict copies of the -shm file, which SQLite rebuilds, and of an empty journal or WAL. */
   #uselessConflicts(): number[] {
     const { index, tree, held, headOf } = this.#options;
     const [folder, database] = [this.#nodeOf(this.#parent), this.#shown("")];
@@ -134,7 +139,10 @@ export class Database {
       this.#hot().some((suffix) => !this.#before.has(suffix));
   }
 
-  /** False where another copy has gone on from this copy's journal or log, which is no conflict. */
+  /**
+   * Whether the merge threatens this replica's hot journal or WAL. False if another replica merely continued
+   * from it.
+   */
   #isOwnHotAtStake(): boolean {
     const suffix = this.#ownHot;
     if (suffix === undefined) return false;
@@ -152,9 +160,10 @@ export class Database {
     const isOthers = (suffix: Suffix) => this.#shown(suffix) !== this.#before.get(suffix);
     if (this.#hot().some((suffix) => isOthers(suffix) || !this.#isOwn(this.#shown(suffix)!))) return false;
     if (this.#ownHot) return true;
-    // Without commits in a journal or log, this copy has nothing that counts for more than a newer database.
+    // Without commits in a journal or WAL, this replica has no reason to override a newer database.
     if (isOthers("")) return false;
-    // Two copies that only have it open would take the names from each other for ever.
+    // Break the tie by author, or two replicas that merely have it open would take the names from each other
+    // for ever.
     return !COMPANIONS.some((suffix) => {
       const node = isOthers(suffix) ? this.#nodeOf(this.#shown(suffix)) : undefined;
       return node !== undefined && node !== this.#nodesBefore.get(suffix) &&
@@ -162,7 +171,10 @@ export class Database {
     });
   }
 
-  /** The other copy's database becomes a conflict file. What is beside it is not hot, and goes. */
+  /**
+   * Takes the names back. The other replica's database becomes a conflict file; its companions are not hot,
+   * and are removed.
+   */
   #takeNames(write: Write): void {
     const files = [...this.#before].filter(([suffix, ino]) => this.#shown(suffix) !== ino);
     this.#detach(files, write);
@@ -176,7 +188,10 @@ export class Database {
     });
   }
 
-  /** SQLite notices that the name leads to another file, and from then on leaves the journal and log of that name alone. */
+  /**
+   * Gives up the names. SQLite notices that its database was replaced, and no longer touches the journal or
+   * WAL of that name.
+   */
   #leaveNames(write: Write): void {
     const files = [...this.#before];
     const isConflict = this.#isOwnHotAtStake() ||
@@ -186,7 +201,8 @@ export class Database {
     const name = this.#conflictName(this.#name, this.#before.get("")!, this.#options.documents.author);
     write(() => {
       for (const [suffix, ino] of files) {
-        // A program ends its transaction by removing the journal's old name: under a new one, it would undo the commit.
+        // SQLite commits by removing the journal under its old name. A renamed journal would later undo the
+        // commit.
         const isNeeded = suffix === "-shm" ? this.#isLocked : suffix !== "-journal" || !this.#isLocked;
         if (isNeeded) this.#move(ino, name + suffix);
       }
@@ -194,8 +210,9 @@ export class Database {
   }
 
   /**
-   * Leaves these files without names, so that they can get new ones as files of this copy alone: two copies that both renamed
-   * one file would take it from each other for ever. What this copy wrote and is about to have twice is removed.
+   * Unlinks these files, so that they can get new names as files that only this replica knows. Two replicas
+   * that renamed the same file would take it from each other for ever. Removes the duplicates that this would
+   * leave of this replica's own versions.
    */
   #detach(files: readonly [Suffix, number][], write: Write): void {
     const { index, detach } = this.#options;
@@ -211,14 +228,17 @@ export class Database {
     write(() => inos.forEach((ino) => this.#remove(ino)));
   }
 
-  /** The regular file that has one of the names. */
+  /** The regular file that has the name with this suffix now. */
   #shown(suffix: Suffix): number | undefined {
     const { index } = this.#options;
     const ino = index.edge(this.#parent, this.#name + suffix)?.ino;
     return ino !== undefined && (index.node(ino)!.mode & S.IFMT) === S.IFREG ? ino : undefined;
   }
 
-  /** The journal and log that are shown and hot. One whose contents are on other copies may be. */
+  /**
+   * The suffixes of the journal and WAL, if present and hot. One whose contents are not fetched counts as
+   * hot.
+   */
   #hot(): Suffix[] {
     const { index, headOf } = this.#options;
     return (["-journal", "-wal"] as const).filter((suffix) => {
@@ -235,7 +255,7 @@ export class Database {
   }
 
   #isMispaired(suffix: Suffix): boolean {
-    // Claimed files keep their contents: another copy may have written the same once more.
+    // Claimed files keep their contents. Another replica may have written an identical version concurrently.
     if ((["", suffix] as const).every((each) => this.claimed.includes(this.#shown(each)!))) return false;
     const [database, hot] = [this.#nodeOf(this.#shown("")), this.#nodeOf(this.#shown(suffix))];
     return database !== undefined && hot !== undefined &&
@@ -253,7 +273,7 @@ export class Database {
     return nodeOf(this.#options.index, ino);
   }
 
-  /** A free name. Copies that move the same version aside choose the same one. */
+  /** A free conflict name. Replicas that move the same version aside choose the same name. */
   #conflictName(name: string, ino: number, by?: Author): string {
     const { index, documents } = this.#options;
     const { author, content } = index.node(ino)!;
@@ -270,7 +290,10 @@ export class Database {
     }
   }
 
-  /** Gives a file that name, unless something that is no regular file has it. */
+  /**
+   * Renames or links a file to `toName`. Does nothing if that name is still taken, which means by a
+   * non-regular file.
+   */
   #move(ino: number, toName: string): void {
     const { index, applier, place, time } = this.#options;
     const toParent = this.#parent;
@@ -287,7 +310,7 @@ export class Database {
     applier.apply({ kind: "unlink", ...common, ...this.#nameOf(ino)! }, place);
   }
 
-  /** Of a file with hard links, the name in the database's folder. */
+  /** The file's name. Of several hard links, prefers the one in the database's folder. */
   #nameOf(ino: number): { parent: number; name: string } | undefined {
     const names = this.#options.index.namesOf(ino);
     const edge = names.find(({ parent, name }) => parent === this.#parent && name.startsWith(this.#name)) ??

@@ -8,13 +8,13 @@ export interface TransactionsOptions {
   readonly index: IndexWriter;
   readonly contents: ContentWriter;
   readonly guard: DatabaseGuard;
-  /** Called in each transaction with a record of history, before anything else. */
+  /** Called first in every transaction that `record` runs. */
   begin(): void;
 }
 
 const SQL = { begin: "BEGIN IMMEDIATE", commit: "COMMIT", rollback: "ROLLBACK" };
 
-/** The transactions of a volume's database: everything that is done in one is there, with its contents, or nothing of it. */
+/** Runs atomic transactions on a volume's database and its packs together. */
 export class Transactions {
   readonly #options: TransactionsOptions;
   readonly #sql: Record<keyof typeof SQL, StatementSync>;
@@ -24,7 +24,10 @@ export class Transactions {
     this.#sql = statementsOf(options.db, SQL);
   }
 
-  /** A transaction and a record of history. `act` tells the last operation that is applied with it. */
+  /**
+   * Runs a transaction that becomes a record of history. `act` returns the number of the last operation that
+   * it applied.
+   */
   record(act: () => number): void {
     const { guard, contents, index, begin } = this.#options;
     guard.pay();
@@ -33,7 +36,7 @@ export class Transactions {
     try {
       begin();
       const applied = act();
-      // What the rows refer to is on disk before they can be.
+      // The chunks must be durable before the rows that refer to them.
       contents.sync();
       index.commit(applied);
     } catch (thrown) {
@@ -46,7 +49,7 @@ export class Transactions {
     }
   }
 
-  /** Something small, in a transaction of its own. */
+  /** Runs a small transaction that is not part of history. */
   write(act: () => void): void {
     const { guard, db } = this.#options;
     guard.pay();

@@ -4,29 +4,28 @@ import type { IndexWriter } from "../store/mod.ts";
 import type { Span } from "../volume/mod.ts";
 import type { Place } from "./applier.ts";
 
-/** What was written to a file since its last version. */
+/** The writes to a file since its last version. */
 export interface Unwritten {
-  /** The operation that began it. */
+  /** The number of the first such operation. */
   readonly first: number;
   readonly spans: Span[];
   version: number;
   by: Principal;
-  /** When it was written; undefined where its times were set afterwards. */
+  /** The time of the last write. Undefined if the file's times were set after it. */
   time: Timestamp | undefined;
 }
 
 /**
- * The files with bytes in the log that are in no version yet. Their number in the index says from where the log has to be
- * read again at the next start, and kept until then.
+ * Tracks the unsettled files: those with writes that are only in the log. The index stores the number of each
+ * file's first such write. The log is kept from there on, and replayed from there at the next start.
  */
 export class Unsettled {
   readonly #files = new Map<number, Unwritten>();
-  /** Those of them that could not be settled. */
+  /** The files for which settling failed. */
   readonly #left = new Set<number>();
-  /** Files that changed sides since the last transaction. */
+  /** The files that became settled or unsettled since the last transaction. */
   readonly #changed = new Set<number>();
 
-  /** All of them. */
   get files(): ReadonlyMap<number, Unwritten> {
     return this.#files;
   }
@@ -35,14 +34,14 @@ export class Unsettled {
     return [...this.#files.keys()];
   }
 
-  /** The first operation that is still needed, Infinity where none is. */
+  /** The first operation that is still needed, or Infinity. */
   get first(): number {
     let first = Infinity;
     for (const file of this.#files.values()) first = Math.min(first, file.first);
     return first;
   }
 
-  /** The oldest segment with bytes that are still needed, Infinity where none is. */
+  /** The oldest segment with bytes that are still needed, or Infinity. */
   get firstSegment(): number {
     let first = Infinity;
     for (const { spans } of this.#files.values()) first = Math.min(first, spans[0].segment);
@@ -83,18 +82,18 @@ export class Unsettled {
     return file;
   }
 
-  /** What was taken stays, as it could not be settled. */
+  /** Puts back the writes from `take`, because they could not be settled. */
   leave(ino: number, file: Unwritten): void {
     this.#files.set(ino, file);
     this.#left.add(ino);
   }
 
-  /** Whether there is a file that nobody tried to settle since it was written to. */
+  /** Whether any file was written since the last attempt to settle it. */
   get isAnyNew(): boolean {
     return this.#files.size > this.#left.size;
   }
 
-  /** Puts into the transaction which files there are. */
+  /** Stores the changes to the set of unsettled files in the open transaction. */
   write(index: IndexWriter): void {
     for (const ino of this.#changed) index.setUnsettled(ino, this.#files.get(ino)?.first);
     this.#changed.clear();

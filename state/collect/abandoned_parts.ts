@@ -6,14 +6,15 @@ import { type ChunkRowsWriter, isPartName, unpackNode } from "../store/mod.ts";
 import { ContentTally } from "./content_tally.ts";
 import { currentRows, IN_SNAPSHOT, keptForCopies, pastRows } from "./file_rows.ts";
 
-/** True of a row `gone` of `edge_past` whose file never had another name, and has none now. */
+/** An SQL condition on a row `gone` of `edge_past`: its file never had another name, and has none now. */
 const IS_ONLY_NAME = "NOT EXISTS (SELECT 1 FROM edge WHERE ino = gone.ino) AND NOT EXISTS " +
   "(SELECT 1 FROM edge_past WHERE ino = gone.ino AND (parent <> gone.parent OR name <> gone.name))";
 
 /**
- * Takes failed uploads out of history, within the transaction that is open: one that was too large would else keep the disk
- * full. A file that ever had another name stays, so nobody erases a file's history by renaming it. As in a purge,
- * directories and the rows of snapshots stay. False if more than about `rowsMax` rows had to go.
+ * Deletes failed uploads from history, in the open transaction. Otherwise an upload that was too large would
+ * keep the disk full. A file that ever had another name is kept, so that renaming cannot erase a file's
+ * history. As in a purge, directories and snapshots are kept. Returns false if it stopped at about `rowsMax`
+ * rows.
  */
 export function dropAbandonedParts(
   db: DatabaseSync,
@@ -50,7 +51,10 @@ export function dropAbandonedParts(
   return rows < rowsMax;
 }
 
-/** Contents of removed files are also kept for other copies. As in a purge, those of parts become absent instead. */
+/**
+ * The contents of removed files are normally kept for other replicas. Marks those of failed uploads absent
+ * instead, as a purge does.
+ */
 function giveUp(
   db: DatabaseSync,
   contents: ContentWriter,

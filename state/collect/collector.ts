@@ -19,7 +19,7 @@ import { Purge } from "./purge.ts";
 import type { PurgeReport, Question, Retention, UsageReport } from "../volume/mod.ts";
 
 const DAY_SEC = 24 * 3600;
-/** A pack with less than this part of it in use is written anew. */
+/** A pack is rewritten if less than this fraction of it is live. */
 const LIVE_MIN = 0.5;
 /** Other packs get holes, of whole blocks and of this size at least. */
 const BLOCK_BYTES = 4096;
@@ -27,10 +27,13 @@ const HOLE_BYTES_MIN = 16_384;
 /** Deleting a row may put three pages into SQLite's log, in each of the two steps of a round. */
 const ROW_BYTES = 2 * 3 * 4096;
 const ROWS_MIN = 32;
-/** Of `meta`: set from a purge on, until no pack has a byte that no chunk uses. */
+/** A key of `meta`. It is set by a purge, and cleared once no pack has unused bytes. */
 const IS_ERASING = "isErasing";
 
-/** Lets go of what nothing shows any more: history that need not be kept, then contents. It runs between transactions. */
+/**
+ * The garbage collector: it thins out old history, then frees unreferenced chunks. It runs between
+ * transactions.
+ */
 export class Collector {
   readonly #db: DatabaseSync;
   readonly #chunks: ChunkRowsWriter;
@@ -48,8 +51,9 @@ export class Collector {
   }
 
   /**
-   * Begins a round of collecting on a disk with so many unused bytes. Deleting rows needs room in SQLite's log, so on a
-   * full disk a round deletes only some, those with the largest contents first, and the space that it frees serves the next.
+   * Begins a round of collection on a disk with `available` free bytes. Deleting rows needs room in SQLite's
+   * WAL. So on a full disk a round deletes only some rows, largest contents first, which frees room for the
+   * next round.
    */
   beginRound(available = Infinity): void {
     const { bytes } = this.#db.prepare(
@@ -65,11 +69,12 @@ export class Collector {
   }
 
   /**
-   * Rows of the past that no snapshot and no point that the rule keeps would show. `nowSec` is in seconds since 1970, by a clock
-   * that may be wrong. Returns how many went.
+   * Thins out history: deletes the past rows that belong to no snapshot and to no record that the retention
+   * rule keeps. Returns their number. `nowSec` is in seconds since 1970, from a clock that may be wrong.
    *
-   * Only records that are whole can be kept: the last one of an hour may not be one of those when the hours are counted again,
-   * with another end. So the rule chooses among what was kept before and what was never thinned, and it is noted what it chose.
+   * Only a record whose tree is still complete can be kept, and the last record of an hour may already have
+   * been thinned out by an earlier run. So the rule chooses among the records that were kept before or never
+   * thinned, and its choice is stored.
    */
   thin({ everything, hourly, daily, bytesMax }: Retention, nowSec: number): number {
     const lastOlderThan = recordsByAge(this.#db, nowSec);
@@ -94,7 +99,7 @@ export class Collector {
       );
       keep.run(endOfHours, horizon, before.from, 3600);
       keep.run(endOfDays, endOfHours, before.from, DAY_SEC);
-      // Where more is to be kept than before, what is behind the end of the thinning stays as whole as it is.
+      // If retention was lengthened, keep every record from the horizon on that survived earlier thinning.
       this.#db.prepare("INSERT OR IGNORE INTO kept SELECT seq FROM whole WHERE seq >= ?").run(horizon);
       let gone = 0;
       for (const table of ["node_past", "edge_past", "xattr_past"]) {
@@ -116,7 +121,7 @@ export class Collector {
     }
   }
 
-  /** Deletes at most so many rows that ended by `horizon` and that no kept record shows. Returns how many. */
+  /** Deletes up to `max` rows that ended by `horizon` and are in no kept record. Returns their number. */
   #removeUnkept(table: string, horizon: number, max: number): number {
     const unkept = `FROM ${table} WHERE until <= ? AND NOT EXISTS ` +
       "(SELECT 1 FROM kept WHERE kept.seq >= since AND kept.seq < until)";
@@ -136,7 +141,10 @@ export class Collector {
     return max;
   }
 
-  /** Times of records before `from` that no time and no history of a file leads to; the last of each hour tells where the next thinning ends. */
+  /**
+   * Deletes the times of records before `from` that are not kept and that no file's history shows. The last
+   * of each hour stays, because the next thinning finds its horizon by them.
+   */
   #forgetMoments(from: number): void {
     this.#db.exec("CREATE TEMP TABLE told(seq INTEGER PRIMARY KEY)");
     for (const table of ["node", "node_past"]) {
@@ -155,7 +163,10 @@ export class Collector {
       : new Purge(this.#db, this.#contents, path).report();
   }
 
-  /** Another copy has changed a file. If that brought a purged file back, its contents are fetched again. */
+  /**
+   * Call when another replica has changed a file. If that revived a purged file, its contents are fetched
+   * again.
+   */
   noteShown(contentOf: () => Uint8Array | null | undefined): void {
     this.#chunks.absent.unpurge(() => {
       const content = contentOf();
@@ -171,7 +182,7 @@ export class Collector {
     });
   }
 
-  /** Takes a path out of history. The next `move` and `free` erase every byte that no chunk uses. */
+  /** Deletes a path from history. The next `move` and `free` erase every byte that no chunk uses. */
   purge(path: readonly string[]): void {
     this.#fetched.flush();
     const purge = new Purge(this.#db, this.#contents, path);
@@ -182,8 +193,8 @@ export class Collector {
   }
 
   /**
-   * Takes dead chunks out of the index, and moves what is live out of packs that are mostly dead. The packs it returns can
-   * be freed once nobody reads them and the database is durable.
+   * Deletes dead chunks from the index, and copies the live chunks out of mostly dead packs. Returns the
+   * changed packs. Pass them to `free` once no reader uses them and the database is durable.
    */
   move(onDamage: (reason: string) => void): number[] {
     const { store: { packs }, room } = this.#contents;
@@ -216,8 +227,8 @@ export class Collector {
   }
 
   /**
-   * Removes those of these packs that have no chunk, and makes holes in the others. Every chunk has a durable row, and nobody
-   * looks for dead chunks any more. False if space stays taken that should be free.
+   * Removes the given packs if they are empty, and punches holes in the others. Every live chunk must have a
+   * durable row, and no reader may still use a dead one. Returns false if some space could not be freed yet.
    */
   free(changed: readonly number[]): boolean {
     const { packs } = this.#contents.store;
@@ -242,7 +253,7 @@ export class Collector {
     return this.#db.prepare("SELECT 1 FROM meta WHERE key = ?").get(IS_ERASING) !== undefined;
   }
 
-  /** Neighbours go together, so that they make one hole. */
+  /** Deletes in order of offset, so that adjacent chunks make one hole. */
   #removeDead(dead: PlacedChunk[], max: number): void {
     this.#isMore ||= dead.length > max;
     const removed = dead.sort((a, b) => a.offset - b.offset).slice(0, max);
@@ -251,7 +262,7 @@ export class Collector {
 
   #move(pack: number, isLive: (id: Uint8Array) => boolean, onDamage: (reason: string) => void): void {
     const { store } = this.#contents;
-    // What grows cannot be removed, so another begins.
+    // The current pack cannot be removed, so begin a new one.
     if (pack === store.packs.current) store.packs.roll();
     const mark = store.packs.mark();
     try {
@@ -259,13 +270,13 @@ export class Collector {
       store.packs.syncBlocking();
       this.#transaction(() => {
         for (const { id, ...place } of moved) this.#chunks.add(id, place);
-        // What moved is in another one by now.
+        // The live chunks are in another pack by now.
         if (damaged.length === 0) this.#chunks.removeIn(pack);
         else for (const { id } of [...dead]) this.#chunks.remove(id);
       });
       for (const { reason } of damaged) onDamage(reason);
     } catch (thrown) {
-      // What was copied is nobody's, and the disk may be full.
+      // No row refers to the copies, and the disk may be full.
       store.packs.backTo(mark);
       throw thrown;
     }
@@ -282,12 +293,12 @@ export class Collector {
     }
   }
 
-  /** On a full disk SQLite has ended by itself what failed. */
+  /** On a full disk SQLite has already rolled back. */
   #rollback(): void {
     if (this.#db.isTransaction) this.#db.exec("ROLLBACK");
   }
 
-  /** The ids of all chunks that some row, present or past, is made of. */
+  /** The mark phase: the ids of all chunks that are still needed. */
   #live(): LiveIds {
     const live = new LiveIds();
     for (const table of ["node", "node_past"]) {

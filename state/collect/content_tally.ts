@@ -2,7 +2,7 @@ import { decodeDescriptor } from "../chunks/mod.ts";
 import type { ContentWriter } from "../contents/mod.ts";
 import { LiveIds } from "./live_ids.ts";
 
-/** Adds up what contents take in packs, each chunk once. */
+/** Sums the bytes that contents take in packs, counting each chunk once. */
 export class ContentTally {
   readonly #contents: ContentWriter;
   readonly #ids = new LiveIds();
@@ -17,7 +17,7 @@ export class ContentTally {
     return this.#ids.has(id);
   }
 
-  /** Returns the bytes of the content's chunks that are here and were not counted before. */
+  /** Returns the size of the content's chunks that are stored here and were not counted before. */
   add(content: Uint8Array | null): number {
     if (content === null || content.length === 0) return 0;
     const { reader, store } = this.#contents;

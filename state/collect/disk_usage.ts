@@ -12,8 +12,9 @@ const ENTRIES_MAX = 10_000;
 type Entry = Usage & { name: string; isFolder: boolean; isRemoved: boolean };
 
 /**
- * What a path takes in packs. As du(1) does with hard links, it counts a chunk for the first file that has it; but a chunk
- * of any current file is never history. ENOENT for a path that history does not know.
+ * The space that a path takes in packs. A shared chunk counts for the first file that has it, as hard links
+ * do in du(1). A chunk of any current file never counts as history. Throws ENOENT for a path that is in
+ * neither the tree nor its history.
  */
 export function diskUsage(db: DatabaseSync, contents: ContentWriter, path: readonly string[]): UsageReport {
   const names = [...namesEver(db, path)];
@@ -33,7 +34,7 @@ export function diskUsage(db: DatabaseSync, contents: ContentWriter, path: reado
   const tally = new ContentTally(contents);
 
   function count(kind: keyof Usage, rows: () => Iterable<{ node: NodeRow; since: number }>): void {
-    // Thinning may have left a version without its name: it counts for the volume alone.
+    // Thinning may have left a version without a name. It then counts only for the whole volume.
     const isInside = (ino: number, since: number) =>
       path.length === 0 || since < (files.get(ino)?.until ?? 0);
     for (const { node, since } of rows()) {

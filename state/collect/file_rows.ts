@@ -2,11 +2,11 @@ import type { DatabaseSync } from "node:sqlite";
 import { type ChunkReader, decodeDescriptor } from "../chunks/mod.ts";
 import { type NodeRow, SqliteTreeIndex, unpackNode } from "../store/mod.ts";
 
-/** True of a row of the past that a snapshot shows. */
+/** An SQL condition: a past row belongs to a snapshot. */
 export const IN_SNAPSHOT =
   "EXISTS (SELECT 1 FROM snapshot WHERE snapshot.seq >= since AND snapshot.seq < until)";
 
-/** What a file was from record `since` up to, and without, `until`. */
+/** A file's state from record `since` up to, but not including, `until`. */
 export interface PastRow {
   readonly rowid: number;
   readonly since: number;
@@ -20,7 +20,7 @@ export function* currentRows(db: DatabaseSync): Generator<NodeRow> {
   }
 }
 
-/** The rows of the past that snapshots show, or those that none shows; the latest first. */
+/** The past rows that belong to a snapshot, or those that belong to none. Newest first. */
 export function* pastRows(db: DatabaseSync, of: "snapshots" | "history"): Generator<PastRow> {
   const rows = db.prepare(
     `SELECT rowid, ino, since, until, data FROM node_past WHERE ${
@@ -33,7 +33,10 @@ export function* pastRows(db: DatabaseSync, of: "snapshots" | "history"): Genera
   }
 }
 
-/** Contents that no row need show: bases of merges, and removed files that another copy may bring back. */
+/**
+ * Contents that are kept even if no row refers to them: merge bases, and removed files that another replica
+ * may revive.
+ */
 export function* keptForCopies(
   db: DatabaseSync,
   reader: ChunkReader,

@@ -1,15 +1,15 @@
 import type { DatabaseSync } from "node:sqlite";
 import type { DatabaseGuard } from "../guard/mod.ts";
 
-/** Free pages that stay, for what comes next, and those that go at once; of 4 KiB each. */
+/** How many free pages are kept for reuse, and how many are released at once. A page has 4 KiB. */
 const FREE_PAGES_MAX = 1024;
 const VACUUM_PAGES = 1024;
 
-/** The database's free pages, which go back to the disk after collecting where there are many. */
+/** Returns the database's free pages to the file system, if garbage collection left many. */
 export class FreePages {
   readonly #db: DatabaseSync;
   readonly #guard: DatabaseGuard;
-  /** History was collected, and free pages were not looked for since. */
+  /** Set by a collection, until few free pages are left. */
   #isDue = false;
 
   constructor(db: DatabaseSync, guard: DatabaseGuard) {
@@ -17,12 +17,12 @@ export class FreePages {
     this.#guard = guard;
   }
 
-  /** History was collected. */
+  /** Call after a garbage collection. */
   collected(): void {
     this.#isDue = true;
   }
 
-  /** Gives a part of them back; whether it did. */
+  /** Releases one batch of free pages. Returns whether it did. */
   giveBack(): boolean {
     if (!this.#isDue) return false;
     const free = this.#pragma("freelist_count");

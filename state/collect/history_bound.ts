@@ -3,12 +3,12 @@ import type { ContentWriter } from "../contents/mod.ts";
 import { ContentTally } from "./content_tally.ts";
 import { currentRows, pastRows } from "./file_rows.ts";
 
-/** What a row of the past takes in the database, with its indexes, about. */
+/** The approximate size of a past row in the database, with its indexes. */
 const ROW_BYTES = 256;
 
 /**
- * The record up to which history must go so that the rest takes at most `bytesMax`; 0 if all of it fits. Contents that
- * current files or snapshots have cost history nothing.
+ * The record up to which history must be deleted for the rest to fit `bytesMax`, or 0 if it all fits.
+ * Contents that current files or snapshots share are not counted.
  */
 export function historyFloor(db: DatabaseSync, contents: ContentWriter, bytesMax: number): number {
   const tally = new ContentTally(contents);

@@ -1,11 +1,11 @@
 const SLOTS_FIRST = 1024;
 
 /**
- * Ids of chunks, of each its first eight bytes: a million take 32 MiB at most. Ids are hashes, so two that are alike there are as good as never met; if
- * they were, a chunk that nothing shows would be kept.
+ * A hash set of chunk ids that stores only their first eight bytes: a million take at most 32 MiB. Ids are
+ * hashes, so a collision is very unlikely, and would only keep a dead chunk.
  */
 export class LiveIds {
-  /** Pairs of words; both zero where nothing is. */
+  /** Pairs of words. An empty slot has two zeros. */
   #slots = new Uint32Array(2 * SLOTS_FIRST);
   #count = 0;
 
@@ -28,7 +28,7 @@ export class LiveIds {
     return true;
   }
 
-  /** Where it is, or would be. */
+  /** The slot that holds this key, or the empty slot where it belongs. */
   #find(high: number, low: number): number {
     const slots = this.#slots;
     const mask = slots.length / 2 - 1;
@@ -47,7 +47,7 @@ export class LiveIds {
   }
 }
 
-/** Never both zero. */
+/** The key of an id. It is never two zeros. */
 function wordsOf(id: Uint8Array): [number, number] {
   const high = (id[0] << 24 | id[1] << 16 | id[2] << 8 | id[3]) >>> 0;
   const low = (id[4] << 24 | id[5] << 16 | id[6] << 8 | id[7]) >>> 0;

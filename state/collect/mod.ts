@@ -1,5 +1,5 @@
 /**
- * Frees what nothing refers to any more: old history, packs, pages of the database.
+ * Garbage collection of old history, chunks and database pages.
  *
  * @module
  */

@@ -1,18 +1,18 @@
 import type { DatabaseSync } from "node:sqlite";
 
 const ROOT_INO = 1;
-/** The `until` of a name that is there now. */
+/** The `until` of a name that still exists. */
 export const NOW = Number.MAX_SAFE_INTEGER;
 
-/** A name at or below a path, and the records between which it was there. */
+/** A name at or below a path, and the range of records in which it was there. */
 export interface NameEver {
   readonly ino: number;
   readonly since: number;
   readonly until: number;
-  /** The name in the path that it is, or is below; undefined for the path itself. */
+  /** The first path component below the given path. Undefined for that path itself. */
   readonly top: string | undefined;
   readonly depth: number;
-  /** Its row in `edge_past`, if the name itself ended while it was there. */
+  /** Its row in `edge_past`, if the range ended because this name was removed, and not a folder above it. */
   readonly pastRowid: number | undefined;
 }
 
@@ -45,7 +45,7 @@ export function* namesEver(db: DatabaseSync, path: readonly string[]): Generator
         .map((one) => ({ ...one, top: undefined, depth: 0 }))
     );
   }
-  // The tree has no cycle at any one record, so the spans end every walk.
+  // The tree has no cycle at any one record, so intersecting the ranges ends every walk.
   for (let next = found.pop(); next !== undefined; next = found.pop()) {
     yield next;
     for (const one of during(next, inside.all({ parent: next.ino }) as unknown as Edge[])) found.push(one);
@@ -65,9 +65,11 @@ function during(folder: NameEver, edges: readonly Edge[]): NameEver[] {
 /** A file that is or was at or below a path. */
 export interface FileEver {
   readonly top: string | undefined;
-  /** Its rows from before this record belong to the path. NOW unless the file went on under another path. */
+  /**
+   * The file's rows before this record belong to the path. NOW, unless the file lived on under another path.
+   */
   readonly until: number;
-  /** It has a name there now. */
+  /** Whether the file has a name there now. */
   readonly isThere: boolean;
 }
 

@@ -10,8 +10,8 @@ import { currentRows, IN_SNAPSHOT, keptForCopies, type PastRow, pastRows } from 
 import { type FileEver, filesEver, type NameEver, namesEver } from "./names_ever.ts";
 
 /**
- * Takes out of history the versions of all files that are or were at or below a path. Current files and snapshots stay
- * whole. Collecting then erases the chunks that nothing else has.
+ * Deletes from history the versions of all files that are or were at or below a path. Current files and
+ * snapshots stay intact. Garbage collection then erases the chunks that nothing else uses.
  */
 export class Purge {
   readonly #db: DatabaseSync;
@@ -21,7 +21,7 @@ export class Purge {
   /** The current rows of those files. */
   readonly #current = new Map<number, NodeRow>();
   readonly #purged: PastRow[] = [];
-  /** The contents that stay, but for those that only other copies need. */
+  /** The contents that stay, not counting those kept only for other replicas. */
   readonly #staying: ContentTally;
 
   constructor(db: DatabaseSync, contents: ContentWriter, path: readonly string[]) {
@@ -41,7 +41,7 @@ export class Purge {
     }
   }
 
-  /** To be called once, in place of `apply`. */
+  /** A dry run. Call it once, instead of `apply`. */
   report(): PurgeReport {
     const versions = this.#purged.map(({ node }) => node).filter(({ size }) => size > 0);
     const bytesBeside = (tally: ContentTally) =>
@@ -71,8 +71,9 @@ export class Purge {
   }
 
   /**
-   * Deletes about so many of the rows at most, within the transaction that is open, and says whether that was all. The
-   * largest versions go first. Names go last, from the bottom up: the next call finds the rest by them.
+   * Deletes up to about `rowsMax` rows in the open transaction, and returns whether it finished. The largest
+   * versions are deleted first. Names are deleted last and bottom-up, because the next call finds the
+   * remaining rows by them.
    */
   apply(chunks: ChunkRowsWriter, rowsMax: number): boolean {
     const db = this.#db;
@@ -97,8 +98,9 @@ export class Purge {
   }
 
   /**
-   * A removed file's contents are kept until all copies have seen the removal, since one of them may have renamed it
-   * meanwhile. That copy has them too, and a purge does not wait for it: they become absent here.
+   * A removed file's contents are normally kept until all replicas have seen the removal, since one may have
+   * renamed the file concurrently. That replica has the contents too, so a purge does not wait, and marks
+   * them absent here.
    */
   #giveUpRemoved(chunks: ChunkRowsWriter, deleted: readonly PastRow[]): void {
     const [purged, now] = [contentsOf(this.#purged), contentsOf(deleted)];
@@ -114,7 +116,10 @@ export class Purge {
     }
   }
 
-  /** Directories stay, so that the past of other files can be walked to. So do rows with a file's present contents. */
+  /**
+   * Directories are kept, so that the history of other files stays reachable. So are rows with a file's
+   * current contents.
+   */
   #isPurged({ node, since }: PastRow): boolean {
     if (isDirectory(node) || since >= (this.#files.get(node.ino)?.until ?? 0)) return false;
     const current = this.#current.get(node.ino);

@@ -25,17 +25,17 @@ import { NewChunks } from "./new_chunks.ts";
 
 /** Bytes taken from the log at once. */
 const STEP = 1 << 20;
-/** A tail and the chunks before it that are cut again with it lie within so many bytes of the end. */
+/** A tail, and the chunks before it that are cut again with it, lie within this many bytes of the end. */
 const END_BYTES = 1 << 20;
 
-/** Makes contents of what was written: what is in the log is cut into chunks, and these go into packs. */
+/** Turns logged writes into contents: cuts them into chunks, and stores those in packs. */
 export class ContentWriter {
   readonly store: ChunkStore;
   readonly reader: ChunkReader;
   readonly #log: LogReader;
   readonly #block = new Uint8Array(STEP);
   readonly room: RoomBudget;
-  /** The files whose last version found no room, and how many bytes each needs. */
+  /** The files that could not be settled for lack of space, and the bytes that each needs. */
   readonly waiting = new Map<number, number>();
   #wroteChunks = false;
 
@@ -47,7 +47,9 @@ export class ContentWriter {
     this.reader = new ChunkReader({ packs, index, key, checked: this.store.checked });
   }
 
-  /** The content of a file, which had a version and was written to since. Where it throws, no chunk was added. */
+  /**
+   * Builds a file's new content from its last version and the writes since. If it throws, no chunk was added.
+   */
   settle(
     { ino, content, size }: NodeRow,
     spans: readonly Span[],
@@ -87,25 +89,28 @@ export class ContentWriter {
     return { content: now.size === 0 ? null : encodeDescriptor(now), size: now.size };
   }
 
-  /** Throws ENOSPC if so many bytes from another copy would take from the reserve. */
+  /** Throws ENOSPC if storing this many bytes from another replica would use up the reserve. */
   admitFetched(bytes: number): void {
     if (!this.room.takeSpare(bytes)) throw diskFull("the copy");
   }
 
-  /** Makes contents of bytes that are at hand. */
+  /** Stores a content that is wholly in memory. */
   put(bytes: Uint8Array): Descriptor {
     this.#wroteChunks = true;
     return this.store.putContent(bytes);
   }
 
-  /** Puts a chunk into packs as it is. */
+  /** Stores one chunk without cutting it. */
   putChunk(bytes: Uint8Array): void {
     this.admitFetched(bytes.length);
     this.#wroteChunks = true;
     this.store.put(bytes);
   }
 
-  /** A whole chunk, for another copy; undefined where it is not here or damaged, maybe since it was last read: whoever gets other bytes takes this copy for a liar. */
+  /**
+   * Reads a chunk for a peer. Undefined if it is missing or damaged. It is verified on every read, because a
+   * peer that receives wrong bytes treats this replica as dishonest.
+   */
   chunk(id: Uint8Array): Uint8Array | undefined {
     if (this.store.index.find(id) === undefined) return undefined;
     try {
@@ -115,7 +120,7 @@ export class ContentWriter {
     }
   }
 
-  /** The first bytes of a file; undefined where they are on other copies, or damaged. */
+  /** The first bytes of a file. Undefined if they are not fetched, or damaged. */
   head({ size, content }: Pick<NodeRow, "size" | "content">, bytesMax: number): Uint8Array | undefined {
     const head = new Uint8Array(Math.min(size, bytesMax));
     try {
@@ -127,23 +132,23 @@ export class ContentWriter {
     }
   }
 
-  /** Whether something of a content is not here, and that is known. */
+  /** Whether part of a content is absent. */
   lacks(content: Uint8Array): boolean {
     return this.store.index.hasAbsent === true &&
       !this.reader.lacking(decodeDescriptor(content)).next().done;
   }
 
-  /** How far contents are written. */
+  /** The current write position, for `backTo`. */
   mark(): PackMark {
     return this.store.packs.mark();
   }
 
-  /** Takes back what was written since, of a transaction that failed. */
+  /** Discards the chunks written since the mark, after a failed transaction. */
   backTo(mark: PackMark): void {
     this.store.packs.backTo(mark);
   }
 
-  /** Makes durable what was written. */
+  /** Makes the written chunks durable. */
   sync(): void {
     if (this.#wroteChunks) this.store.packs.syncBlocking();
     this.#wroteChunks = false;
@@ -153,7 +158,7 @@ export class ContentWriter {
     this.store.packs.close();
   }
 
-  /** Of a file that shows nothing of a version. */
+  /** Builds the content of a file in which nothing of an earlier version is visible. */
   #build(chunks: ChunkSink, extents: Extents): Descriptor {
     const source = this.#source(() => {
       throw new Error("A file without a version was read from it");
@@ -191,7 +196,7 @@ export class ContentWriter {
       return appendToTail(chunks, this.reader, tailed, bytes);
     }
     const changes = extents.written.map(({ start, end }) => ({ offset: start, length: end - start }));
-    // What was cut off and then grew again is zeros.
+    // A range that was truncated and then extended again reads as zeros.
     const cutTo = Math.min(descriptor.size, extents.size);
     if (extents.baseEnd < cutTo) changes.push({ offset: extents.baseEnd, length: cutTo - extents.baseEnd });
     const now = {
@@ -199,7 +204,8 @@ export class ContentWriter {
       read: (offset: number, into: Uint8Array) => void extents.read(source, offset, into),
       zerosAt: (offset: number) => offset < extents.baseEnd ? 0 : nextWritten(extents, offset) - offset,
     };
-    // Cutting the tail together with the body gives the canonical form again, unless the end is not on this node.
+    // Cutting the tail together with the body restores the canonical form. That needs the end of the content
+    // locally.
     const isFolded = tailed.tail.length > 0 && !this.#lacksEnd(descriptor);
     if (isFolded) changes.push({ offset: tailed.body.size, length: descriptor.size - tailed.body.size });
     return recut(chunks, isFolded ? this.reader.open(tailed.body) : old, now, changes);
@@ -215,7 +221,7 @@ export class ContentWriter {
   }
 }
 
-/** Where something was written at or behind `offset`; the end of the file where nothing was. */
+/** The first written offset at or after `offset`, or the file's size if there is none. */
 function nextWritten({ written, size }: Extents, offset: number): number {
   let [low, high] = [0, written.length];
   while (low < high) {

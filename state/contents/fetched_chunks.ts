@@ -1,7 +1,7 @@
 import type { ChunkPlace } from "../chunks/mod.ts";
 import type { ContentWriter } from "./content_writer.ts";
 
-/** Chunks are made known to the database after so many bytes, if no record does so before. */
+/** Fetched chunks are indexed after this many bytes, unless a transaction indexes them sooner. */
 const PENDING_BYTES = 16 * 1024 * 1024;
 
 interface Fetched {
@@ -10,16 +10,17 @@ interface Fetched {
 }
 
 /**
- * Chunks of another copy, on their way into the database: their bytes are in a pack at once, and a row is only written once these are durable. What is fetched for
- * contents that come later is spared by collecting.
+ * Stores chunks that are fetched from other replicas. Their bytes go into a pack at once, but their rows are
+ * written only once the bytes are durable. Garbage collection spares chunks that arrive before the contents
+ * that use them.
  */
 export class FetchedChunks {
   readonly #contents: ContentWriter;
-  /** Writes rows, in a transaction of its own, and durably if need be. */
+  /** Writes rows in a transaction of its own, and syncs it if `isDurable`. */
   readonly #write: (rows: readonly Fetched[], isDurable: boolean) => void;
   readonly #pending = new Map<string, Fetched>();
   #pendingBytes = 0;
-  /** All that were fetched and that no row may refer to yet, and which exchanges count on them. */
+  /** Fetched chunks that no row may refer to yet, each with the exchanges that rely on it. */
   readonly #spared = new Map<string, { readonly id: Uint8Array; readonly by: Set<object> }>();
 
   constructor(
@@ -30,14 +31,20 @@ export class FetchedChunks {
     this.#write = write;
   }
 
-  /** Whether it waits to be made known. What was fetched for another exchange is spared for that of `by` as well from now on. */
+  /**
+   * Whether a chunk is stored but not indexed yet. If another exchange fetched it, it is now spared for `by`
+   * too.
+   */
   has(id: Uint8Array, by: object): boolean {
     const name = nameOf(id);
     this.#spared.get(name)?.by.add(by);
     return this.#pending.has(name);
   }
 
-  /** False where these are not the bytes of that id. `by`: the exchange that counts on it; undefined where a row refers to it already. */
+  /**
+   * Stores a chunk, or returns false if the bytes do not match the id. `by` is the exchange that relies on
+   * the chunk, or undefined if a row already refers to it.
+   */
   put(id: Uint8Array, bytes: Uint8Array, by: object | undefined): boolean {
     const { store } = this.#contents;
     const name = nameOf(id);
@@ -52,7 +59,7 @@ export class FetchedChunks {
     return true;
   }
 
-  /** Collecting leaves the chunk alone until that exchange is released. */
+  /** Protects a chunk from garbage collection until the exchange `by` is released. */
   spare(id: Uint8Array, by: object): void {
     const name = nameOf(id);
     const spared = this.#spared.get(name);
@@ -60,12 +67,18 @@ export class FetchedChunks {
     else this.#spared.set(name, { id: id.slice(), by: new Set([by]) });
   }
 
-  /** Makes them known, durably: what is written over them at once is durable in the log of operations, and could not become a version without them. */
+  /**
+   * Indexes the pending chunks durably. A client's write on top of them is durable in the operation log, and
+   * could not be settled without them.
+   */
   flush(): void {
     this.#enter(true);
   }
 
-  /** The same for who makes durable what comes next, before anybody writes over them. */
+  /**
+   * Like `flush`, but without a sync. The caller must sync the database before a client can write on top of
+   * the chunks.
+   */
   enter(): void {
     this.#enter(false);
   }
@@ -78,7 +91,10 @@ export class FetchedChunks {
     this.#pendingBytes = 0;
   }
 
-  /** What refers to those that this exchange counts on is in the database, or will never be. */
+  /**
+   * Stops sparing the chunks of an exchange. The rows that refer to them are committed by now, or never will
+   * be.
+   */
   release(by: object): void {
     for (const [name, spared] of this.#spared) {
       if (spared.by.delete(by) && spared.by.size === 0) this.#spared.delete(name);

@@ -4,7 +4,14 @@ import { type Content, MERGE_BYTES_MAX, type MergeRequest } from "../tree/mod.ts
 
 type Stored = Pick<Content, "size" | "descriptor">;
 
-/** What the sides of a merge come to; undefined where they do not, or where bytes of them or of their base are not here or damaged: then the sides stand next to each other. */
+/**
+ * The three-way merge of concurrent versions of a text. Undefined if they conflict, or if a side or the base
+ * is too large, absent or damaged. The versions are then shown side by side.
+ *
+ *     The base has the lines "a b c".
+ *     One replica writes "A b c". Concurrently, another writes "a b C".
+ *     The merge is "A b C".
+ */
 export function mergedText(
   { base, sides }: MergeRequest,
   bytesOf: (content: Stored) => Uint8Array,

@@ -1,5 +1,5 @@
 /**
- * File contents: cut from the log into packs, brought from other copies, and merged where they are text.
+ * File contents: cut from the log into packs, fetched from other replicas, and merged if they are text.
  *
  * @module
  */

@@ -3,7 +3,10 @@ import { type LogReader, spoolPath } from "../log/mod.ts";
 import type { Extents } from "../operation/mod.ts";
 import { LOG } from "../volume/mod.ts";
 
-/** A spool becomes a pack if its new chunks have so many bytes, and are this part of it. Others are copied. */
+/**
+ * A spool becomes a pack if its new chunks have at least this size and fill this fraction of it. Otherwise
+ * they are copied.
+ */
 const ADOPTED_BYTES_MIN = 1024 * 1024;
 const ADOPTED_PART_MIN = 7 / 8;
 
@@ -19,7 +22,7 @@ export interface NewChunksOptions {
   readonly log: LogReader;
   /** The file that is being cut. */
   readonly extents: Extents;
-  /** Whether the disk has room to copy so many bytes. */
+  /** Whether the disk has room to copy this many bytes. */
   hasRoom(bytes: number): boolean;
 }
 
@@ -56,7 +59,7 @@ export class NewChunks implements ChunkSink {
     return id;
   }
 
-  /** Brings the chunks that are in spools into packs. */
+  /** Moves the spooled chunks into packs, by adopting their spool or by copying them. */
   pack(): void {
     const { store, log } = this.#options;
     for (const [segment, chunks] of this.#spooled) {
@@ -73,7 +76,7 @@ export class NewChunks implements ChunkSink {
     }
   }
 
-  /** Gives the index their rows, after `pack`. */
+  /** Adds the chunks to the index. Call after `pack`. */
   enter(): void {
     for (const { id, place } of this.#placed) this.#options.store.enter(id, place);
   }

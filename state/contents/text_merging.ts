@@ -7,7 +7,7 @@ import { mergedText } from "./merged_text.ts";
 const ROOT_INO = 1;
 const DEPTH_MAX = 1000;
 
-/** Which files are texts that merge, and what comes of merging them. */
+/** Decides which files are mergeable text, and merges them. */
 export class Texts {
   readonly #index: IndexWriter;
   readonly #contents: ContentWriter;
@@ -23,7 +23,7 @@ export class Texts {
     return this.#isText(row, this.#pathOf(row.ino));
   }
 
-  /** Whether it will be once it has this name. */
+  /** Whether the file will be mergeable text once it has this name. */
   isTextAs(row: NodeRow, parent: number, name: string): boolean {
     return this.#isText(row, [...parent === ROOT_INO ? [] : this.#pathOf(parent), name]);
   }
@@ -31,10 +31,10 @@ export class Texts {
   #isText({ size, content }: NodeRow, names: readonly string[]): boolean {
     if (size > MERGE_BYTES_MAX) return false;
     const path = names.join("/");
-    // Reading the bytes costs more than asking for the name.
+    // Check the name first: reading the bytes costs more.
     if (!this.#rules.allows(path)) return false;
     if (content === null) return true;
-    // Of what is not here nobody can say, and it does not become what merges need.
+    // An absent content cannot be inspected, so it does not count as text and is not kept as a merge base.
     return !this.#contents.lacks(content) &&
       this.#rules.merges(path, this.#bytesOf({ size, descriptor: content }));
   }
@@ -46,7 +46,7 @@ export class Texts {
     return { size: merged.byteLength, descriptor: encodeDescriptor(this.#contents.put(merged)) };
   }
 
-  /** One of its paths, as names from the root on. */
+  /** One of the file's paths, as names from the root on. */
   #pathOf(ino: number): string[] {
     const names: string[] = [];
     for (let at = ino; at !== ROOT_INO && names.length < DEPTH_MAX;) {

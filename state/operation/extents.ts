@@ -20,13 +20,13 @@ interface Extent extends Logged {
   end: number;
 }
 
-/** A file as its last version and what was written and cut since make it. */
+/** An overlay of a file: its last version, plus the writes and truncations since then. */
 export class Extents {
-  /** Bytes of the file. */
+  /** The file's size in bytes. */
   size: number;
-  /** How much of the last version shows; behind it are zeros wherever nothing was written. */
+  /** How many bytes of the last version are still visible. Unwritten ranges after that read as zeros. */
   baseEnd: number;
-  /** What was written, in order, and apart from each other. */
+  /** The written ranges, sorted and disjoint. */
   readonly #written: Extent[] = [];
 
   /** `size` is that of the last version. */
@@ -34,7 +34,7 @@ export class Extents {
     this.size = this.baseEnd = size;
   }
 
-  /** What was written and still shows, in order. */
+  /** The written ranges that are still visible, in order. */
   get written(): readonly Readonly<Extent>[] {
     return this.#written;
   }
@@ -48,7 +48,7 @@ export class Extents {
     this.size = Math.max(this.size, end);
   }
 
-  /** Cuts or extends the file; what is new reads as zeros. */
+  /** Truncates the file, or extends it with zeros. */
   cut(size: number): void {
     while (this.#written.length > 0 && this.#written.at(-1)!.start >= size) this.#written.pop();
     const last = this.#written.at(-1);
@@ -57,7 +57,7 @@ export class Extents {
     this.size = size;
   }
 
-  /** Where a range of the file is in the log; undefined unless its bytes lie there in one piece. */
+  /** The place of a range of the file in the log. Undefined unless the range is contiguous there. */
   placeOf(offset: number, length: number): Logged | undefined {
     const first = this.#after(offset);
     const found = this.#written.at(first);
@@ -74,7 +74,7 @@ export class Extents {
     return { segment, position: offset + shift };
   }
 
-  /** Fills `into` from `offset` and returns how many bytes there were. */
+  /** Fills `into` from `offset` on, and returns the number of bytes read. */
   read(source: ExtentSource, offset: number, into: Uint8Array): number {
     const count = Math.max(0, Math.min(into.byteLength, this.size - offset));
     if (this.#written.length === 0 && offset + count <= this.baseEnd) {

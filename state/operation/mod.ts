@@ -1,5 +1,5 @@
 /**
- * What can be done to a volume, and how it is written down.
+ * The operations that change a volume, and their encoding.
  *
  * @module
  */

@@ -1,8 +1,9 @@
 import type { Principal, Timestamp } from "../../9p/mod.ts";
 
 /**
- * What can be done to a volume: one record of its operation log each. An operation says what came of a request, not what
- * was asked ("now" is a time, a mode is whole), so that applying it again, at any time, gives the same tree.
+ * A change to a volume, stored as one record of its operation log. An operation holds the outcome of a
+ * request, not the request: "now" is resolved to a time, and a mode is complete. So replaying it at any time
+ * gives the same tree.
  */
 export type Operation =
   | Create
@@ -21,7 +22,7 @@ export type Operation =
 
 interface Of<Kind extends string> {
   readonly kind: Kind;
-  /** Who did it, and when. */
+  /** The user who made the change, and its time. */
   readonly by: Principal;
   readonly time: Timestamp;
 }
@@ -30,7 +31,7 @@ interface Of<Kind extends string> {
 export interface Create extends Of<"create"> {
   readonly ino: number;
   readonly parent: number;
-  /** Number of the name, which a listing goes on after; it grows from name to name. */
+  /** The entry's number, which is its readdir cookie. Each new name gets a higher one. */
   readonly eid: number;
   readonly name: string;
   /** `S` type bits and permission bits. */
@@ -40,11 +41,11 @@ export interface Create extends Of<"create"> {
   /** Qt.APPEND, Qt.EXCL, Qt.TMP. */
   readonly flags: number;
   readonly rdev: number;
-  /** Of a symlink. */
+  /** A symlink's target. */
   readonly target: string;
 }
 
-/** One more name for a file. */
+/** Adds a hard link to a file. */
 export interface Link extends Of<"link"> {
   readonly ino: number;
   readonly parent: number;
@@ -52,16 +53,16 @@ export interface Link extends Of<"link"> {
   readonly name: string;
 }
 
-/** A name goes. */
+/** Removes a name. */
 export interface Unlink extends Of<"unlink"> {
   readonly ino: number;
   readonly parent: number;
   readonly name: string;
-  /** Somebody holds the file: without another name it stays, until it is forgotten. */
+  /** A client has the file open. If this was its last name, it stays as an orphan until `Forget`. */
   readonly held: boolean;
 }
 
-/** A name moves. What has the name there already, if anything, loses it. */
+/** Moves a name, replacing any file at the target. */
 export interface Rename extends Of<"rename"> {
   readonly ino: number;
   readonly parent: number;
@@ -69,11 +70,11 @@ export interface Rename extends Of<"rename"> {
   readonly toParent: number;
   readonly toName: string;
   readonly eid: number;
-  /** Somebody holds the file that loses its name. */
+  /** A client has the replaced file open. */
   readonly held: boolean;
 }
 
-/** The attributes that a file has from now on. */
+/** Sets all of a file's attributes. */
 export interface SetAttributes extends Of<"attributes"> {
   readonly ino: number;
   readonly mode: number;
@@ -82,35 +83,35 @@ export interface SetAttributes extends Of<"attributes"> {
   readonly flags: number;
   readonly atime: Timestamp;
   readonly mtime: Timestamp;
-  /** What a regular file is cut or extended to; undefined leaves its contents as they are. */
+  /** The new size of a regular file. Undefined leaves its contents unchanged. */
   readonly size: number | undefined;
 }
 
-/** Bytes of a file. They stay in the log until the file is settled. */
+/** Writes bytes to a file. They stay in the log until the file is settled. */
 export interface Write extends Of<"write"> {
   readonly ino: number;
   readonly offset: number;
   readonly bytes: Uint8Array;
 }
 
-/** What was written to the file is a version of it now, and goes where contents are kept. */
+/** Settles a file: its writes become a new version, and move from the log into the chunk store. */
 export interface Settle extends Of<"settle"> {
   readonly ino: number;
 }
 
-/** A file without a name is held by nobody any longer. */
+/** The last client has closed an orphan (a file without a name). */
 export interface Forget extends Of<"forget"> {
   readonly ino: number;
 }
 
-/** `value` is null where the attribute goes. */
+/** Sets an extended attribute, or removes it if `value` is null. */
 export interface SetXattr extends Of<"xattr"> {
   readonly ino: number;
   readonly name: string;
   readonly value: Uint8Array | null;
 }
 
-/** Names the tree as it is now. */
+/** Names the current state of the tree. */
 export interface Snapshot extends Of<"snapshot"> {
   readonly name: string;
 }
@@ -120,24 +121,24 @@ export interface Unsnapshot extends Of<"unsnapshot"> {
 }
 
 /**
- * What is at a path becomes as it was in a snapshot. It is not called by its record of the journal: applying the log again
- * may take fewer transactions, and give that number to another.
+ * Restores a path from a snapshot. It refers to the snapshot by name, not by journal record: replaying the
+ * log may take fewer transactions, and so number the records differently.
  */
 export interface Restore extends Of<"restore"> {
   readonly snapshot: string;
-  /** Names from the root on, with slashes between; empty for everything. */
+  /** The path from the root, with slashes between names. Empty for the whole volume. */
   readonly path: string;
-  /** Files that somebody holds: without a name they stay, until they are forgotten. */
+  /** The files that clients have open. Any that loses its last name stays as an orphan until `Forget`. */
   readonly held: readonly number[];
 }
 
 /**
- * What others changed is taken in after this. It does nothing: its number is that of the versions that files get by it,
- * which no operation of this side has then.
+ * Marks the point at which changes from other replicas are merged. It changes nothing itself. It reserves its
+ * record number as the version of the merged files, so that no local operation uses that number.
  */
 export type Receive = Of<"receive">;
 
-/** The types of log records. Numbers once given stay. */
+/** The types of log records. A number is never reassigned. */
 export const RECORD_TYPES: { readonly [Kind in Operation["kind"]]: number } = {
   create: 1,
   link: 2,
@@ -150,7 +151,7 @@ export const RECORD_TYPES: { readonly [Kind in Operation["kind"]]: number } = {
   xattr: 9,
   snapshot: 10,
   unsnapshot: 11,
-  // 12 was one that called the snapshot by its record.
+  // 12 was a restore that referred to its snapshot by journal record.
   restore: 13,
   receive: 14,
 };

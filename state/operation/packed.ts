@@ -6,13 +6,15 @@ const fromUtf8 = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
 const ABSENT = 0xffffffff;
 const SHORT_BYTES = 32;
 
-/** Writes values back to back: integers below 2^53 as they are, texts and bytes after their length. Little endian. */
+/**
+ * Writes values back to back, little-endian: integers as 64-bit floats, texts and bytes after their length.
+ */
 export class Packer {
   #bytes = new Uint8Array(4096);
   #view = new DataView(this.#bytes.buffer);
   #length = 0;
 
-  /** Starts anew. */
+  /** Empties the buffer. */
   begin(): this {
     this.#length = 0;
     return this;
@@ -31,7 +33,7 @@ export class Packer {
     return this;
   }
 
-  /** An integer below 2^53, or one that is negative. */
+  /** Any safe integer, positive or negative. */
   integer(value: number): this {
     this.#ensure(8);
     this.#view.setFloat64(this.#length, value, true);
@@ -43,7 +45,7 @@ export class Packer {
     this.#ensure(4 + value.length * 3);
     const [bytes, at] = [this.#bytes, this.#length + 4];
     let written = 0;
-    // As in reading, a call of the encoder costs more than a short text in ASCII.
+    // For short ASCII text, this loop is faster than a call of the encoder.
     if (value.length < SHORT_BYTES) {
       for (; written < value.length && value.charCodeAt(written) < 0x80; written++) {
         bytes[at + written] = value.charCodeAt(written);
@@ -66,12 +68,12 @@ export class Packer {
     return this;
   }
 
-  /** What was written: a view that dies with the next `begin`. */
+  /** The bytes written so far, as a view that is valid until the next `begin`. */
   packed(): Uint8Array<ArrayBuffer> {
     return this.#bytes.subarray(0, this.#length);
   }
 
-  /** The same view, with a CRC-32 of all other bytes in the first four. */
+  /** Like `packed`, but overwrites the first four bytes with a CRC-32 of the rest. */
   sealed(): Uint8Array<ArrayBuffer> {
     this.#view.setUint32(0, crc32(this.#bytes.subarray(4, this.#length)), true);
     return this.packed();
@@ -87,7 +89,7 @@ export class Packer {
   }
 }
 
-/** Reads what a Packer wrote; EIO where that is not what is there. */
+/** Reads the output of a Packer. Throws EIO if the input ends early. */
 export class Unpacker {
   readonly #view: DataView;
   #at = 0;
@@ -117,7 +119,7 @@ export class Unpacker {
     const length = this.u32();
     const at = this.#take(length);
     if (length < SHORT_BYTES) {
-      // Short texts are mostly ASCII, and a call of the decoder costs more than a few bytes of that.
+      // Short texts are mostly ASCII, and for those this loop is faster than a call of the decoder.
       let text = "";
       let i = at;
       for (; i < at + length && this.source[i] < 0x80; i++) text += String.fromCharCode(this.source[i]);
@@ -134,7 +136,7 @@ export class Unpacker {
     return this.source.subarray(at, at + length);
   }
 
-  /** All that is left, as a view of the source. */
+  /** The remaining bytes, as a view of the source. */
   rest(): Uint8Array {
     const at = this.#take(this.left);
     return this.source.subarray(at);

@@ -1,7 +1,10 @@
 import type { DatabaseSync, StatementSync } from "node:sqlite";
 import { statementsOf } from "./statements.ts";
 
-/** A chunk that contents need and that is not here: with depth 0 of so many bytes, else a list for so many. */
+/**
+ * A chunk that a content needs and that is not stored here. With depth 0 it is `size` bytes of data,
+ * otherwise a list that covers `size` bytes.
+ */
 export interface AbsentRow {
   readonly id: Uint8Array;
   readonly depth: number;
@@ -9,20 +12,20 @@ export interface AbsentRow {
 }
 
 export interface FoundRow extends AbsentRow {
-  /** It was not to come before somebody reads it. */
+  /** The chunk was to be fetched on demand only. */
   readonly isLater: boolean;
 }
 
-/** In the column `later`: a purge gave it up, and no copy is asked for it. */
+/** A value of the column `later`: the chunk was purged, and no peer is asked for it. */
 export const PURGED = 2;
-/** Rows that are looked at in one go. */
+/** Rows read per query. */
 const PAGE_ROWS = 4096;
 const NOTHING = new Uint8Array(0);
 
-/** What the database knows of chunks that are not here. */
+/** The table of absent chunks. */
 export class AbsentRows {
   readonly #sql: Record<keyof typeof SQL, StatementSync>;
-  /** Every chunk that is made is asked for here, and of most volumes none is absent. */
+  /** Saves a query for every new chunk: most volumes have no absent chunks. */
   #isEmpty: boolean;
 
   constructor(db: DatabaseSync) {
@@ -30,32 +33,35 @@ export class AbsentRows {
     this.#isEmpty = this.#sql.any.get() === undefined;
   }
 
-  /** What is wanted for one thing stays so for all. */
+  /** A chunk that is wanted at once for any file stays wanted at once. */
   add({ id, depth, size }: AbsentRow, isLater: boolean): void {
     this.#isEmpty = false;
     this.#sql.add.run(id, depth, size, isLater ? 1 : 0);
   }
 
-  /** The top chunk of a removed file that was purged. */
+  /** Marks the top chunk of a removed file as purged. */
   addPurged({ id, depth, size }: AbsentRow): void {
     this.#isEmpty = false;
     this.#sql.add.run(id, depth, size, PURGED);
   }
 
-  /** A file has these contents: if they were purged, they are wanted again. */
+  /** Call when a file has this content again. If it was purged, it can be fetched again. */
   unpurge(topOf: () => Uint8Array | undefined): void {
     const id = this.#isEmpty ? undefined : topOf();
     if (id !== undefined) this.#sql.unpurge.run(id);
   }
 
-  /** Takes out one that is here now. */
+  /** Deletes and returns the row of a chunk that has arrived. */
   take(id: Uint8Array): FoundRow | undefined {
     if (this.#isEmpty) return undefined;
     const row = this.#sql.take.get(id) as { depth: number; size: number; later: number } | undefined;
     return row && { id, depth: row.depth, size: row.size, isLater: row.later !== 0 };
   }
 
-  /** Those that other copies are to be asked for; `withLater`: also those that come when somebody reads them. The table may change meanwhile. */
+  /**
+   * The chunks to request from peers. `withLater` includes those that are fetched on demand. The table may
+   * change during the iteration.
+   */
   all(withLater: boolean): Generator<AbsentRow> {
     return this.#pages(withLater ? this.#sql.unpurged : this.#sql.wanted);
   }
@@ -69,7 +75,7 @@ export class AbsentRows {
     }
   }
 
-  /** Takes out all that nothing needs any more. */
+  /** Deletes the rows of chunks that are no longer live. */
   keepOnly(isLive: (id: Uint8Array) => boolean): void {
     for (const { id } of this.#pages(this.#sql.page)) if (!isLive(id)) this.#sql.take.get(id);
   }

@@ -7,18 +7,19 @@ export interface Named extends EdgeRow {
   readonly parent: number;
 }
 
-/** A span of the journal: what was so after record `from`, against what was so after record `to`. */
+/** A range of the journal, which compares the tree after record `from` with the tree after record `to`. */
 export interface Span {
   readonly from: number;
   readonly to: number;
 }
 
-/** How many rows are taken from the database at once. */
+/** Rows read per query. */
 const PAGE = 1000;
 
 /**
- * What changed between two records of the journal, found by when rows of the past went: it costs as much as there is
- * difference, however large the tree. Nothing stays open between two pages, so the index may be renewed meanwhile.
+ * Finds the changes between two journal records by the `until` of past rows. The cost is proportional to the
+ * difference, however large the tree is. No statement stays open between pages, so the index may be renewed
+ * meanwhile.
  */
 export class ChangeReader {
   readonly #sql: Record<keyof typeof SQL, StatementSync>;
@@ -28,12 +29,13 @@ export class ChangeReader {
   }
 
   /**
-   * The files that there were after record `from` and whose rows went until `to`: they are other files now in some way,
-   * or gone. A directory is among them when a name came to it or left it. A page is empty now and then.
+   * Pages of the files that existed after record `from`, and were changed or deleted by `to`. A directory
+   * counts as changed when it gains or loses a name. A page may be empty.
    */
   *files({ from, to }: Span): Generator<number[]> {
     for (let at = { until: from, ino: Number.MAX_SAFE_INTEGER };;) {
-      // Versions that came and went within one record stand behind the row that was before it, and may be passed over.
+      // Versions that began and ended within one record sort after the row before them, so they may be
+      // skipped.
       const rows = this.#sql.files.all(at.until, at.ino, to, PAGE) as unknown as FileGone[];
       yield rows.flatMap(({ ino, since }) => since <= from ? [ino] : []);
       if (rows.length < PAGE) return;
@@ -41,7 +43,7 @@ export class ChangeReader {
     }
   }
 
-  /** The names that there were after record `from`, and that went until `to`. */
+  /** Pages of the names that existed after record `from`, and were removed by `to`. */
   *gone({ from, to }: Span): Generator<Named[]> {
     for (let at = { until: from, eid: Number.MAX_SAFE_INTEGER };;) {
       const rows = this.#sql.gone.all(at.until, at.eid, to, PAGE) as unknown as NameGone[];
@@ -54,7 +56,7 @@ export class ChangeReader {
     }
   }
 
-  /** The names of a directory that came after record `from` and were there after `to`. */
+  /** The names that a directory gained after record `from`, and still had after `to`. */
   come(parent: number, { from, to }: Span): Named[] {
     const rows = this.#sql.come.all(parent, from, to, parent, from, to, to) as unknown as NameRow[];
     return rows.map((row) => {
@@ -68,7 +70,7 @@ export class ChangeReader {
     return this.#sql.everIn.all(parent, parent, max).map(({ ino }) => ino as number);
   }
 
-  /** The records that changed a file: the present one, and the `max` before it. */
+  /** The records that changed a file: the latest one, and up to `max` before it. */
   recordsOf(ino: number, max: number): number[] {
     return this.#sql.recordsOf.all(ino, ino, max).map(({ since }) => since as number);
   }
@@ -78,7 +80,7 @@ export class ChangeReader {
     return (this.#sql.lastNamed.get(ino) as { seq: number | null }).seq ?? undefined;
   }
 
-  /** The names of a file after record `seq`, and since which record each is so. */
+  /** The names of a file after record `seq`, each with the record that added it. */
   namesOf(ino: number, seq: number): (Named & { readonly since: number })[] {
     const rows = this.#sql.namesOf.all(ino, seq, ino, seq, seq) as unknown as (NameRow & { since: number })[];
     return rows.map((row) => {

@@ -4,7 +4,7 @@ import { formatOf } from "./schema.ts";
 
 const FORMAT_WITH_SUMS = 7;
 
-/** Where a chunk is: see state/chunks. */
+/** A chunk's place in a pack. See state/chunks. */
 export interface ChunkRow {
   readonly pack: number;
   readonly offset: number;
@@ -31,26 +31,26 @@ export class ChunkRows {
     return this.#find.get(id) as ChunkRow | undefined;
   }
 
-  /** To be asked of one that is not found. */
+  /** Whether a chunk that `find` did not find is known to be absent. */
   isAbsent(id: Uint8Array): boolean {
     this.#absent ??= this.db.prepare("SELECT 1 FROM absent WHERE id = ?");
     return this.#absent.get(id) !== undefined;
   }
 
-  /** Whether there are any that are not here. */
+  /** Whether any chunk is absent. */
   get hasAbsent(): boolean {
     this.#anyAbsent ??= this.db.prepare("SELECT 1 FROM absent LIMIT 1");
     return this.#anyAbsent.get() !== undefined;
   }
 }
 
-/** The same, for who writes them in transactions of its own. */
+/** Finds and writes chunk rows. The caller manages the transactions. */
 export class ChunkRowsWriter extends ChunkRows {
   readonly #add: StatementSync;
   readonly #remove: StatementSync;
   readonly #inPack: StatementSync;
   readonly absent: AbsentRows;
-  /** Told of one that was absent and is here now, in the same transaction. */
+  /** Called when an absent chunk arrives, in the same transaction. */
   onFound: ((row: FoundRow) => void) | undefined;
 
   constructor(db: DatabaseSync) {
@@ -73,13 +73,13 @@ export class ChunkRowsWriter extends ChunkRows {
     this.#remove.run(id);
   }
 
-  /** All that are in a pack go. */
+  /** Deletes the rows of all chunks in a pack. */
   removeIn(pack: number): void {
     this.db.prepare("DELETE FROM chunk WHERE pack = ?").run(pack);
   }
 
   *inPack(pack: number): Generator<ChunkRow & { readonly id: Uint8Array }> {
-    // A pack may have hundreds of thousands, which are not all to be in memory.
+    // A pack may have hundreds of thousands of chunks, too many to load at once.
     yield* this.#inPack.iterate(pack) as unknown as Iterable<ChunkRow & { id: Uint8Array }>;
   }
 }

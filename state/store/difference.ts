@@ -3,24 +3,25 @@ import type { ChangeReader, Named, Span } from "./change_reader.ts";
 import type { NodeRow } from "./node_row.ts";
 import type { PastReader } from "./past_reader.ts";
 
-/** What became of one name. Paths are from the root of the volume on. */
+/** The change to one name. Paths start at the root of the volume. */
 export type Difference =
   | { readonly kind: "added" | "removed"; readonly path: string }
   | { readonly kind: "moved"; readonly from: string; readonly path: string }
   | { readonly kind: "changed"; readonly path: string; readonly what: readonly Aspect[] };
 
-/** What can be other of a file: `kind` where a name leads to something else, say a folder. */
+/** The ways in which a file can differ. `kind` means a change of type, such as from a file to a folder. */
 export type Aspect = "kind" | "contents" | "target" | "mode" | "owner" | "time" | "attributes";
 
 const ROOT_INO = 1;
-/** Names that a comparison has at most. */
+/** The most names that a comparison may have. */
 const NAMES_MAX = 1_000_000;
 const DEPTH_MAX = 10_000;
 
 /**
- * What is other after record `to` than it was after record `from`, which is the earlier one, in the order of paths. What
- * is in a folder that moved is not told again, what is in one that is new or gone is. It yields again and again, and
- * what it reads stays the same meanwhile. `tellsReplaced`: a name that leads to another file is changed even if the two are equal.
+ * The differences between the trees after the earlier record `from` and after `to`, sorted by path. The
+ * contents of a new or removed folder are listed, but not those of a moved one. The generator yields often so
+ * that other work can run; the past rows that it reads do not change meanwhile. With `tellsReplaced`, a name
+ * that leads to another file counts as changed even if the two files are equal.
  */
 export function* differences(
   past: PastReader,
@@ -74,10 +75,10 @@ class Comparison {
     return found.sort((a, b) => a.path < b.path ? -1 : a.path > b.path ? 1 : 0);
   }
 
-  /** Adds to the names that came those in folders that were not there before. */
+  /** Extends the list of added names with the contents of new folders. */
   *#inNewFolders(come: Named[]): Generator<void> {
     const { from, to } = this.span;
-    // The list grows while it is gone through.
+    // The list grows during the iteration.
     for (const { ino } of come) {
       const after = this.past.node(ino, to);
       if (after === undefined || !isDirectory(after) || this.past.node(ino, from) !== undefined) continue;
@@ -97,7 +98,7 @@ class Comparison {
     const left = new Map<number, Named[]>();
     const arrived: Named[] = [];
     for (const edge of come) {
-      // A name that went and came back is where it was.
+      // A name that was removed and added again is unchanged.
       if (!gone.delete(keyOf(edge))) arrived.push(edge);
     }
     for (const edge of gone.values()) left.set(edge.ino, [...left.get(edge.ino) ?? [], edge]);
@@ -115,7 +116,7 @@ class Comparison {
         yield { kind: "removed", path };
         continue;
       }
-      // Many programs write a new file and put it in the place of the old one.
+      // Many programs save by renaming a new file over the old one.
       added.delete(path);
       const [before, after] = [this.past.node(edge.ino, from), this.past.node(other.ino, to)];
       if (before === undefined || after === undefined) continue;
@@ -176,13 +177,13 @@ function aspectsOf(before: NodeRow, after: NodeRow): Aspect[] {
   if (before.uid !== after.uid || before.gid !== after.gid) what.push("owner");
   const { mtime: a } = before;
   const { mtime: b } = after;
-  // That names came to a directory and left it is told by their own lines, and a new content has another time anyway.
+  // Do not report an mtime that is implied: by a directory's added and removed names, or by new contents.
   const isTold = isDirectory(after) || what.includes("contents");
   if (!isTold && (a.sec !== b.sec || a.nsec !== b.nsec)) what.push("time");
   return what;
 }
 
-/** Whether two files have the same bytes: contents are named by their hashes. */
+/** Whether two files have the same bytes, judged by their content descriptors. */
 export function sameContents(a: NodeRow, b: NodeRow): boolean {
   return isDirectory(a) || a.size === b.size && sameBytes(a.content, b.content);
 }

@@ -8,7 +8,7 @@ export interface EdgeRow {
   readonly ino: number;
 }
 
-/** EIO where a row is not what was stored. */
+/** Throws EIO if the row does not match its checksum. */
 export function checkEdge(
   { eid, parent, name, ino, sum }: EdgeRow & { readonly parent: number; readonly sum: number },
 ): void {

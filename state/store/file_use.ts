@@ -1,13 +1,17 @@
 /**
- * How programs use a file that is open on this node, which decides what a version from another copy may do to it. In each case
- * the open file follows its own version if that loses a conflict.
+ * How local programs use an open file. This decides how a version from another replica may affect it. In
+ * every case, if the file's own version loses a conflict, the open file follows it to the conflict name.
  *
- * - `shared`: its writers only append, or they use locks and hold none. A newer version shows in the open file.
- * - `private`: a writer relies on the contents that it knows. The name goes to the newer version, and the open file stays as it is.
- * - `unused`: open for writing, but never written or locked. It is `shared` if it is an SQLite database, and else `private`.
- * - `database`: an SQLite database that is locked. It is `private`, and stays together with its journal or log.
+ * - `shared`: its writers only append, or use locks and hold none. The open file shows the newer version.
+ * - `private`: a writer relies on the contents that it knows. The newer version gets the name, and the
+ *   open file stays unchanged.
+ * - `unused`: open for writing, but never written or locked. Treated as `shared` if it is an SQLite
+ *   database, and otherwise as `private`.
+ * - `database`: a locked SQLite database. Treated as `private`, and kept together with its journal or WAL.
  */
 export type FileUse = "shared" | "private" | "unused" | "database";
 
-/** The numbers of the files that somebody holds, and how those of them are used that are open for writing or locked. */
+/**
+ * The inode numbers of the files that clients hold, and the use of those that are locked or open for writing.
+ */
 export type HeldFiles = ReadonlySet<number> & { readonly uses?: ReadonlyMap<number, FileUse> };

@@ -11,13 +11,16 @@ import { type Author, authorOf, lostName } from "../tree/mod.ts";
 import { countLacking, headsOf } from "./copies/sync_state.ts";
 import { unseenFiles } from "./copies/unseen_files.ts";
 
-/** Up to so many names, conflicts are counted at each call; beyond, for one part in so many of the time. */
+/**
+ * Up to this many names, conflicts are counted at every call. Above it, counting takes at most
+ * 1/COUNT_PAUSE_FACTOR of the time.
+ */
 const COUNTED_NAMES_MAX = 100_000;
 const COUNT_PAUSE_FACTOR = 100;
 
 /**
- * The index as it was at one moment, the last `renew`: a reader sees all of an operation or nothing of it, and that
- * operation's number is `applied`. Everything is answered at once, in some microseconds.
+ * A consistent view of the index as of the last `renew`. It contains exactly the operations up to `applied`.
+ * Lookups are synchronous and take a few microseconds.
  */
 export class IndexReader implements Disposable {
   readonly #db: DatabaseSync;
@@ -39,11 +42,12 @@ export class IndexReader implements Disposable {
     const db = this.#db = new DatabaseSync(path, { readOnly: true });
     using undone = new DisposableStack();
     undone.defer(() => db.close());
-    // Not mapped: a bad sector, or a file that is cut short, would end the node with SIGBUS, where a read is an error.
+    // No mmap: a bad sector or a truncated file would kill the node with SIGBUS, where a read only fails.
     db.exec("PRAGMA mmap_size = 0; PRAGMA cache_size = -32768");
     this.#edge = db.prepare("SELECT eid, ino, sum FROM edge WHERE parent = ? AND name = ?");
     this.#node = db.prepare("SELECT data FROM node WHERE ino = ?");
-    // Two values for all rows: each value that SQLite hands to JavaScript costs more than finding it.
+    // Aggregate all rows into two values: passing a value from SQLite to JavaScript costs more than finding
+    // it.
     this.#list = db.prepare(
       "SELECT json_group_array(json_array(eid, name, ino, sum, length(data))) AS edges, " +
         "CAST(group_concat(data, '') AS BLOB) AS data " +
@@ -62,9 +66,9 @@ export class IndexReader implements Disposable {
     undone.move();
   }
 
-  /** Looks at the index as it is now. */
+  /** Moves the view to the latest commit. */
   renew(): void {
-    // The last time may have failed in between, as at a bad sector.
+    // The last renewal may have failed between COMMIT and BEGIN, for example at a bad sector.
     this.#db.exec(this.#db.isTransaction ? "COMMIT; BEGIN" : "BEGIN");
     this.applied = Number(this.meta("applied") ?? 0);
   }
@@ -74,17 +78,19 @@ export class IndexReader implements Disposable {
     return nodeNames(this.#db, mesh);
   }
 
-  /** The copies of the volume, and how far each is. Those that were not heard of for `retentionSec` are not waited for. */
+  /**
+   * The volume's replicas and their progress. One that was silent for `retentionSec` is no longer waited for.
+   */
   copies(nowSec: number, retentionSec?: number): CopySeen[] {
     return copiesSeen(this.#db, nowSec, retentionSec);
   }
 
-  /** Pages of the files that changed since the copy with these keys last had all records. */
+  /** Pages of the files that changed since the replica with these keys last had all records. */
   unseenBy(keys: readonly Uint8Array[]): Generator<NodeHead[]> {
     return unseenFiles(this.#db, keys);
   }
 
-  /** Whose records are here, as which key each writes, and how many there are. */
+  /** The authors whose records are here, each with its key and its number of records. */
   authors(): { author: Author; key: Uint8Array; number: number }[] {
     const rows = this.#db.prepare("SELECT author, key, number FROM author").all() as unknown as {
       author: Uint8Array;
@@ -94,25 +100,28 @@ export class IndexReader implements Disposable {
     return rows.map((row) => ({ ...row, author: authorOf(row.author) }));
   }
 
-  /** The same for two copies that have the same records: begins with how many that are. */
+  /** A fingerprint that is equal for replicas with the same records. It begins with the number of records. */
   heads(): string {
     return headsOf(this.#db);
   }
 
-  /** How many files have a conflict name, also for their own: so has a file whose writer went on after it lost. */
+  /**
+   * Counts the files with a conflict name. That includes real names, such as that of a file whose writer
+   * continued after losing a conflict.
+   */
   conflicts(): number {
     const beganMs = performance.now();
     if (beganMs < this.#conflicts.untilMs) return this.#conflicts.count;
     const names = this.#db.prepare("SELECT name FROM edge WHERE name GLOB '*.conflict-*'").all();
     const count = names.filter(({ name }) => lostName(name as string) !== undefined).length;
-    // It looks at every name, a million in a tenth of a second, so a large volume is not counted each time.
+    // The query scans all names, a million in 0.1 s, so a large volume reuses the last count for a while.
     const tookMs = performance.now() - beganMs;
     const isLarge = this.lastEid() > COUNTED_NAMES_MAX;
     this.#conflicts = { count, untilMs: isLarge ? beganMs + tookMs * COUNT_PAUSE_FACTOR : 0 };
     return count;
   }
 
-  /** How many contents are not here, and not because nobody read them yet. */
+  /** The number of absent chunks, not counting those that wait to be fetched on demand. */
   lacking(): number {
     return countLacking(this.#db);
   }
@@ -143,7 +152,7 @@ export class IndexReader implements Disposable {
     return this.#listed(parent, eid, max, unpackNode);
   }
 
-  /** The same, faster, with only as much of each file as a listing shows. */
+  /** Like `list`, but faster: it unpacks only the fields that a listing shows. */
   listHeads(parent: number, eid: number, max: number): (EdgeRow & { readonly node: NodeHead })[] {
     return this.#listed(parent, eid, max, unpackHead);
   }
@@ -174,12 +183,12 @@ export class IndexReader implements Disposable {
     return (this.#xattrs.all(ino) as { name: string }[]).map(({ name }) => name);
   }
 
-  /** The first operation that wrote to the file since its last version; undefined where there is none. */
+  /** The first operation that wrote to the file since its last version, if any. */
   unsettledFrom(ino: number): number | undefined {
     return (this.#unsettled.get(ino) as { number: number } | undefined)?.number;
   }
 
-  /** The highest numbers ever given to a file and to a name. */
+  /** The highest inode number and entry number ever assigned. */
   lastIno(): number {
     return Number(this.meta("lastIno") ?? 0);
   }
@@ -187,7 +196,7 @@ export class IndexReader implements Disposable {
     return Number(this.meta("lastEid") ?? 0);
   }
 
-  /** What there is, and how far the journal is. */
+  /** The totals of the volume, and the number of its last record. */
   counts(): Record<"files" | "names" | "chunks" | "contentBytes" | "record", number> {
     const counts = this.#db.prepare(
       "SELECT (SELECT count(*) FROM node) AS files, (SELECT count(*) FROM edge) AS names, " +
@@ -196,7 +205,7 @@ export class IndexReader implements Disposable {
     return { ...counts, record: Number(this.meta("seq")) };
   }
 
-  /** The record of the journal that this view is of. */
+  /** The journal record that this view shows. */
   get seq(): number {
     return Number(this.meta("seq"));
   }

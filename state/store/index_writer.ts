@@ -3,38 +3,38 @@ import type { EdgeRow } from "./edge_row.ts";
 import { edgeSum, type NodeRow, packNode, unpackNode, xattrSum } from "./node_row.ts";
 import { statementsOf } from "./statements.ts";
 
-/** A file as a transaction has it. */
+/** A file's row, cached for one transaction. */
 interface Held {
   row: NodeRow | undefined;
   id: string;
-  /** The row as it was before the transaction, and the record that made it so. */
+  /** The row before the transaction, and the record that wrote it. */
   readonly before: { since: number; data: Uint8Array } | undefined;
   isChanged: boolean;
-  /** Its contents became a version within the transaction. */
+  /** Whether the file got a new version in this transaction. */
   isVersion: boolean;
-  /** Versions that came and went within the transaction. */
+  /** Versions that were superseded within this transaction. */
   readonly passed: Uint8Array[];
 }
 
-/** A name, and the record since which it is so. */
+/** A name, and the record that added it. */
 export interface EdgeFound extends EdgeRow {
   readonly since: number;
 }
 
 /**
- * Changes the index in transactions, each of which is one record of the journal. What a row was before goes where the
- * past is kept. Files are written when the transaction ends, names at once.
+ * Changes the index in transactions, each of which is one record of the journal. A row's previous state moves
+ * to the matching `_past` table. File rows are written at the commit, names at once.
  */
 export class IndexWriter {
   /** The record that the transaction becomes. */
   seq = 0;
-  /** The highest numbers ever given to a file and to a name. */
+  /** The highest inode number and entry number ever assigned. */
   #lastIno: number;
   #lastEid: number;
   readonly #held = new Map<number, Held>();
-  /** Names for ever that came, went or changed hands within the transaction. */
+  /** The node ids that this transaction added, removed or reassigned, with their inode numbers. */
   readonly #inos = new Map<string, number | undefined>();
-  /** Of these, those that are made of two. */
+  /** The composite ids among them, which contain a `~`. */
   readonly #joined = new Set<string>();
   readonly #db: DatabaseSync;
   readonly #sql: Record<keyof typeof SQL, StatementSync>;
@@ -52,7 +52,7 @@ export class IndexWriter {
     this.seq++;
   }
 
-  /** Writes all that changed; `applied` is the last operation that is in it now. */
+  /** Writes all changed rows and commits. `applied` is the last operation that the index now contains. */
   commit(applied: number): void {
     for (const [ino, held] of this.#held) if (held.isChanged) this.#writeNode(ino, held);
     this.setMeta("applied", applied);
@@ -65,7 +65,7 @@ export class IndexWriter {
     this.#joined.clear();
   }
 
-  /** As if the transaction had not begun. On a full disk SQLite has ended it by itself. */
+  /** Discards the transaction. On a full disk SQLite has already rolled it back. */
   rollback(): void {
     this.#held.clear();
     this.#inos.clear();
@@ -86,24 +86,27 @@ export class IndexWriter {
     this.#sql.removeMeta.run(key);
   }
 
-  /** The file's row, to be changed in place after `change`; undefined where there is none. */
+  /** The file's row, if it exists. To modify it in place, get it from `change`. */
   node(ino: number): NodeRow | undefined {
     return this.#hold(ino).row;
   }
 
-  /** What the file is called everywhere and for ever; undefined where there is none. */
+  /**
+   * The file's node id, which is permanent and the same on all replicas. Undefined if the file does not
+   * exist.
+   */
   id(ino: number): string | undefined {
     const { row, id } = this.#hold(ino);
     return row && id;
   }
 
-  /** The number here of what is called so everywhere and for ever; undefined where there is none. */
+  /** The local inode number for a node id, if any. */
   inoOf(id: string): number | undefined {
     if (this.#inos.has(id)) return this.#inos.get(id);
     return (this.#sql.inoOf.get(id) as { ino: number } | undefined)?.ino;
   }
 
-  /** Names for ever that are this one, a `~` and something more. */
+  /** The composite ids that consist of this id, a `~` and a suffix. */
   joinedIds(id: string): string[] {
     const rows = this.#sql.joinedIds.all(`${id}~`, `${id}\x7f`) as { id: string }[];
     const ids = rows.map((row) => row.id).filter((joined) => !this.#inos.has(joined));
@@ -113,7 +116,7 @@ export class IndexWriter {
     return ids;
   }
 
-  /** The file is called something else from now on. */
+  /** Assigns another node id to a file. */
   setId(ino: number, id: string): void {
     const held = this.#hold(ino);
     if (held.row === undefined) return;
@@ -123,7 +126,7 @@ export class IndexWriter {
     held.isChanged = true;
   }
 
-  /** The same, which will be written. */
+  /** Like `node`, but marks the row to be written at the commit. */
   change(ino: number): NodeRow | undefined {
     const held = this.#hold(ino);
     if (held.row !== undefined) held.isChanged = true;
@@ -151,7 +154,10 @@ export class IndexWriter {
     this.#sql.removeOrphan.run(ino);
   }
 
-  /** The same, which is about to get other contents: two versions within one transaction are two versions. */
+  /**
+   * Like `change`, for a file that is about to get new contents. History keeps every version, even within one
+   * transaction.
+   */
   changeVersion(ino: number): NodeRow | undefined {
     const held = this.#hold(ino);
     if (held.row === undefined) return undefined;
@@ -170,7 +176,7 @@ export class IndexWriter {
     return this.#sql.edgeTo.get(ino) as { parent: number; name: string } | undefined;
   }
 
-  /** The names that are so, as GLOB has it, in no order. It looks at all there are, a million in a tenth of a second. */
+  /** The names that match a GLOB pattern, in any order. Scans all names, a million in 0.1 s. */
   named(pattern: string): Iterable<{ readonly parent: number; readonly name: string; readonly ino: number }> {
     return this.#sql.named.iterate(pattern) as Iterable<
       { readonly parent: number; readonly name: string; readonly ino: number }
@@ -187,7 +193,7 @@ export class IndexWriter {
     return (this.#sql.inside.all(parent) as { ino: number }[]).map(({ ino }) => ino);
   }
 
-  /** A number for a name that this side makes: odd, where those of the main isolate are even. */
+  /** An entry number for a name that the Worker creates. These are odd, and the main isolate's are even. */
   nextEid(): number {
     return this.#lastEid + 1 + this.#lastEid % 2;
   }
@@ -216,8 +222,9 @@ export class IndexWriter {
     else this.#sql.setXattr.run(ino, name, value, this.seq, xattrSum(ino, name, value));
   }
 
-  /** The tree as this transaction leaves it has a name. One that is taken stays what it is. */
-  /** False where there is one of that name, which stays. */
+  /**
+   * Names the tree as this transaction leaves it. Returns false, and changes nothing, if the name is taken.
+   */
   addSnapshot(name: string, sec: number, by: string): boolean {
     return this.#sql.addSnapshot.run(name, this.seq, sec, by).changes === 1;
   }
@@ -246,7 +253,7 @@ export class IndexWriter {
     return (this.#sql.orphans.all() as { ino: number }[]).map(({ ino }) => ino);
   }
 
-  /** The first operation of each file that has bytes in the log and in no version. */
+  /** Maps each unsettled file to the number of its first unsettled operation. */
   unsettled(): Map<number, number> {
     const rows = this.#sql.unsettled.all() as { ino: number; number: number }[];
     return new Map(rows.map(({ ino, number }) => [ino, number]));

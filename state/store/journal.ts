@@ -22,7 +22,7 @@ import { statementsOf } from "./statements.ts";
 
 type Appended = [changes: readonly Changes[], vouches?: readonly Uint8Array[]];
 
-/** With more records, or bytes of changes, the older ones go. */
+/** Above this many records, or bytes of changes, the oldest records are deleted. */
 export interface JournalBounds {
   readonly records: number;
   readonly bytes: number;
@@ -30,22 +30,22 @@ export interface JournalBounds {
 
 export const JOURNAL_BOUNDS: JournalBounds = { records: 8192, bytes: 64 * 1024 * 1024 };
 
-/** A record of the journal, by its number here. */
+/** A journal record, with its local id. */
 export interface Entry {
-  /** Grows in the order in which records were applied here: nothing comes before what its writer had seen. */
+  /** Ids follow the order of applying on this replica, which is a causal order. */
   readonly id: number;
   readonly changes: Changes;
 }
 
-/** Who writes: a copy, by its key, and an incarnation of it. */
+/** The identity that signs records: a replica's key, and its current incarnation. */
 export interface Writer {
   readonly author: Author;
   readonly key: CopyKey;
 }
 
 /**
- * The journal in the database: what every transaction did to the documents, here and on other copies, as records that they tell each other. Each author's
- * are a chain.
+ * The journal: signed records of every transaction's changes to the documents, local or from other replicas.
+ * Replicas synchronize by exchanging these records. Each author's records form a hash chain.
  */
 export class Journal {
   readonly #sql: globalThis.Record<keyof typeof SQL, StatementSync>;
@@ -66,7 +66,7 @@ export class Journal {
     this.#authors = this.#readAuthors();
   }
 
-  /** The authors whose records are here, by what is stored. */
+  /** The stored state of every author whose records are here. */
   get authors(): Authors {
     return this.#authors;
   }
@@ -75,19 +75,19 @@ export class Journal {
     return this.#lastId;
   }
 
-  /** The number here of the oldest record that is still here; of the next one where none is. */
+  /** The id of the oldest record that is still kept, or the next id if there is none. */
   get firstId(): number {
     return (this.#sql.firstId.get() as { id: number | null }).id ?? this.#lastId + 1;
   }
 
-  /** How many records this copy wrote as who it is now. */
+  /** The number of records that this replica wrote in its current incarnation. */
   get number(): number {
     return this.#authors.get(this.#writer.author)?.number ?? 0;
   }
 
   /**
-   * Adds what transaction `seq` did, of that time in seconds since 1970. `vouches`: public keys of copies that belong to the volume from now on, to be told with the
-   * first of them.
+   * Appends the changes of transaction `seq`, made at `sec` seconds since 1970. `vouches` has the public keys
+   * of newly admitted replicas, and goes into the first record.
    */
   append(seq: number, sec: number, ...what: Appended): Entry[];
   /** @deprecated The Lamport clock no longer bounds a record's time. */
@@ -106,8 +106,9 @@ export class Journal {
   }
 
   /**
-   * Writes records that tell nothing but what was seen, where one alone has no room for all of it; how many. To be called before anything is set that comes after it, as what is set has
-   * the number of its record.
+   * If more authors have advanced than one record's `seen` can list, writes empty records for the excess.
+   * Returns their number. Call it before setting any value, because a value is stamped with the number of its
+   * record.
    */
   tellSeen(seq: number, sec: number): number {
     let count = 0;
@@ -141,7 +142,7 @@ export class Journal {
     return entry;
   }
 
-  /** Adds records of others, which `authors` has accepted, in that order. */
+  /** Adds records from other replicas, in the given order. `authors` must have accepted them. */
   receive(seq: number, sec: number, records: readonly SignedRecord[]): Entry[] {
     this.#moments.add(seq, sec);
     const entries = records.map((record) => this.#add(seq, record));
@@ -152,7 +153,7 @@ export class Journal {
     return entries;
   }
 
-  /** Puts another record in the place of the one of number `id`. What is known of authors is to be told by `setAuthor`. */
+  /** Replaces the record with this id. The caller must update the authors' state with `setAuthor`. */
   replace(id: number, { record, hash, signature }: SignedRecord): void {
     const { author, number, previous, time, key, vouches, seen, changes } = record;
     const told = packSeen(new Map(seen.map((each) => [each.author, each.number])));
@@ -165,7 +166,10 @@ export class Journal {
     for (const [doc, bytes] of changes) this.#sql.addChange.run(doc, id, bytes);
   }
 
-  /** What is here of an author; undefined for nothing. Another Journal is to go on after this. */
+  /**
+   * Stores an author's state, or deletes it if undefined. This Journal's cache is then stale: continue with a
+   * new one.
+   */
   setAuthor(author: Author, state: AuthorState | undefined): void {
     if (state === undefined) return void this.#sql.removeAuthor.run(authorBytes(author));
     const { key, number, hash, seen } = state;
@@ -173,8 +177,10 @@ export class Journal {
   }
 
   /**
-   * Of some authors another copy has records that this one lacks: from now on this copy has all of them, as far as that is known, and those of `records` by
-   * themselves. `keys` are let in. What the other copy lacks comes after all that it has, of which the last is given. No document may need what the journal has.
+   * Catches up from a peer's state instead of from its records. For each author in `states`, takes over the
+   * peer's head of the chain and deletes the local records. Then adds `records`, and admits `keys`. Local
+   * records beyond the peer's version vector `numbers` get new ids after all those. Returns the id of the
+   * last record that the peer has. No document may depend on the journal's changes at this point.
    */
   adopt(
     seq: number,
@@ -214,13 +220,16 @@ export class Journal {
     return (this.#sql.after.all(id, max) as unknown as JournalRow[]).map((row) => this.#recordOf(row));
   }
 
-  /** An author's record; undefined where it is not here, or not any more. */
+  /** An author's record, if it is in the journal. */
   record(author: Author, number: number): SignedRecord | undefined {
     const row = this.#sql.record.get(authorBytes(author), number) as unknown as JournalRow | undefined;
     return row && this.#recordOf(row);
   }
 
-  /** The hash of an author's record; of the last one always, of others while they are here. */
+  /**
+   * The hash of an author's record. It is always known for the latest one, and for others while they are
+   * kept.
+   */
   hashOf(author: Author, number: number): Uint8Array | undefined {
     const last = this.#authors.get(author);
     if (last?.number === number) return last.hash;
@@ -228,7 +237,7 @@ export class Journal {
     return row?.hash;
   }
 
-  /** The last record up to which there is none that comes after these; the last of all where there is none. */
+  /** The highest id such that the version vector `upTo` covers every record up to it. */
   lastWithin(upTo: ReadonlyMap<Author, number>): number {
     let last = this.#lastId;
     for (const [author] of this.#authors.entries()) {
@@ -238,12 +247,12 @@ export class Journal {
     return last;
   }
 
-  /** The number of an author's oldest record that is still here; undefined where none is. */
+  /** The number of an author's oldest record that is still kept, if any. */
   oldest(author: Author): number | undefined {
     return (this.#sql.oldest.get(authorBytes(author)) as { number: number | null }).number ?? undefined;
   }
 
-  /** The last record in which the document was set, as far as it is known; 0 where all of them have gone. */
+  /** The id of the last kept record that changed a document, or 0. */
   lastOf(doc: DocId): number {
     return (this.#sql.lastOf.get(doc) as { id: number | null }).id ?? 0;
   }
@@ -253,7 +262,7 @@ export class Journal {
     return this.#records > this.bounds.records || this.#bytes > this.bounds.bytes;
   }
 
-  /** The last record that can go so that what is left is half of what the journal may have; 0 where none need go. */
+  /** The id up to which records must be deleted to shrink the journal to half its bounds, or 0. */
   surplus(): number {
     const at = this.#sql.keptFrom.get(Math.ceil(this.bounds.records / 2)) as { id: number } | undefined;
     let last = at?.id ?? 0;
@@ -268,7 +277,7 @@ export class Journal {
     return last;
   }
 
-  /** Lets go of the oldest records up to `last`, at most `max`; whether there are more. */
+  /** Deletes at most `max` of the oldest records, up to id `last`. Returns whether more may remain. */
   shorten(last: number, max: number): boolean {
     const gone = this.#sql.first.all(last, max) as { id: number }[];
     for (const { id } of gone) {
@@ -280,7 +289,7 @@ export class Journal {
     return gone.length === max;
   }
 
-  /** What others wrote since this author's last record, and this copy has taken in. */
+  /** The entries of this replica's version vector that have advanced since its last record. */
   #news(): Seen[] {
     const state = this.#authors.get(this.#writer.author);
     return [...this.#authors.entries()].flatMap(([author, { number }]) =>
@@ -381,7 +390,7 @@ function signedOf(row: JournalRow, changes: readonly { doc: DocId; bytes: Uint8A
   };
 }
 
-/** Every record with what is wrong with it, if anything: a hash or a signature that is not its own, or a chain that is broken. */
+/** Yields an error for each fault in the journal, such as a wrong hash or signature, or a broken chain. */
 export function* checkJournal(db: DatabaseSync): Generator<NineError> {
   const changesOf = db.prepare(SQL.changes);
   const authors = readAuthors(db.prepare(SQL.authors), db.prepare(SQL.copies));

@@ -2,22 +2,22 @@ import { crc32 } from "node:zlib";
 import { NineError, type Principal, type Timestamp } from "../../9p/mod.ts";
 import { Packer, Unpacker } from "../operation/mod.ts";
 
-/** What the index says of a file. */
+/** A file's row in the index. */
 export interface NodeRow {
   readonly ino: number;
   /** `S` type bits and permission bits. */
   mode: number;
   uid: Principal;
   gid: Principal;
-  /** Who changed the contents last. */
+  /** The user who last changed the contents. */
   muid: Principal;
   /** Qt.APPEND, Qt.EXCL, Qt.TMP. */
   flags: number;
-  /** Names of the file. Without any it is there only for those who hold it. */
+  /** The number of names. A file without any exists only for the clients that hold it open. */
   nlink: number;
-  /** Of a regular file its bytes, of a directory its names, of a symlink the bytes of its target. */
+  /** Bytes for a regular file, names for a directory, and bytes of the target for a symlink. */
   size: number;
-  /** Directories in the directory. */
+  /** The number of subdirectories. */
   folders: number;
   rdev: number;
   target: string;
@@ -27,27 +27,30 @@ export interface NodeRow {
   mtime: Timestamp;
   ctime: Timestamp;
   readonly btime: Timestamp;
-  /** Where the settled contents of a regular file are; null for none. */
+  /** The descriptor of a regular file's settled contents, or null if it has none. */
   content: Uint8Array | null;
-  /** The incarnation of the copy that wrote the contents. Rows of releases that did not keep it have none. */
+  /** The incarnation of the replica that wrote the contents. Rows from older releases lack it. */
   author?: string;
 }
 
 const packer = new Packer();
 
-/** The row's bytes after a checksum of them and of the number that they belong to. A view that holds until the next row or checksum. */
+/**
+ * Packs a row: a checksum, the inode number, and the fields. The view is valid until the next row or checksum
+ * is packed.
+ */
 export function packNode(row: NodeRow): Uint8Array {
   packer.begin().u32(0).integer(row.ino).u32(row.mode).u8(row.flags).u32(row.nlink).integer(row.size)
     .integer(row.folders).integer(row.rdev).integer(row.version)
     .integer(row.atime.sec).u32(row.atime.nsec).integer(row.mtime.sec).u32(row.mtime.nsec)
     .integer(row.ctime.sec).u32(row.ctime.nsec).integer(row.btime.sec).u32(row.btime.nsec)
     .text(row.uid).text(row.gid).text(row.muid).text(row.target).bytes(row.content);
-  // Last, since those releases read rows that a clone sends them, and ignore what follows the contents.
+  // Last, because older releases read the rows that a clone sends, and ignore anything after the contents.
   if (row.author !== undefined) packer.text(row.author);
   return packer.sealed();
 }
 
-/** Reads up to the mode. */
+/** Verifies the checksum and the inode number. The returned reader is positioned at the mode. */
 function checked(ino: number, packed: Uint8Array): Unpacker {
   const from = new Unpacker(packed);
   if (from.left < 4 || from.u32() !== crc32(packed.subarray(4)) || from.integer() !== ino) {
@@ -59,13 +62,13 @@ function checked(ino: number, packed: Uint8Array): Unpacker {
   return from;
 }
 
-/** As much of a row as a listing shows. */
+/** The fields of a row that a listing shows. */
 export type NodeHead = Pick<
   NodeRow,
   "ino" | "mode" | "flags" | "nlink" | "size" | "folders" | "rdev" | "version"
 >;
 
-/** The beginning of what `unpackNode` gives, with the same check. */
+/** Like `unpackNode`, with the same check, but unpacks only the first fields. */
 export function unpackHead(ino: number, packed: Uint8Array): NodeHead {
   return headOf(ino, checked(ino, packed));
 }
@@ -83,7 +86,7 @@ function headOf(ino: number, from: Unpacker): NodeHead {
   };
 }
 
-/** EIO where the bytes are not those that were stored for the file. */
+/** Throws EIO if the row is damaged or belongs to another file. */
 export function unpackNode(ino: number, packed: Uint8Array): NodeRow {
   const from = checked(ino, packed);
   const { mode, flags, nlink, size, folders, rdev, version } = headOf(ino, from);

@@ -5,12 +5,15 @@ import { checkMoment, type Moment } from "./record_times.ts";
 import { type NodeRow, unpackNode } from "./node_row.ts";
 import { statementsOf } from "./statements.ts";
 
-/** A time as a name: `2026-11-25`, `2026-11-25T22:10`, with seconds and `Z` if wanted. Without `Z` it is local. */
+/**
+ * A time as a name: `2026-11-25` or `2026-11-25T22:10`, with optional seconds and `Z`. Without `Z` it is
+ * local time.
+ */
 const TIME_NAME = /^\d{4}-\d\d-\d\d(T\d\d:\d\d(:\d\d)?Z?)?$/;
 /** The tree after one record of the journal. */
 const RECORD_NAME = /^@\d{1,15}$/;
 
-/** The tree has a name as it was at one record of the journal. */
+/** A snapshot: a name for the tree after one journal record. */
 export interface SnapshotRow {
   readonly name: string;
   readonly seq: number;
@@ -19,15 +22,18 @@ export interface SnapshotRow {
   readonly by: string;
 }
 
-/** One version of a file's contents, or of what else its row says. */
+/** One past state of a file's contents or attributes. */
 export interface PastNode {
-  /** Since which record it is so, and seconds since 1970 of that record. */
+  /** The record that wrote this state, and that record's time in seconds since 1970. */
   readonly since: number;
   readonly sec: number;
   readonly node: NodeRow;
 }
 
-/** A file that a name led to, from record `since` up to, and without, `until`: Infinity where it does so now. */
+/**
+ * A file that a name led to, from record `since` up to, but not including, `until`. That is Infinity if it
+ * still does.
+ */
 export interface Led {
   readonly ino: number;
   readonly since: number;
@@ -39,7 +45,7 @@ interface EdgeSum {
   readonly sum: number;
 }
 
-/** Reads the tree as it was after record `seq` of the journal: the rows that are so since then or before, and went later. */
+/** Reads the tree as it was after journal record `seq`: the rows with `since` ≤ `seq` < `until`. */
 export class PastReader {
   readonly #sql: Record<keyof typeof SQL, StatementSync>;
 
@@ -71,8 +77,8 @@ export class PastReader {
   }
 
   /**
-   * The last record at that time, in seconds since 1970, of those that history was not thinned between; undefined before the
-   * first. `nowSec` is the time at which it is asked.
+   * The last record at or before `sec` (seconds since 1970) that thinning has kept. Undefined before the
+   * first record. `nowSec` is the current time.
    */
   recordAt(
     sec: number,
@@ -99,7 +105,9 @@ export class PastReader {
   }
 
   /**
-   * The last record of that time or before. Where a clock was wrong for a while, records are not in the order of their times: what was written in fewer hours is what it was wrong in.
+   * The last record at or before that time. If the clock was wrong for a while, records are out of time
+   * order. Of the two conflicting groups of records, the one that spans fewer hours is taken to have the
+   * wrong times.
    */
   #lastAt(sec: number, nowSec: number): Moment | undefined {
     const last = this.#sql.recordAt.get(sec) as Moment | undefined;
@@ -140,7 +148,7 @@ export class PastReader {
     return new Map(rows.map(({ name, value }) => [name, value]));
   }
 
-  /** The latest files that a name of a directory ever led to, at most `max`, the last one first. */
+  /** The last `max` files that a name in a directory led to, newest first. */
   led(parent: number, name: string, max: number): Led[] {
     const rows = this.#sql.led.all(parent, name, parent, name, max) as unknown as (Led & EdgeSum)[];
     return rows.map(({ eid, ino, sum, since, until }) => {
@@ -150,8 +158,8 @@ export class PastReader {
   }
 
   /**
-   * What the file's row says and said, newest first, of versions before `before` and records before `until`, as far as it is
-   * kept, at most `max`.
+   * Up to `max` kept states of a file's row, newest first. Only versions below `before`, and records below
+   * `until`, count.
    */
   history(
     ino: number,
@@ -160,7 +168,7 @@ export class PastReader {
   ): PastNode[] {
     const now = this.#sql.now.get(ino) as PastRow | undefined;
     const from = before === Infinity ? Number.MAX_SAFE_INTEGER : this.#lastUpTo(ino, before - 1) + 1;
-    // One record may have made many versions, of which some are later.
+    // One record may hold many versions, some of them too new.
     const later = before === Infinity ? 0 : this.#sql.within.all(ino, from).length;
     const past = this.#sql.history.all(ino, Math.min(from, until - 1), max + later);
     const rows = [...now ? [now] : [], ...past as unknown as PastRow[]].map(({ since, time, sum, data }) => {
@@ -170,13 +178,16 @@ export class PastReader {
     return rows.filter(({ since, node }) => since < until && node.version < before).slice(0, max);
   }
 
-  /** The last that the file's row said of one version of its contents. */
+  /** The file's last row that had this version of its contents. */
   version(ino: number, version: number): NodeRow | undefined {
     const [found] = this.history(ino, 1, { before: version + 1 });
     return found?.node.version === version ? found.node : undefined;
   }
 
-  /** The last record after which no version of the file was later than this one: versions grow with records. */
+  /**
+   * The last record after which the file's version was at most `version`. Versions increase with records, so
+   * a binary search works.
+   */
   #lastUpTo(ino: number, version: number): number {
     let [low, high] = [0, Number.MAX_SAFE_INTEGER - 1];
     while (low < high) {

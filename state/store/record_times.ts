@@ -2,7 +2,7 @@ import type { DatabaseSync, StatementSync } from "node:sqlite";
 import { crc32 } from "node:zlib";
 import { NineError } from "../../9p/mod.ts";
 
-/** When a record of the journal was written, seconds since 1970. It outlives the record, as history tells it. */
+/** The time of a journal record, in seconds since 1970. It outlives the record, because history shows it. */
 export interface Moment {
   readonly seq: number;
   readonly time: number;
@@ -13,13 +13,13 @@ export function momentSum(seq: number, time: number): number {
   return crc32(new Uint8Array(Float64Array.of(seq, time).buffer));
 }
 
-/** EIO where it is not what was stored. */
+/** Throws EIO if the row does not match its checksum. */
 export function checkMoment({ seq, time, sum }: Moment): void {
   if (momentSum(seq, time) === sum) return;
   throw new NineError("EIO", `The time of record ${seq} of the journal does not match its checksum`);
 }
 
-/** Writes when each record was. */
+/** Writes the time of each record. */
 export class Moments {
   readonly #add: StatementSync;
 

@@ -1,11 +1,11 @@
-/** The entry of `meta` in which this is kept. */
+/** The key in `meta` under which `Kept` is stored. */
 export const KEPT = "kept";
 
-/** The records of the journal after which the tree can be shown whole, but for those that snapshots name. */
+/** The journal records whose complete tree is still in history, not counting snapshots. */
 export interface Kept {
-  /** All from this one on. */
+  /** Every record from this one on is kept. */
   readonly from: number;
-  /** Those before it, lowest first. */
+  /** The kept records before `from`, in ascending order. */
   readonly points: readonly number[];
 }
 
@@ -13,7 +13,7 @@ export function packKept({ from, points }: Kept): Uint8Array {
   return new Uint8Array(Float64Array.of(from, ...points).buffer);
 }
 
-/** History that was never thinned is whole. */
+/** Without a stored value, history was never thinned and every record is kept. */
 export function unpackKept(packed: Uint8Array | undefined): Kept {
   if (packed === undefined) return { from: 0, points: [] };
   const [from, ...points] = new Float64Array(packed.slice().buffer);

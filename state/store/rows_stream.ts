@@ -3,25 +3,25 @@ import { Buffer } from "node:buffer";
 import { NineError } from "../../9p/mod.ts";
 
 /**
- * Rows of a database as bytes, in the order of tables and rows:
+ * The rows of a database as a byte stream, table by table:
  *
- *     table[1] value…            for each row, a value for each column
- *     255                        at the end
+ *     table[1] value…     for each row, a value for each column
+ *     255                 at the end
  *
- * A value is `0` (none), `1 number[8]`, `2 length[4] text` or `3 length[4] bytes`, little-endian. Whoever takes them in writes rows into a database that it made itself: nothing of a file of
- * somebody else is ever opened by SQLite.
+ * A value is `0` (null), `1 number[8]`, `2 length[4] text` or `3 length[4] bytes`, little-endian. The
+ * receiver inserts the rows into a database that it created itself, so SQLite never opens a file from a peer.
  */
 const END = 255;
 const NONE = 0;
 const NUMBER = 1;
 const TEXT = 2;
 const BYTES = 3;
-/** Documents are the largest. */
+/** The largest values are saved documents. */
 export const VALUE_BYTES_MAX = 256 * 1024 * 1024;
 
 export type Value = number | string | Uint8Array | null;
 
-/** The columns of a table, in the order in which they are told. */
+/** A table's columns, in the order in which they are streamed. */
 export function columnsOf(db: DatabaseSync, table: string): string[] {
   return (db.prepare(`PRAGMA table_info(${table})`).all() as { name: string }[]).map(({ name }) => name);
 }
@@ -75,7 +75,7 @@ export function* packRows(
   yield buffer.slice(0, at);
 }
 
-/** Takes rows apart as their bytes come. EINVAL for what packRows would not have written. */
+/** Parses rows as their bytes arrive. Throws EINVAL for malformed input. */
 export class RowsReader {
   readonly #widths: readonly number[];
   readonly #onRow: (table: number, values: Value[]) => void;
@@ -106,7 +106,7 @@ export class RowsReader {
     this.#rest = bytes.subarray(at);
   }
 
-  /** Where the next row begins; undefined where this one is not whole yet. */
+  /** Parses one row, and returns the offset of the next. Undefined if the row is still incomplete. */
   #row(bytes: Buffer, start: number): number | undefined {
     if (this.#isEnded || start >= bytes.byteLength) return undefined;
     let at = start;

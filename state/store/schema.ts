@@ -3,12 +3,12 @@ import { DatabaseSync } from "node:sqlite";
 import { Moments } from "./record_times.ts";
 
 /**
- * The storage format that this version writes. A store with a higher number is of a newer version, and refused. Other copies never see this
- * number: see state/copies/exchange_format.ts.
+ * The storage format that this version writes. A store with a higher number is from a newer version, and is
+ * refused. Other replicas never see this number: see state/copies/exchange_format.ts.
  */
 export const FORMAT = 7;
 
-/** What takes a store of format N to N + 1, from 0, which is an empty database. */
+/** Entry N migrates a store from format N to N + 1. Format 0 is an empty database. */
 const MIGRATIONS: readonly (string | ((db: DatabaseSync) => void))[] = [
   `
   CREATE TABLE meta(key TEXT PRIMARY KEY, value) WITHOUT ROWID;
@@ -144,9 +144,11 @@ const MIGRATIONS: readonly (string | ((db: DatabaseSync) => void))[] = [
   -- Documents and the rows of their tree are to be written anew: see state/documents/migrate_format_3.ts.
   INSERT INTO meta(key, value) SELECT 'isOfFormat3', 1 WHERE EXISTS (SELECT 1 FROM extent);
   `,
-  // A removed name tells whether the file had others. Those that were removed before count as the last, as they did.
+  // Format 5: a removed name records whether the file had other names. Older removals still count as the last
+  // name.
   "",
-  // No clock decides any more which records a copy takes: those that were refused for theirs come with the next exchange.
+  // Format 6: clocks no longer decide which records a replica accepts. Records that were refused for their
+  // time arrive with the next exchange.
   `
   -- What later versions of the program say with a record.
   ALTER TABLE journal ADD COLUMN extensions BLOB NOT NULL DEFAULT x'';
@@ -156,17 +158,20 @@ const MIGRATIONS: readonly (string | ((db: DatabaseSync) => void))[] = [
   -- Copies merge texts, and tell conflicts, by other rules: see state/documents/migrate_format_5.ts.
   INSERT INTO meta(key, value) SELECT 'isOfFormat5', 1 WHERE EXISTS (SELECT 1 FROM extent);
   `,
-  // What reads check a chunk by: see chunkSum in state/chunks.
+  // Format 7: the checksum by which reads verify a chunk. See chunkSum in state/chunks.
   "ALTER TABLE chunk ADD COLUMN sum INTEGER",
 ];
 
-/** Opens the database for writing, in today's format. EINVAL for one of a newer version. */
+/**
+ * Opens the database for writing, and migrates it to the current format. Throws EINVAL for a newer format.
+ */
 export function openDatabase(path: string): DatabaseSync {
   const db = new DatabaseSync(path);
   try {
-    // Not EXCLUSIVE: the main isolate reads through a connection of its own. Commits reach the kernel, and the disk when
-    // the log is about to lose what they hold.
-    // What is let go makes the file smaller, of a volume that began with this. Large transactions are not written twice.
+    // Locking is not EXCLUSIVE, because the main isolate reads through its own connection. Commits reach the
+    // kernel, and are synced before the operation log drops their operations. Incremental vacuum lets the
+    // file shrink, but can only be enabled on a new database. The large cache keeps big transactions from
+    // being written twice.
     const isNew = formatOf(db) === 0;
     for (
       const setting of [
@@ -186,7 +191,10 @@ export function openDatabase(path: string): DatabaseSync {
   return db;
 }
 
-/** One statement. Unlike `exec`, what it throws has SQLite's number, by which a full disk is told from damage. */
+/**
+ * Runs one statement. Unlike with `exec`, its errors carry SQLite's code, which tells a full disk from
+ * damage.
+ */
 export function run(db: DatabaseSync, sql: string): void {
   db.prepare(sql).all();
 }
@@ -208,7 +216,7 @@ function migrate(db: DatabaseSync, path: string): void {
       db.exec(`PRAGMA user_version = ${format + 1}`);
       run(db, "COMMIT");
     } catch (thrown) {
-      // On a full disk SQLite has ended the transaction by itself.
+      // On a full disk SQLite has already rolled back.
       if (db.isTransaction) db.exec("ROLLBACK");
       throw thrown;
     }

@@ -1,11 +1,14 @@
 /** The files of an SQLite database that a user keeps in a volume: https://www.sqlite.org/fileformat2.html */
 
-/** What SQLite puts behind a database's name for its rollback journal, its write-ahead log, and the index of that log. */
+/**
+ * The suffixes of a database's companion files: its rollback journal, its write-ahead log (WAL), and the
+ * WAL's index.
+ */
 export const COMPANIONS = ["-journal", "-wal", "-shm"] as const;
 export type Companion = typeof COMPANIONS[number];
 export const COMPANION_BYTES_MAX = "-journal".length;
 
-/** So many bytes at the start of a file tell what it is. */
+/** This many bytes at the start of a file identify its type. */
 export const HEAD_BYTES = 20;
 
 const DATABASE_MAGIC = [...new TextEncoder().encode("SQLite format 3\0")];
@@ -21,7 +24,7 @@ export function splitCompanion(name: string): { database: string; suffix: Compan
   return { database: name.slice(0, name.length - suffix.length), suffix };
 }
 
-/** Undefined for a file that is no SQLite database, or an encrypted one. */
+/** Undefined for a file that is not an SQLite database, or is encrypted. */
 export function journalModeOf(head: Uint8Array): "wal" | "rollback" | undefined {
   if (!startsWith(head, DATABASE_MAGIC)) return undefined;
   return head[WRITE_VERSION_AT] === WAL_VERSION ? "wal" : "rollback";

@@ -1,10 +1,10 @@
 import type { DatabaseSync, StatementSync } from "node:sqlite";
 
 /**
- * Statements by their names. Each is prepared when it is first used: of all that a start could need, it uses a third.
+ * Named statements, each prepared on first use: a typical start uses only a third of them.
  *
- * Write `LIMIT +?`, not `LIMIT ?`. SQLite plans with the value of a bare parameter there, and so compiles the statement again
- * at every call.
+ * Write `LIMIT +?`, not `LIMIT ?`. SQLite plans with the value of a bare parameter there, and so compiles the
+ * statement again at every call.
  */
 export function statementsOf<Name extends string>(
   db: DatabaseSync,

@@ -18,16 +18,22 @@ import {
 import { checkJournal, type Entry } from "./journal.ts";
 import { statementsOf } from "./statements.ts";
 
-/** Documents in memory, beyond those with an open change. */
+/** The most documents that stay cached, apart from those with an open change. */
 const LOADED_MAX = 64;
-/** As many more stay of a directory that is being filled: each transaction touches all its shards. Enough for two levels of them. */
+/**
+ * Extra cache for the shards of a directory that is being filled, since each transaction touches them all.
+ * Enough for two levels of shards.
+ */
 const SHARDS_MAX = 16 + 256;
-/** A document is saved whole once so many changes came since, or so many bytes more than it has. */
+/**
+ * A document is saved whole after this many changes, or once the changes are 64 KiB larger than its saved
+ * form.
+ */
 const CHANGES_MAX = 64;
 
 interface Loaded {
   readonly document: TreeDocument;
-  /** Changes since it was saved, and their bytes. */
+  /** The number and size of the changes since the document was saved. */
   changes: number;
   bytes: number;
   savedBytes: number;
@@ -36,26 +42,29 @@ interface Loaded {
 interface DocumentRow {
   readonly root: number;
   readonly seq: number;
-  /** Records since then that set something in it. */
+  /** The number of records that changed the document since `seq`. */
   readonly changes: number;
   readonly operations: number;
-  /** Null where it was never saved. */
+  /** Null if the document was never saved. */
   readonly saved: Uint8Array | null;
   readonly sum: number | null;
 }
 
-/** Of a document: how many keys it has, and how often keys were set, ever. What is beyond is history. */
+/**
+ * A document's size: its number of keys, and the number of writes to them ever. The excess of writes over
+ * keys is history.
+ */
 export interface Extent {
   readonly doc: DocId;
   readonly keys: number;
   readonly operations: number;
 }
 
-/** The documents in the database: each as it was last saved, and the changes of the journal since. */
+/** The documents in the database. Each is its last saved form plus the journal's changes since then. */
 export class StoredDocuments implements Documents {
-  /** A process start takes a fresh actor. */
+  /** Every start uses a new actor id. */
   readonly actor = randomBytes(16).toString("hex");
-  /** The one used last is last. */
+  /** Loaded documents, least recently used first. */
   readonly #loaded = new Map<DocId, Loaded>();
   readonly #keys = new Map<DocId, number>();
   /** The large directory that was changed last. */
@@ -99,7 +108,8 @@ export class StoredDocuments implements Documents {
   }
 
   /**
-   * Takes account of what this copy wrote, and the journal has, and saves what has many such records. Tells how large each document is now.
+   * Accounts for records that this replica has appended to the journal, and saves the documents that have
+   * many changes. Returns each changed document's size.
    */
   changed(entries: readonly Entry[]): Extent[] {
     const extents = new Map<DocId, Extent>();
@@ -111,7 +121,7 @@ export class StoredDocuments implements Documents {
         loaded.bytes += byteLength;
         const { size: keys, operations } = loaded.document;
         this.#keys.delete(id);
-        // What began with this record has everything after the one before it.
+        // A document that this record created consists of all changes after the previous record.
         this.#sql.extend.run(id, record - 1, record - 1, keys, operations);
         extents.set(id, { doc: id, keys, operations });
       }
@@ -126,8 +136,8 @@ export class StoredDocuments implements Documents {
   }
 
   /**
-   * Takes account of what others wrote, up to record `last`. It is saved whole: what of it stands next to what is a matter of what its writers had seen, and
-   * is not asked again.
+   * Accounts for other replicas' records up to `last`, and saves each changed document whole. Which values
+   * are concurrent depends on what their writers had seen, and `replay` does not work that out again.
    */
   received(ids: Iterable<DocId>, last: number): Extent[] {
     const extents: Extent[] = [];
@@ -144,7 +154,7 @@ export class StoredDocuments implements Documents {
     return extents;
   }
 
-  /** Lets go of documents that were not used for long, all of whose changes are in the database. */
+  /** Evicts the least recently used documents, except `but`. All their changes must be in the database. */
   trim(but?: DocId): void {
     const ids = [...this.#loaded.keys()];
     const shards = new Set(ids.filter((id) => directoryOf(id) === this.#filling).slice(-SHARDS_MAX));
@@ -159,7 +169,10 @@ export class StoredDocuments implements Documents {
     this.trim();
   }
 
-  /** Puts a document in the place of the one of its name: nothing of that one is kept. Its changes are those after record `seq`. */
+  /**
+   * Replaces the document of the same id, and discards the old one. Only changes after record `seq` apply to
+   * the new one.
+   */
   replace(next: TreeDocument, seq: number): void {
     const { id, size, operations } = next;
     const saved = next.save();
@@ -169,7 +182,7 @@ export class StoredDocuments implements Documents {
     this.#sql.rooted.run(seq, seq, size, operations, id);
   }
 
-  /** Nothing is in it any more. */
+  /** Deletes a document that is empty. */
   remove(id: DocId): void {
     this.drop(id);
     this.#keys.delete(id);
@@ -177,25 +190,28 @@ export class StoredDocuments implements Documents {
     this.#sql.removeExtent.run(id);
   }
 
-  /** Documents that do not do yet without changes up to record `seq`, at most `max`. */
+  /** Up to `max` documents that still depend on journal changes up to record `seq`. */
   needing(seq: number, max: number): DocId[] {
     return (this.#sql.needing.all(seq, max) as { doc: DocId }[]).map(({ doc }) => doc);
   }
 
-  /** Saves a document as it is after record `seq`, so that no change up to it is needed. */
+  /** Saves a document as of record `seq`, so that it no longer needs the changes up to that record. */
   settle(id: DocId, seq: number): void {
     if (this.get(id) !== undefined) this.#save(id, seq);
     this.trim();
   }
 
-  /** Documents in which more than `slack` and this part of the keys was set again, and those of directories that are gone. */
+  /**
+   * The documents to compact: those with more overwrites than both `slack` and `part` times their keys, and
+   * those of deleted directories.
+   */
   overgrown(slack: number, part: number): DocId[] {
     return (this.#sql.overgrown.all(slack, part) as { doc: DocId }[]).map(({ doc }) => doc);
   }
 
   /**
-   * Documents that are not what was saved are made anew from their changes, in the transaction that is open. Says which; EIO where the journal does
-   * not have all of them.
+   * Rebuilds damaged documents from their changes, in the open transaction, and returns a message for each.
+   * Throws EIO if the journal lacks some of the changes.
    */
   mend(): string[] {
     const mended: string[] = [];
@@ -204,7 +220,7 @@ export class StoredDocuments implements Documents {
       if (sum === null || crc32(saved!) === sum) continue;
       this.drop(id);
       const document = this.core.create(id, this.actor);
-      // Those of a document that was re-rooted begin with what is damaged.
+      // A re-rooted document cannot be rebuilt: its changes start from the damaged saved form.
       const changes = this.#sql.since.all(id, root) as unknown as ChangeRow[];
       try {
         if (changes.length === 0) throw new Error("there are none");
@@ -231,7 +247,7 @@ export class StoredDocuments implements Documents {
     return (this.#sql.ids.all() as { doc: DocId }[]).map(({ doc }) => doc);
   }
 
-  /** Every document, each to be let go before the next; for who checks them all. */
+  /** Yields every document, for verification. The caller must be done with each before it takes the next. */
   *all(): Generator<TreeDocument> {
     for (const { doc } of this.#sql.ids.all() as { doc: DocId }[]) {
       const document = this.get(doc);
@@ -277,7 +293,10 @@ export class StoredDocuments implements Documents {
   }
 }
 
-/** What this copy wrote since a document was saved: it had seen all that was there. */
+/**
+ * Replays this replica's own changes since a document was saved. Each had seen all earlier values, so it
+ * replaces them.
+ */
 function replay(document: TreeDocument, changes: readonly ChangeRow[]): void {
   for (const { author, number, bytes } of changes) {
     const dot: Dot = { author: authorOf(author), number };

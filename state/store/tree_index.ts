@@ -18,7 +18,7 @@ import {
 } from "./tree_rows.ts";
 import { statementsOf } from "./statements.ts";
 
-/** The rows of the shown tree in the database. They are written in whatever transaction is open. */
+/** The rows of the merged tree in the database. They are written in the caller's open transaction. */
 export class SqliteTreeIndex implements TreeIndex {
   readonly #sql: Record<keyof typeof SQL, StatementSync>;
 
@@ -64,7 +64,10 @@ export class SqliteTreeIndex implements TreeIndex {
     return (this.#sql.displaced.all() as { node: NodeId }[]).map(({ node }) => node);
   }
 
-  /** Contents that are needed to merge, or where another copy brings a file back, whether anything shows them or not; without others, none of files that are gone. */
+  /**
+   * The contents to keep even if no file shows them: merge bases, and removed files that another replica may
+   * revive. With `isAlone` there is no other replica, so removed files are left out.
+   */
   *kept(isAlone: boolean): Generator<Pick<Version, "size" | "descriptor"> & { readonly isRemoved: boolean }> {
     for (
       const { id, data } of this.#sql.kept.iterate() as unknown as Iterable<{ id: NodeId; data: Uint8Array }>
@@ -74,12 +77,12 @@ export class SqliteTreeIndex implements TreeIndex {
     }
   }
 
-  /** Nodes with contents that are shown nowhere, or not here. */
+  /** The nodes that keep contents which their file does not show. */
   keeping(): NodeId[] {
     return (this.#sql.keeping.all() as { id: NodeId }[]).map(({ id }) => id);
   }
 
-  /** At most so many nodes after this one, in the order of their ids. */
+  /** Up to `max` nodes after this one, in order of id. */
   after(id: string, max: number): NodeId[] {
     return (this.#sql.after.all(id, max) as { id: NodeId }[]).map((row) => row.id);
   }
@@ -89,7 +92,7 @@ export class SqliteTreeIndex implements TreeIndex {
     return (this.#sql.conflicted.all() as { node: NodeId }[]).map(({ node }) => node);
   }
 
-  /** The first thing that is wrong with a row, if anything. */
+  /** Describes the first damaged row, if any. */
   firstDamage(): string | undefined {
     try {
       const nodes = this.#sql.allNodes.iterate() as Iterable<{ id: NodeId; data: Uint8Array }>;
@@ -103,7 +106,7 @@ export class SqliteTreeIndex implements TreeIndex {
     }
   }
 
-  /** All rows go, to be written anew. */
+  /** Deletes all rows, so that they can be rebuilt. */
   clear(): void {
     this.#sql.clearEdges.run();
     this.#sql.clearNodes.run();

@@ -2,7 +2,10 @@ import type { DatabaseSync, StatementSync } from "node:sqlite";
 import type { DocId } from "../tree/mod.ts";
 import { statementsOf } from "./statements.ts";
 
-/** Documents that were looked at for what is dead before all other copies had all of it: they are to be looked at again. */
+/**
+ * The documents that were trimmed before all replicas had seen their tombstones, and so must be trimmed
+ * again.
+ */
 export class Untrimmed {
   readonly #sql: Record<keyof typeof SQL, StatementSync>;
 
@@ -10,7 +13,9 @@ export class Untrimmed {
     this.#sql = statementsOf(db, SQL);
   }
 
-  /** `mark`: how far others were when it was looked at; it grows with what they have. */
+  /**
+   * `mark` measures the other replicas' progress at the time of trimming. It grows as they receive records.
+   */
   add(doc: DocId, mark: number): void {
     this.#sql.add.run(doc, mark);
   }
@@ -19,7 +24,7 @@ export class Untrimmed {
     this.#sql.remove.run(doc);
   }
 
-  /** Those that nothing was set in since record `within`, and that were not looked at with that mark. */
+  /** The documents that are unchanged since record `within`, and were last trimmed at a lower mark. */
   due(within: number, mark: number): DocId[] {
     return (this.#sql.due.all(mark, within) as { doc: DocId }[]).map(({ doc }) => doc);
   }

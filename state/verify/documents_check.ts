@@ -30,14 +30,15 @@ const ROOT_INO = 1;
 const NOTHING = new Uint8Array(0);
 
 /**
- * Holds what the documents show against what the index has. Of a file whose records are in one document, as those of nearly all are, only the name stays in memory: the tree's rows tell
- * which these are, and a document that tells of one after all is a problem.
+ * Compares the tree that the documents show with the index. Nearly every file has all its records in one
+ * document, and for those only the name is kept in memory. The tree's rows say which files these are; if
+ * another document mentions one anyway, that is reported.
  */
 export class DocumentsCheck {
   readonly #sql: Record<keyof typeof SQL, StatementSync>;
   readonly #unsettled: ReadonlySet<number>;
   readonly #withXattrs: ReadonlySet<number>;
-  /** Of the node that was looked up last. */
+  /** The node that was looked up last. */
   #found: Found | undefined;
 
   constructor(
@@ -63,7 +64,8 @@ export class DocumentsCheck {
         isWhole: (node, doc) => this.#isWhole(node, doc),
         take: (node) => {
           this.onFile();
-          // A file without a name is its holder's, whatever the documents say of the node that it was.
+          // Skip orphans: an open file without a name is local, whatever the documents say about its former
+          // node.
           if (this.#found?.row?.nlink) this.#compare(node, undefined, this.#found.row);
         },
         again: (node) => tree.node(node),
@@ -115,7 +117,7 @@ export class DocumentsCheck {
     }
   }
 
-  /** What texts are merged into is nowhere but in the index, so that is made again. */
+  /** Only the index holds the result of a text merge, so this merges again and compares. */
   #merger(): Merger {
     return (request) => {
       const merged = mergedText(request, this.bytesOf);
@@ -150,7 +152,7 @@ export class DocumentsCheck {
     const differs = (what: string, shown: unknown, indexed: unknown) => {
       if (shown !== indexed) tell(what, shown, indexed);
     };
-    // Of a large volume most of the time would go into texts that are the same.
+    // Compare before formatting: in a large volume, formatting equal times would take most of the run.
     const differsTime = (what: string, shown: Timestamp, indexed: Timestamp) => {
       if (shown.sec === indexed.sec && shown.nsec === indexed.nsec) return;
       tell(what, `${shown.sec}.${shown.nsec}`, `${indexed.sec}.${indexed.nsec}`);
@@ -164,7 +166,7 @@ export class DocumentsCheck {
     const xattrs = [...node.xattrs].filter(([name]) => name !== FLAGS_XATTR);
     const indexed = this.#xattrsOf(ino);
     if (xattrs.length + indexed.length > 0) differs("attributes", textOf(xattrs), textOf(indexed));
-    // An operation on a file that is still written to is in the documents once the file is settled.
+    // The documents get an unsettled file's changes only when it is settled.
     if (this.#unsettled.has(ino)) return;
     differsTime("time", version?.mtime ?? mtime, row.mtime);
     differsTime("time of the last change", node.attributes.ctime, row.ctime);
@@ -190,7 +192,7 @@ interface Found {
   readonly row: NodeRow | undefined;
 }
 
-/** Null where the node of the tree is no file. */
+/** The fields are null if the tree's node has no file in the index. */
 interface FileData {
   readonly ino: number | null;
   readonly data: Uint8Array | null;
@@ -203,7 +205,7 @@ interface EdgeData {
   readonly id: string | null;
 }
 
-/** Undefined also for one that is damaged, as a tree's row is none of use: whoever checks the rows tells of them. */
+/** Also undefined for a damaged row, which the check of the rows reports. */
 function rowIn(found: FileData | undefined): NodeRow | undefined {
   if (found === undefined || found.ino === null) return undefined;
   try {
@@ -213,7 +215,7 @@ function rowIn(found: FileData | undefined): NodeRow | undefined {
   }
 }
 
-/** Of attributes, in the order of their names. */
+/** Formats extended attributes, sorted by name. */
 function textOf(xattrs: readonly (readonly [string, Uint8Array])[]): string {
   return xattrs.map(([name, value]) => `${JSON.stringify(name)}=${[...value]}`).sort().join();
 }

@@ -6,22 +6,26 @@ import { NineError } from "../../9p/mod.ts";
 import { readingDisk } from "../disk/mod.ts";
 import { DATABASE, DATABASE_LOG, readWal } from "../guard/mod.ts";
 
-/** SQLite's own as well: what is where in the log, shared by all who have the database open. */
+/** SQLite's WAL index, shared by all connections to the database. */
 const SHARED = `${DATABASE}-shm`;
 const LOG_HEAD_BYTES = 32;
-/** What SQLite says, without its extensions, where it lacks files that it cannot make or cannot make sense of those there are. */
+/**
+ * SQLite's primary result codes for companion files that it cannot create or use: READONLY, CANTOPEN and
+ * PROTOCOL.
+ */
 const UNREADABLE: readonly unknown[] = [8, 14, 15];
 
 /** A database that is open for reading only. */
 export interface DatabaseRead extends Disposable {
   readonly db: DatabaseSync;
-  /** Whether somebody wrote to it in a way that it may show something of before and something of after that. */
+  /** Whether the database was written meanwhile, so that reads may have mixed old and new pages. */
   isTorn(): boolean;
 }
 
 /**
- * Opens the database of a volume for reading only. SQLite makes files beside it, for others who have it open, and cannot do without them where it
- * may not make any. Where all is in the database's own file and nobody seems to have it open, SQLite is told that nobody writes to it, and makes none.
+ * Opens a volume's database read-only. SQLite normally needs a WAL and its index beside the database, and
+ * fails if it cannot create them. So if the WAL has no commits and no other connection seems open, the
+ * database is opened as immutable, which needs neither file.
  */
 export function readDatabase(folder: string): DatabaseRead {
   const before = statesOf(folder);
@@ -32,7 +36,8 @@ export function readDatabase(folder: string): DatabaseRead {
   } catch (thrown) {
     const code = (thrown as { errcode?: number }).errcode;
     if (code === undefined || !UNREADABLE.includes(code & 0xff)) throw thrown;
-    // Nobody has it open, or SQLite could read what they share. A process that was killed may have left a log in which nothing is whole.
+    // No other connection is open, or SQLite could have read the WAL index. A killed process may have left a
+    // WAL without a complete commit.
     if (isWithoutLog(folder)) return atRest(folder, before);
     if (isShared) throw thrown;
     throw new NineError(
@@ -52,7 +57,7 @@ function atRest(folder: string, before: string): DatabaseRead {
 function opened(path: string | URL): Omit<DatabaseRead, "isTorn"> {
   const db = new DatabaseSync(path, { readOnly: true });
   try {
-    // It looks at the file no sooner.
+    // SQLite reads the file only at the first statement.
     db.prepare("PRAGMA schema_version").get();
     return { db, [Symbol.dispose]: () => db.close() };
   } catch (thrown) {
@@ -61,22 +66,25 @@ function opened(path: string | URL): Omit<DatabaseRead, "isTorn"> {
   }
 }
 
-/** What becomes another whenever somebody writes to the database. */
+/** A fingerprint that changes whenever the database is written. */
 function statesOf(folder: string): string {
   return [DATABASE, DATABASE_LOG].map((name) => {
     const found = statSync(`${folder}/${name}`, { bigint: true, throwIfNoEntry: false });
-    // A log without bytes is as good as none, and comes and goes.
+    // An empty WAL counts as none, because it comes and goes.
     return found === undefined || found.size === 0n ? "" : `${found.ino} ${found.size} ${found.mtimeNs}`;
   }).join();
 }
 
-/** As a process leaves the log that was killed when it had begun it. SQLite tries for ten seconds to make sense of it, where it may not make another. */
+/**
+ * Whether the WAL has only its header, as when a process was killed just after starting it. Without write
+ * access, SQLite retries on such a WAL for ten seconds.
+ */
 function isHeadAlone(folder: string): boolean {
   const size = statSync(`${folder}/${DATABASE_LOG}`, { throwIfNoEntry: false })?.size ?? 0;
   return size > 0 && size <= LOG_HEAD_BYTES;
 }
 
-/** Whether the log has nothing that SQLite would take. */
+/** Whether the WAL has no frame that SQLite would accept. */
 function isWithoutLog(folder: string): boolean {
   const disk = readingDisk(folder);
   if (!disk.list("").includes(DATABASE_LOG)) return true;

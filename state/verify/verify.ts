@@ -27,29 +27,32 @@ export interface Verified {
   readonly names: number;
   readonly chunks: number;
   readonly bytes: number;
-  /** Chunks that are not here, as no copy that was met has them or nobody read them yet: nothing of this copy is damaged by that. */
+  /**
+   * Chunks that are not stored here, because no peer had them or they are fetched on demand. They are not
+   * damage.
+   */
   readonly absent: number;
   /**
-   * The volume's format, where an older version wrote it. Its pages, files, names and contents are checked, and its documents once
-   * a node has brought it to the format of today.
+   * The volume's format, if an older version wrote it. Its pages, files, names and contents are checked. Its
+   * documents are checked only after a node has migrated it.
    */
   readonly olderFormat?: number;
-  /** What is wrong, and where; at most `PROBLEMS_MAX`. */
+  /** Each problem and its location, at most `PROBLEMS_MAX`. */
   readonly problems: readonly string[];
 }
 
-/** Called often, as a check holds its thread: what was looked at so far. */
+/** Reports the work so far. Called often, because a check blocks its thread. */
 type OnProgress = (progress: Pick<Verified, "files" | "bytes">) => void;
 
 const PROBLEMS_MAX = 1000;
 const ROOT_INO = 1;
-/** The first format whose rows of files and names are those of today. */
+/** The oldest format whose rows of files and names have the current layout. */
 const OLDEST = 3;
 
 /**
- * Checks a volume, whether a node has it open or not: every checksum of the index, every name and count, and the bytes
- * of every chunk that a version, present or past, is made of. It reads the state of one moment and changes nothing, so that it can be done where
- * nothing may be written. `disk` shows the folder.
+ * Verifies a volume, even while a node has it open: every checksum of the index, every name and count, and
+ * every chunk of every current or past version. It reads one consistent state and writes nothing, so it works
+ * on read-only storage. `disk` gives access to the folder.
  */
 export function verify(
   folder: string,
@@ -59,10 +62,10 @@ export function verify(
   return verified(folder, disk, "everything", onProgress);
 }
 
-/** What is looked at: all rows, those that documents have nothing to do with, or whether the documents show what the index has. */
+/** The scope of a check: all rows, all but the documents, or only whether the documents match the index. */
 type Rows = "rows" | "rows but documents" | "documents";
 
-/** What is wrong with the rows of the database, whatever is to be said of its pages and of what is in packs. */
+/** The problems in the database's rows. Checks neither its pages nor the packs. */
 export function wrongRows(folder: string, what: Rows = "rows"): readonly string[] {
   return verified(folder, undefined, what).problems;
 }
@@ -93,7 +96,7 @@ function verified(
       found = { ...none, problems: [reason, ...problems] };
     }
   } catch (thrown) {
-    // Of a database that is damaged enough SQLite does not even say what it is.
+    // SQLite cannot even report the format of a badly damaged database.
     found = { ...none, problems: [...problems, `The database ${DATABASE}: ${reasonOf(thrown)}`] };
   } finally {
     read?.[Symbol.dispose]();
@@ -110,7 +113,7 @@ function damagedPages(disk: Disk): string[] {
   }
 }
 
-/** What a file's row says, and what was found: names that lead to it, names in it, directories in it. */
+/** A file's counts as its row states them, and as counted: links to it, names in it, and subdirectories. */
 interface Found extends Pick<NodeRow, "nlink" | "size"> {
   readonly isDirectory: boolean;
   readonly foldersSaid: number;
@@ -169,7 +172,7 @@ class Verification {
       ...isOlder ? [] : [() => this.#journal()],
       () => this.#log(),
     ];
-    // SQLite ends a look at a table where a page makes no sense to it.
+    // SQLite aborts a table scan at a corrupt page, so each part is attempted separately.
     for (const part of parts) this.#attempt(`The database ${DATABASE}`, part);
     this.#chunks.packs.close();
     return {
@@ -183,7 +186,7 @@ class Verification {
     };
   }
 
-  /** Operations that are in no row yet, and what was written and is in no version. */
+  /** Checks the log records that are still needed: unapplied operations, and unsettled writes. */
   #log(): void {
     if (this.what !== "everything") return;
     using log = new LogReader(this.disk, LOG);
@@ -192,7 +195,7 @@ class Verification {
     };
     const from = Math.min(first ?? Infinity, Number(this.#meta("applied") ?? 0) + 1);
     const { synced } = log;
-    // What was not durable yet may be what a killed process left unfinished, or a node is writing.
+    // An unsynced record may be unfinished: its process was killed, or a node is writing it now.
     const onDamage = ({ first, last, segment, offset }: LogDamage) => {
       if (first > synced) return;
       this.#problem(
@@ -304,7 +307,7 @@ class Verification {
     for (const edge of edges as Iterable<EdgeData>) this.#edgeSum(edge);
   }
 
-  /** The rows that the documents' tree is kept in; a bad one would keep the volume from taking the next change. */
+  /** Checks the merged tree's rows. A damaged one would make the volume refuse the next change. */
   #tree(): void {
     const nodes = this.db.prepare("SELECT id, data FROM tree_node").iterate();
     for (const { id, data } of nodes as Iterable<{ id: NodeId; data: Uint8Array }>) {

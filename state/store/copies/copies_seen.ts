@@ -3,27 +3,28 @@ import { copyKey, unpackSeen } from "../../record/mod.ts";
 import { authorOf } from "../../tree/mod.ts";
 import { believedSec } from "./wrong_clock.ts";
 
-/** A copy of the volume, as far as this one knows of it. */
+/** A replica of the volume, as far as this one knows it. */
 export interface CopySeen {
   /** The beginning of its key, in hexadecimal digits. */
   readonly key: string;
-  /** What it last called itself, where this copy has met it. */
+  /** The name that it last gave itself, if this replica has met it. */
   readonly name?: string;
-  /** It is this one. */
+  /** Whether it is this replica. */
   readonly isThis?: boolean;
-  /** When it last said what it has, or was let in where it said nothing yet. */
+  /** The time of its last statement or, without one, of its admission. */
   readonly seen: string;
-  /** How many of the records that are here it had not got then; undefined where it said nothing yet. */
+  /** How many of this replica's records its last statement lacked. Undefined without a statement. */
   readonly behind?: number;
-  /** It was not heard of for so long that it is not waited for. */
+  /** It has been silent for so long that it is no longer waited for. */
   readonly isLeftOut?: boolean;
 }
 
 const KEY_DIGITS = 16;
 
 /**
- * All copies that were let in, this one first; a key as which several write, as after a restored backup, comes once for each. Those that were not heard of for `retentionSec` are
- * left out, now that it is `nowSec`. Without `retentionSec`, the second argument is the time since which they have to have been heard of.
+ * All admitted replicas, this one first. A key with several incarnations, as after restoring a backup, is
+ * listed once for each. Replicas that were silent for `retentionSec` before `nowSec` have `isLeftOut`.
+ * Without `retentionSec`, the second argument is the cut-off time instead.
  */
 export function copiesSeen(db: DatabaseSync, nowSec: number, retentionSec?: number): CopySeen[] {
   if (retentionSec === undefined) {

@@ -5,17 +5,18 @@ import { authorOf } from "../../tree/mod.ts";
 /** As many digits of a copy's key as `lux9 volume info` shows. */
 const KEY_DIGITS = 16;
 
-/** What a mesh knows of a volume's copies. Keys are hexadecimal. */
+/** The mesh's names for a volume's replicas. Keys are hexadecimal. */
 export interface MeshNames {
-  /** The member's key for each copy's key. */
+  /** Maps each replica's key to its member's key. */
   readonly members: ReadonlyMap<string, string>;
   /** The name of each member. */
   readonly names?: ReadonlyMap<string, string>;
 }
 
 /**
- * The name of the node behind each author: its name in the mesh, or the name that it gave in its last exchange with this copy, or
- * the start of its key. Outside a mesh, this node is `here`. A volume without other copies names nobody.
+ * The name of the node behind each author: its name in the mesh, or else the name that it gave in its last
+ * exchange with this replica, or else the start of its key. Outside a mesh, this node is `here`. Empty if the
+ * volume has no other replica.
  */
 export function nodeNames(db: DatabaseSync, mesh: MeshNames | undefined): Map<string, string> {
   if (mesh === undefined && db.prepare("SELECT 1 FROM copy LIMIT 1 OFFSET 1").get() === undefined) {

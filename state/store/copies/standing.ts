@@ -1,17 +1,17 @@
 import { DatabaseSync } from "node:sqlite";
 import { FORMAT, formatOf } from "../schema.ts";
 
-/** What has to be known of a database before it is only read. */
+/** The facts that decide whether a database can be served read-only, without starting its Worker. */
 export interface Standing {
-  /** The last operation that it has. */
+  /** The last operation that it contains. */
   readonly applied: number;
-  /** Where it is, by whoever wrote to it last. */
+  /** The database file's identity (`placeOf`), as its last writer recorded it. */
   readonly place: string;
-  /** Whether files are in it that a start has to settle or to forget, or it is not wholly brought to today's format. */
+  /** Whether a start has work to do: unsettled files, orphans, or an unfinished migration. */
   readonly isAnyLeft: boolean;
 }
 
-/** How a database stands. Undefined for one of another format than today's, and for one that was not finished. */
+/** Reads those facts. Undefined if the database has another format, or its creation was interrupted. */
 export function standingOf(path: string): Standing | undefined {
   const db = new DatabaseSync(path, { readOnly: true });
   try {
@@ -24,7 +24,7 @@ export function standingOf(path: string): Standing | undefined {
   }
 }
 
-/** The id of the volume in a database of any format; undefined for one that was not finished. */
+/** The volume id in a database of any format. Undefined if its creation was interrupted. */
 export function volumeIdIn(path: string): string | undefined {
   const db = new DatabaseSync(path, { readOnly: true });
   try {

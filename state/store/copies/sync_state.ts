@@ -2,20 +2,22 @@ import { createHash } from "node:crypto";
 import { DatabaseSync } from "node:sqlite";
 import { PURGED } from "../absent_rows.ts";
 
-/** What a copy has, and what it knows of others, as far as it takes to say that two copies have nothing to tell each other. */
+/** A summary of a replica's state, enough to decide that two replicas have nothing to exchange. */
 export interface Known {
   readonly volume: string;
-  /** Who the copy writes as. */
+  /** The incarnation that the replica writes as. */
   readonly incarnation: Uint8Array;
-  /** The same for two copies that have the same records of the same authors, let the same copies in and heard the same of all of them. */
+  /**
+   * Equal for two replicas that have the same records, the same admitted replicas, and the same statements.
+   */
   readonly digest: string;
-  /** When the copy last told what it has, seconds since 1970 by its own clock; 0 for never. */
+  /** The time of the replica's last own statement, in seconds since 1970 by its own clock, or 0. */
   readonly told: number;
-  /** Contents that are not here, and not because nobody read them yet. */
+  /** The number of absent chunks, not counting those that wait to be fetched on demand. */
   readonly absent: number;
 }
 
-/** Reads it from a database that nobody writes to. */
+/** Reads the summary from a database that has no writer. */
 export function knownIn(path: string): Known {
   const db = new DatabaseSync(path, { readOnly: true });
   try {
@@ -32,7 +34,10 @@ export function knownIn(path: string): Known {
   }
 }
 
-/** The same for two copies that have the same records and let the same copies in: how many records that are, `-`, and 32 hexadecimal digits. */
+/**
+ * A fingerprint that is equal for replicas with the same records and admitted replicas: the number of
+ * records, `-`, and 32 hexadecimal digits.
+ */
 export function headsOf(db: DatabaseSync): string {
   const { records } = db.prepare("SELECT coalesce(sum(number), 0) AS records FROM author").get() as {
     records: number;
@@ -40,7 +45,7 @@ export function headsOf(db: DatabaseSync): string {
   return `${records}-${digestOf(db, HEADS).slice(0, 32)}`;
 }
 
-/** How many contents are not here, and not because nobody read them yet. */
+/** The number of absent chunks, not counting those that wait to be fetched on demand. */
 export function countLacking(db: DatabaseSync): number {
   const { absent } = db.prepare(
     `SELECT count(*) AS absent FROM absent WHERE later = 0 OR later <> ${PURGED} AND ` +
@@ -63,7 +68,7 @@ function digestOf(db: DatabaseSync, queries: readonly string[]): string {
   return hash.digest("hex");
 }
 
-/** An author's last hash stands for all that it wrote. */
+/** The hash of an author's last record covers its whole chain. */
 const HEADS = [
   "SELECT author, hash FROM author ORDER BY author",
   "SELECT key FROM copy ORDER BY key",

@@ -3,12 +3,12 @@ import { unpackSeen } from "../../record/mod.ts";
 import { authorOf } from "../../tree/mod.ts";
 import { type NodeHead, unpackHead } from "../node_row.ts";
 
-/** Rows of the index that one page looks through. */
+/** Index rows scanned per page. */
 const PAGE_ROWS = 5000;
 
 /**
- * The files that changed here since the first record that another copy lacked when it last said what it has; `keys` are those that it
- * writes with. Nothing stays open between two pages, so the index may be renewed meanwhile.
+ * Pages of the files that changed here since the first record that a peer's last statement lacks. `keys` are
+ * the peer's keys. No statement stays open between pages, so the index may be renewed meanwhile.
  */
 export function* unseenFiles(db: DatabaseSync, keys: readonly Uint8Array[]): Generator<NodeHead[]> {
   const seq = firstUnseen(db, keys);

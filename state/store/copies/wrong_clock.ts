@@ -1,17 +1,18 @@
 import type { DatabaseSync } from "node:sqlite";
 
 /**
- * Machines have a wrong clock at times: a board without a battery begins in 1970, another one is a year ahead until somebody sees it. What goes for good because it
- * is old must not go by the word of such a clock alone. These functions hold it against the days on which the volume was used.
+ * Clocks can be wrong: a board without a battery starts in 1970, and another machine is a year ahead until
+ * someone notices. So data must not expire by the clock alone. These functions check the clock against the
+ * days on which the volume was used.
  */
 
 const DAY_SEC = 24 * 3600;
-/** A clock that was ahead on fewer days than this makes nothing older. */
+/** A clock that was ahead on fewer days of use than this does not age anything. */
 const DAYS_TO_BELIEVE = 7;
 
 /**
- * The time as of which things are old, seconds since 1970: `nowSec`, but no later than the last days on which the volume was used allow. A volume that was away for long gets there within
- * a week of use.
+ * The time to use for expiry, in seconds since 1970: `nowSec`, capped by the last days on which the volume
+ * was used. After a long pause it catches up with `nowSec` within a week of use.
  */
 export function believedSec(db: DatabaseSync, nowSec: number): number {
   const days = db.prepare(SQL.days).all(nowSec, DAYS_TO_BELIEVE) as { day: number }[];
@@ -19,8 +20,9 @@ export function believedSec(db: DatabaseSync, nowSec: number): number {
 }
 
 /**
- * Whether the clock may be behind: records of a later time are here, and since then the volume was not used on more days than these are of. Where they were written with a clock that was ahead, it is
- * over after as many days as that was.
+ * Whether the clock may be behind: some records have later times, and the days of use since then do not
+ * outnumber their days. If a clock that was ahead wrote them, this ends after as many days of use as it was
+ * ahead on.
  */
 export function mayBeBehind(db: DatabaseSync, nowSec: number): boolean {
   const { last, days } = db.prepare(SQL.later).get(nowSec) as { last: number | null; days: number };
@@ -28,7 +30,10 @@ export function mayBeBehind(db: DatabaseSync, nowSec: number): boolean {
   return (db.prepare(SQL.daysSince).get(last) as { days: number }).days <= days;
 }
 
-/** Gives the last record that is older than so many days, with all before it; 0 where none is for sure. */
+/**
+ * Returns a function from an age in days to the last record up to which all are older than that, or 0 if none
+ * surely is.
+ */
 export function recordsByAge(db: DatabaseSync, nowSec: number): (days: number) => number {
   const lastOf = (sql: string, ...values: number[]) =>
     (db.prepare(sql).get(...values) as { seq: number | null }).seq ?? 0;
@@ -37,7 +42,7 @@ export function recordsByAge(db: DatabaseSync, nowSec: number): (days: number) =
     if (days === 0) return lastOf(SQL.last);
     if (sec === undefined) return 0;
     const recent = db.prepare(SQL.firstWithin).get(sec - days * DAY_SEC, nowSec);
-    // What is of a time to come is as old as what was written next.
+    // A record with a future time counts as old as the record after it.
     return recent === undefined ? lastOf(SQL.lastUpTo, nowSec) : lastOf(SQL.before, recent.seq as number);
   };
 }
