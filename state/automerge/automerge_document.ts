@@ -5,14 +5,17 @@ import { PendingValues } from "./pending_values.ts";
 
 type Backend = ReturnType<typeof getBackend>;
 
-/** From this part of a document's keys on, reading or setting all at once takes less time than one by one. */
+/**
+ * Above this fraction of a document's keys, reading or writing all keys at once is faster than one by one.
+ */
 const AT_ONCE_PART = 1 / 4;
-/** The keys of one file are read several times in a row. So many are remembered. */
+/** The size of the read cache. One file's keys are read several times in a row. */
 const READ_MAX = 8;
 
 /**
- * Documents as Automerge keeps them. Its backend is used directly: through a proxy a change of a map of 100,000 keys takes 121 ms, and this way 0.1 ms.
- * Times in changes are 0: who wrote when is in the packed values.
+ * Documents stored in Automerge. This uses its backend directly: a change of a map of 100,000 keys takes 121
+ * ms through the proxy, and 0.1 ms this way. Changes have the time 0, since the packed values carry author
+ * and time.
  */
 export const automerge: DocumentCore = {
   create: (id, actor) => new AutomergeDocument(id, actor),
@@ -28,7 +31,7 @@ export const automerge: DocumentCore = {
   },
 };
 
-/** A document as it was kept up to format 3 of volumes: what was saved, and Automerge's own changes since. */
+/** Loads a document of volume format 3 or earlier: a saved state, and the Automerge changes since. */
 export function loadWithChanges(
   id: DocId,
   saved: Uint8Array,
@@ -46,8 +49,9 @@ export function loadWithChanges(
 }
 
 /**
- * Automerge takes 25 µs to set a key and 13 µs to find one, but 5 µs a key to make a whole map and 3 µs to give one out. So what is set waits until the
- * document is saved, and where much of it is read or set, that is done for all keys at once.
+ * Automerge takes 25 µs to set a key and 13 µs to find one, but only 5 µs a key to build a whole map and 3 µs
+ * to export one. So writes stay pending until the document is saved, and many reads or writes are done in
+ * bulk.
  */
 class AutomergeDocument implements TreeDocument {
   readonly id: DocId;
@@ -55,15 +59,15 @@ class AutomergeDocument implements TreeDocument {
   readonly #actor: string;
   /** Undefined while all values are pending. */
   #backend: Backend | undefined;
-  /** How many keys the backend has. */
+  /** The number of keys in the backend. */
   #stored = 0;
-  /** Whether the backend has one operation for each key: no history, and no values next to each other. */
+  /** Whether the backend has one operation for each key: no history and no siblings. */
   #isPlain = true;
   #size: number;
   #pending = new PendingValues();
   /** The keys that were given a value since the last commit. */
   readonly #set = new Set<Key>();
-  /** What was read last of the backend, and how often it was asked. */
+  /** The last values read from the backend, and the number of reads. */
   readonly #read = new Map<Key, readonly Uint8Array[]>();
   #reads = 0;
 
@@ -132,7 +136,10 @@ class AutomergeDocument implements TreeDocument {
     this.#reads = 0;
   }
 
-  /** Makes all values pending. False where Automerge cannot give them at once: it shows one value of a key only. */
+  /**
+   * Moves all values from the backend into `#pending`. Returns false unless the backend is plain, since a
+   * bulk read gives only one value for each key.
+   */
   #takeAll(): boolean {
     if (!this.#backend) return true;
     if (!this.#isPlain) return false;
@@ -148,7 +155,10 @@ class AutomergeDocument implements TreeDocument {
     return true;
   }
 
-  /** One of the values is set as any, and each other as if by a copy that has seen nothing: then they stand next to each other. */
+  /**
+   * Sets the first value normally, and each other one as a change of a fresh actor without dependencies.
+   * Automerge then keeps them as concurrent siblings.
+   */
   #setSeveral(key: Key, [first, ...others]: readonly Uint8Array[]): void {
     this.set(key, [first]);
     this.commit();
@@ -166,14 +176,14 @@ class AutomergeDocument implements TreeDocument {
     this.#use(backend);
   }
 
-  /** Gives the backend, with all that was pending. */
+  /** Flushes the pending values and returns the backend. */
   #write(): Backend {
     if (this.#backend && this.#pending.size === 0) return this.#backend;
     if (this.#isMany(this.#pending.size)) this.#takeAll();
     const backend = this.#backend ?? backendOf(this.#actor);
     const entries = Array.from(this.#pending.keys(), (key) => [key, this.get(key).at(0)] as const);
     if (backend === this.#backend) {
-      // For a key that is not there Automerge makes no operation.
+      // Deleting a missing key adds no operation.
       for (const [key, value] of entries) value ? backend.put("/", key, value) : backend.delete("/", key);
     } else if (entries.some(([, value]) => value)) {
       backend.initRootFromHydrate(Object.fromEntries(entries.filter(([, value]) => value)));

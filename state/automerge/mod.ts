@@ -1,6 +1,6 @@
 /**
- * Automerge as the tree uses it: documents. Apart from the tree, so that an isolate which only reads
- * the index does without it: it takes some 16 MB.
+ * The tree's documents, implemented with Automerge. This is a separate module so that an isolate that only
+ * reads the index need not load Automerge, which takes some 16 MB.
  *
  * @module
  */

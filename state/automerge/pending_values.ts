@@ -2,10 +2,13 @@ import type { Key } from "../tree/mod.ts";
 
 const FIRST_BYTES = 512;
 const LENGTH_BYTES = 4;
-/** In place of an offset: the key is to go. */
+/** Stored in place of an offset for a key that is to be deleted. */
 const REMOVED = -1;
 
-/** Values by key, back to back in one buffer: an array for each would take five times the memory, and the garbage collector's time. */
+/**
+ * Values by key, back to back in one buffer. An array for each would take five times the memory and load the
+ * garbage collector.
+ */
 export class PendingValues {
   readonly #offsets = new Map<Key, number>();
   #bytes = new Uint8Array(0);
@@ -20,7 +23,10 @@ export class PendingValues {
     return this.#offsets.keys();
   }
 
-  /** No value for a key that is to go, and undefined for one that was not set. The bytes are a view that stays as it is. */
+  /**
+   * Empty for a key that is to be deleted, and undefined for one that was not set. The bytes are a view that
+   * never changes.
+   */
   get(key: Key): readonly Uint8Array[] | undefined {
     const offset = this.#offsets.get(key);
     if (offset === undefined) return undefined;

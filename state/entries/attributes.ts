@@ -2,11 +2,11 @@ import { Malformed, Packer, type Time, type Unpacker } from "./bytes.ts";
 import type { Author } from "./id.ts";
 import { compareBytes, compareStamps, type Stamp } from "./stamp.ts";
 
-/** What a node is; never changes. */
+/** A node's type, which never changes. */
 export type Kind = "file" | "directory" | "symlink" | "fifo" | "character" | "block" | "socket";
 const KINDS: readonly Kind[] = ["file", "directory", "symlink", "fifo", "character", "block", "socket"];
 
-/** What a node is like, apart from its names and its content. */
+/** A node's metadata, without its names and contents. */
 export interface Attributes {
   readonly kind: Kind;
   /** Permission bits with setuid, setgid and sticky: 12 bits. */
@@ -16,7 +16,7 @@ export interface Attributes {
   readonly gid: string;
   readonly atime: Time;
   readonly mtime: Time;
-  /** When any of this was last set. */
+  /** When any attribute was last set. */
   readonly ctime: Time;
   /** Of a symlink only: at most 4,095 bytes. */
   readonly target: string;
@@ -24,13 +24,16 @@ export interface Attributes {
   readonly rdev: number;
 }
 
-/** What is set together and wins or loses together. Copies that change different ones at the same time both get theirs. */
+/**
+ * Each group is a last-writer-wins register of its own, so concurrent changes of different groups all
+ * survive.
+ */
 export const ATTRIBUTE_GROUPS = ["mode", "uid", "gid", "atime", "mtime"] as const;
 export type AttributeGroup = typeof ATTRIBUTE_GROUPS[number];
 
-/** Attributes with when each group was set, as a record holds them. */
+/** Attributes as an entry stores them: with the stamp of each group's last write. */
 export interface AttributesRecord extends Attributes {
-  /** When the record was written; ctime is of then. */
+  /** When the entry was written. `ctime` belongs to this stamp. */
   readonly stamp: Stamp;
   readonly stamps: Readonly<Record<AttributeGroup, Stamp>>;
 }
@@ -38,10 +41,13 @@ export interface AttributesRecord extends Attributes {
 export const PRINCIPAL_BYTES_MAX = 255;
 export const TARGET_BYTES_MAX = 4095;
 const RDEV_MAX = 2 ** 48;
-/** Bits of the record's second byte: a group whose stamp is not the record's has its bit, and all three times are the ctime. */
+/**
+ * The entry's second byte has one bit for each group with a stamp of its own, and then this bit: atime and
+ * mtime equal ctime.
+ */
 const ONE_TIME = 1 << ATTRIBUTE_GROUPS.length;
 
-/** A new node's attributes: all groups are set by the change that makes it. */
+/** A new node's attributes: every group has the stamp of the creation. */
 export function newAttributes(attributes: Attributes, stamp: Stamp): AttributesRecord {
   return {
     ...attributes,
@@ -51,8 +57,8 @@ export function newAttributes(attributes: Attributes, stamp: Stamp): AttributesR
 }
 
 /**
- * `kind[1] flags[1] stamp stamps… mode uid gid ctime [atime mtime] [target | rdev]`. The record's own stamp is left out (`outer`) where the edge that
- * holds it has the same.
+ * `kind[1] flags[1] stamp stamps… mode uid gid ctime [atime mtime] [target | rdev]`. A group's stamp is left
+ * out where it equals the entry's.
  */
 export function packAttributes(
   packer: Packer,
@@ -98,7 +104,12 @@ export function unpackAttributes(unpacker: Unpacker, creator: Author): Attribute
 }
 
 /**
- * What several records of one node say together: of each group the one set last. What never changes (kind, target, device) is the oldest's.
+ * Merges a node's attribute entries: in each group the last writer wins. Kind, target and device never
+ * change, and come from the oldest entry.
+ *
+ *     A: chmod 600 f
+ *     B: chown bob f
+ *     Both show: f with mode 600 and owner bob
  */
 export function mergeAttributes(records: readonly AttributesRecord[]): AttributesRecord | undefined {
   if (records.length < 2) return records[0];
@@ -118,7 +129,10 @@ export function mergeAttributes(records: readonly AttributesRecord[]): Attribute
   return { ...newest, ...merged, kind, target, rdev, stamps };
 }
 
-/** Two records of one stamp: only a copy that lies makes them, and all the others must still agree. */
+/**
+ * Orders two entries with the same stamp. Only a faulty replica writes them, but the others must still
+ * converge.
+ */
 function compareRecords(a: AttributesRecord, b: AttributesRecord): number {
   return compareBytes(packed(a), packed(b));
 }

@@ -1,14 +1,14 @@
 import { type Author, AUTHOR_BYTES, authorBytes, authorOf } from "./id.ts";
 import type { Stamp } from "./stamp.ts";
 
-/** Thrown inside unpacking only: what came is not what this program packs. */
+/** Thrown by unpacking only: the bytes are not a valid encoding. */
 export class Malformed extends Error {
   override readonly name = "Malformed";
 }
 
-/** Seconds that times are told from, so that those of our days take four bytes: 2020-09-13. */
+/** Times are stored relative to 2020-09-13, so that the seconds of a present-day time take few bytes. */
 const EPOCH_SEC = 1_600_000_000;
-/** What is packed is twice as much, and exact below 2^53. */
+/** Zigzag encoding doubles the seconds, and numbers are exact only below 2^53. */
 const PACKED_SEC_MAX = 2 ** 53 - 1;
 
 export interface Time {
@@ -18,7 +18,7 @@ export interface Time {
   readonly nsec: number;
 }
 
-/** Below 0 where `a` is the earlier. */
+/** Negative if `a` is earlier. */
 export function compareTimes(a: Time, b: Time): number {
   return a.sec - b.sec || a.nsec - b.nsec;
 }
@@ -26,11 +26,11 @@ export function compareTimes(a: Time, b: Time): number {
 const encoder = new TextEncoder();
 const decoder = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
 const SHORT_BYTES = 13;
-/** Packed values are short; one that is longer gets a buffer of its own. */
+/** The buffer that all Packers share. A value that outgrows it gets its own. */
 const room = new Uint8Array(4096);
 const authorRoom = new Uint8Array(AUTHOR_BYTES);
 
-/** Puts a value together. One at a time: the buffer is shared, and `take` copies out of it. */
+/** Encodes a value. Use one Packer at a time: the buffer is shared, and `take` copies out of it. */
 export class Packer {
   #bytes = room;
   #length = 0;
@@ -59,13 +59,13 @@ export class Packer {
     return this;
   }
 
-  /** Bytes with their number in front. */
+  /** Length-prefixed bytes. */
   bytes(bytes: Uint8Array): this {
     return this.number(bytes.length).raw(bytes);
   }
 
   text(text: string): this {
-    // Most are short and ASCII, and the encoder makes an array for each.
+    // Most texts are short ASCII, and TextEncoder would allocate an array for each.
     const start = this.#length;
     this.number(text.length).#need(text.length);
     for (let i = 0; i < text.length; i++) {
@@ -83,7 +83,7 @@ export class Packer {
     return this.raw(authorBytes(author, authorRoom));
   }
 
-  /** The author is left out where it is the one who would be expected. */
+  /** Leaves out the author if it is `expected`. */
   stamp({ at, author }: Stamp, expected: Author): this {
     this.number(at * 2 + (author === expected ? 0 : 1));
     return author === expected ? this : this.author(author);
@@ -106,7 +106,10 @@ export class Packer {
   }
 }
 
-/** Takes a value apart; throws Malformed at the first thing that Packer would not have written. What it gives out are copies. */
+/**
+ * Decodes a value, and throws Malformed at the first byte that Packer would not have written. Returns copies,
+ * except from `restView`.
+ */
 export class Unpacker {
   readonly #bytes: Uint8Array;
   #at = 0;
@@ -178,12 +181,12 @@ export class Unpacker {
     return { sec, nsec: this.number(999_999_999) };
   }
 
-  /** What is left. */
+  /** A copy of the remaining bytes. */
   rest(): Uint8Array {
     return this.raw(this.#bytes.length - this.#at);
   }
 
-  /** The same as a view, not as a copy. */
+  /** A view of the remaining bytes. */
   restView(): Uint8Array {
     return this.#view(this.#bytes.length - this.#at);
   }

@@ -2,20 +2,20 @@ import { Malformed, Packer, type Time, Unpacker } from "./bytes.ts";
 import { creatorOf, type NodeId } from "./id.ts";
 import { compareBytes, compareStamps, type Stamp, versionId } from "./stamp.ts";
 
-/** What is in a file: the tree knows where the bytes are and how many, never the bytes. */
+/** A file's contents by reference: the tree stores their size and address, never the bytes. */
 export interface Content {
   /** Bytes, below 2^53. */
   readonly size: number;
-  /** What the chunk store finds the bytes by, at most 128 bytes; the tree does not look into it. Empty for an empty file. */
+  /** The address in the chunk store: at most 128 bytes, opaque to the tree. Empty for an empty file. */
   readonly descriptor: Uint8Array;
   readonly mtime: Time;
-  /** Both versions of a conflict can be merged as text: fixed when the version was written (`merge_rules.ts`). */
+  /** Whether this version may be merged as text. Decided once, when it is written (`merge_rules.ts`). */
   readonly text: boolean;
 }
 
-/** Something that a text was made from, as far as other copies may have that: a base of a merge. */
+/** An ancestor of a text that other replicas may have: a possible base for a three-way merge. */
 export interface Base {
-  /** Of the versions that it is merged of, one where it is a version itself. */
+  /** The ancestor's version, or the several versions that it was merged from. */
   readonly stamps: readonly Stamp[];
   readonly size: number;
   readonly descriptor: Uint8Array;
@@ -24,22 +24,22 @@ export interface Base {
 /** One version of a file's content. */
 export interface Version extends Content {
   readonly stamp: Stamp;
-  /** Of a text only, what it was made from before and before that, the newest first; none where it was made from an empty file. */
+  /** For a text only: its ancestors, newest first. None if it was written into an empty file. */
   readonly bases?: readonly Base[];
 }
 
-/** Whether the bytes are the same: equal contents of one volume have equal descriptors. */
+/** Compares descriptors: within one volume, equal contents have equal descriptors. */
 export function isSameContent(a: Stored, b: Stored): boolean {
   return a.size === b.size && (a.size === 0 || compareBytes(a.descriptor, b.descriptor) === 0);
 }
 
-/** Where bytes are, and how many. */
+/** The size and address of stored bytes. */
 export type Stored = Pick<Content, "size" | "descriptor">;
 
 export const DESCRIPTOR_BYTES_MAX = 128;
 const TEXT = 1;
 const BASES = 2;
-/** So far back a merge finds what both sides were made from. */
+/** How many ancestors a version remembers, and so how far back a merge can find a common base. */
 export const BASES_MAX = 4;
 const BASE_STAMPS_MAX = 16;
 
@@ -63,7 +63,7 @@ export function packVersion(
   return packer.raw(descriptor).take();
 }
 
-/** Throws Malformed for what packVersion would not have written. */
+/** Throws Malformed for bytes that packVersion would not have written. */
 export function unpackVersion(bytes: Uint8Array, node: NodeId): Version {
   const unpacker = new Unpacker(bytes);
   const flags = unpacker.u8();
@@ -93,7 +93,10 @@ function unpackBase(unpacker: Unpacker, node: NodeId): Base {
   };
 }
 
-/** What a text is made from that is written over these versions, which together show `shown`. */
+/**
+ * The ancestors of a text that overwrites `versions`. `shown` is the content that those versions show
+ * together.
+ */
 export function basesAfter(versions: readonly Version[], shown: Pick<Base, "size" | "descriptor">): Base[] {
   const older = new Map<string, Base>();
   for (const { bases = [] } of versions) {
@@ -107,8 +110,8 @@ export function basesAfter(versions: readonly Version[], shown: Pick<Base, "size
 }
 
 /**
- * What the sides of a merge have in common: of what they were made from, the newest that is in all of them. `nothing` where that is not known any more; undefined where
- * it is an empty file.
+ * The base for merging `sides`: their newest common ancestor. Undefined means that the base is the empty
+ * file, and `nothing` that the sides remember no common ancestor.
  */
 export function baseOf(sides: readonly Version[]): Base | "nothing" | undefined {
   if (sides.some(({ bases = [] }) => bases.length === 0)) return undefined;
@@ -119,7 +122,7 @@ export function baseOf(sides: readonly Version[]): Base | "nothing" | undefined 
   return common.length === 0 ? "nothing" : common.reduce((a, b) => compareBases(a, b) >= 0 ? a : b);
 }
 
-/** By the newest version in it, then by how many these are. */
+/** Orders by the newest version in a base, then by the number of versions. */
 function compareBases(a: Base, b: Base): number {
   const newest = ({ stamps }: Base) => stamps.reduce((x, y) => compareStamps(x, y) >= 0 ? x : y);
   return compareStamps(newest(a), newest(b)) || a.stamps.length - b.stamps.length ||

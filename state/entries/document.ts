@@ -2,22 +2,28 @@ import type { DocId } from "./id.ts";
 import type { Key } from "./key.ts";
 
 /**
- * One document: a flat map from keys to packed values. A key has several values where copies set it at the same time, until somebody who sees all of them sets it
- * again; which of them stand is decided by who takes in what copies did (`writer.ts`). Automerge stands behind it (`state/automerge`); the tree uses nothing
- * of it but this.
+ * A flat map from keys to packed values. Each key is a multi-value register: concurrent writes leave sibling
+ * values, until a write that has seen them all replaces them. `TreeWriter.receive` decides which values stay.
+ * Automerge implements this interface (`state/automerge`), and the tree uses nothing else of Automerge.
  */
 export interface TreeDocument {
   readonly id: DocId;
-  /** How many keys there are. */
+  /** The number of keys. */
   readonly size: number;
-  /** How often keys were set, ever: what is beyond the number of keys is history. A saved document may have less of that, so whoever loads one puts the count back. */
+  /**
+   * How many times keys were ever set: the excess over `size` is history. Saving may drop some history, so
+   * the caller that loads a document restores this count.
+   */
   operations: number;
   keys(): string[];
-  /** The values of a key, in no order; none where it is not there. A value that is no bytes comes as no bytes at all. */
+  /**
+   * The key's values, in no order; empty for a missing key. A value of another type than bytes is returned as
+   * zero bytes.
+   */
   get(key: Key): readonly Uint8Array[];
   /**
-   * Sets what a key has: one value, none, or several that stand next to each other. Part of the change that the next `commit` ends.
-   * `isNew`: no earlier change has set the key, which saves looking for it.
+   * Replaces a key's values with one value, none, or several siblings, as part of the change that the next
+   * `commit` ends. `isNew` promises that no earlier change set the key, which saves a lookup.
    */
   set(key: Key, values: readonly Uint8Array[], isNew?: boolean): void;
   commit(): void;
@@ -25,14 +31,14 @@ export interface TreeDocument {
   free(): void;
 }
 
-/** Makes documents. `actor`: hexadecimal digits, which no other process has. */
+/** Creates and loads documents. `actor` is Automerge's actor id: hexadecimal, and unique to this process. */
 export interface DocumentCore {
   create(id: DocId, actor: string): TreeDocument;
-  /** Throws BadDocument for what no document was saved as. */
+  /** Throws BadDocument if the bytes are not a saved document. */
   load(id: DocId, saved: Uint8Array, actor: string): TreeDocument;
 }
 
-/** A saved document that is none. */
+/** Thrown for bytes that do not load as a document. */
 export class BadDocument extends Error {
   override readonly name = "BadDocument";
 }

@@ -1,17 +1,19 @@
 import type { DocumentCore, TreeDocument } from "./document.ts";
 import type { DocId } from "./id.ts";
 
-/** Where the documents of a volume are. A store loads them when they are asked for, and lets go of those that were not used for long. */
+/** The documents of a volume. A store loads them on demand and evicts those that were not used for long. */
 export interface Documents {
-  /** A document, or undefined where there is none. One that was changed must stay the same object until its change is committed. */
+  /**
+   * Undefined if the document does not exist. A changed document must stay the same object until it is
+   * committed.
+   */
   get(id: DocId): TreeDocument | undefined;
-  /** Makes a document that there is none of. */
+  /** Creates a document that does not exist yet. */
   create(id: DocId): TreeDocument;
-  /** How many keys a document has, 0 where there is none; without loading it, where that is known. */
+  /** The number of keys, or 0 for a missing document. Avoids loading the document if the count is known. */
   keysIn(id: DocId): number;
 }
 
-/** Documents in memory. */
 export class MemoryDocuments implements Documents {
   readonly #core: DocumentCore;
   readonly #actor: string;

@@ -2,8 +2,8 @@ import { Packer, Unpacker } from "./bytes.ts";
 import { type Author, creatorOf, type NodeId } from "./id.ts";
 
 /**
- * Which write a value is: the record that it came with, by the author's number for it. A record sets a key once, so no two values of a key have one dot. Where
- * copies tell each other what they have seen, they tell numbers of records.
+ * Identifies a write by the record that carried it. A record sets a key at most once, so no two values of a
+ * key share a dot. Version vectors count the same record numbers.
  */
 export interface Dot {
   readonly author: Author;
@@ -11,12 +11,15 @@ export interface Dot {
   readonly number: number;
 }
 
-/** A value as a document has it: `dot payload`. `node`: what the key is of, or the directory itself. */
+/**
+ * Encodes a value as documents store it: `dot payload`. `node` is the key's node, or the directory for a key
+ * without one.
+ */
 export function packValue(payload: Uint8Array, node: NodeId, { author, number }: Dot): Uint8Array {
   return new Packer().stamp({ at: number, author }, creatorOf(node)).raw(payload).take();
 }
 
-/** Throws Malformed for what packValue would not have written. The payload is a view of the value. */
+/** Throws Malformed for bytes that packValue would not have written. The payload is a view of `value`. */
 export function unpackValue(
   value: Uint8Array,
   node: NodeId,

@@ -5,36 +5,40 @@ import { type Author, creatorOf, type NodeId } from "./id.ts";
 import { isName, NAME_BYTES_MAX } from "./name.ts";
 import type { Stamp } from "./stamp.ts";
 
-/** A place in a directory: the node is there under this name, or was. */
+/**
+ * A directory entry: it gives a node a name, or, as a tombstone, says that the name was removed. A *place* is
+ * one name (hard link) of a node. Moves leave a place with an edge in each directory that it has been in.
+ */
 export interface Edge {
   readonly name: string;
   readonly directory: boolean;
   /**
-   * Grows by one with every move of this place. Of several edges of one place the one with the highest (counter, author) holds; the others are
-   * stale and stay hidden until re-rooting.
+   * Grows by one with every move of this place. The edge with the highest (counter, author) wins; the others
+   * are stale and stay hidden until they are trimmed.
    */
   readonly counter: number;
-  /** When the edge was written, and by whom: the author is the second half of (counter, author). */
+  /** When and by whom the edge was written. Its author breaks ties between equal counters. */
   readonly stamp: Stamp;
   readonly time: Time;
-  /** The place was removed by somebody who had seen this much; undefined where it was not. */
+  /** Makes the edge a tombstone. */
   readonly removed?: Removed;
-  /** The node's attributes, in the edge that made the node. */
+  /** The node's attributes. Only the edge that created the node has them. */
   readonly attributes?: AttributesRecord;
 }
 
 /**
- * What was seen of a file by whoever removed its name. A content that is in neither list was not, and brings the file back; so does one that was left to
- * other names, unless each of the names was removed by somebody who had seen it.
+ * A tombstone: the versions of a file that the remover of a name had seen. A version in neither list is
+ * concurrent with the removal, and revives the file. So does a version that was left to other names, unless
+ * the removers of all names had seen it. `versionsByRemoval` applies these rules.
  */
 export interface Removed {
-  /** Versions of the content that went with the name. */
+  /** The versions that were removed with the name. */
   readonly seen: readonly Stamp[];
-  /** Losing versions that were left as they are, as conflict files. */
+  /** Losing versions that the remover left in place as conflict files. */
   readonly kept: readonly Stamp[];
-  /** The file had other names then, and what was seen was left to those. */
+  /** The file had other names at the time, so `seen` was left to those and not deleted. */
   readonly others: boolean;
-  /** These contents went on in the file that had this name: a program saved that by a rename. */
+  /** Set by a save by rename: the contents that moved into the file that this one was renamed over. */
   readonly saved?: Stored;
 }
 
@@ -42,11 +46,11 @@ const REMOVED = 1;
 const DIRECTORY = 2;
 const MOVED = 4;
 const ATTRIBUTES = 8;
-/** The time is the attributes' ctime, as in every edge that makes a node. */
+/** The edge's time equals the attributes' ctime, as in every edge that creates a node. */
 const ONE_TIME = 16;
-/** Of a removed one: the file had others. */
+/** Tombstones only: `Removed.others`. */
 const OTHERS = 32;
-/** Of a removed one: its contents went on in another file. */
+/** Tombstones only: `Removed.saved` follows. */
 const SAVED = 64;
 export const COUNTER_MAX = 2 ** 48;
 export const STAMPS_MAX = 4096;
@@ -74,7 +78,7 @@ export function packEdge(edge: Edge, node: NodeId): Uint8Array {
   return packer.take();
 }
 
-/** Throws Malformed for what packEdge would not have written. */
+/** Throws Malformed for bytes that packEdge would not have written. */
 export function unpackEdge(bytes: Uint8Array, node: NodeId): Edge {
   const creator = creatorOf(node);
   const unpacker = new Unpacker(bytes);

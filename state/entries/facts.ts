@@ -10,30 +10,36 @@ import { directoryOf } from "./placement.ts";
 import { type Touch, unpackStamp, unpackTouch, unpackXattr, type Xattr } from "./small_records.ts";
 import { compareBytes, compareStamps, compareText, type Stamp, type VersionId, versionId } from "./stamp.ts";
 
-/** Everything that the documents say of one node, taken apart, with what is malformed set aside. Nothing of it depends on order. */
+/**
+ * All entries of one node, decoded, without the malformed ones. The result does not depend on the order of
+ * reading.
+ */
 export interface Facts {
   readonly node: NodeId;
-  /** The document that its attributes are in; undefined until that is here. */
+  /** The document that holds the node's attributes; undefined until it has arrived. */
   readonly home: DocId | undefined;
   readonly attributes: AttributesRecord | undefined;
-  /** For each of its names the edges, the one that holds first. */
+  /** The edges of each of the node's names, the winner first. */
   readonly places: ReadonlyMap<Slot, readonly Candidate[]>;
-  /** The contents that stand next to each other, without those that are resolved or lost before, the winner first. */
+  /**
+   * The concurrent versions, the winner first. Leaves out those that are resolved or in `lost`, unless none
+   * would remain.
+   */
   readonly versions: readonly Version[];
-  /** Contents that lost before and are not resolved, the newest first. */
+  /** Unresolved versions that lost an earlier conflict, newest first. */
   readonly lost: readonly Version[];
   readonly xattrs: ReadonlyMap<string, Uint8Array>;
-  /** The highest time in any of its records: what is written next is later. */
+  /** The highest Lamport time in the node's entries. The next write must be later. */
   readonly newest: number;
 }
 
-/** One edge among several of one place. */
+/** One of the edges that compete for a place. */
 export interface Candidate extends Edge {
   readonly parent: NodeId;
   readonly doc: DocId;
 }
 
-/** A record that came from outside and is none: it counts as if it were not there, on every copy alike. */
+/** An invalid entry from another replica. Every replica ignores it in the same way. */
 export interface Problem {
   readonly doc: DocId;
   readonly key: Key;
@@ -41,13 +47,14 @@ export interface Problem {
 }
 
 /**
- * A counter may be so much above the next lower one of its place, and the lowest may be COUNTER_BASE_MAX. Honest copies count by ones; a copy that
- * jumps as far as it can leaves room for 2^16 such jumps, each of which takes an edge that it must leave standing.
+ * A counter may exceed the next lower one of its place by COUNTER_JUMP_MAX, and the lowest may be at most
+ * COUNTER_BASE_MAX. Honest replicas count by ones. A faulty one needs 2^16 maximal jumps to exhaust the
+ * counter, and must leave an edge in place for each.
  */
 export const COUNTER_JUMP_MAX = 2 ** 32;
 export const COUNTER_BASE_MAX = 2 ** 40;
 
-/** Collects the records of one node out of documents. */
+/** Collects one node's entries from documents. */
 export class FactsReader {
   readonly #node: NodeId;
   readonly #problems: Problem[];
@@ -59,13 +66,13 @@ export class FactsReader {
   readonly #xattrs = new Map<string, Xattr>();
   #newest = 0;
 
-  /** What is set aside is added to `problems`. */
+  /** Invalid entries are appended to `problems`. */
   constructor(node: NodeId, problems: Problem[]) {
     this.#node = node;
     this.#problems = problems;
   }
 
-  /** Takes in the values of one key of a document. */
+  /** Adds the values of one key of a document. */
   add(doc: DocId, parts: KeyParts, values: readonly Uint8Array[]): void {
     for (const value of values) {
       try {
@@ -204,8 +211,19 @@ function partOf(slot: Slot): string {
 }
 
 /**
- * Which of two edges of one place holds: the one with the higher (counter, author) comes first. With one counter, an edge that is there comes before one that was
- * removed: then somebody moved the file who did not know that it was removed.
+ * Orders the edges of one place, the winner first: the highest (counter, author). At equal counters a live
+ * edge beats a tombstone. A removal keeps the counter and a move raises it, so a move beats a concurrent
+ * removal.
+ *
+ *     A: mv f g
+ *     B: rm f
+ *     Both show: g
+ *
+ * Of two concurrent moves, the higher author's wins (here B):
+ *
+ *     A: mv f g
+ *     B: mv f h
+ *     Both show: h
  */
 export function compareCandidates(a: Candidate, b: Candidate): number {
   return b.counter - a.counter || (a.removed ? 1 : 0) - (b.removed ? 1 : 0) ||
@@ -213,7 +231,10 @@ export function compareCandidates(a: Candidate, b: Candidate): number {
     compareText(a.parent, b.parent) || compareText(a.name, b.name) || compareText(a.doc, b.doc);
 }
 
-/** Newest first. Of two with one stamp, which only a copy that lies makes, the one with the lower bytes is not there. */
+/**
+ * Sorts newest first, and keeps one version for each stamp: the one with the higher bytes. Only a faulty
+ * replica uses a stamp twice.
+ */
 function distinct(versions: readonly Version[]): Version[] {
   if (versions.length < 2) return [...versions];
   const sorted = [...versions].sort((a, b) =>
@@ -229,7 +250,10 @@ function compareXattrs(a: Xattr, b: Xattr): number {
     Number(a.value !== undefined) - Number(b.value !== undefined);
 }
 
-/** The changes of a directory's names that a key of its document tells of. What is malformed is left to FactsReader to name. */
+/**
+ * When the directory's names changed, according to one key of its document. Skips malformed values, which
+ * FactsReader reports.
+ */
 export function touchesOf(document: TreeDocument, key: Key, node: NodeId | undefined): Touch[] {
   const touches: Touch[] = [];
   const directory = directoryOf(document.id);
@@ -248,26 +272,27 @@ export function touchesOf(document: TreeDocument, key: Key, node: NodeId | undef
   return touches;
 }
 
-/** Contents by what those who removed names of the node had seen of them. */
+/** A file's versions, divided by whether its tombstones cover them. */
 export interface Seen {
-  /** Not seen: what brings the file back where it has no other name. */
+  /** Not covered by the tombstones. These revive a file that has no name left. */
   readonly unseen: Pick<Facts, "versions" | "lost">;
-  /** Seen, and left as conflict files. */
+  /** Seen by a remover, and left as conflict files. */
   readonly kept: readonly Version[];
-  /** Seen, and gone with the name. */
+  /** Seen by a remover, and deleted with the name. */
   readonly gone: readonly Version[];
 }
 
 export function seenIn({ places, versions, lost }: Facts): Seen {
   const [all, kept] = [[...versions, ...lost], new Set<VersionId>()];
-  /** Seen with the last name, and with each of the names. */
+  /** A version is deleted if the remover of the last name had seen it, or the removers of all names had. */
   const [atLast, ofPlaces] = [new Set<VersionId>(), [] as Set<VersionId>[]];
   for (const edges of places.values()) {
     const seen = new Set<VersionId>();
     for (const { removed, counter } of edges) {
       for (const stamp of removed?.seen ?? []) {
         if (!removed!.others) atLast.add(versionId(stamp));
-        // One that somebody moved meanwhile was there still, and others left theirs to it.
+        // Skip a tombstone that lost to a move: that name still existed, and other removers left the contents
+        // to it.
         else if (counter === edges[0].counter) seen.add(versionId(stamp));
       }
       for (const stamp of removed?.kept ?? []) kept.add(versionId(stamp));

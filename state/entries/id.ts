@@ -1,13 +1,17 @@
 /**
- * Who made something, and what it is called for ever.
- *
- * Everything is text in an alphabet whose order as ASCII is its order as numbers, so that comparing two of a kind as text is
- * comparing them: `-0123456789A…Z_a…z`, six bits a digit.
+ * Permanent ids of authors, nodes and documents. They are written with six bits a digit in the alphabet
+ * `-0123456789A…Z_a…z`, whose ASCII order is its numeric order, so ids are compared as strings.
  */
 
-/** An incarnation of a store: 8 bytes that no other store has, as 11 digits. It changes when a store learns that it is a copy. */
+/**
+ * The identity that a replica writes as (its incarnation): 8 unique bytes, as 11 digits. A replica takes a
+ * new one when it learns that its store was copied.
+ */
 export type Author = string & { readonly author: unique symbol };
-/** A file, a directory or another node, unique for ever: the author who made it (11 digits) and the author's number for it (1 to 9 digits). */
+/**
+ * The permanent id of a file, directory or other node: its creator (11 digits) and the creator's serial
+ * number (1 to 9 digits).
+ */
 export type NodeId = string & { readonly node: unique symbol };
 /** A document: the node id of its directory, then for a shard `.` and one hexadecimal digit a level (`placement.ts`). */
 export type DocId = string & { readonly doc: unique symbol };
@@ -21,10 +25,10 @@ export const AUTHOR_DIGITS = 11;
 /** Numbers below 2^48 take at most eight digits. */
 export const NUMBER_MAX = 2 ** 48 - 1;
 
-/** The root directory of every volume: made by nobody. */
+/** The root directory of every volume. Its creator is all zeros. */
 export const ROOT: NodeId = nodeId(authorOf(new Uint8Array(AUTHOR_BYTES)), 0);
 
-/** The text of an incarnation's 8 bytes. */
+/** Encodes an incarnation's 8 bytes as text. */
 export function authorOf(bytes: Uint8Array): Author {
   if (bytes.length !== AUTHOR_BYTES) {
     throw new RangeError(`An incarnation has ${AUTHOR_BYTES} bytes, not ${bytes.length}`);
@@ -61,22 +65,20 @@ export function authorBytes(author: Author, bytes: Uint8Array = new Uint8Array(A
   return bytes;
 }
 
-/** The id of an author's node number so and so. */
 export function nodeId(author: Author, number: number): NodeId {
   return author + digitsOf(number) as NodeId;
 }
 
-/** The author within a node id. */
 export function creatorOf(node: NodeId): Author {
   return node.slice(0, AUTHOR_DIGITS) as Author;
 }
 
-/** The author's number within a node id. */
+/** The creator's serial number in a node id. */
 export function numberOf(node: NodeId): number {
   return numberOfDigits(node.slice(AUTHOR_DIGITS)) ?? 0;
 }
 
-/** A text that is an author's, or undefined. */
+/** Undefined unless the text is a valid author. */
 export function parseAuthor(text: string): Author | undefined {
   if (text.length !== AUTHOR_DIGITS) return undefined;
   for (let i = 0; i < AUTHOR_DIGITS; i++) if (valueOf(text, i) === 255) return undefined;
@@ -84,7 +86,7 @@ export function parseAuthor(text: string): Author | undefined {
   return (VALUE_OF[text.charCodeAt(AUTHOR_DIGITS - 1)] & 3) === 0 ? text as Author : undefined;
 }
 
-/** A text that is a node id, written in the one way that it has, or undefined. */
+/** Undefined unless the text is a node id in canonical form. */
 export function parseNodeId(text: string): NodeId | undefined {
   if (!parseAuthor(text.slice(0, AUTHOR_DIGITS))) return undefined;
   return numberOfDigits(text.slice(AUTHOR_DIGITS)) === undefined ? undefined : text as NodeId;
@@ -103,7 +105,7 @@ export function digitsOf(number: number): string {
   return text;
 }
 
-/** The number that digits stand for; undefined where digitsOf would have written it otherwise. */
+/** The inverse of digitsOf. Undefined unless the digits are in canonical form. */
 export function numberOfDigits(digits: string): number | undefined {
   if (digits.length === 0 || digits.length > 8 || (digits.length > 1 && digits[0] === DIGITS[0])) {
     return undefined;

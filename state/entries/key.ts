@@ -2,24 +2,24 @@ import { type NodeId, parseNodeId } from "./id.ts";
 import { parseVersionId, type VersionId } from "./stamp.ts";
 
 /**
- * The keys of a document. A document is one flat map, since Automerge is fastest there:
+ * A key of a document. A document is one flat map, which is Automerge's fastest shape.
  *
  * | key | value |
  * |---|---|
- * | `eNODE` | an edge: the node has a place in this document's directory (`edge.ts`), by its first name |
- * | `eNODE:SLOT` | the same for a further name of a file; the slot is an id of its own |
- * | `mNODE` | attributes, where they are no longer those of the edge that made the node (`attributes.ts`) |
- * | `cNODE` | content (`content.ts`) |
- * | `lNODE:VERSION` | a content that lost against another and that somebody wrote over since: it stays a conflict file |
- * | `rNODE:VERSION` | this losing version is resolved |
+ * | `eNODE` | an edge: the node's first name, in this document's directory (`edge.ts`) |
+ * | `eNODE:SLOT` | an edge for a further name (hard link); the slot is a unique id |
+ * | `mNODE` | attributes that replace those in the creating edge (`attributes.ts`) |
+ * | `cNODE` | contents (`content.ts`) |
+ * | `lNODE:VERSION` | a losing version, kept as a conflict file after `cNODE` was overwritten |
+ * | `rNODE:VERSION` | marks a losing version as resolved |
  * | `xNODE:NAME` | an extended attribute |
- * | `t` | what the directory's time comes from where re-rooting dropped it |
+ * | `t` | the last change of the directory's names, if no edge records it |
  *
- * All of a node's keys but `e` are in its home, the document in which it was made.
+ * All keys of a node except its edges are in its home: the document in which it was created.
  */
 export type Key = string;
 
-/** A key taken apart: whose it is, and its own part without the node, such as `e`, `e:SLOT` or `x:user.tag`. */
+/** A parsed key. `part` is the key without the node, such as `e`, `e:SLOT` or `x:user.tag`. */
 export type KeyParts =
   | { readonly kind: "edge"; readonly node: NodeId; readonly part: string; readonly slot: Slot }
   | { readonly kind: "attributes" | "content"; readonly node: NodeId; readonly part: string }
@@ -31,10 +31,10 @@ export type KeyParts =
   }
   | { readonly kind: "xattr"; readonly node: NodeId; readonly part: string; readonly name: string };
 
-/** Which of a file's names: "" is the first, others have an id that nothing else has. */
+/** Identifies one of a file's names: "" for the first, and a unique id for each hard link. */
 export type Slot = NodeId | "";
 
-/** The key in a document of what a document says of its directory itself. */
+/** The key that holds the last change of the directory's own names. */
 export const TOUCHED_KEY: Key = "t";
 
 export const XATTR_NAME_BYTES_MAX = 255;
@@ -44,12 +44,12 @@ export function edgeKey(node: NodeId, slot: Slot): Key {
   return slot === "" ? "e" + node : `e${node}:${slot}`;
 }
 
-/** The key of a node's record of which `part` is the own part. */
+/** Joins a node and a `part` into a key. */
 export function keyOf(node: NodeId, part: string): Key {
   return part[0] + node + part.slice(1);
 }
 
-/** Takes a key apart; undefined for one that this program would not write. */
+/** Undefined for a key that this program would not write. */
 export function parseKey(key: Key): KeyParts | undefined {
   const colon = key.indexOf(":");
   const node = parseNodeId(colon < 0 ? key.slice(1) : key.slice(1, colon));

@@ -1,5 +1,6 @@
 /**
- * What the documents of the replicated tree hold: an entry for each name, attribute and content that a copy wrote, with its stamp, as key and packed value. Pure.
+ * The entries in the replicated tree's documents: a key and a packed, stamped value for each name, attribute
+ * and content that a replica wrote. Pure.
  *
  * @module
  */

@@ -1,7 +1,9 @@
 import { type Author, authorBytes } from "./id.ts";
 
 export const NAME_BYTES_MAX = 255;
-/** `NAME.conflict-AUTHOR-HASH`: 8 digits of the author, 8 or, where two would be the same, up to 64 of the hash. */
+/**
+ * `NAME.conflict-AUTHOR-HASH`: 8 digits of the author and 8 of the hash, or up to 64 if names would collide.
+ */
 const CONFLICT = /^(.+)\.conflict-[0-9a-f]{8}-[0-9a-f]{8,64}$/s;
 const utf8 = new TextEncoder();
 
@@ -12,22 +14,23 @@ export function isName(name: string): boolean {
   return name.length * 3 <= NAME_BYTES_MAX || utf8.encode(name).length <= NAME_BYTES_MAX;
 }
 
-/** What a name that looks like that of a conflict file says that was lost, whoever gave it; undefined for another name. */
+/** The original name within a conflict name, even one that a user typed. Undefined for other names. */
 export function lostName(name: string): string | undefined {
   return CONFLICT.exec(name)?.[1];
 }
 
 /**
- * The name that the loser of a conflict is shown under. It comes from the name that was wanted, the losing change's author and its hash (hexadecimal)
- * alone, so it is the same on every copy and stays the same whoever else is in the conflict. It never nests: a conflict name that loses again is one
- * conflict name. It cannot act as a recipe, since a recipe ends in `.fn`. `spareBytes` stay free for a further suffix.
+ * The name under which the loser of a conflict is shown. It depends only on the original name and on the
+ * losing change's author and hash (hexadecimal), so it is the same on every replica, whatever else is in the
+ * conflict. Suffixes never nest: a conflict name that loses again gets its suffix replaced. The result cannot
+ * act as a recipe, since a recipe ends in `.fn`. `spareBytes` stay free for a further suffix.
  */
 export function conflictName(name: string, author: Author, hash: string, spareBytes = 0): string {
   const suffix = `.conflict-${hex(authorBytes(author)).slice(0, 8)}-${hash}`;
   return withinBytes(lostName(name) ?? name, NAME_BYTES_MAX - suffix.length - spareBytes) + suffix;
 }
 
-/** As many whole characters as fit. */
+/** Truncates to `bytesMax` bytes of UTF-8, at a character boundary. */
 function withinBytes(text: string, bytesMax: number): string {
   if (utf8.encode(text).length <= bytesMax) return text;
   let bytes = 0;

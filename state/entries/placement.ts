@@ -1,14 +1,16 @@
 import { type DocId, type NodeId, parseNodeId } from "./id.ts";
 
 /**
- * Which document of a directory a new name goes into.
+ * The number of keys at which a document is full.
  *
- * A directory starts with one document, named as the directory. Once that holds KEYS_MAX keys, it is full, and new names go one level down, into the one of
- * 16 shards that the hash of the name says, `DIR.3`; once that is full, a further level down, `DIR.3a`. Nothing that is there ever moves: a reader takes
- * the edges of all of a directory's documents together, so where an edge lies decides nothing but speed. That is why copies need not agree on when a
- * document is full, and why two that make `DIR.3` at the same time make the same document.
+ * A directory starts with one document, named after it. Once that is full, new names go one level down into
+ * one of 16 shards, chosen by the name's hash: `DIR.3`, and when that is full, `DIR.3a`. Existing entries
+ * never move. Readers combine the edges of all of a directory's documents, so placement affects only speed.
+ * Replicas therefore need not agree on when a document is full, and two that create `DIR.3` concurrently
+ * create the same document.
  *
- * Taking in a change takes Automerge a time in proportion to the keys of the document: 0.2 ms at 2,048, and 1 ms at 8,192 (`deno task bench-tree`).
+ * Automerge applies a change in time proportional to the document's keys: 0.2 ms at 2,048, and 1 ms at 8,192
+ * (`deno task bench-tree`).
  */
 export const KEYS_MAX = 2048;
 /** 16^6 shards hold more names than a volume does. */
@@ -18,13 +20,12 @@ export function documentOf(directory: NodeId): DocId {
   return directory as string as DocId;
 }
 
-/** The directory that a document is of. */
 export function directoryOf(doc: DocId): NodeId {
   const dot = doc.indexOf(".");
   return (dot < 0 ? doc : doc.slice(0, dot)) as NodeId;
 }
 
-/** A text that is a document's id, or undefined. */
+/** Undefined unless the text is a valid document id. */
 export function parseDocId(text: string): DocId | undefined {
   const [directory, path, ...rest] = text.split(".");
   if (parseNodeId(directory) === undefined || rest.length > 0) return undefined;
@@ -32,7 +33,10 @@ export function parseDocId(text: string): DocId | undefined {
   return text as DocId;
 }
 
-/** The first document on the name's way down that is not full. `keysIn` tells how many keys a document has; 0 for one that is not there. */
+/**
+ * The document for a new name: the first on the name's path through the shards that is not full. `keysIn`
+ * returns a document's number of keys, or 0 if it does not exist.
+ */
 export function placeFor(directory: NodeId, name: string, keysIn: (doc: DocId) => number): DocId {
   let doc = documentOf(directory);
   let hash = 0;

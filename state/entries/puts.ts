@@ -8,17 +8,17 @@ import { directoryOf } from "./placement.ts";
 import { unpackStamp, unpackTouch, unpackXattr } from "./small_records.ts";
 import type { Stamp } from "./stamp.ts";
 
-/** A key that was set, or without a payload removed. */
+/** A write of one key. Without a payload it deletes the key. */
 export interface Put {
   readonly key: Key;
   readonly payload: Uint8Array | undefined;
 }
 
 export const KEY_BYTES_MAX = 512;
-/** The largest is an edge that was removed by somebody who had seen as many versions as are counted. */
+/** The largest payload is a tombstone that lists the maximum number of versions. */
 export const PAYLOAD_BYTES_MAX = 256 * 1024;
 
-/** What a record does to one document: `count (key [0 | 1 + length, payload])…`. */
+/** Encodes a record's writes to one document: `count (key [0 | 1 + length, payload])…`. */
 export function packPuts(puts: readonly Put[]): Uint8Array {
   const packer = new Packer().number(puts.length);
   for (const { key, payload } of puts) {
@@ -28,7 +28,7 @@ export function packPuts(puts: readonly Put[]): Uint8Array {
   return packer.take();
 }
 
-/** Throws Malformed for what packPuts would not have written. */
+/** Throws Malformed for bytes that packPuts would not have written. */
 export function unpackPuts(bytes: Uint8Array): Put[] {
   const unpacker = new Unpacker(bytes);
   // Each takes two bytes at least.
@@ -43,7 +43,7 @@ export function unpackPuts(bytes: Uint8Array): Put[] {
   return puts;
 }
 
-/** The highest time in a payload, 0 where there is none to be set. Throws Malformed for what this program would not have set. */
+/** The highest Lamport time in a put, or 0 for a deletion. Throws Malformed for an invalid key or payload. */
 export function newestIn(doc: DocId, { key, payload }: Put): number {
   const parts = parseKey(key);
   if (parts === undefined && key !== TOUCHED_KEY) throw new Malformed("A key is unknown to this program");

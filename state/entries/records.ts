@@ -1,8 +1,8 @@
 import type { DocId } from "./id.ts";
 
 /**
- * Which records of a node there are: documents, each with the parts of its keys. Packed as text with a zero byte between all of them, a document marked by
- * `@`, such as `@DOC·e·c·@DOC·e`.
+ * Locates a node's entries: the documents that have any, each with the parts of its keys. Packed as words
+ * separated by zero bytes, with `@` before a document: `@DOC·e·c·@DOC·e`.
  */
 export type Records = Map<DocId, Set<string>>;
 
@@ -23,7 +23,7 @@ export function unpackRecords(packed: string): Records {
   return records;
 }
 
-/** Whether packed records are all of that document. */
+/** Whether all of a node's entries are in `doc`. */
 export function isOnlyIn(packed: string, doc: DocId): boolean {
   return packed.startsWith(`@${doc}\0`) && packed.indexOf("\0@") < 0;
 }

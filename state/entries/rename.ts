@@ -9,16 +9,24 @@ import type { Put } from "./puts.ts";
 import { packStamp, packTouch, packXattr, unpackStamp, unpackTouch, unpackXattr } from "./small_records.ts";
 import { parseVersionId, type Stamp, type VersionId, versionId } from "./stamp.ts";
 
-/** What an author made from some record on, under the name that it gets: two copies wrote as that author from there. */
+/**
+ * One branch of a fork, in which two replicas wrote different records as the same author. The branch moves to
+ * the new author `to`.
+ */
 export interface Branch {
   readonly to: Author;
-  /** Stamps above this one are of it. */
+  /** The author's stamps above this time belong to the branch. */
   clock: number | undefined;
-  /** Ids of nodes and of further names that were made in it; those that are not were there before. */
+  /**
+   * For each node or slot id that the branch mentions: true if the branch created it, false if it is older.
+   */
   readonly made: Map<NodeId, boolean>;
 }
 
-/** Gives names of their own to what authors made on a branch of their records: nodes, names and versions. */
+/**
+ * Rewrites the ids of nodes, slots and versions that were created on a branch of a fork, so that they cannot
+ * collide with the other branch's.
+ */
 export class Renaming {
   readonly #branches = new Map<Author, Branch>();
 
@@ -27,8 +35,9 @@ export class Renaming {
   }
 
   /**
-   * Learns from a record of a branch what was made in it. Records are to come in order, the first of the branch first. A node that was made in a record is set there with
-   * the attributes that it was made with, which nobody sets again. Where it cannot be told, as of a further name that was moved, it counts as made: then both are there.
+   * Learns which ids a record of a branch created. Call it with the branch's records in order, from the
+   * first. The record that creates a node is recognised by the node's initial attributes. An id of unclear
+   * origin, such as the slot of a moved hard link, counts as created: at worst the name then appears twice.
    */
   learn(author: Author, changes: Iterable<readonly [DocId, readonly Put[]]>): void {
     const branch = this.#branches.get(author);
@@ -87,7 +96,9 @@ export class Renaming {
     return keyOf(this.node(parts.node), own);
   }
 
-  /** The payload of a key of a document, both by the names from before. Throws Malformed for what this program would not have set. */
+  /**
+   * Rewrites the ids in a payload. `doc` and `key` are the old ones. Throws Malformed for an invalid payload.
+   */
   payload(doc: DocId, key: Key, payload: Uint8Array): Uint8Array {
     if (key === TOUCHED_KEY) {
       const directory = directoryOf(doc);
@@ -150,12 +161,12 @@ export class Renaming {
   }
 }
 
-/** Whether all was set by that author after that time. */
+/** Whether `author` set every attribute group after `clock`. */
 function isAbove({ stamps }: AttributesRecord, author: Author, clock: number): boolean {
   return Object.values(stamps).every((stamp) => stamp.author === author && stamp.at > clock);
 }
 
-/** When a payload was set. */
+/** The stamp of the write that set a payload. */
 function stampOf(doc: DocId, key: Key, payload: Uint8Array): Stamp | undefined {
   if (key === TOUCHED_KEY) return unpackTouch(payload, directoryOf(doc)).stamp;
   const parts = parseKey(key);

@@ -1,8 +1,8 @@
 import type { DocumentCore, TreeDocument } from "./document.ts";
 
 /**
- * A document with the same values, and without those that its keys had before, all of which Automerge keeps. What copies tell each other is not
- * Automerge's, so each may do this whenever it likes.
+ * Copies a document's current values into a new document, without Automerge's history. Replicas exchange
+ * records and not Automerge changes, so each may re-root at any time without coordination.
  */
 export function reroot(core: DocumentCore, old: TreeDocument, actor: string): TreeDocument {
   const next = core.create(old.id, actor);

@@ -2,7 +2,7 @@ import { Malformed, Packer, type Time, Unpacker } from "./bytes.ts";
 import { creatorOf, type NodeId } from "./id.ts";
 import type { Stamp } from "./stamp.ts";
 
-/** An extended attribute; without a value it was removed. */
+/** An extended attribute, or without a value its tombstone. The last writer wins. */
 export interface Xattr {
   readonly stamp: Stamp;
   /** At most 64 KiB. */
@@ -29,7 +29,7 @@ export function unpackXattr(bytes: Uint8Array, node: NodeId): Xattr {
   return removed ? { stamp } : { stamp, value };
 }
 
-/** When and by whom, as a record of its own: that a version is resolved. */
+/** A stamp as a whole payload, which marks a version as resolved. */
 export function packStamp(stamp: Stamp, node: NodeId): Uint8Array {
   return new Packer().stamp(stamp, creatorOf(node)).take();
 }
@@ -41,7 +41,7 @@ export function unpackStamp(bytes: Uint8Array, node: NodeId): Stamp {
   return stamp;
 }
 
-/** What a directory's time comes from: the last change of its names. */
+/** A change of a directory's names. The last one gives the directory its times. */
 export interface Touch {
   readonly stamp: Stamp;
   readonly time: Time;

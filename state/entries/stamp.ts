@@ -1,8 +1,8 @@
 import { type Author, AUTHOR_DIGITS, digitsOf, numberOfDigits, parseAuthor } from "./id.ts";
 
 /**
- * When and by whom something was written: Lamport's clock of the author's copy, and the author. No author uses one time twice, so a stamp
- * names what it stamps, and of two stamps of which one was made with the other in sight, that one is the higher.
+ * A Lamport timestamp: the writing replica's logical clock, and its author. No author uses a time twice, so a
+ * stamp identifies a write. A write that causally follows another has the higher stamp.
  * https://lamport.azurewebsites.net/pubs/time-clocks.pdf
  */
 export interface Stamp {
@@ -11,7 +11,7 @@ export interface Stamp {
   readonly author: Author;
 }
 
-/** The text of a stamp: the name of a version of a file's content. */
+/** A stamp as text, which identifies a version of a file's contents. */
 export type VersionId = string & { readonly version: unique symbol };
 
 export function versionId({ at, author }: Stamp): VersionId {
@@ -24,7 +24,7 @@ export function parseVersionId(text: string): Stamp | undefined {
   return author === undefined || at === undefined ? undefined : { at, author };
 }
 
-/** Below 0 where `a` is the lower. */
+/** Negative if `a` is lower. */
 export function compareStamps(a: Stamp, b: Stamp): number {
   return a.at - b.at || compareText(a.author, b.author);
 }
@@ -34,7 +34,7 @@ export function compareText(a: string, b: string): number {
   return a < b ? -1 : a > b ? 1 : 0;
 }
 
-/** By bytes, the shorter first where one begins the other. */
+/** Lexicographic order: a prefix comes first. */
 export function compareBytes(a: Uint8Array, b: Uint8Array): number {
   const length = Math.min(a.length, b.length);
   for (let i = 0; i < length; i++) if (a[i] !== b[i]) return a[i] - b[i];

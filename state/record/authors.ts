@@ -11,20 +11,23 @@ import {
 import { verifySignature } from "../../signing/mod.ts";
 import { HASH_BYTES, type SignedRecord } from "./record.ts";
 
-/** What a copy knows of an author whose records it has. */
+/** The head of one author's chain of records on this replica. */
 export interface AuthorState {
-  /** The public key of the copy that writes as this author. */
+  /** The public key of the replica that writes as this author. */
   readonly key: Uint8Array;
-  /** Its last record that is here. */
+  /** The number and hash of the author's last record here. */
   readonly number: number;
   readonly hash: Uint8Array;
-  /** Of each other author, the last record that this one had seen by then. */
+  /** That record's causal past: the last record that it had seen of each other author. */
   readonly seen: ReadonlyMap<Author, number>;
 }
 
 type Inspect = (changes: Incoming["changes"]) => void;
 
-/** A record that no copy takes, or, with `later`, one that may be right at another time. */
+/**
+ * A rejected record. With `isLater` it may become valid once other records have arrived; otherwise no replica
+ * accepts it.
+ */
 export class BadRecord extends Error {
   override readonly name = "BadRecord";
 
@@ -34,28 +37,31 @@ export class BadRecord extends Error {
 }
 
 /**
- * Lamport clocks count writes. A record has room for fewer than STAMPS_A_RECORD of them, so a clock is never above STAMPS_FIRST and that many for each record that its writer had seen.
- * A record that tells more is refused: whoever lies leaves all others room to write after him, and needs 2^31 records to use it up.
- *
- * The time of day has no part in this, nor in anything else that decides whether a record is taken: a machine may have a wrong one for a while.
+ * Bounds Lamport clocks. A record holds fewer stamps than this, so an honest clock never exceeds STAMPS_FIRST
+ * plus this much for each record in its causal past. A record with a higher clock is rejected. A faulty
+ * replica thus needs 2^31 records to exhaust the clock, and leaves the others room to write after it.
+ * Wall-clock time plays no part in accepting a record, since a machine's clock may be wrong for a while.
  */
 const STAMPS_A_RECORD = 2 ** 16;
-/** Up to volume format 5 clocks were bounded by the time of day: none of these is above this before 2037. */
+/**
+ * Up to volume format 5, wall-clock time bounded the Lamport clocks. That bound stays below this value until
+ * 2037.
+ */
 const STAMPS_FIRST = 2 ** 45;
 const NONE = new Uint8Array(HASH_BYTES);
 
-/** How high Lamport clocks can be after so many records. */
+/** The highest valid Lamport time after this many records. */
 export function clockMax(records: number): number {
   return STAMPS_FIRST + records * STAMPS_A_RECORD;
 }
 
 /**
- * Who the authors of a volume are and how far each one's records are here. Whether a record is taken is decided by the record and what came before it alone, so that
- * all copies take the same ones.
+ * The authors of a volume and the head of each one's chain. Whether a record is accepted depends only on the
+ * record and its causal past, so all replicas accept the same records.
  */
 export class Authors {
   readonly #states: Map<Author, AuthorState>;
-  /** Public keys of copies that belong to the volume. */
+  /** The public keys of the replicas that were admitted to the volume. */
   readonly #keys: Map<string, Uint8Array>;
 
   constructor(states: Iterable<readonly [Author, AuthorState]>, keys: Iterable<Uint8Array>) {
@@ -63,7 +69,7 @@ export class Authors {
     this.#keys = new Map(Array.from(keys, (key) => [nameOf(key), key]));
   }
 
-  /** The same, to try out what is taken without a change here. */
+  /** An independent copy, for a dry run of `accept`. */
   fork(): Authors {
     const fork = new Authors(this.#states, []);
     for (const [name, key] of this.#keys) fork.#keys.set(name, key);
@@ -87,8 +93,9 @@ export class Authors {
   }
 
   /**
-   * Takes note of a record that is to be applied next, and says what it does. Throws BadRecord, and nothing is noted. `inspect` throws Malformed for what is wrong in what it
-   * does, the same on every copy.
+   * Validates the next record to apply, advances its author's chain and returns its changes. Throws BadRecord
+   * and changes nothing if it is invalid. `inspect` may reject the changes by throwing Malformed, and must
+   * decide alike on every replica.
    */
   accept(signed: SignedRecord, inspect?: Inspect): Incoming;
   /** @deprecated The time of day no longer counts. */
@@ -138,7 +145,7 @@ export class Authors {
     return { author, number, hasSeen: (dot) => dot.number <= (cumulative.get(dot.author) ?? 0), changes };
   }
 
-  /** Takes note of a record that this copy wrote. */
+  /** Advances the chain with a record that this replica wrote. */
   wrote({ record, hash }: Pick<SignedRecord, "record" | "hash">, key: Uint8Array): void {
     const { author, number, seen, vouches } = record;
     const cumulative = new Map(this.#states.get(author)?.seen);
@@ -171,14 +178,17 @@ export class Authors {
   }
 }
 
-/** A record, and all that its writer had seen. */
+/** The number of records in a record's causal past, itself included. */
 function countOf(number: number, seen: ReadonlyMap<Author, number>): number {
   let count = number;
   for (const each of seen.values()) count += each;
   return count;
 }
 
-/** Records whose signatures were found right, with the keys: whoever tries out what can be taken checks them twice, and that is most of the work. */
+/**
+ * Caches the key that each record's signature was verified with. A dry run would otherwise verify it twice,
+ * and that is most of the work.
+ */
 const verified = new WeakMap<SignedRecord, Uint8Array>();
 
 function isSignedBy(key: Uint8Array, signed: SignedRecord): boolean {
@@ -189,7 +199,7 @@ function isSignedBy(key: Uint8Array, signed: SignedRecord): boolean {
   return true;
 }
 
-/** Bytes as a key of a map. */
+/** Turns bytes into a Map key. */
 function nameOf(key: Uint8Array): string {
   return String.fromCharCode(...key);
 }

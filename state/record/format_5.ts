@@ -1,4 +1,7 @@
-/** How the time of day bounded records up to volume format 5. Lux9 no longer uses these, but programs import them. */
+/**
+ * Up to volume format 5, wall-clock time bounded records. Lux9 no longer uses these bounds, but programs
+ * import them.
+ */
 
 const WRITES_FIRST = 2 ** 40;
 const WRITES_A_SECOND = 65_536;
@@ -7,12 +10,12 @@ const EPOCH_SEC = 1_600_000_000;
 /**
  * How many seconds a record's time could be ahead of the receiver's clock.
  *
- * @deprecated Records are taken whatever time they tell.
+ * @deprecated Records are accepted whatever their time.
  */
 export const FUTURE_SEC_MAX = 24 * 3600;
 
 /**
- * The earliest time, in seconds since 1970, that a record with this Lamport clock could tell.
+ * The earliest time, in seconds since 1970, that a record with this Lamport clock could have.
  *
  * @deprecated `clockMax` bounds clocks now.
  */

@@ -1,6 +1,6 @@
 /**
- * Records: what one transaction of one copy did, as copies tell it to each other. Each author's are a chain by their hashes and signed, and tell what their
- * writer had seen. Pure: keys are handed in.
+ * Records, the unit of replication: each holds one transaction of one replica. An author's records are
+ * signed, form a hash chain and list their causal dependencies. Pure: the caller supplies the keys.
  *
  * @module
  */

@@ -10,17 +10,20 @@ import {
 } from "./record.ts";
 
 const VOUCHES_MAX = 64;
-/** A record tells of so many authors at most that its writer had seen them; whoever saw more writes several. */
+/** The most dependencies that one record lists. A writer with more writes several records. */
 export const SEEN_MAX = 4096;
 const NUMBER_MAX = 2 ** 48 - 1;
 const TIME_MAX = 2 ** 40;
 const DOC_BYTES_MAX = 64;
-/** Extensions of one record: so many, with so many bytes together. */
+/** The limits on one record's extensions: their number and their total size. */
 export const EXTENSIONS_MAX = 64;
 export const EXTENSION_BYTES_MAX = 64 * 1024;
 const EXTENSION_ID_MAX = 2 ** 32 - 1;
 
-/** `author number previous time key vouches seen changes extensions signature`; the hash is not told, as everybody makes it. */
+/**
+ * `author number previous time key vouches seen changes extensions signature`. The hash is left out, since
+ * every receiver computes it.
+ */
 export function packRecord({ record, signature }: SignedRecord): Uint8Array {
   const { author, number, previous, time, key, vouches, seen, changes, extensions } = record;
   const packer = new Packer().author(author).number(number).raw(previous).number(time);
@@ -33,7 +36,7 @@ export function packRecord({ record, signature }: SignedRecord): Uint8Array {
   return addExtensions(packer, extensions).raw(signature).take();
 }
 
-/** Throws Malformed for what packRecord would not have written. */
+/** Throws Malformed for bytes that packRecord would not have written. */
 export function unpackRecord(bytes: Uint8Array): SignedRecord {
   if (bytes.length > RECORD_BYTES_MAX) {
     throw new Malformed(`A record has ${bytes.length} bytes; the limit is ${RECORD_BYTES_MAX}`);
@@ -76,7 +79,7 @@ export function unpackRecord(bytes: Uint8Array): SignedRecord {
   return { record, hash: hashOf(record), signature };
 }
 
-/** Extensions of a record for a database; no bytes for none. */
+/** Encodes a record's extensions for the database. Empty if there are none. */
 export function packExtensions(extensions: Extensions | undefined): Uint8Array {
   return extensions && extensions.size > 0
     ? addExtensions(new Packer(), extensions).take()
@@ -107,7 +110,7 @@ function takeExtensions(unpacker: Unpacker): Extensions | undefined {
   return extensions.size > 0 ? extensions : undefined;
 }
 
-/** What a copy keeps of an author, as text for a database. */
+/** Encodes `AuthorState.seen` for the database. */
 export function packSeen(seen: ReadonlyMap<Author, number>): Uint8Array {
   const packer = new Packer().number(seen.size);
   for (const [author, number] of seen) packer.author(author).number(number);

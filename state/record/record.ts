@@ -1,51 +1,57 @@
 import { createHash } from "node:crypto";
 import type { Author, DocId } from "../tree/mod.ts";
 
-/** A record that its writer had taken in since its own one before: the author's record of that number, and all before it. */
+/**
+ * A causal dependency: the writer had applied this author's records up to `number`. A record lists only the
+ * dependencies that are new since its author's previous record.
+ */
 export interface Seen {
   readonly author: Author;
   readonly number: number;
 }
 
-/** What one transaction of one copy did to the documents, or a part of it. */
+/** One replica's changes to the documents in one transaction, or a part of them. */
 export interface Record {
-  /** Who wrote it: an incarnation of a copy. */
+  /** The incarnation of the replica that wrote the record. */
   readonly author: Author;
-  /** The author's own number for it, from 1 on. */
+  /** The position in the author's chain, from 1. */
   readonly number: number;
-  /** The hash of the author's record before it; 32 zero bytes before the first. */
+  /** The hash of the author's previous record; 32 zero bytes in the first. */
   readonly previous: Uint8Array;
   /** Seconds since 1970, whole. */
   readonly time: number;
-  /** Of the author's first record: the public key of the copy. */
+  /** The replica's public key, in the author's first record only. */
   readonly key?: Uint8Array;
-  /** Public keys of copies that its author lets in. */
+  /** The public keys of replicas that the author admits to the volume. */
   readonly vouches: readonly Uint8Array[];
-  /** Of other authors, each once. */
+  /** Dependencies on other authors, at most one for each. */
   readonly seen: readonly Seen[];
-  /** What was set in each document, as puts.ts of the tree packs it. */
+  /** The puts of each document, packed by `packPuts`. */
   readonly changes: ReadonlyMap<DocId, Uint8Array>;
   /**
-   * What later versions of this program say with a record, by numbers that they give out. A copy that does not know a number keeps the field and passes it on, and
-   * takes the record as if it were not there.
+   * Fields for later releases, by number. A replica stores and forwards an unknown field, and otherwise
+   * ignores it.
    */
   readonly extensions?: Extensions;
 }
 
 export type Extensions = ReadonlyMap<number, Uint8Array>;
 
-/** A record as it travels. */
+/** A record as replicas exchange it. */
 export interface SignedRecord {
   readonly record: Record;
   readonly hash: Uint8Array;
   readonly signature: Uint8Array;
 }
 
-/** With everything: a record holds half a megabyte of puts, and the one that fills it. */
+/** Room for half a megabyte of puts, the put that crosses that limit, and all other fields. */
 export const RECORD_BYTES_MAX = 1024 * 1024;
 export const HASH_BYTES = 32;
 
-/** SHA-256 of the record: everything in it, in one order, each piece after its length. A record without extensions has the hash that it had before there were any. */
+/**
+ * SHA-256 over all fields in a fixed order, with their lengths. A record without extensions hashes as it did
+ * before extensions existed.
+ */
 export function hashOf(record: Record): Uint8Array {
   const { author, number, previous, time, key, vouches, seen, changes, extensions } = record;
   const hash = createHash("sha256");

@@ -1,29 +1,36 @@
-/** Lines of an old text from `start` up to, and without, `end` became `lines`. */
+/** Replaces the old text's lines from `start` to `end` (exclusive) with `lines`. */
 export interface LineChange {
   readonly start: number;
   readonly end: number;
   readonly lines: readonly string[];
 }
 
-/** With more single edits than this between two texts, all lines that differ are one change: the work is quadratic in their number. */
+/**
+ * Beyond this edit distance, all differing lines count as one change, since the work is quadratic in the
+ * distance.
+ */
 const EDITS_MAX = 1024;
 
-/** Each line with its end: a last line without one is another line than the same with one. `\r` belongs to its line. */
+/**
+ * Splits a text into lines that keep their `\n`, so a last line without one differs from the same line with
+ * one. `\r` is part of its line.
+ */
 export function linesOf(text: string): string[] {
   return text.match(/[^\n]*\n|[^\n]+/g) ?? [];
 }
 
 /**
- * How a text became another one, in order; between two changes there is at least one line that stayed.
+ * The diff of two texts, in order, with at least one unchanged line between two changes.
  *
- * Every copy computes this for itself and has to come to the same, whatever its version. So it is written out here and not taken from a library: another result for the same texts is another
- * format of volumes. `merge_text_test.ts` holds it to that.
+ * Every replica computes merges for itself, and all releases must get the same result: a different diff would
+ * be a different volume format. So this is our own code and not a library. `merge_text_test.ts` pins its
+ * results.
  */
 export function changesOf(before: readonly string[], after: readonly string[]): LineChange[] {
   let head = 0;
   while (head < before.length && head < after.length && before[head] === after[head]) head++;
   let [end, newEnd] = [before.length, after.length];
-  // What they end in alike is not left out before: lines are to go with the first ones that are like them.
+  // The common suffix is not stripped first, so that each line pairs with its earliest match.
   let same = commonLines(before.slice(head), after.slice(head));
   if (same === undefined) {
     same = [];
@@ -42,8 +49,9 @@ export function changesOf(before: readonly string[], after: readonly string[]): 
 }
 
 /**
- * Where lines repeat, the same insertion or removal can be told at several places: the lines `}` and an empty one, say, stand at the end of the function before and of the one that was added.
- * It is told at the last of these, so that two sides that did the same tell the same, whatever else each of them did.
+ * Where lines repeat, an insertion or removal fits at several positions: a `}` and a blank line end both an
+ * added function and the one before it. This moves each change to its last position, so that two sides with
+ * the same edit get the same change, whatever else they did.
  */
 function movedDown(before: readonly string[], changes: readonly LineChange[]): LineChange[] {
   const moved: LineChange[] = [];
@@ -60,7 +68,7 @@ function movedDown(before: readonly string[], changes: readonly LineChange[]): L
   return moved.reverse();
 }
 
-/** An insertion or a removal as far down as it can be told, at most to `limit`. */
+/** Slides a pure insertion or removal down as far as it fits, at most to `limit`. */
 function slid(before: readonly string[], change: LineChange, limit: number): LineChange {
   const { start, end, lines } = change;
   let by = 0;
@@ -77,8 +85,9 @@ function slid(before: readonly string[], change: LineChange, limit: number): Lin
 }
 
 /**
- * The pairs of a longest common subsequence; undefined where there are too many differences. The greedy algorithm of E. Myers, "An O(ND) Difference Algorithm and
- * Its Variations" (1986), with its names: V holds for each diagonal k how far down it a path of D differences comes.
+ * The index pairs of a longest common subsequence; undefined beyond EDITS_MAX. This is the greedy algorithm
+ * of E. Myers, "An O(ND) Difference Algorithm and Its Variations" (1986), with its names: V holds, for each
+ * diagonal k, the furthest point that a path of D differences reaches.
  */
 function commonLines(a: readonly string[], b: readonly string[]): [number, number][] | undefined {
   const [n, m] = [a.length, b.length];

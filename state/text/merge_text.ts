@@ -1,17 +1,31 @@
 import { MERGE_BYTES_MAX, mergeableText } from "../tree/mod.ts";
 import { changesOf, type LineChange, linesOf } from "./line_changes.ts";
 
-/** Honest copies seldom leave more than two; who makes thousands of authors shall not keep others busy. */
+/**
+ * Honest replicas seldom leave more than two sides. The limit bounds the work that a faulty one can cause
+ * with thousands of authors.
+ */
 const SIDES_MAX = 64;
 
 const encoder = new TextEncoder();
 
 /**
- * Merges texts that were all made from one base, line by line: what one of them changed is in the result where no other changed the same lines or the ones next to them. What several changed alike
- * is one change. So each line of the result is one that somebody wrote.
+ * A three-way merge by lines, for any number of sides with one base. It takes each side's changes, unless
+ * another side changed the same or adjacent lines. Identical changes count once. So every line of the result
+ * was written by some side.
  *
- * Undefined where this cannot be: lines that two sides changed overlap or adjoin, or something is too long or no UTF-8 text. Of three or more sides all merge, or none. A function of the bytes alone, whatever
- * the order of the sides, so that every copy makes the same of them.
+ *     A: changes line 1 of f.md
+ *     B: changes line 3 of f.md
+ *     Both show: f.md with both changes
+ *
+ * Returns undefined if changes overlap or adjoin, or if a text is too long or not UTF-8. Either all sides
+ * merge or none do.
+ *
+ *     A: changes line 1 of f.md
+ *     B: changes line 2 of f.md
+ *     Both show: B's text as f.md, and A's as f.md.conflict-…
+ *
+ * The result depends only on the bytes, not on the order of the sides, so every replica gets the same.
  */
 export function mergeText(base: Uint8Array, sides: readonly Uint8Array[]): Uint8Array | undefined {
   const baseText = mergeableText(base);
@@ -26,11 +40,11 @@ export function mergeText(base: Uint8Array, sides: readonly Uint8Array[]): Uint8
   const merged = apart(changes);
   if (merged === undefined) return undefined;
   const bytes = encoder.encode(apply(lines, merged));
-  // Sides that are short enough each may be too long together.
+  // The result can exceed the limit although no side does.
   return bytes.length > MERGE_BYTES_MAX ? undefined : bytes;
 }
 
-/** The changes in order, each once; undefined where two overlap or adjoin. */
+/** Sorts the changes and drops duplicates. Undefined if two overlap or adjoin. */
 function apart(changes: readonly LineChange[]): LineChange[] | undefined {
   const sorted = [...changes].sort((a, b) => a.start - b.start || a.end - b.end);
   const found: LineChange[] = [];

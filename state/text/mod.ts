@@ -1,5 +1,5 @@
 /**
- * Texts that copies changed apart, merged by lines. Pure: the same on every copy.
+ * Merges concurrent edits of a text by lines. Pure, so every replica gets the same result.
  *
  * @module
  */

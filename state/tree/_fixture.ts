@@ -25,43 +25,43 @@ import type { Changes } from "./open_batch.ts";
 import { type Batch, TreeWriter } from "./writer.ts";
 
 const utf8 = new TextEncoder();
-/** As it takes as long as all the rest. */
+/** The streaming check takes as long as everything else, so only every fifth call runs it. */
 const EARLY_EVERY = 5;
 let timesShown = 0;
-/** Contents by their descriptors: what a chunk store is to a node. */
+/** Contents by descriptor: stands in for the chunk store. */
 const stored = new Map<string, Uint8Array>();
 
-/** A record, as it travels. */
+/** A record as replicas exchange it, without a signature. */
 export interface Made extends Dot {
-  /** Of each author the last record that its writer had seen. */
+  /** The writer's version vector at the time. */
   readonly seen: ReadonlyMap<Author, number>;
   readonly changes: Changes;
 }
 
-/** Where a copy goes on that was there before. */
+/** The counters with which an existing replica resumes. */
 export interface Start {
   readonly number: number;
   readonly clock: number;
   readonly lastNode: number;
 }
 
-/** A copy of a volume in memory, worked on by paths as a shell does: what tests of the tree are written with. */
+/** An in-memory replica with shell-like operations on paths, for tests of the tree. */
 export class Copy {
   readonly author: Author;
   readonly actor: string;
   readonly documents: MemoryDocuments;
   readonly index = new MemoryIndex();
   readonly writer: TreeWriter;
-  /** Every record that is in here, in the order in which it came. */
+  /** Every record that this replica has, in order of arrival. */
   readonly log: Made[] = [];
-  /** How many of each author's records are here. */
+  /** The version vector: how many of each author's records are here. */
   readonly vector = new Map<Author, number>();
-  /** What each other copy had when it was last heard of, all of whose records from before then are here. */
+  /** Each other replica's version vector at the last complete pull from it. */
   readonly acknowledged = new Map<Author, ReadonlyMap<Author, number>>();
   readonly root = ROOT;
-  /** While this is set, operations stay one open batch, and paths lead where they led before it. */
+  /** While set, operations stay in one open batch, and paths resolve as they did before the batch. */
   batching = false;
-  /** The open batch made one file go on as another one: paths lead to the wrong one of them. */
+  /** The open batch contains a save by rename, so paths resolve to the wrong one of the two files. */
   isSaved = false;
   #lastNode = 0;
   #shared = 0;
@@ -82,13 +82,13 @@ export class Copy {
       number: start.number,
       newNode: () => this.newNode(),
       saves: { isText: (_, { name }) => name.endsWith(".md"), goesOn: () => void (this.isSaved = true) },
-      // Somebody pulled, and so it may be elsewhere.
+      // Anything written before the last pull may be on other replicas.
       shared: () => this.#shared,
     });
     this.#lastNode = start.lastNode;
   }
 
-  /** The first copy of a volume, with a root. */
+  /** The first replica of a volume, with a root. */
   static first(number = 1): Copy {
     const copy = new Copy(number);
     copy.createRoot();
@@ -104,7 +104,7 @@ export class Copy {
     return nodeId(this.author, ++this.#lastNode);
   }
 
-  /** Ends a batch; what it changed waits in `made`. */
+  /** Ends a batch and appends its records to `log`. */
   commit(): Batch | undefined {
     if (this.batching) return undefined;
     this.isSaved = false;
@@ -113,7 +113,7 @@ export class Copy {
     return batch;
   }
 
-  /** Notes a record of its own. */
+  /** Appends a record of this replica to `log`. */
   keep(changes: Changes): void {
     const { author } = this;
     const number = (this.vector.get(author) ?? 0) + 1;
@@ -121,7 +121,7 @@ export class Copy {
     this.vector.set(author, number);
   }
 
-  /** Takes over what the other has, or the first `max` records of it, as two copies that meet. Returns how many there were. */
+  /** Receives the records that `other` has and this replica lacks, at most `max`. Returns how many. */
   pull(other: Copy, max = Infinity): number {
     other.share();
     const news = other.log.filter(({ author, number }) => number > (this.vector.get(author) ?? 0))
@@ -140,12 +140,12 @@ export class Copy {
     return news.length;
   }
 
-  /** What was written so far may be on other copies from now on. */
+  /** Notes that everything written so far may be on other replicas. */
   share(): void {
     this.#shared = this.writer.clock;
   }
 
-  /** The number of the last node that it made. */
+  /** The serial number of the last node created here. */
   get lastNode(): number {
     return this.#lastNode;
   }
@@ -155,7 +155,7 @@ export class Copy {
     return mergeStored(request);
   }
 
-  /** Lets go of what is dead in all documents of which those copies have everything. */
+  /** Trims every document of which `others` have acknowledged all records. */
   trim(others: readonly Copy[]): void {
     const isStable = (id: DocId) =>
       others.every((other) => {
@@ -168,7 +168,7 @@ export class Copy {
     this.commit();
   }
 
-  /** Lets go of what documents had before. */
+  /** Drops the history of all documents. */
   reroot(): void {
     for (const old of [...this.documents.all()]) {
       this.documents.put(reroot(automerge, old, this.actor));
@@ -184,7 +184,7 @@ export class Copy {
     return this.#make(path, "symlink", 0o777, undefined, target);
   }
 
-  /** Writes a file, which is made where it is not there. */
+  /** Writes a file, and creates it if needed. */
   write(path: string, text: string, mergeable = false): NodeId {
     const content = this.content(text, mergeable);
     const there = this.find(path);
@@ -204,7 +204,7 @@ export class Copy {
     this.commit();
   }
 
-  /** Moves a file or a directory, over whatever has the new name. */
+  /** Moves a file or directory, replacing any target. */
   mv(from: string, to: string): void {
     const source = this.at(from);
     const there = this.find(to);
@@ -255,7 +255,7 @@ export class Copy {
     return row !== undefined && (this.index.node(row.node)?.content?.text ?? false);
   }
 
-  /** What a path leads to; undefined where there is nothing. */
+  /** Resolves a path; undefined if it does not exist. */
   find(path: string): { readonly node: NodeId; readonly version: Content | undefined } | undefined {
     let found: { node: NodeId; version: Content | undefined } = { node: ROOT, version: undefined };
     for (const name of path.split("/").filter((word) => word !== "")) {
@@ -284,12 +284,15 @@ export class Copy {
     return [directory, ...this.index.aliases(directory)].flatMap((node) => [...this.index.inside(node)]);
   }
 
-  /** The tree by the index, one line a name: `path`, or `path = content`. */
+  /** The tree according to the index, one line a name: `path`, or `path = content`. */
   tree(): string[] {
     return linesOf(indexTree(this.index));
   }
 
-  /** The tree by the documents alone. Every now and then it is held against the same with nodes that are taken as soon as they are known. */
+  /**
+   * The tree computed from the documents alone. Some calls also compare it with the streaming mode of
+   * `shownTree`.
+   */
   shown(): ShownTree {
     const merge: Merger = (request) => this.merge(request);
     const shown = shownTree(this.documents.all(), merge);
@@ -362,7 +365,7 @@ export function store(bytes: Uint8Array, text: boolean, mtime: Content["mtime"])
   return { size: bytes.length, descriptor: utf8.encode(descriptor), mtime, text };
 }
 
-/** What a descriptor stands for, for tests that look at trees. */
+/** Registers the bytes of a descriptor, for tests that print trees. */
 export function keepBytes(descriptor: string, bytes: Uint8Array): void {
   stored.set(descriptor, bytes);
 }

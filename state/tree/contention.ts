@@ -9,30 +9,53 @@ import {
 } from "../entries/mod.ts";
 import type { EdgeRow, NodeRow } from "./rows.ts";
 
-/** Which of two edges to different nodes has a name: that with the higher (counter, author) comes first. */
+/** Orders edges of different nodes that claim one name, the winner first: the highest (counter, author). */
 export function compareRivals(a: EdgeRow, b: EdgeRow): number {
   return b.counter - a.counter || compareText(b.author, a.author) || compareText(b.node, a.node) ||
     compareText(b.slot, a.slot);
 }
 
-/** How the edges to one name are shown. */
+/** The outcome for all edges that claim one name. */
 export interface Verdict {
-  /** Directories are one; the first of them stands for all. */
+  /** Directories merge. The first represents them all. */
   readonly directories: readonly EdgeRow[];
-  /** The file that has the name, where no directory has it. */
+  /** The file that gets the name, unless a directory does. */
   readonly winner: EdgeRow | undefined;
   /** Files that get a conflict name. */
   readonly losers: readonly EdgeRow[];
-  /** Files that are like the winner or one of the losers, which stands for them, or that it was made from. */
+  /** Hidden files: duplicates of the winner or of a loser, and files that one of those supersedes. */
   readonly alike: readonly EdgeRow[];
 }
 
-/** What is compared of two files. */
+/** The parts of two files that are compared. */
 type File = Pick<NodeRow, "attributes" | "content" | "xattrs">;
 
 /**
- * Decides between the live edges to one name in one shown directory. Directories come before files, whatever the counters, so that paths through them hold;
- * and they are merged, so none of them loses. Two files that are alike are no conflict: copies made the same one.
+ * Decides between the live edges that claim one name in a shown directory.
+ *
+ * Of different files, one keeps the name and the others get conflict names:
+ *
+ *     A: creates f = "a"
+ *     B: creates f = "b"
+ *     Both show: f = "b", f.conflict-… = "a"
+ *
+ * Identical files are no conflict:
+ *
+ *     A: creates f = "same"
+ *     B: creates f = "same"
+ *     Both show: f = "same"
+ *
+ * Directories merge:
+ *
+ *     A: creates d/x
+ *     B: creates d/y
+ *     Both show: d/x, d/y
+ *
+ * A directory beats a file whatever the counters, so that paths through it stay valid:
+ *
+ *     A: mkdir n
+ *     B: creates the file n
+ *     Both show: n/, n.conflict-…
  */
 export function decide(rivals: readonly EdgeRow[], file: (node: NodeId) => File | undefined): Verdict {
   const sorted = [...rivals].sort(compareRivals);
@@ -46,7 +69,7 @@ export function decide(rivals: readonly EdgeRow[], file: (node: NodeId) => File 
       others.some((other) => isNewer(other, row));
     (isThere ? alike : files).push(row);
   }
-  // Only who makes records up has files that are all newer than another one.
+  // Only forged records can make every file superseded by another.
   if (files.length === 0 && alike.length > 0) files.push(alike.shift()!);
   return directories.length > 0
     ? { directories, winner: undefined, losers: files, alike }
@@ -54,20 +77,26 @@ export function decide(rivals: readonly EdgeRow[], file: (node: NodeId) => File 
 }
 
 /**
- * Whether a file, which was written to by a copy that did not know of that, had gone on in another one that has nothing else in it: what was written is newer, as if the name alone had changed hands.
+ * Whether a revived file supersedes `other`. It does if it was saved over `other` by a rename, a concurrent
+ * write built on the saved contents, and `other` still has just those contents. The result is that of a plain
+ * rename.
+ *
+ *     A: mv tmp f (a save)
+ *     B: edits tmp
+ *     Both show: f with B's edit
  */
 function wentOnIn({ saved }: EdgeRow, other: File | undefined): boolean {
   return saved !== undefined && other?.attributes?.kind === "file" &&
     isSameContent(saved, other.content ?? NOTHING);
 }
 
-/** Whether one file of a name stands for another one. */
+/** Whether the file of `row` is shown in place of `other`, which has the same name. */
 export function standsFor(row: EdgeRow, other: EdgeRow, file: (node: NodeId) => File | undefined): boolean {
   return row.node === other.node || areAlike(file(row.node), file(other.node)) ||
     wentOnIn(row, file(other.node));
 }
 
-/** Whether two files are the same but for who may do what with them and their times. */
+/** Whether two files are equal, apart from mode, owner and times. */
 export function areAlike(a: File | undefined, b: File | undefined): boolean {
   if (!a?.attributes || !b?.attributes) return false;
   const [one, two] = [a.attributes, b.attributes];
@@ -82,8 +111,9 @@ export function areAlike(a: File | undefined, b: File | undefined): boolean {
 const NOTHING = { size: 0, descriptor: new Uint8Array() };
 
 /**
- * Names for all that lost in one directory. Each gets the name with 8 digits of its hash, unless something else has that name by its own edge, or a loser with a
- * lower hash has it already; then twice as many digits. Nobody gets so far who did not look for two equal hashes.
+ * Assigns conflict names to all losers in one directory. Each gets 8 digits of its hash. The digits double
+ * while the name is taken by another edge or by a loser with a lower hash, which in practice needs a
+ * deliberate collision.
  */
 export function conflictNames(
   losers: readonly EdgeRow[],
@@ -98,7 +128,7 @@ export function conflictNames(
     let name = conflictName(row.name, author, hash.slice(0, digits));
     while (isTaken(name) || given.has(name)) {
       digits *= 2;
-      // Beyond the whole hash it is hashed again, so that this ends whatever names there are.
+      // Past the hash's 64 digits, hash again, so that the loop ends whatever names exist.
       const longer = digits <= 64 ? hash.slice(0, digits) : hashText(hash + digits);
       name = conflictName(row.name, author, longer);
     }
@@ -108,7 +138,7 @@ export function conflictNames(
   return names;
 }
 
-/** The hash of the losing change: of the content's version, or of the edge. */
+/** Hashes the losing change: the version if there is one, otherwise the edge. */
 function hashOf({ node, slot, version, counter, author, name }: EdgeRow): string {
   return version
     ? hashText(`${node} ${versionId(version.stamp)}`)

@@ -1,25 +1,38 @@
 import { type Candidate, compareStamps, compareText, type NodeId, ROOT } from "../entries/mod.ts";
 
-/** Where a directory is: the number of the edge that holds among its candidates, or LOST where all of them lead into cycles: then it is in the root. */
+/**
+ * The index of a directory's effective edge among its candidates. LOST means that all of them lead into
+ * cycles, and the directory is shown in the root.
+ */
 export type Position = number;
 export const LOST: Position = -1;
 
 export interface Positions {
-  /** Where a directory that is not among the moved ones is: the parent by its first candidate. Undefined for what is no directory, or not known. */
+  /**
+   * The parent, by its first candidate, of a directory that is not in `moved`. Undefined for a file or an
+   * unknown node.
+   */
   parentOf(node: NodeId): NodeId | undefined;
-  /** The edges of a directory, the one that holds first; read where a cycle has to be broken. */
+  /** A directory's edges, the winner first. Read only to break a cycle. */
   candidates(node: NodeId): readonly Candidate[];
 }
 
 /**
- * Moves that were made apart may put a directory into itself. As in Evan Wallace's mutable tree, a directory keeps the edges of all the places that it had,
- * and one in a cycle falls back to a lower one. https://madebyevan.com/algos/crdt-mutable-tree-hierarchy/
+ * Breaks the cycles that concurrent moves create. As in Evan Wallace's mutable tree, a directory keeps the
+ * edges of all its earlier places, and one directory in a cycle falls back to an earlier edge.
+ * https://madebyevan.com/algos/crdt-mutable-tree-hierarchy/
  *
- * Of the edges in a cycle the newest is given up: it is the later of moves that did not know of each other, or was made after one of them, so what stood there
- * before is never torn apart. Cycles have no node in common and each is broken by what is in it alone, so the order of looking at them does not matter.
+ *     A: mv x y/
+ *     B: mv y x/ (with the higher stamp)
+ *     Both show: y/x, as B's move is ignored
  *
- * `moved`: all directories whose first candidate may be another than before, and all that were displaced before; every other one is at its first candidate.
- * Returns the positions of these and of whatever else had to give way.
+ * The newest edge of the cycle is dropped. It is the later of the concurrent moves, or follows one of them,
+ * so the structure from before those moves stays intact. Cycles share no node and each is broken by its own
+ * edges alone, so the order of visiting them does not matter.
+ *
+ * `moved` lists every directory whose first candidate may have changed, and every one that was displaced
+ * before. All others are at their first candidate. Returns the positions of `moved` and of any other
+ * directory that had to fall back.
  */
 export function settle(moved: Iterable<NodeId>, { parentOf, candidates }: Positions): Map<NodeId, Position> {
   const positions = new Map<NodeId, Position>();
@@ -38,7 +51,10 @@ export function settle(moved: Iterable<NodeId>, { parentOf, candidates }: Positi
   return positions;
 }
 
-/** The cycle that the way up from a node ends in; undefined where it ends at the root or at a directory that is nowhere. */
+/**
+ * The cycle that a node's chain of parents runs into. Undefined if the chain ends at the root or at a
+ * directory without a parent.
+ */
 function cycleFrom(
   start: NodeId,
   parent: (node: NodeId) => NodeId | undefined,

@@ -2,7 +2,9 @@ import { type NodeId, ROOT } from "../entries/mod.ts";
 import type { EdgeRow, TreeIndex } from "./rows.ts";
 import type { ShownNode, ShownTree } from "./shown_tree.ts";
 
-/** The tree that an index shows, read from the root on: to be held against what `shownTree` says of the documents. */
+/**
+ * Reads the shown tree out of an index, from the root down, for comparison with the result of `shownTree`.
+ */
 export function indexTree(index: TreeIndex): Omit<ShownTree, "problems"> {
   const directories = new Map<NodeId, Map<string, EdgeRow>>();
   const nodes = new Map<NodeId, ShownNode>();

@@ -29,17 +29,17 @@ import type { TreeIndex } from "./rows.ts";
 import type { Merger } from "./standing.ts";
 import { type Updated, View } from "./view.ts";
 
-/** A node as the open batch has it. */
+/** A node's state within the open batch. */
 export interface Known {
   readonly home: DocId;
   attributes: AttributesRecord;
-  /** The batch gave it contents. */
+  /** The batch has written the node's contents. */
   isWritten: boolean;
-  /** What these were made from. */
+  /** The ancestors of those contents. */
   bases?: readonly Base[];
 }
 
-/** One that the batch made, and the edge that it was made with. */
+/** A node that the open batch created, with its creating edge. */
 export interface Made extends Known {
   readonly edge: Edge;
 }
@@ -48,9 +48,9 @@ export interface KeyWriterOptions {
   readonly documents: Documents;
   readonly index: TreeIndex;
   readonly merge: Merger;
-  /** The incarnation of this store. */
+  /** The incarnation that this replica writes as. */
   readonly author: Author;
-  /** The clock as `clock` last said; it must never go back, or two versions would have one name. */
+  /** The last value of `KeyWriter.clock`. It must never go back, or two versions would share an id. */
   readonly clock: number;
   /** The number of the last record of this author. */
   readonly number: number;
@@ -59,8 +59,8 @@ export interface KeyWriterOptions {
 const NO_ROWS = { nodes: [], forgotten: [], edges: [], removed: [] };
 
 /**
- * Sets keys of documents at once, as part of the open batch, and brings the index up to date with them when somebody has to see what became of it. What the batch did to a
- * node can be added to without that.
+ * Writes keys into documents at once, as part of the open batch, and updates the index lazily, when an
+ * operation has to read the result. Further changes to a node that the batch has cached need no index update.
  */
 export class KeyWriter {
   readonly documents: Documents;
@@ -69,17 +69,20 @@ export class KeyWriter {
   readonly #view: View;
   #clock: number;
   readonly #batch: OpenBatch;
-  /** Keys that were set since the index was last brought up to date. */
+  /** Keys set since the last index update. */
   #dirty = new Map<DocId, Set<Key>>();
   readonly #dirtyNodes = new Set<NodeId>();
-  /** Of these, files that were removed in a way that changes nothing for others. */
+  /** The dirty nodes that are removed files, and whose removal affects no other name. */
   readonly #removed = new Set<NodeId>();
   #updates: Updated[] = [];
   /** Nodes that this batch made and that the index does not know yet. */
   readonly #made = new Map<NodeId, Made>();
-  /** Nodes that were looked up, with what this batch has set since: they can be set again without bringing the index up to date. */
+  /**
+   * Nodes that were looked up, with this batch's changes applied. They can change again without an index
+   * update.
+   */
   readonly #known = new Map<NodeId, Known>();
-  /** The directory that was last found to be plain, until the index changes. */
+  /** Caches the last directory that `isPlainDirectory` accepted, until the index changes. */
   #plain: NodeId | undefined;
 
   constructor({ documents, index, merge, author, clock, number }: KeyWriterOptions) {
@@ -91,23 +94,23 @@ export class KeyWriter {
     this.#view = new View(index, (id) => documents.get(id), merge);
   }
 
-  /** The highest time that was used or seen. */
+  /** The Lamport clock: the highest time used or seen. */
   get clock(): number {
     return this.#clock;
   }
 
-  /** One that no other write has. */
+  /** Advances the clock and returns a fresh stamp. */
   stamp(): Stamp {
     this.#clock = Math.min(this.#clock + 1, NUMBER_MAX);
     return this.lastStamp();
   }
 
-  /** One of the highest time. */
+  /** A stamp at the current time, without advancing the clock. */
   lastStamp(): Stamp {
     return { at: this.#clock, author: this.author };
   }
 
-  /** Brings the index up to date with what was set so far. */
+  /** Applies all keys set so far to the index. */
   settle(): void {
     this.#known.clear();
     this.#plain = undefined;
@@ -121,17 +124,20 @@ export class KeyWriter {
     this.#clock = Math.max(this.#clock, updated.newest);
   }
 
-  /** The same, if the index does not show this node as it is. */
+  /** Updates the index if it is stale for this node. */
   settleNode(node: NodeId): void {
     if (this.#dirtyNodes.has(node)) this.settle();
   }
 
-  /** The same, unless other files were removed and nothing else happened: so `rm -r` takes one update, not one for each file. */
+  /**
+   * Updates the index, unless the only pending changes are plain removals of other files. So `rm -r` takes
+   * one update, not one for each file.
+   */
   settleButRemovals(node: NodeId): void {
     if (this.#dirtyNodes.size > this.#removed.size || this.#dirtyNodes.has(node)) this.settle();
   }
 
-  /** Whether the index shows a directory as one that was not removed, is not made of several, and has no conflict files. */
+  /** Whether the index shows a directory with no tombstone, no aliases and no conflict files. */
   isPlainDirectory(node: NodeId): boolean {
     if (node === this.#plain) return true;
     const { index } = this;
@@ -141,18 +147,18 @@ export class KeyWriter {
     return isPlain;
   }
 
-  /** The node was removed just now, and the index shows all other names as they are. */
+  /** Notes that the node was just removed, and that the index is still right about all other names. */
   noteRemoved(node: NodeId): void {
     this.#removed.add(node);
   }
 
-  /** Brings nodes up to date of which bytes that a merge needs have come. */
+  /** Recomputes nodes whose text merge was waiting for contents that have now arrived. */
   refresh(nodes: Iterable<NodeId>): Updated {
     this.settle();
     return this.#view.update(new Map(), nodes);
   }
 
-  /** Ends the batch: what is to be records, and what became of the shown tree. */
+  /** Ends the batch. Returns the contents of its records, and its changes to the shown tree. */
   commit(): { readonly records: readonly Changes[]; readonly updates: readonly Updated[] } {
     this.settle();
     const records = this.#batch.commit();
@@ -161,24 +167,27 @@ export class KeyWriter {
     return { records, updates };
   }
 
-  /** Nothing was set since the last batch. */
+  /** Whether nothing was set since the last commit. */
   get isEmpty(): boolean {
     return this.#batch.isEmpty;
   }
 
-  /** A record of this author was written that sets nothing. To be called between batches. */
+  /** Skips a record number, which a record without changes has used. Call it between batches. */
   passRecord(): void {
     this.#batch.passRecord();
   }
 
-  /** Ends what others set in these documents, and `note` was told of. Gives what became of the shown tree. */
+  /**
+   * Commits documents that other replicas' writes changed, after `markDirty` was called for each key. Returns
+   * the changes to the shown tree.
+   */
   received(changed: Iterable<DocId>): Updated {
     for (const id of changed) this.documents.get(id)?.commit();
     this.settle();
     return this.#updates.pop() ?? { rows: NO_ROWS, problems: [], newest: 0 };
   }
 
-  /** A key was set, which the index does not show. */
+  /** Notes a changed key for the next index update. */
   note(doc: DocId, key: Key, node: NodeId | undefined = parseKey(key)?.node): void {
     const keys = this.#dirty.get(doc);
     if (keys) keys.add(key);
@@ -211,22 +220,21 @@ export class KeyWriter {
     this.put(home, node, "l:" + versionId(version.stamp), packVersion(version, node));
   }
 
-  /** The document that a name of a directory goes into. */
+  /** The document in which a new name of a directory belongs. */
   placeFor(directory: NodeId, name: string): DocId {
     return placeFor(directory, name, (doc) => this.documents.keysIn(doc));
   }
 
-  /** A node was made. */
   noteMade(node: NodeId, made: Made): void {
     this.#made.set(node, made);
   }
 
-  /** A node that the batch made. */
+  /** Undefined unless the batch created the node since the last index update. */
   made(node: NodeId): Made | undefined {
     return this.#made.get(node);
   }
 
-  /** Where a node's records are, and its attributes; undefined for one that is not here. */
+  /** A node's home and attributes; undefined for an unknown node. */
   look(node: NodeId): Known | undefined {
     const known = this.#known.get(node);
     if (known) return known;
@@ -238,7 +246,7 @@ export class KeyWriter {
     return found;
   }
 
-  /** All that documents have of a node. */
+  /** Reads a node's entries from the documents that the index lists for it. */
   factsOf(node: NodeId): Facts {
     const reader = new FactsReader(node, []);
     for (const [doc, parts] of unpackRecords(this.index.node(node)?.records ?? "")) {

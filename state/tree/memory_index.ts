@@ -1,7 +1,7 @@
 import { type NodeId, versionId } from "../entries/mod.ts";
 import type { EdgeKey, EdgeRow, NodeRow, RowChanges, TreeIndex } from "./rows.ts";
 
-/** Rows in memory: what tests use, and what the buffer of an update is made of. */
+/** An in-memory index, for tests and for `RowBuffer`. */
 export class MemoryIndex implements TreeIndex {
   readonly #nodes = new Map<NodeId, NodeRow>();
   readonly #edges = new Map<NodeId, readonly EdgeRow[]>();
@@ -15,7 +15,7 @@ export class MemoryIndex implements TreeIndex {
     return this.#nodes.get(id);
   }
 
-  /** All nodes that there are rows of, removed ones too. */
+  /** All nodes that have a row, including removed ones. */
   nodes(): Iterable<NodeRow> {
     return this.#nodes.values();
   }
@@ -91,7 +91,7 @@ export function sameEdge(a: EdgeKey, b: EdgeKey): boolean {
   return a.node === b.node && a.slot === b.slot && a.version === b.version;
 }
 
-/** Several things under one key. */
+/** A multimap. */
 class Bags<T> {
   readonly #bags = new Map<string, Set<T>>();
 

@@ -1,7 +1,9 @@
 import { matcher } from "./globs.ts";
 import { isMergeable } from "./mergeable.ts";
 
-/** Prose and source text, by what names end in. Structured data is not here: half of one side and half of the other is often no longer well formed. */
+/**
+ * Extensions of prose and source code. Structured data is left out: a line merge often leaves it malformed.
+ */
 const TEXT_ENDINGS = [
   ..."md markdown txt text rst adoc asciidoc org tex bib typ textile mdx pod man".split(" "),
   ..."ts tsx js jsx mjs cjs mts cts vue svelte html htm css scss sass less".split(" "),
@@ -23,7 +25,7 @@ const TEXT_NAMES = [
   "Dockerfile",
 ];
 
-/** The rule of a volume that has none of its own. */
+/** The globs of a volume that configures none. */
 export const MERGE_DEFAULT: readonly string[] = [
   ...TEXT_ENDINGS.map((ending) => `*.${ending}`),
   ...TEXT_NAMES,
@@ -31,15 +33,15 @@ export const MERGE_DEFAULT: readonly string[] = [
   "!*.min.*",
 ];
 
-/** Held to whatever a volume's own rule says: what git keeps is for git to merge, and recipes replicate whole. */
+/** Overrides any volume's globs: git merges its own files, and recipes replicate whole. */
 const NEVER = ["!.git/**", "!**/.git/**", "!*.fn"];
 const GLOBS_MAX = 256;
 
-/** Which files merge as text: globs of paths within the volume, as `matcher` takes them. */
+/** Selects the files that merge as text, by globs on their paths within the volume. */
 export class MergeRules {
   readonly #matches: (path: string) => boolean;
 
-  /** Throws RangeError for more or longer globs than are allowed, or an empty one. */
+  /** Throws RangeError for too many globs, or for one that is empty or too long. */
   constructor(globs: readonly string[] = MERGE_DEFAULT) {
     if (globs.length > GLOBS_MAX) {
       throw new RangeError(`A rule has ${globs.length} globs, and at most ${GLOBS_MAX}`);
@@ -47,7 +49,10 @@ export class MergeRules {
     this.#matches = matcher([...globs, ...NEVER]);
   }
 
-  /** Whether a file's content is to merge. `path` is the file's within the volume, without a leading slash, when this is decided: at its first close. */
+  /**
+   * Whether these contents may merge as text. `path` is the file's path in the volume, without a leading
+   * slash, at its first close.
+   */
   merges(path: string, bytes: Uint8Array): boolean {
     return this.allows(path) && isMergeable(bytes);
   }

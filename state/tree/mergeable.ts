@@ -8,7 +8,7 @@ export function isMergeable(bytes: Uint8Array): boolean {
   return mergeableText(bytes) !== undefined;
 }
 
-/** Undefined for what may not be merged. */
+/** Decodes the bytes; undefined if they may not be merged. */
 export function mergeableText(bytes: Uint8Array): string | undefined {
   if (bytes.length > MERGE_BYTES_MAX || bytes.includes(0)) return undefined;
   try {

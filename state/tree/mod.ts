@@ -1,6 +1,11 @@
 /**
- * The replicated tree: names, attributes and contents of files in documents that copies change apart and that come together again, and the tree that they show. Pure:
- * no clock, no randomness, no disk and no network.
+ * The replicated tree, a CRDT. Documents hold the names, attributes and contents of files. Replicas change
+ * them concurrently, and replicas with the same records show the same tree. Pure: no clock, randomness, disk
+ * or network.
+ *
+ * The merge rules are in `node_state.ts` (contents and removals), `name_conflicts.ts`, `cycles.ts` and
+ * `save_writer.ts`. In their examples, replicas A and B start from the same tree, act concurrently and then
+ * exchange records. B wins ties.
  *
  * @module
  */

@@ -28,18 +28,21 @@ import type { KeyWriter } from "./key_writer.ts";
 import type { At, NodeWriter } from "./node_writer.ts";
 import type { EdgeRow } from "./rows.ts";
 
-/** A name under which something is saved, and what. */
+/** The target name of a save by rename, and the saved contents. */
 interface SavedAs extends Pick<At, "parent" | "name"> {
   readonly saved: Stored;
 }
 
-/** Gives, moves and takes names of nodes, as they are shown: conflict files are names as well, and directories that are shown as one go together. */
+/**
+ * Links, moves and removes names as the shown tree has them: a conflict file counts as a name, and merged
+ * directories move and are removed together.
+ */
 export class NameWriter {
   readonly #keys: KeyWriter;
   readonly #nodes: NodeWriter;
   readonly #newNode: () => NodeId;
 
-  /** `newNode`: an id that was never used. */
+  /** `newNode` returns an unused id. */
   constructor(keys: KeyWriter, nodes: NodeWriter, newNode: () => NodeId) {
     this.#keys = keys;
     this.#nodes = nodes;
@@ -73,7 +76,7 @@ export class NameWriter {
     this.#settleRivals(row, time);
     this.confirm(row.parent, time);
     for (const place of this.#placesOf(row)) this.#take(place, time);
-    // Its own edge may be in another directory that is shown as one with it.
+    // The edge may be in an alias of the shown directory, whose time must change too.
     if (row.parent !== at.parent) this.touch(at.parent, time);
   }
 
@@ -88,7 +91,7 @@ export class NameWriter {
     if (to.parent !== at.parent) this.touch(at.parent, time);
   }
 
-  /** The row of a file that has this name and no other. */
+  /** The row of a regular file whose only name is `at`; otherwise undefined. */
   onlyName({ node, parent, name }: At): EdgeRow | undefined {
     const { index } = this.#keys;
     if (index.node(node)?.attributes?.kind !== "file") return undefined;
@@ -97,21 +100,22 @@ export class NameWriter {
   }
 
   /**
-   * Takes back a move of a file by this copy, as if it had not been: a move by another copy that did not know of it holds. `before`: the edge that held then. Where another copy has moved the file since, it
-   * stays there.
+   * Undoes this replica's move of a file without raising the counter, so that another replica's concurrent
+   * move still wins. `before` is the edge that won before the move. Does nothing if another replica has moved
+   * the file since.
    */
   moveBack({ node, slot }: EdgeRow, before: Candidate, time: Time): void {
     const facts = this.#keys.factsOf(node);
     const candidates = facts.places.get(slot) ?? [];
     const [held] = candidates;
     if (held?.stamp.author !== this.#keys.author || held.removed) return;
-    // It may have been moved several times since.
+    // This replica may have moved the file several times since.
     const since = candidates.filter((edge) =>
       edge.doc !== before.doc &&
       (edge === held || edge.stamp.author === this.#keys.author && edge.counter >= before.counter)
     );
     for (const { doc, attributes } of since) {
-      // The edge that the file was made with has its attributes, and without these there is no file.
+      // The creating edge holds the file's attributes. Keep them, as a node without attributes is not shown.
       if (attributes) this.#keys.putAttributes(node, doc, facts.attributes!);
       this.#keys.set(doc, edgeKey(node, slot), undefined, node);
     }
@@ -120,7 +124,7 @@ export class NameWriter {
     if (candidates.some((edge) => edge.doc === before.doc)) {
       return this.#rewrite({ node, slot, parent }, facts, (edge) => ({ ...edge, name, counter }), time);
     }
-    // The old edge showed nothing any more, and was trimmed.
+    // The old edge was stale and has been trimmed.
     this.#keys.putEdge(before.doc, node, slot, {
       name,
       directory: false,
@@ -130,7 +134,10 @@ export class NameWriter {
     });
   }
 
-  /** The row of a file whose removal changes no other name: it has one name, no rival, and is in a directory like any other. */
+  /**
+   * The row of a file whose removal affects no other name: it has one name, no rival, and a plain parent
+   * directory.
+   */
   #plainRow({ node, parent, name }: At): EdgeRow | undefined {
     const { index } = this.#keys;
     const [row, ...others] = index.edges(node);
@@ -142,7 +149,7 @@ export class NameWriter {
     return isPlain ? row : undefined;
   }
 
-  /** The row that a name is shown by; for one that is no longer shown so, a place of the node that comes nearest. */
+  /** The row that is shown under `at`. If the node is no longer shown there, its closest matching place. */
   #rowAt({ node, parent, name }: At): EdgeRow | undefined {
     const rows = this.#keys.index.edges(node);
     return rows.find(({ shown }) => shown?.parent === parent && shown.name === name) ??
@@ -150,7 +157,7 @@ export class NameWriter {
       rows.find((row) => !row.version && row.alive) ?? rows.find((row) => !row.version);
   }
 
-  /** A place, and those of all directories that are shown as one with it, or of files that it stands for. */
+  /** The place, with the places of its aliases (for a directory) or of its hidden duplicates (for a file). */
   #placesOf(row: EdgeRow): EdgeRow[] {
     if (!row.directory) return [row, ...this.#alike(row)];
     const { index } = this.#keys;
@@ -160,7 +167,7 @@ export class NameWriter {
     ];
   }
 
-  /** Places of files that have the same name and are not shown, as they are like this one. */
+  /** The places of hidden files with the same name that this one represents. */
   #alike(place: EdgeRow): EdgeRow[] {
     const { shown, name } = place;
     if (!shown) return [];
@@ -170,8 +177,10 @@ export class NameWriter {
   }
 
   /**
-   * A file is about to become another one than those of its name that it stands for, or that stand for it: they were one to whoever does that, and go. Of a file that has no other name nothing does: it becomes a
-   * conflict file.
+   * Call before changing a file. Its user sees it and its hidden duplicates as one file, so the duplicates
+   * are removed, or they would reappear as conflict files. If the file is itself hidden at one name and shown
+   * at another, it loses the hidden name. If it is shown nowhere, it keeps its names, and the change causes a
+   * conflict.
    */
   separate(node: NodeId, time: Time): void {
     if (this.#keys.made(node)) return;
@@ -183,14 +192,17 @@ export class NameWriter {
     }
   }
 
-  /** Removes a file whose contents, `saved`, are those of the file `to` from now on. What another copy writes to it without knowing that is to be found there. */
+  /**
+   * Removes the temporary file of a save by rename, whose contents `saved` now belong to `to`. The tombstone
+   * moves to that name, so a concurrent write revives the file there.
+   */
   giveUp(row: EdgeRow, to: At, saved: Stored, time: Time): void {
     this.#settleRivals(row, time);
     this.confirm(row.parent, time);
     this.#take(row, time, { parent: to.parent, name: to.name, saved });
   }
 
-  /** Removes a place of a node, and tells what was seen of that. */
+  /** Removes a place with a tombstone that lists the versions seen here. */
   #take(place: EdgeRow, time: Time, as?: SavedAs, edges = this.#keys.index.edges(place.node)): void {
     const facts = this.#keys.factsOf(place.node);
     const kept = edges.flatMap(({ version }) => version ? [version.stamp] : []);
@@ -201,19 +213,21 @@ export class NameWriter {
     if (!others && kept.length > 0) this.#spare(facts, keptIds);
     if (as) this.#moveAndRemove(place, facts, { seen, kept, others, saved: as.saved }, as, time);
     else this.#remove(place, facts, { seen, kept, others }, time);
-    // As in POSIX, it is a change of the file that it has one name less.
+    // As in POSIX, losing one of several names changes the file's ctime.
     if (others) this.#nodes.setattr(place.node, {}, time);
   }
 
   /**
-   * A removal that lost against a move counts again once the file has no name, and would take along conflict files that its remover had seen. They are shown here, so it tells of them no more.
+   * A tombstone that lost to a move counts again once the file has no name, and would delete the conflict
+   * files that its remover had seen. Those are visible here and must stay, so this takes them out of the
+   * tombstone's list.
    */
   #spare({ node, places }: Facts, kept: ReadonlySet<VersionId>): void {
     const isKept = (stamp: Stamp) => kept.has(versionId(stamp));
     for (const [slot, candidates] of places) {
       for (const [doc, edges] of Map.groupBy(candidates, ({ doc }) => doc)) {
         if (!edges.some(({ removed }) => removed && !removed.others && removed.seen.some(isKept))) continue;
-        // The directory's time is that of the newest.
+        // Keep the newest stamp, which the directory's time comes from.
         const { stamp, time } = edges.reduce((a, b) => compareStamps(a.stamp, b.stamp) >= 0 ? a : b);
         const attributes = mergeAttributes(edges.flatMap((edge) => edge.attributes ?? []));
         const [first] = edges;
@@ -225,8 +239,9 @@ export class NameWriter {
   }
 
   /**
-   * A name that becomes free would go to a file that lost it, and whoever is deleting one after the other what a listing told would miss it there. So losers get
-   * the names that they are shown under for their own.
+   * Makes the conflict names of a winner's rivals permanent, before the winner gives up its name. Otherwise a
+   * loser would take over the free name, and a program that deletes the names of a listing one by one would
+   * miss it.
    */
   #settleRivals(row: EdgeRow, time: Time): void {
     if (row.conflict || !row.shown) return;
@@ -238,8 +253,9 @@ export class NameWriter {
   }
 
   /**
-   * A directory that is somewhere else than it was moved to, so that none is in itself, would go there when one of those that it would be in is removed, and bring that back. So it is
-   * moved to where it is. Whether there were any.
+   * Makes the current places of displaced directories permanent. Otherwise removing a directory could end a
+   * cycle, and a displaced directory would move into the removed one and revive it. Returns whether any was
+   * displaced.
    */
   #settleDisplaced(time: Time): boolean {
     const { index } = this.#keys;
@@ -250,8 +266,8 @@ export class NameWriter {
   }
 
   /**
-   * A directory that was removed elsewhere and is back for what is in it would go, by itself, with the last of that, and `rm -r` would miss it. Whoever works in it has
-   * it back for good.
+   * Makes a revived directory and its revived ancestors permanent, since a user is working in it. Otherwise
+   * it would vanish with its last entry, and `rm -r` would fail to find it.
    */
   confirm(directory: NodeId, time: Time): void {
     const backAt = (node: NodeId) => this.#keys.index.edges(node).find((edge) => edge.removed && edge.alive);
@@ -272,8 +288,8 @@ export class NameWriter {
   }
 
   /**
-   * A file that was removed elsewhere and is back for what was not seen is to have a name that nobody removed. That tells no more what was seen of it, so it is told for
-   * each of the contents.
+   * Call before a live edge replaces the tombstone of a revived file. The tombstone's lists are lost with it,
+   * so each version's fate is written to an entry of its own.
    */
   #keep(facts: Facts): void {
     const { node, home, versions } = facts;
@@ -284,14 +300,17 @@ export class NameWriter {
     }
     for (const version of kept) if (versions.includes(version)) this.#keys.putLost(home, node, version);
     if (unseen.versions.length > 0) return;
-    // One that had lost is the contents now. It is the same version still, so that copies that do this apart agree.
+    // A losing version becomes the contents. It keeps its stamp, so replicas that do this concurrently agree.
     const [version] = unseen.lost;
     if (version === undefined) return;
     this.#keys.put(home, node, "c", packVersion(version, node));
     this.#keys.set(home, keyOf(node, "l:" + versionId(version.stamp)), undefined, node);
   }
 
-  /** Whatever other edges the place has, this is the one that holds. */
+  /**
+   * Writes a tombstone that beats the place's other known edges. It keeps the counter if it can, so that a
+   * concurrent move wins.
+   */
   #remove(place: EdgeRow, facts: Facts, removed: Removed, time: Time): void {
     const candidates = facts.places.get(place.slot) ?? [];
     const held = candidates.find((edge) => edge.parent === place.parent);
@@ -315,7 +334,10 @@ export class NameWriter {
     if (parent !== to.parent) this.touch(parent, time);
   }
 
-  /** Marks a losing version as resolved, everywhere: its conflict file goes, which stands for all with the same contents. */
+  /**
+   * Marks a losing version as resolved, which removes its conflict file on every replica. That file
+   * represents all losing versions with the same contents, so they are resolved too.
+   */
   #resolve(node: NodeId, version: Version, time: Time): void {
     const id = versionId(version.stamp);
     const row = this.#keys.index.edges(node).find((each) =>
@@ -333,13 +355,13 @@ export class NameWriter {
     if (row?.shown) this.touch(row.shown.parent, time);
   }
 
-  /** A name went from a directory by what was just set, and no edge of the directory tells. */
+  /** Updates a directory's time after a change of its names that none of its edges records. */
   touch(directory: NodeId, time: Time): void {
     const stamp = this.#keys.lastStamp();
     this.#keys.set(documentOf(directory), TOUCHED_KEY, packTouch({ stamp, time }, directory), directory);
   }
 
-  /** Sets the edge of a place again in the document that it is in, with the attributes that it may hold. */
+  /** Rewrites a place's edge in the document that holds it, and keeps any attributes in it. */
   #rewrite(
     { node, slot, parent }: Pick<EdgeRow, "node" | "slot" | "parent">,
     facts: Facts,
@@ -360,7 +382,7 @@ export class NameWriter {
     );
   }
 
-  /** A conflict file that is moved is a file of its own from then on. */
+  /** Moving a conflict file turns it into an independent file. */
   #adopt(
     node: NodeId,
     version: Version,
@@ -375,7 +397,7 @@ export class NameWriter {
   }
 }
 
-/** Another file of its name, which is like it, stands for it. */
+/** Whether a live file is hidden, because another file with its name represents it. */
 function isHidden({ alive, shown, directory, version }: EdgeRow): boolean {
   return alive && !shown && !directory && !version;
 }

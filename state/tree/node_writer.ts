@@ -22,22 +22,22 @@ import {
 import type { KeyWriter } from "./key_writer.ts";
 import type { NodeRow } from "./rows.ts";
 
-/** A name in the shown tree: the node, and the shown directory and name that it was found under. */
+/** A name in the shown tree: the node, with the shown directory and name under which it was found. */
 export interface At {
   readonly node: NodeId;
   readonly parent: NodeId;
   readonly name: string;
 }
 
-/** What a file has but for its names. */
+/** A file without its names. */
 export type File = Pick<NodeRow, "attributes" | "content" | "xattrs">;
 
-/** Makes nodes, and sets what they have but for their names: attributes and contents. */
+/** Creates nodes and writes their attributes and contents. `NameWriter` handles their names. */
 export class NodeWriter {
   readonly #keys: KeyWriter;
   readonly #shared: () => number;
 
-  /** `shared`: what this author wrote up to that time may be on other copies. */
+  /** `shared` returns the Lamport time up to which this author's writes may be on other replicas. */
   constructor(keys: KeyWriter, shared: () => number) {
     this.#keys = keys;
     this.#shared = shared;
@@ -77,7 +77,7 @@ export class NodeWriter {
     const given = Object.fromEntries(Object.entries(change).filter(([, value]) => value !== undefined));
     const record = { ...attributes, ...given, ctime: time, stamp, stamps };
     known.attributes = record;
-    // Nobody has seen a new one without, so there it takes no key of its own.
+    // No replica has seen the new node yet, so its attributes can stay in the creating edge and need no key.
     if (made) this.#keys.putEdge(home, node, "", { ...made.edge, attributes: record });
     else this.#keys.putAttributes(node, home, record);
   }
@@ -95,7 +95,7 @@ export class NodeWriter {
     const known = made ?? this.#keys.look(node);
     if (!known) return;
     const { home } = known;
-    // What this batch wrote before is written over, and stands next to nothing.
+    // A node that this batch created or has already written has no sibling versions left to keep.
     const isAlone = made !== undefined || known.isWritten;
     const overwritten = isAlone ? [] : this.#overwritten(node, from);
     for (const version of overwritten) this.#keys.putLost(home, node, version);
@@ -105,7 +105,10 @@ export class NodeWriter {
     this.#keys.put(home, node, "c", packVersion({ ...content, stamp: this.#keys.stamp(), bases }, node));
   }
 
-  /** Gives a file what another one has but for its names, as far as it has that not already. `text`: whether the contents merge. */
+  /**
+   * Copies another file's contents to `node`, with the attributes that differ. `text` says whether the
+   * contents may merge.
+   */
   become(node: NodeId, from: File, text: boolean, time: Time): void {
     const row = this.#keys.index.node(node);
     if (!row?.attributes || !from.attributes) return;
@@ -140,7 +143,10 @@ export class NodeWriter {
     if (compareTimes(mtime, ctime) !== 0) this.setattr(node, {}, ctime);
   }
 
-  /** Versions that a new content would write over, and nobody meant to. */
+  /**
+   * The versions that a write would overwrite although its writer did not build on them. They must survive as
+   * conflict files.
+   */
   #overwritten(node: NodeId, from: readonly VersionId[] | undefined): Version[] {
     const facts = this.#keys.factsOf(node);
     const losers = this.#losersOf(node);
@@ -152,8 +158,9 @@ export class NodeWriter {
   }
 
   /**
-   * Of a file that was saved as another one and is back for what others wrote to it: the versions that were saved. They are shown in the other file only. Were they gone from this one, it would count as
-   * written by who had seen them, and hide the other file.
+   * For a file that was saved over another by a rename, and then revived by a concurrent write: the saved
+   * versions, which only the other file shows. If a write dropped them, this file would seem to build on
+   * them, and would supersede and hide the other file.
    */
   #savedElsewhere(facts: Facts): Version[] {
     const back = this.#keys.index.edges(facts.node).find((row) => row.removed && row.alive && !row.version);
@@ -161,7 +168,7 @@ export class NodeWriter {
     return saved ? seenIn(facts).gone.filter((version) => isSameContent(version, saved)) : [];
   }
 
-  /** Versions that are conflict files. */
+  /** The versions that are shown as conflict files. */
   #losersOf(node: NodeId): Set<VersionId> {
     return new Set(
       this.#keys.index.edges(node).flatMap(({ version }) => version ? [versionId(version.stamp)] : []),
@@ -169,12 +176,12 @@ export class NodeWriter {
   }
 
   /**
-   * What a text that is about to be written will have been made from, as far as others may have that: what nobody else ever sees is no base for a merge
-   * with them.
+   * The ancestors for a text that is about to be written. Skips a version that no other replica can have
+   * seen, since it can never be a common base.
    */
   #basesOf(node: NodeId): readonly Base[] {
     const losers = this.#losersOf(node);
-    // What is beside the file is in no text that is written over this one.
+    // A conflict file is not an ancestor of the new text.
     const versions = this.#keys.factsOf(node).versions.filter(({ stamp }) => !losers.has(versionId(stamp)));
     const [version] = versions;
     if (version === undefined) return [];

@@ -8,26 +8,30 @@ import {
   packValue,
 } from "../entries/mod.ts";
 
-/** What was set in each document that was changed, as puts.ts packs it. */
+/** The puts of each changed document, packed by `packPuts`. */
 export type Changes = ReadonlyMap<DocId, Uint8Array>;
 
 /**
- * A record is about so long, so that each fits a message to another copy; a larger batch becomes several. Each time that is taken from the clock comes with a key of 13 bytes at least, so a
- * record has room for some 30,000 of them: copies take no more than 65,536 (`state/record/authors.ts`).
+ * The approximate size limit of a record, so that each fits in one message. A larger batch becomes several
+ * records. Every stamp comes with a key of at least 13 bytes, so a record holds some 30,000 stamps at most;
+ * replicas accept 65,536 (`state/record/authors.ts`).
  */
 const RECORD_BYTES = 512 * 1024;
-/** Lengths that are told with a put, or with a document, at most about. */
+/** An estimate of the length prefixes of one put or one document. */
 const LENGTH_BYTES = 4;
 
-/** A batch of keys that this author sets: they go into the documents at once, and into as many records as it takes. */
+/**
+ * A batch of this author's writes. They go into the documents at once, and into as many records as their size
+ * needs.
+ */
 export class OpenBatch {
   readonly #documents: Documents;
   readonly #author: Author;
-  /** Of the record that is being filled. */
+  /** The number of the open record. */
   #number: number;
-  /** What is in that, by document. */
+  /** The open record's puts, by document. */
   readonly #open = new Map<DocId, Map<Key, Uint8Array | undefined>>();
-  /** How many bytes that is, about. */
+  /** The open record's approximate size. */
   #openBytes = 0;
   /** Records that are full. */
   #records: Changes[] = [];
@@ -44,7 +48,7 @@ export class OpenBatch {
     return this.#changed.size === 0;
   }
 
-  /** Without a payload the key goes. `isNew`: the node was made in this batch. */
+  /** Without a payload, deletes the key. `isNew` says that this batch created the node. */
   set(doc: DocId, key: Key, payload: Uint8Array | undefined, node: NodeId, isNew: boolean): void {
     const dot = { author: this.#author, number: this.#number };
     const values = payload === undefined ? [] : [packValue(payload, node, dot)];
@@ -70,12 +74,12 @@ export class OpenBatch {
     return records;
   }
 
-  /** A record of this author was written that sets nothing. To be called between batches. */
+  /** Skips a record number, which a record without changes has used. Call it between batches. */
   passRecord(): void {
     this.#number++;
   }
 
-  /** What is set from now on goes into another record. */
+  /** Closes the open record, so that further puts go into the next. */
   #endRecord(): void {
     if (this.#open.size === 0) return;
     const pack = (puts: ReadonlyMap<Key, Uint8Array | undefined>) =>

@@ -4,19 +4,19 @@ import type { EdgeKey, EdgeRow, NodeRow, RowChanges, TreeIndex } from "./rows.ts
 
 type Stored = Pick<TreeIndex, "node" | "edges" | "conflicts" | "aliases" | "named" | "inside" | "displaced">;
 
-/** Answers of one kind that an update keeps. It may be about all files of a volume. */
+/** The limit of each read cache, since one update may touch every file of a volume. */
 const REMEMBERED_MAX = 16_384;
 
-/** The rows that an update changes, in front of the index that it will write them to in one go. */
+/** An overlay on the index: it collects the rows that an update changes, to be written all at once. */
 export class RowBuffer {
   readonly #index: Stored;
   readonly #changed = new MemoryIndex();
-  /** The rows of a node were all taken over from the index, as they were then. */
+  /** The original edge rows of each node whose rows were copied into the overlay. */
   readonly #before = new Map<NodeId, readonly EdgeRow[]>();
   readonly #nodes = new Set<NodeId>();
 
   constructor(index: TreeIndex) {
-    // The index stays as it is until the update ends, and an update asks for the same rows again and again.
+    // The index does not change during an update, and an update reads the same rows many times.
     this.#index = {
       node: remembering((id) => index.node(id)),
       edges: remembering((node) => index.edges(node)),
@@ -73,7 +73,7 @@ export class RowBuffer {
     return [...this.#index.displaced().filter((id) => !this.#before.has(id)), ...this.#changed.displaced()];
   }
 
-  /** What is to be written; rows that ended as they began are left out. */
+  /** The changes to write, without the rows that ended as they began. */
   changes(): RowChanges {
     const changed = [...this.#nodes].map((id) => this.#changed.node(id) as NodeRow);
     const isForgotten = (row: NodeRow) => isEmpty(row) && this.edges(row.id).length === 0;
@@ -122,7 +122,6 @@ function isEmpty({ records, shows, alias, touched }: NodeRow): boolean {
   return records === "" && shows === 0 && alias === undefined && touched === undefined;
 }
 
-/** Whether two rows say the same. */
 export function sameRow(a: EdgeRow, b: EdgeRow): boolean {
   return a === b ||
     a.node === b.node && a.slot === b.slot && a.parent === b.parent && a.name === b.name &&
@@ -137,7 +136,10 @@ function sameStored(a: EdgeRow["saved"], b: EdgeRow["saved"]): boolean {
   return a === b || a !== undefined && b !== undefined && isSameContent(a, b);
 }
 
-/** Everything of it is compared: only a copy that lies gives one stamp to two contents, and its rows are to be right as well. */
+/**
+ * Compares every field, not only the stamp: a faulty replica can give two contents one stamp, and the rows
+ * must still be right.
+ */
 function sameVersion(a: EdgeRow["version"], b: EdgeRow["version"]): boolean {
   return a === b ||
     a !== undefined && b !== undefined && compareStamps(a.stamp, b.stamp) === 0 && a.size === b.size &&

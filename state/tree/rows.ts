@@ -11,64 +11,77 @@ import type {
   VersionId,
 } from "../entries/mod.ts";
 
-/** A node as the shown tree has it. A node that is removed keeps its row, without attributes in use, since a change may bring it back, until re-rooting leaves nothing of it. */
+/**
+ * A node in the index. A removed node keeps its row until trimming deletes its last entry, since a concurrent
+ * change may revive it.
+ */
 export interface NodeRow {
   readonly id: NodeId;
-  /** Where its records are: packed by records.ts, of no interest to anybody else. */
+  /** Where the node's entries are, packed by `packRecords`. Opaque outside the tree. */
   readonly records: string;
-  /** The document that its attributes and content are set in; undefined until that is here. */
+  /** The document that holds the node's attributes and contents; undefined until it has arrived. */
   readonly home: DocId | undefined;
-  /** Undefined until they are here. Times are those that are shown: a content's and a directory's are taken into account. */
+  /**
+   * Undefined until they have arrived. The times are the shown ones, which include writes of contents and
+   * changes of a directory's names.
+   */
   readonly attributes: Attributes | undefined;
-  /** Of a file, undefined where nothing was written yet: the winner, or what all sides were merged into. */
+  /** A file's winning version, or the result of its text merge. Undefined if the file was never written. */
   readonly content: Version | undefined;
-  /** The content is what several versions were merged into. */
+  /** Whether `content` is the result of a text merge. */
   readonly isMerged: boolean;
-  /** Contents that are shown nowhere, or not here, and that a merge needs. */
+  /** Contents that must stay stored although they may not be shown: a merge or a revival can need them. */
   readonly kept: readonly Pick<Version, "size" | "descriptor">[];
   readonly xattrs: ReadonlyMap<string, Uint8Array>;
-  /** Under how many names it is shown; a directory that is shown as part of another counts as shown. */
+  /** The number of names under which the node is shown. An alias of a directory counts as shown. */
   readonly nlink: number;
-  /** Of a directory: how many edges inside are alive, by its own documents alone. */
+  /** For a directory: the number of live edges in its own documents, without those of its aliases. */
   readonly shows: number;
-  /** Of a directory that is shown as one with another of the same name: that other one, which is never itself shown as part of a third. */
+  /**
+   * For a directory that is merged into another of the same name: that other one, which never has an alias
+   * itself.
+   */
   readonly alias: NodeId | undefined;
-  /** Of a directory: what its time comes from. */
+  /** For a directory: the last change of its names, which gives it its times. */
   readonly touched: (Touch & { readonly doc: DocId; readonly key: Key }) | undefined;
 }
 
 /**
- * A place of a node, and whether and where it is shown; or, with a version, a conflict file. A node has at most one row for a (slot, version).
- *
- * The shown tree is all rows with `shown`: of these, (shown.parent, shown.name) is unique. What is not reachable from the root is in no listing.
+ * One place of a node, with whether and where it is shown; or, with a `version`, a conflict file. A node has
+ * at most one row for each (slot, version). The rows with `shown` make up the shown tree, and (shown.parent,
+ * shown.name) is unique among them. Rows that are unreachable from the root appear in no listing.
  */
 export interface EdgeRow {
   readonly node: NodeId;
   readonly slot: Slot;
   /** Set for a conflict file: a losing version of the node's content, shown beside the place. */
   readonly version: Version | undefined;
-  /** Where it lies by its own edge: a directory's own id, not that of one that it is shown as part of. */
+  /** The directory that the edge itself names, even if that is shown merged into another. */
   readonly parent: NodeId;
   readonly name: string;
   readonly counter: number;
   readonly author: Author;
   readonly directory: boolean;
-  /** The edge says that it was removed; it may be alive for what is inside, or was written since. */
+  /**
+   * The edge is a tombstone. The row may still be alive: revived by a directory's entries or by a concurrent
+   * write.
+   */
   readonly removed: boolean;
-  /** A directory that is not where its last move put it, since that would be a cycle. */
+  /** A directory whose last move is ignored, since it would close a cycle. */
   readonly displaced: boolean;
-  /** It is in the tree: under a name, or as part of another directory. */
+  /** The place is in the tree: under a name, merged into another directory, or as a hidden duplicate. */
   readonly alive: boolean;
   readonly shown: { readonly parent: NodeId; readonly name: string } | undefined;
-  /** It is shown under a conflict name. */
+  /** The row is shown under a conflict name. */
   readonly conflict: boolean;
-  /** It was removed as these contents of it went on in another file of that name, and is back as somebody who had seen them wrote over them here. */
+  /**
+   * The contents that this file saved over another by a rename. Set only if a concurrent write, which built
+   * on those contents, has revived the file.
+   */
   readonly saved?: Stored;
 }
 
-/**
- * Where the rows are kept: an index in SQLite, or memory. Everything is answered at once, and from what was last written.
- */
+/** Stores the rows, in SQLite or in memory. Reads are synchronous and see the last `write`. */
 export interface TreeIndex {
   node(id: NodeId): NodeRow | undefined;
   /** All rows of a node. */
@@ -83,20 +96,23 @@ export interface TreeIndex {
   aliases(node: NodeId): readonly NodeId[];
   /** Nodes of rows with `displaced`. */
   displaced(): readonly NodeId[];
-  /** Takes over what an update changed, all at once. Within it, what is removed comes first, or names would not be unique in between. */
+  /**
+   * Applies an update's changes atomically. Removals must come first, or names would not be unique in
+   * between.
+   */
   write(changes: RowChanges): void;
 }
 
-/** What an update changed: rows as they are now, each told once. */
+/** The result of an update: each changed row once, in its final state. */
 export interface RowChanges {
   readonly nodes: readonly NodeRow[];
-  /** Nodes that no document tells of any more, and that nothing is left of. */
+  /** Nodes of which no entry and no row is left. */
   readonly forgotten: readonly NodeId[];
   readonly edges: readonly EdgeRow[];
   readonly removed: readonly EdgeKey[];
 }
 
-/** What tells rows of edges apart. */
+/** The primary key of an edge row. */
 export interface EdgeKey {
   readonly node: NodeId;
   readonly slot: Slot;

@@ -7,18 +7,21 @@ import type { EdgeRow, NodeRow } from "./rows.ts";
 type Name = Pick<At, "parent" | "name">;
 
 export interface SaveOptions {
-  /** Whether what is in a file merges as text once it has that name. */
+  /** Whether the node's contents may merge as text under the name `at`. */
   isText(node: NodeId, at: Name): boolean;
-  /** What was one file on this copy goes on as another one, whose id is free by then: who has it open shall not notice. */
+  /**
+   * Reports that the file known on this replica as `node` continues under the id `as`, which is free by then.
+   * Programs that have the file open must not notice.
+   */
   goesOn(node: NodeId, as: NodeId): void;
 }
 
-/** A file that was moved away from a name, which may be the first half of a save. */
+/** A recent move of a file, which may be the first half of a save. */
 interface Left {
   readonly node: NodeId;
   readonly from: Name;
   readonly to: Name;
-  /** The edge that it had. */
+  /** The file's winning edge before the move. */
   readonly before: Candidate;
   readonly sec: number;
 }
@@ -27,18 +30,27 @@ interface Left {
 const SAVE_SEC_MAX = 60;
 const NOTHING = { size: 0, descriptor: new Uint8Array() };
 const LEFT_MAX = 16;
-/** What is behind the name of a file where it is put aside: `f~`, `f.~1~`, `f.bak`. */
+/** The suffixes of backup files: `f~`, `f.~1~`, `f.bak`. */
 const BACKUP = /^(~|\.~\d+~|\.bak|\.orig|\.old)$/;
 
 /**
- * Programs save a file `f` by making another one. To other copies, which may have changed, moved or removed `f` meanwhile, that is to be a write of `f`. So the node that was `f` goes on with what is in the new file:
+ * Recognises a save by rename, and records it as a write to the original file. Other replicas may have
+ * edited, moved or removed that file concurrently, and the rules for writes then apply:
+ *
+ *     A: writes tmp, mv tmp f
+ *     B: mv f g
+ *     Both show: g with A's contents
+ *
+ * The node that was `f` takes the new file's contents in these cases:
  *
  * 1. `tmp` is written and moved over `f`, as by `sed -i`, git and most editors.
- * 2. `f` is moved away, a new `f` made or moved there, and the old one removed, as by Word.
- * 3. `f` is moved to `f~` or `f.bak`, where it stays, and a new `f` is made or moved there, as by Emacs, `sed -i.bak`, and vim, which removes `f~` at the end.
+ * 2. `f` is moved away, a new `f` is created or moved there, and the old one is removed, as by Word.
+ * 3. `f` is moved to `f~` or `f.bak`, where it stays, and a new `f` is created or moved there, as by Emacs,
+ *    `sed -i.bak`, and vim, which removes `f~` at the end.
  * 4. As 1, after `f` got a hard link `f~` or `f.bak`, as by `perl -i.bak`.
  *
- * Only where the new file is of this copy alone: what another copy has written to is a file of its own, and its name changed.
+ * The new file must have been created and written by this replica alone. Otherwise it keeps its identity, and
+ * the rename is an ordinary one.
  */
 export class SaveWriter {
   readonly #keys: KeyWriter;
@@ -47,10 +59,10 @@ export class SaveWriter {
   readonly #options: SaveOptions;
   readonly #newNode: () => NodeId;
   #left: Left[] = [];
-  /** The last names that files got by hard links. */
+  /** The most recent hard links. */
   #linked: (At & { readonly sec: number })[] = [];
 
-  /** `newNode`: an id that was never used. */
+  /** `newNode` returns an unused id. */
   constructor(
     keys: KeyWriter,
     nodes: NodeWriter,
@@ -65,7 +77,10 @@ export class SaveWriter {
     this.#newNode = newNode;
   }
 
-  /** 1 and 4. Moves a file over another one. False where it is no save, and nothing was done. */
+  /**
+   * Cases 1 and 4: a file is moved over another. Returns false if this is not a save, and the caller must do
+   * the rename.
+   */
   replace(at: At, over: At, time: Time): boolean {
     this.#keys.settle();
     const row = this.#names.onlyName(at);
@@ -78,19 +93,21 @@ export class SaveWriter {
     this.#names.separate(over.node, time);
     this.#nodes.become(over.node, from, this.#options.isText(at.node, over), time);
     this.#names.giveUp(row, over, from.content ?? NOTHING, time);
-    // Its own edge may be in another directory that is shown as one with this one.
+    // The edge may be in an alias of the shown directory, whose time must change too.
     if (row.parent !== at.parent) this.#names.touch(at.parent, time);
     this.#names.touch(over.parent, time);
     this.#options.goesOn(at.node, over.node);
     return true;
   }
 
-  /** To be told of each hard link. */
+  /** Call for each new hard link. */
   links(at: At, time: Time): void {
     this.#linked = [...this.#linked.slice(1 - LEFT_MAX), { ...at, sec: time.sec }];
   }
 
-  /** Makes a file of its own of a backup that is the only other name of a file. */
+  /**
+   * Case 4: if the file's only other name is a recent backup link, turns that link into an independent file.
+   */
   #separateBackup(file: At, time: Time): void {
     const link = this.#linked.findLast((one) => one.node === file.node && isBackup(file, one));
     const { index } = this.#keys;
@@ -104,7 +121,7 @@ export class SaveWriter {
     this.#keys.settle();
   }
 
-  /** A new file with the contents and attributes of another. `named`: the time that its folder gets. */
+  /** Creates a file with another's contents and attributes. `named` becomes the time of its directory. */
   #copyOf({ content, attributes, xattrs }: NodeRow, { parent, name }: Name, named: Time): NodeId {
     const node = this.#newNode();
     this.#nodes.create({ node, parent, name }, attributes!, content);
@@ -113,7 +130,7 @@ export class SaveWriter {
     return node;
   }
 
-  /** To be told of each name before it moves. */
+  /** Call before each move. */
   moves(at: At, to: Name, time: Time): void {
     this.#keys.settle();
     const row = this.#names.onlyName(at);
@@ -124,7 +141,10 @@ export class SaveWriter {
     if (this.#left.length > LEFT_MAX) this.#left.shift();
   }
 
-  /** 2. Removes a name. False where it does not end a save, and nothing was done. */
+  /**
+   * Case 2: removing the old file ends a save. Returns false if it does not, and the caller must do the
+   * unlink.
+   */
   unlink(at: At, time: Time): boolean {
     const left = this.#left.findLast(({ node, to }) => node === at.node && isSame(to, at));
     if (!left) return false;
@@ -139,7 +159,9 @@ export class SaveWriter {
     return true;
   }
 
-  /** 3. A node has a name that it had not before, or is about to have contents. Gives the node that it is from then on. */
+  /**
+   * Case 3. Call when a node gets a new name or is about to be written. Returns the node's id from then on.
+   */
   comes(node: NodeId, time: Time): NodeId {
     const left = this.#left.findLast((left) => isBackup(left.from, left.to) && isRecent(left, time));
     if (!left) return node;
@@ -148,7 +170,7 @@ export class SaveWriter {
     const [row, next] = [this.#names.onlyName({ node: left.node, ...left.to }), this.#fileAt(left.from)];
     if (!row || next?.node !== node || !this.#isOwn(node)) return node;
     const [old, file, folder] = [index.node(left.node)!, index.node(node)!, index.node(left.from.parent)];
-    // No name comes or goes now.
+    // The user sees no name change at this moment, so the directory keeps its time.
     const named = folder?.attributes?.mtime ?? time;
     this.#succeed(left, row, next, named);
     const backup = this.#copyOf(old, left.to, named);
@@ -158,7 +180,7 @@ export class SaveWriter {
     return left.node;
   }
 
-  /** The old file has its name back, and the new one none. */
+  /** Removes the new file and gives the old one its name back. */
   #succeed(left: Left, row: EdgeRow, next: At, time: Time): void {
     this.#left = this.#left.filter((each) => each !== left);
     this.#names.separate(left.node, time);
@@ -167,14 +189,14 @@ export class SaveWriter {
     this.#names.moveBack(row, left.before, time);
   }
 
-  /** What has a name, where that is a file with no other one. */
+  /** The file with this name, if it has no other name. */
   #fileAt({ parent, name }: Name): At | undefined {
     const { index } = this.#keys;
     const rows = [parent, ...index.aliases(parent)].flatMap((each) => index.named(each, name));
     return rows.map(({ node }) => ({ node, parent, name })).find((at) => this.#names.onlyName(at));
   }
 
-  /** This copy made it, and no other one has written to it since. */
+  /** Whether this replica created the node and wrote all of its versions. */
   #isOwn(node: NodeId): boolean {
     const { versions, lost } = this.#keys.factsOf(node);
     return creatorOf(node) === this.#keys.author &&
@@ -186,7 +208,7 @@ function isSame(a: Name, b: Name): boolean {
   return a.parent === b.parent && a.name === b.name;
 }
 
-/** Whether a file is put aside under its own name. */
+/** Whether `to` is `from` with a backup suffix. */
 function isBackup(from: Name, to: Name): boolean {
   return from.parent === to.parent && to.name.startsWith(from.name) &&
     BACKUP.test(to.name.slice(from.name.length));

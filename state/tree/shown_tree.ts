@@ -30,31 +30,39 @@ import {
   standingOf,
 } from "./standing.ts";
 
-/** A node in the shown tree. */
 export type ShownNode = Pick<NodeRow, "id" | "attributes" | "content" | "xattrs">;
 
 export interface ShownTree {
-  /** For each shown directory its names, each with what it stands for: a node, or a losing version of one. */
+  /** Each shown directory's names. A name leads to a node, or to a losing version of one. */
   readonly directories: ReadonlyMap<NodeId, ReadonlyMap<string, Pick<EdgeRow, "node" | "version">>>;
-  /** What is reachable from the root. */
+  /** The nodes that are reachable from the root. */
   readonly nodes: ReadonlyMap<NodeId, ShownNode>;
-  /** Everything that was set aside, in no order. */
+  /** The invalid entries that were ignored, in no order. */
   readonly problems: readonly Problem[];
 }
 
-/** Takes nodes as soon as they are known, so that of most of a large tree only the names are in memory. */
+/**
+ * Streams nodes out as soon as they are complete, so that for most of a large tree only the names stay in
+ * memory.
+ */
 export interface Early {
-  /** Whether that document has all records of a node. Where another one turns out to tell of it, that is a problem. */
+  /**
+   * Whether `doc` holds all of the node's entries. An entry in a later document is then reported as a
+   * problem.
+   */
   isWhole(node: NodeId, doc: DocId): boolean;
-  /** A node that is no directory, has a name and lost nothing. It is in the tree if a directory has it; it is not among `nodes`. */
+  /**
+   * Receives a node that is not a directory, has a name and has no losing versions. The node is left out of
+   * `nodes`, and is in the tree if a directory lists it.
+   */
   take(node: ShownNode): void;
-  /** One that was taken, again: it is asked for where another file has its name. */
+  /** Returns a node that `take` received. Called when another file claims the same name. */
   again(node: NodeId): Pick<ShownNode, "attributes" | "content" | "xattrs"> | undefined;
 }
 
 /**
- * The tree that documents show, from nothing: what `View` keeps up to date. It reads everything and takes no short cut, so that tests and `verify` can
- * hold one against the other.
+ * Computes the shown tree from scratch: the reference for `View`, which updates it incrementally. It reads
+ * everything and takes no short cut, so that tests and `verify` can compare the two.
  */
 export function shownTree(documents: Iterable<TreeDocument>, merge: Merger, early?: Early): ShownTree {
   const problems: Problem[] = [];
@@ -109,16 +117,16 @@ function touch(
 
 class Tree {
   readonly #facts = new Map<NodeId, Facts>();
-  /** Nodes whose records are all in one document, as somebody knows, and the document. */
+  /** The nodes that `Streaming.isWhole` confirmed, each with its one document. */
   readonly #whole = new Map<NodeId, DocId>();
   readonly #touched: ReadonlyMap<NodeId, Touch>;
   readonly #merge: Merger;
-  /** Rows by the directory that they are in by their own edges. */
+  /** Rows by the directory that their own edge names. */
   readonly #rows = new Map<NodeId, EdgeRow[]>();
   readonly #standings = new Map<NodeId, Standing>();
   readonly #directories = new Map<NodeId, Map<string, EdgeRow>>();
   readonly #nodes = new Map<NodeId, ShownNode>();
-  /** Directories that are in the tree, also as part of another. */
+  /** The directories in the tree, including aliases. */
   readonly #reached = new Set<NodeId>();
 
   readonly #early: Early | undefined;
@@ -137,7 +145,10 @@ class Tree {
     return this.#whole.has(node);
   }
 
-  /** A node of which no other document tells. Of one that lost nothing only the names stay here. */
+  /**
+   * Adds a node whose entries are all in `doc`. Of a file without losing versions, only the names stay in
+   * memory.
+   */
   addWhole(facts: Facts, doc: DocId): void {
     const { node, attributes, xattrs } = facts;
     this.#whole.set(node, doc);
@@ -145,7 +156,7 @@ class Tree {
     const standing = this.#merged(facts, standingOf(facts));
     if (standing.losers.length > 0) return this.add(facts);
     const alive = standing.places.filter((place) => place.alive);
-    // The index may have one that somebody holds.
+    // Skip a file without a name, although the index may still have it because it is open.
     if (alive.length === 0) return;
     for (const place of alive) this.#add(rowOf(node, place));
     const shown = shownAttributes(facts, standing, undefined);
@@ -159,7 +170,10 @@ class Tree {
     return { directories: this.#directories, nodes: this.#nodes };
   }
 
-  /** Edges that are alive in a directory that is not in the tree: it is not here yet, or somebody made them up. */
+  /**
+   * Reports live edges in directories that are not in the tree: the directory has not arrived yet, or the
+   * edge is forged.
+   */
   *unreachable(): Iterable<Problem> {
     for (const [parent, rows] of this.#rows) {
       for (const { node, slot, alive } of rows) {
@@ -222,7 +236,7 @@ class Tree {
         (this.#rows.get(row.node) ?? []).some((inside) => this.#isAlive(inside));
   }
 
-  /** Lists a shown directory, of which `members` are all the directories that are one with it. */
+  /** Lists a shown directory. `members` are the directory and its aliases. */
   #list(shownIn: NodeId, members: readonly NodeId[]): void {
     const rows = members.flatMap((member) => this.#rows.get(member) ?? []).filter((row) =>
       this.#isAlive(row)

@@ -4,20 +4,21 @@ import { Copy, linesOf, textOf } from "./_fixture.ts";
 import { indexTree } from "./index_tree.ts";
 import type { EdgeRow } from "./rows.ts";
 
-/** Names are few, so that copies meet at them. */
+/** Few names, so that replicas collide often. */
 const NAMES = ["a", "b", "c", "d.md", "e"];
 const XATTRS = ["user.x", "user.y"];
 
 /**
- * One schedule: two to four copies of one volume, random operations on each, some of which reach others early and some late, in the end a full
- * exchange. Throws where copies show different trees, where the index of one is not what its documents show, where a directory is in two places or unreachable, or
- * where something that was written is nowhere though nobody who saw it removed it. `log` hears what is done, a line an operation.
+ * Runs one schedule: two to four replicas do random operations, with partial deliveries in between and a full
+ * exchange at the end. Throws if the replicas diverge, an index differs from its documents, a directory is in
+ * two places or unreachable, or a write is lost that no replica saw and removed. `log` gets one line for each
+ * operation.
  */
 export function simulate(seed: number, log: (line: string) => void = () => {}): void {
   workApart(seed, log);
 }
 
-/** A schedule, and the copies as they are after it. */
+/** Runs a schedule and returns the replicas in their final state. */
 export function workApart(seed: number, log: (line: string) => void = () => {}): readonly Copy[] {
   const random = randomFrom(seed);
   const pick = <T>(things: readonly T[]): T => things[random(things.length)];
@@ -65,7 +66,7 @@ export function workApart(seed: number, log: (line: string) => void = () => {}):
 export type Random = (below: number) => number;
 export type Pick = <T>(things: readonly T[]) => T;
 
-/** One copy takes in some of what another has. */
+/** Delivers some records from one replica to another. */
 function deliver(copies: readonly Copy[], random: Random, log: (line: string) => void): void {
   const [source, target] = [random(copies.length), random(copies.length)];
   if (source === target) return;
@@ -73,7 +74,10 @@ function deliver(copies: readonly Copy[], random: Random, log: (line: string) =>
   if (count > 0) log(`${target + 1} receives ${count} records of ${source + 1}`);
 }
 
-/** `written`: nodes that the open batch wrote to. What is in them is not known before it ends, so nothing removes them. */
+/**
+ * Does one random operation. `written` holds the nodes that the open batch wrote: their contents are unknown
+ * until it ends, so no operation removes them.
+ */
 export function operate(
   copy: Copy,
   random: Random,
@@ -113,7 +117,7 @@ export function operate(
     case 5: {
       const path = fresh();
       if (copy.find(path)) return;
-      // A file as `cp -p` makes it: all of it in one batch, before the index knows the node.
+      // Creates a file as `cp -p` does: all in one batch, before the index knows the node.
       const batching = copy.batching;
       copy.batching = true;
       const node = copy.write(path, tokens.made("t0t\n"), path.endsWith(".md"));
@@ -207,10 +211,10 @@ export function operate(
       if (there && (there.version || copy.index.node(there.node)?.attributes?.kind !== "file")) return;
       if (there && written.has(there.node)) return;
       const before = there ? copy.read(path) : "";
-      // Several copies write the same.
+      // Several replicas write the same text.
       const isShared = random(3) === 0;
       const text = isShared ? pick(["t1000001t\n", "t1000002t\n"]) : edited(before, tokens.make(), random);
-      // A line that the file has already is not written anew, and a merge lets another copy replace it.
+      // A line that the file already has is not a new write, and a merge lets another replica replace it.
       if (isShared && !before.includes(text)) tokens.made(text);
       tokens.replaced(before, text);
       const how = there && !copy.batching ? pick(["edit", "sed", "vim", "emacs", "word"]) : "edit";
@@ -220,14 +224,14 @@ export function operate(
   }
 }
 
-/** A text with a line that was changed, removed or added. */
+/** Replaces or inserts one line. */
 function edited(before: string, token: string, random: Random): string {
   const lines = before.split(/(?<=\n)/);
   lines.splice(random(lines.length + 1), random(2), token);
   return lines.join("");
 }
 
-/** Saves a file as programs do: by writing to it, or by others that take its name (`save_writer.ts`). */
+/** Saves a file as programs do: in place, or by one of the renames in `save_writer.ts`. */
 function save(
   copy: Copy,
   path: string,
@@ -239,7 +243,7 @@ function save(
 ): void {
   const isText = path.endsWith(".md");
   const [backup, fresh, aside] = [`${path}~`, `${path}.new`, `${path}.old`];
-  // Left of a save by a copy that was heard of in the middle of it.
+  // These names can be left over from another replica's save that was only partly delivered.
   const isFree = [fresh, aside].every((name) => !copy.find(name));
   if (there === undefined || how === "edit" || !isFree) {
     written.add(copy.write(path, text, isText));
@@ -263,7 +267,7 @@ interface ShownRow {
   readonly version: EdgeRow["version"];
 }
 
-/** Everything shown, each directory before what is in it. */
+/** All shown rows, each directory before its entries. */
 function shownRows(copy: Copy): ShownRow[] {
   const { directories } = indexTree(copy.index);
   const rows: ShownRow[] = [];
@@ -282,7 +286,7 @@ export function compareWithDocuments(copy: Copy): void {
   assertEquals(linesOf(indexTree(copy.index), true), linesOf(copy.shown(), true));
 }
 
-/** Directories are in one place, names are names. */
+/** Checks that each directory is in one place and that every name is valid. */
 export function checkShape(copy: Copy): void {
   const seen = new Set<NodeId>();
   for (const row of shownRows(copy)) {
@@ -299,7 +303,10 @@ export function checkShape(copy: Copy): void {
 const TOKEN = /t\d+t/g;
 const WRITTEN_LINE = /^t\d+t$/;
 
-/** Follows what was written: every write is a word of its own. */
+/**
+ * Detects lost writes: every write contains a unique token, which must survive unless a writer saw and
+ * replaced it.
+ */
 export class Tokens {
   #last = 0;
   readonly #written = new Set<string>();
@@ -315,7 +322,7 @@ export class Tokens {
     return token;
   }
 
-  /** Somebody who saw `before` put `after` in its place: what is not in `after` may be gone. */
+  /** A writer saw `before` and replaced it with `after`, so tokens that are not in `after` may disappear. */
   replaced(before: string, after: string): void {
     for (const token of before.match(TOKEN) ?? []) {
       if (after.includes(token)) continue;
@@ -324,12 +331,15 @@ export class Tokens {
     }
   }
 
-  /** A file with this text was moved over another. An edit of it also replaces the same text if somebody wrote that to the other file (decision 28). */
+  /**
+   * A file with this text was moved over another. An edit of it also replaces the same text if a replica
+   * wrote that to the other file (decision 28).
+   */
   saved(text: string): void {
     for (const token of text.match(TOKEN) ?? []) this.#saved.add(token);
   }
 
-  /** Nobody ever saw it. */
+  /** Forgets a token that was never visible. */
   unmade(token: string): void {
     this.#written.delete(token.trim());
   }
@@ -352,7 +362,7 @@ export class Tokens {
   }
 }
 
-/** Mulberry32: numbers from 0 to below, the same for the same seed. */
+/** Mulberry32: a seeded generator of integers from 0 to `below` − 1. */
 export function randomFrom(seed: number): Random {
   let state = seed;
   return (below) => {
@@ -363,7 +373,7 @@ export function randomFrom(seed: number): Random {
   };
 }
 
-/** Runs schedules, and says of the first that fails which it was and what led there. */
+/** Runs schedules. For the first that fails, reports the seed and the operations. */
 export function simulateMany(first: number, count: number): void {
   for (let seed = first; seed < first + count; seed++) {
     try {
@@ -373,7 +383,7 @@ export function simulateMany(first: number, count: number): void {
       try {
         simulate(seed, (line) => script.push(line));
       } catch {
-        // It fails again, which is what the script is for.
+        // The same failure again: this run only collects the script.
       }
       throw new Error(`Seed ${seed}:\n${script.join("\n")}`, { cause: thrown });
     }

@@ -18,15 +18,17 @@ import {
   type Version,
 } from "../entries/mod.ts";
 
-/** How a node stands by its own facts: which of its places are alive, what is in it and which versions are shown beside it. */
+/**
+ * A node's state according to its own entries alone: its live places, its contents and its conflict files.
+ */
 export interface Standing {
-  /** The edge that holds of each of its places, sorted by slot. */
+  /** The winning edge of each place, sorted by slot. */
   readonly places: readonly Place[];
-  /** The content that wins; for sides that are to be merged, the newest of them. */
+  /** The winning version. Before a text merge, the newest of `sides`. */
   readonly content: Version | undefined;
-  /** At least two versions, oldest first, that are to be merged as text. */
+  /** The versions to merge as text, oldest first: none, or at least two. */
   readonly sides: readonly Version[];
-  /** Losing versions that are shown as conflict files beside `beside`. */
+  /** Losing versions, shown as conflict files next to the place `beside`. */
   readonly losers: readonly Version[];
   readonly beside: Place | undefined;
 }
@@ -34,30 +36,53 @@ export interface Standing {
 export interface Place {
   readonly slot: Slot;
   readonly edge: Candidate;
-  /** By itself: a directory that was removed is alive also while something in it is. */
+  /** By the node's own entries. The caller also revives a removed directory that has live entries. */
   readonly alive: boolean;
-  /** The file was saved as another one, these contents, and written to since by who had seen them: they are in no version of it any more. */
+  /** See `EdgeRow.saved`. */
   readonly saved?: Stored;
 }
 
-/** A merge that somebody who can read contents is asked for. */
+/** Asks for a text merge, which the tree cannot do itself since it never reads contents. */
 export interface MergeRequest {
   readonly node: NodeId;
-  /** What all sides were made from; undefined for an empty file. */
+  /** The common ancestor of all sides; undefined for the empty file. */
   readonly base: Base | undefined;
   /** At least two, oldest first. */
   readonly sides: readonly Version[];
 }
 
 /**
- * Merges text, by `mergeText` on the bytes: a function of them alone, so that every copy gets the same. `unmergeable` where mergeText gives nothing, or where bytes are
- * not here, until they come and the node is refreshed: then one side wins and the others are conflict files.
+ * Merges text with `mergeText`, which depends on the bytes alone, so every replica gets the same result.
+ * Returns `unmergeable` if mergeText fails, or while bytes are missing here (the node is refreshed when they
+ * arrive). Then the newest side wins and the others are conflict files.
  */
 export type Merger = (
   request: MergeRequest,
 ) => Pick<Content, "size" | "descriptor"> | "unmergeable";
 
-/** The rules of contents and removed names. `position` is given for a directory: the edge that holds once cycles are dealt with. */
+/**
+ * Applies the merge rules for contents and removals. For a directory, `position` is its effective edge after
+ * cycles are broken.
+ *
+ * A removal deletes only the versions that the remover had seen, so a concurrent write revives the file:
+ *
+ *     A: rm f
+ *     B: writes "new" to f
+ *     Both show: f = "new"
+ *
+ * A change of attributes does not revive it:
+ *
+ *     A: rm f
+ *     B: chmod 600 f
+ *     Both show: no f
+ *
+ * Removing one of several names leaves the contents to the other names, and so deletes no write (decision
+ * 27). With hard links f and g:
+ *
+ *     A: writes "new" to f, rm f
+ *     B: rm g
+ *     Both show: "new", under the name with the newer tombstone
+ */
 export function standingOf(facts: Facts, position?: Candidate): Standing {
   const places = [...facts.places.keys()].sort(compareText).map((slot): Place => {
     const edge = slot === "" && position || (facts.places.get(slot) as readonly Candidate[])[0];
@@ -70,7 +95,8 @@ export function standingOf(facts: Facts, position?: Candidate): Standing {
   const alive = places.find((place) => place.alive);
   if (alive) return { places, ...contentOf(facts.versions, facts.lost), beside: alive };
 
-  // Every name was removed. What whoever did so had not seen brings the last of them back, without what was seen.
+  // Every name has a tombstone. Versions that the tombstones do not cover revive the name that was removed
+  // last. The covered versions stay deleted.
   const last = places.reduce((a, b) => compareStamps(a.edge.stamp, b.edge.stamp) >= 0 ? a : b);
   const { unseen: { versions, lost }, kept: beside, gone } = seenIn(facts);
   if (versions.length === 0 && lost.length === 0) {
@@ -91,7 +117,14 @@ export function standingOf(facts: Facts, position?: Candidate): Standing {
   };
 }
 
-/** Contents that were written at the same time: merged where all are text, otherwise the newest wins. Of equal ones the newest stands for all. */
+/**
+ * Decides between concurrent versions. Versions with equal contents count as one, the newest. If all are
+ * text, they are merged (`mergeText`). Otherwise the last writer wins, and the others become conflict files:
+ *
+ *     A: writes "a" to f.bin
+ *     B: writes "b" to f.bin
+ *     Both show: f.bin = "b", f.bin.conflict-… = "a"
+ */
 function contentOf(
   versions: readonly Version[],
   lost: readonly Version[],
@@ -105,13 +138,13 @@ function contentOf(
   };
 }
 
-/** Of versions with equal contents the first. */
+/** Keeps the first of each group of versions with equal contents. */
 function unlikeOf(versions: readonly Version[]): readonly Version[] {
   if (versions.length < 2) return versions;
   return versions.filter((version, i) => versions.findIndex((other) => isSameContent(version, other)) === i);
 }
 
-/** A standing after its sides were merged, or found to be no text after all. */
+/** Applies the result of a text merge. If it failed, all sides but the newest become conflict files. */
 export function afterMerge(standing: Standing, merged: ReturnType<Merger>): Standing {
   const { content, sides, losers } = standing;
   if (!content || sides.length === 0) return standing;
@@ -122,7 +155,10 @@ export function afterMerge(standing: Standing, merged: ReturnType<Merger>): Stan
   return { ...standing, content: { ...content, ...merged, mtime } };
 }
 
-/** The attributes with the times that are shown: each is told by whatever was written last. */
+/**
+ * The attributes with the times that users see. Of all writes that affect mtime or ctime, the one with the
+ * highest stamp sets it.
+ */
 export function shownAttributes(
   facts: Facts,
   standing: Standing,

@@ -32,7 +32,7 @@ import {
 import type { EdgeRow, TreeIndex } from "./rows.ts";
 import { compareTouches } from "./standing.ts";
 
-/** A key that is to have one payload, or to go. */
+/** One write of a trim: it gives a key a single payload, or deletes the key. */
 export interface Trimmed {
   readonly key: Key;
   readonly node: NodeId | undefined;
@@ -40,9 +40,12 @@ export interface Trimmed {
 }
 
 /**
- * What is to be set in a document so that it has only what is live. The tree that is shown stays the same, and so do conflicts that nobody resolved yet.
- * What a document says of a node is left alone unless all documents that tell of the node are stable: somebody may still write who has not seen
- * that it is gone, and then it comes back with all that it had. `onWait` is told where something stays only until another document is trimmed.
+ * Garbage-collects a document: yields the writes that delete its tombstones and dead entries. The shown tree
+ * and unresolved conflicts stay the same.
+ *
+ * A node's entries are left alone unless every document that mentions the node is stable. Until then a
+ * concurrent write may still arrive, and must revive the node with everything that it had. `onWait` is called
+ * when an entry stays only until another document is trimmed.
  */
 export function* trimmed(
   old: TreeDocument,
@@ -61,12 +64,13 @@ export function* trimmed(
     const kept = parts ? live.payloadsOf(key, parts) : [];
     if (kept === "all" || kept.length > 1) continue;
     if (kept.length === 0) {
-      // Attributes that are to stay come at the end.
+      // Attributes that stay are written at the end, by `added`.
       if (parts?.kind !== "attributes" || !live.keepsAttributes(parts.node)) {
         yield { key, node, payload: undefined };
       }
     } else if (!values.every((value) => isPayload(value, parts!.node, kept[0]))) {
-      // Two copies that did the same apart set the same: doing it once more would never end.
+      // Skip siblings that already equal the payload. Two replicas that trim concurrently write such
+      // siblings, and rewriting them would never end.
       yield { key, node, payload: kept[0] };
     }
   }
@@ -92,12 +96,12 @@ class LiveRecords {
   readonly #old: TreeDocument;
   readonly #document: (id: DocId) => TreeDocument | undefined;
   readonly #index: TreeIndex;
-  /** While a directory is displaced, any edge may be what it falls back to. */
+  /** While any directory is displaced, stale edges stay: a directory may have to fall back to one. */
   readonly #keepsStale: boolean;
   readonly #isStable: (id: DocId) => boolean;
   readonly #onWait: () => void;
   readonly #attributes = new Map<NodeId, Uint8Array>();
-  /** The newest time that names tell which go, and the newest of those that stay. */
+  /** The newest time among the edges that are deleted, and among those that stay. */
   #gone: Touch | undefined;
   #stays: Touch | undefined;
   #last: NodeRows | undefined;
@@ -118,7 +122,9 @@ class LiveRecords {
     for (const touch of touchesOf(old, TOUCHED_KEY, undefined)) this.#gone = newer(this.#gone, touch);
   }
 
-  /** The payloads that a key goes on with, in an order that depends on nothing; `all`, as they are, where nothing is known of it for sure. */
+  /**
+   * The payloads that a key keeps, in a deterministic order. `all` means that the key must not be touched.
+   */
   payloadsOf(key: Key, parts: KeyParts): Uint8Array[] | "all" {
     const values = this.#old.get(key);
     const payloads: Uint8Array[] = [];
@@ -142,12 +148,14 @@ class LiveRecords {
     return kept;
   }
 
-  /** Whether `added` has attributes of the node. */
+  /** Whether `added` yields the node's attributes. */
   keepsAttributes(node: NodeId): boolean {
     return this.#attributes.has(node);
   }
 
-  /** Attributes whose edge went, and the time that the directory has. */
+  /**
+   * The entries that preserve information from deleted edges: nodes' attributes, and the directory's time.
+   */
   *added(): Iterable<Trimmed> {
     for (const [node, payload] of this.#attributes) {
       const key = keyOf(node, "m");
@@ -157,7 +165,7 @@ class LiveRecords {
     }
     const directory = directoryOf(this.#old.id);
     const values = this.#old.get(TOUCHED_KEY);
-    // Of a directory that is gone nobody asks for the time.
+    // A removed directory needs no time.
     const isGone = directory !== ROOT && !this.#index.edges(directory).some(({ alive }) => alive);
     const isTold = this.#gone !== undefined && newer(this.#stays, this.#gone) === this.#gone;
     if (isGone || !isTold) {
@@ -173,30 +181,34 @@ class LiveRecords {
     const { node } = parts;
     const { rows, docs } = this.#rowsOf(node);
     if ([...docs.keys()].some((doc) => !this.#isStable(doc))) return "all";
-    // Gone, and no other document tells of it: what was said of it does not matter.
+    // The node is removed and no other document mentions it, so all of its entries can go.
     if (docs.size === 1 && rows.length > 0 && !rows.some((row) => row.alive)) return [];
     const facts = this.#factsOf(node, docs);
     const isRoot = parts.kind === "attributes" && rows.length === 0 &&
       facts.attributes?.kind === "directory" &&
       docs.size === 1;
     if (!isRoot && !rows.some((row) => row.alive)) {
-      // It is gone. The edge that says so stays while an older one in another document would say otherwise.
+      // The node is removed. Its winning tombstone stays while another document has an older edge, which
+      // would win without it.
       if (parts.kind !== "edge" || docs.size === 1) return [];
       if (this.#keepsStale || this.#held(parts.slot, facts, rows)) return values;
-      // An older one may tell what its remover had seen, and as long as there are contents, what nobody had seen brings them back.
+      // An older tombstone may cover versions. It stays while those are stored, since uncovered versions
+      // would revive the file.
       if (facts.home === this.#old.id || facts.versions.length + facts.lost.length === 0) return [];
       this.#onWait();
       return values;
     }
     switch (parts.kind) {
       case "edge": {
-        // What is back is so by what all those who removed it had not seen, wherever they did.
+        // A revived file's contents depend on all of its tombstones, in every document.
         const isBack = rows.some((row) => row.removed && row.alive && !row.version && !row.directory);
         if (this.#keepsStale || isBack) return values;
         const held = this.#held(parts.slot, facts, rows);
-        // A removal keeps the counter, and loses against an edge that was set meanwhile: a live one must not be set again.
+        // Never rewrite a live edge. A concurrent removal keeps the counter, and would lose to the rewritten
+        // edge.
         if (held !== undefined && !held.edge.removed) return "all";
-        // A name that was removed, of a file that has others, stays while older edges elsewhere would bring it back.
+        // The tombstone of one of several names stays while older edges in other documents could restore that
+        // name.
         const stays = held !== undefined && (!held.row.removed || held.row.alive || docs.size > 1);
         const attributes = facts.home === this.#old.id ? facts.attributes : undefined;
         if (stays) return [packEdge({ ...held.edge, attributes: held.edge.attributes && attributes }, node)];
@@ -220,14 +232,14 @@ class LiveRecords {
     }
   }
 
-  /** The keys of a node come one after the other. */
+  /** Caches the last node, since a node's keys are visited one after the other. */
   #rowsOf(node: NodeId): NodeRows {
     if (this.#last?.node === node) return this.#last;
     const docs = unpackRecords(this.#index.node(node)?.records ?? "");
     return this.#last = { node, rows: this.#index.edges(node), docs };
   }
 
-  /** The edge of this document that the place is by, if it is by one of this document. */
+  /** The place's winning edge and its row, if that edge is in this document. */
   #held(slot: Slot, facts: Facts, rows: readonly EdgeRow[]): { edge: Candidate; row: EdgeRow } | undefined {
     const here = (facts.places.get(slot) ?? []).filter(({ doc }) => doc === this.#old.id);
     const [edge] = here.sort(compareCandidates);

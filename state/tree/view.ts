@@ -32,24 +32,25 @@ import {
   standingOf,
 } from "./standing.ts";
 
-/** What an update did. */
+/** The result of an update. */
 export interface Updated {
   /** Already written to the index. */
   readonly rows: RowChanges;
-  /** Records that were looked at and set aside. */
+  /** The invalid entries that the update read and ignored. */
   readonly problems: readonly Problem[];
-  /** The highest time in any record that was looked at. */
+  /** The highest Lamport time in any entry that the update read. */
   readonly newest: number;
 }
 
 /**
- * Keeps the rows of the shown tree as documents change: a pure function of all documents, computed for what changed only. `shownTree` is the same function for all
- * at once.
+ * Keeps the index equal to the shown tree as documents change. The shown tree is a pure function of all
+ * documents: `shownTree` computes it from scratch, and this class incrementally, in four steps.
  *
- * 1. Every node with a changed record: which of its edges holds, what is in it.
- * 2. Cycles of directories: which of them are somewhere else than they were moved to.
- * 3. What is alive: a removed directory is while something in it is, so this goes up.
- * 4. Names: directories of one name are one, so this goes down; of files of one name all but one get a conflict name.
+ * 1. For each node with a changed entry, find its winning edges and its contents.
+ * 2. Break cycles of directories, which displaces some of them.
+ * 3. Revive removed directories that have live entries. This propagates upwards.
+ * 4. Decide names. Directories with one name merge, which propagates downwards. Of files with one name, all
+ *    but one get a conflict name.
  */
 export class View {
   readonly #index: TreeIndex;
@@ -62,7 +63,10 @@ export class View {
     this.#merge = merge;
   }
 
-  /** Takes account of keys that may have other values than at the last update. `refresh`: nodes to be decided on anew, whatever is said of them. */
+  /**
+   * Updates the index for keys whose values may have changed. The nodes in `refresh` are recomputed even if
+   * none of their keys changed.
+   */
   update(changed: ReadonlyMap<DocId, Iterable<Key>>, refresh: Iterable<NodeId> = []): Updated {
     const update = new Update(this.#index, this.#document, this.#merge);
     update.run(changed, [...refresh]);
@@ -72,7 +76,7 @@ export class View {
   }
 }
 
-/** One update; the steps above are its methods, in their order. */
+/** The working state of one update. `run` goes through the steps above. */
 class Update {
   readonly rows: RowBuffer;
   readonly problems: Problem[] = [];
@@ -82,11 +86,11 @@ class Update {
   readonly #facts = new Map<NodeId, Facts>();
   readonly #records = new Map<NodeId, Records>();
   readonly #emptied = new Set<NodeId>();
-  /** Names in directories, by their own ids, whose rivals are to be decided between: `PARENT/NAME`. */
+  /** The names to decide again, keyed by `PARENT/NAME`. The parent is the edge's own, not the shown one. */
   readonly #contested = new Map<string, { parent: NodeId; name: string }>();
-  /** Nodes that may have another number of names. */
+  /** Nodes whose link count may have changed. */
   readonly #counted = new Set<NodeId>();
-  /** Shown directories in which conflict names may be others. */
+  /** Shown directories whose conflict names may have changed. */
   readonly #renamed = new Set<NodeId>();
 
   constructor(index: TreeIndex, document: (id: DocId) => TreeDocument | undefined, merge: Merger) {
@@ -115,7 +119,7 @@ class Update {
     this.#countNames();
   }
 
-  /** Which nodes the keys are of, and which records there are. */
+  /** Adds the nodes of changed keys to `nodes`, and notes where their entries are. */
   #read(document: TreeDocument, keys: Iterable<Key>, nodes: Set<NodeId>): void {
     const directory = directoryOf(document.id);
     const touching: { key: Key; node: NodeId | undefined }[] = [];
@@ -140,7 +144,7 @@ class Update {
     if (touching.length > 0) this.#touch(document, directory, touching, nodes);
   }
 
-  /** A directory's time is that of the newest change of its names, of those that the documents still tell of. */
+  /** Updates a directory's time: the newest change of its names that the documents still record. */
   #touch(
     document: TreeDocument,
     directory: NodeId,
@@ -149,7 +153,7 @@ class Update {
   ): void {
     const row = this.#row(directory);
     let touched = row.touched;
-    // The key that the time came from tells something else now: then every other may be the newest.
+    // The key that gave the time has changed, so any other key may now be the newest.
     if (touched?.doc === document.id && touching.some(({ key }) => key === touched?.key)) touched = undefined;
     const all = touched === undefined && row.touched !== undefined ? this.#allTouching(directory) : undefined;
     const newest = (from: TreeDocument, { key, node }: { key: Key; node: NodeId | undefined }) => {
@@ -158,7 +162,7 @@ class Update {
       }
     };
     for (const each of touching) newest(document, each);
-    // Honest copies only ever write something newer, and need not look further.
+    // Scan all keys only if the time went back. Honest replicas write ever newer stamps.
     if (all && row.touched && (!touched || compareTouches(touched, row.touched) < 0)) {
       for (const { from, key, node } of all()) newest(from, { key, node });
     }
@@ -182,7 +186,7 @@ class Update {
     };
   }
 
-  /** All documents of a directory that are here: a shard is only there where the one above it is. */
+  /** All documents of a directory on this replica. A shard exists only if the one above it does. */
   *#shardsOf(directory: NodeId): Iterable<TreeDocument> {
     const open = [directory as string];
     for (let id = open.pop(); id !== undefined; id = open.pop()) {
@@ -221,7 +225,7 @@ class Update {
     return this.#factsOf(node).places.get("") ?? [];
   }
 
-  /** Writes a node's rows, and notes which names and directories that is of interest to. */
+  /** Recomputes a node's rows, and notes the names and directories that this affects. */
   #stand(node: NodeId, position: Position | undefined): void {
     const facts = this.#factsOf(node);
     const held = position === undefined ? undefined : this.#held(facts, position);
@@ -243,7 +247,7 @@ class Update {
     }
     this.#replace(node, [...places]);
     this.#counted.add(node);
-    // What is no directory any more is not part of another either.
+    // A node that is no longer a directory cannot be an alias.
     if (!standing.places.some(({ edge }) => edge.directory)) this.#alias(node, undefined);
     const attributes = shownAttributes(facts, standing, attributesTouch(row, facts));
     const next = {
@@ -257,7 +261,7 @@ class Update {
       xattrs: facts.xattrs,
     };
     this.rows.setNode(next);
-    // It may have become, or be no longer, like another file of its name.
+    // The file may have become, or ceased to be, a duplicate of another with its name.
     if (row.attributes && attributes?.kind !== "directory" && !areAlike(row, next)) {
       for (const { alive, version, parent, name } of places) {
         if (alive && !version) this.#contest(parent, name);
@@ -298,7 +302,7 @@ class Update {
     };
   }
 
-  /** Puts a node's rows in place of those that it had. Where a row is shown stays until names are decided. */
+  /** Replaces a node's edge rows. A row that did not move keeps its shown name until names are decided. */
   #replace(node: NodeId, rows: readonly EdgeRow[]): void {
     const before = this.rows.edges(node);
     for (const old of before) {
@@ -341,7 +345,13 @@ class Update {
     this.#contested.set(parent + "/" + name, { parent, name });
   }
 
-  /** Directories that were removed are alive while something in them is. */
+  /**
+   * A removed directory is alive while any entry in it is:
+   *
+   *     A: rm -r d
+   *     B: creates d/new
+   *     Both show: d with only d/new
+   */
   #revive(): void {
     for (const directory of this.#emptied) {
       this.#emptied.delete(directory);
@@ -358,7 +368,7 @@ class Update {
     }
   }
 
-  /** Decides between all that have one name in a shown directory. */
+  /** Decides each contested name among the edges that claim it in a shown directory. */
   #name(): void {
     for (const [key, { parent, name }] of this.#contested) {
       this.#contested.delete(key);
@@ -381,7 +391,7 @@ class Update {
           if (row.directory) this.#alias(row.node, undefined);
         }
       }
-      // A name that somebody has for its own is no longer free for a loser, or is again.
+      // This name may have been a loser's conflict name, or may now be free for one.
       if (!this.#renamed.has(shownIn) && this.rows.conflicts(shownIn).length > 0) this.#renamed.add(shownIn);
     }
   }
@@ -404,20 +414,20 @@ class Update {
     this.#counted.add(row.node);
   }
 
-  /** Its name comes last of all, when it is known which are free. */
+  /** Marks a row as a loser. It gets its conflict name at the end, when the free names are known. */
   #lose(row: EdgeRow, parent: NodeId): void {
     if (row.conflict && row.shown?.parent === parent) return void this.#renamed.add(parent);
     this.#show(row, { parent, name: row.name }, true);
     this.#renamed.add(parent);
   }
 
-  /** A directory that becomes part of another, or stops being so, takes along all that is in it. */
+  /** Merges a directory into another, or separates it again. All names in it are then decided again. */
   #alias(directory: NodeId, alias: NodeId | undefined): void {
     const row = this.#row(directory);
     if (row.alias === alias) return;
     this.#renamed.add(this.#shownAs(directory)).add(alias ?? directory);
     for (const { name } of this.rows.inside(directory)) {
-      // What stays behind is decided on anew too.
+      // The names in the directory that it leaves are decided again too.
       if (row.alias !== undefined) this.#contest(row.alias, name);
       this.#contest(directory, name);
     }
@@ -434,7 +444,7 @@ class Update {
     }
   }
 
-  /** A directory that is part of another one has its name as well. */
+  /** Recounts links. A directory that is an alias counts as having its name. */
   #countNames(): void {
     for (const node of this.#counted) {
       const row = this.#row(node);
@@ -457,7 +467,7 @@ class Update {
         const key = keyOf(node, part);
         const known = parseKey(key);
         const values = document.get(key);
-        // A document that was re-rooted may no longer have it.
+        // The key may have been deleted.
         if (values.length === 0) parts.delete(part);
         else if (known) reader.add(doc, known, values);
       }
@@ -497,8 +507,9 @@ const NO_XATTRS: ReadonlyMap<string, Uint8Array> = new Map();
 const NOTHING: NodeRow["kept"] = [];
 
 /**
- * Every copy must be able to merge what it merged before, and what another side is still to come to. What nothing shows is back where another copy gave the file a name
- * or moved it before it heard of the removal.
+ * The contents that must stay stored besides the shown ones. A replica must be able to repeat its merges, and
+ * to merge with sides that arrive later. A removed file's versions are needed if a concurrent link or move
+ * revives it.
  */
 function keptBy({ versions, lost }: Facts, { places, content, losers }: Standing): NodeRow["kept"] {
   const bases = versions.flatMap((version) => version.bases ?? []);

@@ -22,40 +22,44 @@ import { trimmed } from "./trim.ts";
 import type { Updated } from "./view.ts";
 
 export interface WriterOptions extends KeyWriterOptions {
-  /** An id that was never used. */
+  /** Returns an unused id. */
   newNode(): NodeId;
-  /** Without it, a file that is saved as another one is that other one. */
+  /** Without this option, a save by rename is an ordinary rename. */
   readonly saves?: SaveOptions;
-  /** What this author wrote up to that time may be on other copies; 0 where there are none. */
+  /**
+   * Returns the Lamport time up to which this author's writes may be on other replicas, or 0 if there are no
+   * others.
+   */
   readonly shared?: () => number;
 }
 
-/** What a batch did. */
+/** The result of a committed batch. */
 export interface Batch {
-  /** For the other copies: what is to become of it as records of this author, in order. */
+  /** The contents of this author's new records, in order. */
   readonly records: readonly Changes[];
-  /** What became of the shown tree. */
+  /** The changes to the shown tree. */
   readonly updates: readonly Updated[];
 }
 
-/** A record of another copy, checked before. */
+/** Another replica's record, already validated. */
 export interface Incoming extends Dot {
-  /** Whether its writer had seen that write of another author. All of its own before it, it had. */
+  /**
+   * Whether another author's write is in this record's causal past. The author's own earlier writes always
+   * are.
+   */
   readonly hasSeen: (dot: Dot) => boolean;
   readonly changes: ReadonlyMap<DocId, readonly Put[]>;
 }
 
 export interface Received {
-  /** Documents that were changed. */
   readonly documents: ReadonlySet<DocId>;
   readonly updated: Updated;
 }
 
 /**
- * Changes the tree on this copy, and takes in what others changed. Operations go into the documents at once and belong to one batch until `commit`, which makes one change
- * for each document and brings the index up to date.
- *
- * An operation never fails for what the tree has become meanwhile: what it names may have been moved, or removed elsewhere.
+ * Applies local operations and other replicas' records to the tree. Operations go into the documents at once
+ * and form one batch until `commit`, which makes one change for each document and updates the index. An
+ * operation never fails because of a concurrent change, even if its target was moved or removed.
  */
 export class TreeWriter {
   readonly #keys: KeyWriter;
@@ -71,12 +75,12 @@ export class TreeWriter {
     if (saves) this.#saves = new SaveWriter(this.#keys, this.#nodes, this.#names, saves, options.newNode);
   }
 
-  /** The highest time that was used or seen. */
+  /** The Lamport clock: the highest time used or seen. */
   get clock(): number {
     return this.#keys.clock;
   }
 
-  /** The root directory, once in the life of a volume: copies are copied with it. */
+  /** Creates the root directory, once in a volume's life. Clones receive it with everything else. */
   createRoot(attributes: Attributes): void {
     this.#nodes.createRoot(attributes);
   }
@@ -86,20 +90,24 @@ export class TreeWriter {
     if (content) this.#saves?.comes(at.node, attributes.ctime);
   }
 
-  /** A further name of a file. One that was removed elsewhere and is back keeps the name that it has. */
+  /** Adds a hard link. A revived file also keeps the name that it was revived under. */
   link(at: At, time: Time): void {
     this.#names.link(at, time);
     this.#saves?.links(at, time);
   }
 
-  /** Removes a name; with a directory all that are one with it; of a conflict file the version that it shows. */
+  /**
+   * Removes a name. Removing a directory removes its aliases, and removing a conflict file resolves its
+   * version.
+   */
   unlink(at: At, time: Time): void {
     if (!this.#saves?.unlink(at, time)) this.#names.unlink(at, time);
   }
 
   /**
-   * Moves a name. A conflict file becomes a file of its own. Something removed is there again. `over`: what has the new name and loses it; where a program saves a file so, that one goes on with the contents of this
-   * one, so that what other copies do to it meets them.
+   * Moves a name. A moved conflict file becomes an independent file, and a removed node is restored. `over`
+   * is the node that has the target name and loses it. In a save by rename, `over` survives with the moved
+   * file's contents, so that concurrent changes to it merge with them.
    */
   rename(at: At, to: { readonly parent: NodeId; readonly name: string }, time: Time, over?: NodeId): void {
     const there = over === undefined ? undefined : { node: over, parent: to.parent, name: to.name };
@@ -119,8 +127,8 @@ export class TreeWriter {
   }
 
   /**
-   * A new version of a file's content. `from`: the versions that it was made from; what else stands next to it by now, and every losing version, stays as a conflict
-   * file. Without `from` it was made from all that the index shows.
+   * Writes a new version of a file. `from` lists the versions that the writer built on; by default, all that
+   * the index shows. Any other sibling, and every losing version, stays as a conflict file.
    */
   content(node: NodeId, content: Content, from?: readonly VersionId[]): void {
     const written = this.#saves?.comes(node, content.mtime) ?? node;
@@ -134,7 +142,7 @@ export class TreeWriter {
     this.#nodes.setxattr(node, name, value, time);
   }
 
-  /** Makes of what a text is merged into a version of its own. Nothing happens to another file. */
+  /** Stores the result of a text merge as a version. Does nothing for a file that is not merged. */
   keepMerged(node: NodeId): void {
     this.#keys.settle();
     this.#nodes.keepMerged(node);
@@ -146,8 +154,8 @@ export class TreeWriter {
   }
 
   /**
-   * Takes in what other copies did, in an order in which nothing comes before what its writer had seen, and nothing twice. What was set apart stands
-   * next to each other.
+   * Applies other replicas' records, which must come in causal order and only once each. A put replaces the
+   * values in its causal past, and concurrent values stay as its siblings.
    */
   receive(incoming: Iterable<Incoming>): Received {
     if (!this.#keys.isEmpty) throw new Error("A batch is open: commit it before receiving");
@@ -175,14 +183,14 @@ export class TreeWriter {
     return { documents: changed, updated: this.#keys.received(changed) };
   }
 
-  /** Sets keys as they were, as part of the batch. */
+  /** Writes existing payloads again, as new writes of this batch. */
   putAgain(puts: Iterable<readonly [DocId, Key, Uint8Array]>): void {
     for (const [doc, key, payload] of puts) {
       this.#keys.set(doc, key, payload, parseKey(key)?.node ?? directoryOf(doc));
     }
   }
 
-  /** Takes over what stands in keys, as it is in another state of the same volume. */
+  /** Replaces the values of keys, dots included, with those from another state of the same volume. */
   adopt(values: Iterable<readonly [DocId, Key, readonly Uint8Array[]]>): Received {
     if (!this.#keys.isEmpty) throw new Error("A batch is open: commit it before adopting");
     this.#keys.settle();
@@ -197,8 +205,9 @@ export class TreeWriter {
   }
 
   /**
-   * Takes out of a document what shows nothing any more and nothing can come back to, as part of the batch, so that the other copies do the same. Only what
-   * `isStable` is looked at: documents of which every copy has everything. `onWait` is told where something stays only until another document is trimmed.
+   * Deletes a document's tombstones and dead entries as part of the batch, so the deletions replicate.
+   * `isStable` says whether every replica has all records of a document; other documents are left alone.
+   * `onWait` is called when an entry stays only until another document is trimmed.
    */
   trim(id: DocId, isStable: (id: DocId) => boolean, onWait: () => void = () => {}): void {
     this.#keys.settle();
@@ -211,12 +220,12 @@ export class TreeWriter {
     }
   }
 
-  /** A record of this author was written that sets nothing. To be called between batches. */
+  /** Skips a record number, which a record without changes has used. Call it between batches. */
   passRecord(): void {
     this.#keys.passRecord();
   }
 
-  /** Brings nodes up to date of which bytes that a merge needs have come. */
+  /** Recomputes nodes whose text merge was waiting for contents that have now arrived. */
   refresh(nodes: Iterable<NodeId>): Updated {
     return this.#keys.refresh(nodes);
   }
