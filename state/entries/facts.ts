@@ -7,7 +7,7 @@ import { payloadOf } from "./dot.ts";
 import { creatorOf, type DocId, type NodeId, ROOT } from "./id.ts";
 import { type Key, keyOf, type KeyParts, type Slot } from "./key.ts";
 import { directoryOf } from "./placement.ts";
-import { type Touch, unpackStamp, unpackTouch, unpackXattr, type Xattr } from "./small_records.ts";
+import { type Touch, unpackStamp, unpackTouch, unpackXattr, type Xattr } from "./small_entries.ts";
 import { compareBytes, compareStamps, compareText, type Stamp, type VersionId, versionId } from "./stamp.ts";
 
 /**
@@ -95,10 +95,10 @@ export class FactsReader {
     const versions = distinct(this.#versions);
     const lost = distinct(this.#lost).filter(({ stamp }) => !this.#resolved.has(versionId(stamp)));
     const lostIds = new Set(lost.map(({ stamp }) => versionId(stamp)));
-    const standing = versions.filter(({ stamp }) =>
+    const unresolved = versions.filter(({ stamp }) =>
       !this.#resolved.has(versionId(stamp)) && !lostIds.has(versionId(stamp))
     );
-    const shown = standing.length > 0 ? standing : versions.slice(0, 1);
+    const shown = unresolved.length > 0 ? unresolved : versions.slice(0, 1);
     const xattrs = new Map<string, Uint8Array>();
     for (const name of [...this.#xattrs.keys()].sort(compareText)) {
       const value = this.#xattrs.get(name)?.value;
@@ -273,7 +273,7 @@ export function touchesOf(document: TreeDocument, key: Key, node: NodeId | undef
 }
 
 /** A file's versions, divided by whether its tombstones cover them. */
-export interface Seen {
+export interface VersionsByRemoval {
   /** Not covered by the tombstones. These revive a file that has no name left. */
   readonly unseen: Pick<Facts, "versions" | "lost">;
   /** Seen by a remover, and left as conflict files. */
@@ -282,7 +282,7 @@ export interface Seen {
   readonly gone: readonly Version[];
 }
 
-export function seenIn({ places, versions, lost }: Facts): Seen {
+export function versionsByRemoval({ places, versions, lost }: Facts): VersionsByRemoval {
   const [all, kept] = [[...versions, ...lost], new Set<VersionId>()];
   /** A version is deleted if the remover of the last name had seen it, or the removers of all names had. */
   const [atLast, ofPlaces] = [new Set<VersionId>(), [] as Set<VersionId>[]];

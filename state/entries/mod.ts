@@ -38,8 +38,8 @@ export {
   type Facts,
   FactsReader,
   type Problem,
-  seenIn,
   touchesOf,
+  versionsByRemoval,
 } from "./facts.ts";
 export {
   type Author,
@@ -60,8 +60,13 @@ export { edgeKey, type Key, keyOf, type KeyParts, parseKey, type Slot, TOUCHED_K
 export { conflictName, isName, lostName, NAME_BYTES_MAX } from "./name.ts";
 export { directoryOf, documentOf, KEYS_MAX, parseDocId, placeFor } from "./placement.ts";
 export { KEY_BYTES_MAX, newestIn, packPuts, PAYLOAD_BYTES_MAX, type Put, unpackPuts } from "./puts.ts";
-export { isOnlyIn, packRecords, type Records, unpackRecords } from "./records.ts";
-export { Renaming } from "./rename.ts";
+export {
+  type EntryLocations,
+  isOnlyIn,
+  packEntryLocations,
+  unpackEntryLocations,
+} from "./entry_locations.ts";
+export { Renaming } from "./renaming.ts";
 export { reroot } from "./reroot.ts";
 export {
   packStamp,
@@ -70,7 +75,7 @@ export {
   type Touch,
   unpackXattr,
   XATTR_BYTES_MAX,
-} from "./small_records.ts";
+} from "./small_entries.ts";
 export {
   compareBytes,
   compareStamps,

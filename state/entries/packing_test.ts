@@ -18,8 +18,8 @@ import {
   ROOT,
 } from "./id.ts";
 import { edgeKey, keyOf, parseKey } from "./key.ts";
-import { packRecords, unpackRecords } from "./records.ts";
-import { packXattr, unpackXattr } from "./small_records.ts";
+import { packEntryLocations, unpackEntryLocations } from "./entry_locations.ts";
+import { packXattr, unpackXattr } from "./small_entries.ts";
 import { parseVersionId, versionId } from "./stamp.ts";
 
 const author = authorOf(new Uint8Array([1, 2, 3, 4, 5, 6, 7, 255]));
@@ -163,7 +163,7 @@ Deno.test("packAttributes and unpackAttributes are inverse, for every kind and w
   }));
 });
 
-Deno.test("packVersion, packXattr, versionId and packRecords have inverses", () => {
+Deno.test("packVersion, packXattr, versionId and packEntryLocations have inverses", () => {
   const versions = fc.record({
     size: fc.integer({ min: 0, max: Number.MAX_SAFE_INTEGER }),
     descriptor: fc.uint8Array({ maxLength: 128 }),
@@ -197,7 +197,7 @@ Deno.test("packVersion, packXattr, versionId and packRecords have inverses", () 
     ROOT as never,
     new Set(["e:x"]),
   ]]);
-  assertEquals(unpackRecords(packRecords(records)), records);
+  assertEquals(unpackEntryLocations(packEntryLocations(records)), records);
 });
 
 Deno.test("whatever bytes come, unpacking gives what packs to the same bytes, or says that they are malformed", () => {

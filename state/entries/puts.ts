@@ -5,7 +5,7 @@ import { unpackEdge } from "./edge.ts";
 import { creatorOf, type DocId, type NodeId } from "./id.ts";
 import { type Key, parseKey, TOUCHED_KEY } from "./key.ts";
 import { directoryOf } from "./placement.ts";
-import { unpackStamp, unpackTouch, unpackXattr } from "./small_records.ts";
+import { unpackStamp, unpackTouch, unpackXattr } from "./small_entries.ts";
 import type { Stamp } from "./stamp.ts";
 
 /** A write of one key. Without a payload it deletes the key. */

@@ -53,7 +53,7 @@ export function packTreeNode(row: NodeRow): Uint8Array {
   return packer.sealed();
 }
 
-/** The records of a node, as `packRecords` packs them, without the rest of its row. */
+/** A node's packed entry locations, without the rest of its row. */
 export function treeRecords(id: NodeId, packed: Uint8Array): string {
   return unsealed(packed, `node ${id}`).text();
 }

@@ -37,7 +37,7 @@ export function mergeText(base: Uint8Array, sides: readonly Uint8Array[]): Uint8
     if (text === undefined) return undefined;
     changes.push(...changesOf(lines, linesOf(text)));
   }
-  const merged = apart(changes);
+  const merged = disjoint(changes);
   if (merged === undefined) return undefined;
   const bytes = encoder.encode(apply(lines, merged));
   // The result can exceed the limit although no side does.
@@ -45,7 +45,7 @@ export function mergeText(base: Uint8Array, sides: readonly Uint8Array[]): Uint8
 }
 
 /** Sorts the changes and drops duplicates. Undefined if two overlap or adjoin. */
-function apart(changes: readonly LineChange[]): LineChange[] | undefined {
+function disjoint(changes: readonly LineChange[]): LineChange[] | undefined {
   const sorted = [...changes].sort((a, b) => a.start - b.start || a.end - b.end);
   const found: LineChange[] = [];
   for (const change of sorted) {

@@ -20,7 +20,7 @@ import { automerge } from "../automerge/mod.ts";
 import { mergeText } from "../text/mod.ts";
 import { type ShownNode, type ShownTree, shownTree } from "./shown_tree.ts";
 import { indexTree } from "./index_tree.ts";
-import type { Merger, MergeRequest } from "./standing.ts";
+import type { Merger, MergeRequest } from "./node_state.ts";
 import type { Changes } from "./open_batch.ts";
 import { type Batch, TreeWriter } from "./writer.ts";
 

@@ -34,7 +34,10 @@ export interface Positions {
  * before. All others are at their first candidate. Returns the positions of `moved` and of any other
  * directory that had to fall back.
  */
-export function settle(moved: Iterable<NodeId>, { parentOf, candidates }: Positions): Map<NodeId, Position> {
+export function breakCycles(
+  moved: Iterable<NodeId>,
+  { parentOf, candidates }: Positions,
+): Map<NodeId, Position> {
   const positions = new Map<NodeId, Position>();
   for (const node of moved) positions.set(node, 0);
   const parent = (node: NodeId): NodeId | undefined => {
@@ -45,7 +48,7 @@ export function settle(moved: Iterable<NodeId>, { parentOf, candidates }: Positi
   const settled = new Set<NodeId>([ROOT]);
   for (const start of [...positions.keys()]) {
     for (let cycle = cycleFrom(start, parent, settled); cycle; cycle = cycleFrom(start, parent, settled)) {
-      giveWay(cycle, positions, candidates);
+      breakCycle(cycle, positions, candidates);
     }
   }
   return positions;
@@ -70,7 +73,7 @@ function cycleFrom(
   for (const node of way) settled.add(node);
 }
 
-function giveWay(
+function breakCycle(
   cycle: readonly NodeId[],
   positions: Map<NodeId, Position>,
   candidates: (node: NodeId) => readonly Candidate[],

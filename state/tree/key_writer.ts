@@ -20,17 +20,17 @@ import {
   placeFor,
   type Slot,
   type Stamp,
-  unpackRecords,
+  unpackEntryLocations,
   type Version,
   versionId,
 } from "../entries/mod.ts";
 import { type Changes, OpenBatch } from "./open_batch.ts";
 import type { TreeIndex } from "./rows.ts";
-import type { Merger } from "./standing.ts";
+import type { Merger } from "./node_state.ts";
 import { type Updated, View } from "./view.ts";
 
 /** A node's state within the open batch. */
-export interface Known {
+export interface BatchNode {
   readonly home: DocId;
   attributes: AttributesRecord;
   /** The batch has written the node's contents. */
@@ -40,7 +40,7 @@ export interface Known {
 }
 
 /** A node that the open batch created, with its creating edge. */
-export interface Made extends Known {
+export interface CreatedNode extends BatchNode {
   readonly edge: Edge;
 }
 
@@ -76,12 +76,12 @@ export class KeyWriter {
   readonly #removed = new Set<NodeId>();
   #updates: Updated[] = [];
   /** Nodes that this batch made and that the index does not know yet. */
-  readonly #made = new Map<NodeId, Made>();
+  readonly #created = new Map<NodeId, CreatedNode>();
   /**
    * Nodes that were looked up, with this batch's changes applied. They can change again without an index
    * update.
    */
-  readonly #known = new Map<NodeId, Known>();
+  readonly #known = new Map<NodeId, BatchNode>();
   /** Caches the last directory that `isPlainDirectory` accepted, until the index changes. */
   #plain: NodeId | undefined;
 
@@ -111,7 +111,7 @@ export class KeyWriter {
   }
 
   /** Applies all keys set so far to the index. */
-  settle(): void {
+  updateIndex(): void {
     this.#known.clear();
     this.#plain = undefined;
     if (this.#dirty.size === 0) return;
@@ -119,22 +119,22 @@ export class KeyWriter {
     this.#dirty = new Map();
     this.#dirtyNodes.clear();
     this.#removed.clear();
-    this.#made.clear();
+    this.#created.clear();
     this.#updates.push(updated);
     this.#clock = Math.max(this.#clock, updated.newest);
   }
 
   /** Updates the index if it is stale for this node. */
-  settleNode(node: NodeId): void {
-    if (this.#dirtyNodes.has(node)) this.settle();
+  updateIndexFor(node: NodeId): void {
+    if (this.#dirtyNodes.has(node)) this.updateIndex();
   }
 
   /**
    * Updates the index, unless the only pending changes are plain removals of other files. So `rm -r` takes
    * one update, not one for each file.
    */
-  settleButRemovals(node: NodeId): void {
-    if (this.#dirtyNodes.size > this.#removed.size || this.#dirtyNodes.has(node)) this.settle();
+  updateIndexForUnlink(node: NodeId): void {
+    if (this.#dirtyNodes.size > this.#removed.size || this.#dirtyNodes.has(node)) this.updateIndex();
   }
 
   /** Whether the index shows a directory with no tombstone, no aliases and no conflict files. */
@@ -154,13 +154,13 @@ export class KeyWriter {
 
   /** Recomputes nodes whose text merge was waiting for contents that have now arrived. */
   refresh(nodes: Iterable<NodeId>): Updated {
-    this.settle();
+    this.updateIndex();
     return this.#view.update(new Map(), nodes);
   }
 
   /** Ends the batch. Returns the contents of its records, and its changes to the shown tree. */
   commit(): { readonly records: readonly Changes[]; readonly updates: readonly Updated[] } {
-    this.settle();
+    this.updateIndex();
     const records = this.#batch.commit();
     const updates = this.#updates;
     this.#updates = [];
@@ -181,14 +181,14 @@ export class KeyWriter {
    * Commits documents that other replicas' writes changed, after `markDirty` was called for each key. Returns
    * the changes to the shown tree.
    */
-  received(changed: Iterable<DocId>): Updated {
+  commitReceived(changed: Iterable<DocId>): Updated {
     for (const id of changed) this.documents.get(id)?.commit();
-    this.settle();
+    this.updateIndex();
     return this.#updates.pop() ?? { rows: NO_ROWS, problems: [], newest: 0 };
   }
 
   /** Notes a changed key for the next index update. */
-  note(doc: DocId, key: Key, node: NodeId | undefined = parseKey(key)?.node): void {
+  markDirty(doc: DocId, key: Key, node: NodeId | undefined = parseKey(key)?.node): void {
     const keys = this.#dirty.get(doc);
     if (keys) keys.add(key);
     else this.#dirty.set(doc, new Set([key]));
@@ -198,8 +198,8 @@ export class KeyWriter {
   }
 
   set(doc: DocId, key: Key, payload: Uint8Array | undefined, node: NodeId): void {
-    this.#batch.set(doc, key, payload, node, this.#made.has(node));
-    this.note(doc, key, node);
+    this.#batch.set(doc, key, payload, node, this.#created.has(node));
+    this.markDirty(doc, key, node);
   }
 
   put(doc: DocId, node: NodeId, part: string, payload: Uint8Array): void {
@@ -225,20 +225,20 @@ export class KeyWriter {
     return placeFor(directory, name, (doc) => this.documents.keysIn(doc));
   }
 
-  noteMade(node: NodeId, made: Made): void {
-    this.#made.set(node, made);
+  noteCreated(node: NodeId, made: CreatedNode): void {
+    this.#created.set(node, made);
   }
 
   /** Undefined unless the batch created the node since the last index update. */
-  made(node: NodeId): Made | undefined {
-    return this.#made.get(node);
+  created(node: NodeId): CreatedNode | undefined {
+    return this.#created.get(node);
   }
 
   /** A node's home and attributes; undefined for an unknown node. */
-  look(node: NodeId): Known | undefined {
+  lookUp(node: NodeId): BatchNode | undefined {
     const known = this.#known.get(node);
     if (known) return known;
-    this.settleNode(node);
+    this.updateIndexFor(node);
     const { home, attributes } = this.factsOf(node);
     if (!home || !attributes) return undefined;
     const found = { home, attributes, isWritten: false };
@@ -249,7 +249,7 @@ export class KeyWriter {
   /** Reads a node's entries from the documents that the index lists for it. */
   factsOf(node: NodeId): Facts {
     const reader = new FactsReader(node, []);
-    for (const [doc, parts] of unpackRecords(this.index.node(node)?.records ?? "")) {
+    for (const [doc, parts] of unpackEntryLocations(this.index.node(node)?.records ?? "")) {
       const document = this.documents.get(doc);
       for (const part of document ? parts : []) {
         const key = keyOf(node, part);

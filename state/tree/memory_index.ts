@@ -5,10 +5,10 @@ import type { EdgeKey, EdgeRow, NodeRow, RowChanges, TreeIndex } from "./rows.ts
 export class MemoryIndex implements TreeIndex {
   readonly #nodes = new Map<NodeId, NodeRow>();
   readonly #edges = new Map<NodeId, readonly EdgeRow[]>();
-  readonly #named = new Bags<EdgeRow>();
-  readonly #inside = new Bags<EdgeRow>();
-  readonly #conflicts = new Bags<EdgeRow>();
-  readonly #aliases = new Bags<NodeId>();
+  readonly #named = new Multimap<EdgeRow>();
+  readonly #inside = new Multimap<EdgeRow>();
+  readonly #conflicts = new Multimap<EdgeRow>();
+  readonly #aliases = new Multimap<NodeId>();
   readonly #displaced = new Set<NodeId>();
 
   node(id: NodeId): NodeRow | undefined {
@@ -92,7 +92,7 @@ export function sameEdge(a: EdgeKey, b: EdgeKey): boolean {
 }
 
 /** A multimap. */
-class Bags<T> {
+class Multimap<T> {
   readonly #bags = new Map<string, Set<T>>();
 
   get(key: string): ReadonlySet<T> {

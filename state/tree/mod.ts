@@ -86,6 +86,6 @@ export { matcher } from "./globs.ts";
 export { MERGE_DEFAULT, MergeRules } from "./merge_rules.ts";
 export { isMergeable, MERGE_BYTES_MAX, mergeableText } from "./mergeable.ts";
 export { type ShownNode, type ShownTree, shownTree } from "./shown_tree.ts";
-export type { Merger, MergeRequest } from "./standing.ts";
+export type { Merger, MergeRequest } from "./node_state.ts";
 export { type Updated, View } from "./view.ts";
 export { type Batch, type Incoming, type Received, TreeWriter, type WriterOptions } from "./writer.ts";

@@ -14,7 +14,6 @@ import {
   packTouch,
   packVersion,
   type Removed,
-  seenIn,
   type Stamp,
   type Stored,
   type Time,
@@ -22,8 +21,9 @@ import {
   type Version,
   type VersionId,
   versionId,
+  versionsByRemoval,
 } from "../entries/mod.ts";
-import { standsFor } from "./contention.ts";
+import { represents } from "./name_conflicts.ts";
 import type { KeyWriter } from "./key_writer.ts";
 import type { At, NodeWriter } from "./node_writer.ts";
 import type { EdgeRow } from "./rows.ts";
@@ -50,43 +50,45 @@ export class NameWriter {
   }
 
   link({ node, parent, name }: At, time: Time): void {
-    this.#keys.settleNode(node);
-    const back = this.#keys.index.edges(node).find((row) => !row.version && row.removed && row.alive);
-    if (back) this.#move(back, { parent: back.parent, name: back.shown?.name ?? back.name }, time);
+    this.#keys.updateIndexFor(node);
+    const revived = this.#keys.index.edges(node).find((row) => !row.version && row.removed && row.alive);
+    if (revived) {
+      this.#move(revived, { parent: revived.parent, name: revived.shown?.name ?? revived.name }, time);
+    }
     const slot = this.#newNode();
     const edge = { name, directory: false, counter: 1, stamp: this.#keys.stamp(), time };
     this.#keys.putEdge(this.#keys.placeFor(parent, name), node, slot, edge);
   }
 
   unlink(at: At, time: Time): void {
-    this.#keys.settleButRemovals(at.node);
+    this.#keys.updateIndexForUnlink(at.node);
     const plain = this.#plainRow(at);
     if (plain) {
-      this.#take(plain, time, undefined, [plain]);
+      this.#removePlace(plain, time, undefined, [plain]);
       return this.#keys.noteRemoved(at.node);
     }
-    this.#keys.settle();
+    this.#keys.updateIndex();
     let row = this.#rowAt(at);
-    if (row?.directory && this.#settleDisplaced(time)) row = this.#rowAt(at);
+    if (row?.directory && this.#pinDisplaced(time)) row = this.#rowAt(at);
     if (!row) return;
     if (row.version) {
-      this.confirm(row.parent, time);
+      this.pinRevived(row.parent, time);
       return this.#resolve(at.node, row.version, time);
     }
-    this.#settleRivals(row, time);
-    this.confirm(row.parent, time);
-    for (const place of this.#placesOf(row)) this.#take(place, time);
+    this.#pinConflictNames(row, time);
+    this.pinRevived(row.parent, time);
+    for (const place of this.#placesOf(row)) this.#removePlace(place, time);
     // The edge may be in an alias of the shown directory, whose time must change too.
     if (row.parent !== at.parent) this.touch(at.parent, time);
   }
 
   rename(at: At, to: { readonly parent: NodeId; readonly name: string }, time: Time): void {
-    this.#keys.settle();
+    this.#keys.updateIndex();
     const row = this.#rowAt(at);
     if (!row) return;
-    if (row.version) return this.#adopt(at.node, row.version, to, time);
-    this.#settleRivals(row, time);
-    this.confirm(row.parent, time);
+    if (row.version) return this.#promoteConflictFile(at.node, row.version, to, time);
+    this.#pinConflictNames(row, time);
+    this.pinRevived(row.parent, time);
     for (const place of this.#placesOf(row)) this.#move(place, to, time);
     if (to.parent !== at.parent) this.touch(at.parent, time);
   }
@@ -159,7 +161,7 @@ export class NameWriter {
 
   /** The place, with the places of its aliases (for a directory) or of its hidden duplicates (for a file). */
   #placesOf(row: EdgeRow): EdgeRow[] {
-    if (!row.directory) return [row, ...this.#alike(row)];
+    if (!row.directory) return [row, ...this.#duplicatesOf(row)];
     const { index } = this.#keys;
     return [
       row,
@@ -168,12 +170,12 @@ export class NameWriter {
   }
 
   /** The places of hidden files with the same name that this one represents. */
-  #alike(place: EdgeRow): EdgeRow[] {
+  #duplicatesOf(place: EdgeRow): EdgeRow[] {
     const { shown, name } = place;
     if (!shown) return [];
     const { index } = this.#keys;
     return [shown.parent, ...index.aliases(shown.parent)].flatMap((parent) => index.named(parent, name))
-      .filter((row) => isHidden(row) && standsFor(place, row, (id) => index.node(id)));
+      .filter((row) => isHidden(row) && represents(place, row, (id) => index.node(id)));
   }
 
   /**
@@ -182,13 +184,13 @@ export class NameWriter {
    * at another, it loses the hidden name. If it is shown nowhere, it keeps its names, and the change causes a
    * conflict.
    */
-  separate(node: NodeId, time: Time): void {
-    if (this.#keys.made(node)) return;
+  removeDuplicates(node: NodeId, time: Time): void {
+    if (this.#keys.created(node)) return;
     const rows = this.#keys.index.edges(node).filter((row) => row.alive && !row.version && !row.directory);
     const isShown = rows.some(({ shown }) => shown);
     for (const row of rows) {
-      if (isHidden(row) && isShown) this.#take(row, time);
-      for (const other of this.#alike(row)) if (other.node !== node) this.#take(other, time);
+      if (isHidden(row) && isShown) this.#removePlace(row, time);
+      for (const other of this.#duplicatesOf(row)) if (other.node !== node) this.#removePlace(other, time);
     }
   }
 
@@ -196,23 +198,23 @@ export class NameWriter {
    * Removes the temporary file of a save by rename, whose contents `saved` now belong to `to`. The tombstone
    * moves to that name, so a concurrent write revives the file there.
    */
-  giveUp(row: EdgeRow, to: At, saved: Stored, time: Time): void {
-    this.#settleRivals(row, time);
-    this.confirm(row.parent, time);
-    this.#take(row, time, { parent: to.parent, name: to.name, saved });
+  removeAfterSave(row: EdgeRow, to: At, saved: Stored, time: Time): void {
+    this.#pinConflictNames(row, time);
+    this.pinRevived(row.parent, time);
+    this.#removePlace(row, time, { parent: to.parent, name: to.name, saved });
   }
 
   /** Removes a place with a tombstone that lists the versions seen here. */
-  #take(place: EdgeRow, time: Time, as?: SavedAs, edges = this.#keys.index.edges(place.node)): void {
+  #removePlace(place: EdgeRow, time: Time, as?: SavedAs, edges = this.#keys.index.edges(place.node)): void {
     const facts = this.#keys.factsOf(place.node);
     const kept = edges.flatMap(({ version }) => version ? [version.stamp] : []);
     const keptIds = new Set(kept.map(versionId));
     const seen = [...facts.versions, ...facts.lost].map(({ stamp }) => stamp)
       .filter((stamp) => !keptIds.has(versionId(stamp)));
     const others = edges.some((other) => other.alive && other.slot !== place.slot);
-    if (!others && kept.length > 0) this.#spare(facts, keptIds);
+    if (!others && kept.length > 0) this.#protectConflictFiles(facts, keptIds);
     if (as) this.#moveAndRemove(place, facts, { seen, kept, others, saved: as.saved }, as, time);
-    else this.#remove(place, facts, { seen, kept, others }, time);
+    else this.#writeTombstone(place, facts, { seen, kept, others }, time);
     // As in POSIX, losing one of several names changes the file's ctime.
     if (others) this.#nodes.setattr(place.node, {}, time);
   }
@@ -222,7 +224,7 @@ export class NameWriter {
    * files that its remover had seen. Those are visible here and must stay, so this takes them out of the
    * tombstone's list.
    */
-  #spare({ node, places }: Facts, kept: ReadonlySet<VersionId>): void {
+  #protectConflictFiles({ node, places }: Facts, kept: ReadonlySet<VersionId>): void {
     const isKept = (stamp: Stamp) => kept.has(versionId(stamp));
     for (const [slot, candidates] of places) {
       for (const [doc, edges] of Map.groupBy(candidates, ({ doc }) => doc)) {
@@ -243,7 +245,7 @@ export class NameWriter {
    * loser would take over the free name, and a program that deletes the names of a listing one by one would
    * miss it.
    */
-  #settleRivals(row: EdgeRow, time: Time): void {
+  #pinConflictNames(row: EdgeRow, time: Time): void {
     if (row.conflict || !row.shown) return;
     for (const rival of this.#keys.index.conflicts(row.shown.parent)) {
       if (rival.version || rival.name !== row.name || !rival.shown) continue;
@@ -257,11 +259,11 @@ export class NameWriter {
    * cycle, and a displaced directory would move into the removed one and revive it. Returns whether any was
    * displaced.
    */
-  #settleDisplaced(time: Time): boolean {
+  #pinDisplaced(time: Time): boolean {
     const { index } = this.#keys;
     const rows = index.displaced().flatMap((node) => index.edges(node).filter((row) => row.displaced));
     for (const row of rows) this.#move(row, { parent: row.parent, name: row.shown?.name ?? row.name }, time);
-    this.#keys.settle();
+    this.#keys.updateIndex();
     return rows.length > 0;
   }
 
@@ -269,14 +271,15 @@ export class NameWriter {
    * Makes a revived directory and its revived ancestors permanent, since a user is working in it. Otherwise
    * it would vanish with its last entry, and `rm -r` would fail to find it.
    */
-  confirm(directory: NodeId, time: Time): void {
-    const backAt = (node: NodeId) => this.#keys.index.edges(node).find((edge) => edge.removed && edge.alive);
-    for (let row = backAt(directory); row; row = backAt(row.parent)) this.#move(row, row, time);
+  pinRevived(directory: NodeId, time: Time): void {
+    const revivedEdgeOf = (node: NodeId) =>
+      this.#keys.index.edges(node).find((edge) => edge.removed && edge.alive);
+    for (let row = revivedEdgeOf(directory); row; row = revivedEdgeOf(row.parent)) this.#move(row, row, time);
   }
 
   #move(place: EdgeRow, to: { readonly parent: NodeId; readonly name: string }, time: Time): void {
     const facts = this.#keys.factsOf(place.node);
-    if (place.removed && place.alive && !place.directory) this.#keep(facts);
+    if (place.removed && place.alive && !place.directory) this.#pinRevivedContents(facts);
     const candidates = facts.places.get(place.slot) ?? [];
     const counter = counterAbove(candidates);
     const there = candidates.find((edge) => edge.parent === to.parent);
@@ -291,10 +294,10 @@ export class NameWriter {
    * Call before a live edge replaces the tombstone of a revived file. The tombstone's lists are lost with it,
    * so each version's fate is written to an entry of its own.
    */
-  #keep(facts: Facts): void {
+  #pinRevivedContents(facts: Facts): void {
     const { node, home, versions } = facts;
     if (!home) return;
-    const { unseen, kept, gone } = seenIn(facts);
+    const { unseen, kept, gone } = versionsByRemoval(facts);
     for (const { stamp } of gone) {
       this.#keys.put(home, node, "r:" + versionId(stamp), packStamp(this.#keys.stamp(), node));
     }
@@ -311,7 +314,7 @@ export class NameWriter {
    * Writes a tombstone that beats the place's other known edges. It keeps the counter if it can, so that a
    * concurrent move wins.
    */
-  #remove(place: EdgeRow, facts: Facts, removed: Removed, time: Time): void {
+  #writeTombstone(place: EdgeRow, facts: Facts, removed: Removed, time: Time): void {
     const candidates = facts.places.get(place.slot) ?? [];
     const held = candidates.find((edge) => edge.parent === place.parent);
     const isHighest = candidates.every((edge) => edge.doc === held?.doc || edge.counter < held!.counter);
@@ -345,10 +348,10 @@ export class NameWriter {
     );
     const { home, versions, lost } = this.#keys.factsOf(node);
     const isAlike = (other: Version) => isSameContent(other, version);
-    const alike = versions[0] && isAlike(versions[0])
+    const duplicates = versions[0] && isAlike(versions[0])
       ? lost.filter(isAlike)
       : [...versions, ...lost].filter(isAlike);
-    const ids = new Set([id, ...alike.map(({ stamp }) => versionId(stamp))]);
+    const ids = new Set([id, ...duplicates.map(({ stamp }) => versionId(stamp))]);
     if (home) {
       for (const each of ids) this.#keys.put(home, node, "r:" + each, packStamp(this.#keys.stamp(), node));
     }
@@ -383,7 +386,7 @@ export class NameWriter {
   }
 
   /** Moving a conflict file turns it into an independent file. */
-  #adopt(
+  #promoteConflictFile(
     node: NodeId,
     version: Version,
     to: { readonly parent: NodeId; readonly name: string },

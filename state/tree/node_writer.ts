@@ -13,11 +13,11 @@ import {
   packVersion,
   packXattr,
   ROOT,
-  seenIn,
   type Time,
   type Version,
   type VersionId,
   versionId,
+  versionsByRemoval,
 } from "../entries/mod.ts";
 import type { KeyWriter } from "./key_writer.ts";
 import type { NodeRow } from "./rows.ts";
@@ -55,7 +55,7 @@ export class NodeWriter {
     const home = this.#keys.placeFor(parent, name);
     const directory = attributes.kind === "directory";
     const edge = { name, directory, counter: 1, stamp, time: attributes.ctime, attributes: record };
-    this.#keys.noteMade(node, { home, edge, attributes: record, isWritten: false });
+    this.#keys.noteCreated(node, { home, edge, attributes: record, isWritten: false });
     this.#keys.putEdge(home, node, "", edge);
     if (content) this.content(node, content);
   }
@@ -65,8 +65,8 @@ export class NodeWriter {
     change: Partial<Pick<Attributes, "mode" | "uid" | "gid" | "atime" | "mtime">>,
     time: Time,
   ): void {
-    const made = this.#keys.made(node);
-    const known = made ?? this.#keys.look(node);
+    const made = this.#keys.created(node);
+    const known = made ?? this.#keys.lookUp(node);
     if (!known) return;
     const { home, attributes } = known;
     const stamp = this.#keys.stamp();
@@ -83,16 +83,16 @@ export class NodeWriter {
   }
 
   setxattr(node: NodeId, name: string, value: Uint8Array | undefined, time: Time): void {
-    const home = (this.#keys.made(node) ?? this.#keys.look(node))?.home;
+    const home = (this.#keys.created(node) ?? this.#keys.lookUp(node))?.home;
     if (!home) return;
     this.#keys.put(home, node, "x:" + name, packXattr({ stamp: this.#keys.stamp(), value }, node));
     this.setattr(node, {}, time);
   }
 
   content(node: NodeId, content: Content, from?: readonly VersionId[]): void {
-    const made = this.#keys.made(node);
-    if (from !== undefined) this.#keys.settleNode(node);
-    const known = made ?? this.#keys.look(node);
+    const made = this.#keys.created(node);
+    if (from !== undefined) this.#keys.updateIndexFor(node);
+    const known = made ?? this.#keys.lookUp(node);
     if (!known) return;
     const { home } = known;
     // A node that this batch created or has already written has no sibling versions left to keep.
@@ -109,7 +109,7 @@ export class NodeWriter {
    * Copies another file's contents to `node`, with the attributes that differ. `text` says whether the
    * contents may merge.
    */
-  become(node: NodeId, from: File, text: boolean, time: Time): void {
+  copyFrom(node: NodeId, from: File, text: boolean, time: Time): void {
     const row = this.#keys.index.node(node);
     if (!row?.attributes || !from.attributes) return;
     const { mode, uid, gid, atime, mtime } = from.attributes;
@@ -163,9 +163,11 @@ export class NodeWriter {
    * them, and would supersede and hide the other file.
    */
   #savedElsewhere(facts: Facts): Version[] {
-    const back = this.#keys.index.edges(facts.node).find((row) => row.removed && row.alive && !row.version);
-    const saved = back && facts.places.get(back.slot)?.[0].removed?.saved;
-    return saved ? seenIn(facts).gone.filter((version) => isSameContent(version, saved)) : [];
+    const revived = this.#keys.index.edges(facts.node).find((row) =>
+      row.removed && row.alive && !row.version
+    );
+    const saved = revived && facts.places.get(revived.slot)?.[0].removed?.saved;
+    return saved ? versionsByRemoval(facts).gone.filter((version) => isSameContent(version, saved)) : [];
   }
 
   /** The versions that are shown as conflict files. */

@@ -17,7 +17,7 @@ import type {
  */
 export interface NodeRow {
   readonly id: NodeId;
-  /** Where the node's entries are, packed by `packRecords`. Opaque outside the tree. */
+  /** Where the node's entries are, packed by `packEntryLocations`. Opaque outside the tree. */
   readonly records: string;
   /** The document that holds the node's attributes and contents; undefined until it has arrived. */
   readonly home: DocId | undefined;

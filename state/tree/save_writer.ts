@@ -17,7 +17,7 @@ export interface SaveOptions {
 }
 
 /** A recent move of a file, which may be the first half of a save. */
-interface Left {
+interface MovedAway {
   readonly node: NodeId;
   readonly from: Name;
   readonly to: Name;
@@ -29,7 +29,7 @@ interface Left {
 /** Editors take less than a second. */
 const SAVE_SEC_MAX = 60;
 const NOTHING = { size: 0, descriptor: new Uint8Array() };
-const LEFT_MAX = 16;
+const REMEMBERED_MAX = 16;
 /** The suffixes of backup files: `f~`, `f.~1~`, `f.bak`. */
 const BACKUP = /^(~|\.~\d+~|\.bak|\.orig|\.old)$/;
 
@@ -58,7 +58,7 @@ export class SaveWriter {
   readonly #names: NameWriter;
   readonly #options: SaveOptions;
   readonly #newNode: () => NodeId;
-  #left: Left[] = [];
+  #movedAway: MovedAway[] = [];
   /** The most recent hard links. */
   #linked: (At & { readonly sec: number })[] = [];
 
@@ -82,17 +82,17 @@ export class SaveWriter {
    * the rename.
    */
   replace(at: At, over: At, time: Time): boolean {
-    this.#keys.settle();
+    this.#keys.updateIndex();
     const row = this.#names.onlyName(at);
     const from = this.#keys.index.node(at.node);
     if (!row || !from || isBackup(at, over) || !this.#isOwn(at.node)) return false;
     this.#separateBackup(over, time);
     const there = this.#names.onlyName(over);
     if (!there) return false;
-    this.#names.confirm(there.parent, time);
-    this.#names.separate(over.node, time);
-    this.#nodes.become(over.node, from, this.#options.isText(at.node, over), time);
-    this.#names.giveUp(row, over, from.content ?? NOTHING, time);
+    this.#names.pinRevived(there.parent, time);
+    this.#names.removeDuplicates(over.node, time);
+    this.#nodes.copyFrom(over.node, from, this.#options.isText(at.node, over), time);
+    this.#names.removeAfterSave(row, over, from.content ?? NOTHING, time);
     // The edge may be in an alias of the shown directory, whose time must change too.
     if (row.parent !== at.parent) this.#names.touch(at.parent, time);
     this.#names.touch(over.parent, time);
@@ -101,8 +101,8 @@ export class SaveWriter {
   }
 
   /** Call for each new hard link. */
-  links(at: At, time: Time): void {
-    this.#linked = [...this.#linked.slice(1 - LEFT_MAX), { ...at, sec: time.sec }];
+  noteLink(at: At, time: Time): void {
+    this.#linked = [...this.#linked.slice(1 - REMEMBERED_MAX), { ...at, sec: time.sec }];
   }
 
   /**
@@ -118,7 +118,7 @@ export class SaveWriter {
     if (rows.length !== 2 || !has(file) || !has(link)) return;
     this.#names.unlink(link, time);
     this.#options.goesOn(file.node, this.#copyOf(old, link, time));
-    this.#keys.settle();
+    this.#keys.updateIndex();
   }
 
   /** Creates a file with another's contents and attributes. `named` becomes the time of its directory. */
@@ -131,14 +131,14 @@ export class SaveWriter {
   }
 
   /** Call before each move. */
-  moves(at: At, to: Name, time: Time): void {
-    this.#keys.settle();
+  noteMove(at: At, to: Name, time: Time): void {
+    this.#keys.updateIndex();
     const row = this.#names.onlyName(at);
     const before = row && this.#keys.factsOf(at.node).places.get(row.slot)?.[0];
     if (!before || row.conflict || before.removed) return;
     const { node, parent, name } = at;
-    this.#left.push({ node, from: { parent, name }, to, before, sec: time.sec });
-    if (this.#left.length > LEFT_MAX) this.#left.shift();
+    this.#movedAway.push({ node, from: { parent, name }, to, before, sec: time.sec });
+    if (this.#movedAway.length > REMEMBERED_MAX) this.#movedAway.shift();
   }
 
   /**
@@ -146,15 +146,15 @@ export class SaveWriter {
    * unlink.
    */
   unlink(at: At, time: Time): boolean {
-    const left = this.#left.findLast(({ node, to }) => node === at.node && isSame(to, at));
-    if (!left) return false;
-    this.#keys.settle();
+    const moved = this.#movedAway.findLast(({ node, to }) => node === at.node && isSame(to, at));
+    if (!moved) return false;
+    this.#keys.updateIndex();
     const row = this.#names.onlyName(at);
-    const next = isRecent(left, time) ? this.#fileAt(left.from) : undefined;
+    const next = isRecent(moved, time) ? this.#fileAt(moved.from) : undefined;
     if (!row || !next || !this.#isOwn(next.node)) return false;
     const file = this.#keys.index.node(next.node)!;
-    this.#succeed(left, row, next, time);
-    this.#nodes.become(at.node, file, this.#options.isText(next.node, left.from), file.attributes!.ctime);
+    this.#restoreName(moved, row, next, time);
+    this.#nodes.copyFrom(at.node, file, this.#options.isText(next.node, moved.from), file.attributes!.ctime);
     this.#options.goesOn(next.node, at.node);
     return true;
   }
@@ -162,31 +162,33 @@ export class SaveWriter {
   /**
    * Case 3. Call when a node gets a new name or is about to be written. Returns the node's id from then on.
    */
-  comes(node: NodeId, time: Time): NodeId {
-    const left = this.#left.findLast((left) => isBackup(left.from, left.to) && isRecent(left, time));
-    if (!left) return node;
-    this.#keys.settle();
+  finishBackupSave(node: NodeId, time: Time): NodeId {
+    const moved = this.#movedAway.findLast((moved) =>
+      isBackup(moved.from, moved.to) && isRecent(moved, time)
+    );
+    if (!moved) return node;
+    this.#keys.updateIndex();
     const { index } = this.#keys;
-    const [row, next] = [this.#names.onlyName({ node: left.node, ...left.to }), this.#fileAt(left.from)];
+    const [row, next] = [this.#names.onlyName({ node: moved.node, ...moved.to }), this.#fileAt(moved.from)];
     if (!row || next?.node !== node || !this.#isOwn(node)) return node;
-    const [old, file, folder] = [index.node(left.node)!, index.node(node)!, index.node(left.from.parent)];
+    const [old, file, folder] = [index.node(moved.node)!, index.node(node)!, index.node(moved.from.parent)];
     // The user sees no name change at this moment, so the directory keeps its time.
     const named = folder?.attributes?.mtime ?? time;
-    this.#succeed(left, row, next, named);
-    const backup = this.#copyOf(old, left.to, named);
-    this.#nodes.become(left.node, file, this.#options.isText(node, left.from), file.attributes!.ctime);
-    this.#options.goesOn(left.node, backup);
-    this.#options.goesOn(node, left.node);
-    return left.node;
+    this.#restoreName(moved, row, next, named);
+    const backup = this.#copyOf(old, moved.to, named);
+    this.#nodes.copyFrom(moved.node, file, this.#options.isText(node, moved.from), file.attributes!.ctime);
+    this.#options.goesOn(moved.node, backup);
+    this.#options.goesOn(node, moved.node);
+    return moved.node;
   }
 
   /** Removes the new file and gives the old one its name back. */
-  #succeed(left: Left, row: EdgeRow, next: At, time: Time): void {
-    this.#left = this.#left.filter((each) => each !== left);
-    this.#names.separate(left.node, time);
+  #restoreName(moved: MovedAway, row: EdgeRow, next: At, time: Time): void {
+    this.#movedAway = this.#movedAway.filter((each) => each !== moved);
+    this.#names.removeDuplicates(moved.node, time);
     this.#names.unlink(next, time);
-    this.#keys.settle();
-    this.#names.moveBack(row, left.before, time);
+    this.#keys.updateIndex();
+    this.#names.moveBack(row, moved.before, time);
   }
 
   /** The file with this name, if it has no other name. */
@@ -214,6 +216,6 @@ function isBackup(from: Name, to: Name): boolean {
     BACKUP.test(to.name.slice(from.name.length));
 }
 
-function isRecent({ sec }: Pick<Left, "sec">, time: Time): boolean {
+function isRecent({ sec }: Pick<MovedAway, "sec">, time: Time): boolean {
   return Math.abs(time.sec - sec) <= SAVE_SEC_MAX;
 }

@@ -17,18 +17,18 @@ import {
   touchesOf,
   type TreeDocument,
 } from "../entries/mod.ts";
-import { conflictNames, decide } from "./contention.ts";
-import { LOST, settle } from "./cycles.ts";
+import { conflictNames, decideName } from "./name_conflicts.ts";
+import { breakCycles, LOST } from "./cycles.ts";
 import type { EdgeRow, NodeRow } from "./rows.ts";
 import {
   afterMerge,
   compareTouches,
   type Merger,
+  type NodeState,
+  nodeStateOf,
   type Place,
   shownAttributes,
-  type Standing,
-  standingOf,
-} from "./standing.ts";
+} from "./node_state.ts";
 
 export type ShownNode = Pick<NodeRow, "id" | "attributes" | "content" | "xattrs">;
 
@@ -45,7 +45,7 @@ export interface ShownTree {
  * Streams nodes out as soon as they are complete, so that for most of a large tree only the names stay in
  * memory.
  */
-export interface Early {
+export interface Streaming {
   /**
    * Whether `doc` holds all of the node's entries. An entry in a later document is then reported as a
    * problem.
@@ -64,11 +64,15 @@ export interface Early {
  * Computes the shown tree from scratch: the reference for `View`, which updates it incrementally. It reads
  * everything and takes no short cut, so that tests and `verify` can compare the two.
  */
-export function shownTree(documents: Iterable<TreeDocument>, merge: Merger, early?: Early): ShownTree {
+export function shownTree(
+  documents: Iterable<TreeDocument>,
+  merge: Merger,
+  streaming?: Streaming,
+): ShownTree {
   const problems: Problem[] = [];
   const readers = new Map<NodeId, FactsReader>();
   const touched = new Map<NodeId, Touch>();
-  const tree = new Tree(touched, merge, early);
+  const tree = new Tree(touched, merge, streaming);
   for (const document of documents) {
     const { id: doc } = document;
     const begun: NodeId[] = [];
@@ -80,7 +84,7 @@ export function shownTree(documents: Iterable<TreeDocument>, merge: Merger, earl
         let reader = readers.get(parts.node);
         if (!reader) {
           readers.set(parts.node, reader = new FactsReader(parts.node, problems));
-          if (early) begun.push(parts.node);
+          if (streaming) begun.push(parts.node);
         }
         reader.add(doc, parts, document.get(key));
       } else if (key !== TOUCHED_KEY) {
@@ -89,7 +93,7 @@ export function shownTree(documents: Iterable<TreeDocument>, merge: Merger, earl
       if (parts?.kind === "edge" || key === TOUCHED_KEY) touch(touched, document, key, parts);
     }
     for (const node of begun) {
-      if (!early!.isWhole(node, doc)) continue;
+      if (!streaming!.isWhole(node, doc)) continue;
       tree.addWhole(readers.get(node)!.facts(), doc);
       readers.delete(node);
     }
@@ -123,18 +127,18 @@ class Tree {
   readonly #merge: Merger;
   /** Rows by the directory that their own edge names. */
   readonly #rows = new Map<NodeId, EdgeRow[]>();
-  readonly #standings = new Map<NodeId, Standing>();
+  readonly #states = new Map<NodeId, NodeState>();
   readonly #directories = new Map<NodeId, Map<string, EdgeRow>>();
   readonly #nodes = new Map<NodeId, ShownNode>();
   /** The directories in the tree, including aliases. */
   readonly #reached = new Set<NodeId>();
 
-  readonly #early: Early | undefined;
+  readonly #streaming: Streaming | undefined;
 
-  constructor(touched: ReadonlyMap<NodeId, Touch>, merge: Merger, early: Early | undefined) {
+  constructor(touched: ReadonlyMap<NodeId, Touch>, merge: Merger, streaming: Streaming | undefined) {
     this.#touched = touched;
     this.#merge = merge;
-    this.#early = early;
+    this.#streaming = streaming;
   }
 
   add(facts: Facts): void {
@@ -153,18 +157,18 @@ class Tree {
     const { node, attributes, xattrs } = facts;
     this.#whole.set(node, doc);
     if (!attributes || attributes.kind === "directory") return this.add(facts);
-    const standing = this.#merged(facts, standingOf(facts));
-    if (standing.losers.length > 0) return this.add(facts);
-    const alive = standing.places.filter((place) => place.alive);
+    const state = this.#merged(facts, nodeStateOf(facts));
+    if (state.losers.length > 0) return this.add(facts);
+    const alive = state.places.filter((place) => place.alive);
     // Skip a file without a name, although the index may still have it because it is open.
     if (alive.length === 0) return;
     for (const place of alive) this.#add(rowOf(node, place));
-    const shown = shownAttributes(facts, standing, undefined);
-    this.#early!.take({ id: node, attributes: shown, content: standing.content, xattrs });
+    const shown = shownAttributes(facts, state, undefined);
+    this.#streaming!.take({ id: node, attributes: shown, content: state.content, xattrs });
   }
 
   show(): Omit<ShownTree, "problems"> {
-    this.#stand();
+    this.#buildRows();
     this.#node(ROOT);
     this.#list(ROOT, [ROOT]);
     return { directories: this.#directories, nodes: this.#nodes };
@@ -179,7 +183,7 @@ class Tree {
       for (const { node, slot, alive } of rows) {
         if (!alive || this.#reached.has(parent)) continue;
         const doc = this.#whole.get(node) ??
-          this.#standings.get(node)?.places.find((place) => place.slot === slot)?.edge.doc;
+          this.#states.get(node)?.places.find((place) => place.slot === slot)?.edge.doc;
         if (doc) {
           yield { doc, key: edgeKey(node, slot), reason: "It is in a directory that is not in the tree" };
         }
@@ -187,14 +191,14 @@ class Tree {
     }
   }
 
-  #stand(): void {
+  #buildRows(): void {
     const candidates = (node: NodeId): readonly Candidate[] => this.#facts.get(node)?.places.get("") ?? [];
     const directories = [...this.#facts.keys()].filter((node) => candidates(node)[0]?.directory);
     const parentOf = (node: NodeId) => {
       const first = candidates(node)[0];
       return first?.directory ? first.parent : undefined;
     };
-    const positions = settle(directories, { parentOf, candidates });
+    const positions = breakCycles(directories, { parentOf, candidates });
     for (const [node, facts] of this.#facts) {
       const position = positions.get(node);
       const held = position === undefined
@@ -202,16 +206,16 @@ class Tree {
         : position === LOST
         ? { ...candidates(node)[0], parent: ROOT }
         : candidates(node)[position];
-      const standing = this.#merged(facts, standingOf(facts, held));
-      this.#standings.set(node, standing);
+      const state = this.#merged(facts, nodeStateOf(facts, held));
+      this.#states.set(node, state);
       const displaced = position !== undefined && position !== 0;
-      for (const place of standing.places) {
+      for (const place of state.places) {
         const alive = place.alive || displaced && facts.attributes !== undefined;
         this.#add({ ...rowOf(node, place), displaced, alive });
       }
-      const { beside } = standing;
+      const { beside } = state;
       if (!beside) continue;
-      for (const version of standing.losers) {
+      for (const version of state.losers) {
         this.#add({ ...rowOf(node, beside), version, displaced, alive: true, conflict: true });
       }
     }
@@ -223,12 +227,12 @@ class Tree {
     else this.#rows.set(row.parent, [row]);
   }
 
-  #merged(facts: Facts, standing: Standing): Standing {
-    const { sides } = standing;
-    if (sides.length === 0) return standing;
+  #merged(facts: Facts, state: NodeState): NodeState {
+    const { sides } = state;
+    if (sides.length === 0) return state;
     const base = baseOf(sides);
     const merged = base === "nothing" ? "unmergeable" : this.#merge({ node: facts.node, base, sides });
-    return afterMerge(standing, merged);
+    return afterMerge(state, merged);
   }
 
   #isAlive(row: EdgeRow): boolean {
@@ -247,7 +251,7 @@ class Tree {
     const inside: EdgeRow[][] = [];
     const losers = rows.filter((row) => row.version);
     for (const [name, rivals] of Map.groupBy(rows.filter((row) => !row.version), (row) => row.name)) {
-      const verdict = decide(rivals, (node) => this.#file(node));
+      const verdict = decideName(rivals, (node) => this.#file(node));
       names.set(name, verdict.winner ?? verdict.directories[0]);
       losers.push(...verdict.losers);
       if (verdict.directories.length > 0) inside.push([...verdict.directories]);
@@ -258,25 +262,25 @@ class Tree {
     for (const rows of inside) this.#list(rows[0].node, rows.map(({ node }) => node));
   }
 
-  #file(node: NodeId): ReturnType<Early["again"]> {
+  #file(node: NodeId): ReturnType<Streaming["again"]> {
     const facts = this.#facts.get(node);
-    if (!facts) return this.#early?.again(node);
+    if (!facts) return this.#streaming?.again(node);
     return {
       attributes: facts.attributes,
-      content: this.#standings.get(node)?.content,
+      content: this.#states.get(node)?.content,
       xattrs: facts.xattrs,
     };
   }
 
   #node(node: NodeId): void {
     const facts = this.#facts.get(node);
-    const standing = this.#standings.get(node);
-    if (!facts || !standing) return;
+    const state = this.#states.get(node);
+    if (!facts || !state) return;
     const touched = facts.attributes?.kind === "directory" ? this.#touched.get(node) : undefined;
     this.#nodes.set(node, {
       id: node,
-      attributes: shownAttributes(facts, standing, touched),
-      content: standing.content,
+      attributes: shownAttributes(facts, state, touched),
+      content: state.content,
       xattrs: facts.xattrs,
     });
   }

@@ -25,12 +25,12 @@ import {
   TOUCHED_KEY,
   touchesOf,
   type TreeDocument,
-  unpackRecords,
+  unpackEntryLocations,
   unpackXattr,
   versionId,
 } from "../entries/mod.ts";
 import type { EdgeRow, TreeIndex } from "./rows.ts";
-import { compareTouches } from "./standing.ts";
+import { compareTouches } from "./node_state.ts";
 
 /** One write of a trim: it gives a key a single payload, or deletes the key. */
 export interface Trimmed {
@@ -55,7 +55,7 @@ export function* trimmed(
   onWait: () => void,
 ): Iterable<Trimmed> {
   if (!isStable(old.id)) return;
-  const live = new LiveRecords(old, document, index, isStable, onWait);
+  const live = new LiveEntries(old, document, index, isStable, onWait);
   for (const key of old.keys().sort()) {
     if (key === TOUCHED_KEY) continue;
     const parts = parseKey(key);
@@ -89,10 +89,10 @@ function isPayload(value: Uint8Array, node: NodeId, payload: Uint8Array): boolea
 interface NodeRows {
   readonly node: NodeId;
   readonly rows: readonly EdgeRow[];
-  readonly docs: ReturnType<typeof unpackRecords>;
+  readonly docs: ReturnType<typeof unpackEntryLocations>;
 }
 
-class LiveRecords {
+class LiveEntries {
   readonly #old: TreeDocument;
   readonly #document: (id: DocId) => TreeDocument | undefined;
   readonly #index: TreeIndex;
@@ -167,8 +167,8 @@ class LiveRecords {
     const values = this.#old.get(TOUCHED_KEY);
     // A removed directory needs no time.
     const isGone = directory !== ROOT && !this.#index.edges(directory).some(({ alive }) => alive);
-    const isTold = this.#gone !== undefined && newer(this.#stays, this.#gone) === this.#gone;
-    if (isGone || !isTold) {
+    const isNeeded = this.#gone !== undefined && newer(this.#stays, this.#gone) === this.#gone;
+    if (isGone || !isNeeded) {
       if (values.length > 0) yield { key: TOUCHED_KEY, node: undefined, payload: undefined };
       return;
     }
@@ -191,7 +191,7 @@ class LiveRecords {
       // The node is removed. Its winning tombstone stays while another document has an older edge, which
       // would win without it.
       if (parts.kind !== "edge" || docs.size === 1) return [];
-      if (this.#keepsStale || this.#held(parts.slot, facts, rows)) return values;
+      if (this.#keepsStale || this.#winningEdge(parts.slot, facts, rows)) return values;
       // An older tombstone may cover versions. It stays while those are stored, since uncovered versions
       // would revive the file.
       if (facts.home === this.#old.id || facts.versions.length + facts.lost.length === 0) return [];
@@ -201,9 +201,9 @@ class LiveRecords {
     switch (parts.kind) {
       case "edge": {
         // A revived file's contents depend on all of its tombstones, in every document.
-        const isBack = rows.some((row) => row.removed && row.alive && !row.version && !row.directory);
-        if (this.#keepsStale || isBack) return values;
-        const held = this.#held(parts.slot, facts, rows);
+        const isRevived = rows.some((row) => row.removed && row.alive && !row.version && !row.directory);
+        if (this.#keepsStale || isRevived) return values;
+        const held = this.#winningEdge(parts.slot, facts, rows);
         // Never rewrite a live edge. A concurrent removal keeps the counter, and would lose to the rewritten
         // edge.
         if (held !== undefined && !held.edge.removed) return "all";
@@ -235,12 +235,16 @@ class LiveRecords {
   /** Caches the last node, since a node's keys are visited one after the other. */
   #rowsOf(node: NodeId): NodeRows {
     if (this.#last?.node === node) return this.#last;
-    const docs = unpackRecords(this.#index.node(node)?.records ?? "");
+    const docs = unpackEntryLocations(this.#index.node(node)?.records ?? "");
     return this.#last = { node, rows: this.#index.edges(node), docs };
   }
 
   /** The place's winning edge and its row, if that edge is in this document. */
-  #held(slot: Slot, facts: Facts, rows: readonly EdgeRow[]): { edge: Candidate; row: EdgeRow } | undefined {
+  #winningEdge(
+    slot: Slot,
+    facts: Facts,
+    rows: readonly EdgeRow[],
+  ): { edge: Candidate; row: EdgeRow } | undefined {
     const here = (facts.places.get(slot) ?? []).filter(({ doc }) => doc === this.#old.id);
     const [edge] = here.sort(compareCandidates);
     const row = rows.find((each) => each.slot === slot && !each.version);
@@ -251,14 +255,14 @@ class LiveRecords {
   }
 
   #keepAttributes(node: NodeId, home: DocId | undefined): void {
-    const facts = this.#factsOf(node, unpackRecords(this.#index.node(node)?.records ?? ""));
+    const facts = this.#factsOf(node, unpackEntryLocations(this.#index.node(node)?.records ?? ""));
     if (!facts.attributes || home !== this.#old.id) return;
     const packer = new Packer();
     packAttributes(packer, facts.attributes, creatorOf(node));
     this.#attributes.set(node, packer.take());
   }
 
-  #factsOf(node: NodeId, records: ReturnType<typeof unpackRecords>): Facts {
+  #factsOf(node: NodeId, records: ReturnType<typeof unpackEntryLocations>): Facts {
     const reader = new FactsReader(node, []);
     for (const [doc, keys] of records) {
       const document = doc === this.#old.id ? this.#old : this.#document(doc);

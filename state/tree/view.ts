@@ -3,34 +3,34 @@ import {
   type Candidate,
   directoryOf,
   type DocId,
+  type EntryLocations,
   type Facts,
   FactsReader,
   type Key,
   keyOf,
   type NodeId,
-  packRecords,
+  packEntryLocations,
   parseKey,
   type Problem,
-  type Records,
   ROOT,
   TOUCHED_KEY,
   touchesOf,
   type TreeDocument,
-  unpackRecords,
+  unpackEntryLocations,
 } from "../entries/mod.ts";
-import { areAlike, conflictNames, decide } from "./contention.ts";
-import { LOST, type Position, settle } from "./cycles.ts";
+import { areIdentical, conflictNames, decideName } from "./name_conflicts.ts";
+import { breakCycles, LOST, type Position } from "./cycles.ts";
 import { RowBuffer, sameRow } from "./row_buffer.ts";
 import type { EdgeRow, NodeRow, RowChanges, TreeIndex } from "./rows.ts";
 import {
   afterMerge,
   compareTouches,
   type Merger,
+  type NodeState,
+  nodeStateOf,
   type Place,
   shownAttributes,
-  type Standing,
-  standingOf,
-} from "./standing.ts";
+} from "./node_state.ts";
 
 /** The result of an update. */
 export interface Updated {
@@ -84,7 +84,7 @@ class Update {
   readonly #document: (id: DocId) => TreeDocument | undefined;
   readonly #merge: Merger;
   readonly #facts = new Map<NodeId, Facts>();
-  readonly #records = new Map<NodeId, Records>();
+  readonly #records = new Map<NodeId, EntryLocations>();
   readonly #emptied = new Set<NodeId>();
   /** The names to decide again, keyed by `PARENT/NAME`. The parent is the edge's own, not the shown one. */
   readonly #contested = new Map<string, { parent: NodeId; name: string }>();
@@ -105,16 +105,16 @@ class Update {
       const document = this.#document(id);
       if (document) this.#read(document, keys, nodes);
     }
-    const positions = this.#settle(nodes);
+    const positions = this.#breakCycles(nodes);
     for (const node of positions.keys()) nodes.add(node);
-    for (const node of nodes) this.#stand(node, positions.get(node));
+    for (const node of nodes) this.#updateNode(node, positions.get(node));
     for (const node of refresh) {
       for (const { alive, version, parent, name } of this.rows.edges(node)) {
         if (alive && !version) this.#contest(parent, name);
       }
     }
     this.#revive();
-    this.#name();
+    this.#decideNames();
     this.#nameLosers();
     this.#countNames();
   }
@@ -199,7 +199,7 @@ class Update {
     }
   }
 
-  #settle(nodes: ReadonlySet<NodeId>): Map<NodeId, Position> {
+  #breakCycles(nodes: ReadonlySet<NodeId>): Map<NodeId, Position> {
     const moved = new Set<NodeId>();
     for (const node of this.rows.displaced()) if (this.#candidates(node)[0]?.directory) moved.add(node);
     for (const node of nodes) {
@@ -208,7 +208,7 @@ class Update {
       const row = this.#placeRow(node);
       if (!row?.directory || row.displaced || row.parent !== candidate.parent) moved.add(node);
     }
-    return settle(moved, {
+    return breakCycles(moved, {
       parentOf: (node) => {
         const place = this.#facts.has(node) ? this.#candidates(node)[0] : this.#placeRow(node);
         return place?.directory ? place.parent : undefined;
@@ -226,17 +226,17 @@ class Update {
   }
 
   /** Recomputes a node's rows, and notes the names and directories that this affects. */
-  #stand(node: NodeId, position: Position | undefined): void {
+  #updateNode(node: NodeId, position: Position | undefined): void {
     const facts = this.#factsOf(node);
-    const held = position === undefined ? undefined : this.#held(facts, position);
-    let standing = standingOf(facts, held);
-    if (standing.sides.length > 0) standing = this.#merged(facts, standing);
+    const held = position === undefined ? undefined : this.#effectiveEdge(facts, position);
+    let state = nodeStateOf(facts, held);
+    if (state.sides.length > 0) state = this.#merged(facts, state);
     const row = this.#row(node);
     const displaced = position !== undefined && position !== 0;
     const places = new Set<EdgeRow>();
-    for (const place of standing.places) places.add(this.#place(place, row, displaced, facts));
-    for (const version of standing.losers) {
-      const beside = standing.beside as Place;
+    for (const place of state.places) places.add(this.#place(place, row, displaced, facts));
+    for (const version of state.losers) {
+      const beside = state.beside as Place;
       places.add({
         ...this.#place(beside, row, false, facts),
         version,
@@ -248,38 +248,38 @@ class Update {
     this.#replace(node, [...places]);
     this.#counted.add(node);
     // A node that is no longer a directory cannot be an alias.
-    if (!standing.places.some(({ edge }) => edge.directory)) this.#alias(node, undefined);
-    const attributes = shownAttributes(facts, standing, attributesTouch(row, facts));
+    if (!state.places.some(({ edge }) => edge.directory)) this.#alias(node, undefined);
+    const attributes = shownAttributes(facts, state, attributesTouch(row, facts));
     const next = {
       ...this.#row(node),
-      records: packRecords(this.#recordsOf(node)),
+      records: packEntryLocations(this.#recordsOf(node)),
       home: facts.home,
       attributes,
-      content: standing.content,
-      isMerged: standing.sides.length > 0,
-      kept: keptBy(facts, standing),
+      content: state.content,
+      isMerged: state.sides.length > 0,
+      kept: keptBy(facts, state),
       xattrs: facts.xattrs,
     };
     this.rows.setNode(next);
     // The file may have become, or ceased to be, a duplicate of another with its name.
-    if (row.attributes && attributes?.kind !== "directory" && !areAlike(row, next)) {
+    if (row.attributes && attributes?.kind !== "directory" && !areIdentical(row, next)) {
       for (const { alive, version, parent, name } of places) {
         if (alive && !version) this.#contest(parent, name);
       }
     }
   }
 
-  #held(facts: Facts, position: Position): Candidate | undefined {
+  #effectiveEdge(facts: Facts, position: Position): Candidate | undefined {
     const candidates = facts.places.get("") ?? [];
     return position === LOST ? { ...candidates[0], parent: ROOT } : candidates[position];
   }
 
-  #merged(facts: Facts, standing: Standing): Standing {
+  #merged(facts: Facts, state: NodeState): NodeState {
     const { node } = facts;
-    const { sides } = standing;
+    const { sides } = state;
     const base = baseOf(sides);
     const merged = base === "nothing" ? "unmergeable" : this.#merge({ node, base, sides });
-    return afterMerge(standing, merged);
+    return afterMerge(state, merged);
   }
 
   #place(place: Place, node: NodeRow, displaced: boolean, facts: Facts): EdgeRow {
@@ -308,7 +308,7 @@ class Update {
     for (const old of before) {
       if (!rows.some((row) => isSamePlace(row, old))) {
         this.rows.removeEdge(old);
-        this.#left(old);
+        this.#edgeRemoved(old);
       }
     }
     for (const row of rows) {
@@ -317,18 +317,18 @@ class Update {
       const next = old && stays ? { ...row, shown: old.shown, conflict: old.conflict } : row;
       if (old && sameRow(old, next)) continue;
       this.rows.setEdge(next);
-      if (old) this.#left(old);
-      if (next.alive) this.#came(next);
+      if (old) this.#edgeRemoved(old);
+      if (next.alive) this.#edgeAdded(next);
       else this.#contest(next.parent, next.name);
     }
   }
 
-  #came(row: EdgeRow): void {
+  #edgeAdded(row: EdgeRow): void {
     this.#count(row.parent, 1);
     this.#contest(row.parent, row.name);
   }
 
-  #left(row: EdgeRow): void {
+  #edgeRemoved(row: EdgeRow): void {
     if (row.alive) this.#count(row.parent, -1);
     this.#contest(row.parent, row.name);
     if (row.conflict && row.shown) this.#renamed.add(row.shown.parent);
@@ -362,30 +362,30 @@ class Update {
       if (alive === row.alive) continue;
       const next = { ...row, alive };
       this.rows.setEdge(next);
-      this.#left(row);
-      if (alive) this.#came(next);
+      this.#edgeRemoved(row);
+      if (alive) this.#edgeAdded(next);
       this.#counted.add(directory);
     }
   }
 
   /** Decides each contested name among the edges that claim it in a shown directory. */
-  #name(): void {
+  #decideNames(): void {
     for (const [key, { parent, name }] of this.#contested) {
       this.#contested.delete(key);
       const shownIn = this.#shownAs(parent);
       const rows = this.#named(shownIn, name);
       const rivals = rows.filter((row) => row.alive && !row.version);
-      const { directories, winner, losers, alike } = decide(rivals, (node) => this.rows.node(node));
+      const { directories, winner, losers, duplicates } = decideName(rivals, (node) => this.rows.node(node));
       const here = { parent: shownIn, name };
       directories.forEach((row, i) => {
         this.#show(row, i === 0 ? here : undefined, false);
         this.#alias(row.node, i === 0 ? undefined : directories[0].node);
       });
       if (winner) this.#show(winner, here, false);
-      for (const row of losers) this.#lose(row, shownIn);
-      for (const row of alike) this.#show(row, undefined, false);
+      for (const row of losers) this.#markLoser(row, shownIn);
+      for (const row of duplicates) this.#show(row, undefined, false);
       for (const row of rows) {
-        if (row.version) this.#lose(row, shownIn);
+        if (row.version) this.#markLoser(row, shownIn);
         else if (!row.alive) {
           this.#show(row, undefined, false);
           if (row.directory) this.#alias(row.node, undefined);
@@ -415,7 +415,7 @@ class Update {
   }
 
   /** Marks a row as a loser. It gets its conflict name at the end, when the free names are known. */
-  #lose(row: EdgeRow, parent: NodeId): void {
+  #markLoser(row: EdgeRow, parent: NodeId): void {
     if (row.conflict && row.shown?.parent === parent) return void this.#renamed.add(parent);
     this.#show(row, { parent, name: row.name }, true);
     this.#renamed.add(parent);
@@ -479,9 +479,11 @@ class Update {
     return facts;
   }
 
-  #recordsOf(node: NodeId): Records {
+  #recordsOf(node: NodeId): EntryLocations {
     let records = this.#records.get(node);
-    if (!records) this.#records.set(node, records = unpackRecords(this.rows.node(node)?.records ?? ""));
+    if (!records) {
+      this.#records.set(node, records = unpackEntryLocations(this.rows.node(node)?.records ?? ""));
+    }
     return records;
   }
 
@@ -511,7 +513,7 @@ const NOTHING: NodeRow["kept"] = [];
  * to merge with sides that arrive later. A removed file's versions are needed if a concurrent link or move
  * revives it.
  */
-function keptBy({ versions, lost }: Facts, { places, content, losers }: Standing): NodeRow["kept"] {
+function keptBy({ versions, lost }: Facts, { places, content, losers }: NodeState): NodeRow["kept"] {
   const bases = versions.flatMap((version) => version.bases ?? []);
   const isShown = places.some(({ alive }) => alive);
   const hidden = [...versions, ...lost].filter((version) =>

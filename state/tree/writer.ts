@@ -87,13 +87,13 @@ export class TreeWriter {
 
   create(at: At, attributes: Attributes, content?: Content): void {
     this.#nodes.create(at, attributes, content);
-    if (content) this.#saves?.comes(at.node, attributes.ctime);
+    if (content) this.#saves?.finishBackupSave(at.node, attributes.ctime);
   }
 
   /** Adds a hard link. A revived file also keeps the name that it was revived under. */
   link(at: At, time: Time): void {
     this.#names.link(at, time);
-    this.#saves?.links(at, time);
+    this.#saves?.noteLink(at, time);
   }
 
   /**
@@ -112,10 +112,10 @@ export class TreeWriter {
   rename(at: At, to: { readonly parent: NodeId; readonly name: string }, time: Time, over?: NodeId): void {
     const there = over === undefined ? undefined : { node: over, parent: to.parent, name: to.name };
     if (there && this.#saves?.replace(at, there, time)) return;
-    this.#saves?.moves(at, to, time);
+    this.#saves?.noteMove(at, to, time);
     if (there) this.#names.unlink(there, time);
     this.#names.rename(at, to, time);
-    this.#saves?.comes(at.node, time);
+    this.#saves?.finishBackupSave(at.node, time);
   }
 
   setattr(
@@ -131,20 +131,20 @@ export class TreeWriter {
    * the index shows. Any other sibling, and every losing version, stays as a conflict file.
    */
   content(node: NodeId, content: Content, from?: readonly VersionId[]): void {
-    const written = this.#saves?.comes(node, content.mtime) ?? node;
-    this.#names.separate(written, content.mtime);
+    const written = this.#saves?.finishBackupSave(node, content.mtime) ?? node;
+    this.#names.removeDuplicates(written, content.mtime);
     this.#nodes.content(written, content, from);
   }
 
   /** Sets an extended attribute, or without a value removes it. */
   setxattr(node: NodeId, name: string, value: Uint8Array | undefined, time: Time): void {
-    this.#names.separate(node, time);
+    this.#names.removeDuplicates(node, time);
     this.#nodes.setxattr(node, name, value, time);
   }
 
   /** Stores the result of a text merge as a version. Does nothing for a file that is not merged. */
   keepMerged(node: NodeId): void {
-    this.#keys.settle();
+    this.#keys.updateIndex();
     this.#nodes.keepMerged(node);
   }
 
@@ -159,7 +159,7 @@ export class TreeWriter {
    */
   receive(incoming: Iterable<Incoming>): Received {
     if (!this.#keys.isEmpty) throw new Error("A batch is open: commit it before receiving");
-    this.#keys.settle();
+    this.#keys.updateIndex();
     const { documents } = this.#keys;
     const changed = new Set<DocId>();
     for (const { author, number, hasSeen, changes } of incoming) {
@@ -176,11 +176,11 @@ export class TreeWriter {
           const values = before.length > 0 ? before.filter(stays) : [];
           if (payload) values.push(packValue(payload, node, { author, number }));
           document.set(key, values);
-          this.#keys.note(id, key);
+          this.#keys.markDirty(id, key);
         }
       }
     }
-    return { documents: changed, updated: this.#keys.received(changed) };
+    return { documents: changed, updated: this.#keys.commitReceived(changed) };
   }
 
   /** Writes existing payloads again, as new writes of this batch. */
@@ -193,15 +193,15 @@ export class TreeWriter {
   /** Replaces the values of keys, dots included, with those from another state of the same volume. */
   adopt(values: Iterable<readonly [DocId, Key, readonly Uint8Array[]]>): Received {
     if (!this.#keys.isEmpty) throw new Error("A batch is open: commit it before adopting");
-    this.#keys.settle();
+    this.#keys.updateIndex();
     const { documents } = this.#keys;
     const changed = new Set<DocId>();
     for (const [id, key, all] of values) {
       (documents.get(id) ?? documents.create(id)).set(key, [...all]);
       changed.add(id);
-      this.#keys.note(id, key);
+      this.#keys.markDirty(id, key);
     }
-    return { documents: changed, updated: this.#keys.received(changed) };
+    return { documents: changed, updated: this.#keys.commitReceived(changed) };
   }
 
   /**
@@ -210,7 +210,7 @@ export class TreeWriter {
    * `onWait` is called when an entry stays only until another document is trimmed.
    */
   trim(id: DocId, isStable: (id: DocId) => boolean, onWait: () => void = () => {}): void {
-    this.#keys.settle();
+    this.#keys.updateIndex();
     const { documents, index } = this.#keys;
     const document = documents.get(id);
     if (document === undefined) return;

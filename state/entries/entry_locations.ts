@@ -4,16 +4,16 @@ import type { DocId } from "./id.ts";
  * Locates a node's entries: the documents that have any, each with the parts of its keys. Packed as words
  * separated by zero bytes, with `@` before a document: `@DOC·e·c·@DOC·e`.
  */
-export type Records = Map<DocId, Set<string>>;
+export type EntryLocations = Map<DocId, Set<string>>;
 
-export function packRecords(records: Records): string {
+export function packEntryLocations(records: EntryLocations): string {
   const words: string[] = [];
   for (const [doc, parts] of records) words.push("@" + doc, ...parts);
   return words.join("\0");
 }
 
-export function unpackRecords(packed: string): Records {
-  const records: Records = new Map();
+export function unpackEntryLocations(packed: string): EntryLocations {
+  const records: EntryLocations = new Map();
   let parts = new Set<string>();
   if (packed === "") return records;
   for (const word of packed.split("\0")) {

@@ -9,19 +9,19 @@ import {
   type Facts,
   isSameContent,
   type NodeId,
-  seenIn,
   type Slot,
   type Stamp,
   type Stored,
   type Time,
   type Touch,
   type Version,
+  versionsByRemoval,
 } from "../entries/mod.ts";
 
 /**
  * A node's state according to its own entries alone: its live places, its contents and its conflict files.
  */
-export interface Standing {
+export interface NodeState {
   /** The winning edge of each place, sorted by slot. */
   readonly places: readonly Place[];
   /** The winning version. Before a text merge, the newest of `sides`. */
@@ -83,7 +83,7 @@ export type Merger = (
  *     B: rm g
  *     Both show: "new", under the name with the newer tombstone
  */
-export function standingOf(facts: Facts, position?: Candidate): Standing {
+export function nodeStateOf(facts: Facts, position?: Candidate): NodeState {
   const places = [...facts.places.keys()].sort(compareText).map((slot): Place => {
     const edge = slot === "" && position || (facts.places.get(slot) as readonly Candidate[])[0];
     return { slot, edge, alive: facts.attributes !== undefined && !edge.removed };
@@ -98,22 +98,22 @@ export function standingOf(facts: Facts, position?: Candidate): Standing {
   // Every name has a tombstone. Versions that the tombstones do not cover revive the name that was removed
   // last. The covered versions stay deleted.
   const last = places.reduce((a, b) => compareStamps(a.edge.stamp, b.edge.stamp) >= 0 ? a : b);
-  const { unseen: { versions, lost }, kept: beside, gone } = seenIn(facts);
+  const { unseen: { versions, lost }, kept: beside, gone } = versionsByRemoval(facts);
   if (versions.length === 0 && lost.length === 0) {
     return { places, ...none, losers: beside, beside: beside.length > 0 ? last : undefined };
   }
   const { saved } = last.edge.removed!;
   const isNewer = saved !== undefined &&
     ![...gone, ...beside].some((version) => isSameContent(version, saved));
-  const back = { ...last, alive: true, ...isNewer ? { saved } : {} };
+  const revived = { ...last, alive: true, ...isNewer ? { saved } : {} };
   const content = versions.length > 0
     ? contentOf(versions, lost)
     : contentOf(lost.slice(0, 1), lost.slice(1));
   return {
-    places: places.map((place) => place === last ? back : place),
+    places: places.map((place) => place === last ? revived : place),
     ...content,
     losers: [...content.losers, ...beside],
-    beside: back,
+    beside: revived,
   };
 }
 
@@ -128,31 +128,31 @@ export function standingOf(facts: Facts, position?: Candidate): Standing {
 function contentOf(
   versions: readonly Version[],
   lost: readonly Version[],
-): Pick<Standing, "content" | "sides" | "losers"> {
-  const unlike = unlikeOf(versions);
-  const merged = unlike.length > 1 && versions.every(({ text }) => text);
+): Pick<NodeState, "content" | "sides" | "losers"> {
+  const distinct = distinctContents(versions);
+  const merged = distinct.length > 1 && versions.every(({ text }) => text);
   return {
     content: versions[0],
-    sides: merged ? unlike.toReversed() : [],
-    losers: merged ? unlikeOf(lost) : unlikeOf([...unlike.slice(1), ...lost]),
+    sides: merged ? distinct.toReversed() : [],
+    losers: merged ? distinctContents(lost) : distinctContents([...distinct.slice(1), ...lost]),
   };
 }
 
 /** Keeps the first of each group of versions with equal contents. */
-function unlikeOf(versions: readonly Version[]): readonly Version[] {
+function distinctContents(versions: readonly Version[]): readonly Version[] {
   if (versions.length < 2) return versions;
   return versions.filter((version, i) => versions.findIndex((other) => isSameContent(version, other)) === i);
 }
 
 /** Applies the result of a text merge. If it failed, all sides but the newest become conflict files. */
-export function afterMerge(standing: Standing, merged: ReturnType<Merger>): Standing {
-  const { content, sides, losers } = standing;
-  if (!content || sides.length === 0) return standing;
+export function afterMerge(state: NodeState, merged: ReturnType<Merger>): NodeState {
+  const { content, sides, losers } = state;
+  if (!content || sides.length === 0) return state;
   if (merged === "unmergeable") {
-    return { ...standing, sides: [], losers: unlikeOf([...sides.slice(0, -1).reverse(), ...losers]) };
+    return { ...state, sides: [], losers: distinctContents([...sides.slice(0, -1).reverse(), ...losers]) };
   }
   const mtime = sides.map((side) => side.mtime).reduce((a, b) => compareTimes(a, b) >= 0 ? a : b);
-  return { ...standing, content: { ...content, ...merged, mtime } };
+  return { ...state, content: { ...content, ...merged, mtime } };
 }
 
 /**
@@ -161,18 +161,18 @@ export function afterMerge(standing: Standing, merged: ReturnType<Merger>): Stan
  */
 export function shownAttributes(
   facts: Facts,
-  standing: Standing,
+  state: NodeState,
   touched: Touch | undefined,
 ): Attributes | undefined {
   const { attributes } = facts;
   if (!attributes) return undefined;
   const { kind, mode, uid, gid, atime, target, rdev } = attributes;
-  const { content } = standing;
+  const { content } = state;
   const written: Touch[] = [];
   if (content) written.push({ stamp: content.stamp, time: content.mtime });
   if (touched) written.push(touched);
   const mtime = latest([{ stamp: attributes.stamps.mtime, time: attributes.mtime }, ...written]);
-  const edges = standing.places.filter(({ alive, edge }) => alive || edge.directory).map(({ edge }) => edge);
+  const edges = state.places.filter(({ alive, edge }) => alive || edge.directory).map(({ edge }) => edge);
   const ctime = latest([{ stamp: attributes.stamp, time: attributes.ctime }, ...written, ...edges]);
   return { kind, mode, uid, gid, atime, mtime, ctime, target, rdev };
 }

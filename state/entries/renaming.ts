@@ -6,7 +6,7 @@ import { type Author, creatorOf, type DocId, type NodeId, nodeId, numberOf } fro
 import { type Key, keyOf, parseKey, type Slot, TOUCHED_KEY } from "./key.ts";
 import { directoryOf } from "./placement.ts";
 import type { Put } from "./puts.ts";
-import { packStamp, packTouch, packXattr, unpackStamp, unpackTouch, unpackXattr } from "./small_records.ts";
+import { packStamp, packTouch, packXattr, unpackStamp, unpackTouch, unpackXattr } from "./small_entries.ts";
 import { parseVersionId, type Stamp, type VersionId, versionId } from "./stamp.ts";
 
 /**

@@ -16,7 +16,7 @@ export function compareRivals(a: EdgeRow, b: EdgeRow): number {
 }
 
 /** The outcome for all edges that claim one name. */
-export interface Verdict {
+export interface NameOutcome {
   /** Directories merge. The first represents them all. */
   readonly directories: readonly EdgeRow[];
   /** The file that gets the name, unless a directory does. */
@@ -24,7 +24,7 @@ export interface Verdict {
   /** Files that get a conflict name. */
   readonly losers: readonly EdgeRow[];
   /** Hidden files: duplicates of the winner or of a loser, and files that one of those supersedes. */
-  readonly alike: readonly EdgeRow[];
+  readonly duplicates: readonly EdgeRow[];
 }
 
 /** The parts of two files that are compared. */
@@ -57,23 +57,26 @@ type File = Pick<NodeRow, "attributes" | "content" | "xattrs">;
  *     B: creates the file n
  *     Both show: n/, n.conflict-…
  */
-export function decide(rivals: readonly EdgeRow[], file: (node: NodeId) => File | undefined): Verdict {
+export function decideName(
+  rivals: readonly EdgeRow[],
+  file: (node: NodeId) => File | undefined,
+): NameOutcome {
   const sorted = [...rivals].sort(compareRivals);
   const directories = sorted.filter((row) => row.directory);
   const others = sorted.filter((row) => !row.directory);
-  const [files, alike]: [EdgeRow[], EdgeRow[]] = [[], []];
+  const [files, duplicates]: [EdgeRow[], EdgeRow[]] = [[], []];
   const isNewer = (row: EdgeRow, than: EdgeRow) =>
-    wentOnIn(row, file(than.node)) && !wentOnIn(than, file(row.node));
+    supersedes(row, file(than.node)) && !supersedes(than, file(row.node));
   for (const row of others) {
-    const isThere = files.some(({ node }) => node === row.node || areAlike(file(node), file(row.node))) ||
+    const isThere = files.some(({ node }) => node === row.node || areIdentical(file(node), file(row.node))) ||
       others.some((other) => isNewer(other, row));
-    (isThere ? alike : files).push(row);
+    (isThere ? duplicates : files).push(row);
   }
   // Only forged records can make every file superseded by another.
-  if (files.length === 0 && alike.length > 0) files.push(alike.shift()!);
+  if (files.length === 0 && duplicates.length > 0) files.push(duplicates.shift()!);
   return directories.length > 0
-    ? { directories, winner: undefined, losers: files, alike }
-    : { directories, winner: files[0], losers: files.slice(1), alike };
+    ? { directories, winner: undefined, losers: files, duplicates }
+    : { directories, winner: files[0], losers: files.slice(1), duplicates };
 }
 
 /**
@@ -85,19 +88,19 @@ export function decide(rivals: readonly EdgeRow[], file: (node: NodeId) => File 
  *     B: edits tmp
  *     Both show: f with B's edit
  */
-function wentOnIn({ saved }: EdgeRow, other: File | undefined): boolean {
+function supersedes({ saved }: EdgeRow, other: File | undefined): boolean {
   return saved !== undefined && other?.attributes?.kind === "file" &&
     isSameContent(saved, other.content ?? NOTHING);
 }
 
 /** Whether the file of `row` is shown in place of `other`, which has the same name. */
-export function standsFor(row: EdgeRow, other: EdgeRow, file: (node: NodeId) => File | undefined): boolean {
-  return row.node === other.node || areAlike(file(row.node), file(other.node)) ||
-    wentOnIn(row, file(other.node));
+export function represents(row: EdgeRow, other: EdgeRow, file: (node: NodeId) => File | undefined): boolean {
+  return row.node === other.node || areIdentical(file(row.node), file(other.node)) ||
+    supersedes(row, file(other.node));
 }
 
 /** Whether two files are equal, apart from mode, owner and times. */
-export function areAlike(a: File | undefined, b: File | undefined): boolean {
+export function areIdentical(a: File | undefined, b: File | undefined): boolean {
   if (!a?.attributes || !b?.attributes) return false;
   const [one, two] = [a.attributes, b.attributes];
   return one.kind === two.kind && one.target === two.target && one.rdev === two.rdev &&
