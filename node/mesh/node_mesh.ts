@@ -111,6 +111,7 @@ export class NodeMesh {
 
   async #found(line: ControlLine): Promise<void> {
     const { home } = this.#node;
+    await this.#closeIfExpelled();
     const kept = foundMesh(home, { mesh: line.at(0), node: line.at(1), recovery: line.at(2) });
     const mesh = this.#running(MeshFolder.of(home), kept);
     await this.#serve(mesh);
@@ -120,8 +121,8 @@ export class NodeMesh {
   async #join(line: ControlLine): Promise<void> {
     const { home } = this.#node;
     const invitation = parseInvitation(line.at(0), Math.floor(Date.now() / 1000));
+    await this.#closeIfExpelled();
     checkInNoMesh(home);
-    await this.close();
     const folder = MeshFolder.of(home);
     const mesh = this.#running(folder, new KeptMembership(folder, invitation.mesh));
     try {
@@ -131,6 +132,12 @@ export class NodeMesh {
       throw thrown;
     }
     await this.#serve(mesh);
+  }
+
+  /** The home's files decide whether the node may enter a mesh, and a removal that it has just heard of is written only at close. */
+  async #closeIfExpelled(): Promise<void> {
+    const self = this.#mesh?.kept.self;
+    if (self?.removed || self?.isForked) await this.close();
   }
 
   #running(folder: MeshFolder, kept: KeptMembership): RunningMesh {
