@@ -5,24 +5,29 @@ import { AuditLog } from "./audit/mod.ts";
 import { auditFolder } from "./home/mod.ts";
 import { NodePolicies } from "./policies/node_policies.ts";
 import { FileServers } from "./services/file_servers.ts";
-import { servicesOf } from "./services/list.ts";
-import type { Server, Service, ServiceContext } from "./services/service.ts";
+import { SERVICES } from "./services/list.ts";
+import { listeners } from "./services/listeners.ts";
+import { RunningServices } from "./services/running_services.ts";
+import type { Server, ServiceContext } from "./services/service.ts";
 
 export interface Tree {
   /** What clients see. */
   readonly server: FileServer<object, unknown>;
   /** The rules that are in force in it. */
   readonly policies: NodePolicies;
+  readonly services: RunningServices;
   /** Keeps a failed request for `/log/errors`. */
   onError(report: ErrorReport): void;
   /** Syncs what was written to host folders and lets everything go. */
   close(): Promise<void>;
 }
 
-export type TreeOptions = Omit<
-  ServiceContext,
-  "owned" | "call" | "namespace" | "servers" | "policies" | "audit"
->;
+export type TreeOptions =
+  & Pick<
+    ServiceContext,
+    "home" | "config" | "users" | "launch" | "onRested" | "restMs"
+  >
+  & Partial<Pick<ServiceContext, "status">>;
 
 /** Puts the tree of a node together from its services. */
 export async function buildTree(options: TreeOptions): Promise<Tree> {
@@ -33,53 +38,60 @@ export async function buildTree(options: TreeOptions): Promise<Tree> {
   const audit = new AuditLog(auditFolder(options.home), options.config.audit);
   const namespace = new Namespace(owned, (server) => servers.close(server), nameOf(options.home), audit);
   const policies = new NodePolicies(namespace, audit, owner);
-  const context = { ...options, owned, call, namespace, servers, policies, audit };
-  const services = servicesOf(context);
+  const services = new RunningServices(SERVICES, options.config, namespace.server as Server);
+  const started = { version: options.launch?.version, pid: Deno.pid, startedAt: new Date().toISOString() };
+  const context: ServiceContext = {
+    ...options,
+    ...{ owned, call, namespace, servers, policies, audit, services },
+    get config() {
+      return services.config;
+    },
+    status: () => ({
+      ...{ ...started, home: options.home },
+      ...Object.assign({}, ...services.all.map((service) => service.status?.())),
+      rssBytes: Deno.memoryUsage().rss,
+    }),
+    serve: (duplex, who) => services.serve(duplex, who),
+  };
 
   async function close(): Promise<void> {
-    // A service uses those before it in the list.
-    for (const service of services.toReversed()) await service.close?.();
-    await servers.closeAll();
-    await audit.close();
+    try {
+      await services.stop();
+    } finally {
+      await servers.closeAll();
+      await audit.close();
+    }
   }
 
   try {
-    const top = ctl(
-      Object.assign({ ctl: control(services, context) }, ...services.map(({ files }) => files)),
-      owned,
-    );
+    const ctlFile = control(services, context);
+    const top = ctl(() => Object.assign({ ctl: ctlFile }, ...services.all.map(({ files }) => files)), owned);
     await namespace.mount(top as Server, "/", call, { label: "ctl", create: false });
-    for (const service of services) await service.start?.();
+    await services.start(context);
   } catch (thrown) {
     await close();
     throw thrown;
   }
-  const served = services.findLast(({ tree }) => tree !== undefined)?.tree ?? namespace.server as Server;
-  return {
-    server: servers.ownMounts.listenTo(served),
-    policies,
-    onError(report) {
-      for (const service of services) service.onError?.(report);
-    },
-    close,
-  };
+  const server = services.get(listeners).engine.server as Server;
+  return { server, policies, services, onError: (report) => services.onError(report), close };
 }
 
 /** `/ctl`: hands each line to the service that has its first word. */
-function control(services: readonly Service[], { policies, audit }: ServiceContext): CtlFile {
-  const commands = new Map(services.flatMap(({ commands }) => Object.entries(commands ?? {})));
+function control(services: RunningServices, { policies, audit }: ServiceContext): CtlFile {
   return {
     mode: 0o600,
     text: () => "",
     command(line: string, by: Call): Later<void> {
       const words = splitWords(line);
       const rule = policies.checkControl(words, by.user);
-      const command = commands.get(words[0]);
+      const command = services.all.flatMap(({ commands }) => Object.entries(commands ?? {})).find(([word]) =>
+        word === words[0]
+      )?.[1];
       // The rest of a mesh's line may be a secret.
       const action = words[0] === "mesh" ? words.slice(0, 2).join(" ") : line;
       const record = () => audit.record({ user: by.user.name, action, path: "/ctl", effect: "allow", rule });
       if (command !== undefined) return then(command(line, by), record);
-      const usages = services.flatMap(({ usage }) => usage ?? []);
+      const usages = services.all.flatMap(({ usage }) => usage ?? []);
       throw new NineError("EINVAL", `${JSON.stringify(line)}: write ${usages.join("; ")}`);
     },
   };

@@ -1,6 +1,6 @@
 import { join } from "node:path";
 import { z } from "zod";
-import { NineError, parseAddress } from "../../9p/mod.ts";
+import { errnoOf, NineError, parseAddress, reasonOf } from "../../9p/mod.ts";
 import { checkedYaml } from "../../yaml/mod.ts";
 import { parseHttpListen } from "./http_listen.ts";
 import { parseListen } from "./listen.ts";
@@ -79,7 +79,8 @@ const mesh = z.strictObject({
   bytesPerSecond: z.number().int().min(50_000, "must be at least 50000").optional(),
 });
 
-const schema = z.strictObject({
+/** The keys that commands and several services read. A service may declare more. */
+export const KEYS = {
   listen: z.array(textFor(parseListen)).max(64).default([]),
   http: z.array(textFor(parseHttpListen)).max(16).optional(),
   mounts: z.array(mount).max(1000).default([]),
@@ -98,10 +99,21 @@ const schema = z.strictObject({
   }).optional(),
   users: z.record(name, z.strictObject({ uid: id, groups: z.array(name).max(100).default([]) })).default({}),
   groups: z.record(name, id).default({}),
-});
+};
 
+/** Top-level keys with their schemas. */
+export type ConfigKeys = z.ZodRawShape;
 /** The home's `lux9.yaml`. */
-export type Config = Omit<z.infer<typeof schema>, "mounts"> & { readonly mounts: readonly MountConfig[] };
+export type Config = Omit<z.infer<z.ZodObject<typeof KEYS>>, "mounts"> & {
+  readonly mounts: readonly MountConfig[];
+};
+/** The same with the keys that a service declares. */
+export type ConfigWith<Keys> =
+  & Config
+  & {
+    readonly [Key in keyof Keys as string extends Key ? never : Key extends keyof Config ? never : Key]:
+      z.output<Keys[Key]>;
+  };
 /** `place` is where it stands, `FILE:LINE:COLUMN`, for what turns out wrong only later. */
 export type MountConfig = z.infer<typeof mount> & { readonly place: string };
 /** What members of the mesh may do below a path of this node's tree. */
@@ -112,22 +124,41 @@ export type MeshConfig = Readonly<z.infer<typeof mesh>>;
 const BYTES_MAX = 1024 * 1024;
 
 /** Checks the text of a `lux9.yaml`; EINVAL with file, line and column of each thing that is wrong. */
-export function parseConfig(text: string | Uint8Array, file = "lux9.yaml"): Config {
-  const { value, place } = checkedYaml(schema, text, file, BYTES_MAX);
-  return { ...value, mounts: value.mounts.map((one, i) => ({ ...one, place: place(["mounts", i]) })) };
+export function parseConfig(text: string | Uint8Array, file = "lux9.yaml", keys: ConfigKeys = KEYS): Config {
+  return parseBy(z.strictObject(keys as typeof KEYS), text, file);
 }
 
-/** What the `lux9.yaml` of a home says; all defaults where there is none. */
-export function readConfig(home: string): Config {
+const places = new WeakMap<Config, (path: readonly PropertyKey[]) => string>();
+
+function parseBy(schema: z.ZodObject<typeof KEYS>, text: string | Uint8Array, file: string): Config {
+  const { value, place } = checkedYaml(schema, text, file, BYTES_MAX);
+  const config = {
+    ...value,
+    mounts: value.mounts.map((one, i) => ({ ...one, place: place(["mounts", i]) })),
+  };
+  places.set(config, place);
+  return config;
+}
+
+/** The error `thrown`, with the file, line and column of the value at `path`, as `["listen", 0]`. */
+export function refusal(config: Config, path: readonly PropertyKey[], thrown: unknown): NineError {
+  return new NineError(errnoOf(thrown), `${places.get(config)?.(path) ?? "lux9.yaml"}: ${reasonOf(thrown)}`);
+}
+
+/**
+ * What the `lux9.yaml` of a home says; all defaults where there is none. Without the `keys` of all services, other keys than
+ * `KEYS` are passed over, so that a command need not load the services.
+ */
+export function readConfig(home: string, keys?: ConfigKeys): Config {
   const file = join(home, "lux9.yaml");
   let bytes: Uint8Array;
   try {
     bytes = Deno.readFileSync(file);
   } catch (thrown) {
-    if (thrown instanceof Deno.errors.NotFound) return parseConfig("", file);
+    if (thrown instanceof Deno.errors.NotFound) return parseConfig("", file, keys);
     throw new NineError("EACCES", `${file} cannot be read: ${(thrown as Error).message}`);
   }
-  return parseConfig(bytes, file);
+  return keys ? parseConfig(bytes, file, keys) : parseBy(z.object(KEYS), bytes, file);
 }
 
 function isTcp(text: string): boolean {

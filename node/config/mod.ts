@@ -6,11 +6,15 @@
 export { changeConfig } from "./change_config.ts";
 export {
   type Config,
+  type ConfigKeys,
+  type ConfigWith,
   type ExportConfig,
+  KEYS,
   type MeshConfig,
   type MountConfig,
   parseConfig,
   readConfig,
+  refusal,
   type RetentionConfig,
 } from "./config.ts";
 export { allowedIn, deniedIn, type ExportRights } from "./edit_exports.ts";

@@ -1,7 +1,7 @@
 import { type Call, NineError, plainStatfs } from "../../9p/mod.ts";
 import { ctl, type CtlFile, type CtlTree } from "../../servers/ctl/mod.ts";
 import type { Server, ServiceContext } from "../services/service.ts";
-import { jsonText } from "../services/status.ts";
+import { jsonText } from "../status_text.ts";
 import { type Kind, parseLimit, type Unit, UNITS } from "./limits.ts";
 import type { Quotas } from "./quotas.ts";
 

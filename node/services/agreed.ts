@@ -13,8 +13,8 @@ import { namesOf } from "../../namespace/mod.ts";
 import type { Deed, NodeAgreed } from "../../mesh/agreed/mod.ts";
 import { agreedJournal, isInMesh, isJournalUsed } from "../home/mod.ts";
 import type { RunningMesh } from "../../mesh/membership/mod.ts";
-import type { LogService } from "./log.ts";
-import type { Server, Service, ServiceContext } from "./service.ts";
+import { log } from "./log.ts";
+import { declareService, DESCRIPTION, type Server, type Service, type ServiceContext } from "./service.ts";
 
 const PATH = "/agreed";
 /** The same trouble is logged once in this time, ms. */
@@ -31,80 +31,84 @@ export interface AgreedService extends Service {
 }
 
 /** `/agreed`: files with one order in the whole mesh. Nothing of it is loaded until a client or a member uses it. */
-export function agreed(node: ServiceContext, log: LogService): AgreedService {
-  const { home, config, namespace, owned, call, audit, policies } = node;
-  let mesh: RunningMesh | undefined;
-  let loading: Promise<NodeAgreed> | undefined;
-  let loaded: NodeAgreed | undefined;
-  let [isWanted, isClosed] = [false, false];
-  let logged = { reason: "", ms: 0 };
+export const agreed = declareService({
+  name: "agreed",
+  needs: { log },
+  paths: { agreed: DESCRIPTION },
+  async start(node, { log }): Promise<AgreedService> {
+    const { home, config, namespace, owned, call, audit, policies } = node;
+    let mesh: RunningMesh | undefined;
+    let loading: Promise<NodeAgreed> | undefined;
+    let loaded: NodeAgreed | undefined;
+    let [isWanted, isClosed] = [false, false];
+    let logged = { reason: "", ms: 0 };
 
-  function onTrouble(thrown: unknown, path = PATH): void {
-    const [reason, ms] = [reasonOf(thrown), performance.now()];
-    if (reason === logged.reason && ms < logged.ms + REPEAT_MS) return;
-    logged = { reason, ms };
-    log.error({ user: owned.uid, request: "agreed", path, code: errnoName(errnoOf(thrown)), reason });
-  }
+    function onTrouble(thrown: unknown, path = PATH): void {
+      const [reason, ms] = [reasonOf(thrown), performance.now()];
+      if (reason === logged.reason && ms < logged.ms + REPEAT_MS) return;
+      logged = { reason, ms };
+      log.error({ user: owned.uid, request: "agreed", path, code: errnoName(errnoOf(thrown)), reason });
+    }
 
-  function onDeed({ action, path, effect, reason }: Deed, user: User): void {
-    const isRecorded = action === "read"
-      ? policies.policy.at(namespace.aliases.ofPath(namesOf(path))).verdicts(user).auditsReads
-      : audit.recordsOwner;
-    const rule = effect === "deny" ? reason! : reason ? `owner; ${reason}` : "owner";
-    if (isRecorded) audit.record({ user: user.name, action, path, effect, rule });
-  }
+    function onDeed({ action, path, effect, reason }: Deed, user: User): void {
+      const isRecorded = action === "read"
+        ? policies.policy.at(namespace.aliases.ofPath(namesOf(path))).verdicts(user).auditsReads
+        : audit.recordsOwner;
+      const rule = effect === "deny" ? reason! : reason ? `owner; ${reason}` : "owner";
+      if (isRecorded) audit.record({ user: user.name, action, path, effect, rule });
+    }
 
-  async function make(): Promise<NodeAgreed> {
-    const { NodeAgreed }: typeof import("../../mesh/agreed/mod.ts") = await import(
-      import.meta.resolve("../../mesh/agreed/mod.ts")
-    );
-    return new NodeAgreed({
-      ...{ home, owned, onDeed, onTrouble },
-      onPolicies: (texts) => node.policies.setAgreed(texts),
-      onChanged: (events) => void namespace.changed(events, call).catch(onTrouble),
-    });
-  }
+    async function make(): Promise<NodeAgreed> {
+      const { NodeAgreed }: typeof import("../../mesh/agreed/mod.ts") = await import(
+        import.meta.resolve("../../mesh/agreed/mod.ts")
+      );
+      return new NodeAgreed({
+        ...{ home, owned, onDeed, onTrouble },
+        onPolicies: (texts) => node.policies.setAgreed(texts),
+        onChanged: (events) => void namespace.changed(events, call).catch(onTrouble),
+      });
+    }
 
-  function open(): Promise<NodeAgreed> {
-    if (isClosed) throw new NineError("ENOTCONN", "The node is stopping");
-    return loading = (loading ?? make()).then(async (made) => {
-      await made.open(mesh);
-      // Members may have come meanwhile.
-      made.membershipChanged();
-      return loaded = made;
-    });
-  }
+    function open(): Promise<NodeAgreed> {
+      if (isClosed) throw new NineError("ENOTCONN", "The node is stopping");
+      return loading = (loading ?? make()).then(async (made) => {
+        await made.open(mesh);
+        // Members may have come meanwhile.
+        made.membershipChanged();
+        return loaded = made;
+      });
+    }
 
-  async function enter(next: RunningMesh | undefined): Promise<void> {
-    mesh = next;
-    const isUsed = isJournalUsed(agreedJournal(home)) || isJournalUsed(agreedJournal(home, mesh?.kept.key));
-    if (loading || isWanted || isUsed) await open();
-  }
+    async function enter(next: RunningMesh | undefined): Promise<void> {
+      mesh = next;
+      const isUsed = isJournalUsed(agreedJournal(home)) || isJournalUsed(agreedJournal(home, mesh?.kept.key));
+      if (loading || isWanted || isUsed) await open();
+    }
 
-  const load = () => loading ?? open();
-  return {
-    get loaded() {
-      return loaded;
-    },
-    load,
-    enter,
-    async receive(peer, bytes) {
-      isWanted = true;
-      if (mesh) await (await load()).links?.receive(peer, bytes);
-    },
-    async start() {
-      if (!isInMesh(home)) await enter(undefined);
-      if (config.mounts.some(({ at }) => `${at}/`.startsWith(`${PATH}/`))) return;
+    const load = () => loading ?? open();
+    if (!isInMesh(home)) await enter(undefined);
+    if (!config.mounts.some(({ at }) => `${at}/`.startsWith(`${PATH}/`))) {
       await namespace.mount(lazyServer(async () => (await load()).server, node), PATH, call, {
         label: "agreed",
       });
-    },
-    async close() {
-      isClosed = true;
-      await (await loading?.catch(() => undefined))?.close();
-    },
-  };
-}
+    }
+    return {
+      get loaded() {
+        return loaded;
+      },
+      load,
+      enter,
+      async receive(peer, bytes) {
+        isWanted = true;
+        if (mesh) await (await load()).links?.receive(peer, bytes);
+      },
+      async stop() {
+        isClosed = true;
+        await (await loading?.catch(() => undefined))?.close();
+      },
+    };
+  },
+});
 
 /** Stands for a server until somebody does more than look at its root. */
 function lazyServer(load: () => Promise<Server>, { owned, call }: ServiceContext): Server {

@@ -1,7 +1,8 @@
+import { KEYS } from "../config/mod.ts";
 import { exportedTree } from "../exports/exported_tree.ts";
 import { Exports } from "../exports/exports.ts";
-import type { Service, ServiceContext } from "./service.ts";
-import type { TranslatorService } from "./translators.ts";
+import { declareService, type Service } from "./service.ts";
+import { translators } from "./translators.ts";
 
 export interface ExportService extends Service {
   /** What other nodes may do, and who their connections are to this one's engine. */
@@ -9,21 +10,23 @@ export interface ExportService extends Service {
 }
 
 /** What other nodes see of the tree: `export:` in lux9.yaml. */
-export function exported(
-  { config, namespace, users }: ServiceContext,
-  { computed }: TranslatorService,
-): ExportService {
-  type Node = Parameters<typeof namespace.path>[0];
-  return {
-    exports: new Exports(config.export ?? []),
-    tree: exportedTree(computed.server, {
-      stored: computed.stored,
-      isComputed: computed.isComputed,
-      path: (node) => namespace.path(node as Node),
-      check: (node, action, call) => namespace.check(node as Node, action, call),
-      maySwitch: (dir, name) => namespace.maySwitch(dir as Node, name),
-      owner: users.owner,
-      principals: users.principals,
-    }),
-  };
-}
+export const exported = declareService({
+  name: "exports",
+  needs: { translators },
+  keys: { export: KEYS.export },
+  start({ config, namespace, users }, { translators: { computed } }): ExportService {
+    type Node = Parameters<typeof namespace.path>[0];
+    return {
+      exports: new Exports(config.export ?? []),
+      tree: exportedTree(computed.server, {
+        stored: computed.stored,
+        isComputed: computed.isComputed,
+        path: (node) => namespace.path(node as Node),
+        check: (node, action, call) => namespace.check(node as Node, action, call),
+        maySwitch: (dir, name) => namespace.maySwitch(dir as Node, name),
+        owner: users.owner,
+        principals: users.principals,
+      }),
+    };
+  },
+});

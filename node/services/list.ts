@@ -1,42 +1,39 @@
+import { type ConfigKeys, KEYS } from "../config/mod.ts";
 import { agreed } from "./agreed.ts";
-import { configuredMounts } from "./configured_mounts.ts";
-import { data } from "./data.ts";
 import { exported } from "./exported.ts";
+import { http } from "./http.ts";
+import { listeners } from "./listeners.ts";
 import { log } from "./log.ts";
 import { mesh } from "./mesh.ts";
+import { mounts } from "./mounts.ts";
 import { namespaceControl } from "./namespace_control.ts";
 import { policyFiles } from "./policy_files.ts";
 import { quota } from "./quota.ts";
 import { remoteChanges } from "./remote_changes.ts";
-import type { Service, ServiceContext } from "./service.ts";
-import { snapshots } from "./snapshots.ts";
 import { status } from "./status.ts";
 import { sync } from "./sync.ts";
 import { translators } from "./translators.ts";
 import { volumes } from "./volumes.ts";
 
-/** What a node serves, in the order in which it is mounted. A service that needs another one is handed it here. */
-export function servicesOf(node: ServiceContext): readonly Service[] {
-  const logged = log(node);
-  const stored = volumes(node, logged);
-  const translated = translators(node, stored, logged);
-  const toOthers = exported(node, translated);
-  const ordered = agreed(node, logged);
-  return [
-    namespaceControl(node),
-    status(node, stored),
-    logged,
-    sync(node, stored),
-    data(node, stored),
-    stored,
-    translated,
-    toOthers,
-    ordered,
-    configuredMounts(node, stored),
-    policyFiles(node, logged, toOthers),
-    quota(node, stored),
-    snapshots(stored),
-    mesh(node, stored, logged, toOthers, ordered),
-    remoteChanges(node, logged),
-  ];
-}
+/** The services of a node. Each starts after those that it needs, and otherwise in this order. */
+export const SERVICES = [
+  namespaceControl,
+  log,
+  status,
+  volumes,
+  sync,
+  translators,
+  exported,
+  agreed,
+  mounts,
+  policyFiles,
+  quota,
+  mesh,
+  remoteChanges,
+  // These stay last: clients must find the whole tree.
+  listeners,
+  http,
+];
+
+/** The schema of `lux9.yaml`, for `parseConfig`. */
+export const SERVICE_KEYS: ConfigKeys = Object.assign({}, KEYS, ...SERVICES.map(({ keys }) => keys));

@@ -1,39 +1,43 @@
 import { type Call, escapeText, NineError } from "../../9p/mod.ts";
 import type { Namespace, Order } from "../../namespace/mod.ts";
 import { quoteWord, splitWords } from "../../servers/ctl/mod.ts";
-import type { Service, ServiceContext } from "./service.ts";
-import { jsonText } from "./status.ts";
+import { declareService, DESCRIPTION } from "./service.ts";
+import { jsonText } from "../status_text.ts";
 
 const USAGE = "bind [-abc] OLD NEW, import [-abc] ADDRESS NEW [ANAME] or unmount [OLD] NEW";
 
 /** `/ns`: what is mounted where; and the lines of `/ctl` that change it. */
-export function namespaceControl({ namespace, servers }: ServiceContext): Service {
-  async function change(line: string, by: Call): Promise<void> {
-    const [command, ...words] = splitWords(line);
-    const flags = words.filter((word) => /^-[abc]+$/.test(word)).join("");
-    const names = words.filter((word) => !/^-[abc]+$/.test(word));
-    const order: Order = flags.includes("b") ? "before" : flags.includes("a") ? "after" : "replace";
-    const options = { order, label: names[0], ...(flags.includes("c") ? { create: true } : {}) };
-    if (command === "bind" && names.length === 2) {
-      return await namespace.bind(names[0], names[1], by, options);
+export const namespaceControl = declareService({
+  name: "namespace",
+  paths: { ns: DESCRIPTION, "ns.json": DESCRIPTION },
+  start({ namespace, servers }) {
+    async function change(line: string, by: Call): Promise<void> {
+      const [command, ...words] = splitWords(line);
+      const flags = words.filter((word) => /^-[abc]+$/.test(word)).join("");
+      const names = words.filter((word) => !/^-[abc]+$/.test(word));
+      const order: Order = flags.includes("b") ? "before" : flags.includes("a") ? "after" : "replace";
+      const options = { order, label: names[0], ...(flags.includes("c") ? { create: true } : {}) };
+      if (command === "bind" && names.length === 2) {
+        return await namespace.bind(names[0], names[1], by, options);
+      }
+      if (command === "import" && (names.length === 2 || names.length === 3)) {
+        return await namespace.mount(await servers.remote(names[0], names[2] ?? ""), names[1], by, options);
+      }
+      if (command === "unmount" && names.length === 1) return namespace.unmount(names[0], by);
+      if (command === "unmount" && names.length === 2) return namespace.unmount(names[1], by, names[0]);
+      throw new NineError("EINVAL", `${JSON.stringify(line)}: write ${USAGE}`);
     }
-    if (command === "import" && (names.length === 2 || names.length === 3)) {
-      return await namespace.mount(await servers.remote(names[0], names[2] ?? ""), names[1], by, options);
-    }
-    if (command === "unmount" && names.length === 1) return namespace.unmount(names[0], by);
-    if (command === "unmount" && names.length === 2) return namespace.unmount(names[1], by, names[0]);
-    throw new NineError("EINVAL", `${JSON.stringify(line)}: write ${USAGE}`);
-  }
 
-  return {
-    files: {
-      ns: { text: () => nsText(namespace) },
-      "ns.json": { text: () => jsonText(namespace.mounts()) },
-    },
-    commands: { bind: change, import: change, unmount: change },
-    usage: USAGE,
-  };
-}
+    return {
+      files: {
+        ns: { text: () => nsText(namespace) },
+        "ns.json": { text: () => jsonText(namespace.mounts()) },
+      },
+      commands: { bind: change, import: change, unmount: change },
+      usage: USAGE,
+    };
+  },
+});
 
 /** Lines that `/ctl` takes, as far as it can make them. */
 function nsText(namespace: Namespace): string {

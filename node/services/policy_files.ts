@@ -1,41 +1,44 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
-import type { ExportService } from "./exported.ts";
-import type { LogService } from "./log.ts";
+import { exported } from "./exported.ts";
+import { log } from "./log.ts";
 import { mountOnDemand } from "./mount_on_demand.ts";
-import type { Server, Service, ServiceContext } from "./service.ts";
+import { mounts } from "./mounts.ts";
+import { declareService, type Server } from "./service.ts";
 
 /** So many warnings about one file are logged. `lux9 policy test` lists all. */
 const WARNINGS_MAX = 20;
 
 /** `/policies`: who may do what where. */
-export function policyFiles(node: ServiceContext, log: LogService, { exports }: ExportService): Service {
-  const { home, policies, owned } = node;
-  // Not `policies`: lux9.yaml may serve a folder of that name in the home.
-  const folder = join(home, "policies.d");
-  const warn = (path: string, reason: string) =>
-    log.error({ user: owned.uid, request: "policy", path, code: "warning", reason });
+export const policyFiles = declareService({
+  name: "policies",
+  needs: { log, exported, mounts },
+  paths: { policies: { kind: "control" } },
+  async start(node, { log, exported: { exports } }) {
+    const { home, policies, owned } = node;
+    // Not `policies`: lux9.yaml may serve a folder of that name in the home.
+    const folder = join(home, "policies.d");
+    const warn = (path: string, reason: string) =>
+      log.error({ user: owned.uid, request: "policy", path, code: "warning", reason });
 
-  let loaded: Promise<Server> | undefined;
-  const load = () =>
-    loaded ??= import("../policies/mod.ts").then(({ Adviser, policyFolder, StoredPolicies }) =>
-      policyFolder(new StoredPolicies(folder, policies, new Adviser(node, exports)), node, warn)
-    );
+    let loaded: Promise<Server> | undefined;
+    const load = () =>
+      loaded ??= import("../policies/mod.ts").then(({ Adviser, policyFolder, StoredPolicies }) =>
+        policyFolder(new StoredPolicies(folder, policies, new Adviser(node, exports)), node, warn)
+      );
 
-  policies.onRefused = (user, path, reason) =>
-    log.error({ user, request: "sync", path, code: "EACCES", reason });
-  policies.onWritten = async (rules) => {
-    const { Adviser } = await import("../policies/mod.ts");
-    const warnings = await new Adviser(node, exports).warnings(rules, policies.policy);
-    const more = warnings.splice(WARNINGS_MAX).length;
-    if (more > 0) warnings.push(`${more} more: lux9 policy test lists them`);
-    for (const warning of warnings) warn(rules[0].place.replace(/:\d+:\d+$/, ""), warning);
-  };
+    policies.onRefused = (user, path, reason) =>
+      log.error({ user, request: "sync", path, code: "EACCES", reason });
+    policies.onWritten = async (rules) => {
+      const { Adviser } = await import("../policies/mod.ts");
+      const warnings = await new Adviser(node, exports).warnings(rules, policies.policy);
+      const more = warnings.splice(WARNINGS_MAX).length;
+      if (more > 0) warnings.push(`${more} more: lux9 policy test lists them`);
+      for (const warning of warnings) warn(rules[0].place.replace(/:\d+:\d+$/, ""), warning);
+    };
 
-  return {
-    async start() {
-      if (existsSync(folder)) await load();
-      await mountOnDemand(node, "policies", 0o700, load);
-    },
-  };
-}
+    if (existsSync(folder)) await load();
+    await mountOnDemand(node, "policies", 0o700, load);
+    return {};
+  },
+});

@@ -2,17 +2,137 @@ import type { Call, Duplex, ErrorReport, FileServer, Later, Listener, Principal 
 import type { Namespace } from "../../namespace/mod.ts";
 import type { CtlFile } from "../../servers/ctl/mod.ts";
 import type { AuditLog } from "../audit/mod.ts";
-import type { Config } from "../config/mod.ts";
+import type { Config, ConfigKeys, ConfigWith } from "../config/mod.ts";
 import type { NodePolicies } from "../policies/node_policies.ts";
 import type { Users } from "../users/mod.ts";
 import type { FileServers } from "./file_servers.ts";
 
 export type Server = FileServer<object>;
 
+/** A part of a node. A new one is a file or folder beside this file, and one line in `list.ts`. */
+export interface Declaration<
+  Running = unknown,
+  Needs extends Declarations = Declarations,
+  Keys = ConfigKeys,
+> {
+  readonly name: string;
+  /** These start before it and stop after it. `start` receives them under the same names. */
+  readonly needs?: Needs;
+  /** Its names at the top of the tree. */
+  readonly paths?: Readonly<Record<string, TopPath>>;
+  /** Its top-level keys of `lux9.yaml`, with their schemas. */
+  readonly keys?: Keys;
+  /** Mounts its file servers. Import large modules only when they are used: every node runs this. */
+  start(node: ServiceContext<Keys>, needs: Started<Needs>): Later<Running & Service<Keys>>;
+}
+
+type Declarations = Readonly<Record<string, { readonly name: string; start(...args: never[]): unknown }>>;
+type Started<Needs extends Declarations> = {
+  readonly [N in keyof Needs]: Awaited<ReturnType<Needs[N]["start"]>>;
+};
+
+/** Gives `start` the types of its needs and keys. */
+export function declareService<Running, Needs extends Declarations, Keys extends ConfigKeys>(
+  declaration: Declaration<Running, Needs, Keys>,
+): Declaration<Running, Needs, Keys> {
+  return declaration;
+}
+
+export interface TopPath {
+  /**
+   * `stored`: ordinary files. `control`: files that describe or command the node, so no policy overrides their permission
+   * bits. `blocking`: control files, or trees, in which a read may wait without end.
+   */
+  readonly kind: "stored" | "control" | "blocking";
+  /** A path is closed to both unless it names them. */
+  readonly openTo?: readonly ("peers" | "translators")[];
+}
+
+/** Control files that only tell how things are, so that a translator may read them. */
+export const DESCRIPTION: TopPath = { kind: "control", openTo: ["translators"] };
+
+/** A running service. Leave out what it does not have. */
+export interface Service<Keys = ConfigKeys> {
+  /** Files at the top of the tree, such as `status`. */
+  readonly files?: Readonly<Record<string, CtlFile>>;
+  /** Lines that `/ctl` takes, by their first word. Throws EINVAL for a line that is wrong. */
+  readonly commands?: Readonly<Record<string, (line: string, by: Call) => Later<void>>>;
+  /** The syntax of these lines, for error messages. */
+  readonly usage?: string;
+  /** What clients see in place of the namespace: a file server around it. */
+  readonly tree?: FileServer<object, unknown>;
+  /** Its entries in `/status`. */
+  status?(): Record<string, unknown>;
+  /** Compares `next` with what runs, and changes nothing. Refuses it by throwing `refusal(…)`. */
+  verify?(next: ConfigWith<Keys>): Later<readonly Change[]>;
+  /**
+   * Goes to `config` from any state, including the one that a failed `apply` left, and touches only what differs. Skips
+   * the changes that need a restart. Never deletes data.
+   */
+  apply?(config: ConfigWith<Keys>): Later<void>;
+  /** Serves the tree to a client that came by no listener. */
+  serve?(duplex: Duplex, who: Listener): void;
+  /** Called for each request that failed. */
+  onError?(report: ErrorReport): void;
+  /** Writes what is not written yet, and ends what it has started. */
+  stop?(): Later<void>;
+}
+
+/** One difference between a configuration and what runs. */
+export interface Change {
+  /** The top-level key of `lux9.yaml`. */
+  readonly key: string;
+  readonly action: "add" | "remove" | "change";
+  /** For `lux9 plan`, as "mount the folder /srv/photos at /photos". */
+  readonly text: string;
+  /** It takes effect at the next start, and `verify` reports it until then. */
+  readonly needsRestart?: boolean;
+  /** What is lost for good, even if the earlier configuration comes back. */
+  readonly irreversible?: string;
+}
+
+export interface ServiceState {
+  readonly name: string;
+  readonly state: "waiting" | "starting" | "running" | "stopped";
+  readonly needs: readonly string[];
+  readonly status: Record<string, unknown>;
+}
+
+/** All services of a node. The caller runs one `verify` or `apply` at a time. */
+export interface Services {
+  /** The keys of all declarations, for `parseConfig`. */
+  readonly keys: ConfigKeys;
+  /** What clients see. Complete once the services that wrap it have started. */
+  readonly tree: FileServer<object, unknown>;
+  states(): ServiceState[];
+  /** The changes of all services, or the first refusal. */
+  verify(next: Config): Promise<Change[]>;
+  /** Applies in the order of starting, and stops at the first failure. To go back, apply the earlier configuration. */
+  apply(config: Config): Promise<void>;
+  onError(report: ErrorReport): void;
+}
+
+/** What the command that runs a node adds to `lux9.yaml`. */
+export interface Launch {
+  /** Beside the home's own unix socket and what `lux9.yaml` lists. */
+  readonly listen: readonly string[];
+  /** Listeners for HTTP, beside those in `lux9.yaml`. */
+  readonly http?: readonly string[];
+  /** The path of a socket that replaces all of these, for a node that runs only as long as one command. */
+  readonly onlySocket?: string;
+  /** Adds example files to `/data` before the first client is served. */
+  readonly demo?: boolean;
+  readonly version: string;
+}
+
 /** What every service of a node has to work with. */
-export interface ServiceContext {
+export interface ServiceContext<Keys = ConfigKeys> {
   readonly home: string;
-  readonly config: Config;
+  /** The configuration in force, or being applied. It changes, so read it at each use. */
+  readonly config: ConfigWith<Keys>;
+  /** Absent for a tree that is served on no socket. */
+  readonly launch?: Launch;
+  readonly services: Services;
   readonly users: Users;
   /** Who owns the files that a node makes itself. */
   readonly owned: { readonly uid: Principal; readonly gid: Principal };
@@ -27,33 +147,10 @@ export interface ServiceContext {
   readonly audit: AuditLog;
   /** What `/status.json` says of the process. */
   status(): Record<string, unknown>;
-  /** Serves the whole tree to a client that came by no listener, until it goes. Only a node that runs can. */
-  serve?(duplex: Duplex, who: Listener): void;
-  /** Called when an idle volume's Worker has exited. */
+  /** Serves the whole tree to a client that came by no listener. Closes the connection until the node listens. */
+  serve(duplex: Duplex, who: Listener): void;
+  /** Called when an idle volume's Worker has exited, and when HTTP requests have ceased. */
   readonly onRested?: () => void;
-  /** After so long with nothing to do it exits; 30 s if not given. */
+  /** Idle time in milliseconds before a volume's Worker exits; 30 s if not given. */
   readonly restMs?: number;
-}
-
-/**
- * A part of what a node serves: one file in this folder, and one line in `list.ts`. Leave out what it does not have.
- *
- * A service is made before there is a tree. Then the files of all are shown at the top of the tree, and each service is
- * started, in the order of the list.
- */
-export interface Service {
-  /** Files at the top of the tree, such as `status`. */
-  readonly files?: Readonly<Record<string, CtlFile>>;
-  /** Lines that `/ctl` takes, by their first word. Throws EINVAL for a line that is wrong. */
-  readonly commands?: Readonly<Record<string, (line: string, by: Call) => Later<void>>>;
-  /** How these lines are written, for whoever writes another. */
-  readonly usage?: string;
-  /** What clients see in place of the namespace: a file server around it. */
-  readonly tree?: FileServer<object, unknown>;
-  /** Mounts its file servers. The services before it in the list have mounted theirs. */
-  start?(): Promise<void>;
-  /** Called for each request that failed. */
-  onError?(report: ErrorReport): void;
-  /** Writes what is not written yet, and ends what it has started. Also called if a service did not start. */
-  close?(): Later<void>;
 }

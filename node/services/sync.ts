@@ -1,12 +1,18 @@
 import { exchangeServer } from "../../servers/sync/mod.ts";
-import type { Server, Service, ServiceContext } from "./service.ts";
-import type { VolumeService } from "./volumes.ts";
+import { declareService, type Server } from "./service.ts";
+import { volumes } from "./volumes.ts";
 
 /** `/sync`: a file for each volume, by which its copies exchange changes. */
-export function sync({ namespace, owned, call }: ServiceContext, { volumes }: VolumeService): Service {
-  const exchanges = exchangeServer({
-    names: () => volumes.served(),
-    open: async (name) => await (await volumes.store(name)).exchange(),
-  }, owned);
-  return { start: () => namespace.mount(exchanges as Server, "/sync", call, { label: "sync" }) };
-}
+export const sync = declareService({
+  name: "sync",
+  needs: { volumes },
+  paths: { sync: { kind: "blocking" } },
+  async start({ namespace, owned, call }, { volumes: { volumes } }) {
+    const exchanges = exchangeServer({
+      names: () => volumes.served(),
+      open: async (name) => await (await volumes.store(name)).exchange(),
+    }, owned);
+    await namespace.mount(exchanges as Server, "/sync", call, { label: "sync" });
+    return {};
+  },
+});

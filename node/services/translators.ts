@@ -1,57 +1,47 @@
 import { dirname } from "node:path";
 import { BUILT_IN_FOLDER } from "../computing/built_in_modules.ts";
-import { type ComputedFiles, computedFiles } from "../computing/computed_files.ts";
+import { computedFiles } from "../computing/computed_files.ts";
 import { modulesFolder } from "../home/mod.ts";
-import type { LogService } from "./log.ts";
-import type { Server, Service, ServiceContext } from "./service.ts";
-import type { VolumeService } from "./volumes.ts";
-
-export interface TranslatorService extends Service {
-  readonly computed: ComputedFiles;
-}
+import { log } from "./log.ts";
+import { declareService, DESCRIPTION, type Server } from "./service.ts";
+import { volumes } from "./volumes.ts";
 
 /** `/translators`: the modules that compute; `/x`: what they make of any file; and what recipes make, all over the tree. */
-export function translators(
-  { home, namespace, owned, call, servers }: ServiceContext,
-  { placesOf }: VolumeService,
-  log: LogService,
-): TranslatorService {
-  const modules = modulesFolder(home);
-  Deno.mkdirSync(modules, { recursive: true, mode: 0o755 });
-  let root: object;
-  const computed = computedFiles({
-    home,
-    owned,
-    tree: namespace.server as Server,
-    root: () => root,
-    isUnion: (dir) => namespace.isUnion(dir as Parameters<typeof namespace.isUnion>[0]),
-    modules: servers.host(modules),
-    builtIn: servers.host(BUILT_IN_FOLDER),
-    checkRules: (node, ...rest) =>
-      namespace.checkRules(node as Parameters<typeof namespace.checkRules>[0], ...rest),
-    placesOf,
-  });
-  log.follow((event, view) => {
-    for (const path of computed.staleBy(event.path)) {
-      const stale = { event: "stale", path, from: event.path, user: event.user };
-      // Whoever sees a folder's changes sees those of what is computed in it.
-      log.event(stale, (user) => dirname(path) === dirname(event.path) && view(user) ? stale : undefined);
-    }
-  });
+export const translators = declareService({
+  name: "translators",
+  needs: { volumes, log },
+  paths: { translators: DESCRIPTION, x: { kind: "blocking" } },
+  async start({ home, namespace, owned, call, servers }, { volumes: { placesOf }, log }) {
+    const modules = modulesFolder(home);
+    Deno.mkdirSync(modules, { recursive: true, mode: 0o755 });
+    const root = await namespace.walkPath("/", call);
+    const computed = computedFiles({
+      home,
+      owned,
+      tree: namespace.server as Server,
+      root: () => root,
+      isUnion: (dir) => namespace.isUnion(dir as Parameters<typeof namespace.isUnion>[0]),
+      modules: servers.host(modules),
+      builtIn: servers.host(BUILT_IN_FOLDER),
+      checkRules: (node, ...rest) =>
+        namespace.checkRules(node as Parameters<typeof namespace.checkRules>[0], ...rest),
+      placesOf,
+    });
+    log.follow((event, view) => {
+      for (const path of computed.staleBy(event.path)) {
+        const stale = { event: "stale", path, from: event.path, user: event.user };
+        // Whoever sees a folder's changes sees those of what is computed in it.
+        log.event(stale, (user) => dirname(path) === dirname(event.path) && view(user) ? stale : undefined);
+      }
+    });
 
-  return {
-    computed,
-    tree: computed.server,
-    async start() {
-      root = await namespace.walkPath("/", call);
-      await namespace.mount(computed.modules, "/translators", call, { label: modules });
-      await namespace.mount(computed.builtIn, "/translators/built-in", call, { label: "built-in" });
-      await namespace.mount(computed.paths, "/x", call, {
-        label: "x",
-        isExportable: true,
-        origin: { kind: "mirror", target: computed.targetOf },
-      });
-    },
-    close: () => computed.close(),
-  };
-}
+    await namespace.mount(computed.modules, "/translators", call, { label: modules });
+    await namespace.mount(computed.builtIn, "/translators/built-in", call, { label: "built-in" });
+    await namespace.mount(computed.paths, "/x", call, {
+      label: "x",
+      isExportable: true,
+      origin: { kind: "mirror", target: computed.targetOf },
+    });
+    return { computed, tree: computed.server, stop: () => computed.close() };
+  },
+});

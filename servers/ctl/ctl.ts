@@ -25,7 +25,7 @@ interface Node {
  * A tree of control and status files. They have version 0 and length 0 (rule R20), so that a kernel client asks for
  * every read and keeps nothing in its page cache.
  */
-export function ctl(tree: CtlTree, options: CtlOptions): FileServer<object, CtlHandle> {
+export function ctl(tree: CtlTree | (() => CtlTree), options: CtlOptions): FileServer<object, CtlHandle> {
   let paths = 0;
   const startedSec = Math.floor(Date.now() / 1000);
 
