@@ -88,13 +88,38 @@ export const IMPORT_RULES: readonly ImportRule[] = [
   },
   {
     part: "mesh/membership",
-    mayImport: ["9p", "mesh/member", "mesh/net", "state/disk", "node/config", "node/home"],
+    mayImport: ["9p", "mesh/member", "mesh/net", "mesh/home", "state/disk"],
     reason: "who is a member and who is there is known without a tree; what to do with members is told to it",
   },
   {
     part: "mesh/agreed",
-    mayImport: ["9p", "signing", "policies/text", "mesh/*", "state/disk", "node/home", "mesh/membership"],
+    mayImport: ["9p", "signing", "policies/text", "mesh/*", "state/disk"],
     reason: "it gives a replica a disk, peers and files; a service puts it into the tree",
+  },
+  {
+    part: "mesh/home",
+    mayImport: [],
+    reason: "commands and idle nodes look at the mesh's files without loading the mesh",
+  },
+  {
+    part: "mesh/volumes",
+    mayImport: ["9p", "mesh/copies", "mesh/member", "mesh/membership", "mesh/net", "state/*"],
+    reason: "it decides which volumes are replicated with whom; node/mesh stores and mounts them",
+  },
+  {
+    part: "mesh/exports",
+    mayImport: ["9p", "policies"],
+    reason: "every node loads it, so it needs nothing else of the mesh",
+  },
+  {
+    part: "mesh/peers",
+    mayImport: ["9p", "namespace", "servers/remote", "mesh/exports", "mesh/member", "mesh/membership", "mesh/net"],
+    reason: "it mounts other nodes into a namespace that is passed to it",
+  },
+  {
+    part: "mesh/control",
+    mayImport: ["9p", "servers/ctl", "servers/log", "mesh/*"],
+    reason: "it makes the files of /mesh; node/mesh mounts them",
   },
   {
     part: "mesh/*",
@@ -412,7 +437,7 @@ export const IMPORT_RULES: readonly ImportRule[] = [
   },
   {
     part: "node/home",
-    mayImport: ["9p", "state/volume"],
+    mayImport: ["9p", "mesh/home", "state/volume"],
     reason: "the folder of a node is looked at by commands too, which need no node for it",
   },
   {
@@ -469,6 +494,7 @@ export const IMPORT_RULES: readonly ImportRule[] = [
       "os",
       "yaml",
       "mesh/agreed",
+      "mesh/home",
       "mesh/member",
       "servers/*",
       "translators/*",

@@ -1,7 +1,7 @@
 import { statSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
 import { Errno, errnoOf, reasonOf } from "../../9p/mod.ts";
-import { keepLeaseEnd, type LeaseEnd } from "../../node/home/mod.ts";
+import { keepLeaseEnd, type LeaseEnd } from "../../mesh/home/mod.ts";
 import { homeOf } from "../home.ts";
 import { warn } from "../output.ts";
 import type { Where } from "../reach.ts";

@@ -6,7 +6,7 @@ import { crc32 } from "node:zlib";
 import { NineError, Slice } from "../../9p/mod.ts";
 import type { Entry } from "../replica/mod.ts";
 import { type Disk, type DiskFile, realDisk } from "../../state/disk/mod.ts";
-import { JOURNAL_FORMAT, journalHeader } from "../../node/home/mod.ts";
+import { JOURNAL_FORMAT, journalHeader } from "../home/mod.ts";
 
 /** The journal is written anew when it has doubled and grown by this much. */
 const GROWTH_BYTES = 8 * 1024 * 1024;

@@ -3,7 +3,7 @@ import { Errno, errnoOf, type FileServer, NineError, type Principal, type User }
 import { isPolicy, type Lease, Ledger } from "../ledger/mod.ts";
 import type { Signer } from "../member/mod.ts";
 import { type DrawnBlock, type Host, Replica } from "../replica/mod.ts";
-import { agreedJournal, isJournalUsed, keptLeaseEnds } from "../../node/home/mod.ts";
+import { agreedJournal, isJournalUsed, keptLeaseEnds } from "../home/mod.ts";
 import type { RunningMesh } from "../membership/mod.ts";
 import { Agreement, type Final } from "./agreement.ts";
 import { agreedFiles } from "./files.ts";

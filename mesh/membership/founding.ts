@@ -1,12 +1,6 @@
 import { NineError } from "../../9p/mod.ts";
-import type { Key } from "../member/mod.ts";
-import {
-  agreedJournal,
-  isInMesh,
-  startJournal,
-  VOLUME_NAME,
-  VOLUME_NAME_PROBLEM,
-} from "../../node/home/mod.ts";
+import { agreedJournal, startJournal } from "../home/mod.ts";
+import { type Key, NAME } from "../member/mod.ts";
 import { KeptMembership } from "./kept_membership.ts";
 import { MeshFolder } from "./mesh_folder.ts";
 
@@ -23,10 +17,10 @@ export interface Founding {
 export function foundMesh(home: string, { mesh, node, recovery }: Founding): KeptMembership {
   checkInNoMesh(home);
   for (const [of, name] of [["mesh", mesh], ["node", node]]) {
-    if (VOLUME_NAME.test(name)) continue;
+    if (NAME.safeParse(name).success) continue;
     throw new NineError(
       "EINVAL",
-      `${JSON.stringify(name)} is no name for a ${of}: it ${VOLUME_NAME_PROBLEM}`,
+      `${JSON.stringify(name)} is no name for a ${of}: it must be up to 64 letters, digits, dots, underscores and dashes, a letter or digit first`,
     );
   }
   const kept = new KeptMembership(MeshFolder.of(home), "new");
@@ -36,8 +30,8 @@ export function foundMesh(home: string, { mesh, node, recovery }: Founding): Kep
 }
 
 export function checkInNoMesh(home: string): void {
-  if (!isInMesh(home)) return;
   const folder = MeshFolder.of(home);
+  if (!folder.exists) return;
   const kept = new KeptMembership(folder);
   // A key that was removed stays removed, and one that two homes have is of no use: in what comes next the node is somebody else.
   if (kept.self?.removed || kept.self?.isForked) return folder.remove();

@@ -1,9 +1,8 @@
 import { parseInvitation } from "../member/mod.ts";
-import { readConfig } from "../../node/config/mod.ts";
 import { checkInNoMesh } from "./founding.ts";
 import { KeptMembership } from "./kept_membership.ts";
 import { MeshFolder } from "./mesh_folder.ts";
-import { RunningMesh } from "./running_mesh.ts";
+import { type MeshConfig, RunningMesh } from "./running_mesh.ts";
 
 /** Joins with a home on which no node runs, and gives the names of the mesh and of the node in it. The caller holds the home. */
 export async function joinWithoutNode(
@@ -11,12 +10,13 @@ export async function joinWithoutNode(
   line: string,
   name: string,
   version: string,
+  config: MeshConfig | undefined,
 ): Promise<{ mesh: string; node: string }> {
   const invitation = parseInvitation(line, Math.floor(Date.now() / 1000));
   checkInNoMesh(home);
   const folder = MeshFolder.of(home);
   const mesh = new RunningMesh({
-    ...{ folder, kept: new KeptMembership(folder, invitation.mesh), config: readConfig(home).mesh, version },
+    ...{ folder, kept: new KeptMembership(folder, invitation.mesh), config, version },
     onEvent: () => {},
     onTrouble: () => {},
   });

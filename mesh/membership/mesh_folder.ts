@@ -1,5 +1,6 @@
 import { Buffer } from "node:buffer";
 import { createHash } from "node:crypto";
+import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { errnoOf, NineError, reasonOf } from "../../9p/mod.ts";
 import { newSecretKey, type Operation } from "../member/mod.ts";
@@ -37,6 +38,11 @@ export class MeshFolder {
 
   static of(home: string): MeshFolder {
     return new MeshFolder(join(home, "mesh"));
+  }
+
+  /** Whether the home is in a mesh. */
+  get exists(): boolean {
+    return existsSync(join(this.path, OPERATIONS));
   }
 
   /** The member's secret key; made where there is none. */

@@ -11,4 +11,4 @@ export type { LocalSettings } from "./local_settings.ts";
 export { versionTrouble } from "./member_talks.ts";
 export { MeshFolder } from "./mesh_folder.ts";
 export { pause, Redial } from "./redial.ts";
-export { type MeshEvent, type MeshPart, RunningMesh } from "./running_mesh.ts";
+export { type MeshConfig, type MeshEvent, type MeshPart, RunningMesh } from "./running_mesh.ts";

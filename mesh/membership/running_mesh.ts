@@ -1,7 +1,6 @@
 import { type Duplex, NineError, reasonOf } from "../../9p/mod.ts";
 import type { Count, InvitationLine, Key, Member, Operation } from "../member/mod.ts";
 import { type Net, type NetCheck, type Peer, type PeerStream, startNet } from "../net/mod.ts";
-import type { MeshConfig } from "../../node/config/mod.ts";
 import { joinBy, letIn } from "./join.ts";
 import { askWhyRefused } from "./refusal.ts";
 import type { KeptMembership } from "./kept_membership.ts";
@@ -23,6 +22,15 @@ const LOOK_MS = 1000;
 
 /** Of this node, that others are told. */
 const ADDRESSES_MAX = 32;
+
+/** The key `mesh` of lux9.yaml. */
+export interface MeshConfig {
+  readonly listen?: readonly string[];
+  readonly announce?: readonly string[];
+  readonly relay?: boolean;
+  readonly discover?: boolean;
+  readonly bytesPerSecond?: number;
+}
 
 /** What a part of the node does with the members that are there. */
 export interface MeshPart {

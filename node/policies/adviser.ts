@@ -31,7 +31,7 @@ import {
   warningsOf,
 } from "../../policies/text/mod.ts";
 import { recipeName } from "../../servers/computed/mod.ts";
-import type { Exports } from "../exports/exports.ts";
+import type { Exports } from "../../mesh/exports/mod.ts";
 import type { ServiceContext } from "../services/service.ts";
 import { linkedPaths, resolveLinks } from "./links.ts";
 import type { PolicyFiles } from "./node_policies.ts";

@@ -6,7 +6,7 @@ import { O } from "../../9p/mod.ts";
 import { ask } from "../../cli/agreed/ask.ts";
 import { CLAIMS_MAX } from "../../mesh/ledger/mod.ts";
 import { Journal } from "../../mesh/agreed/journal.ts";
-import { agreedJournal } from "../../node/home/mod.ts";
+import { agreedJournal } from "../../mesh/home/mod.ts";
 import { ruledNode } from "../policies/ruled_node.ts";
 import { inFolder, lux9, run } from "../scenarios/lux9_command.ts";
 import { MOUNTS } from "../scenarios/privileges.ts";

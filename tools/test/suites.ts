@@ -49,7 +49,7 @@ const CPU_SEC: Readonly<Record<string, number>> = {
   "mesh/copies/rights_test.ts": 5,
   "mesh/copies/stalls_test.ts": 2,
   "mesh/copies/state_confirmation_test.ts": 5,
-  "node/exports/exported_tree_test.ts": 2,
+  "mesh/exports/exported_tree_test.ts": 2,
   "node/tree_test.ts": 3,
   "node/volumes/received_changes_test.ts": 3,
   "node/volumes/volumes_test.ts": 2,

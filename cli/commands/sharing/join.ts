@@ -39,8 +39,9 @@ async function join(given: string, { name = usualNodeName(), ...where }: Options
     print(`Joined the mesh ${mesh} as ${node}: lux9 mesh status shows it`);
   }, async (home) => {
     const { loadMesh } = await import("../../../node/mod.ts");
+    const { readConfig } = await import("../../../node/config/mod.ts");
     const { joinWithoutNode } = await loadMesh();
-    const { mesh, node } = await joinWithoutNode(home, line, name, VERSION);
+    const { mesh, node } = await joinWithoutNode(home, line, name, VERSION, readConfig(home).mesh);
     print(`Joined the mesh ${mesh} as ${node}: lux9 up starts the node`);
   });
 }

@@ -1,7 +1,7 @@
 import { type Call, type FileServer, Principals } from "../../../9p/mod.ts";
 import { Namespace } from "../../../namespace/mod.ts";
-import { exportedTree } from "../../../node/exports/exported_tree.ts";
-import { Exports } from "../../../node/exports/exports.ts";
+import { exportedTree } from "../../../mesh/exports/exported_tree.ts";
+import { Exports } from "../../../mesh/exports/exports.ts";
 import { mem } from "../../../servers/mem/mod.ts";
 import { serve, USERS } from "../in_process.ts";
 import { PROBES, withProbes } from "../probes.ts";

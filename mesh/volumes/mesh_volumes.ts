@@ -9,63 +9,67 @@ import {
   type OperationId,
   type SharedVolume,
   volumeKeyStatement,
-} from "../../mesh/member/mod.ts";
-import type { PeerStream } from "../../mesh/net/mod.ts";
+} from "../member/mod.ts";
+import type { PeerStream } from "../net/mod.ts";
 import { copyKey } from "../../state/record/mod.ts";
 import type { ContentsChoice } from "../../state/worker/mod.ts";
-import { changeConfig, unmountedIn } from "../config/mod.ts";
-import { chooseContents, takenWork, workOf } from "../../mesh/copies/mod.ts";
-import { checkVolumeName } from "../home/mod.ts";
-import type { MeshPart, RunningMesh } from "../../mesh/membership/mod.ts";
-import type { NodePolicies } from "../policies/node_policies.ts";
-import type { VolumeService } from "../services/volumes.ts";
-import { ComingCopy, isCopyHere, type Wanted } from "./coming_copy.ts";
-import type { ControlLine } from "./control_line.ts";
-import { SharedCopy } from "./shared_copy.ts";
+import { chooseContents, takenWork, workOf } from "../copies/mod.ts";
+import type { MeshPart, RunningMesh } from "../membership/mod.ts";
+import { PendingVolume, isCopyHere, type Wanted } from "./pending_volume.ts";
+import { MeshVolume } from "./mesh_volume.ts";
 import type { CopyStatus, VolumeStatus } from "./status.ts";
+import type { VolumeHost } from "./volume_host.ts";
 
 const OPENING_MS = 5000;
 const LOOK_MS = 100;
 
-export interface SharedCopiesOptions {
-  readonly home: string;
-  /** A request of the node's owner. */
-  readonly call: Call;
+/** A shared volume of which this node is to have a replica. */
+export interface Subscription {
+  /** Its name in the mesh. */
+  readonly volume: string;
+  /** Its name here, if that differs. */
+  readonly as?: string;
+  readonly at?: string;
+  readonly contents?: ContentsChoice;
+  /** The new name of a local volume that is in the way. */
+  readonly merge?: string;
+}
+
+export interface MeshVolumesOptions {
   readonly mesh: RunningMesh;
-  readonly volumes: VolumeService;
-  readonly policies: Pick<NodePolicies, "setMesh" | "maySync">;
+  readonly host: VolumeHost;
   /** Something went wrong with a member, or "mesh". */
   onTrouble(about: string, reason: string): void;
 }
 
 /** The volumes that the mesh shares, and those of them that have a copy here or are to have one. */
-export class SharedCopies implements MeshPart {
-  readonly #options: SharedCopiesOptions;
+export class MeshVolumes implements MeshPart {
+  readonly #options: MeshVolumesOptions;
   readonly #mesh: RunningMesh;
-  readonly #open = new Map<OperationId, SharedCopy>();
-  readonly #coming = new Map<OperationId, ComingCopy>();
+  readonly #host: VolumeHost;
+  readonly #open = new Map<OperationId, MeshVolume>();
+  readonly #pending = new Map<OperationId, PendingVolume>();
   /** By shared volume: what this node last said that it had taken. */
   readonly #takenSaid = new Map<OperationId, string>();
   #isClosed = false;
 
-  constructor(options: SharedCopiesOptions) {
+  constructor(options: MeshVolumesOptions) {
     this.#options = options;
     this.#mesh = options.mesh;
-    options.volumes.volumes.onGoing = (name) => this.#gone(name);
+    this.#host = options.host;
     this.#tellPolicies();
   }
 
   /** Shares a volume of this node, or changes who may have it. */
-  async share(line: ControlLine): Promise<void> {
+  async share(name: string, nodes: readonly string[] | undefined, isReadOnly: boolean): Promise<void> {
     const { kept } = this.#mesh;
-    const name = line.at(0);
-    const store = await this.#options.volumes.volumes.store(name);
+    const store = await this.#host.store(name);
     const volume = String(store.index.meta("volume"));
-    const others = line.list("with")?.map((node) => kept.named(node).key);
+    const others = nodes?.map((node) => kept.named(node).key);
     const before = this.#volumesHere.find(([, own]) => own.name === name)?.[0];
     this.#claim(copyKey(store.index.meta("secret") as Uint8Array));
     kept.write({
-      ...{ kind: "share", volume, name, isReadOnly: line.has("read-only") },
+      ...{ kind: "share", volume, name, isReadOnly },
       ...others !== undefined && { with: others },
       ...before !== undefined && { changes: before },
     });
@@ -82,8 +86,8 @@ export class SharedCopies implements MeshPart {
   }
 
   /** There will be a copy here: it is on its way when this returns. */
-  async subscribe(line: ControlLine, by: Call): Promise<void> {
-    const shared = this.#named(line.at(0));
+  async subscribe(subscription: Subscription, by?: Call): Promise<void> {
+    const shared = this.#named(subscription.volume);
     const own = this.#mesh.settings.copies[shared.id];
     if (own !== undefined) {
       throw new NineError("EEXIST", `This node has ${shared.name} already, as its volume ${own.name}`);
@@ -96,10 +100,9 @@ export class SharedCopies implements MeshPart {
         `${shared.name} is not shared with this node: lux9 share on ${sharer} changes that`,
       );
     }
-    const name = line.option("as") ?? shared.name;
-    checkVolumeName(name);
-    const contents = line.oneOf("contents", ["whole", "on-demand"]);
-    const isHere = await isCopyHere(this.#options.volumes, name, shared.volume);
+    const { as: name = shared.name, contents = "whole" } = subscription;
+    this.#host.checkName(name);
+    const isHere = await isCopyHere(this.#host, name, shared.volume);
     if (!isHere && shared.holders.size === 0) {
       throw new NineError(
         "ENOENT",
@@ -107,9 +110,9 @@ export class SharedCopies implements MeshPart {
           `or lux9 unshare ${shared.name} on an admin`,
       );
     }
-    if (isHere) await this.#applyToCopy(name, line);
-    const [place] = isHere ? [] : await this.#options.volumes.makeRoom(name, line.option("merge"), by);
-    const at = line.option("at") ?? place;
+    if (isHere) await this.#applyToCopy(name, subscription);
+    const [place] = isHere ? [] : await this.#host.makeRoom(name, subscription.merge, by);
+    const at = subscription.at ?? place;
     this.#want(shared.id, {
       ...{ name, contents },
       ...at !== undefined && { at },
@@ -117,15 +120,11 @@ export class SharedCopies implements MeshPart {
   }
 
   /** Makes the copy whole or on demand. On demand frees its contents; with `if-kept`, only if nothing is lost by that. EBUSY otherwise. */
-  async choose(line: ControlLine): Promise<void> {
-    const { id, name } = this.#named(line.at(0));
+  async choose(name: string, contents: ContentsChoice, { ifKept }: { ifKept: boolean }): Promise<void> {
+    const { id } = this.#named(name);
     const own = this.#mesh.settings.copies[id];
     if (own === undefined) throw new NineError("ENOENT", `This node has no copy of ${name}`);
-    const contents = line.at(1) as ContentsChoice;
-    if (contents !== "whole" && contents !== "on-demand") {
-      throw new NineError("EINVAL", `${JSON.stringify(contents)} is no setting: write whole or on-demand`);
-    }
-    if (!this.#options.volumes.volumes.names().includes(own.name)) {
+    if (!this.#host.has(own.name)) {
       // The first copy begins again.
       if (contents !== own.contents) this.#close(id);
       return this.#want(id, { ...own, contents });
@@ -135,7 +134,7 @@ export class SharedCopies implements MeshPart {
       throw new NineError("EAGAIN", `The copy of ${name} is not open: see lux9 mesh status`);
     }
     const choose = () => copy.choose(contents, contents === "on-demand");
-    if (contents === "whole" || !line.has("if-kept")) await choose();
+    if (contents === "whole" || !ifKept) await choose();
     else if (!await copy.ifKeptElsewhere(choose)) {
       throw new NineError("EBUSY", `No other node is known to have all of ${name}`);
     }
@@ -143,21 +142,19 @@ export class SharedCopies implements MeshPart {
   }
 
   /** With `drop` the copy is deleted; with `if-kept` too, only if nothing is lost by that. EBUSY otherwise. */
-  async unsubscribe(line: ControlLine, by: Call): Promise<void> {
-    const { home, volumes } = this.#options;
-    const { id, name } = this.#named(line.at(0));
+  async unsubscribe(name: string, how: { drop: boolean; ifKept: boolean }, by: Call): Promise<void> {
+    const { id } = this.#named(name);
     const own = this.#mesh.settings.copies[id];
     if (own === undefined) throw new NineError("ENOENT", `This node has no copy of ${name}`);
-    if (!line.has("drop")) return this.#letGo(id);
+    if (!how.drop) return this.#letGo(id);
     const drop = async () => {
       this.#letGo(id);
-      await volumes.drop(own.name, by);
-      changeConfig(home, (text) => unmountedIn(text, own.name));
+      await this.#host.drop(own.name, by);
     };
     // A first copy that is still on its way has nothing of its own.
-    if (!line.has("if-kept") || !volumes.volumes.names().includes(own.name)) return await drop();
+    if (!how.ifKept || !this.#host.has(own.name)) return await drop();
     if (
-      await volumes.volumes.hasLocalFiles(own.name) || !await (await this.#opened(id))?.ifKeptElsewhere(drop)
+      await this.#host.hasLocalFiles(own.name) || !await (await this.#opened(id))?.ifKeptElsewhere(drop)
     ) {
       throw new NineError("EBUSY", `No other node is known to have all of ${name}`);
     }
@@ -225,7 +222,7 @@ export class SharedCopies implements MeshPart {
 
   close(): void {
     this.#isClosed = true;
-    for (const id of [...this.#open.keys(), ...this.#coming.keys()]) this.#close(id);
+    for (const id of [...this.#open.keys(), ...this.#pending.keys()]) this.#close(id);
   }
 
   /** Tells of what is here by members that may not change the volume any more. */
@@ -248,7 +245,7 @@ export class SharedCopies implements MeshPart {
   }
 
   /** A volume is removed here: others keep theirs. */
-  #gone(name: string): void {
+  removed(name: string): void {
     for (const [id, own] of this.#volumesHere) {
       // Another one of that name may make room for a copy that is on its way.
       if (own.name === name && this.#open.has(id)) this.#letGo(id);
@@ -268,9 +265,8 @@ export class SharedCopies implements MeshPart {
   }
 
   /** The options of a subscription also hold for a copy that is here from an earlier one. */
-  async #applyToCopy(name: string, line: ControlLine): Promise<void> {
-    const { volumes } = this.#options;
-    const [at, places] = [line.option("at"), volumes.placesOf(name)];
+  async #applyToCopy(name: string, { at, contents }: Subscription): Promise<void> {
+    const places = this.#host.placesOf(name);
     if (at !== undefined && places.length > 0 && !places.includes(at)) {
       throw new NineError(
         "EEXIST",
@@ -279,13 +275,12 @@ export class SharedCopies implements MeshPart {
         } already: leave out --at, or name ${at} under "mounts" in lux9.yaml`,
       );
     }
-    if (!line.has("contents")) return;
-    await chooseContents(await volumes.volumes.store(name), line.oneOf("contents", ["whole", "on-demand"]));
+    if (contents !== undefined) await chooseContents(await this.#host.store(name), contents);
   }
 
   /** The open copy, after a short wait for one that is being opened, as when the node has just started. */
-  async #opened(id: OperationId): Promise<SharedCopy | undefined> {
-    for (let ms = 0; this.#coming.has(id) && ms < OPENING_MS; ms += LOOK_MS) await sleep(LOOK_MS);
+  async #opened(id: OperationId): Promise<MeshVolume | undefined> {
+    for (let ms = 0; this.#pending.has(id) && ms < OPENING_MS; ms += LOOK_MS) await sleep(LOOK_MS);
     return this.#open.get(id);
   }
 
@@ -293,12 +288,11 @@ export class SharedCopies implements MeshPart {
     const own = this.#mesh.settings.copies[id];
     if (own === undefined) return {};
     const copy = this.#open.get(id);
-    const { reason, progress } = this.#coming.get(id) ?? {};
-    const { volumes } = this.#options;
-    const hasLocalFiles = copy !== undefined && await volumes.volumes.hasLocalFiles(own.name);
+    const { reason, progress } = this.#pending.get(id) ?? {};
+    const hasLocalFiles = copy !== undefined && await this.#host.hasLocalFiles(own.name);
     return {
       here: {
-        ...{ name: own.name, at: volumes.placesOf(own.name) },
+        ...{ name: own.name, at: this.#host.placesOf(own.name) },
         ...await copy?.status() ?? { copies: [] },
         ...hasLocalFiles && { hasLocalFiles },
         state: this.#accessTo(id) === undefined ? "alone" : copy !== undefined ? "whole" : "arriving",
@@ -322,10 +316,10 @@ export class SharedCopies implements MeshPart {
   }
 
   #start(id: OperationId, wanted: Wanted): void {
-    if (this.#open.has(id) || this.#coming.has(id)) return;
+    if (this.#open.has(id) || this.#pending.has(id)) return;
     const onTrouble = (about: string, reason: string) =>
       this.#options.onTrouble(about, `The volume ${wanted.name}: ${reason}`);
-    const coming = new ComingCopy({
+    const coming = new PendingVolume({
       ...{ ...this.#options, id, wanted, onTrouble },
       claim: (secret) => this.#claim(copyKey(secret)),
       onOpen: (store) => {
@@ -333,28 +327,28 @@ export class SharedCopies implements MeshPart {
         if (!kept.membership.volumes.get(id)?.holders.has(kept.key)) {
           kept.write({ kind: "copy", share: id, isHeld: true });
         }
-        if (this.#coming.get(id) !== coming) return;
-        const maySync = (node: string) => this.#options.policies.maySync(node, wanted.name);
-        const copy = new SharedCopy({ id, mesh: this.#mesh, store, maySync, onTrouble });
+        if (this.#pending.get(id) !== coming) return;
+        const maySync = (node: string) => this.#host.maySync(node, wanted.name);
+        const copy = new MeshVolume({ id, mesh: this.#mesh, store, maySync, onTrouble });
         this.#open.set(id, copy);
-        this.#coming.delete(id);
+        this.#pending.delete(id);
         copy.renew();
       },
     });
-    this.#coming.set(id, coming);
+    this.#pending.set(id, coming);
     coming.run().catch((thrown) => onTrouble("mesh", reasonOf(thrown)));
   }
 
   #tellPolicies(): void {
-    this.#options.policies.setMesh({
+    this.#host.setMesh({
       roles: new Map(this.#mesh.kept.members.map(({ name, role }) => [name, role])),
       shared: this.#volumesHere.map(([, { name }]) => name),
     });
   }
 
   #close(id: OperationId): void {
-    this.#coming.get(id)?.stop();
-    this.#coming.delete(id);
+    this.#pending.get(id)?.stop();
+    this.#pending.delete(id);
     this.#open.get(id)?.close();
     this.#open.delete(id);
   }

@@ -1,14 +1,13 @@
 import { reasonOf } from "../../9p/mod.ts";
-import type { Key, Member } from "../../mesh/member/mod.ts";
-import type { PeerStream } from "../../mesh/net/mod.ts";
-import type { Exports } from "../exports/exports.ts";
-import type { MeshPart, RunningMesh } from "../../mesh/membership/mod.ts";
-import { type PeerTrees, peerTrees } from "../peers/peer_trees.ts";
-import type { ServiceContext } from "../services/service.ts";
+import type { Key, Member } from "../member/mod.ts";
+import type { PeerStream } from "../net/mod.ts";
+import type { Exports } from "../exports/mod.ts";
+import type { MeshPart, RunningMesh } from "../membership/mod.ts";
+import { type PeerHost, type PeerTrees, peerTrees } from "./peer_trees.ts";
 
 /** Members and this node mount each other: `/n/NODE` here, and this node's exports there. */
 export class MountedPeers implements MeshPart {
-  readonly #node: ServiceContext;
+  readonly #node: PeerHost;
   readonly #mesh: RunningMesh;
   readonly #exports: Exports;
   readonly #trees: PeerTrees;
@@ -16,7 +15,7 @@ export class MountedPeers implements MeshPart {
   readonly #shown = new Set<Key>();
 
   constructor(
-    node: ServiceContext,
+    node: PeerHost,
     mesh: RunningMesh,
     exports: Exports,
     onTrouble: (about: string, reason: string) => void,

@@ -2,11 +2,11 @@
 import { type Served, served } from "../../9p/client/_served.ts";
 import { type Call, type FileServer, Tree, type User } from "../../9p/mod.ts";
 import { Namespace } from "../../namespace/mod.ts";
-import { parseConfig } from "../config/mod.ts";
+import { parseConfig } from "../../node/config/mod.ts";
 import { Exports } from "../exports/exports.ts";
-import { FileServers } from "../services/file_servers.ts";
-import { buildTree } from "../tree.ts";
-import { loadUsers } from "../users/mod.ts";
+import { FileServers } from "../../node/services/file_servers.ts";
+import { buildTree } from "../../node/tree.ts";
+import { loadUsers } from "../../node/users/mod.ts";
 import { type PeerTrees, peerTrees } from "./peer_trees.ts";
 
 export const users = loadUsers({ users: {}, groups: {} });

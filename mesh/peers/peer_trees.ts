@@ -1,6 +1,19 @@
-import { NOBODY, Principals } from "../../9p/mod.ts";
+import { type Call, type Duplex, type FileServer, type Listener, NOBODY, type Principal, Principals, type User } from "../../9p/mod.ts";
+import type { Namespace } from "../../namespace/mod.ts";
 import type { Connect, Remote } from "../../servers/remote/mod.ts";
-import type { ServiceContext } from "../services/service.ts";
+
+/** What mounting other nodes' trees needs of this node. */
+export interface PeerHost {
+  readonly namespace: Namespace;
+  /** Closes a connection once nothing mounts its tree. */
+  readonly servers: { own(remote: Remote): FileServer<object> };
+  readonly users: { readonly owner: User };
+  readonly owned: { readonly uid: Principal; readonly gid: Principal };
+  /** A request of the node's owner. */
+  readonly call: Call;
+  /** Serves this node's tree over a stream. */
+  serve?(duplex: Duplex, who: Listener): void;
+}
 
 /** Another node, whose tree is to be shown. */
 export interface PeerTree {
@@ -33,10 +46,7 @@ interface Shown {
 const SILENT_MS = 2000;
 
 export function peerTrees(
-  { namespace, servers, users, owned, call }: Pick<
-    ServiceContext,
-    "namespace" | "servers" | "users" | "owned" | "call"
-  >,
+  { namespace, servers, users, owned, call }: PeerHost,
   onHidden: (name: string, by: string) => void,
 ): PeerTrees {
   const shown = new Map<string, Shown>();

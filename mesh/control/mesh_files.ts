@@ -2,7 +2,8 @@ import { type Call, escapeJson, escapeText, type Later } from "../../9p/mod.ts";
 import { type CtlFile, type CtlTree, quoteWord } from "../../servers/ctl/mod.ts";
 import type { Feed } from "../../servers/log/mod.ts";
 import { metricsText } from "./metrics.ts";
-import type { CopyStatus, MemberStatus, MeshStatus } from "./status.ts";
+import type { CopyStatus } from "../volumes/mod.ts";
+import type { MemberStatus, MeshStatus } from "./status.ts";
 
 export interface MeshFilesOptions {
   status(): Later<MeshStatus>;

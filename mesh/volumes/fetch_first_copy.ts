@@ -1,12 +1,12 @@
 import { Errno, errnoOf, NineError, reasonOf } from "../../9p/mod.ts";
-import { accessTo, type Member, type OperationId, type SharedVolume } from "../../mesh/member/mod.ts";
+import { accessTo, type Member, type OperationId, type SharedVolume } from "../member/mod.ts";
 import type { CloneProgress, ContentsChoice } from "../../state/worker/mod.ts";
-import { firstCopy, isWordFinal, within } from "../../mesh/copies/mod.ts";
-import { keyFileOf, volumeFolder } from "../home/mod.ts";
-import { pause, type RunningMesh } from "../../mesh/membership/mod.ts";
+import { firstCopy, isWordFinal, within } from "../copies/mod.ts";
+import { pause, type RunningMesh } from "../membership/mod.ts";
+import type { VolumeHost } from "./volume_host.ts";
 
 export interface FetchOptions {
-  readonly home: string;
+  readonly host: VolumeHost;
   readonly mesh: RunningMesh;
   /** The shared volume. */
   readonly id: OperationId;
@@ -14,8 +14,6 @@ export interface FetchOptions {
   readonly name: string;
   readonly contents: ContentsChoice;
   readonly signal: AbortSignal;
-  /** Throws EEXIST where another volume has the name. */
-  makeRoom(): Promise<void>;
   onProgress(progress: CloneProgress): void;
   /** Why it is not here yet. It goes on trying. */
   onReason(reason: string): void;
@@ -33,9 +31,9 @@ const HOLDERS_MAX = 4;
 
 /** Makes the first copy of a shared volume, from whichever member has one and is there. Resolves when it is whole. */
 export async function fetchFirstCopy(
-  { home, mesh, id, name, signal, onReason, onTrouble, ...options }: FetchOptions,
+  { host, mesh, id, name, signal, onReason, onTrouble, ...options }: FetchOptions,
 ): Promise<void> {
-  const folder = volumeFolder(home, name);
+  const folder = host.folderOf(name);
   const holderOf = ({ key, name }: Member) => ({
     connect: () => mesh.connect(key, `sync ${id}`, signal),
     onRefused: (reason: string) => onTrouble(name, reason),
@@ -51,7 +49,8 @@ export async function fetchFirstCopy(
       const { key, name: node } = source;
       const holders = isAlone ? [] : [...new Set([source, ...there])].slice(0, HOLDERS_MAX).map(holderOf);
       try {
-        await options.makeRoom();
+        // A volume of that name may have been created meanwhile, as /data is on first use.
+ await host.makeRoom(name);
         // It lets in keys of which it has heard.
         await within(stallMs, mesh.ping(node));
         const stream = await mesh.connect(key, `sync ${id}`, signal);
@@ -65,7 +64,7 @@ export async function fetchFirstCopy(
             volume: shared.volume,
             signal,
             stallMs,
-            keyFile: keyFileOf(home),
+            keyFile: host.keyFile,
           },
           ...!isWordFinal(membership, shared, key) && { unconfirmedFrom: node },
         });

@@ -1,7 +1,7 @@
 import { Buffer } from "node:buffer";
 import { setTimeout as sleep } from "node:timers/promises";
 import { type Duplex, reasonOf } from "../../9p/mod.ts";
-import { accessTo, type Key, type Member, type Membership, type OperationId } from "../../mesh/member/mod.ts";
+import { accessTo, type Key, type Member, type Membership, type OperationId } from "../member/mod.ts";
 import type { VolumeStore } from "../../state/volume/mod.ts";
 import type { ContentsChoice } from "../../state/worker/mod.ts";
 import {
@@ -11,8 +11,8 @@ import {
   isWordFinal,
   type PeerState,
   volumeRights,
-} from "../../mesh/copies/mod.ts";
-import { Redial, type RunningMesh } from "../../mesh/membership/mod.ts";
+} from "../copies/mod.ts";
+import { Redial, type RunningMesh } from "../membership/mod.ts";
 import type { CopyStatus, VolumeStatus } from "./status.ts";
 
 /** How long changes that are on their way to another node are waited for. */
@@ -21,7 +21,7 @@ const LOOK_MS = 100;
 
 type CopyReport = Omit<NonNullable<VolumeStatus["here"]>, "name" | "at" | "state">;
 
-export interface SharedCopyOptions {
+export interface MeshVolumeOptions {
   /** The shared volume. */
   readonly id: OperationId;
   readonly mesh: RunningMesh;
@@ -33,15 +33,15 @@ export interface SharedCopyOptions {
 }
 
 /** This node's copy of a shared volume: calls the members that have one too, and keeps them equal. */
-export class SharedCopy {
+export class MeshVolume {
   readonly store: VolumeStore;
-  readonly #options: SharedCopyOptions;
+  readonly #options: MeshVolumeOptions;
   readonly #equal: EqualCopies;
   readonly #redial: Redial;
   readonly #streams = new Map<Duplex, Key>();
   #allowed: Membership | undefined;
 
-  constructor(options: SharedCopyOptions) {
+  constructor(options: MeshVolumeOptions) {
     const { mesh, store, onTrouble } = this.#options = options;
     this.store = store;
     const { key, name } = mesh.kept.self!;

@@ -1,7 +1,7 @@
 /** The ends of locks and jobs that a command could not report, as its node was down. They wait beside the journal. */
 import { readdirSync, readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
-import { replaceFile } from "./replace_file.ts";
+import { replaceFile } from "../../os/mod.ts";
 
 const PREFIX = "ended-";
 
@@ -12,8 +12,7 @@ export interface LeaseEnd {
 }
 
 export function keepLeaseEnd(home: string, end: LeaseEnd): Promise<void> {
-  const bytes = new TextEncoder().encode(JSON.stringify(end));
-  return replaceFile(join(home, "agreed.d", `${PREFIX}${end.holder}.json`), bytes);
+  return replaceFile(join(home, "agreed.d", `${PREFIX}${end.holder}.json`), JSON.stringify(end));
 }
 
 /** `read` throws for a damaged file, and does not check the fields. */

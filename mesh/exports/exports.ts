@@ -1,0 +1,48 @@
+import type { Export, User } from "../../9p/mod.ts";
+
+/** An entry of `export:`, with the names of the nodes that it is for. */
+type ExportConfig = Export & { readonly to: readonly string[] };
+
+/** What `export:` in lux9.yaml allows other nodes now. */
+export class Exports {
+  #all: readonly ExportConfig[];
+  readonly #byNode = new Map<string, readonly Export[]>();
+
+  constructor(all: readonly ExportConfig[]) {
+    this.#all = all;
+  }
+
+  get all(): readonly ExportConfig[] {
+    return this.#all;
+  }
+
+  /** From now on, on live connections too. */
+  set(all: readonly ExportConfig[]): void {
+    this.#all = all;
+    this.#byNode.clear();
+  }
+
+  /** What a node of that name may do. */
+  to(node: string): readonly Export[] {
+    let exports = this.#byNode.get(node);
+    if (!exports) {
+      exports = this.#all.filter(({ to }) => to.includes(node));
+      this.#byNode.set(node, exports);
+    }
+    return exports;
+  }
+
+  /** Who a connection is whose other end has proven to be that node. */
+  user(node: string): User {
+    const all = () => this.to(node);
+    return {
+      name: `node:${node}`,
+      groups: new Set(),
+      standing: "claimed",
+      // A property of the object itself: whoever copies the user copies what it may do.
+      get exports() {
+        return all();
+      },
+    };
+  }
+}

@@ -1,0 +1,7 @@
+/**
+ * The trees of other nodes: mounted at `/n/NODE`, with their change events repeated here.
+ *
+ * @module
+ */
+export { FollowedChanges } from "./followed_changes.ts";
+export { MountedPeers } from "./mounted_peers.ts";

@@ -1,0 +1,9 @@
+/**
+ * The volumes that a mesh shares, and this node's replicas of them: subscribing, the first copy, status.
+ * `mesh/copies/mod.ts` describes the layers from here down to the store.
+ *
+ * @module
+ */
+export { MeshVolumes, type Subscription } from "./mesh_volumes.ts";
+export type { CopyStatus, VolumeStatus } from "./status.ts";
+export type { VolumeHost } from "./volume_host.ts";
