@@ -113,7 +113,15 @@ export const IMPORT_RULES: readonly ImportRule[] = [
   },
   {
     part: "mesh/peers",
-    mayImport: ["9p", "namespace", "servers/remote", "mesh/exports", "mesh/member", "mesh/membership", "mesh/net"],
+    mayImport: [
+      "9p",
+      "namespace",
+      "servers/remote",
+      "mesh/exports",
+      "mesh/member",
+      "mesh/membership",
+      "mesh/net",
+    ],
     reason: "it mounts other nodes into a namespace that is passed to it",
   },
   {

@@ -36,8 +36,12 @@ if (import.meta.main) {
   }
   const cycles = checkCycles(imports);
   for (const cycle of cycles) {
-    console.error("These imports form a cycle between folders; move what both need below them, or pass it in:");
-    for (const { file, line, column, target } of cycle) console.error(`  ${file}:${line}:${column}: ${target}`);
+    console.error(
+      "These imports form a cycle between folders; move what both need below them, or pass it in:",
+    );
+    for (const { file, line, column, target } of cycle) {
+      console.error(`  ${file}:${line}:${column}: ${target}`);
+    }
   }
   console.error(
     `${files.length} files, ${violations.length} imports that point the wrong way, ${cycles.length} cycles between folders`,
@@ -54,8 +58,13 @@ export function check(imports: readonly Import[], rules: readonly ImportRule[] =
 }
 
 /** The cycles between folders of the product. Tests, benchmarks and tools may import anything. */
-export function checkCycles(imports: readonly Import[], rules: readonly ImportRule[] = IMPORT_RULES): Import[][] {
-  return cyclesBetweenFolders(imports.filter(({ file }) => !isTest(file) && !partOf(file, rules)?.rule.pastDoors));
+export function checkCycles(
+  imports: readonly Import[],
+  rules: readonly ImportRule[] = IMPORT_RULES,
+): Import[][] {
+  return cyclesBetweenFolders(
+    imports.filter(({ file }) => !isTest(file) && !partOf(file, rules)?.rule.pastDoors),
+  );
 }
 
 function reasonAgainst(

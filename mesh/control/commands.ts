@@ -42,7 +42,10 @@ export async function runCommand(
     case "contents": {
       const contents = CONTENTS.find((one) => one === line.at(1));
       if (contents === undefined) {
-        throw new NineError("EINVAL", `${JSON.stringify(line.at(1))} is no setting: write whole or on-demand`);
+        throw new NineError(
+          "EINVAL",
+          `${JSON.stringify(line.at(1))} is no setting: write whole or on-demand`,
+        );
       }
       return await volumes.choose(name, contents, { ifKept: line.has("if-kept") });
     }
@@ -67,7 +70,11 @@ function invite(line: ControlLine, mesh: RunningMesh, volumes: MeshVolumes): voi
     );
   }
   // Read first, so that a line with a wrong option removes nobody.
-  const terms = { role: line.oneOf("role", ROLES), expires: line.number("expires"), uses: line.number("uses") };
+  const terms = {
+    role: line.oneOf("role", ROLES),
+    expires: line.number("expires"),
+    uses: line.number("uses"),
+  };
   if (replaces !== undefined && mesh.kept.members.some(({ name }) => name === replaces)) {
     revoke(replaces, mesh, volumes);
   }

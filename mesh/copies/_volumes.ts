@@ -3,8 +3,8 @@ import { S } from "../../9p/mod.ts";
 import { copyFolder } from "../../state/simulated/folder_exchange.ts";
 import { VolumeStore, type VolumeStoreOptions } from "../../state/volume/mod.ts";
 import { verify } from "../../state/worker/mod.ts";
-import { EqualCopies, type EqualCopiesOptions } from "./equal_copies.ts";
-import { duplexPair } from "./_duplex_pair.ts";
+import { AntiEntropy, type AntiEntropyOptions } from "./anti_entropy.ts";
+import { duplexPair } from "./wire/_duplex_pair.ts";
 
 const ROOT_INO = 1;
 const now = () => ({ sec: Math.floor(Date.now() / 1000), nsec: 0 });
@@ -54,7 +54,7 @@ export const keyOf = (number: number): string => number.toString(16).padStart(16
 
 export interface Node {
   readonly store: VolumeStore;
-  readonly copies: EqualCopies;
+  readonly copies: AntiEntropy;
   readonly troubles: string[];
 }
 
@@ -63,11 +63,11 @@ export async function openNode(
   folder: string,
   number: number,
   options: VolumeStoreOptions = {},
-  more: Partial<EqualCopiesOptions> = {},
+  more: Partial<AntiEntropyOptions> = {},
 ): Promise<Node> {
   const troubles: string[] = [];
   const store = await VolumeStore.open(folder, options);
-  const copies = new EqualCopies({
+  const copies = new AntiEntropy({
     ...{ store, self: { key: keyOf(number), name: `node${number}` }, ...more },
     onTrouble: (peer, reason) => troubles.push(`${peer.name}: ${reason}`),
   });
@@ -79,7 +79,7 @@ export async function withNodes(
   count: number,
   act: (nodes: Node[], folders: string[]) => Promise<void>,
   options: VolumeStoreOptions = {},
-  more: Partial<EqualCopiesOptions> = {},
+  more: Partial<AntiEntropyOptions> = {},
 ): Promise<void> {
   const folder = await Deno.makeTempDir({ prefix: "lux9-equal-copies-" });
   const folders = Array.from({ length: count }, (_, i) => `${folder}/${i}`);

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { until } from "../../tests/slowness.ts";
-import { duplexPair } from "./_duplex_pair.ts";
+import { duplexPair } from "./wire/_duplex_pair.ts";
 import { connect, get, keyOf, noise, put, withNodes } from "./_volumes.ts";
-import { jsonPayload, packPeerFrame, PEER, PEER_PROTOCOL, type PeerFrame } from "./peer_frames.ts";
+import { jsonPayload, packPeerFrame, PEER, PEER_PROTOCOL, type PeerFrame } from "./wire/peer_frames.ts";
 
 const bytesOf = (...frames: PeerFrame[]) => frames.map(packPeerFrame);
 const json = (kind: number, channel: number, value: unknown): PeerFrame => ({

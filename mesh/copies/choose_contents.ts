@@ -1,7 +1,7 @@
 import { NineError } from "../../9p/mod.ts";
 import type { VolumeStore } from "../../state/volume/mod.ts";
 import type { ContentsChoice } from "../../state/worker/mod.ts";
-import { OwnExchange } from "./own_exchange.ts";
+import { ExchangeDriver } from "./exchange_driver.ts";
 
 /** Makes a copy whole or on demand from now on. With `evictsUpTo`, files that have not changed since that record give up their contents. */
 export async function chooseContents(
@@ -9,7 +9,7 @@ export async function chooseContents(
   contents: ContentsChoice,
   evictsUpTo?: number,
 ): Promise<void> {
-  const own = await OwnExchange.begin(store, { do: "choose", contents, evictsUpTo });
+  const own = await ExchangeDriver.begin(store, { do: "choose", contents, evictsUpTo });
   try {
     await Array.fromAsync(own.messages());
   } finally {

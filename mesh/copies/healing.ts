@@ -1,4 +1,4 @@
-import type { Outcome } from "./peer_copy.ts";
+import type { Outcome } from "./wire/peer_connection.ts";
 
 /** So long after all contents were looked through they are not again: it reads the whole volume. */
 const HEAL_MS = 10 * 60_000;

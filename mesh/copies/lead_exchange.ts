@@ -1,7 +1,7 @@
 import type { Told, Wish } from "../../state/worker/mod.ts";
 import { isDone } from "./outcome.ts";
-import type { Outcome, Part, PeerCopy } from "./peer_copy.ts";
-import type { PeerOpen } from "./peer_frames.ts";
+import type { Outcome, Part, PeerConnection } from "./wire/peer_connection.ts";
+import type { PeerOpen } from "./wire/peer_frames.ts";
 
 /** What two copies do one after the other until they are one; more leads nowhere. */
 const STEPS_MAX = 6;
@@ -21,7 +21,7 @@ export interface LeadOptions {
 
 /** Exchanges with a peer, and goes on with what that leads to where two copies cannot go on as they are: another session, or one of them takes the state of the other. */
 export async function leadExchange(
-  copy: PeerCopy,
+  copy: PeerConnection,
   { next, limits, mayRejoin, onRejoined, onStill }: LeadOptions,
 ): Promise<Outcome> {
   for (let steps = 1;; steps++) {

@@ -1,6 +1,6 @@
 import type { PeerFacts } from "./holding/standing.ts";
-import type { PeerCopy } from "./peer_copy.ts";
-import { TOLD_MAX } from "./peer_frames.ts";
+import type { PeerConnection } from "./wire/peer_connection.ts";
+import { TOLD_MAX } from "./wire/peer_frames.ts";
 import type { AskedPeer } from "./state_confirmation.ts";
 
 /** A member of the mesh that has, or wants, a copy of the volume. */
@@ -15,9 +15,9 @@ export interface CopyPeer {
 export interface Met {
   readonly peer: CopyPeer;
   /** All that are open. */
-  readonly open: Set<PeerCopy>;
+  readonly open: Set<PeerConnection>;
   /** Those that exchange. The last one is used: another may be there for a moment, where both sides connected at once. */
-  readonly copies: PeerCopy[];
+  readonly copies: PeerConnection[];
   readonly asked: AskedPeer;
   /** What it has, as it said last. */
   has?: string;
@@ -63,7 +63,7 @@ export class MetPeers {
   with(peer: CopyPeer): Met {
     let met = this.#met.get(peer.key);
     if (met === undefined) {
-      const copies: PeerCopy[] = [];
+      const copies: PeerConnection[] = [];
       met = {
         ...{ peer, open: new Set(), copies },
         asked: { name: peer.name, send: (tree) => copies.at(-1)?.sendTree(tree) },
@@ -81,7 +81,7 @@ export class MetPeers {
   }
 
   /** One of its connections has ended. */
-  left(met: Met, copy: PeerCopy): void {
+  left(met: Met, copy: PeerConnection): void {
     met.open.delete(copy);
     const at = met.copies.indexOf(copy);
     if (at >= 0) met.copies.splice(at, 1);

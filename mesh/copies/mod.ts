@@ -3,10 +3,10 @@
  *
  * @module
  */
-export { EqualCopies, type EqualCopiesOptions } from "./equal_copies.ts";
+export { AntiEntropy, type AntiEntropyOptions } from "./anti_entropy.ts";
 export type { CopyPeer } from "./met_peers.ts";
 export type { PeerState } from "./holding/standing.ts";
-export type { Amount, Holding } from "./peer_frames.ts";
+export type { Amount, Holding } from "./wire/peer_frames.ts";
 export type { Unconfirmed } from "./unconfirmed.ts";
 export { type AuthorHere, isWordFinal, takenWork, volumeRights, workOf } from "./volume_rights.ts";
 export { chooseContents } from "./choose_contents.ts";

@@ -1,4 +1,4 @@
-import type { Outcome } from "./peer_copy.ts";
+import type { Outcome } from "./wire/peer_connection.ts";
 
 /** Whether both sides came to the end, and have nothing more to do. */
 export function isDone({ own, peer }: Outcome): boolean {

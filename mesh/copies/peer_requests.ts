@@ -1,7 +1,7 @@
 import { NineError } from "../../9p/mod.ts";
 import type { CopyPeer, Met } from "./met_peers.ts";
-import type { Outcome, Part } from "./peer_copy.ts";
-import type { PeerOpen } from "./peer_frames.ts";
+import type { Outcome, Part } from "./wire/peer_connection.ts";
+import type { PeerOpen } from "./wire/peer_frames.ts";
 
 /** A new copy may look for so long through what an earlier try brought. */
 const CLONE_MS = 120_000;

@@ -1,5 +1,5 @@
 import type { CopyPeer, Met, MetPeers } from "./met_peers.ts";
-import type { Part } from "./peer_copy.ts";
+import type { Part } from "./wire/peer_connection.ts";
 
 const STALL_MS = 60_000;
 /** The limit doubles so often at most: a step of an exchange may be slow, and not stuck. */

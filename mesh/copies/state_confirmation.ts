@@ -1,5 +1,5 @@
 import type { VolumeStore } from "../../state/volume/mod.ts";
-import type { PeerTree } from "./peer_frames.ts";
+import type { PeerTree } from "./wire/peer_frames.ts";
 import { type TreeDigest, treeDigest } from "./tree_digest.ts";
 import { readUnconfirmed, type Unconfirmed, writeUnconfirmed } from "./unconfirmed.ts";
 

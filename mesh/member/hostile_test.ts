@@ -7,7 +7,7 @@ import { concatenate, NineError } from "../../9p/mod.ts";
 import { amount } from "../../tests/amount.ts";
 import { meet, Node, signerNamed, textOf } from "./_fixture.ts";
 import { NUMBER_MAX, OPERATION_BYTES_MAX, signOperation } from "./encoding.ts";
-import { MESSAGE_BYTES_MAX } from "./exchange.ts";
+import { MESSAGE_BYTES_MAX } from "./operation_sync.ts";
 import { Operations } from "./operations.ts";
 
 const alpha = new Node("alpha").found();

@@ -4,7 +4,7 @@
  *
  * @module
  */
-export type { Received } from "./exchange.ts";
+export type { Received } from "./operation_sync.ts";
 export { NAME } from "./fields.ts";
 export { admit, invitationSigner, invite, joinRequest } from "./invitation.ts";
 export { type InvitationLine, invitationLine, parseInvitation } from "./invitation_line.ts";

@@ -3,7 +3,7 @@ import { NineError } from "../../9p/mod.ts";
 import { Bases, namedBy, neededRole, ROLES } from "./basis.ts";
 import { Decisions } from "./decisions.ts";
 import { idOf, readOperation, SEEN_MAX, signOperation } from "./encoding.ts";
-import { Exchange, type Received } from "./exchange.ts";
+import { OperationSync, type Received } from "./operation_sync.ts";
 import { compareAge, type Entry, History } from "./history.ts";
 import { Scattered } from "./scattered.ts";
 import type { Signer } from "./key.ts";
@@ -20,7 +20,11 @@ export class Operations implements Iterable<Operation> {
   readonly #bases = new Bases(this.#history);
   readonly #scattered = new Scattered(this.#history);
   readonly #decisions = new Decisions(this.#history, this.#bases, this.#scattered);
-  readonly #exchange = new Exchange(this.#history, this.#scattered, (operation) => this.#take(operation));
+  readonly #exchange = new OperationSync(
+    this.#history,
+    this.#scattered,
+    (operation) => this.#take(operation),
+  );
   /** What gave its role to each key. */
   readonly #grants = new Map<Key, Entry[]>();
   #membership: Membership | undefined;

@@ -20,7 +20,9 @@ export function foundMesh(home: string, { mesh, node, recovery }: Founding): Kep
     if (NAME.safeParse(name).success) continue;
     throw new NineError(
       "EINVAL",
-      `${JSON.stringify(name)} is no name for a ${of}: it must be up to 64 letters, digits, dots, underscores and dashes, a letter or digit first`,
+      `${
+        JSON.stringify(name)
+      } is no name for a ${of}: it must be up to 64 letters, digits, dots, underscores and dashes, a letter or digit first`,
     );
   }
   const kept = new KeptMembership(MeshFolder.of(home), "new");

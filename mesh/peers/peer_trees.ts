@@ -1,4 +1,13 @@
-import { type Call, type Duplex, type FileServer, type Listener, NOBODY, type Principal, Principals, type User } from "../../9p/mod.ts";
+import {
+  type Call,
+  type Duplex,
+  type FileServer,
+  type Listener,
+  NOBODY,
+  type Principal,
+  Principals,
+  type User,
+} from "../../9p/mod.ts";
 import type { Namespace } from "../../namespace/mod.ts";
 import type { Connect, Remote } from "../../servers/remote/mod.ts";
 

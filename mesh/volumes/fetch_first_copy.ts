@@ -50,7 +50,7 @@ export async function fetchFirstCopy(
       const holders = isAlone ? [] : [...new Set([source, ...there])].slice(0, HOLDERS_MAX).map(holderOf);
       try {
         // A volume of that name may have been created meanwhile, as /data is on first use.
- await host.makeRoom(name);
+        await host.makeRoom(name);
         // It lets in keys of which it has heard.
         await within(stallMs, mesh.ping(node));
         const stream = await mesh.connect(key, `sync ${id}`, signal);

@@ -6,8 +6,8 @@ import type { VolumeStore } from "../../state/volume/mod.ts";
 import type { ContentsChoice } from "../../state/worker/mod.ts";
 import {
   type Amount,
+  AntiEntropy,
   chooseContents,
-  EqualCopies,
   isWordFinal,
   type PeerState,
   volumeRights,
@@ -36,7 +36,7 @@ export interface MeshVolumeOptions {
 export class MeshVolume {
   readonly store: VolumeStore;
   readonly #options: MeshVolumeOptions;
-  readonly #equal: EqualCopies;
+  readonly #equal: AntiEntropy;
   readonly #redial: Redial;
   readonly #streams = new Map<Duplex, Key>();
   #allowed: Membership | undefined;
@@ -45,7 +45,7 @@ export class MeshVolume {
     const { mesh, store, onTrouble } = this.#options = options;
     this.store = store;
     const { key, name } = mesh.kept.self!;
-    this.#equal = new EqualCopies({
+    this.#equal = new AntiEntropy({
       ...{ store, self: { key, name }, bytesPerSecond: mesh.bytesPerSecond },
       mayLetIn: (peer, volumeKey) => mesh.kept.membership.volumeKeys.get(volumeKey) === peer.key,
       confirms: ({ key }) => {

@@ -73,7 +73,7 @@ export class PendingVolume {
       });
     }
     await host.mount(name, at);
- const store = await host.store(name);
+    const store = await host.store(name);
     signal.throwIfAborted();
     claim(store.index.meta("secret") as Uint8Array);
     this.#options.onOpen(store);
@@ -82,5 +82,5 @@ export class PendingVolume {
 
 /** Whether the volume of that name is a copy of the one with that id, as after a pause of the subscription. */
 export async function isCopyHere(host: VolumeHost, name: string, volume: string): Promise<boolean> {
- return host.has(name) && (await host.store(name)).index.meta("volume") === volume;
+  return host.has(name) && (await host.store(name)).index.meta("volume") === volume;
 }

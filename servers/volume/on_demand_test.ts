@@ -2,7 +2,12 @@
 import assert from "node:assert/strict";
 import { assertBytes } from "../../tests/assert_bytes.ts";
 import { Errno, errnoOf, O } from "../../9p/mod.ts";
-import { type Exchange, FrameReader, packFrame, type VolumeStoreOptions } from "../../state/volume/mod.ts";
+import {
+  type ExchangePort,
+  FrameReader,
+  packFrame,
+  type VolumeStoreOptions,
+} from "../../state/volume/mod.ts";
 import { carry } from "../../state/simulated/carry_exchange.ts";
 import { noise, Volume } from "../../state/simulated/volume_client.ts";
 import { receiveClone, type Told, verify, type Wish } from "../../state/worker/mod.ts";
@@ -70,7 +75,7 @@ async function stand(
   const ends = [await a.volume.store.exchange(), await b.volume.store.exchange()];
   const aborter = new AbortController();
   const carried = { messages: 0, [Symbol.asyncDispose]: close };
-  const pump = async (from: Exchange, to: Exchange) => {
+  const pump = async (from: ExchangePort, to: ExchangePort) => {
     const reader = new FrameReader();
     for (;;) {
       const bytes = await from.read(65_536, aborter.signal);

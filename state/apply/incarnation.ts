@@ -1,13 +1,13 @@
 import type { DatabaseSync } from "node:sqlite";
 import {
   ChangeReader,
-  type Copies,
   HEAD_BYTES,
   type HeldFiles,
   type IndexWriter,
   nodeNames,
   type NodeRow,
   PastReader,
+  type ReplicaRows,
 } from "../store/mod.ts";
 import type { NodeId } from "../tree/mod.ts";
 import { COPY_DAYS, type KeeperOptions, type Rights } from "../volume/mod.ts";
@@ -24,7 +24,7 @@ export interface IncarnationOptions extends Pick<KeeperOptions, "journal" | "mer
   readonly db: DatabaseSync;
   readonly index: IndexWriter;
   readonly contents: ContentWriter;
-  readonly copies: Copies;
+  readonly copies: ReplicaRows;
   readonly unsettled: Unsettled;
   /** Seconds since 1970. */
   nowSec(): number;

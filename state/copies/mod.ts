@@ -3,7 +3,7 @@
  *
  * @module
  */
-export { CHOICE, CopyKeeper } from "./copy_keeper.ts";
+export { CHOICE, ReplicaKeeper } from "./replica_keeper.ts";
 export {
   CONTENTS,
   type ContentsChoice,
@@ -14,7 +14,7 @@ export {
   type Wish,
 } from "./exchange_messages.ts";
 export { Eviction } from "./eviction.ts";
-export { Exchanges } from "./exchanges.ts";
+export { ExchangeSessions } from "./exchange_sessions.ts";
 export { removeRejoin } from "./rejoin.ts";
 export { type Head, packFrom, type PackPlace, parseHead, parsePack, STATE } from "./state_messages.ts";
 export { agreedColumns, CLONED } from "./exchange_format.ts";

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { copyKey, packSeen } from "../record/mod.ts";
-import { believedSec, Copies, Journal, Moments, openDatabase } from "../store/mod.ts";
+import { believedSec, Journal, Moments, openDatabase, ReplicaRows } from "../store/mod.ts";
 import { packStatement, sign } from "../sync/mod.ts";
 import { authorBytes, authorOf } from "../tree/mod.ts";
 import { Registered } from "./copy_progress.ts";
@@ -13,7 +13,7 @@ Deno.test("a clock that is years ahead for some days leaves no copy out, and one
   const [own, other] = [1, 2].map((byte) => copyKey(new Uint8Array(32).fill(byte)));
   const [author, theirs] = [1, 2].map((byte) => authorOf(new Uint8Array(8).fill(byte)));
   const journal = new Journal(db, { author, key: own });
-  const copies = new Copies(db);
+  const copies = new ReplicaRows(db);
   for (let seq = 1; seq <= 9; seq++) {
     journal.append(seq, START, [new Map()], seq === 1 ? [other.publicKey] : []);
   }

@@ -1,10 +1,10 @@
 import type { Authors, CopyKey } from "../record/mod.ts";
-import type { Copies, Journal } from "../store/mod.ts";
+import type { Journal, ReplicaRows } from "../store/mod.ts";
 import { acknowledged, type Statement, unpackStatement } from "../sync/mod.ts";
 import type { Author } from "../tree/mod.ts";
 
 export interface RegisteredOptions {
-  readonly copies: Copies;
+  readonly copies: ReplicaRows;
   readonly journal: Journal;
   /** Who this copy writes as. */
   readonly author: Author;

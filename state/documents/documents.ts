@@ -5,11 +5,11 @@ import { type CopyKey, copyKey, type SignedRecord } from "../record/mod.ts";
 import type { Operation } from "../operation/mod.ts";
 import {
   believedSec,
-  type Copies,
   type IndexWriter,
   Journal,
   type JournalBounds,
   type NodeRow,
+  type ReplicaRows,
   SqliteTreeIndex,
   StoredDocuments,
   Untrimmed,
@@ -41,7 +41,7 @@ import { Tidying } from "./compaction.ts";
 import { Touched } from "./affected_nodes.ts";
 
 export interface DocumentKeeperOptions {
-  readonly copies: Copies;
+  readonly copies: ReplicaRows;
   /** A copy that said nothing for so long is not waited for. */
   readonly retentionSec: number;
   /** Seconds since 1970. */

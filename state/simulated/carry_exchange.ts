@@ -1,12 +1,12 @@
-import { type Exchange, FRAME, FrameReader, packFrame } from "../volume/mod.ts";
+import { type ExchangePort, FRAME, FrameReader, packFrame } from "../volume/mod.ts";
 import type { Told, Wish } from "../copies/exchange_messages.ts";
 
 const READ_BYTES = 65_536;
 
 /** Carries an exchange between two copies, for tests: what each told at its end. `cutAfter`: so many messages, then nothing more comes. */
 export async function carry(
-  a: Exchange,
-  b: Exchange,
+  a: ExchangePort,
+  b: ExchangePort,
   { wish = {}, other = wish, cutAfter = Infinity }: {
     wish?: Partial<Wish>;
     /** What is wanted of the second, if that is something else. */
@@ -20,7 +20,7 @@ export async function carry(
     const payload = new TextEncoder().encode(JSON.stringify({ do: "sync", ...wanted }));
     await end.write(packFrame({ kind: FRAME.word, payload }));
   }
-  const pump = async (from: Exchange, to: Exchange, side: number) => {
+  const pump = async (from: ExchangePort, to: ExchangePort, side: number) => {
     const reader = new FrameReader();
     for (;;) {
       const bytes = await from.read(READ_BYTES, new AbortController().signal);

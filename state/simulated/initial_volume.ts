@@ -4,7 +4,7 @@ import { type Disk, realDisk, SimulatedDisk } from "../disk/mod.ts";
 import { DatabaseGuard } from "../guard/mod.ts";
 import { DATABASE, GUARD, LOG, PACKS } from "../volume/mod.ts";
 import { noteContents } from "../clone/absent_contents.ts";
-import { CHOICE } from "../copies/copy_keeper.ts";
+import { CHOICE } from "../copies/replica_keeper.ts";
 import { type Neglect, PoweredCopy, type Wiring } from "./power_loss_copy.ts";
 import { PoweredDisk } from "./power_loss_disk.ts";
 import { SteppingClock } from "./stepping_clock.ts";

@@ -13,7 +13,7 @@ import type { Negligence, PoweredDisk } from "./power_loss_disk.ts";
 import type { SteppingClock } from "./stepping_clock.ts";
 import { DatabaseGuard } from "../guard/mod.ts";
 import type { ContentsChoice } from "../copies/exchange_messages.ts";
-import { CHOICE } from "../copies/copy_keeper.ts";
+import { CHOICE } from "../copies/replica_keeper.ts";
 import { Keeper } from "../worker/keeper.ts";
 import { verify } from "../verify/verify.ts";
 

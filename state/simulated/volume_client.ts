@@ -1,7 +1,7 @@
 /** Volumes of whole nodes, without the node: what clients do to them and what they show, for the tests beside this. */
 import { S } from "../../9p/mod.ts";
 import {
-  type Exchange,
+  type ExchangePort,
   FrameReader,
   packFrame,
   VolumeStore,
@@ -125,7 +125,7 @@ export class Volume implements AsyncDisposable {
 }
 
 /** Frames of an exchange. */
-export function sourceOf(exchange: Exchange): Source {
+export function sourceOf(exchange: ExchangePort): Source {
   const reader = new FrameReader();
   return {
     async read(signal) {

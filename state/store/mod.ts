@@ -6,7 +6,12 @@
 export { ChangeReader, type Named, type Span } from "./change_reader.ts";
 export { type ChunkRow, ChunkRows, ChunkRowsWriter } from "./chunk_rows.ts";
 export { type AbsentRow, AbsentRows, type FoundRow } from "./absent_rows.ts";
-export { Copies, type CopyRow, type StatementRow } from "./copies/copies.ts";
+export {
+  type CopyRow,
+  ReplicaRows,
+  ReplicaRows as Copies,
+  type StatementRow,
+} from "./copies/replica_rows.ts";
 export { copiesSeen, type CopySeen } from "./copies/copies_seen.ts";
 export { type Difference, differences, sameAttributes, sameContents } from "./difference.ts";
 export type { EdgeRow } from "./edge_row.ts";

@@ -1,7 +1,7 @@
 import type { Principal, Timestamp } from "../../9p/mod.ts";
 import type { SignedRecord } from "../record/mod.ts";
 import type { FileUse, JournalBounds } from "../store/mod.ts";
-import type { Frame } from "./copies/exchange.ts";
+import type { Frame } from "./copies/exchange_port.ts";
 import type { Question } from "./reports.ts";
 
 /** Who has the root directory of a new volume. */

@@ -7,7 +7,14 @@ export { DATABASE, DATABASE_LOG, GUARD, LOG, PACKS } from "../guard/mod.ts";
 export { haveNothingToTell, knownAtRest, STATEMENT_SEC, volumeIdAt } from "./closed_volume.ts";
 export { cloningFolder } from "./copies/cloning_folder.ts";
 export { lockFolder } from "./folder_lock.ts";
-export { Exchange, FRAME, type Frame, FrameReader, packFrame } from "./copies/exchange.ts";
+export {
+  ExchangePort,
+  ExchangePort as Exchange,
+  FRAME,
+  type Frame,
+  FrameReader,
+  packFrame,
+} from "./copies/exchange_port.ts";
 export {
   COPY_DAYS,
   type FromWorker,

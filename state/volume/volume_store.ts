@@ -6,7 +6,7 @@ import type { Log } from "../log/mod.ts";
 import type { Operation } from "../operation/mod.ts";
 import { IndexReader, isPartName } from "../store/mod.ts";
 import { Collecting } from "./space/collecting.ts";
-import type { Exchange } from "./copies/exchange.ts";
+import type { ExchangePort } from "./copies/exchange_port.ts";
 import { frozenIndex, lacksRoomToRead } from "./space/frozen_index.ts";
 import { Following } from "./index_progress.ts";
 import { Gate } from "./change_gate.ts";
@@ -23,7 +23,7 @@ import {
 } from "./messages.ts";
 import { now } from "./now.ts";
 import { OnDemand } from "./copies/on_demand.ts";
-import { OpenExchanges } from "./copies/open_exchanges.ts";
+import { ExchangePorts } from "./copies/exchange_ports.ts";
 import { OpenWrites } from "./copies/open_writes.ts";
 import { type Opened, openVolume } from "./opening.ts";
 import type { Bounds, VolumeStoreOptions } from "./options.ts";
@@ -78,7 +78,7 @@ export class VolumeStore {
   readonly #collecting: Collecting;
   readonly #questions: Questions;
   readonly #receiving: Receiving;
-  readonly #exchanges: OpenExchanges;
+  readonly #exchanges: ExchangePorts;
   readonly #onDemand: OnDemand;
   #index: IndexReader | undefined;
   /** The index was opened in a way that allows no writer. */
@@ -125,7 +125,7 @@ export class VolumeStore {
       onTrouble: (error) => this.#following.trouble(error),
     });
     this.#resting = new RestWatch({ state, restMs: options.restMs, isBusy: () => this.#isBusy() });
-    this.#exchanges = new OpenExchanges(state, log, this.#following, openWrites);
+    this.#exchanges = new ExchangePorts(state, log, this.#following, openWrites);
     this.#onDemand = new OnDemand({
       say: (message) => state.say(message),
       isCarried: () => this.#exchanges.isAny,
@@ -392,7 +392,7 @@ export class VolumeStore {
   }
 
   /** An exchange with another copy, to be carried to it and back. */
-  exchange(): Promise<Exchange> {
+  exchange(): Promise<ExchangePort> {
     return this.#exchanges.begin();
   }
 

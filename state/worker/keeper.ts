@@ -3,7 +3,7 @@ import { Errno, errnoOf } from "../../9p/mod.ts";
 import { type Disk, diskFull } from "../disk/mod.ts";
 import { DATABASE, type DatabaseGuard, LOG, placeOf } from "../guard/mod.ts";
 import { LogReader } from "../log/mod.ts";
-import { ChunkRowsWriter, Copies, IndexWriter, mayBeBehind, openDatabase } from "../store/mod.ts";
+import { ChunkRowsWriter, IndexWriter, mayBeBehind, openDatabase, ReplicaRows } from "../store/mod.ts";
 import type { Author, NodeId } from "../tree/mod.ts";
 import type {
   KeeperOptions,
@@ -28,7 +28,7 @@ import {
 } from "../apply/mod.ts";
 import { Collector, FreePages } from "../collect/mod.ts";
 import { ContentWriter, FetchedChunks } from "../contents/mod.ts";
-import { CopyKeeper, Eviction } from "../copies/mod.ts";
+import { Eviction, ReplicaKeeper } from "../copies/mod.ts";
 import { addRoot, nameVolume, ROOT_INO } from "./new_volume.ts";
 
 /** Nodes of an older volume that are looked at in one transaction. */
@@ -55,9 +55,9 @@ export class Keeper implements Disposable {
   readonly #transactions: Transactions;
   #incarnation: Incarnation;
   readonly #options: KeeperOptions;
-  readonly #copies: Copies;
+  readonly #copies: ReplicaRows;
   /** It among the other copies of the volume. */
-  readonly copy: CopyKeeper;
+  readonly copy: ReplicaKeeper;
   readonly #fetched: FetchedChunks;
   readonly #collector: Collector;
   readonly #checkpoints: Checkpoints;
@@ -121,14 +121,14 @@ export class Keeper implements Disposable {
         this.#incarnation.documents.begin(this.#index.seq, surroundings.nowSec());
       },
     });
-    this.#copies = new Copies(this.#db);
+    this.#copies = new ReplicaRows(this.#db);
     this.#fetched = new FetchedChunks(this.#contents, (rows, isDurable) => {
       this.#transactions.write(() => {
         for (const { id, place } of rows) chunks.add(id, place);
       });
       if (isDurable) this.makeDurable();
     });
-    this.copy = new CopyKeeper({
+    this.copy = new ReplicaKeeper({
       copies: this.#copies,
       index: this.#index,
       contents: this.#contents,

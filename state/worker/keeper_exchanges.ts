@@ -1,7 +1,7 @@
 import type { Ending } from "../sync/mod.ts";
 import type { Author } from "../tree/mod.ts";
 import type { FromWorker } from "../volume/mod.ts";
-import { Exchanges, type Next, StateSource } from "../copies/mod.ts";
+import { ExchangeSessions, type Next, StateSource } from "../copies/mod.ts";
 import { type ExclusiveWork, receiving } from "./exclusive_work.ts";
 import type { Keeper } from "./keeper.ts";
 import { recoveryAfter } from "./fork_recovery.ts";
@@ -17,7 +17,9 @@ export interface KeeperExchangesOptions {
 }
 
 /** The exchanges of a volume with its other copies, by what its Keeper has. */
-export function keeperExchanges({ keeper, folder, exclusiveWork, post }: KeeperExchangesOptions): Exchanges {
+export function keeperExchanges(
+  { keeper, folder, exclusiveWork, post }: KeeperExchangesOptions,
+): ExchangeSessions {
   /** This copy's state once that is done, at a moment at which all is in it that clients did. */
   const stateAfter = (act: (keeper: Keeper) => void) =>
     new Promise<StateSource>((done, failed) =>
@@ -68,7 +70,7 @@ export function keeperExchanges({ keeper, folder, exclusiveWork, post }: KeeperE
     while (await step());
   };
 
-  const exchanges = new Exchanges({
+  const exchanges = new ExchangeSessions({
     store: (options) => keeper().copy.store(options),
     demandStore: {
       lackingOf: (demand) => keeper().copy.demandStore.lackingOf(demand),

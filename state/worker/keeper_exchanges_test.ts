@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { type Disk, realDisk } from "../disk/mod.ts";
 import { DATABASE_LOG, DatabaseGuard } from "../guard/mod.ts";
 import { FRAME, type FromWorker } from "../volume/mod.ts";
-import type { Exchanges } from "../copies/exchanges.ts";
+import type { ExchangeSessions } from "../copies/exchange_sessions.ts";
 import { ExclusiveWork } from "./exclusive_work.ts";
 import { Keeper } from "./keeper.ts";
 import { keeperExchanges } from "./keeper_exchanges.ts";
@@ -11,7 +11,7 @@ const OPTIONS = { owned: { uid: "me", gid: "us" }, checkpointOperations: 50_000 
 const SETTLES = { do: "sync", settles: true };
 
 interface Side {
-  readonly exchanges: Exchanges;
+  readonly exchanges: ExchangeSessions;
   readonly exclusiveWork: ExclusiveWork;
   readonly keeper: Keeper;
   /** What was told to the main isolate, and where the database was made durable: `durable`. */

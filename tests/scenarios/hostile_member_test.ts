@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { type Duplex, Errno, Tree } from "../../9p/mod.ts";
 import { type Kind, startNet } from "../../mesh/net/mod.ts";
 import { writeAll } from "../../mesh/tls/tls_stream.ts";
-import { jsonPayload, packPeerFrame, PEER } from "../../mesh/copies/peer_frames.ts";
+import { jsonPayload, packPeerFrame, PEER } from "../../mesh/copies/wire/peer_frames.ts";
 import { MEMBER } from "../../mesh/membership/member_protocol.ts";
 import { KeptMembership, MeshFolder } from "../../mesh/membership/mod.ts";
 import type { MeshStatus } from "../../node/mod.ts";

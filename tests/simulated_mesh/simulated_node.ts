@@ -9,7 +9,7 @@ import {
   type SharedVolume,
   volumeKeyStatement,
 } from "../../mesh/member/mod.ts";
-import { ExchangeSchedule } from "../../mesh/copies/exchange_schedule.ts";
+import { AntiEntropySchedule } from "../../mesh/copies/schedule/anti_entropy_schedule.ts";
 import { type AuthorHere, volumeRights } from "../../mesh/copies/volume_rights.ts";
 import { Copy, keyOf } from "../../state/sync/_copy.ts";
 import type { Rights } from "../../state/volume/mod.ts";
@@ -42,7 +42,7 @@ export class SimulatedNode {
   readonly isHonest: boolean;
   readonly member: Node;
   readonly copy: Copy;
-  readonly schedule: ExchangeSchedule;
+  readonly schedule: AntiEntropySchedule;
   readonly words: Word[] = [];
   readonly #options: NodeOptions;
   rights: Rights | undefined;
@@ -64,7 +64,7 @@ export class SimulatedNode {
     const key = { key: keyOf(keyNumber) };
     this.copy = number === 1 ? Copy.first(1, key) : new Copy(number, key);
     this.copy.flush();
-    this.schedule = new ExchangeSchedule({ random });
+    this.schedule = new AntiEntropySchedule({ random });
     this.keep();
   }
 

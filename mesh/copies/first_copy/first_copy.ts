@@ -2,8 +2,8 @@ import { type Duplex, NineError } from "../../../9p/mod.ts";
 import type { Cloned, CloneProgress, ContentsChoice } from "../../../state/worker/mod.ts";
 import type { FromCopyWorker, ToCopyWorker } from "./first_copy_messages.ts";
 import { type CopyHolder, HolderLink } from "./holder_link.ts";
-import { closeSchema, openSchema, parseHello, parseJson, PEER, PEER_PROTOCOL } from "../peer_frames.ts";
-import { PeerLink } from "../peer_link.ts";
+import { closeSchema, openSchema, parseHello, parseJson, PEER, PEER_PROTOCOL } from "../wire/peer_frames.ts";
+import { PeerLink } from "../wire/peer_link.ts";
 import { writeUnconfirmed } from "../unconfirmed.ts";
 
 export interface FirstCopyOptions {

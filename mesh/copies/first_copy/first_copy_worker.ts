@@ -11,7 +11,7 @@ import {
   type Wish,
 } from "../../../state/worker/mod.ts";
 import type { FromCopyWorker, ToCopyWorker } from "./first_copy_messages.ts";
-import { freePayload } from "../peer_frames.ts";
+import { freePayload } from "../wire/peer_frames.ts";
 
 /** Deno's types here are those of a window. */
 const scope = self as unknown as {

@@ -1,6 +1,6 @@
 import type { Duplex } from "../../../9p/mod.ts";
-import { parseHello, PEER, PEER_PROTOCOL } from "../peer_frames.ts";
-import { PeerLink } from "../peer_link.ts";
+import { parseHello, PEER, PEER_PROTOCOL } from "../wire/peer_frames.ts";
+import { PeerLink } from "../wire/peer_link.ts";
 
 const CHANNEL = 1;
 

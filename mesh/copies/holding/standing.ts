@@ -1,6 +1,6 @@
-import { recordsIn } from "../exchange_schedule.ts";
+import { recordsIn } from "../schedule/anti_entropy_schedule.ts";
 import type { CopyPeer } from "../met_peers.ts";
-import type { Holding } from "../peer_frames.ts";
+import type { Holding } from "../wire/peer_frames.ts";
 
 /** What is known of a connected peer. */
 export interface PeerFacts {

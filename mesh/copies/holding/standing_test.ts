@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { until } from "../../../tests/slowness.ts";
-import { duplexPair } from "../_duplex_pair.ts";
+import { duplexPair } from "../wire/_duplex_pair.ts";
 import { connect, keyOf, type Node, noise, openNode, put, withNodes } from "../_volumes.ts";
 import { firstCopy } from "../first_copy/first_copy.ts";
-import type { Holding } from "../peer_frames.ts";
+import type { Holding } from "../wire/peer_frames.ts";
 import { type PeerFacts, peerStates } from "./standing.ts";
 
 const NOTHING = { files: 0, bytes: 0 };
@@ -38,7 +38,7 @@ async function allAre(state: string, count: number, { copies }: Node): Promise<b
   return copies.peers().filter((one) => one.state === state && one.hasSameRecords).length === count;
 }
 
-Deno.test("EqualCopies: contents are kept elsewhere only when a peer has them, and two never give them up for each other", async () => {
+Deno.test("AntiEntropy: contents are kept elsewhere only when a peer has them, and two never give them up for each other", async () => {
   await withNodes(
     1,
     async ([server], [folder]) => {
@@ -76,7 +76,7 @@ Deno.test("EqualCopies: contents are kept elsewhere only when a peer has them, a
   );
 });
 
-Deno.test("EqualCopies: two of three copies know that they are equal, though both heard of the change from the third", async () => {
+Deno.test("AntiEntropy: two of three copies know that they are equal, though both heard of the change from the third", async () => {
   await withNodes(3, async (nodes) => {
     for (const [a, b] of [[0, 1], [0, 2], [1, 2]]) connect(nodes, a, b);
     for (const [i, { store }] of nodes.entries()) {

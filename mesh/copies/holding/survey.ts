@@ -1,7 +1,7 @@
 import { NineError } from "../../../9p/mod.ts";
 import type { VolumeStore } from "../../../state/volume/mod.ts";
 import type { MetPeers } from "../met_peers.ts";
-import type { Holding } from "../peer_frames.ts";
+import type { Holding } from "../wire/peer_frames.ts";
 import { within } from "../within.ts";
 import { OwnHolding } from "./own_holding.ts";
 import { type PeerState, peerStates } from "./standing.ts";

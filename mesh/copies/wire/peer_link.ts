@@ -1,4 +1,4 @@
-import { type Duplex, NineError } from "../../9p/mod.ts";
+import { type Duplex, NineError } from "../../../9p/mod.ts";
 import { jsonPayload, packHead, packPeerFrame, type PeerFrame, PeerFrameReader } from "./peer_frames.ts";
 
 const READ_BYTES = 256 * 1024;

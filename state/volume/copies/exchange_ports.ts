@@ -1,17 +1,17 @@
 import { NineError } from "../../../9p/mod.ts";
 import type { Log } from "../../log/mod.ts";
-import { Exchange } from "./exchange.ts";
+import { ExchangePort } from "./exchange_port.ts";
 import type { Following } from "../index_progress.ts";
 import type { OpenWrites } from "./open_writes.ts";
 import type { StateWorker } from "../state_worker.ts";
 
 /** The main isolate's ends of the exchanges that the Worker holds with other copies. */
-export class OpenExchanges {
+export class ExchangePorts {
   readonly #state: StateWorker;
   readonly #log: Log;
   readonly #following: Following;
   readonly #writes: OpenWrites;
-  readonly #open = new Map<number, Exchange>();
+  readonly #open = new Map<number, ExchangePort>();
   #last = 0;
   /** Those that wait for the Worker. */
   #beginning = 0;
@@ -33,7 +33,7 @@ export class OpenExchanges {
     return this.isAny || this.#beginning > 0;
   }
 
-  async begin(): Promise<Exchange> {
+  async begin(): Promise<ExchangePort> {
     this.#following.checkAlive();
     // It starts the Worker if that rests, which it does not while there are exchanges.
     const id = ++this.#last;
@@ -50,7 +50,7 @@ export class OpenExchanges {
     } finally {
       this.#beginning--;
     }
-    const exchange = new Exchange({
+    const exchange = new ExchangePort({
       post: (frame) => this.#state.say({ kind: "exchange", id, frame }),
       onRead: (bytes) => this.#state.say({ kind: "exchangeRead", id, bytes }),
       onClose: () => {
@@ -61,7 +61,7 @@ export class OpenExchanges {
     return exchange;
   }
 
-  get(id: number): Exchange | undefined {
+  get(id: number): ExchangePort | undefined {
     return this.#open.get(id);
   }
 

@@ -1,8 +1,8 @@
-import { Errno, errnoOf, NineError, reasonOf, TimeBudget } from "../../9p/mod.ts";
-import type { VolumeStore } from "../../state/volume/mod.ts";
-import type { Told, Wish } from "../../state/worker/mod.ts";
-import { HoldingQuestions } from "./holding/holding_questions.ts";
-import { OwnExchange } from "./own_exchange.ts";
+import { Errno, errnoOf, NineError, reasonOf, TimeBudget } from "../../../9p/mod.ts";
+import type { VolumeStore } from "../../../state/volume/mod.ts";
+import type { Told, Wish } from "../../../state/worker/mod.ts";
+import { HoldingQuestions } from "../holding/holding_questions.ts";
+import { ExchangeDriver } from "../exchange_driver.ts";
 import {
   answerSchema,
   closeSchema,
@@ -71,7 +71,7 @@ interface Channel {
   readonly over: Promise<void>;
 }
 
-export interface PeerCopyOptions {
+export interface PeerConnectionOptions {
   readonly link: PeerLink;
   readonly store: VolumeStore;
   /** Its id. */
@@ -94,8 +94,8 @@ export interface PeerCopyOptions {
 }
 
 /** A peer's copy of the volume, over one stream: only messages of exchanges go through it, and what each side is told to do stays there. */
-export class PeerCopy {
-  readonly #options: PeerCopyOptions;
+export class PeerConnection {
+  readonly #options: PeerConnectionOptions;
   readonly #channels = new Map<number, Channel>();
   /** For all frames but the messages of exchanges, which the Worker takes at its own pace. */
   readonly #budget = new TimeBudget();
@@ -108,7 +108,7 @@ export class PeerCopy {
   #ending: Promise<unknown> = Promise.resolve();
   #questions: HoldingQuestions | undefined;
 
-  constructor(options: PeerCopyOptions) {
+  constructor(options: PeerConnectionOptions) {
     this.#options = options;
     this.#last = options.isFirst ? -1 : 0;
   }
@@ -259,7 +259,7 @@ export class PeerCopy {
   ): Promise<Outcome> {
     const { link, store, has } = this.#options;
     const closed = Promise.withResolvers<PeerClose>();
-    const beginning = OwnExchange.begin(store, wish);
+    const beginning = ExchangeDriver.begin(store, wish);
     // A store that never gets ready must not keep the channel, and the frames behind it, for ever.
     const givenUp = Promise.withResolvers<never>();
     const begun = Promise.race([beginning, givenUp.promise]);

@@ -26,7 +26,7 @@ export interface StatementRow {
 }
 
 /** What the database knows of other copies. */
-export class Copies {
+export class ReplicaRows {
   readonly #sql: Record<keyof typeof SQL, StatementSync>;
 
   constructor(db: DatabaseSync) {

@@ -57,7 +57,7 @@ type Message = z.output<typeof MESSAGE>;
  * How two members find out what each of them lacks. Whoever knows all `heads` of the other one sends what that one lacks; else it answers with its own. Where both have something that the
  * other one lacks, they compare digests, and then the ids of the groups that differ.
  */
-export class Exchange {
+export class OperationSync {
   readonly #history: History;
   readonly #scattered: Scattered;
   readonly #intake: Intake;

@@ -70,7 +70,7 @@ export class FrameReader {
   }
 }
 
-export interface ExchangeOptions {
+export interface ExchangePortOptions {
   /** Gives a frame to the Worker. */
   post(frame: Frame): void;
   /** Tells the Worker that so many bytes of frames were read. */
@@ -80,7 +80,7 @@ export interface ExchangeOptions {
 }
 
 /** The main isolate's end of an exchange that the state Worker holds with another copy: bytes in, bytes out. */
-export class Exchange {
+export class ExchangePort {
   readonly #reader = new FrameReader();
   /** What waits to be read. */
   readonly #out: Frame[] = [];
@@ -94,7 +94,7 @@ export class Exchange {
   #untaken = 0;
   #room: PromiseWithResolvers<void> | undefined;
 
-  constructor(readonly options: ExchangeOptions) {}
+  constructor(readonly options: ExchangePortOptions) {}
 
   /** Resolves when there is room for more. EPIPE once it has ended. */
   write(bytes: Uint8Array): void | Promise<void> {

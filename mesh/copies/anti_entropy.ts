@@ -1,7 +1,7 @@
 import { type Duplex, Errno, errnoOf, reasonOf } from "../../9p/mod.ts";
 import type { Rights, VolumeStore } from "../../state/volume/mod.ts";
 import type { Wish } from "../../state/worker/mod.ts";
-import { ExchangeSchedule } from "./exchange_schedule.ts";
+import { AntiEntropySchedule } from "./schedule/anti_entropy_schedule.ts";
 import { Healing } from "./healing.ts";
 import type { PeerState } from "./holding/standing.ts";
 import { Survey } from "./holding/survey.ts";
@@ -10,13 +10,13 @@ import { type CopyPeer, type Met, MetPeers, toldOf } from "./met_peers.ts";
 import { StateConfirmation } from "./state_confirmation.ts";
 import type { Unconfirmed } from "./unconfirmed.ts";
 import { isDone, whyNotDone } from "./outcome.ts";
-import { type Outcome, type Part, PeerCopy } from "./peer_copy.ts";
-import type { PeerKnown, PeerOpen } from "./peer_frames.ts";
+import { type Outcome, type Part, PeerConnection } from "./wire/peer_connection.ts";
+import type { PeerKnown, PeerOpen } from "./wire/peer_frames.ts";
 import { isGone, PeerRequests } from "./peer_requests.ts";
-import { PeerLink } from "./peer_link.ts";
+import { PeerLink } from "./wire/peer_link.ts";
 import { Stalls } from "./stalls.ts";
 
-export interface EqualCopiesOptions {
+export interface AntiEntropyOptions {
   readonly store: VolumeStore;
   /** This node as a member. */
   readonly self: CopyPeer;
@@ -36,9 +36,9 @@ export interface EqualCopiesOptions {
 const FETCH_MS = 30_000;
 
 /** Keeps the copy of a volume on this node equal to those on other nodes, over a stream to each. */
-export class EqualCopies implements Disposable {
-  readonly #options: EqualCopiesOptions;
-  readonly #schedule = new ExchangeSchedule({ random: Math.random });
+export class AntiEntropy implements Disposable {
+  readonly #options: AntiEntropyOptions;
+  readonly #schedule = new AntiEntropySchedule({ random: Math.random });
   readonly #met = new MetPeers();
   readonly #volume: string;
   readonly #confirmation: StateConfirmation;
@@ -53,7 +53,7 @@ export class EqualCopies implements Disposable {
   #timer: ReturnType<typeof setTimeout> | undefined;
   #isClosed = false;
 
-  constructor(options: EqualCopiesOptions) {
+  constructor(options: AntiEntropyOptions) {
     this.#options = options;
     const { store } = options;
     this.#volume = String(store.index.meta("volume"));
@@ -127,7 +127,7 @@ export class EqualCopies implements Disposable {
     if (this.#isClosed) return link.close();
     const met = this.#met.with(peer);
     const leads = this.#options.self.key < peer.key;
-    const copy: PeerCopy = new PeerCopy({
+    const copy: PeerConnection = new PeerConnection({
       ...{ link, store: this.#options.store, volume: this.#volume, isFirst: leads },
       has: () => this.#now(),
       holding: () => this.survey.answer(),
@@ -206,7 +206,7 @@ export class EqualCopies implements Disposable {
     this.#look();
   }
 
-  #left(met: Met, copy: PeerCopy): void {
+  #left(met: Met, copy: PeerConnection): void {
     const wasInUse = met.copies.at(-1) === copy;
     this.#met.left(met, copy);
     if (met.copies.length === 0) this.#schedule.left(met.peer.key, performance.now());
@@ -339,7 +339,7 @@ export class EqualCopies implements Disposable {
     this.#look();
   }
 
-  async #exchange(met: Met, copy: PeerCopy): Promise<void> {
+  async #exchange(met: Met, copy: PeerConnection): Promise<void> {
     const turn = this.#began(met);
     const outcome = await leadExchange(copy, {
       next: () => ({ open: { do: "sync", ...this.#hint(met.peer.key) }, wish: this.#sync(met) }),

@@ -1,10 +1,10 @@
 import { decodeDescriptor, type Descriptor } from "../chunks/mod.ts";
-import type { AbsentRows, Copies, FoundRow, HeldFiles, IndexWriter } from "../store/mod.ts";
+import type { AbsentRows, FoundRow, HeldFiles, IndexWriter, ReplicaRows } from "../store/mod.ts";
 import type { DemandStore, Refused, Stored, SyncStore } from "../sync/mod.ts";
 import type { NodeId } from "../tree/mod.ts";
 import type { News, Rights } from "../volume/mod.ts";
 import type { ContentWriter, FetchedChunks } from "../contents/mod.ts";
-import { CopyStore, type CopyStoreOptions } from "./copy_store.ts";
+import { ReplicaStore, type ReplicaStoreOptions } from "./replica_store.ts";
 import { type DocumentKeeper, MergedFiles, type OtherState } from "../documents/mod.ts";
 import type { ContentsChoice } from "./exchange_messages.ts";
 import { Rejoin } from "./rejoin.ts";
@@ -16,14 +16,14 @@ const FOUND = "found";
 
 /** As whom a copy is seen by another one. `contents`: what it does from now on. */
 export type CopyOptions =
-  & Pick<CopyStoreOptions, "name" | "heals" | "take" | "peer">
+  & Pick<ReplicaStoreOptions, "name" | "heals" | "take" | "peer">
   & { readonly contents?: ContentsChoice };
 
 /** What it has of the Keeper, whose transactions these are. */
-export interface CopyKeeperOptions {
+export interface ReplicaKeeperOptions {
   readonly index: IndexWriter;
   readonly contents: ContentWriter;
-  readonly copies: Copies;
+  readonly copies: ReplicaRows;
   readonly absent: AbsentRows;
   readonly fetched: FetchedChunks;
   /** Others where the copy goes on under another name. */
@@ -46,11 +46,11 @@ export interface CopyKeeperOptions {
 }
 
 /** One copy of a volume among the others: how they see it, and what it takes in of them. */
-export class CopyKeeper {
-  readonly #options: CopyKeeperOptions;
+export class ReplicaKeeper {
+  readonly #options: ReplicaKeeperOptions;
   readonly merged = new MergedFiles();
 
-  constructor(options: CopyKeeperOptions) {
+  constructor(options: ReplicaKeeperOptions) {
     this.#options = options;
   }
 
@@ -64,7 +64,7 @@ export class CopyKeeper {
     const { index, contents, copies, absent, fetched, nowSec, beShared, write, rights } = this.#options;
     const before = index.meta(CHOICE) ?? "whole";
     if (choice !== undefined && choice !== before) write(() => index.setMeta(CHOICE, choice));
-    return new CopyStore({
+    return new ReplicaStore({
       ...{ ...options, index, contents, copies, absent, fetched, nowSec, write, rights },
       documents: this.#options.documents(),
       isOnDemand: (choice ?? before) === "on-demand",

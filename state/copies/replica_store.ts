@@ -1,6 +1,6 @@
 import { decodeDescriptor } from "../chunks/mod.ts";
 import { type Authors, packRecord, packSeen, type SignedRecord } from "../record/mod.ts";
-import type { AbsentRows, Copies, IndexWriter, StatementRow } from "../store/mod.ts";
+import type { AbsentRows, IndexWriter, ReplicaRows, StatementRow } from "../store/mod.ts";
 import {
   isNewer,
   type Numbers,
@@ -32,11 +32,11 @@ const DAMAGED_MAX = 4096;
 /** A copy writes as another author when its home was copied or brought back from a backup, a few times in its life: of a key no more statements are kept, the newest. */
 const STATEMENTS_OF_KEY = 16;
 
-export interface CopyStoreOptions {
+export interface ReplicaStoreOptions {
   readonly index: IndexWriter;
   readonly documents: DocumentKeeper;
   readonly contents: ContentWriter;
-  readonly copies: Copies;
+  readonly copies: ReplicaRows;
   readonly absent: AbsentRows;
   readonly fetched: FetchedChunks;
   /** Who may write. */
@@ -59,13 +59,13 @@ export interface CopyStoreOptions {
 }
 
 /** A copy of a volume as an exchange sees it. */
-export class CopyStore implements SyncStore, Disposable {
+export class ReplicaStore implements SyncStore, Disposable {
   readonly self: Self;
-  readonly #options: CopyStoreOptions;
+  readonly #options: ReplicaStoreOptions;
   /** Ids of chunks that are here and are not what they should be. */
   readonly #damaged = new Set<string>();
 
-  constructor(options: CopyStoreOptions) {
+  constructor(options: ReplicaStoreOptions) {
     this.#options = options;
     const { index, documents, name } = options;
     this.self = {

@@ -79,7 +79,7 @@ interface Peer {
  * 2. Whoever has news names in each hint who else has it or hears of it from him: these do not tell each other. So one change costs messages as there are peers, not as pairs of them.
  * 3. Nothing depends on a hint: every pair compares what it has from time to time, and soon after whoever promised to tell is gone.
  */
-export class ExchangeSchedule {
+export class AntiEntropySchedule {
   readonly #random: () => number;
   readonly #peers = new Map<string, Peer>();
   #own = "0";

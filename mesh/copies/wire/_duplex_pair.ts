@@ -1,4 +1,4 @@
-import type { Duplex } from "../../9p/mod.ts";
+import type { Duplex } from "../../../9p/mod.ts";
 
 /** What one direction holds before whoever writes waits. */
 const HELD_BYTES_MAX = 256 * 1024;

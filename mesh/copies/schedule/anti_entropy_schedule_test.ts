@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
-import { randomFrom } from "../../state/tree/simulation.ts";
-import { amount } from "../../tests/amount.ts";
-import { ExchangeSchedule } from "./exchange_schedule.ts";
+import { randomFrom } from "../../../state/tree/simulation.ts";
+import { amount } from "../../../tests/amount.ts";
+import { AntiEntropySchedule } from "./anti_entropy_schedule.ts";
 import { ScheduleWorld } from "./_schedule_world.ts";
 
 /** From 0 to 1. */
@@ -10,7 +10,7 @@ function random(seed: number): () => number {
   return () => below(2 ** 30) / 2 ** 30;
 }
 
-Deno.test("ExchangeSchedule: whatever changes, connects and breaks, all are one soon after it is quiet", () => {
+Deno.test("AntiEntropySchedule: whatever changes, connects and breaks, all are one soon after it is quiet", () => {
   for (let seed = 1; seed <= amount(300, 5000); seed++) {
     const below = randomFrom(seed);
     const count = 2 + below(6);
@@ -34,7 +34,7 @@ Deno.test("ExchangeSchedule: whatever changes, connects and breaks, all are one 
   }
 });
 
-Deno.test("ExchangeSchedule: one change costs messages as there are nodes, not pairs of them", () => {
+Deno.test("AntiEntropySchedule: one change costs messages as there are nodes, not pairs of them", () => {
   for (const count of [5, 40, 300]) {
     const world = new ScheduleWorld(count, random(count), 0);
     world.connectAll();
@@ -45,8 +45,8 @@ Deno.test("ExchangeSchedule: one change costs messages as there are nodes, not p
   }
 });
 
-Deno.test("ExchangeSchedule: whoever was away takes what it missed from one peer at a time, and from the next where that one is slow", () => {
-  const schedule = new ExchangeSchedule({ random: () => 0.5 });
+Deno.test("AntiEntropySchedule: whoever was away takes what it missed from one peer at a time, and from the next where that one is slow", () => {
+  const schedule = new AntiEntropySchedule({ random: () => 0.5 });
   schedule.changed("5-a", false);
   for (const key of ["b", "c", "d"]) {
     schedule.met(key, true, 0);
@@ -66,8 +66,8 @@ Deno.test("ExchangeSchedule: whoever was away takes what it missed from one peer
   assert.deepEqual(now(nextMs + 2), []);
 });
 
-Deno.test("ExchangeSchedule: waits for nobody's promise to tell a peer what that one did not know yet", () => {
-  const schedule = new ExchangeSchedule({ random: () => 0.5 });
+Deno.test("AntiEntropySchedule: waits for nobody's promise to tell a peer what that one did not know yet", () => {
+  const schedule = new AntiEntropySchedule({ random: () => 0.5 });
   schedule.changed("1-a", false);
   for (const key of ["b", "c"]) schedule.met(key, true, 0);
   schedule.heard("b", "2-b", ["c"], false, 0);
@@ -76,9 +76,9 @@ Deno.test("ExchangeSchedule: waits for nobody's promise to tell a peer what that
   assert.deepEqual(schedule.due(1).now.map(({ peer }) => peer), ["b", "c"]);
 });
 
-Deno.test("ExchangeSchedule: a change here reaches a peer though another one, who is far ahead, never keeps its promise", () => {
+Deno.test("AntiEntropySchedule: a change here reaches a peer though another one, who is far ahead, never keeps its promise", () => {
   for (const [leads, act] of [[true, "exchange"], [false, "tell"]] as const) {
-    const schedule = new ExchangeSchedule({ random: () => 0.5 });
+    const schedule = new AntiEntropySchedule({ random: () => 0.5 });
     schedule.changed("1-a", false);
     schedule.met("stuck", true, 0);
     schedule.met("c", leads, 0);
@@ -93,8 +93,8 @@ Deno.test("ExchangeSchedule: a change here reaches a peer though another one, wh
   }
 });
 
-Deno.test("ExchangeSchedule: soon asks a peer itself of whom another says no more that he tells it", () => {
-  const schedule = new ExchangeSchedule({ random: () => 0.5 });
+Deno.test("AntiEntropySchedule: soon asks a peer itself of whom another says no more that he tells it", () => {
+  const schedule = new AntiEntropySchedule({ random: () => 0.5 });
   schedule.changed("1-a", false);
   for (const key of ["b", "c"]) schedule.met(key, false, 0);
   schedule.heard("b", "2-b", ["c"], false, 0);
@@ -105,8 +105,8 @@ Deno.test("ExchangeSchedule: soon asks a peer itself of whom another says no mor
 });
 
 /** A schedule with one peer, in an exchange that began at 0 ms. */
-function exchanging(leads: boolean, has: string, lacks = false): ExchangeSchedule {
-  const schedule = new ExchangeSchedule({ random: () => 0.5 });
+function exchanging(leads: boolean, has: string, lacks = false): AntiEntropySchedule {
+  const schedule = new AntiEntropySchedule({ random: () => 0.5 });
   schedule.changed("1-a", lacks);
   schedule.met("b", leads, 0);
   schedule.heard("b", has, [], false, 0);
@@ -115,7 +115,7 @@ function exchanging(leads: boolean, has: string, lacks = false): ExchangeSchedul
   return schedule;
 }
 
-Deno.test("ExchangeSchedule: a change that comes while an exchange ends is not lost, on either side", () => {
+Deno.test("AntiEntropySchedule: a change that comes while an exchange ends is not lost, on either side", () => {
   const follower = exchanging(false, "0-b");
   follower.changed("2-a", false);
   follower.ended("b", "1-a", 0);
@@ -127,7 +127,7 @@ Deno.test("ExchangeSchedule: a change that comes while an exchange ends is not l
   assert.deepEqual(leader.due(0).now, [{ peer: "b", act: "exchange" }]);
 });
 
-Deno.test("ExchangeSchedule: a peer that leads hears at once when its refused records may be taken", () => {
+Deno.test("AntiEntropySchedule: a peer that leads hears at once when its refused records may be taken", () => {
   const schedule = exchanging(false, "2-b");
   schedule.ended("b", "2-b", 0);
   schedule.due(0);
@@ -135,7 +135,7 @@ Deno.test("ExchangeSchedule: a peer that leads hears at once when its refused re
   assert.deepEqual(schedule.due(1).now, [{ peer: "b", act: "tell", lacks: true }]);
 });
 
-Deno.test("ExchangeSchedule: missing contents are asked for again, after a failure and after the peer had none", () => {
+Deno.test("AntiEntropySchedule: missing contents are asked for again, after a failure and after the peer had none", () => {
   for (const has of [undefined, "1-a"]) {
     const schedule = exchanging(true, "1-a", true);
     schedule.ended("b", has, 0);
@@ -143,7 +143,7 @@ Deno.test("ExchangeSchedule: missing contents are asked for again, after a failu
   }
 });
 
-Deno.test("ExchangeSchedule: an exchange that has failed for hours is still tried within seconds", () => {
+Deno.test("AntiEntropySchedule: an exchange that has failed for hours is still tried within seconds", () => {
   const schedule = exchanging(true, "2-b");
   for (let i = 0; i < 1000; i++) schedule.ended("b", undefined, 0);
   assert.deepEqual(schedule.due(15_000).now, [{ peer: "b", act: "exchange" }]);

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { FRAME, FrameReader, type FromWorker, packFrame } from "../volume/mod.ts";
-import { Exchanges, type ExchangesOptions } from "./exchanges.ts";
+import { ExchangeSessions, type ExchangeSessionsOptions } from "./exchange_sessions.ts";
 
 Deno.test("as many conflicts as there are are told, in frames that whoever reads them takes", async () => {
   const conflicts = Array.from({ length: 30_000 }, (_, i) => ({
@@ -14,7 +14,9 @@ Deno.test("as many conflicts as there are are told, in frames that whoever reads
     if (message.kind === "exchangeEnded") ended.resolve();
   };
   // Nothing else is asked of the copy.
-  const exchanges = new Exchanges({ conflicts: () => conflicts, post } as unknown as ExchangesOptions);
+  const exchanges = new ExchangeSessions(
+    { conflicts: () => conflicts, post } as unknown as ExchangeSessionsOptions,
+  );
   const payload = new TextEncoder().encode(JSON.stringify({ do: "conflicts" }));
   exchanges.frame({ kind: "exchange", id: 1, frame: { kind: FRAME.word, payload } });
   await ended.promise;

@@ -1,12 +1,12 @@
-/** Nodes that keep a set of changes equal by ExchangeSchedule alone, in virtual time: exchanges are a pause and the union of both sides. */
-import { ExchangeSchedule } from "./exchange_schedule.ts";
-import { TOLD_MAX } from "./peer_frames.ts";
+/** Nodes that keep a set of changes equal by AntiEntropySchedule alone, in virtual time: exchanges are a pause and the union of both sides. */
+import { AntiEntropySchedule } from "./anti_entropy_schedule.ts";
+import { TOLD_MAX } from "../wire/peer_frames.ts";
 
 const keyOf = (number: number) => String(number);
 
 interface Node {
   readonly number: number;
-  readonly schedule: ExchangeSchedule;
+  readonly schedule: AntiEntropySchedule;
   readonly has: Set<string>;
   /** Of each peer, whether an exchange goes on. */
   readonly busy: Set<number>;
@@ -29,7 +29,7 @@ export class ScheduleWorld {
   constructor(count: number, random: () => number, readonly failing: number) {
     this.#random = random;
     this.nodes = Array.from({ length: count }, (_, number) => ({
-      ...{ number, schedule: new ExchangeSchedule({ random }), has: new Set<string>() },
+      ...{ number, schedule: new AntiEntropySchedule({ random }), has: new Set<string>() },
       ...{ busy: new Set<number>(), wakeMs: Infinity },
     }));
     for (const node of this.nodes) node.schedule.changed(digestOf(node), false);

@@ -18,12 +18,12 @@ import type { Author } from "../tree/mod.ts";
 import { FRAME, type FromWorker, type ToWorker } from "../volume/mod.ts";
 import type { Conflict, OtherState } from "../documents/mod.ts";
 import type { Rejoin } from "./rejoin.ts";
-import type { CopyOptions } from "./copy_keeper.ts";
+import type { CopyOptions } from "./replica_keeper.ts";
 import { type PackPlace, parseFrom, STATE, stateMessage } from "./state_messages.ts";
 import type { StateSource } from "./state_source.ts";
 import { type Next, parseWish, type Told, type Wish } from "./exchange_messages.ts";
 
-export interface ExchangesOptions {
+export interface ExchangeSessionsOptions {
   /** This copy as it is now. */
   store(options: CopyOptions): SyncStore & Disposable;
   /** The same as it is asked for what somebody reads. */
@@ -63,7 +63,7 @@ const PROGRESS_MS = 200;
 /** Before all contents. */
 const NOWHERE: PackPlace = { pack: 0, offset: 0 };
 
-interface Exchange {
+interface ExchangeSession {
   readonly id: number;
   session: Session | undefined;
   /** It ends as soon as it is known how much there is to exchange. */
@@ -81,12 +81,12 @@ interface Exchange {
 }
 
 /** The exchanges with other copies that go on at this moment. */
-export class Exchanges {
-  readonly #options: ExchangesOptions;
-  readonly #open = new Map<number, Exchange>();
+export class ExchangeSessions {
+  readonly #options: ExchangeSessionsOptions;
+  readonly #open = new Map<number, ExchangeSession>();
   readonly #demands: Demands;
 
-  constructor(options: ExchangesOptions) {
+  constructor(options: ExchangeSessionsOptions) {
     this.#options = options;
     this.#demands = new Demands(
       options.demandStore,
@@ -143,7 +143,7 @@ export class Exchanges {
     }
   }
 
-  #exchange(id: number): Exchange {
+  #exchange(id: number): ExchangeSession {
     let exchange = this.#open.get(id);
     if (exchange === undefined) {
       exchange = {
@@ -164,7 +164,7 @@ export class Exchanges {
     return exchange;
   }
 
-  async #wish(exchange: Exchange, payload: Uint8Array): Promise<void> {
+  async #wish(exchange: ExchangeSession, payload: Uint8Array): Promise<void> {
     const wish = parseWish(payload);
     if (wish.do === "conflicts") {
       const conflicts = this.#options.conflicts(wish.all);
@@ -207,7 +207,7 @@ export class Exchanges {
     );
   }
 
-  async #choose(exchange: Exchange, { contents, evictsUpTo }: Wish): Promise<void> {
+  async #choose(exchange: ExchangeSession, { contents, evictsUpTo }: Wish): Promise<void> {
     if (contents === undefined || contents === "whole" && evictsUpTo !== undefined) {
       throw new NineError("EINVAL", "choose needs contents, and evicts only with on-demand");
     }
@@ -217,7 +217,10 @@ export class Exchanges {
     this.#end(exchange, { chosen: contents });
   }
 
-  #tellProgress(exchange: Exchange, progress: () => Extract<Told, { progress: unknown }>["progress"]): void {
+  #tellProgress(
+    exchange: ExchangeSession,
+    progress: () => Extract<Told, { progress: unknown }>["progress"],
+  ): void {
     exchange.progress = setInterval(
       // Nobody may read it.
       () => exchange.unread < UNREAD_BYTES_MAX && this.#tell(exchange, { progress: progress() }),
@@ -225,7 +228,7 @@ export class Exchanges {
     );
   }
 
-  async #run(exchange: Exchange, session: Session, store: SyncStore & Disposable): Promise<void> {
+  async #run(exchange: ExchangeSession, session: Session, store: SyncStore & Disposable): Promise<void> {
     await using undone = new AsyncDisposableStack();
     undone.use(store);
     const merged = this.#options.countMerged();
@@ -247,7 +250,7 @@ export class Exchanges {
   }
 
   /** As long as it is carried, each copy asks the other one for what somebody reads. */
-  #stand(exchange: Exchange): void {
+  #stand(exchange: ExchangeSession): void {
     let isSaying = false;
     const say = async () => {
       if (isSaying) return;
@@ -268,7 +271,7 @@ export class Exchanges {
   }
 
   /** Ends one that was only to look, once it has seen what there is. */
-  #isLooked(exchange: Exchange): boolean {
+  #isLooked(exchange: ExchangeSession): boolean {
     const { session, isDry } = exchange;
     if (!isDry || session?.peer === undefined) return false;
     session.cut();
@@ -277,7 +280,7 @@ export class Exchanges {
   }
 
   /** From where on a new copy lacks contents, which it knows once it has all rows. */
-  #heardFrom(exchange: Exchange): Promise<PackPlace> {
+  #heardFrom(exchange: ExchangeSession): Promise<PackPlace> {
     return new Promise((heard) => {
       exchange.hears = (message) => Promise.resolve(heard(parseFrom(message)));
       exchange.whenForgotten = () => heard(NOWHERE);
@@ -286,7 +289,7 @@ export class Exchanges {
 
   /** Tells a new copy everything, as fast as it is read. */
   async #tellAll(
-    exchange: Exchange,
+    exchange: ExchangeSession,
     source: StateSource,
     isWhole: boolean,
     from: Promise<PackPlace>,
@@ -302,7 +305,7 @@ export class Exchanges {
   }
 
   /** What clients ask comes between; how many bytes were sent. */
-  async #sendAll(exchange: Exchange, messages: Iterable<Uint8Array>): Promise<number> {
+  async #sendAll(exchange: ExchangeSession, messages: Iterable<Uint8Array>): Promise<number> {
     let bytes = 0;
     let pausedMs = performance.now();
     for (const message of messages) {
@@ -317,7 +320,7 @@ export class Exchanges {
   }
 
   /** Tells what documents are made of, and then chunks that are wanted. */
-  #tellState(exchange: Exchange): void {
+  #tellState(exchange: ExchangeSession): void {
     const serving = new Serving(this.#options.store({ name: "", heals: false, take: this.#options.take }));
     let bytes = 0;
     this.#tellProgress(exchange, () => ({ bytes }));
@@ -346,7 +349,7 @@ export class Exchanges {
     }).catch((thrown) => this.#end(exchange, { failed: reasonOf(thrown) }));
   }
 
-  #rejoin(exchange: Exchange): void {
+  #rejoin(exchange: ExchangeSession): void {
     const rejoin = this.#options.rejoin();
     exchange.whenForgotten = () => rejoin[Symbol.dispose]();
     let bytes = 0;
@@ -363,7 +366,7 @@ export class Exchanges {
     };
   }
 
-  async #send(exchange: Exchange, bytes: Uint8Array): Promise<void> {
+  async #send(exchange: ExchangeSession, bytes: Uint8Array): Promise<void> {
     this.#post(exchange, FRAME.message, bytes);
     while (exchange.unread >= UNREAD_BYTES_MAX && this.#open.has(exchange.id)) {
       await new Promise<void>((wake) => exchange.whenRead = wake);
@@ -371,7 +374,7 @@ export class Exchanges {
   }
 
   /** What came of it, and that is all. */
-  #end(exchange: Exchange, told: Told): void {
+  #end(exchange: ExchangeSession, told: Told): void {
     if (!this.#open.has(exchange.id)) return;
     this.#tell(exchange, told);
     this.#forget(exchange.id);
@@ -386,11 +389,11 @@ export class Exchanges {
     exchange?.whenForgotten?.();
   }
 
-  #tell(exchange: Exchange, told: Told): void {
+  #tell(exchange: ExchangeSession, told: Told): void {
     this.#post(exchange, FRAME.word, new TextEncoder().encode(JSON.stringify(told)));
   }
 
-  #post(exchange: Exchange, kind: number, payload: Uint8Array): void {
+  #post(exchange: ExchangeSession, kind: number, payload: Uint8Array): void {
     exchange.unread += payload.byteLength;
     this.#options.post({ kind: "exchange", id: exchange.id, frame: { kind, payload } });
   }

@@ -1,5 +1,5 @@
 /** What one change costs among up to 1,000 connected nodes, in virtual time: `deno task simulate-fanout`. */
-import { randomFrom } from "../../state/tree/simulation.ts";
+import { randomFrom } from "../../../state/tree/simulation.ts";
 import { ScheduleWorld } from "./_schedule_world.ts";
 
 const CHANGES = 5;

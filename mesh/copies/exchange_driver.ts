@@ -1,18 +1,18 @@
-import { type Exchange, FRAME, type Frame, packFrame, type VolumeStore } from "../../state/volume/mod.ts";
+import { type ExchangePort, FRAME, type Frame, packFrame, type VolumeStore } from "../../state/volume/mod.ts";
 import type { Told, Wish } from "../../state/worker/mod.ts";
 
 /** This node's end of an exchange: it is told what is wanted here, and only messages leave it or come to it. */
-export class OwnExchange {
-  readonly #exchange: Exchange;
+export class ExchangeDriver {
+  readonly #exchange: ExchangePort;
   readonly #aborter = new AbortController();
   #told: Told | undefined;
 
-  private constructor(exchange: Exchange) {
+  private constructor(exchange: ExchangePort) {
     this.#exchange = exchange;
   }
 
-  static async begin(store: VolumeStore, wish: Partial<Wish>): Promise<OwnExchange> {
-    const own = new OwnExchange(await store.exchange());
+  static async begin(store: VolumeStore, wish: Partial<Wish>): Promise<ExchangeDriver> {
+    const own = new ExchangeDriver(await store.exchange());
     const payload = new TextEncoder().encode(JSON.stringify(wish));
     await own.#exchange.write(packFrame({ kind: FRAME.word, payload }));
     return own;
