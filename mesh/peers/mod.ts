@@ -5,3 +5,4 @@
  */
 export { FollowedChanges } from "./followed_changes.ts";
 export { MountedPeers } from "./mounted_peers.ts";
+export type { PeerHost } from "./peer_trees.ts";

@@ -1,11 +1,24 @@
-import { type Call, errnoName, errnoOf, NineError, reasonOf } from "../../9p/mod.ts";
-import type { Body, Role, Signer } from "../../mesh/member/mod.ts";
-import { parseInvitation, recoverySigner } from "../../mesh/member/mod.ts";
-import { ctl } from "../../servers/ctl/mod.ts";
-import { Feed } from "../../servers/log/mod.ts";
-import { allowedIn, changeConfig, deniedIn } from "../config/mod.ts";
-import type { Exports } from "../exports/exports.ts";
-import { isInMesh } from "../home/mod.ts";
+import {
+  type Call,
+  errnoName,
+  errnoOf,
+  type FileServer,
+  NineError,
+  type Principal,
+  reasonOf,
+} from "../../9p/mod.ts";
+import type { NodeAgreed } from "../../mesh/agreed/mod.ts";
+import {
+  ControlLine,
+  memberStatus,
+  meshFiles,
+  meshStatus,
+  RecentMessages,
+  runCommand,
+  signerOf,
+} from "../../mesh/control/mod.ts";
+import type { Exports } from "../../mesh/exports/mod.ts";
+import { parseInvitation } from "../../mesh/member/mod.ts";
 import {
   checkInNoMesh,
   foundMesh,
@@ -13,42 +26,53 @@ import {
   MeshFolder,
   RunningMesh,
 } from "../../mesh/membership/mod.ts";
-import type { AgreedService } from "../services/agreed.ts";
-import type { LogService } from "../services/log.ts";
-import type { Server, ServiceContext } from "../services/service.ts";
-import type { VolumeService } from "../services/volumes.ts";
-import { meshFiles } from "./mesh_files.ts";
-import { ControlLine } from "./control_line.ts";
-import { MountedPeers } from "./mounted_peers.ts";
-import { SharedCopies } from "./shared_copies.ts";
-import { RecentMessages } from "./recent_messages.ts";
-import { memberStatus, meshStatus } from "./status.ts";
+import { MountedPeers, type PeerHost } from "../../mesh/peers/mod.ts";
+import { MeshVolumes } from "../../mesh/volumes/mod.ts";
+import { ctl } from "../../servers/ctl/mod.ts";
+import { Feed } from "../../servers/log/mod.ts";
+import { allowedIn, changeConfig, type Config, deniedIn } from "../config/mod.ts";
+import { isInMesh } from "../home/mod.ts";
+import type { NodePolicies } from "../policies/node_policies.ts";
+import { type MountedVolumes, volumeHost } from "./volume_host.ts";
 
-const ROLES: readonly Role[] = ["member", "admin", "reader", "relay"];
+/** What it needs of the node. */
+export interface MeshHost extends PeerHost {
+  readonly home: string;
+  readonly config: Config;
+  readonly policies: NodePolicies;
+  status(): Record<string, unknown>;
+}
 
 /** What it needs of other services. */
 export interface NodeMeshParts {
-  readonly volumes: VolumeService;
-  readonly log: LogService;
+  readonly volumes: MountedVolumes;
+  readonly log: {
+    error(entry: { user: Principal; request: string; path: string; code: string; reason: string }): void;
+  };
   readonly exports: Exports;
-  readonly agreed: AgreedService;
+  readonly agreed: {
+    readonly loaded: NodeAgreed | undefined;
+    load(): Promise<NodeAgreed>;
+    enter(mesh: RunningMesh | undefined): Promise<void>;
+    receive(peer: string, bytes: Uint8Array): Promise<void>;
+  };
 }
 
 /** The node in its mesh, if it is in one: `/mesh`, `/n`, and the volumes that it shares. */
 export class NodeMesh {
-  readonly #node: ServiceContext;
+  readonly #node: MeshHost;
   readonly #parts: NodeMeshParts;
   readonly #events = new Feed();
   readonly #recent = new RecentMessages();
   #mesh: RunningMesh | undefined;
-  #copies: SharedCopies | undefined;
+  #volumes: MeshVolumes | undefined;
 
-  constructor(node: ServiceContext, parts: NodeMeshParts) {
+  constructor(node: MeshHost, parts: NodeMeshParts) {
     this.#node = node;
     this.#parts = parts;
   }
 
-  /** Serves `/mesh` at once, and calls the others meanwhile. */
+  /** Serves `/mesh` at once, and dials the other members in the background. */
   async start(): Promise<void> {
     const { home } = this.#node;
     if (!isInMesh(home)) return;
@@ -58,50 +82,33 @@ export class NodeMesh {
     mesh.start().catch((thrown) => this.#trouble("mesh", thrown));
   }
 
-  /** What a line of `/mesh/ctl` says, or one of `/ctl` behind `mesh`. */
+  /** Runs a line of `/mesh/ctl`, or the rest of a line of `/ctl` that starts with `mesh`. */
   async command(text: string, by: Call): Promise<void> {
     const line = ControlLine.of(text);
     if (line.verb === "init") return await this.#found(line);
     if (line.verb === "join") return await this.#join(line);
     const mesh = this.#mesh;
-    const copies = this.#copies;
-    if (mesh === undefined || copies === undefined) {
+    const volumes = this.#volumes;
+    if (mesh === undefined || volumes === undefined) {
       throw new NineError(
         "ENOENT",
         "This node is in no mesh: lux9 mesh init NAME founds one, lux9 join INVITATION joins one",
       );
     }
     switch (line.verb) {
-      case "invite":
-        return this.#invite(mesh, copies, line);
-      case "revoke":
-        return this.#revoke(mesh, copies, line.at(0), signerOf(line));
-      case "role":
-        return mesh.kept.write(newRole(mesh.kept, line), signerOf(line));
       case "leave":
-        return await this.#leave(mesh, copies);
+        return await this.#leave(mesh, volumes);
       case "add-voter":
         return await (await this.#parts.agreed.load()).addVoter(line.at(0), by.signal);
       case "remove-voter":
         return await (await this.#parts.agreed.load()).removeVoter(line.at(0), by.signal);
       case "reset-voters":
         return await (await this.#parts.agreed.load()).resetVoters(signerOf(line), by.signal);
-      case "pause":
-      case "resume":
-        return await mesh.pause(line.verb === "pause");
       case "allow":
       case "deny":
         return this.#export(mesh, line);
-      case "share":
-        return await copies.share(line);
-      case "unshare":
-        return copies.unshare(line.at(0));
-      case "subscribe":
-        return await copies.subscribe(line, by);
-      case "contents":
-        return await copies.choose(line);
-      case "unsubscribe":
-        return await copies.unsubscribe(line, by);
+      default:
+        return await runCommand(line, mesh, volumes, by);
     }
   }
 
@@ -141,11 +148,10 @@ export class NodeMesh {
   }
 
   #running(folder: MeshFolder, kept: KeptMembership): RunningMesh {
-    const { config } = this.#node;
     return new RunningMesh({
       folder,
       kept,
-      config: config.mesh,
+      config: this.#node.config.mesh,
       version: String(this.#node.status().version),
       onStream: (key) => this.#parts.agreed.loaded?.links?.renew(key),
       onAgreed: (key, bytes) => this.#parts.agreed.receive(key, bytes),
@@ -154,25 +160,26 @@ export class NodeMesh {
     });
   }
 
-  /** Shows a mesh in the tree, and what it has. */
+  /** Mounts `/mesh`, and attaches shared volumes, `/n` and `/agreed` to the mesh. */
   async #serve(mesh: RunningMesh): Promise<void> {
-    const { home, namespace, owned, call, policies } = this.#node;
-    const { volumes, exports, agreed } = this.#parts;
+    const { namespace, owned, call, policies } = this.#node;
+    const { exports, agreed } = this.#parts;
     await agreed.enter(mesh);
     mesh.use({ changed: () => agreed.loaded?.membershipChanged() });
-    const failed = (about: string, reason: string) => this.#trouble(about, new NineError("EIO", reason));
-    const copies = new SharedCopies({ home, call, mesh, volumes, policies, onTrouble: failed });
-    policies.onChanged = () => copies.changed();
+    const onTrouble = (about: string, reason: string) => this.#trouble(about, new NineError("EIO", reason));
+    const volumes = new MeshVolumes({ mesh, host: volumeHost(this.#node, this.#parts.volumes), onTrouble });
+    policies.onChanged = () => volumes.changed();
+    this.#parts.volumes.volumes.onGoing = (name) => volumes.removed(name);
     const files = ctl(
       meshFiles({
         status: async () => ({
-          ...meshStatus(mesh, await copies.status()),
+          ...meshStatus(mesh, await volumes.status()),
           ...agreed.loaded?.links && { agreed: agreed.loaded.voters },
         }),
         voters: async () => (await agreed.load()).voters,
         dag: () => agreed.loaded?.blocks ?? [],
         members: () => memberStatus(mesh),
-        copiesWith: (node) => copies.copiesWith(node),
+        copiesWith: (node) => volumes.copiesWith(node),
         ping: (node) => mesh.ping(node),
         netcheck: () => mesh.netcheck(),
         command: (line, by) => this.command(line, by),
@@ -180,47 +187,24 @@ export class NodeMesh {
       }),
       owned,
     );
-    this.#hide();
-    await namespace.mount(files as Server, "/mesh", call, { label: "mesh", create: false });
+    this.#unmount();
+    await namespace.mount(files as FileServer<object>, "/mesh", call, { label: "mesh", create: false });
     this.#mesh = mesh;
-    this.#copies = copies;
-    mesh.use(copies);
-    mesh.use(new MountedPeers(this.#node, mesh, exports, failed));
+    this.#volumes = volumes;
+    mesh.use(volumes);
+    mesh.use(new MountedPeers(this.#node, mesh, exports, onTrouble));
   }
 
   /** Takes `/mesh` out of the tree, if it is there. */
-  #hide(): void {
+  #unmount(): void {
     if (this.#mesh !== undefined) this.#node.namespace.unmount("/mesh", this.#node.call, "mesh");
-    this.#mesh = this.#copies = undefined;
+    this.#mesh = this.#volumes = undefined;
   }
 
-  /** Whoever had the name that is given away is removed at once: it is lost, or not what it was. */
-  #invite(mesh: RunningMesh, copies: SharedCopies, line: ControlLine): void {
-    const replaces = line.option("replaces");
-    if (replaces === mesh.kept.self!.name) {
-      throw new NineError(
-        "EINVAL",
-        `${replaces} is this node: replace it on another admin. lux9 mesh role NODE admin makes one`,
-      );
-    }
-    if (replaces !== undefined && mesh.kept.members.some(({ name }) => name === replaces)) {
-      this.#revoke(mesh, copies, replaces);
-    }
-    mesh.kept.write(invitation(line));
-  }
-
-  #revoke(mesh: RunningMesh, copies: SharedCopies, name: string, signer?: Signer): void {
-    const { key } = mesh.kept.named(name);
-    if (key === mesh.kept.key) {
-      throw new NineError("EINVAL", `${name} is this node: lux9 mesh leave takes it out of the mesh`);
-    }
-    mesh.kept.write({ kind: "remove", member: key, counts: copies.countsOf(key) }, signer);
-  }
-
-  async #leave(mesh: RunningMesh, copies: SharedCopies): Promise<void> {
-    if (!mesh.kept.self!.removed) await mesh.leave(copies.countsOf(mesh.kept.key));
+  async #leave(mesh: RunningMesh, volumes: MeshVolumes): Promise<void> {
+    if (!mesh.kept.self!.removed) await mesh.leave(volumes.countsOf(mesh.kept.key));
     await mesh.close();
-    this.#hide();
+    this.#unmount();
     MeshFolder.of(this.#node.home).remove();
     await this.#parts.agreed.enter(undefined);
     this.#node.policies.setMesh({ roles: new Map(), shared: [] });
@@ -259,30 +243,4 @@ export class NodeMesh {
       reason,
     });
   }
-}
-
-/** The key on paper, where it was typed; else this node signs. */
-function signerOf(line: ControlLine): Signer | undefined {
-  const recovery = line.option("recovery");
-  return recovery === undefined ? undefined : recoverySigner(recovery);
-}
-
-function newRole(kept: KeptMembership, line: ControlLine): Body {
-  const role = line.at(1) as Role;
-  if (!ROLES.includes(role)) {
-    throw new NineError("EINVAL", `${JSON.stringify(role)} is no role: write ${ROLES.join(", ")}`);
-  }
-  return { kind: "role", member: kept.named(line.at(0)).key, role };
-}
-
-function invitation(line: ControlLine): Body {
-  const replaces = line.option("replaces");
-  return {
-    kind: "invite",
-    key: line.at(0),
-    role: line.oneOf("role", ROLES),
-    expires: line.number("expires"),
-    uses: line.number("uses"),
-    ...replaces !== undefined && { replaces },
-  };
 }
