@@ -445,7 +445,7 @@ export const IMPORT_RULES: readonly ImportRule[] = [
   },
   {
     part: "node/home",
-    mayImport: ["9p", "mesh/home", "state/volume"],
+    mayImport: ["9p", "state/volume"],
     reason: "the folder of a node is looked at by commands too, which need no node for it",
   },
   {

@@ -4,7 +4,6 @@
  * @module
  */
 export { auditFolder, httpFolder, isInMesh, modulesFolder, socketOf } from "./folder.ts";
-export { agreedJournal, isJournalUsed } from "../../mesh/home/mod.ts";
 export { prepareHome, prepareSocketFolder } from "./prepare_home.ts";
 export { replaceFile, syncFile } from "./replace_file.ts";
 export { takeHome, type Taken } from "./take_home.ts";

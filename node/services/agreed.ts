@@ -11,7 +11,8 @@ import {
 } from "../../9p/mod.ts";
 import { namesOf } from "../../namespace/mod.ts";
 import type { Deed, NodeAgreed } from "../../mesh/agreed/mod.ts";
-import { agreedJournal, isInMesh, isJournalUsed } from "../home/mod.ts";
+import { agreedJournal, isJournalUsed } from "../../mesh/home/mod.ts";
+import { isInMesh } from "../home/mod.ts";
 import type { RunningMesh } from "../../mesh/membership/mod.ts";
 import { log } from "./log.ts";
 import { declareService, DESCRIPTION, type Server, type Service, type ServiceContext } from "./service.ts";

@@ -1,6 +1,5 @@
 import { KEYS } from "../config/mod.ts";
-import { exportedTree } from "../exports/exported_tree.ts";
-import { Exports } from "../exports/exports.ts";
+import { exportedTree, Exports } from "../../mesh/exports/mod.ts";
 import { declareService, type Service } from "./service.ts";
 import { translators } from "./translators.ts";
 

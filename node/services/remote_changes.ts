@@ -1,4 +1,4 @@
-import { FollowedChanges } from "../peers/followed_changes.ts";
+import { FollowedChanges } from "../../mesh/peers/mod.ts";
 import { log } from "./log.ts";
 import { declareService } from "./service.ts";
 

@@ -1,1 +1,0 @@
-export { exportedTree } from "../../mesh/exports/mod.ts";

@@ -1,1 +1,0 @@
-export { Exports } from "../../mesh/exports/mod.ts";

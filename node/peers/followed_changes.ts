@@ -1,1 +1,0 @@
-export { FollowedChanges } from "../../mesh/peers/mod.ts";
