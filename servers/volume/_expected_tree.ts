@@ -1,4 +1,4 @@
-/** A tree in full, and what a restoring is to make of one: worked out from two pictures, by the words of docs/volumes.md. */
+/** Captures a whole tree, and checks the result of a restore against the rules in docs/volumes.md. */
 import assert from "node:assert/strict";
 import { type FileServer, O, S } from "../../9p/mod.ts";
 import { call, now } from "./_fixture.ts";
@@ -6,7 +6,7 @@ import { call, now } from "./_fixture.ts";
 /** One name, and the file that it leads to. */
 export interface Shot {
   readonly path: string;
-  /** The number of the file, of the directory that the name is in, and of the name. */
+  /** The inode numbers of the file and of its directory, and the entry number of the name. */
   readonly ino: number;
   readonly parent: number;
   readonly eid: number;
@@ -14,18 +14,18 @@ export interface Shot {
   readonly nlink: number;
   readonly mtime: string;
   readonly text: string;
-  /** All that a restoring brings back, but for the time of modification. */
+  /** Everything that a restore brings back, except the mtime. */
   readonly about: string;
-  /** All that there is to tell. */
+  /** Every observable detail. */
   readonly exact: string;
 }
 
-/** By path; that of the root is "". */
+/** Keyed by path. The root's path is "". */
 export type Picture = ReadonlyMap<string, Shot>;
 
 const TEXT_BYTES_MAX = 1 << 20;
 
-/** Everything below `root`, and that itself. */
+/** Captures `root` and everything below it. */
 export function picture<N extends object, H>(server: FileServer<N, H>, root: N): Picture {
   const shots = new Map<string, Shot>();
   const take = (node: N, path: string, eid: number, parent: number) => {
@@ -74,19 +74,19 @@ function textOf<N extends object, H>(server: FileServer<N, H>, node: N, size: nu
   return new TextDecoder().decode(into.subarray(0, count));
 }
 
-/** All that there is to tell, one line a name. */
+/** Every observable detail, one line per name. */
 export function exactly(shots: Picture): string[] {
   return [...shots.values()].map(({ path, exact }) => `${path} ${exact}`).sort();
 }
 
-/** The same without what tells files of the past from those of today: their numbers. */
+/** Like `exactly`, but without inode numbers, which differ between snapshots and current files. */
 export function withoutNumbers(shots: Picture): string[] {
   return [...shots.values()].map(({ path, eid, nlink, mtime, about }) =>
     `${path} ${eid} ${nlink} ${mtime} ${about}`
   ).sort();
 }
 
-/** How often each name leads to the same file as others, so that two pictures can be compared by it. */
+/** The groups of paths that are hard links to one file, for comparing two pictures. */
 export function sharing(shots: Picture): string[] {
   return [...groups(shots).values()].map((paths) => paths.join(" = ")).sort();
 }
@@ -98,13 +98,14 @@ function groups(shots: Picture): Map<number, string[]> {
 }
 
 /**
- * Fails unless `after` is what restoring `path`, "" or one that begins with a slash, makes of `before`:
+ * Asserts that `after` is the result of restoring `path` from the snapshot `then` into `before`. `path` is ""
+ * or begins with a slash.
  *
- * 1. Outside of the path there are the names that there were, each leading to the same file, and directories above the path that were gone.
- * 2. At the path and below it there are the names that there were then, and what led to one file leads to one file.
- * 3. A file of then is the same file if it had a name at the path or below it before, or, unless it is a directory, one outside
- *    that is the very one that it had then; else it is one that was never there.
- * 4. What is at the path or below it is as it was then, through whatever name; everything else is as it was before.
+ * 1. Outside the path, every name still leads to the same file. Only missing parents of the path are added.
+ * 2. At and below the path, the names and hard links are those of the snapshot.
+ * 3. A file keeps its inode if it had a name at or below the path in `before`, or, unless it is a
+ *    directory, still had one of its snapshot names outside. Otherwise it gets a new inode.
+ * 4. Files at or below the path are as in the snapshot, through any of their names. All else is unchanged.
  */
 export function checkRestored(
   then: Picture,
@@ -175,7 +176,7 @@ export function checkRestored(
       assert.equal(is.ino, before.get(is.path)!.ino, `${at} leads to the same file`);
       assert.equal(is.eid, before.get(is.path)!.eid, `${at} is the same name`);
     }
-    // A directory that a name came to, or left, tells so.
+    // A directory that gained or lost a name has a new mtime.
     const isParent = !isBelow(is.path) && is.path === parentOf(topmost(path, above));
     const isOther = after.get(topmost(path, above))!.eid !== before.get(topmost(path, above))?.eid;
     if (!isParent || !isOther) assert.equal(is.mtime, was.mtime, `${at}, its time`);
@@ -193,7 +194,7 @@ function parentOf(path: string): string {
   return path.slice(0, path.lastIndexOf("/"));
 }
 
-/** The uppermost name that restoring makes. */
+/** The topmost name that the restore creates. */
 function topmost(path: string, above: ReadonlySet<string>): string {
   return [...above].sort((a, b) => a.length - b.length)[0] ?? path;
 }

@@ -1,4 +1,6 @@
-/** A volume, and what is done to it, for the tests beside this: named as one so that it may open a store. */
+/**
+ * Test helpers: a volume, and operations on it. The file is named as a fixture so that it may open a store.
+ */
 import assert from "node:assert/strict";
 import { type Call, type Creation, O, S, type User } from "../../9p/mod.ts";
 import { VolumeStore, type VolumeStoreOptions } from "../../state/volume/mod.ts";
@@ -20,7 +22,7 @@ const fail = (message: string) => {
   throw new Error(message);
 };
 
-/** Acts on a volume, then on the same one opened again; what is kept of it must be sound after each. */
+/** Runs `act` on a volume, reopens it, and runs `then`. The volume must pass verification after each. */
 export async function withVolume(
   act: (server: Server, root: Place, store: VolumeStore) => Promise<void>,
   then: (server: Server, root: Place, store: VolumeStore) => void = () => {},
@@ -73,7 +75,7 @@ export function get(server: Server, node: Place): string {
   return new TextDecoder().decode(into.subarray(0, count));
 }
 
-/** All there is, one line a name, with all that a restoring brings back; names of one file have one number. */
+/** One line per name, with everything that a restore brings back. Hard links share one number. */
 export function dump(server: Server, dir: Place, path = "", numbers = new Map<unknown, number>()): string[] {
   const lines: string[] = [];
   const handle = now(server.open(dir, O.RDONLY, call));
@@ -102,7 +104,7 @@ export function dump(server: Server, dir: Place, path = "", numbers = new Map<un
   return lines;
 }
 
-/** Whole numbers below `n`, the same for the same seed. */
+/** A seeded generator of whole numbers below `n`. */
 export function numbers(seed: number): (n: number) => number {
   let state = seed;
   return (n) => {
@@ -111,7 +113,7 @@ export function numbers(seed: number): (n: number) => number {
   };
 }
 
-/** All directories and files there are. */
+/** All directories and files. */
 export function places(server: Server, root: Place): Place[] {
   const found = [root];
   for (const dir of found) {

@@ -1,4 +1,4 @@
-/** Two copies of a volume with their file servers, for the tests beside this. */
+/** Test helpers: two replicas of a volume, with their file servers. */
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { VolumeStore } from "../../state/volume/mod.ts";
@@ -16,11 +16,11 @@ export interface Side {
 export interface Pair {
   readonly a: Side;
   readonly b: Side;
-  /** Hands to one side what the other has. */
+  /** Merges the changes of `from` into `to`. */
   receive(to: Side, from: Side): Promise<void>;
 }
 
-/** Two copies that begin alike; they are sound in the end. */
+/** Runs `act` on two replicas that start out equal. Both must pass verification afterwards. */
 export async function withPair(
   before: (side: Side) => void,
   act: (pair: Pair) => Promise<void>,
@@ -41,7 +41,7 @@ export async function withPair(
     await origin.store.close();
     copyFolder(first, second);
     const sides = [await open(first), await open(second)];
-    // Of two equal clocks the higher name wins, and here that is the second side's.
+    // Between equal clocks the higher author wins. Sort so that this is the second side.
     sides.sort((a, b) =>
       String(a.store.status().incarnation) < String(b.store.status().incarnation) ? -1 : 1
     );

@@ -1,4 +1,4 @@
-/** Somebody who does anything that can be done in a volume, by chance. */
+/** A test client that makes random requests of every kind to a volume. */
 import { canWrite, Errno, errnoOf, O, Qt, S } from "../../9p/mod.ts";
 import { call, file, now, type Place, places, put, rewrite, type Server } from "./_fixture.ts";
 
@@ -14,7 +14,7 @@ export interface Opened {
 const NAMES = 7;
 const NAMES_MAX = 70;
 const OPEN_MAX = 8;
-/** What a volume may answer to something that does not go. */
+/** The errors that a volume may return for an invalid request. */
 const REFUSALS = new Set<number>([
   Errno.EEXIST,
   Errno.ENOTEMPTY,
@@ -42,7 +42,7 @@ export class Walker {
     }
   }
 
-  /** Writes to a file that is open for it, if there is one, and returns what and where. */
+  /** Writes to a random writable file, if one is open, and returns the text and its place. */
   write():
     | { readonly place: Place; readonly offset: number; readonly text: string; written: unknown }
     | undefined {
@@ -55,7 +55,7 @@ export class Walker {
     return { place, offset, text, written: server.write(place, handle, offset, bytes(text), call) };
   }
 
-  /** Lets everything go. */
+  /** Closes and drops everything. */
   end(): void {
     while (this.opened.length > 0) this.#close();
     while (this.held.length > 0) this.server.drop(this.held.shift()!);

@@ -2,22 +2,27 @@ import type { Call } from "../../9p/mod.ts";
 import type { Contents } from "./contents.ts";
 import type { VolumeStore } from "./store.ts";
 
-/** What comes is read at once; if something else is missing then, that is no matter of waiting. */
+/**
+ * Fetched bytes are read at once. If a read still fails after this many fetches, more waiting will not help.
+ */
 const TRIES_MAX = 3;
-/** Contents are cut anew around what changes in them: so far a change reaches, or hardly ever farther. */
+/** A change re-cuts the contents around it, and hardly ever farther than this. */
 const AROUND_BYTES = 1024 * 1024;
 
 /** A part of contents that could not be read. */
 export interface Unread {
-  /** The settled version, which is what may not be here. */
+  /** The settled version, whose chunks may be absent. */
   content(): Uint8Array | null | undefined;
   readonly offset: number;
   readonly count: number;
-  /** Reads it once more. */
+  /** Retries the read. */
   read(into: Uint8Array): number;
 }
 
-/** Reads again what could not be read, as `thrown` says, once other copies have given what is not here; throws that at once where it is no matter of this. */
+/**
+ * Retries a read that failed with `thrown`, after fetching the absent chunks from other replicas. Rethrows at
+ * once if none is absent.
+ */
 export function readWhenHere(
   store: VolumeStore,
   unread: Unread,
@@ -53,14 +58,17 @@ function isAbsent(store: VolumeStore, { content, offset, count }: Unread): boole
   return !!stored && store.lacks(stored, offset, offset + count);
 }
 
-/** What to wait for before bytes are written or cut: what is to become a version takes what is around them. */
+/**
+ * Fetches the absent chunks around a write or truncation, which settling will need. Undefined if none is
+ * absent.
+ */
 export function whenHere(
   store: VolumeStore,
   contents: Contents,
   [start, end]: readonly [number, number],
   call: Call,
 ): Promise<void> | undefined {
-  // Of most volumes everything is here, and most files are new.
+  // Most volumes have no absent chunks, and most files are new.
   if (!store.hasAbsent) return undefined;
   const content = contents.settledContent(store);
   if (content === null) return undefined;

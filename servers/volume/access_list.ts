@@ -6,14 +6,14 @@ const VERSION = 2;
 /** The owner, the group and the others, in this order. */
 const TAGS = [0x01, 0x04, 0x20];
 
-/** Whether the attribute is the kernel's to mean something, as access lists, and none to be kept as it is. */
+/** Whether the attribute is one that the kernel interprets, such as an ACL, and so is not stored as it is. */
 export function isSystems(name: string): boolean {
   return name.startsWith("system.");
 }
 
 /**
- * The permission bits that stand for an access list. EOPNOTSUPP for one that names more than the three classes, as
- * nobody here would heed it, and for what is no access list: programs like cp then set the mode instead.
+ * The permission bits that are equivalent to an ACL. Throws EOPNOTSUPP for anything but an ACL of owner,
+ * group and others, because a volume would not enforce more. Programs like cp then set the mode instead.
  */
 export function permissionsOf(name: string, list: Uint8Array): number {
   const view = new DataView(list.buffer, list.byteOffset, list.byteLength);

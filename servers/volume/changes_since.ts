@@ -4,14 +4,18 @@ import { type NodeRow, ownAuthor, sameContents } from "../../state/store/mod.ts"
 import { type Inode, qidOf } from "./inode.ts";
 import type { VolumeStore } from "./store.ts";
 
-/** A file that is written all the time gets so many versions in half an hour; a client is not away for that long. */
+/**
+ * A continuously written file gets this many versions in half an hour, which is longer than a client stays
+ * disconnected.
+ */
 const ROWS_MAX = 1000;
-/** So many bytes before the old end tell whether a file was only appended to. */
+/** This many bytes before the old end are compared, to decide whether a file was only appended to. */
 const COMPARED_BYTES = 4096;
 
 /**
- * What other copies did to the contents of a file since it had that qid.version. A client asks before it goes on with a file
- * that it had open on a lost connection: meanwhile, this node did not know that the file was open.
+ * How other replicas have changed a file's contents since it had this qid.version. A client asks before it
+ * resumes a file that it had open on a lost connection, because meanwhile this node did not know that the
+ * file was open.
  */
 export function othersChange(store: VolumeStore, { ino }: Inode, version: number): OthersChange {
   const own = ownAuthor(store.index);
@@ -36,7 +40,7 @@ function continues(store: VolumeStore, now: NodeRow, before: NodeRow): boolean {
   try {
     return Buffer.compare(endOf(now), endOf(before)) === 0;
   } catch (thrown) {
-    // The bytes are on other copies, or damaged.
+    // The bytes are absent or damaged.
     if (thrown instanceof NineError) return false;
     throw thrown;
   }

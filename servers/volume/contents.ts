@@ -2,32 +2,32 @@ import type { Lent, Whence } from "../../9p/mod.ts";
 import { Extents, type ExtentSource } from "../../state/operation/mod.ts";
 import type { Logged, StoredContent, VolumeStore } from "./store.ts";
 
-/** A file with more written to it than this, bytes or changes, gets a version while it is still written. */
+/** A file that is still being written gets a version after this many bytes or changes. */
 const VERSION_BYTES = 256 * 1024 * 1024;
 const VERSION_CHANGES = 65_536;
-/** Below this a copy costs less. */
+/** Below this size, copying is cheaper than lending. */
 const LENT_BYTES_MIN = 32 * 1024;
 
-/** A change of contents that is in the log and in no version yet. */
+/** A write or truncation that is in the log and not settled yet. */
 interface Change extends Logged {
-  /** Where a write begins; undefined for a cut. */
+  /** The start of a write. Undefined for a truncation. */
   readonly start: number | undefined;
-  /** Where a write ends, or what the file was cut or extended to. */
+  /** The end of a write, or the new size after a truncation. */
   readonly end: number;
-  /** Why it cannot be read, where that is so. */
+  /** The reason, if the data cannot be read. */
   readonly lost?: string;
 }
 
-/** The contents of a regular file: the settled version, and over it what was written since, which is read from the log. */
+/** A regular file's contents: the settled version, overlaid with later writes that are read from the log. */
 export class Contents {
   readonly ino: number;
   #changes: Change[] = [];
   #extents: Extents;
-  /** The settled version, once it was asked for; of nothing but zeros there is none. */
+  /** The settled version, opened on first use. A version without content has none. */
   #base: StoredContent | undefined;
-  /** What to open it by; undefined where the index has a newer one. */
+  /** The settled version's descriptor. Undefined if it must be reloaded from the index. */
   #content: Uint8Array | null | undefined;
-  /** What was written since the last version was asked for. */
+  /** The writes since a version was last requested. */
   #bytesSince = 0;
   #changesSince = 0;
 
@@ -41,12 +41,12 @@ export class Contents {
     return this.#extents.size;
   }
 
-  /** How many changes are in no version yet. */
+  /** The number of unsettled changes. */
   get changes(): number {
     return this.#changes.length;
   }
 
-  /** How many bytes these changes wrote; no more than the file has. */
+  /** The bytes that those changes wrote, at most the file's size. */
   get changedBytes(): number {
     return Math.min(this.size, this.#changes.reduce((sum, { start, end }) => sum + end - (start ?? end), 0));
   }
@@ -64,34 +64,34 @@ export class Contents {
     this.#extents.cut(size);
   }
 
-  /** Whether so much was written that a version is to be made of it. */
+  /** Whether enough was written to make a version. */
   get isVersionDue(): boolean {
     return this.#bytesSince > VERSION_BYTES || this.#changesSince > VERSION_CHANGES;
   }
 
-  /** A version of what is there now was asked for; it takes its time. */
+  /** Call when a version was requested. The Worker makes it later. */
   versionAsked(): void {
     this.#bytesSince = this.#changesSince = 0;
   }
 
-  /** What was done up to that operation is the settled version now, and need no longer be in the log. */
+  /** Call when the changes up to operation `number` are settled, and so may leave the log. */
   settled(number: number): void {
     this.#changes = this.#changes.filter((change) => change.number > number);
     this.#content = undefined;
     this.#base = undefined;
   }
 
-  /** What that operation wrote cannot be read from the log. */
+  /** Marks the data of operation `number` as unreadable. */
   lose(number: number, reason: string): void {
     this.#changes = this.#changes.map((change) =>
       change.number === number ? { ...change, lost: reason } : change
     );
-    // What it is made of is put together again, with what came later on top.
+    // Force a reload, which rebuilds the overlay in order.
     this.#content = undefined;
     this.#base = undefined;
   }
 
-  /** The file has another version, and nothing was written since. */
+  /** Replaces the contents with another version, and discards all unsettled writes. */
   replace(content: Uint8Array | null, size: number): void {
     this.#changes = [];
     this.versionAsked();
@@ -100,9 +100,9 @@ export class Contents {
     this.#extents = new Extents(size);
   }
 
-  /** Fills `into` from `offset` and returns how many bytes there were. */
+  /** Fills `into` from `offset` on, and returns the number of bytes read. */
   read(store: VolumeStore, offset: number, into: Uint8Array): number {
-    // Most files are read as they were settled.
+    // Most files that are read have no unsettled writes.
     if (this.#base !== undefined && this.#changes.length === 0) return this.#base.read(offset, into);
     if (this.#content === undefined) this.#reload(store);
     return this.#extents.read(this.#source(store), offset, into);
@@ -127,13 +127,13 @@ export class Contents {
     return at;
   }
 
-  /** The version that changes come on top of; null where there is none. */
+  /** The descriptor of the settled version, or null if there is none. */
   settledContent(store: VolumeStore): Uint8Array | null {
     if (this.#content === undefined) this.#reload(store);
     return this.#content!;
   }
 
-  /** The same bytes where they lie in memory, if they do and it is worth it. */
+  /** Lends the bytes from mapped memory, if they are mapped and large enough to be worth it. */
   lend(offset: number, length: number): Lent | undefined {
     const bytes = Math.min(length, this.size - offset);
     const base = this.#base;
@@ -153,7 +153,7 @@ export class Contents {
     };
   }
 
-  /** Takes the settled version from the index, and puts over it what came later. */
+  /** Reloads the settled version from the index, and overlays the later changes. */
   #reload(store: VolumeStore): void {
     const row = store.index.node(this.ino);
     this.#content = row?.content ?? null;

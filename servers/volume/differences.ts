@@ -13,9 +13,9 @@ import {
 import { differences } from "../../state/store/mod.ts";
 import type { VolumeStore } from "./store.ts";
 
-/** Where the differences are, in the directory of all snapshots; no snapshot's name begins so. */
+/** The name of the differences in the directory of snapshots. No snapshot's name begins with `@`. */
 const DIRECTORY = "@diff";
-/** The tree as it is, where a snapshot's name was due. */
+/** Stands for the current tree in place of a snapshot's name. */
 const NOW = "@now";
 
 /** `@diff`, `@diff/A` or `@diff/A/B`. */
@@ -29,9 +29,9 @@ class Lines {
 }
 
 /**
- * Adds to the snapshots of a volume what differs between two of them, or two times: `@diff/A/B` has a line of JSON for each name, and
- * `@diff/A/@now` what became of a snapshot since. No listing has these. They tell names whatever the directories' permissions say,
- * so they are the owner's to read.
+ * Adds differences to a volume's snapshots. `@diff/A/B` has one line of JSON for each name that differs
+ * between two snapshots or times, and `@diff/A/@now` compares with the current tree. These files are not
+ * listed. Only the owner may read them, because they reveal names regardless of directory permissions.
  */
 export function withDifferences<N extends object, H>(
   past: FileServer<N, H>,
@@ -41,7 +41,7 @@ export function withDifferences<N extends object, H>(
   const startedSec = Math.floor(Date.now() / 1000);
   const qid = ({ name, parent, depth }: Step<N>) => ({
     type: depth < 2 ? Qt.DIR : 0,
-    // Rule R20: each open may find something else.
+    // Rule R20: every open may return different contents.
     version: 0,
     path: pathOfText(`@diff/${depth > 1 ? (parent as Step<N>).name : ""}/${name}/${depth}`),
   });

@@ -5,50 +5,56 @@ import type { Place } from "./place.ts";
 import type { Tree } from "./tree.ts";
 
 /**
- * The attribute by which a file tells its versions, as JSON. It is in no list, and nobody sets it. With a slash and a path
- * behind it, it tells those of what was at that path from there, also where nothing is any more. Of more than fit into one
- * value, `lux9.history@N` tells those before version N.
+ * The read-only, unlisted attribute that holds a file's versions as JSON. With `/PATH` appended, it holds the
+ * versions at that relative path, even if the file is gone. `lux9.history@N` continues with the versions
+ * before N, if they do not fit into one value.
  */
 export const HISTORY_XATTR = "lux9.history";
-/** With names as long as they may be, these fit into what clients take, 128 KiB. */
+/** Even with the longest names, this many fit the 128 KiB that clients accept. */
 const VERSIONS_MAX = 300;
-/** Of one file: other attributes make other rows of one version. They are read while others wait. */
+/**
+ * The most rows read per file, since reading blocks other requests. Changes of attributes give one version
+ * several rows.
+ */
 const ROWS_MAX = 1500;
-/** Files that were at one path, the latest ones. */
+/** The most files, latest first, that are followed for one path. */
 const FILES_MAX = 1000;
 
 /** A version of a file's contents. */
 export interface FileVersion {
-  /** Its number, which grows from version to version. */
+  /** The version's number. Later versions have higher ones. */
   readonly version: number;
   /** When it was written, and by whom. */
   readonly time: string;
   readonly by: string;
-  /** The node that wrote it, where the volume has other copies. Unknown for versions that an older release stored. */
+  /**
+   * The node that wrote it, if the volume has other replicas. Unknown for versions that an older release
+   * stored.
+   */
   readonly node?: string;
   readonly size: number;
-  /** Where it can be read, in the directory of the volume's snapshots. */
+  /** The name under which it can be read in the volume's directory of snapshots. */
   readonly at: string;
 }
 
-/** What the attribute holds. */
+/** The attribute's JSON. */
 export interface FileVersions {
   readonly volume: string;
   /** Newest first. */
   readonly versions: readonly FileVersion[];
-  /** There are older ones. */
+  /** Whether older versions exist. */
   readonly more: boolean;
 }
 
-/** What an attribute asks for: versions before one, and of a path. Undefined for another attribute. */
+/** Parses the name of a history attribute. Undefined for any other attribute. */
 export function historyAsked(name: string): { before: number; path: string | undefined } | undefined {
   const [whole, before, path] = /^lux9\.history(?:@(\d{1,15}))?(?:\/(.*))?$/s.exec(name) ?? [];
   return whole === undefined ? undefined : { before: before === undefined ? Infinity : Number(before), path };
 }
 
 /**
- * The versions that are kept, newest first: those of the file, and those of files that had its path before, up to when
- * they left it. They are the owner's to see, and the file's owner's.
+ * The kept versions of a file, newest first. History covers every file that had this path, up to when it left
+ * the path. Only the node's owner and the file's owner may read it.
  */
 export function historyOf(tree: Tree, place: Place, before: number, call: Call): Later<Uint8Array> {
   const { user } = call;
@@ -56,7 +62,7 @@ export function historyOf(tree: Tree, place: Place, before: number, call: Call):
   if (user.standing !== "owner" && user.name !== inode.uid) {
     throw new NineError("EACCES", `Only ${inode.uid} may read the history of file ${inode.ino}`);
   }
-  // Only the index knows versions, and it follows what was answered.
+  // Only the index knows versions, and it may lag behind acknowledged changes.
   const lag = tree.store.lag();
   if (lag !== undefined) return lag.then(() => shownHistory(tree, place, before, call));
   return shownHistory(tree, place, before, call);
@@ -66,7 +72,7 @@ function shownHistory(tree: Tree, place: Place, before: number, { user }: Call):
   const { inode } = place;
   const { past } = tree.store.index;
   const files = place.removed ? new Map() : filesAt(past, namesTo(place));
-  // Whatever names it had.
+  // Include all versions of this file, whatever names it had.
   files.set(inode.ino, Infinity);
   const isTheirs = ({ uid }: NodeRow) => user.standing === "owner" || user.name === uid;
   const found = versionsOf(tree, files, before, isTheirs);
@@ -76,7 +82,10 @@ function shownHistory(tree: Tree, place: Place, before: number, { user }: Call):
   return told(tree, found);
 }
 
-/** The same of a path from that place on, where something was. It is the owner's to see. */
+/**
+ * Like `historyOf`, for a path relative to `place` that may no longer exist. Only the node's owner may read
+ * it.
+ */
 export async function historyBelow(
   tree: Tree,
   place: Place,
@@ -87,7 +96,7 @@ export async function historyBelow(
   if (user.standing !== "owner") {
     throw new NineError("EACCES", "Only the owner may read the versions of removed files");
   }
-  // What went a moment ago has been nowhere but in memory.
+  // A recent removal may not be in the index yet.
   await tree.store.lag();
   const { past } = tree.store.index;
   const files = place.removed ? new Map() : filesAt(past, [...namesTo(place), ...path.split("/")]);
@@ -109,7 +118,7 @@ export function namesTo(place: Place): string[] {
   return names;
 }
 
-/** The files that were ever at a path, and up to, and without, which record each was there at the last. */
+/** Maps each file that was ever at a path to the record at which it last left the path, or Infinity. */
 export function filesAt(past: PastReader, names: readonly string[]): Map<number, number> {
   let at: readonly Led[] = [{ ino: ROOT_INO, since: 0, until: Infinity }];
   for (const name of names) {
@@ -127,14 +136,14 @@ export function filesAt(past: PastReader, names: readonly string[]): Map<number,
 }
 
 /**
- * Whether the file is as it was made, before anything was written. Whether the index ever had it so depends on how soon its
- * writer went on: it is a version only where nothing was written later.
+ * Whether the row is that of a new, still empty file. It depends on timing whether the index ever had such a
+ * row, so it counts as a version only if nothing was written later.
  */
 function isUnwritten({ size, btime, mtime }: NodeRow): boolean {
   return size === 0 && btime.sec === mtime.sec && btime.nsec === mtime.nsec;
 }
 
-/** The versions before `before` that those files had up to, and without, a record. */
+/** The versions below `before` that each of the files had before its record in `files`. */
 function versionsOf(
   { store }: Tree,
   files: ReadonlyMap<number, number>,
@@ -144,7 +153,7 @@ function versionsOf(
   const { past } = store.index;
   const names = store.nodeNames();
   const versions = new Map<string, FileVersion>();
-  /** Of some file not all older ones were looked at. */
+  /** Versions below this one may be incomplete, because some file hit ROWS_MAX. */
   let oldest = 0;
   for (const [ino, until] of files) {
     const rows = past.history(ino, ROWS_MAX, { before, until });
@@ -153,13 +162,13 @@ function versionsOf(
       if ((node.mode & S.IFMT) !== S.IFREG || !isTold(node)) continue;
       if (isUnwritten(node) && version !== rows[0].node.version) continue;
       const at = `@${ino}.${version}`;
-      // Other attributes make other rows of the same version; the oldest is from when it was written. Its time is not that
-      // of modification, which anybody may set to anything.
+      // A version may have several rows, and the oldest, which comes last, has the time of writing. The mtime
+      // is not used, because anyone may set it to anything.
       const time = new Date(sec * 1000).toISOString();
       versions.set(at, { version, time, by, node: names.get(node.author ?? ""), size, at });
     }
     if (rows.length < ROWS_MAX) continue;
-    // The last of them may have older rows, so it is for the next time, unless it is the only one.
+    // The last version may have older rows, so leave it for the next page, unless it is the only one.
     const last = rows[rows.length - 1].node.version;
     oldest = Math.max(oldest, rows[0].node.version === last ? last : last + 1);
   }

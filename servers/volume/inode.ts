@@ -3,15 +3,17 @@ import type { NodeRow } from "../../state/store/mod.ts";
 import { Contents } from "./contents.ts";
 import type { Place } from "./place.ts";
 
-/** Bit 52 of a path: what is stored has it, so that what is computed from it can have a lower number. */
+/**
+ * Bit 52 of a qid's path is set for stored files, so that outputs computed from them can have lower numbers.
+ */
 const STORED = 0x10_0000_0000_0000;
 export const ROOT_INO = 1;
 
-/** What is no directory has no names in it. */
+/** Shared empty collections for everything that is not a directory. */
 const NO_PLACES = new Set<Place>();
 const NO_NAMES = new Map<string, number>();
 
-/** A file, whatever names it has, as it is after all operations of this node. */
+/** A file in memory, with all local operations applied. Its hard links share one Inode. */
 export class Inode {
   readonly ino: number;
   mode: number;
@@ -30,18 +32,20 @@ export class Inode {
   readonly btime: Timestamp;
   readonly contents: Contents | undefined;
   #size: number;
-  /** Fids and the like that refer to it, through whatever place. */
+  /** The number of fids and other references, through any of its places. */
   holds = 0;
-  /** How many places of the table this file has. */
+  /** The number of its places in the table. */
   places = 0;
-  /** Whether it has `security.capability`, once that was asked. */
+  /** Caches whether the file has `security.capability`. */
   isCapable: boolean | undefined;
-  /** The store was told that nobody holds this file without a name. */
+  /** Whether the store was told that this orphan is no longer open. */
   isForgotten = false;
 
-  /** Of a directory: its names that the index does not have yet, oldest first. */
+  /** For a directory: the names that the index does not have yet, oldest first. */
   readonly fresh: Set<Place>;
-  /** Of a directory: names that the index has and that are gone, and the operation that took each. */
+  /**
+   * For a directory: removed names that the index may still have, each with the operation that removed it.
+   */
   readonly gone: Map<string, number>;
   #xattrs: Map<string, { value: Uint8Array | null; number: number }> | undefined;
 
@@ -62,13 +66,13 @@ export class Inode {
     this.ctime = row.ctime;
     this.btime = row.btime;
     this.#size = row.size;
-    // Tens of thousands are in memory, and most are files.
+    // Tens of thousands of inodes are in memory, and most are not directories.
     this.fresh = this.isDirectory ? new Set() : NO_PLACES;
     this.gone = this.isDirectory ? new Map() : NO_NAMES;
     this.contents = this.type === S.IFREG ? new Contents(row.ino, row.content, row.size) : undefined;
   }
 
-  /** The file as the index has it now, which has everything. */
+  /** Reloads the file from its row. The index must have caught up with all operations. */
   reload(row: NodeRow): void {
     const { mode, uid, gid, muid, flags, nlink, folders, version, atime, mtime, ctime, size, content } = row;
     if (version !== this.version || (this.contents?.changes ?? 0) > 0) this.contents?.replace(content, size);
@@ -78,7 +82,7 @@ export class Inode {
     if (nlink > 0) this.isForgotten = false;
   }
 
-  /** Attributes that the index does not have yet; null for those that are gone. */
+  /** Extended attributes that the index does not have yet. A removed one has the value null. */
   get xattrs(): Map<string, { value: Uint8Array | null; number: number }> {
     return this.#xattrs ??= new Map();
   }
@@ -95,7 +99,7 @@ export class Inode {
     return this.contents?.size ?? this.#size;
   }
 
-  /** A directory has so many names more, and so many directories. */
+  /** Adjusts a directory's counts of names and of subdirectories. */
   grow(names: number, folders: number): void {
     this.#size += names;
     this.folders += folders;
@@ -105,7 +109,7 @@ export class Inode {
     return qidOf(this);
   }
 
-  /** The contents changed by that operation. */
+  /** Records that operation `number` changed the contents. */
   touched(number: number, by: Principal, now: Timestamp): void {
     this.version = number;
     this.muid = by;
@@ -125,7 +129,7 @@ export function qidOf(
   return { type: qidType(mode) | flags, version: folded + 1, path: STORED + ino };
 }
 
-/** What stat(2) tells of a file of the index or one in memory. */
+/** The stat(2) attributes of a row or of an inode in memory. */
 export function attrOf(row: Omit<NodeRow, "content">): Attr {
   const { size, mode, atime, mtime, ctime, btime } = row;
   return {

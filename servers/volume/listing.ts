@@ -6,19 +6,22 @@ import type { Tree } from "./tree.ts";
 
 type Row = ReturnType<IndexReader["list" | "listHeads"]>[number];
 
-/** A directory all of whose names were in memory when its listing began: their places, oldest first, and their numbers then. */
+/**
+ * The start of a listing of a directory that was wholly in memory: its places, oldest first, and their entry
+ * numbers then.
+ */
 interface Known {
   readonly dir: Place;
   readonly places: readonly Place[];
   readonly eids: readonly number[];
 }
 
-/** Of the listing that began last, until it ends. */
+/** Kept for the most recently begun listing, until it ends. */
 const lastKnown = new WeakMap<Tree, Known>();
 
 /**
- * The names after number `cookie`, oldest first. A name's number stays while the name does, so a listing goes on where it was
- * whatever comes and goes (rule R29).
+ * Lists the names after entry number `cookie`, oldest first. A name keeps its number, so a listing resumes
+ * correctly whatever is added or removed meanwhile (rule R29).
  */
 export function list(tree: Tree, dir: Place, cookie: number, max: number, withAttr: boolean): Entry[] {
   if (!dir.inode.isDirectory) throw new NineError("ENOTDIR", `${dir.path} is not a directory`);
@@ -40,7 +43,7 @@ function knownIn(dir: Place): Known {
   return { dir, places, eids: places.map(({ eid }) => eid) };
 }
 
-/** They end before the first name that has changed, or has left memory. */
+/** Stops before the first name that has changed or was evicted from memory. */
 function fromMemory({ dir, places, eids }: Known, cookie: number, max: number, withAttr: boolean): Entry[] {
   const entries: Entry[] = [];
   for (let at = firstAbove(eids, cookie); at < places.length && entries.length < max; at++) {
@@ -61,7 +64,7 @@ function firstAbove(sorted: readonly number[], value: number): number {
   return low;
 }
 
-/** Those of the index that are still there, and those that it does not have yet. */
+/** Merges the index's names that still exist with those that it does not have yet. */
 function fromIndex(tree: Tree, dir: Place, cookie: number, max: number, withAttr: boolean): Entry[] {
   for (let after = cookie;;) {
     const rows = tree.store.index[withAttr ? "list" : "listHeads"](dir.inode.ino, after, max);
@@ -80,12 +83,14 @@ function fromIndex(tree: Tree, dir: Place, cookie: number, max: number, withAttr
   }
 }
 
-/** What the index has, as it is now; undefined where the name has gone, or gone on to another file. */
+/**
+ * The current entry for a row of the index. Undefined if the name was removed, or now leads to another file.
+ */
 function entryOf(tree: Tree, dir: Place, row: Row, withAttr: boolean): Entry | undefined {
   const known = dir.children?.get(row.name);
   if (known !== undefined) return known.eid === row.eid ? placeEntry(known, withAttr) : undefined;
   if (dir.inode.gone.has(row.name)) return undefined;
-  // Another name of the file may have changed it.
+  // The file may have been changed through another hard link.
   const node = tree.places.inode(row.ino) ?? row.node;
   const attr = withAttr && "uid" in node ? attrOf(node) : undefined;
   return { name: row.name, cookie: row.eid, qid: qidOf(node), mode: node.mode, attr };

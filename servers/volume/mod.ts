@@ -1,6 +1,6 @@
 /**
- * A volume as a file server: every request is answered at once, from what this node did and the index has not yet, and
- * from the index.
+ * A volume as a file server. Requests are answered at once, from the index and the local changes that it
+ * still lacks.
  *
  * @module
  */

@@ -5,7 +5,7 @@ import { ROOT_INO } from "./inode.ts";
 import type { Place } from "./place.ts";
 import type { Tree } from "./tree.ts";
 
-/** The attribute that tells when a file, or anything below a directory, changed. It is in no list. */
+/** The unlisted attribute that tells when a file, or anything below a directory, changed. */
 export const MOMENTS_XATTR = "user.lux9.moments";
 const MOMENTS_MAX = 300;
 /** A larger directory gets the moments of the whole volume. */

@@ -12,22 +12,22 @@ import type { Inode } from "./inode.ts";
 import type { Place } from "./place.ts";
 import type { Tree } from "./tree.ts";
 
-/** What matters here of an open descriptor. */
+/** The relevant properties of an open descriptor. */
 interface Descriptor {
   readonly append: boolean;
   readonly writes: boolean;
 }
 
-/** A file that is open for writing, or on which locks were asked for. */
+/** A file that is open for writing, or on which locks were requested. */
 interface Open {
-  /** Each with the place that it was opened by. */
+  /** Each descriptor, with the place through which it was opened. */
   readonly descriptors: Map<Descriptor, Place>;
   isWritten: boolean;
   /** Set by the first request for a lock. */
   isLocked: (() => boolean) | undefined;
-  /** The name that it had until a change of another copy took that. */
+  /** The name that the file had until a merge took it away. */
   former: Name | undefined;
-  /** Set while that change has left it without any name: it and the other files of its database. */
+  /** Set while that merge has left the file without any name: this file, and the others of its database. */
   stranded: readonly Open[] | undefined;
 }
 
@@ -37,8 +37,13 @@ interface Name {
 }
 
 /**
- * Keeps all writes through one descriptor in one file, whatever other copies do to its name. The Worker decides what their
- * changes do to an open file, by its use. One that is left without a name gets one again when it is written to.
+ * Keeps all writes through one descriptor in one file, whatever other replicas do to its name. The Worker
+ * decides by the file's use how a merge affects it. A file that is left without a name gets one again at its
+ * next write:
+ *
+ *     A program on A has notes.txt open for writing. B removes notes.txt, and A merges that.
+ *     The program writes again.
+ *     The file reappears as notes.txt, or under a conflict name if B had replaced it.
  */
 export class OpenFiles {
   readonly #tree: Tree;
@@ -50,7 +55,10 @@ export class OpenFiles {
     this.#tree = tree;
   }
 
-  /** Writes to a file that another copy took the name from, and that nobody here has open, would be lost. */
+  /**
+   * Throws ESTALE for a file that a merge has unlinked and that no client has open: writes to it would be
+   * lost.
+   */
   checkCurrent(place: Place, wasNamed: boolean): void {
     const { inode } = place;
     if (inode.nlink > 0 || this.#open.has(inode) || !wasNamed && !this.#replaced.has(inode)) return;
@@ -75,12 +83,15 @@ export class OpenFiles {
     if (!isLocked()) this.#tree.store.openWrites.unlocked(place.inode.ino);
   }
 
-  /** What the holder of a lock has to wait for before it looks at the file: the contents may be about to change. */
+  /**
+   * A promise that the holder of a lock must wait for before reading, because a merge may be about to change
+   * the file.
+   */
   beforeReading({ inode }: Place): Promise<void> | undefined {
     return this.#open.get(inode)?.isLocked?.() ? this.#tree.store.paused() : undefined;
   }
 
-  /** To be called before the file is written to or cut. */
+  /** Call before the file is written or truncated. */
   beforeWriting({ inode }: Place, by: Principal): void {
     const open = this.#open.get(inode);
     if (open === undefined) return;
@@ -90,12 +101,14 @@ export class OpenFiles {
   }
 
   /**
-   * To be called before a file is made, opened for writing or removed. SQLite finds a journal or log by the name that it opened
-   * the database with. If another copy's version has that name by now, it would apply that version's journal to its own file,
-   * and then remove it. The asker is known only by its lock: on the displaced database, while nobody locks the new one.
+   * Call before a file is created, opened for writing or removed. SQLite finds a journal or WAL by the name
+   * under which it opened the database. If another replica's version has that name now, SQLite would apply
+   * that version's journal to its own file, and then remove it. Such a caller is recognised only by its lock:
+   * the displaced database is locked, and the new one is not.
    */
   checkJournal(dir: Place, name: string, isRemoval = false): void {
-    // A connection in WAL mode holds its lock all the time, and removes no log once its database has moved.
+    // A connection in WAL mode always holds its lock, and does not remove the WAL once its database has
+    // moved.
     if (!name.endsWith("-journal") && (isRemoval || !name.endsWith("-wal"))) return;
     const { database } = splitCompanion(name);
     const isLocked = (inode: Inode | undefined) => inode && this.#open.get(inode)?.isLocked?.();
@@ -122,7 +135,7 @@ export class OpenFiles {
     );
   }
 
-  /** Notes what `reload`, which shows the changes of other copies, does to the names of open files. */
+  /** Runs `reload`, which shows a merge, and records its effect on the names of open files. */
   during(reload: () => void): void {
     const named = [...this.#open.values()].flatMap((open) => {
       const place = placeOf(open);
@@ -167,7 +180,7 @@ export class OpenFiles {
     return isLocked || open.isWritten ? "private" : "unused";
   }
 
-  /** A new or encrypted database is known by the file beside it. */
+  /** A new or encrypted database is recognised by its companion file. */
   #journalModeOf({ inode, parent, name, removed }: Place): "wal" | "rollback" | undefined {
     if (removed) return undefined;
     if (parent.children?.has(`${name}-wal`)) return "wal";
@@ -176,13 +189,16 @@ export class OpenFiles {
     try {
       inode.contents!.read(this.#tree.store, 0, head);
     } catch (thrown) {
-      // No program has read these bytes either.
+      // If the header is unreadable, no program has read it either.
       if (!(thrown instanceof NineError)) throw thrown;
     }
     return journalModeOf(head);
   }
 
-  /** A file that another copy removed gets its name back. One that it replaced gets a conflict name, and so does a database. */
+  /**
+   * Gives stranded files names again. A file that another replica removed gets its old name. A replaced file,
+   * or a database, gets a conflict name.
+   */
   #rescue(stranded: readonly Open[], by: Principal): void {
     const files = stranded.filter(({ descriptors }) => descriptors.size > 0);
     const { dir: before, name } = files[0].former!;
@@ -193,7 +209,8 @@ export class OpenFiles {
     const base = isBack ? name : this.#conflictName(dir, database);
     for (const open of files) {
       const { suffix } = splitCompanion(open.former!.name);
-      // A program ends its transaction by removing the journal's old name: under a new one, it would undo the commit.
+      // SQLite commits by removing the journal under its old name. A renamed journal would later undo the
+      // commit.
       const isJournal = suffix === "-journal" && stranded.length > 1;
       if (!isJournal) this.#link(placeOf(open), dir, base + suffix, by);
       open.stranded = undefined;
@@ -201,7 +218,7 @@ export class OpenFiles {
     }
   }
 
-  /** The directory as the table has it: nothing kept its old place there. */
+  /** Looks the directory up again, because its old place may have been evicted from the table. */
   #find(dir: Place): Place | undefined {
     if (dir.isRoot || dir.inTable) return dir;
     const above = dir.removed ? undefined : this.#find(dir.parent);
@@ -227,12 +244,12 @@ export class OpenFiles {
   }
 }
 
-/** A place of the file, if possible one that has a name. */
+/** A place of the file, preferably one that still has its name. */
 function placeOf({ descriptors }: Open): Place {
   return descriptors.values().find(({ removed }) => !removed) ?? descriptors.values().next().value!;
 }
 
-/** After a restart of the node only its conflict name tells which name an open file had. */
+/** After a restart of the node, only its conflict name shows which name an open file had. */
 function hadName(open: Open, dir: Place, name: string): boolean {
   if (open.former?.dir === dir && open.former.name === name) return true;
   const place = placeOf(open);

@@ -6,24 +6,24 @@ import type { Inode } from "./inode.ts";
  * below; two hard links are two places of one inode.
  */
 export class Place {
-  /** The directory's place; the root is its own. */
+  /** The parent directory's place. The root is its own parent. */
   parent: Place;
-  /** Places below that are in the table. */
+  /** The children that are in the table. */
   children: Map<string, Place> | undefined;
   /** Fids and other long-lived references. */
   holds = 0;
-  /** Operations on it that the index does not have yet. */
+  /** The number of operations on this place that the index does not have yet. */
   pins = 0;
-  /** The operation that gave it its name, where this node did so. */
+  /** The local operation that gave the place its name, if any. */
   namedBy = 0;
-  /** Whether walking to the name gives this very place. */
+  /** Whether a walk to the name returns this very object. */
   inTable = false;
   /** Whether it counts as one of its inode's places. */
   counted = false;
-  /** The name is gone; the file goes on for those who hold it. */
+  /** Whether the name was removed. The file lives on for the clients that hold it. */
   removed = false;
 
-  /** `parent` is null for the root. `eid` is the number of the name. */
+  /** `parent` is null for the root. `eid` is the name's entry number. */
   constructor(parent: Place | null, public name: string, public eid: number, readonly inode: Inode) {
     this.parent = parent ?? this;
   }
@@ -32,7 +32,7 @@ export class Place {
     return this.parent === this;
   }
 
-  /** From the root of the volume, for messages. */
+  /** The path from the volume's root, for messages. */
   get path(): string {
     return this.isRoot ? "/" : this.parent.pathTo(this.name);
   }
@@ -41,7 +41,7 @@ export class Place {
     return this.isRoot ? `/${name}` : `${this.path}/${name}`;
   }
 
-  /** Of a directory: whether every name in it is in the table. */
+  /** For a directory: whether all its names are in the table. */
   get isComplete(): boolean {
     return (this.children?.size ?? 0) === this.inode.size;
   }
@@ -56,13 +56,13 @@ export function isWithin(place: Place, top: Place): boolean {
 }
 
 /**
- * The places that can be found without asking the index: all that are held or pinned, their directories, and the latest
- * others up to a bound. One (directory, name) is one place here, and one file is one inode.
+ * The table of places that can be found without the index: all held or pinned places, their ancestors, and a
+ * bounded LRU cache of others. It has one place per (directory, name), and one inode per file.
  */
 export class Places {
   readonly #inodes = new Map<number, Inode>();
   readonly #idleMax: number;
-  /** Neither held nor pinned nor with places below, the longest unused first. */
+  /** The places that are not held, not pinned and have no children, least recently used first. */
   readonly #idle = new Set<Place>();
 
   constructor(idleMax: number) {
@@ -84,7 +84,7 @@ export class Places {
     return root;
   }
 
-  /** A new place; the name is free in the table. */
+  /** Adds a place. Its name must be free in the table. */
   add(parent: Place, name: string, eid: number, inode: Inode): Place {
     const place = new Place(parent, name, eid, inode);
     this.#count(place);
@@ -93,7 +93,7 @@ export class Places {
     return place;
   }
 
-  /** The place was walked to again. */
+  /** Marks the place as recently used. */
   refresh(place: Place): void {
     if (this.#idle.delete(place)) this.#idle.add(place);
   }
@@ -120,13 +120,13 @@ export class Places {
     if (place.pins === 0) this.#settleAndTrim(place);
   }
 
-  /** The name was taken away: who holds the place keeps it, but no walk leads to it. */
+  /** Takes a removed name out of the table. Its holders keep the place, but no walk leads to it. */
   detach(place: Place): void {
     if (place.inTable) this.#leave(place);
     this.#settle(place);
   }
 
-  /** The place now has this name in this directory. What was there has been detached. */
+  /** Moves a place to a new directory and name. Any place that was there must have been detached. */
   move(place: Place, parent: Place, name: string, eid: number): void {
     if (place.inTable) this.#leave(place);
     place.parent = parent;
@@ -136,7 +136,7 @@ export class Places {
     this.#enter(place);
   }
 
-  /** No walk leads to the place until it moves: its name is another one now. */
+  /** Takes a place out of the table until it is moved, because its name now belongs to another file. */
   displace(place: Place): void {
     if (place.inTable) this.#leave(place);
   }
@@ -144,7 +144,7 @@ export class Places {
   #busy(place: Place): void {
     this.#idle.delete(place);
     if (place.counted || place.removed) return;
-    // It fell out of the table between the walk and now: back, unless its name has been taken.
+    // The place was evicted since the walk. Put it back, unless its name has been taken.
     this.#count(place);
     if (!place.parent.children?.has(place.name)) this.#enter(place);
   }
@@ -176,7 +176,7 @@ export class Places {
     this.#trim();
   }
 
-  /** A place that nothing needs waits its turn to be forgotten, or is forgotten now. */
+  /** If a place is no longer needed, queues it for eviction, or forgets it if it is not in the table. */
   #settle(place: Place): void {
     if (place.holds > 0 || place.pins > 0 || place.isRoot) return;
     if (place.children !== undefined && place.children.size > 0) return;

@@ -8,12 +8,12 @@ type Names = readonly string[];
 /** Bounds on the hard links of one file that are followed, and on the depth of a damaged index. */
 const NAMES_MAX = 64;
 const DEPTH_MAX = 1000;
-/** Of one version: each change of an attribute or a name makes one. */
+/** The most rows read for one version. Each change of an attribute or a name adds one. */
 const ROWS_MAX = 64;
 
 /**
- * Tells where a file of a snapshot is in the volume today, or would be, after it or a directory above it was moved. A single
- * version, `@INODE.VERSION`, has the paths at which it was the file's contents.
+ * Finds the path that a snapshot's file has, or would have, in the current tree, after moves of the file or
+ * its ancestors. A single version, `@INODE.VERSION`, gets the paths at which it was the file's contents.
  */
 export function presentPaths(store: VolumeStore): (node: object) => Names[] {
   const known = new WeakMap<Past, { seq: number; paths: Names[] }>();

@@ -7,9 +7,9 @@ import type { Tree } from "./tree.ts";
 const DEPTH_MAX = 10_000;
 
 /**
- * Brings what is in memory to what the index says, where that changed by itself. Nothing is pending but contents that are
- * settled anyway. Who holds a place keeps it: it follows its file to where that has its name now. `changed`: the files that
- * are others than before, and the directories in which names are; all, where that is not known.
+ * Updates the tree in memory after a restore or a merge has changed the index. No operation is pending, apart
+ * from contents that are settled anyway. A held place follows its file to its new name. `changed` has the
+ * changed files, and the directories whose names changed. Without it, everything is reloaded.
  */
 export function reload(tree: Tree, changed?: ReadonlySet<number>): void {
   const { index } = tree.store;
@@ -27,14 +27,15 @@ export function reload(tree: Tree, changed?: ReadonlySet<number>): void {
     inode.xattrs.clear();
     if (row !== undefined) inode.reload(row);
     else {
-      // Nobody held it when that was asked; who does by now has what it was.
+      // The file was not held when the Worker deleted it. A client that holds it by now keeps its last
+      // contents.
       const last = inode.holds > 0 && inode.contents && index.past.history(inode.ino, 1).at(0)?.node;
       if (last) inode.contents!.replace(last.content, last.size);
       inode.nlink = 0;
       inode.isForgotten = true;
     }
   }
-  // All leave before any comes, since two may have changed places.
+  // Take all out before moving any, since two may have swapped names.
   for (const place of displaced) tree.places.displace(place);
   const following = new Following(tree, displaced);
   for (const place of displaced) following.follow(place);
@@ -42,11 +43,11 @@ export function reload(tree: Tree, changed?: ReadonlySet<number>): void {
     if (place.inTable) continue;
     place.removed = true;
     tree.places.detach(place);
-    // Somebody held it when that was asked, and may not do so any longer.
+    // The file was held when the Worker unlinked it, but may have been dropped since.
     try {
       tree.forgetIfUnused(place);
     } catch (thrown) {
-      // Where the log takes nothing it goes at the next start.
+      // If the log refuses the operation, the orphan is deleted at the next start.
       if (!(thrown instanceof NineError)) throw thrown;
     }
   }
@@ -59,7 +60,10 @@ function* placesBelow(top: Place): Generator<Place> {
   }
 }
 
-/** Places that somebody needs go where their files have names that no other place has, directories before what is in them. */
+/**
+ * Moves displaced places that are still needed to a free name of their file, directories before their
+ * children.
+ */
 class Following {
   readonly #tree: Tree;
   readonly #directories = new Map<number, Place>();
@@ -81,7 +85,7 @@ class Following {
     }
   }
 
-  /** The place of a directory, which is in the table afterwards. */
+  /** Finds a directory's place, and enters it into the table. */
   #placeOf(ino: number, depth: number): Place | undefined {
     if (ino === ROOT_INO) return this.#tree.root;
     const own = this.#directories.get(ino);

@@ -18,12 +18,12 @@ import { readWhenHere } from "./absent_contents.ts";
 import { attrOf, ROOT_INO } from "./inode.ts";
 import type { StoredContent, VolumeStore } from "./store.ts";
 
-/** How the name of a time begins. */
+/** Matches the start of a time used as a name. */
 const TIME = /^\d{4}-\d\d-\d\d/;
-/** One version of a file, by its numbers. */
+/** One version of a file: `@INODE.VERSION`. */
 const VERSION = /^@(\d{1,15})\.(\d{1,15})$/;
 
-/** A file as it was, or the directory of all snapshots, which has no row. */
+/** A file in a snapshot, or the directory of all snapshots, which has no row. */
 export class Past {
   readonly children = new Map<string, WeakRef<Past>>();
   content: StoredContent | undefined;
@@ -31,15 +31,15 @@ export class Past {
   constructor(
     readonly parent: Past | undefined,
     readonly name: string,
-    /** After which record of the journal. */
+    /** The journal record after which the tree is shown. */
     readonly seq: number,
     readonly row: NodeRow | undefined,
   ) {}
 }
 
 /**
- * A volume as it was, read-only: a directory for each snapshot, by its name. A time can be walked to as well, as
- * `2026-11-25T22:10`, and shows what there was then, or the last before it that is kept; no listing has these.
+ * Serves a volume's past read-only, with one directory per snapshot. A walk also accepts a time, such as
+ * `2026-11-25T22:10`, and gets the last kept tree at or before it. Times are not listed.
  */
 export function snapshots(
   store: VolumeStore,
@@ -56,7 +56,7 @@ export function snapshots(
     return found;
   }
 
-  /** The node stays the same while somebody has it. */
+  /** Returns the same node for as long as anything refers to it. */
   function find(parent: Past, name: string, seq: number, row: () => NodeRow | undefined): Past | undefined {
     const known = parent.children.get(name)?.deref();
     if (known !== undefined && known.seq === seq) return known;
@@ -67,7 +67,10 @@ export function snapshots(
     return made;
   }
 
-  /** What was answered a moment ago is in no version yet, and may be older than the time that is asked for. */
+  /**
+   * Wait for the index: recently acknowledged changes are in no version yet, and may precede the requested
+   * time.
+   */
   function walkRoot(name: string, user: User): Later<Past> {
     const lag = VERSION.test(name) || TIME.test(name) ? store.lag() : undefined;
     return lag === undefined ? walkNow(name, user) : lag.then(() => walkNow(name, user));
@@ -84,7 +87,7 @@ export function snapshots(
     return child(root, name, seq, () => past.node(ROOT_INO, seq));
   }
 
-  /** A file without the directories above it, whose permissions may have kept others out. */
+  /** Only for the owner, because this bypasses the permissions of the directories above the file. */
   function walkVersion(name: string, ino: number, version: number, user: User): Past {
     if (user.standing !== "owner") throw new NineError("EACCES", `Only the owner may read ${name}`);
     return child(root, name, 0, () => {
@@ -170,7 +173,7 @@ export function snapshots(
         const found = find(dir, name, dir.seq, () => past.node(ino, dir.seq));
         return found === undefined ? [] : [entry(found, eid)];
       };
-      // Of a time that somebody has been looking at since before history was thinned, files may be gone, but not all the others.
+      // If history was thinned since the walk to this time, some files are gone. Go on to the remaining ones.
       for (let after = Number(cookie);;) {
         const edges = past.list(dir.row.ino, dir.seq, after, max);
         const entries = edges.flatMap(ofDirectory);

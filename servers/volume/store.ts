@@ -2,39 +2,48 @@ import type { Principal, Timestamp } from "../../9p/mod.ts";
 import type { Operation } from "../../state/operation/mod.ts";
 import type { FileUse, IndexReader } from "../../state/store/mod.ts";
 
-/** Where an operation of the log is. */
+/** An operation's place in the log. */
 export interface Logged {
-  /** Grows by one from operation to operation. */
+  /** Operations are numbered consecutively. */
   readonly number: number;
-  /** Of a write: where its bytes begin. */
+  /** For a write: the place of its data. */
   readonly segment: number;
   readonly position: number;
 }
 
-/** Settled contents, to be read as often as wanted. */
+/** Settled contents, open for reading. */
 export interface StoredContent {
-  /** Fills `into` and returns how many bytes there were. */
+  /** Fills `into`, and returns the number of bytes read. */
   read(offset: number, into: Uint8Array): number;
-  /** The first offset from this one on that is in data, or in a hole; the size where there is none. */
+  /**
+   * As SEEK_DATA and SEEK_HOLE: the first offset from `offset` on that is in data or in a hole, or else the
+   * size.
+   */
   seek(whence: "data" | "hole", offset: number): number;
-  /** Where bytes of it lie in memory until the turn ends: address, length, address, length, … */
+  /**
+   * The memory addresses of these bytes, valid for this turn of the event loop: address, length, address,
+   * length, …
+   */
   spans(offset: number, count: number): number[] | undefined;
 }
 
-/** A file of which what was written before this start is in no version, as something that it takes is damaged. */
+/**
+ * A file whose writes from before this start could not be settled, for example because data that they depend
+ * on is damaged.
+ */
 export interface LeftFile {
   readonly ino: number;
-  /** As the file has it with that. */
+  /** The file's version, including those writes. */
   readonly version: number;
   readonly by: Principal;
-  /** When it was written; undefined where its times were set afterwards. */
+  /** The time of the last write. Undefined if the file's times were set after it. */
   readonly time: Timestamp | undefined;
   readonly spans: readonly (Logged & {
-    /** Where a write begins; undefined for a cut. */
+    /** The start of a write. Undefined for a truncation. */
     readonly start: number | undefined;
-    /** Where a write ends, or what the file was cut or extended to. */
+    /** The end of a write, or the new size after a truncation. */
     readonly end: number;
-    /** Why it cannot be read, where that is so. */
+    /** The reason, if the data cannot be read. */
     readonly lost?: string;
   })[];
 }
@@ -45,33 +54,39 @@ export interface OpenWrites {
   files:
     | { settle(inos: readonly number[]): void; inTransaction(): number[]; uses(): Map<number, FileUse> }
     | undefined;
-  /** The file has its first write since its last version. */
+  /** Called at a file's first write since its last version. */
   wrote(ino: number): void;
   synced(ino: number): void;
-  /** A version of the file is in the log, or the file is gone. */
+  /** Called when a version of the file is logged, or the file is deleted. */
   settled(ino: number): void;
-  /** Nobody has a lock on the file at this moment. */
+  /** Called when the file has no lock. */
   unlocked(ino: number): void;
 }
 
-/** What the file server needs of a volume's store. All is done at once, but for what says otherwise. */
+/**
+ * The part of a volume's store that the file server needs. Every method is synchronous unless it returns a
+ * promise.
+ */
 export interface VolumeStore {
   readonly index: IndexReader;
   readonly left: readonly LeftFile[];
-  /** Numbers for files and names that were never given out before. */
+  /** Allocate inode numbers and entry numbers that were never used before. */
   nextIno(): number;
   nextEid(): number;
-  /** Puts the operation in the log. It survives the death of the process; ENOSPC where it could not be put there. */
+  /** Logs an operation, so that it survives a crash of the process. Throws ENOSPC if there is no room. */
   append(operation: Operation): Logged;
   /** Fills `into` with bytes of a write that is in the log. */
   readLogged(segment: number, position: number, into: Uint8Array): void;
-  /** Settled contents, by what the index says of them. */
+  /** Opens settled contents by their descriptor from the index. */
   openContent(content: Uint8Array): StoredContent;
-  /** Whether there are contents of which something is not here. */
+  /** Whether any chunk is absent. */
   readonly hasAbsent: boolean;
-  /** Whether something is not here of what these bytes need; `withLists`: or of what tells of the rest of it where that is. */
+  /**
+   * Whether a chunk that these bytes need is absent. With `withLists`, any of the content's chunk lists
+   * counts too.
+   */
   lacks(content: Uint8Array, start: number, end: number, withLists?: boolean): boolean;
-  /** Asks other copies for that, and resolves when it is here. EIO, with what would help, where nobody gives it within some time. */
+  /** Fetches those chunks from other replicas. Throws EIO, with advice, if no peer delivers them in time. */
   fetch(
     content: Uint8Array,
     start: number,
@@ -79,36 +94,36 @@ export interface VolumeStore {
     signal: AbortSignal,
     withLists?: boolean,
   ): Promise<void>;
-  /** Resolves when all operations so far survive the loss of power. */
+  /** Resolves when all operations so far would survive a power loss. */
   sync(): Promise<void>;
-  /** What to wait for before a change, where the index is too far behind the log. */
+  /** A promise that changes must wait for, if the index is too far behind the log. */
   behind(): Promise<void> | undefined;
-  /** Resolves when the changes of other copies that are being taken in are shown; undefined while there are none. */
+  /** Resolves when the running merge of other replicas' changes is visible. Undefined if none is running. */
   paused(): Promise<void> | undefined;
   readonly openWrites: OpenWrites;
-  /** The name of the node behind each author of versions; none for a volume without other copies. */
+  /** The name of the node behind each author of versions. Empty if the volume has no other replica. */
   nodeNames(): ReadonlyMap<string, string>;
   /** Resolves when the index has all operations so far. */
   caughtUp(): Promise<void>;
-  /** Undefined where the index has all operations so far; else resolves when it has, or cannot get there. */
+  /** Resolves when the index has caught up or is stuck. Undefined if it already has all operations. */
   lag(): Promise<void> | undefined;
-  /** Who is told when the index has been renewed. */
+  /** Called when the index has been renewed. */
   onRenewed: (() => void) | undefined;
-  /** Who is told that a snapshot is about to be logged, and settles what was written before it. */
+  /** Called before a snapshot is logged, to settle all written files. */
   onSnapshot: (() => void) | undefined;
   /**
-   * Who is told, after `onRenewed`, when files became what they were, or what others made them, which no operation of this
-   * side did. `changed`: the files and directories that are others than before, where that is known.
+   * Called after `onRenewed` when a restore or a merge has changed files. `changed` has those files and
+   * directories, if known.
    */
   onRestored: ((changed?: ReadonlySet<number>) => void) | undefined;
-  /** The index may have what no operation of this side did, and `onRestored` did not tell yet which files that are. */
+  /** Whether the index may contain merged changes that `onRestored` has not reported yet. */
   readonly isAhead: boolean;
-  /** Who is told that what an operation wrote to a file cannot be read from the log. */
+  /** Called when the data of a write cannot be read from the log. */
   onLost: ((ino: number, number: number, reason: string) => void) | undefined;
-  /** Who tells which files somebody holds. */
+  /** Returns the files that clients hold. */
   heldFiles: (() => number[]) | undefined;
   /** Counts the files whose changes are in no record yet, and the bytes written to them. */
   unrecorded: (() => { files: number; bytes: number }) | undefined;
-  /** Bytes for contents: all that there can be, and how many of them are free. */
+  /** The total and the free space for contents, in bytes. */
   space(): { readonly bytes: number; readonly free: number };
 }

@@ -8,49 +8,52 @@ import type { LeftFile, Logged, VolumeStore } from "./store.ts";
 import type { Usage } from "./usage.ts";
 
 export interface VolumeOptions {
-  /** What the volume is called; the history of a file tells it. */
+  /** The volume's name, which a file's history reports. */
   readonly name?: string;
   readonly clock?: () => Timestamp;
-  /** When a change is durable that nobody calls fsync for; with `clunk`, before the file that it was made through is closed. */
+  /** When a change becomes durable without fsync. With `clunk`, before the close of its file returns. */
   readonly durable?: "clunk";
-  /** Bound on places that nobody holds but that can be found without asking the index; 32,768. */
+  /** The most unheld places that are cached. The default is 32,768. */
   readonly placesMax?: number;
-  /** A file whose first change is in no version so many bytes of log later gets one, since the log is kept from there; 256 MiB. */
+  /**
+   * A file is settled once this many bytes were logged after its first unsettled write, because the log is
+   * kept from there on. The default is 256 MiB.
+   */
   readonly heldBytesMax?: number;
   /** Counts bytes and files, for quotas. */
   readonly usage?: Usage;
 }
 
 const HELD_BYTES_MAX = 256 * 1024 * 1024;
-/** A record of the log without the bytes of a write, about. */
+/** The approximate size of a log record without a write's data. */
 const RECORD_BYTES = 64;
 const DEPTH_MAX = 10_000;
 
 type Kind = Operation["kind"];
 type Words<K extends Kind> = Omit<Extract<Operation, { kind: K }>, "kind" | "by" | "time">;
 
-/** What the index does not have yet, by the operation that it comes from. */
+/** A change that the index does not have yet, with the number of its operation. */
 interface Pending {
   readonly number: number;
   readonly place: Place;
-  /** A name that went from the directory `place`. */
+  /** A name that was removed from the directory `place`. */
   readonly gone?: string;
-  /** An attribute of the file. */
+  /** The name of a changed extended attribute. */
   readonly xattr?: string;
-  /** The file's contents were settled. */
+  /** Whether the operation settles the file's contents. */
   readonly settles?: boolean;
 }
 
-/** What a file has in the log and in no version. */
+/** A file with unsettled writes. */
 interface Written {
   readonly place: Place;
-  /** How many bytes had been logged when that began. */
+  /** The value of `#loggedBytes` at its first unsettled write. */
   readonly since: number;
 }
 
 /**
- * The tree as it is after all operations of this node: the index, and over it what the index does not have yet. What is
- * pending is pinned in the table until a renewed index has it.
+ * The tree after all local operations: the index, overlaid with the changes that it does not have yet. The
+ * places of pending changes are pinned in the table until a renewed index has them.
  */
 export class Tree {
   readonly places: Places;
@@ -60,12 +63,12 @@ export class Tree {
   readonly #usage: Usage | undefined;
   readonly #clock: () => Timestamp;
   #pending: Pending[] = [];
-  /** Files with changes that nothing in the log settles; their places are pinned. The one that has been so longest is first. */
+  /** The files with writes for which no `settle` is logged yet, oldest first. Their places are pinned. */
   readonly #written = new Map<Inode, Written>();
   readonly #heldBytesMax: number;
-  /** Bytes that were put in the log, about. */
+  /** The approximate number of bytes logged so far. */
   #loggedBytes = 0;
-  /** Of the first entry that is still pending. */
+  /** The index in `#pending` of the first entry that is still pending. */
   #pendingFrom = 0;
 
   constructor(readonly store: VolumeStore, options: VolumeOptions) {
@@ -104,10 +107,10 @@ export class Tree {
     return this.#clock();
   }
 
-  /** Puts the operation in the log. Throws before anything has changed, or not at all. */
+  /** Logs an operation. If it throws, nothing has changed. */
   log<K extends Kind>(kind: K, by: Principal, time: Timestamp, words: Words<K>): Logged {
     const oldest = this.#written.values().next().value;
-    // One for each operation is enough, since none makes more than one.
+    // Settling one file per operation is enough, since an operation adds at most one.
     if (oldest !== undefined && this.#loggedBytes - oldest.since > this.#heldBytesMax) {
       this.settle(oldest.place);
     }
@@ -122,7 +125,7 @@ export class Tree {
     return logged;
   }
 
-  /** The contents were written to or cut, which the index does not have before they are settled. */
+  /** Call after a write or truncation. The index gets those only when the file is settled. */
   wrote(place: Place): void {
     if (this.#written.has(place.inode)) return;
     this.places.pin(place);
@@ -130,7 +133,7 @@ export class Tree {
     this.store.openWrites.wrote(place.inode.ino);
   }
 
-  /** The index has the place's file as it is now once it has that operation. */
+  /** Pins a place until the index has operation `number`. */
   pend(number: number, place: Place, more: Omit<Pending, "number" | "place"> = {}): void {
     this.places.pin(place);
     this.#pending.push({ number, place, ...more });
@@ -146,13 +149,13 @@ export class Tree {
       return known;
     }
     if (dir.removed || inode.gone.has(name)) return undefined;
-    // A listing shows what the index has.
+    // If the index is ahead, a listing may show names that are not in the table, so ask the index.
     if (dir.isComplete && !this.store.isAhead) return undefined;
     const edge = this.store.index.edge(inode.ino, name);
     return edge && this.places.add(dir, name, edge.eid, this.inode(edge.ino));
   }
 
-  /** The file of that number, which the index has. */
+  /** The inode with this number, from memory or from the index. */
   inode(ino: number): Inode {
     const known = this.places.inode(ino);
     if (known !== undefined) return known;
@@ -163,7 +166,7 @@ export class Tree {
     return new Inode(row);
   }
 
-  /** The directory, about to get a new name. */
+  /** Throws unless the name can be added to the directory. */
   checkFree(dir: Place, name: string): void {
     if (this.child(dir, name)) throw new NineError("EEXIST", `${dir.pathTo(name)} already exists`);
     if (dir.removed) {
@@ -171,7 +174,7 @@ export class Tree {
     }
   }
 
-  /** A name has come to a directory. */
+  /** Records that the place's name was added to its directory. */
   entered(place: Place, { number }: Logged, by: Principal, time: Timestamp): void {
     const { parent, inode } = place;
     inode.nlink++;
@@ -182,11 +185,11 @@ export class Tree {
     this.pend(number, place);
   }
 
-  /** The place's name goes from its directory; the place itself is about to move or to end. */
+  /** Records that the place's name is removed from its directory, before the place moves or is detached. */
   leaving(place: Place, { number }: Logged, by: Principal, time: Timestamp): void {
     const { parent, inode } = place;
     inode.nlink--;
-    // A name that the index never had leaves nothing behind in it, yet it may get there before the operation that took it.
+    // Hide the name even if the index does not have it yet: it may get the name before it gets the removal.
     parent.inode.fresh.delete(place);
     parent.inode.gone.set(place.name, number);
     parent.inode.grow(-1, -Number(inode.isDirectory));
@@ -195,7 +198,10 @@ export class Tree {
     this.pend(number, place);
   }
 
-  /** What was written becomes a version. Where that cannot be logged, the file stays as it is, to be settled later. */
+  /**
+   * Turns a file's writes into a version. If that cannot be logged, the file stays unsettled until a later
+   * attempt.
+   */
   settle({ inode }: Place, by: Principal = inode.muid): void {
     const written = this.#written.get(inode);
     if (written === undefined) return;
@@ -205,23 +211,23 @@ export class Tree {
     this.#unwritten(inode);
   }
 
-  /** After the last holder of a file without a name has gone, it need not be kept. */
+  /** Deletes an orphan after its last holder has gone. */
   forgetIfUnused({ inode }: Place): void {
     if (inode.nlink > 0 || inode.holds > 0 || inode.isForgotten) return;
     this.log("forget", inode.uid, this.now(), { ino: inode.ino });
     this.forgotten(inode);
   }
 
-  /** The file is gone, with what was written to it. */
+  /** Records that the file is deleted, with its unsettled writes. */
   forgotten(inode: Inode): void {
     inode.isForgotten = true;
     this.#usage?.forgotten(inode.ino);
     this.#unwritten(inode);
   }
 
-  /** What was written to the file before this start is in the log, and stays in view. */
+  /** Makes the unsettled writes from before this start visible again. */
   #takeUp({ ino, version, by, time, spans }: LeftFile): void {
-    // One without a name was let go of; one that is settled by now is what the index says.
+    // Skip a file that was deleted as an orphan, or that has been settled since.
     const place = this.store.index.unsettledFrom(ino) === undefined ? undefined : this.#placeOf(ino, 0);
     if (place?.inode.contents === undefined) return;
     const { inode } = place;
@@ -251,12 +257,15 @@ export class Tree {
     this.places.unpin(written.place);
   }
 
-  /** What was written before a snapshot is in it, whoever has it open. */
+  /** A snapshot includes all earlier writes, also to files that are still open. */
   #settleAll(): void {
     for (const { place } of [...this.#written.values()]) this.settle(place);
   }
 
-  /** No other copy can have these changes. Files without a name never travel, and do not count. */
+  /**
+   * Counts the changes that no other replica can have yet. Orphans are never replicated, so they do not
+   * count.
+   */
   #unrecorded(): { files: number; bytes: number } {
     const inodes = new Set(this.#written.keys());
     for (let i = this.#pendingFrom; i < this.#pending.length; i++) inodes.add(this.#pending[i].place.inode);
@@ -271,7 +280,7 @@ export class Tree {
     const { applied } = this.store.index;
     const pending = this.#pending;
     let at = this.#pendingFrom;
-    // A file may have been settled thousands of times since, and all that counts is the last.
+    // A file may have been settled thousands of times since the last renewal, and only the last one matters.
     const settled = new Map<Inode, Pending>();
     for (let i = at; i < pending.length && pending[i].number <= applied; i++) {
       if (pending[i].settles) settled.set(pending[i].place.inode, pending[i]);
@@ -294,7 +303,10 @@ export class Tree {
     this.places.unpin(place);
   }
 
-  /** Where what it was written over is damaged, the file has no version of it: it stays what was written, to be settled again. */
+  /**
+   * If settling failed because the previous content is damaged, the writes stay visible and are settled again
+   * later.
+   */
   #settled(place: Place, number: number): void {
     const { contents, ino } = place.inode;
     const first = this.store.index.unsettledFrom(ino);

@@ -12,7 +12,7 @@ export interface Amount {
 
 /** The limits of a volume and its users. */
 export interface Limiter {
-  /** Throws EDQUOT if that user's files may not grow by `forUser`, or the volume by `forVolume`. */
+  /** Throws EDQUOT if the user's files may not grow by `forUser`, or the volume by `forVolume`. */
   admit(user: Principal, forUser: Amount, forVolume: Amount): void;
   /** What df shows to a user. */
   statfs(disk: StatFs, user: Principal): StatFs;
@@ -23,15 +23,16 @@ const PAGE = 256;
 const ONE_FILE: Amount = { bytes: 0, files: 1 };
 
 /**
- * What a volume's files take, in all and by their owners. It costs nothing until `count` is called. From then on it
- * remembers what it has charged for each file, so that a scan of the index and changes can go on side by side.
+ * Counts the space that a volume's files take, in total and per owner. It costs nothing until `count` is
+ * called. From then on it remembers each file's charge, so that changes can continue during a scan of the
+ * index.
  */
 export class Usage {
   limiter: Limiter | undefined;
   readonly total: Amount = { bytes: 0, files: 0 };
   readonly #accounts = new Map<Principal, Amount>();
   #charged: Map<number, { readonly account: Amount; readonly bytes: number }> | undefined;
-  /** Bytes that a file is charged at least, by its number, and for how many open files. */
+  /** By inode number: the minimum charge in bytes, and the number of open handles that reserved it. */
   readonly #reserved = new Map<number, { bytes: number; holders: number }>();
   #scanned: Promise<void> = Promise.resolve();
   #tree!: Tree;
@@ -73,8 +74,8 @@ export class Usage {
   }
 
   /**
-   * A file that was emptied at open keeps the room of its old `bytes` until the result is disposed of. So it can be saved
-   * again under a limit that is used up, or was lowered.
+   * Keeps the old `bytes` of a file that was truncated at open charged until the result is disposed. So the
+   * file can be saved again even if its quota is used up, or was lowered.
    */
   reserve({ ino }: Inode, bytes: number): Disposable | undefined {
     if (this.#charged === undefined || bytes === 0) return undefined;
@@ -92,13 +93,13 @@ export class Usage {
     };
   }
 
-  /** A file grows at its owner's cost, so those who may write it are shown that user's room. */
+  /** A file grows at its owner's cost, so users who may write it see the owner's free space. */
   statfs(disk: StatFs, { type, mode, uid }: Inode, user: User): StatFs | undefined {
     const isWritable = type === S.IFREG && (user.standing === "owner" || (mode & 0o022) !== 0);
     return this.limiter?.statfs(disk, isWritable ? uid : user.name);
   }
 
-  /** The operation is in the log, and is about to change its inode. */
+  /** Call after an operation is logged, and before it changes its inode. */
   logged(operation: Operation): void {
     if (this.#charged === undefined) return;
     if (operation.kind === "create") return this.#charge(operation.ino, operation.uid, 0);
@@ -106,7 +107,7 @@ export class Usage {
     if (change) this.#charge(change.inode.ino, change.uid, change.bytes);
   }
 
-  /** The file has lost its last name, and nobody holds it. */
+  /** Call when a file has lost its last name and its last holder. */
   forgotten(ino: number): void {
     const charged = this.#charged?.get(ino);
     if (charged === undefined) return;
@@ -114,12 +115,12 @@ export class Usage {
     this.#add(charged.account, -charged.bytes, -1);
   }
 
-  /** Another copy or a restore has changed these files; any of them, if none are given. */
+  /** Call when a merge or a restore has changed these files. Without `changed`, all are recounted. */
   reloaded(changed: ReadonlySet<number> | undefined): void {
     if (this.#charged === undefined) return;
     if (changed) return changed.forEach((ino) => this.#recount(ino));
     this.#scanned = this.#scan();
-    // Whoever asks for the figures gets the error.
+    // The caller of `count` gets the error.
     this.#scanned.catch(() => {});
   }
 
@@ -150,7 +151,7 @@ export class Usage {
     else this.#charge(ino, file.uid, bytesOf(file));
   }
 
-  /** Whose a file is after an operation, and how long. */
+  /** A file's owner and size after an operation. */
   #changeBy(operation: Operation): { inode: Inode; uid: Principal; bytes: number } | undefined {
     if (operation.kind !== "write" && operation.kind !== "attributes") return undefined;
     const inode = this.#tree.places.inode(operation.ino);

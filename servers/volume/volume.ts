@@ -33,26 +33,26 @@ export interface Handle {
   readonly writes: boolean;
   /** O_SYNC or O_DSYNC: each write is answered once it is durable. */
   readonly syncs: boolean;
-  /** Something was changed through it. */
+  /** Whether the file was changed through this handle. */
   changed: boolean;
-  /** The quota that the file's old contents took, where they were cut at open. */
+  /** The quota of the file's old contents, if it was truncated at open. */
   reserved?: Disposable;
 }
 
 const FLAGS = Qt.APPEND | Qt.EXCL | Qt.TMP;
-/** A path has at most so many bytes, with the zero behind it one more. */
+/** PATH_MAX without its terminating zero. */
 const TARGET_BYTES_MAX = 4095;
-/** Times are so far from 1970 at most, as they are kept: 70 million years. */
+/** Stored times are at most this far from 1970: 70 million years. */
 const SEC_MAX = 2 ** 51;
 const DEVICES: ReadonlySet<number> = new Set([S.IFCHR, S.IFBLK]);
-/** What is made without being opened. */
+/** The types that are created without being opened. */
 const UNOPENED: ReadonlySet<number> = new Set([S.IFDIR, S.IFLNK, S.IFIFO, S.IFSOCK, ...DEVICES]);
 
 export type VolumeServer = Required<
   Omit<FileServer<Place, Handle>, "removable" | "holderOfNew" | "hasGlobalQids">
 >;
 
-/** Serves a volume. Reads leave the time of access as it is. */
+/** Serves a volume. Reads do not update the atime. */
 export function volume(
   store: VolumeStore,
   options: VolumeOptions = {},
@@ -101,14 +101,14 @@ export function volume(
     return place;
   }
 
-  /** Does it, after the index has caught up where it is too far behind. */
+  /** Runs `act`, after waiting for the index if that is too far behind. */
   const whenReady = <T>(act: () => T): Later<T> => {
     const behind = store.behind();
     return behind === undefined ? act() : behind.then(() => whenReady(act));
   };
 
   function fsync({ inode }: Place): Promise<void> {
-    // A file without a name never reaches another copy.
+    // A file without a name never reaches another replica.
     if (inode.nlink > 0) store.openWrites.synced(inode.ino);
     return store.sync();
   }
@@ -200,7 +200,7 @@ export function volume(
       tree.open.closed(place, handle);
       handle.reserved?.[Symbol.dispose]();
       if (handle.writes) tree.settle(place, call.user.name);
-      // What others wait for at this moment is made durable together.
+      // Concurrent closes share one sync.
       if (options.durable === "clunk" && handle.changed) return store.sync();
     },
 
@@ -292,7 +292,7 @@ function read(store: VolumeStore, { inode }: Place, offset: number, into: Uint8A
 
 const utf8 = new TextEncoder();
 
-/** What symlink(2) takes. */
+/** Validates a target as symlink(2) does. */
 function checkedTarget(target = ""): string {
   if (target === "") throw new NineError("ENOENT", "A symbolic link without a target");
   const { byteLength } = utf8.encode(target);
@@ -361,7 +361,7 @@ function link(tree: Tree, place: Place, dir: Place, name: string, { user }: Call
   inode.ctime = now;
 }
 
-/** The place's name has gone by that operation, and with its last name the file, but for those who hold it. */
+/** Records the removal of a name. With its last name the file is deleted, unless a client holds it. */
 function end(
   tree: Tree,
   place: Place,
@@ -381,7 +381,7 @@ function checkNamed(place: Place, what: string): void {
   if (place.removed) throw new NineError("ENOENT", `${place.path} was removed already`);
 }
 
-/** What rename(2) asks of the place that is in the way. */
+/** The checks of rename(2) on an existing target. */
 function checkReplaceable(from: Place, onto: Place): void {
   const isDirectory = onto.inode.isDirectory;
   if (isDirectory && !from.inode.isDirectory) throw new NineError("EISDIR", `${onto.path} is a directory`);
@@ -407,16 +407,19 @@ function setattr(tree: Tree, place: Place, change: Change, call: Call): void {
   checkTime(place, change.mtime);
   if (change.size !== undefined && change.size !== inode.size) {
     cut(tree, place, change.size, change, call);
-    // Whoever has it open for writing settles it when closing; of somebody else's there is none.
+    // Writes are settled when their handle closes, but a truncation by path has no such handle.
     tree.settle(place, call.user.name);
     return;
   }
-  // truncate(2): to be cut to the size that it has is a change of the file as well.
+  // truncate(2): truncating to the current size also updates the mtime.
   const cuts: Change = change.size === undefined ? {} : { mtime: "now" };
   setAttributes(tree, place, { ...cuts, ...change }, undefined, call);
 }
 
-/** From the wire comes a double, which is exact below 2^53; what is beyond would be kept as another time, or not at all. */
+/**
+ * A time arrives as a double, which is exact only below 2^53. A larger one would be stored wrongly, or not at
+ * all.
+ */
 function checkTime({ path }: Place, time: Change["mtime"]): void {
   if (time === undefined || time === "now") return;
   const { sec, nsec } = time;
@@ -427,7 +430,7 @@ function checkTime({ path }: Place, time: Change["mtime"]): void {
   );
 }
 
-/** Cuts or extends the file, with what else is to change. */
+/** Truncates or extends the file, and applies the rest of `change`. */
 function cut(tree: Tree, place: Place, size: number, change: Change, call: Call): void {
   tree.open.beforeWriting(place, call.user.name);
   dropCapability(tree, place, call);
@@ -446,7 +449,7 @@ function setAttributes(tree: Tree, place: Place, change: Change, size: number | 
   const at = (time: Change["atime"], before: typeof now) => time === "now" ? now : within(time) ?? before;
   const chowned = change.uid !== undefined || change.gid !== undefined;
   if (chowned && inode.contents) dropCapability(tree, place, call);
-  // chown(2): a file that changes hands does not keep its setuid and setgid bits.
+  // chown(2) clears the setuid and setgid bits.
   const kept = chowned && !inode.isDirectory ? withoutSetid(inode.mode) : inode.mode;
   const next = {
     mode: change.mode === undefined ? kept : (inode.mode & S.IFMT) | (change.mode & 0o7777),
@@ -463,7 +466,7 @@ function setAttributes(tree: Tree, place: Place, change: Change, size: number | 
   return logged;
 }
 
-/** As Linux does it, a time that this file system cannot hold becomes the nearest that it can. */
+/** Clamps a time to the range that can be stored, as Linux does. */
 function within(time: Timestamp | undefined): Timestamp | undefined {
   return time && { sec: Math.min(Math.max(time.sec, -SEC_MAX), SEC_MAX), nsec: time.nsec };
 }
@@ -487,7 +490,7 @@ function write(
   const now = tree.now();
   const by = call.user.name;
   const at = handle.append ? contents.size : offset;
-  // Where an append ends is known only here.
+  // Only the server knows where an append ends.
   if (at + bytes.byteLength > Number.MAX_SAFE_INTEGER) {
     throw new NineError("EFBIG", `A write of ${bytes.byteLength} bytes at offset ${at} ends beyond 2^53`);
   }

@@ -14,13 +14,13 @@ import { MOMENTS_XATTR, momentsOf } from "./moments.ts";
 import type { Place } from "./place.ts";
 import type { Tree } from "./tree.ts";
 
-/** Attributes that the volume has for itself: what it says of files, and what their documents hold. */
+/** The prefix of the volume's own attributes: those that it computes, and those that its documents hold. */
 const RESERVED = "lux9.";
-/** What a program may do beyond its user, which Linux heeds. */
+/** Linux's file capabilities. */
 const CAPABILITY = "security.capability";
 const XATTR_CREATE = 1;
 const XATTR_REPLACE = 2;
-/** Of one name, of one value, and of all names and values of a file, bytes. */
+/** The limits in bytes of one name, of one value, and of all names and values of a file. */
 const NAME_BYTES_MAX = 255;
 const VALUE_BYTES_MAX = 64 * 1024;
 const XATTRS_BYTES_MAX = 256 * 1024;
@@ -50,7 +50,7 @@ export function listxattr(tree: Tree, inode: Inode, call: Call): string[] {
   return namesOf(tree, inode).filter((name) => isShown(name, call));
 }
 
-/** Attributes in trusted. are for privileged processes, as the owner's are. */
+/** `trusted.` attributes are for privileged processes, which here means the node's owner. */
 function isShown(name: string, { user }: Call): boolean {
   return user.standing === "owner" || !name.startsWith("trusted.");
 }
@@ -80,7 +80,7 @@ export function setxattr(
       `An attribute with a name of ${nameBytes} bytes; allowed: 1 to ${NAME_BYTES_MAX}`,
     );
   }
-  // xattr(7): on others, permissions do not say who may write.
+  // xattr(7): on other types of file, the permission bits do not control writing.
   if (name.startsWith("user.") && !inode.contents && !inode.isDirectory) {
     throw new NineError(
       "EPERM",
@@ -109,7 +109,7 @@ export function setxattr(
   tree.pend(number, place, { xattr: name });
 }
 
-/** As Linux has it: what is about to change, or to change hands, is no longer the program that was given capabilities. */
+/** Removes a file's capabilities before its contents or its owner change, as Linux does. */
 export function dropCapability(tree: Tree, place: Place, call: Call): void {
   const { inode } = place;
   inode.isCapable ??= find(tree, inode, CAPABILITY) !== undefined;
