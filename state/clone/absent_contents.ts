@@ -10,7 +10,10 @@ import {
 } from "../store/mod.ts";
 import { type Content, MERGE_BYTES_MAX, type NodeId } from "../tree/mod.ts";
 
-/** Notes, of a copy that came without any, that all contents are elsewhere, and which of them are to come whether somebody reads them or not: those that merges need. */
+/**
+ * Marks all contents of an on-demand clone as absent. Those that text merges need are marked to be fetched
+ * without waiting for a read.
+ */
 export function noteContents(db: DatabaseSync): void {
   const absent = new AbsentRows(db);
   const note = (descriptor: Uint8Array, isLater: boolean) => {
@@ -26,7 +29,7 @@ export function noteContents(db: DatabaseSync): void {
   }
 }
 
-/** The contents of files, as they are and as they were. */
+/** The descriptors of all files, current and past. */
 export function* fileContents(db: DatabaseSync): Generator<Uint8Array> {
   for (const table of ["node", "node_past"]) {
     const rows = db.prepare(`SELECT ino, data FROM ${table}`).iterate();
@@ -37,7 +40,7 @@ export function* fileContents(db: DatabaseSync): Generator<Uint8Array> {
   }
 }
 
-/** What documents show as the contents of files and of conflict files. */
+/** The contents that the documents show, of files and of conflict files. */
 function* shownIn(db: DatabaseSync): Generator<Content> {
   const nodes = db.prepare("SELECT id, data FROM tree_node").iterate();
   for (const { id, data } of nodes as unknown as Iterable<{ id: NodeId; data: Uint8Array }>) {

@@ -32,70 +32,84 @@ import { isTaken, secretIn } from "../identity/mod.ts";
 import { RowsCheck } from "./rows_check.ts";
 import { type Holder, Swarm } from "./swarm.ts";
 
-/** The way to a copy whose exchange was opened: frames out of it and into it. */
+/** The connection to the source replica, on which an exchange is open. */
 export interface Source {
-  /** The next frames; none once it has ended. */
+  /** The next frames; empty once the connection has ended. */
   read(signal: AbortSignal): Promise<readonly Frame[]>;
   write(frame: Frame): Promise<void>;
 }
 
-/** Copies from which contents can come at once, the source among them. */
+/** The replicas that can serve contents in parallel, including the source. */
 export interface Holders {
   /** Connects to them. */
   open(): readonly Holder[];
-  /** The next message of any of them, undefined for one that has gone. Rejects when all are silent for too long. */
+  /**
+   * The next message from any holder, or undefined for one that disconnected. Rejects if all are silent for
+   * too long.
+   */
   read(): Promise<readonly [Holder, Uint8Array | undefined]>;
 }
 
 export interface CloneProgress {
   readonly rows: number;
-  /** Of contents, and how many there are. */
+  /** Content bytes received, and their total. */
   readonly bytes: number;
   readonly bytesAll: number;
-  /** Everything has come and is being checked. */
+  /** Everything has arrived and is being checked. */
   readonly isChecking: boolean;
 }
 
 export interface Cloned {
   readonly files: number;
   readonly bytes: number;
-  /** Chunks that came damaged, and are to come from another copy. */
+  /** Chunks that arrived damaged, and must be fetched from another replica. */
   readonly damaged: number;
-  /** What the other copy could not give, where everything was to come. */
+  /** For a whole clone: the files that the source could not supply. */
   readonly lacking: LackingFiles | undefined;
 }
 
 export interface CloneOptions {
-  /** With `on-demand`, the contents of files come when somebody reads them, and those that merges need with the first exchange. */
+  /**
+   * With `on-demand`, contents are fetched when they are read, and those that merges need in the first
+   * exchange.
+   */
   readonly contents?: ContentsChoice;
-  /** Where the home keeps the key that copies in it write with; it has one of its own if not given. */
+  /**
+   * The file with the key that this home's replicas sign with. Without it, the clone gets a key of its own.
+   */
   readonly keyFile?: string;
-  /** To a Worker that runs `rows_check_worker.ts`. One is started if not given, which takes a second in a Worker (Deno 2.9). */
+  /**
+   * A port to a Worker that runs `rows_check_worker.ts`. Without it a new one is started, which takes a
+   * second from within a Worker (Deno 2.9).
+   */
   readonly checkPort?: MessagePort;
-  /** Asked for large contents in place of the source alone. */
+  /** If given, large contents are fetched from these replicas and not from the source alone. */
   readonly holders?: Holders;
   readonly signal?: AbortSignal;
   readonly onProgress?: (progress: CloneProgress) => void;
 }
 
 const KEY_FILE = "key";
-/** The packs of the try before, until there is a database. */
+/** The previous attempt's packs wait in this folder until the database guard is open. */
 const EARLIER = "earlier";
-/** Chunks are read in pieces of so many bytes while others come. */
+/** Received chunks are handed to the check in steps of this many bytes. */
 const CHECKED_AT_ONCE = 8 * 1024 * 1024;
-/** A list of chunks is no longer than that, either. */
+/** Also covers the largest list of chunks. */
 const CHUNK_BYTES_MAX = 16 * CHUNK_MAX;
-/** No pack is so long. Checks keep offsets in 30 bits. */
+/** No pack is this long. Checks store offsets in 30 bits. */
 const OFFSET_END = 2 ** 30;
-/** Few bytes, and small chunks, come sooner in the source's one stream than by asking for each chunk. */
+/**
+ * Little data, or small chunks, arrive faster in the source's one stream than by a request for each chunk.
+ */
 const SWARM_BYTES_MIN = 16 * 1024 * 1024;
 const SWARM_MEAN_BYTES_MIN = 16 * 1024;
-/** From here on the source has nothing to send. */
+/** A position past all packs, which tells the source to send none. */
 const BEHIND_ALL_PACKS: PackPlace = { pack: 2 ** 32 - 1, offset: 0 };
 
 /**
- * Makes a new copy of the volume at the other end in a folder that is not there yet, or empty. It is made beside it, and becomes a volume in one moment, once it is whole and was checked; one that
- * was interrupted is none, and the next try goes on with the contents that came, under the name that the source let in.
+ * Creates a replica of the source's volume in `folder`, which must be missing or empty. The clone is built
+ * beside the folder, and becomes a volume by one rename once it is complete and checked. After an
+ * interruption, the next attempt reuses the received contents and the key that the source admitted.
  */
 export async function receiveClone(
   folder: string,
@@ -138,10 +152,10 @@ export async function receiveClone(
   return await clone.finish();
 }
 
-/** A copy that is being made. */
+/** A replica under construction. */
 export class Clone implements Disposable {
   readonly #folder: string;
-  /** Where it is made. */
+  /** The folder in which the clone is built. */
   readonly #work: string;
   readonly #lock: Deno.FsFile;
   readonly #secret: Uint8Array;
@@ -155,7 +169,7 @@ export class Clone implements Disposable {
   #rows = 0;
   readonly #packs: ClonedPacks;
   readonly #check: RowsCheck;
-  /** Bytes that came since the check was told. */
+  /** Bytes received since the check was last notified. */
   #unchecked = 0;
   #isAsked = false;
   #isWhole = false;
@@ -171,14 +185,14 @@ export class Clone implements Disposable {
     try {
       this.#secret = secretFor(work, keyFile);
       const [packs, earlier] = [PACKS, EARLIER].map((name) => join(work, name));
-      // Beside packs there would have to be a database.
+      // The guard refuses a folder that has packs but no database, so move them aside.
       if (existsSync(packs)) renameSync(packs, earlier);
       for (const each of readdirSync(work)) {
         if (![KEY_FILE, EARLIER, "lock"].includes(each)) rmSync(join(work, each), { recursive: true });
       }
       this.#guard = new DatabaseGuard(this.#disk);
       this.#guard.open(0);
-      // Nothing of a copy to which contents come when they are read refers to these.
+      // An on-demand clone does not use the previous attempt's packs.
       if (contents !== "whole") rmSync(earlier, { recursive: true, force: true });
       else if (existsSync(earlier)) renameSync(earlier, packs);
       this.#packs = new ClonedPacks(this.#disk);
@@ -189,7 +203,7 @@ export class Clone implements Disposable {
     }
   }
 
-  /** The public key that the source lets in, in hexadecimal. */
+  /** The public key for the source to admit, in hexadecimal. */
   get key(): string {
     return Buffer.from(copyKey(this.#secret).publicKey).toString("hex");
   }
@@ -202,7 +216,7 @@ export class Clone implements Disposable {
     return { rows: this.#rows, bytes: this.#packs.bytes, bytesAll: this.#head?.bytes ?? 0, isChecking };
   }
 
-  /** Takes a message of the source. EINVAL for what no source says. */
+  /** Handles a message from the source. Throws EINVAL if it breaks the protocol. */
   take(message: Uint8Array): void {
     if (this.#isWhole) throw new NineError("EINVAL", "A message arrived after the last one");
     if (this.#head === undefined) return this.#begin(parseHead(message));
@@ -223,26 +237,29 @@ export class Clone implements Disposable {
     this.#check.reached({ pack: piece.pack, end: piece.offset + piece.bytes.byteLength });
   }
 
-  /** It has all rows, and is to say from where on it lacks contents. */
+  /** Whether all rows have arrived, and the source waits to hear where to start sending packs. */
   get isAsking(): boolean {
     return this.contents === "whole" && !this.#isAsked && this.#reader?.isEnded === true;
   }
 
-  /** The place in the packs from which on they are to come: an earlier try may have brought some. */
+  /** The position from which packs are needed, since an earlier attempt may have received some. */
   async contentsFrom(onTurn: () => void): Promise<PackPlace> {
     this.#isAsked = true;
     return await this.#packs.keep(this.#chunksFrom({ pack: 0, offset: 0 }), this.#idOf(), onTurn);
   }
 
-  /** Whether the contents that are still to come arrive sooner from several copies. */
+  /** Whether the remaining contents would arrive faster from several replicas. */
   get isWorthSwarm(): boolean {
     const { mean } = this.#db!.prepare("SELECT avg(length) AS mean FROM chunk").get() as { mean: number };
     return this.#head!.bytes - this.#packs.bytes >= SWARM_BYTES_MIN && mean >= SWARM_MEAN_BYTES_MIN;
   }
 
-  /** Fetches the chunks from that place on, and puts each where the source has it. EIO where no holder has one. */
+  /**
+   * Fetches the chunks from that position on, and stores each at the source's offset. Throws EIO if no holder
+   * has one.
+   */
   async swarm(from: PackPlace, holders: Holders, onTurn: () => void): Promise<void> {
-    // Between the source's chunks may lie others that it has freed.
+    // The source's packs may have gaps where it has freed chunks.
     const put = (chunk: ClonedChunk, bytes: Uint8Array) => this.#putPack({ ...chunk, bytes }, PACK_BYTES);
     const chunks = this.#chunksFrom(from);
     try {
@@ -267,7 +284,7 @@ export class Clone implements Disposable {
     return chunkIds(this.#db!.prepare("SELECT value FROM meta WHERE key = 'key'").get()!.value as Uint8Array);
   }
 
-  /** Makes it a volume. EIO where what came is not sound; there is no volume then. */
+  /** Turns the clone into a volume. Throws EIO and leaves no volume if the received data is unsound. */
   async finish(): Promise<Cloned> {
     const db = this.#db!;
     await this.#packs.finish();
@@ -277,7 +294,8 @@ export class Clone implements Disposable {
     run(db, "PRAGMA journal_mode = WAL");
     run(db, "PRAGMA synchronous = NORMAL");
     run(db, "BEGIN IMMEDIATE");
-    // One that another copy in this home writes with is that of a copied one: a key of its own comes with its first start.
+    // If another replica in this home signs with the same key, store no place. The clone then looks like a
+    // copied volume, and gets its own key at its first start.
     const isSecond = isTaken({
       folder: this.#folder,
       volume: this.#head!.volume,
@@ -294,7 +312,7 @@ export class Clone implements Disposable {
         `The received copy is damaged (${problems.length} problems): ${problems[0]}`,
       );
     }
-    // What is damaged there is taken from whoever has it.
+    // Mark chunks that arrived damaged as absent, so that any peer can supply them.
     run(db, "BEGIN IMMEDIATE");
     letGoOf(db, this.#disk, damaged);
     run(db, "COMMIT");
@@ -329,7 +347,7 @@ export class Clone implements Disposable {
     const columns = agreedColumns(head, CLONED);
     const db = this.#db = openDatabase(join(this.#work, DATABASE));
     this.#head = head;
-    // It is thrown away if this does not end well.
+    // No durability is needed yet: a failed clone's database is discarded.
     run(db, "PRAGMA journal_mode = OFF");
     run(db, "PRAGMA synchronous = OFF");
     const indexes = db.prepare("SELECT name, sql FROM sqlite_schema WHERE type = 'index' AND sql IS NOT NULL")
@@ -386,7 +404,10 @@ export class Clone implements Disposable {
     if (this.contents === "whole") this.#check.begin(this.#work);
   }
 
-  /** What is said of chunks is of the kind that it has to be. Their bytes are checked against their ids as they come, whatever their sums say. */
+  /**
+   * Checks the types and ranges of the chunk rows. The chunks' bytes are checked against their ids as they
+   * arrive, whatever the rows' checksums say.
+   */
   #checkChunks(db: DatabaseSync): void {
     const { wrong } = db.prepare(
       "SELECT count(*) AS wrong FROM chunk WHERE typeof(id) <> 'blob' OR length(id) <> ? OR typeof(offset) <> 'integer' " +
@@ -396,7 +417,7 @@ export class Clone implements Disposable {
     if (wrong > 0) throw new NineError("EINVAL", `The other copy sent ${wrong} invalid chunk entries`);
   }
 
-  /** Where chunks are said to be there are bytes. */
+  /** Checks that every chunk row points into received bytes. */
   #checkEnds(db: DatabaseSync): void {
     const packs = db.prepare("SELECT pack, max(offset + length) AS end FROM chunk GROUP BY pack").all();
     for (const { pack, end } of packs as { pack: number; end: number }[]) {
@@ -405,7 +426,7 @@ export class Clone implements Disposable {
     }
   }
 
-  /** Makes it a copy of its own; the last operation that it has. */
+  /** Gives the clone its own incarnation and key. Returns the number of the last applied operation. */
   #name(db: DatabaseSync): number {
     const put = db.prepare("INSERT OR REPLACE INTO meta(key, value) VALUES(?, ?)");
     put.run("incarnation", new Uint8Array(randomBytes(8)));
@@ -418,7 +439,7 @@ export class Clone implements Disposable {
   }
 }
 
-/** The key of the try before, which the source has let in already, or that of the home. */
+/** The previous attempt's key, which the source has already admitted, or else the home's. */
 function secretFor(work: string, keyFile: string | undefined): Uint8Array {
   const path = join(work, KEY_FILE);
   if (existsSync(path)) {

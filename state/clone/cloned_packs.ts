@@ -5,10 +5,10 @@ import { PACKS } from "../guard/mod.ts";
 import type { PackPlace } from "../copies/mod.ts";
 
 const PACK_MAX = 999_999_999;
-/** After so many bytes others have their turn, and it is told how far it is. */
+/** After this many bytes, `keep` yields to the event loop and reports progress. */
 const TURN_BYTES = 8 * 1024 * 1024;
 
-/** Where a chunk is said to be, in the order of packs. */
+/** A chunk's location according to the source. Chunks are listed in pack order. */
 export interface ClonedChunk {
   readonly id: Uint8Array;
   readonly pack: number;
@@ -16,7 +16,7 @@ export interface ClonedChunk {
   readonly length: number;
 }
 
-/** The packs of a copy that is being made: they come in their order, each piece by piece, after those that an earlier try brought. */
+/** Writes a clone's packs. They arrive in order, piece by piece, after any that an earlier attempt left. */
 export class ClonedPacks implements Disposable {
   readonly #disk: Disk;
   readonly #room: RoomBudget;
@@ -31,19 +31,20 @@ export class ClonedPacks implements Disposable {
     disk.makeFolder(PACKS);
   }
 
-  /** Of all of them, from their beginnings on. */
+  /** The total length of all packs so far. */
   get bytes(): number {
     return this.#bytes;
   }
 
-  /** How far a pack has come. */
+  /** A pack's length so far. */
   end(pack: number): number {
     return this.#ends.get(pack) ?? 0;
   }
 
   /**
-   * Keeps what an earlier try brought, as far as these chunks are found in it, and removes the rest; where it is to go on. What came then may not have been made durable, and the other copy may have
-   * moved its chunks since.
+   * Keeps an earlier attempt's packs as far as they match `chunks`, and removes the rest. Returns where to
+   * resume. The check is needed since those writes may not have been durable, and the source may have moved
+   * its chunks.
    */
   async keep(chunks: Iterable<ClonedChunk>, idOf: IdOf, onTurn: () => void): Promise<PackPlace> {
     using packs = new Packs(this.#disk, PACKS);
@@ -68,13 +69,16 @@ export class ClonedPacks implements Disposable {
       const file = this.#open(number);
       file.truncate(end);
       this.#last = { number, file };
-      // There may be more of them than files that a process can have open.
+      // There may be more packs than a process can have open files.
       if (number !== pack) await this.#endLast();
     }
     return { pack, offset };
   }
 
-  /** EINVAL for what does not come next, after a hole of at most `gapMax` bytes. ENOSPC at the disk's reserve. */
+  /**
+   * Appends a piece, after a gap of at most `gapMax` bytes. Throws EINVAL if it is out of order, and ENOSPC
+   * at the disk's reserve.
+   */
   put({ pack, offset, bytes }: PackPlace & { readonly bytes: Uint8Array }, gapMax = 0): void {
     if (pack !== this.#last?.number) {
       if (pack < 1 || pack > PACK_MAX || this.#ends.has(pack)) {
@@ -93,7 +97,7 @@ export class ClonedPacks implements Disposable {
     this.#bytes += offset + bytes.byteLength - end;
   }
 
-  /** Makes all of them durable. */
+  /** Makes all packs durable. */
   async finish(): Promise<void> {
     this.#endLast();
     await Promise.all(this.#syncs);
@@ -108,13 +112,13 @@ export class ClonedPacks implements Disposable {
     return this.#disk.open(`${PACKS}/${packName(pack)}`, { create: isNew, exclusive: isNew });
   }
 
-  /** Makes a pack durable while others come. Resolves when it is, or throws. */
+  /** Syncs and closes the current pack while later ones arrive. Resolves when it is durable. */
   #endLast(): Promise<void> {
     const file = this.#last?.file;
     this.#last = undefined;
     if (file === undefined) return Promise.resolve();
     const sync = file.sync().finally(() => file.close());
-    // It is asked for in the end.
+    // `finish` reports a failure.
     sync.catch(() => {});
     this.#syncs.push(sync);
     return sync;
@@ -124,7 +128,7 @@ export class ClonedPacks implements Disposable {
 /** A buffer for each chunk would keep the garbage collector busy. */
 let scratch = new Uint8Array();
 
-/** Whether a chunk is where it is said to be, and its bytes are what its id says. */
+/** Whether the bytes at a chunk's location match its id. */
 export function isThere(packs: Packs, { id, pack, offset, length }: ClonedChunk, idOf: IdOf): boolean {
   if (scratch.length < length) scratch = new Uint8Array(length);
   const bytes = scratch.subarray(0, length);

@@ -4,21 +4,23 @@ import { realDisk } from "../disk/mod.ts";
 import { DATABASE, PACKS } from "../guard/mod.ts";
 import { isThere } from "./cloned_packs.ts";
 
-/** How far packs have come: all before that one, and that one up to there. */
+/** How far packs have arrived: all before `pack`, and that one up to `end`. */
 export interface Reached {
   readonly pack: number;
   readonly end: number;
 }
 
-/** Looks at what is in the chunks of a copy that is being made, in the order of packs, as far as these have come. */
+/** Verifies a clone's chunks against their ids, in pack order, as the packs arrive. */
 export class ContentsCheck implements Disposable {
   readonly #packs: Packs;
   readonly #idOf: IdOf;
-  /** Of each chunk the id, the pack, where it begins and how long it is: the database is not to be kept from who writes to it. */
+  /**
+   * Each chunk's id, pack, offset and length, copied out so that no read lock blocks the database's writer.
+   */
   readonly #ids: Uint8Array;
   readonly #places: Uint32Array;
   #next = 0;
-  /** Ids of chunks whose bytes are not what was written. */
+  /** The ids of chunks whose bytes do not match. */
   readonly damaged: Uint8Array[] = [];
 
   constructor(folder: string) {
@@ -39,7 +41,7 @@ export class ContentsCheck implements Disposable {
     }
   }
 
-  /** Goes on up to there. */
+  /** Verifies the chunks up to `reached`. */
   reach(reached: Reached): void {
     for (; this.#next * 3 < this.#places.length; this.#next++) {
       const [pack, offset, length] = this.#places.subarray(3 * this.#next, 3 * this.#next + 3);

@@ -5,12 +5,12 @@ import { PACKS } from "../guard/mod.ts";
 import { AbsentRows, ChunkRows, SqliteTreeIndex, unpackNode } from "../store/mod.ts";
 import { fileContents } from "./absent_contents.ts";
 
-/** Of a list of files as many are named. */
+/** The most paths that a report lists. */
 const NAMED_MAX = 20;
 const ROOT_INO = 1;
 const DEPTH_MAX = 10_000;
 
-/** Notes that these chunks are not here, so that they come from another copy, as a part of the transaction that is open. */
+/** Marks damaged chunks as absent in the open transaction, so that they are fetched from another replica. */
 export function letGoOf(db: DatabaseSync, disk: Disk, damaged: readonly Uint8Array[]): void {
   if (damaged.length === 0) return;
   const remove = db.prepare("DELETE FROM chunk WHERE id = ?");
@@ -29,10 +29,10 @@ export function letGoOf(db: DatabaseSync, disk: Disk, damaged: readonly Uint8Arr
   for (const { size, descriptor } of new SqliteTreeIndex(db).kept(false)) if (size > 0) note(descriptor);
 }
 
-/** Files of today of which something is not here. */
+/** Current files with missing chunks. */
 export interface LackingFiles {
   readonly count: number;
-  /** Of some of them; from the root of the volume on. */
+  /** The volume paths of some of them. */
   readonly paths: readonly string[];
 }
 
@@ -59,7 +59,7 @@ function readerOf(db: DatabaseSync, disk: Disk): Disposable & { readonly chunks:
   return { chunks, [Symbol.dispose]: () => chunks.close() };
 }
 
-/** Undefined for one without a name. */
+/** Undefined for a file without a name. */
 function pathOf(db: DatabaseSync, ino: number): string | undefined {
   const edgeTo = db.prepare("SELECT parent, name FROM edge WHERE ino = ? LIMIT 1");
   const names: string[] = [];

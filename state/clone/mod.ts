@@ -1,5 +1,5 @@
 /**
- * Makes a new copy of a volume from another one, and checks what comes.
+ * Creates a new replica of a volume from an existing one, and verifies what it receives.
  *
  * @module
  */

@@ -4,8 +4,9 @@ import type { FoundWrong, FromCheck, ToCheck } from "./rows_check_worker.ts";
 import { wrongRows } from "../verify/mod.ts";
 
 /**
- * Checks the rows of a database that came from elsewhere, and what is in chunks, on two cores: a Worker reads chunks while their packs come, and in the end looks at all rows but those of which documents are made,
- * as what these show takes most of the time.
+ * Verifies a received database and its chunks on two cores. A Worker checks chunks while their packs arrive,
+ * and at the end all rows except the documents'. This thread checks the documents, which takes most of the
+ * time.
  */
 export class RowsCheck implements Disposable {
   readonly #worker: Worker | undefined;
@@ -14,13 +15,16 @@ export class RowsCheck implements Disposable {
   readonly #found = Promise.withResolvers<FoundWrong>();
   #hasContents = false;
 
-  /** The port is that of a Worker which was told to listen to the other end; it has its own if not given. */
+  /**
+   * `port` leads to a running Worker that was sent the other end with `listen`. Without it, this starts a
+   * Worker.
+   */
   constructor(port?: MessagePort) {
     this.#worker = port === undefined
       ? new Worker(new URL("./rows_check_worker.ts", import.meta.url), { type: "module", name: "check" })
       : undefined;
     this.#port = port ?? this.#worker!;
-    // They are asked for in the end.
+    // `free` and `found` report failures.
     for (const { promise } of [this.#begun, this.#found]) promise.catch(() => {});
     this.#port.onmessage = ({ data }: MessageEvent<FromCheck>) =>
       data.kind === "begun" ? this.#begun.resolve() : this.#found.resolve(data);
@@ -32,23 +36,26 @@ export class RowsCheck implements Disposable {
     };
   }
 
-  /** The rows of chunks are committed, and their packs are about to come. */
+  /** Call when the chunk rows are committed, before their packs arrive. */
   begin(folder: string): void {
     this.#hasContents = true;
     this.#say({ kind: "contents", folder });
   }
 
-  /** So much of the packs has come. */
+  /** Reports how far the packs have arrived. */
   reached(reached: Reached): void {
     if (this.#hasContents) this.#say({ kind: "reached", ...reached });
   }
 
-  /** Resolves when the Worker does not read from the database: it may be written to. */
+  /** Resolves when the Worker has stopped reading the database, so that it may be written. */
   async free(): Promise<void> {
     if (this.#hasContents) await this.#begun.promise;
   }
 
-  /** What is wrong, of a database that nobody writes to. EIO where it cannot be looked at. */
+  /**
+   * Checks the database, which must not be written meanwhile, and returns all problems. Throws EIO if the
+   * check cannot run.
+   */
   async found(folder: string): Promise<FoundWrong> {
     this.#say({ kind: "rows", folder });
     const inDocuments = wrongRows(folder, "documents");

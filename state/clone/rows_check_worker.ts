@@ -1,26 +1,26 @@
-/** The Worker of `rows_check.ts`: it looks at what is in chunks, and at all rows but those of which documents are made. */
+/** The Worker of `rows_check.ts`: it verifies chunks, and all rows except the documents'. */
 import { ContentsCheck, type Reached } from "./contents_check.ts";
 import { wrongRows } from "../verify/mod.ts";
 
-/** What was found in a folder. */
+/** The result of checking a folder. */
 export interface FoundWrong {
   readonly problems: readonly string[];
-  /** Ids of chunks whose bytes are not what was written. */
+  /** The ids of chunks whose bytes do not match. */
   readonly damaged: readonly Uint8Array[];
 }
 
 export type ToCheck =
-  /** All else is said by that port, and answered there. */
+  /** All further messages and replies use this port. */
   | { readonly kind: "listen"; readonly port: MessagePort }
-  /** The rows of chunks are there; their packs are about to come. */
+  /** The chunk rows are committed, and their packs are about to arrive. */
   | { readonly kind: "contents"; readonly folder: string }
   | ({ readonly kind: "reached" } & Reached)
-  /** All rows and packs are there. */
+  /** All rows and packs have arrived. */
   | { readonly kind: "rows"; readonly folder: string };
 
 export type FromCheck = { readonly kind: "begun" } | ({ readonly kind: "found" } & FoundWrong);
 
-/** Deno's types here are those of a window. */
+/** A Worker's global scope, which Deno types as a window here. */
 interface Asker {
   onmessage: ((event: MessageEvent<ToCheck>) => void) | null;
   postMessage(message: FromCheck): void;

@@ -3,14 +3,14 @@ import { type IdOf, isSameId } from "../chunks/mod.ts";
 import { Peer } from "../sync/mod.ts";
 import type { ClonedChunk } from "./cloned_packs.ts";
 
-/** Chunks that come early wait in memory, up to these bounds. */
+/** Chunks that arrive out of order wait in memory, up to these bounds. */
 const WINDOW_BYTES = 48 * 1024 * 1024;
 const WINDOW_CHUNKS = 2048;
 
-/** The connection to a copy that is asked for chunks. */
+/** The connection to a replica that serves chunks. */
 export interface Holder {
   send(message: Uint8Array): void;
-  /** The copy sent what no honest one does. */
+  /** Called when the replica breaks the protocol. */
   refuse(reason: string): void;
 }
 
@@ -20,17 +20,16 @@ interface Slot {
 }
 
 /**
- * Fetches chunks from several copies at once, checks each against its id, and hands them on in order. It has no clock
- * and no socket.
- *
- * Each copy is asked for more as it answers, so it gets a share by its speed. A copy with nothing left to do is asked
- * for what others still owe, as in BitTorrent's endgame: a slow or silent one holds nothing up.
+ * Fetches chunks from several replicas at once, checks each against its id, and delivers them in order. It
+ * uses no clock and no socket. Each replica gets new requests as it answers, so its share follows its speed.
+ * An idle replica is asked for the chunks that others still owe, as in BitTorrent's endgame, so a slow or
+ * silent one delays nothing.
  */
 export class Swarm {
   readonly #chunks: Iterator<ClonedChunk>;
   readonly #put: (chunk: ClonedChunk, bytes: Uint8Array) => void;
   readonly #peers = new Map<Holder, Peer>();
-  /** By their ids as text, in order. */
+  /** The chunks in flight, in order, keyed by id. */
   readonly #window = new Map<string, Slot>();
   #windowBytes = 0;
 
@@ -52,7 +51,7 @@ export class Swarm {
     for (const holder of holders) this.#peers.set(holder, new Peer({ chunk: () => undefined, putChunk }));
   }
 
-  /** Takes a message of a holder; undefined when it has gone. */
+  /** Handles a holder's message. `undefined` means that it disconnected. */
   receive(holder: Holder, message: Uint8Array | undefined): void {
     try {
       if (message !== undefined) return this.#peers.get(holder)?.receive(message);
@@ -62,7 +61,10 @@ export class Swarm {
     this.#peers.delete(holder);
   }
 
-  /** Hands on what has come, and asks for more. True when all chunks are handed on; EIO where no holder has the next. */
+  /**
+   * Delivers the chunks that have arrived and requests more. Returns true when all are delivered. Throws EIO
+   * if no holder has the next.
+   */
   advance(): boolean {
     for (const [name, { chunk, bytes }] of this.#window) {
       if (bytes === undefined) break;

@@ -5,19 +5,22 @@ import type { EdgeRow, NodeId, Updated, Version } from "../tree/mod.ts";
 type Shown = NonNullable<EdgeRow["shown"]>;
 
 /**
- * Which nodes of the tree the operations of a transaction are about, and which others changed with them. An operation
- * does to the index what it says; where there are conflicts the tree may show more of it than that: the conflict files of
- * a file that moves move with it, and a directory that was kept from a cycle goes where it was to go.
+ * Finds the nodes whose index rows may differ from the tree after a transaction. An operation changes the
+ * index literally, but with conflicts it can have side effects in the tree: a file's conflict files move with
+ * it, and a displaced directory may return to where it was moved.
  */
 export class Touched {
   readonly #tree: SqliteTreeIndex;
   readonly #index: IndexWriter;
-  /** Names that operations gave, and nodes that they took names from. */
+  /** The names that operations added, and the nodes that lost names. */
   readonly #given = new Map<NodeId, Shown[]>();
   readonly #taken = new Set<NodeId>();
-  /** With the directories of all those names: their times are what other copies will read from the documents. */
+  /**
+   * Nodes to compare in any case. Includes the parents of those names, whose times must match what other
+   * replicas read from the documents.
+   */
   readonly #looked = new Set<NodeId>();
-  /** Nodes that have conflict files, once they were asked for. */
+  /** The nodes with conflict files, loaded on first use. */
   #conflicted: Set<NodeId> | undefined;
 
   constructor(tree: SqliteTreeIndex, index: IndexWriter) {
@@ -25,7 +28,7 @@ export class Touched {
     this.#index = index;
   }
 
-  /** An operation gives the node this name, and the index shows it. */
+  /** An operation adds this name, to both the index and the tree. */
   gave(node: NodeId, parent: NodeId, name: string): void {
     this.#looked.add(parent);
     const given = this.#given.get(node);
@@ -33,7 +36,7 @@ export class Touched {
     else this.#given.set(node, [{ parent, name }]);
   }
 
-  /** An operation takes this name from the node, and the index does not show it. */
+  /** An operation removes this name, from both the index and the tree. */
   took(node: NodeId, parent: NodeId, name: string): void {
     this.#looked.add(parent);
     this.#taken.add(node);
@@ -42,12 +45,12 @@ export class Touched {
     if (at >= 0) given!.splice(at, 1);
   }
 
-  /** What an operation did to the node may not be in the index. */
+  /** An operation may have changed the node in a way that the index does not show. */
   look(node: NodeId): void {
     this.#looked.add(node);
   }
 
-  /** Nodes of which the index may show something else than the tree, now that all operations of a transaction were done. */
+  /** The nodes whose index rows may differ from the tree. Call it after a transaction's last operation. */
   beyond(updates: readonly Updated[]): Set<NodeId> {
     const beyond = new Set(this.#looked);
     const before = this.#conflicted ??= new Set(this.#tree.conflicted());
@@ -57,7 +60,7 @@ export class Touched {
         if (row.version) areOthers = true;
         if (!isContended(row) && this.#isDone(row)) continue;
         beyond.add(row.node);
-        // Of directories that are one, one is shown; the times of what they are in are told by all.
+        // Only one of several merged directories is shown, but each affects the times of the parent.
         beyond.add(row.shown?.parent ?? row.parent);
       }
       for (const { node, version } of rows.removed) {
@@ -67,7 +70,7 @@ export class Touched {
       // Conflict files have the attributes of their file.
       if (before.size > 0) { for (const { id } of rows.nodes) if (before.has(id)) beyond.add(id); }
     }
-    // What others removed and is back for what was written since has more in it once it is there for good.
+    // A revived file can show different contents once it is made permanent.
     for (const { rows } of updates) {
       for (const { id, attributes, content, nlink } of rows.nodes) {
         if (attributes?.kind === "file" && nlink > 0 && !this.#hasContent(id, content)) beyond.add(id);
@@ -78,7 +81,7 @@ export class Touched {
     return beyond;
   }
 
-  /** Changes of others came: what has conflict files may be something else. */
+  /** Call after remote changes, which may have changed the set of nodes with conflict files. */
   forget(): void {
     this.#clear();
     this.#conflicted = undefined;
@@ -90,7 +93,7 @@ export class Touched {
     this.#looked.clear();
   }
 
-  /** Whether the index has these contents of the node. */
+  /** Whether the index has these contents for the node. */
   #hasContent(node: NodeId, content: Version | undefined): boolean {
     const ino = this.#index.inoOf(node);
     const row = ino === undefined ? undefined : this.#index.node(ino);
@@ -99,7 +102,7 @@ export class Touched {
       (size === 0 || Buffer.compare(row.content!, content!.descriptor) === 0);
   }
 
-  /** Whether the index shows this, as an operation said. */
+  /** Whether an operation has already made the index show this row. */
   #isDone({ node, shown }: EdgeRow): boolean {
     if (!shown) return this.#taken.has(node);
     const { parent, name } = shown;
@@ -107,7 +110,7 @@ export class Touched {
   }
 }
 
-/** Whether it is not simply there or not. */
+/** Whether a merge rule affects the row: a conflict, or a displaced or revived directory. */
 function isContended({ version, conflict, displaced, directory, removed, alive }: EdgeRow): boolean {
   return version !== undefined || conflict || displaced || directory && removed && alive;
 }

@@ -2,7 +2,7 @@ import { S } from "../../9p/mod.ts";
 import type { NodeRow } from "../store/mod.ts";
 import type { Attributes, Kind } from "../tree/mod.ts";
 
-/** A Plan 9 file's flags, as an attribute of the documents alone. */
+/** The extended attribute in which the documents store a Plan 9 file's flags. The index does not list it. */
 export const FLAGS_XATTR = "lux9.flags";
 
 const TYPES: ReadonlyMap<Kind, number> = new Map([
@@ -21,7 +21,7 @@ export function modeOf({ kind, mode }: Attributes): number {
   return TYPES.get(kind)! | mode;
 }
 
-/** What the documents keep of a row of the index. */
+/** Converts an index row to the attributes that documents store. */
 export function attributesOf(row: Pick<NodeRow, Exclude<keyof Attributes, "kind">>): Attributes {
   const { mode, uid, gid, atime, mtime, ctime, target, rdev } = row;
   return {
@@ -37,7 +37,7 @@ export function attributesOf(row: Pick<NodeRow, Exclude<keyof Attributes, "kind"
   };
 }
 
-/** The flags among the attributes of the documents, and the others. */
+/** Reads the Plan 9 flags from a node's extended attributes in the documents. */
 export function flagsOf(xattrs: ReadonlyMap<string, Uint8Array>): number {
   return xattrs.get(FLAGS_XATTR)?.at(0) ?? 0;
 }

@@ -26,21 +26,21 @@ export interface BranchOptions {
   readonly index: IndexWriter;
   readonly journal: Journal;
   readonly key: CopyKey;
-  /** Who this copy writes as. */
+  /** The author that this replica writes as. */
   readonly self: Author;
 }
 
-/** What stands in a key of a document from now on. */
+/** The new values of a key in a document. */
 export type RenamedKey = readonly [DocId, Key, readonly Uint8Array[]];
 
-/** The records of one author from one on, which are to be another's. */
+/** One author's records from some number on, which move to a new author. */
 interface Branch {
-  /** The first of them. */
+  /** The number of the branch's first record. */
   readonly from: number;
   readonly previous: Uint8Array;
-  /** What the author had seen before that. */
+  /** The author's causal past before the branch. */
   readonly before: Map<Author, number>;
-  /** Who writes them from now on, with the key of this copy. */
+  /** The new author, which signs with this replica's key. */
   readonly author: Author;
   number: number;
   hash: Uint8Array;
@@ -55,12 +55,20 @@ interface Row {
 const ROWS_AT_ONCE = 256;
 
 /**
- * Two copies wrote as one author from record `number` on, and this one gives way: what its chain has from there on, and all that came after it here, becomes records of new
- * authors of its own, as if it had had another name all along. Everything stays as it is but for names: each node, version and further name that was made in these records gets another, so that
- * both copies' can be in one tree. All in the transaction that is open, which has done nothing else. Gives what is to stand in keys of documents after it, for whoever keeps the tree: the time that it takes is in proportion to
- * what these records did.
+ * Resolves a fork by yielding. Two replicas wrote as `author` from record `number` on. This replica's branch,
+ * and every record here that depends on it, is rewritten as records of new authors with this replica's key.
+ * Only ids change: the nodes, versions and slots created in those records get new ones, so that both branches
+ * fit in one tree.
  *
- * What these names are follows from the records alone: copies that have the same ones and give way each for itself come to the same files and versions, not to two of each.
+ *     A: creates a
+ *     B: creates b as the same author, in a copy of A's home
+ *     Both show: a and b, after one of them has yielded
+ *
+ * The new ids depend on the records alone. Replicas that yield the same branch independently therefore get
+ * the same files and versions, not duplicates.
+ *
+ * Runs in the open transaction, which must have done nothing else, and takes time in proportion to the
+ * rewritten records. Returns the new values of keys, for `DocumentKeeper.rename`.
  */
 export function giveWay(options: BranchOptions, author: Author, number: number): RenamedKey[] {
   const { index, journal, self } = options;
@@ -72,7 +80,7 @@ export function giveWay(options: BranchOptions, author: Author, number: number):
     renaming.learn(author, Array.from(record.changes, ([doc, bytes]) => [doc, unpackPuts(bytes)] as const));
   }
   const touched = new Set(rows.flatMap(({ signed }) => [...signed.record.changes.keys()]));
-  // They are made of records, so they come first.
+  // Documents are loaded from the old records, so read them before the records are rewritten.
   const renamed = renamedKeys(options, branches, renaming, touched);
   renameFiles(options.db, renaming);
   for (const row of rows) rewrite(options, row, branches, renaming);
@@ -81,7 +89,8 @@ export function giveWay(options: BranchOptions, author: Author, number: number):
     journal.setAuthor(author, from > 1 ? { key, number: from - 1, hash: previous, seen: before } : undefined);
     journal.setAuthor(as.author, { ...as, key: options.key.publicKey });
   }
-  // Who said to have these records meant the others, or has them under other names before long. That it was heard of still counts.
+  // Statements about these records are void: their speakers meant the other branch, or will soon rename it
+  // too. Keep only the time when each replica was last heard.
   options.db.exec(
     "UPDATE copy SET since = max(since, (SELECT coalesce(max(heard), 0) FROM statement WHERE key = copy.key))",
   );
@@ -91,7 +100,7 @@ export function giveWay(options: BranchOptions, author: Author, number: number):
   return renamed;
 }
 
-/** The records from that one on, and those whose writers had seen any of them, in order. */
+/** The records from `number` on, and all records that depend on them, in journal order. */
 function branchesFrom(
   journal: Journal,
   author: Author,
@@ -134,7 +143,7 @@ function branchAt({ number, previous }: Record, numbers: ReadonlyMap<Author, num
   };
 }
 
-/** What was here when the branch began, without what is in another branch. */
+/** Caps a version vector so that it includes no record of any branch. */
 function numbersBefore(
   branches: ReadonlyMap<Author, Branch>,
   numbers: ReadonlyMap<Author, number>,
@@ -148,8 +157,9 @@ function numbersBefore(
 }
 
 /**
- * What an author had seen before a branch of its records: of an author of whom it saw nothing new since, what it has seen at all; of others as much as was here then, and
- * less than it saw afterwards.
+ * Reconstructs an author's causal past before its branch. For another author that the branch never lists,
+ * that is the current value. Otherwise it is what this replica had when the branch began, but below the
+ * branch's first dependency.
  */
 function noteBefore(
   journal: Journal,
@@ -174,7 +184,7 @@ function noteBefore(
   }
 }
 
-/** The name of what was made in a branch, which all copies give to it. */
+/** The author in the new ids of a branch. Every replica derives the same one. */
 function nameOf(author: Author, number: number, hash: Uint8Array): Author {
   const digest = createHash("sha256").update(`lux9 branch 1:${author}:${number}:`).update(hash).digest();
   return authorOf(new Uint8Array(digest.subarray(0, AUTHOR_BYTES)));
@@ -212,7 +222,7 @@ function rewrite(
   Object.assign(branch, { number: number + 1, hash });
 }
 
-/** What was seen by the names of now, each author once, without what had been seen before. */
+/** Translates dependencies to the new authors, one for each author, without those already in `before`. */
 function newsIn(
   told: readonly Seen[],
   branches: ReadonlyMap<Author, Branch>,
@@ -230,7 +240,10 @@ function newsIn(
   return Array.from(news, ([author, number]) => ({ author, number }));
 }
 
-/** What documents have that was set by these records, by the names of now; every document is saved, as what it was made of is about to be something else. */
+/**
+ * The keys that these records affect, with their new ids and dots. Saves each affected document, since the
+ * records that it is loaded from are about to change.
+ */
 function renamedKeys(
   { db, journal }: BranchOptions,
   branches: ReadonlyMap<Author, Branch>,
@@ -268,7 +281,7 @@ function renamedKeys(
   return renamed;
 }
 
-/** The index calls files by the names of the tree. */
+/** Renames the file ids in the index, which contain the tree's node and version ids. */
 function renameFiles(db: DatabaseSync, renaming: Renaming): void {
   const update = db.prepare("UPDATE node SET id = ? WHERE ino = ?");
   for (const { ino, id } of db.prepare("SELECT ino, id FROM node").all() as { ino: number; id: string }[]) {

@@ -12,17 +12,20 @@ import {
   unpackVersion,
 } from "../tree/mod.ts";
 
-/** For a write that has just arrived: which other writes its author had seen. Undefined for a write that was here before. */
+/**
+ * For a write that has just arrived, returns a test of whether another write is in its causal past. Undefined
+ * for a write that was here before.
+ */
 export type Arrivals = (dot: Dot) => ((other: Dot) => boolean) | undefined;
 
-/** The writes of these records. */
+/** The arrivals of a batch of records. */
 export function arrivalsOfRecords(records: readonly Incoming[]): Arrivals {
-  // Without their changes, which may be large.
+  // Keep no reference to the changes, which may be large.
   const seen = new Map(records.map(({ author, number, hasSeen }) => [`${author} ${number}`, hasSeen]));
   return ({ author, number }) => seen.get(`${author} ${number}`);
 }
 
-/** The writes of another copy's state, by the last record of each author that this copy and that one had. */
+/** The arrivals of a state merge, from the two replicas' version vectors. */
 export function arrivalsOfState(
   own: ReadonlyMap<Author, number>,
   other: ReadonlyMap<Author, number>,
@@ -31,7 +34,7 @@ export function arrivalsOfState(
   return (dot) => within(own)(dot) ? undefined : within(other);
 }
 
-/** Whether the contents of two files were written without knowledge of each other, and meet here for the first time. */
+/** Whether two files' contents are concurrent writes that meet on this replica for the first time. */
 export function areConcurrent(
   { tree, documents }: { readonly tree: TreeIndex; readonly documents: Documents },
   arrivals: Arrivals,
@@ -51,7 +54,7 @@ function dotOfContent(tree: TreeIndex, documents: Documents, node: NodeId): Dot 
       const { dot, payload } = unpackValue(value, node);
       if (compareStamps(unpackVersion(payload, node).stamp, content.stamp) === 0) return dot;
     } catch (thrown) {
-      // The tree passes over such a value too.
+      // The tree ignores a malformed value too.
       if (!(thrown instanceof Malformed)) throw thrown;
     }
   }

@@ -11,18 +11,22 @@ import { type Changes, directoryOf, type DocId, reroot, ROOT, type TreeWriter } 
 import type { Registered } from "./copy_progress.ts";
 
 /**
- * A document is re-rooted once so many keys, and this many times the keys that it has, were set again: at once, when there
- * is nothing else to do, or when history is collected. Re-rooting one of 2,048 keys takes as long as some thousand changes.
+ * A document is re-rooted once its history exceeds both `operations` and `part` times its number of keys. The
+ * three thresholds apply at once, when idle, and when history is collected. Re-rooting 2,048 keys takes as
+ * long as a few thousand changes.
  */
 const AT_ONCE = { operations: 4096, part: 4 };
 const IDLE = { operations: 512, part: 1 / 3 };
 const COLLECTED = { operations: 64, part: 1 / 8 };
 /** Removed contents of this size are worth a trim of their documents, however few keys are dead. */
 const REMOVED_BYTES_MIN = 1024 * 1024;
-/** What is done to the journal at once. */
+/** How many documents one step saves, and how many records it prunes. */
 const SAVED_AT_ONCE = 8;
 const RECORDS_AT_ONCE = 250;
-/** A journal that is too long, and of which nothing may go yet, is looked at again after so much of what it may have. */
+/**
+ * An overlong journal with nothing to prune is checked again after it has grown by this fraction of its
+ * limit.
+ */
 const AGAIN_PART = 1 / 8;
 
 export interface TidyingOptions {
@@ -33,33 +37,33 @@ export interface TidyingOptions {
   readonly tree: SqliteTreeIndex;
   readonly writer: TreeWriter;
   readonly index: IndexWriter;
-  /** No records are to be written. */
+  /** Whether this replica must not write records. */
   isReader(): boolean;
-  /** Puts records of this copy into the journal, as transaction `seq` at that time in seconds since 1970. */
+  /** Appends this replica's records to the journal, as transaction `seq` at `sec` seconds since 1970. */
   write(seq: number, sec: number, records: readonly Changes[]): void;
 }
 
 /**
- * Makes history shorter in the documents and in the journal: takes what is dead out of documents, re-roots those that are mostly history, and lets go of
- * records that no copy needs any more.
+ * Bounds the history in documents and journal: trims tombstones, re-roots documents that are mostly history,
+ * and prunes records that no replica needs any more.
  */
 export class Tidying {
   readonly #options: TidyingOptions;
-  /** Documents that are mostly history: those that are not to grow any further, and all. */
+  /** The documents to re-root at once, and all that are mostly history. */
   readonly #urgent = new Set<DocId>();
   readonly #overgrown = new Set<DocId>();
-  /** Records of the journal up to this one are to go. */
+  /** Journal records up to this id are to be pruned. */
   #surplus = 0;
-  /** The journal's last record when it was too long and none of it might go. */
+  /** The journal's last id when it was last found too long with nothing to prune. */
   #heldAt: number | undefined;
-  /** Other copies may have more than when it was looked which documents can be trimmed. */
+  /** Whether more records may be stable than at the last search for documents to trim. */
   #isNews = true;
 
   constructor(options: TidyingOptions) {
     this.#options = options;
   }
 
-  /** What these documents have become may be mostly history. */
+  /** Queues those of these changed documents that are now mostly history. */
   look(extents: Iterable<Extent>): void {
     for (const { doc, keys, operations } of extents) {
       const exceeds = (bound: typeof IDLE) =>
@@ -69,23 +73,23 @@ export class Tidying {
     }
   }
 
-  /** Another copy said what it has. */
+  /** Call when another replica's statement arrives. */
   heard(): void {
     this.#options.registered.heard();
     this.#isNews = true;
     this.#heldAt = undefined;
   }
 
-  /** What collecting history is to make smaller as well. */
+  /** Queues the documents that a collection of history should shrink too. */
   collect(): void {
-    // Some time has passed, after which a copy may not be waited for any more.
+    // Time has passed, so a silent replica may no longer be waited for.
     this.heard();
     const { operations, part } = COLLECTED;
     for (const id of this.#options.documents.overgrown(operations, part)) this.#overgrown.add(id);
     if (this.#options.registered.hasOthers) this.#noteRemoved();
   }
 
-  /** Contents of removed files are kept for other copies until their documents are trimmed. */
+  /** Contents of removed files are kept for other replicas until their documents are trimmed. */
   #noteRemoved(): void {
     const { tree, untrimmed } = this.#options;
     const bytesIn = new Map<DocId, number>();
@@ -98,13 +102,13 @@ export class Tidying {
     for (const [doc, bytes] of bytesIn) if (bytes >= REMOVED_BYTES_MIN) untrimmed.add(doc, -1);
   }
 
-  /** Whether `step` has something to do: at once, or when there is nothing else. */
+  /** Whether `step` has work. Work that is not urgent counts only if `isIdle`. */
   isDue(isIdle: boolean): boolean {
     if (isIdle && this.#isNews) this.#lookForUntrimmed();
     return this.#urgent.size > 0 || this.#isLong() || isIdle && this.#overgrown.size > 0;
   }
 
-  /** One step, within transaction `seq`, at that time in seconds since 1970. */
+  /** Does one step, within transaction `seq` at `sec` seconds since 1970. */
   step(seq: number, sec: number): void {
     const [id] = this.#urgent.size > 0 ? this.#urgent : this.#isLong() ? [] : this.#overgrown;
     if (id === undefined) return this.#shorten();
@@ -114,20 +118,20 @@ export class Tidying {
     this.#reroot(id);
   }
 
-  /** Saves all documents: records that they were made of may go from then on. */
+  /** Saves all documents, so that the records that they were loaded from may be pruned. */
   saveAll(): void {
     while (this.#save(this.#options.journal.lastId));
   }
 
   /**
-   * What was trimmed was told of by records up to this one. A copied home, of which nobody knows before it comes, may have written to what is trimmed where it lacks
-   * one of them.
+   * The journal id up to which trimming has relied on records being stable. An unregistered replica, such as
+   * a copied home, that lacks one of them may have written to a trimmed node.
    */
   get trimmed(): number {
     return Number(this.#options.index.meta("trimmed") ?? 0);
   }
 
-  /** Something was trimmed, which records up to this one tell of. */
+  /** Notes that a trim relied on the records up to `last`. */
   noteTrimmed(last: number): void {
     this.#options.index.setMeta("trimmed", Math.max(last, this.trimmed));
   }
@@ -138,13 +142,16 @@ export class Tidying {
     for (const id of untrimmed.due(registered.passed.dead, this.#mark())) this.#overgrown.add(id);
   }
 
-  /** How far others are: it grows when something more is stable. */
+  /** A measure of the other replicas' progress, which grows whenever more becomes stable. */
   #mark(): number {
     const { registered, journal } = this.#options;
     return registered.passed.dead + journal.firstId;
   }
 
-  /** Whether there are records that are to go, and may. Those that another copy has not got stay, however many they are. */
+  /**
+   * Whether there are surplus records that may be pruned. Records that another replica lacks stay, however
+   * many they are.
+   */
   #isLong(): boolean {
     if (this.#surplus > 0) return true;
     const { journal, registered } = this.#options;
@@ -158,7 +165,7 @@ export class Tidying {
     return this.#surplus > 0;
   }
 
-  /** What is dead goes, here and, by a record, on the other copies. */
+  /** Deletes a document's dead entries here and, through a record, on the other replicas. */
   #trim(id: DocId, seq: number, sec: number): void {
     const { registered, journal, untrimmed, writer, write, isReader } = this.#options;
     if (isReader()) return;
@@ -197,16 +204,16 @@ export class Tidying {
     }
   }
 
-  /** Lets go of records that no document needs, after saving those that do. */
+  /** Saves the documents that depend on surplus records, and then prunes those records. */
   #shorten(): void {
     if (this.#save(this.#surplus)) return;
     if (this.#options.journal.shorten(this.#surplus, RECORDS_AT_ONCE)) return;
     this.#surplus = 0;
-    // What all of them lack who come back from having been away for long is stable now.
+    // A replica that lacks the pruned records must rejoin, so their changes now count as stable.
     this.#isNews = true;
   }
 
-  /** Saves some documents that are made of records up to this one; whether there were any. */
+  /** Saves some documents that depend on records up to `upTo`. Returns whether there were any. */
   #save(upTo: number): boolean {
     const { documents, journal } = this.#options;
     const needing = documents.needing(upTo, SAVED_AT_ONCE);

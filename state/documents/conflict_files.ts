@@ -4,37 +4,37 @@ import { type EdgeRow, lostName, type NodeId, parseVersionId, ROOT, versionId } 
 import { parseFileId } from "./file_id.ts";
 import { folderPath } from "./folder_path.ts";
 
-/** A file that is shown under a conflict name. Paths are from the root of the volume on. */
+/** A file that is shown under a conflict name. Paths start at the volume's root. */
 export interface Conflict {
   readonly path: string;
-  /** What it lost against. */
+  /** The path of the file that it lost against. */
   readonly of: string;
-  /** It lost its contents, or its name. */
+  /** Whether the conflict was over contents or over the name. */
   readonly lost: "contents" | "name";
-  /** The incarnation of the copy that wrote it. */
+  /** The author that wrote it. */
   readonly by: string;
-  /** The names of the nodes that wrote it and the file that it lost against, where they are known. */
+  /** The names of the machines that wrote this file and the winner, if known. */
   readonly node?: string;
   readonly ofNode?: string;
-  /** When it was written, seconds since 1970. */
+  /** When it was written, in seconds since 1970. */
   readonly sec: number;
   readonly size: number;
 }
 
-/** With more of them, nobody is told of each that comes and goes. */
+/** With more conflicts than this, `changes` reports none. */
 const TOLD_MAX = 1000;
 const ROOT_INO = 1;
 
-/** The conflict files of a volume. */
+/** Lists the conflict files of a volume. */
 export class Conflicts {
   readonly #index: IndexWriter;
   readonly #tree: SqliteTreeIndex;
-  /** Those that there were, by what tells them apart. */
+  /** The conflicts at the last call of `changes`, by node, slot and version. */
   #known: Map<string, Pick<Conflict, "path" | "of">> | undefined;
 
   readonly #nodeNames: () => ReadonlyMap<string, string>;
 
-  /** `nodeNames`: by author. */
+  /** `nodeNames` returns the machine name of each author. */
   constructor(index: IndexWriter, tree: SqliteTreeIndex, nodeNames: () => ReadonlyMap<string, string>) {
     this.#nodeNames = nodeNames;
     this.#index = index;
@@ -48,8 +48,8 @@ export class Conflicts {
   }
 
   /**
-   * The same, and files that have a conflict name for their own: those that lost a name which changed hands since, or were written to. That name alone tells of them, so
-   * it takes a look at each that there is.
+   * Like `all`, plus files whose conflict name became permanent, because they were written to or the winner
+   * gave up its name. Only their names identify them, so this scans all names.
    */
   withNamed(): Conflict[] {
     const known = this.all();
@@ -62,7 +62,7 @@ export class Conflicts {
     );
   }
 
-  /** Those that came and went since the last time it was asked; none the first time. */
+  /** The conflicts that appeared and disappeared since the last call. The first call reports none. */
   changes(): {
     readonly came: Pick<Conflict, "path" | "of">[];
     readonly went: Pick<Conflict, "path" | "of">[];
@@ -103,7 +103,7 @@ export class Conflicts {
     };
   }
 
-  /** Undefined for another name, for what is no file, and for what is nowhere. */
+  /** Undefined for a name that is not a conflict name, for a directory, and for an unreachable file. */
   #namedAt(
     { parent, name, ino }: { readonly parent: number; readonly name: string; readonly ino: number },
     names: ReadonlyMap<string, string>,

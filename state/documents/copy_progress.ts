@@ -6,40 +6,43 @@ import type { Author } from "../tree/mod.ts";
 export interface RegisteredOptions {
   readonly copies: ReplicaRows;
   readonly journal: Journal;
-  /** Who this copy writes as. */
+  /** The author that this replica writes as. */
   readonly author: Author;
   readonly key: CopyKey;
-  /** A copy that said nothing for so long is not waited for. */
+  /** A replica that is silent for this long is no longer waited for. */
   readonly retentionSec: number;
   /** Seconds since 1970. */
   nowSec(): number;
-  /** The same as far as a clock is to be believed by which others were not heard of for long. */
+  /**
+   * The time as far as the clock can be trusted. It decides whether a replica has been silent for too long.
+   */
   believedSec(): number;
 }
 
-/** How far the other copies are, by the numbers of records here. */
+/** The other replicas' progress, as ids in this replica's journal. */
 export interface Passed {
-  /** Every copy that is waited for has all records up to this one: they may go. */
+  /** Every replica that is waited for has all records up to this one, so they may be pruned. */
   readonly records: number;
   /**
-   * The same with the copies that are not waited for. What is dead goes by this: a copy that was away for long may have written to what it does not know to be removed. Where records that it lacks have gone it
-   * is told so when it comes back, and joins anew; as long as none have, all that it needs to bring a file back is still there.
+   * The same, but counting silent replicas too. Trimming uses this, since a long-absent replica may have
+   * written to a file whose removal it has not seen. If records that it lacks were pruned, it must rejoin
+   * when it returns. Until then, everything needed to revive the file stays.
    */
   readonly dead: number;
 }
 
-/** What the copies of the volume said that they have, and what may go by that. */
+/** Computes from the replicas' statements which records may be pruned and which tombstones trimmed. */
 export class Registered {
   readonly #options: RegisteredOptions;
   #passed: Passed | undefined;
-  /** The last record when that was found out. */
+  /** The journal's last id when `#passed` was computed. */
   #lastId = -1;
 
   constructor(options: RegisteredOptions) {
     this.#options = options;
   }
 
-  /** Some copy said something, or some time has passed. */
+  /** Drops the cached result. Call it when a statement arrives or time has passed. */
   heard(): void {
     this.#passed = undefined;
   }
@@ -61,7 +64,7 @@ export class Registered {
     const { copies, journal, author, key, retentionSec } = this.#options;
     const here = numbersOf(journal.authors);
     const nowSec = this.#options.nowSec();
-    // What this copy has needs no telling.
+    // This replica's own statement needs no signature here.
     const own: Statement = {
       ...{ key: key.publicKey, author, numbers: here, time: nowSec },
       signature: new Uint8Array(),
@@ -81,7 +84,7 @@ export class Registered {
   }
 }
 
-/** Of each author the number of the last record that is here. */
+/** This replica's version vector. */
 export function numbersOf(authors: Authors): Map<Author, number> {
   return new Map(Array.from(authors.entries(), ([author, { number }]) => [author, number]));
 }

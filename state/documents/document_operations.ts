@@ -23,16 +23,18 @@ export interface DocumentOperationsOptions {
   readonly index: IndexWriter;
   readonly tree: SqliteTreeIndex;
   readonly writer: TreeWriter;
-  /** Told what the operations are about. */
+  /** Collects the nodes that operations affect. */
   readonly touched: Touched;
   readonly texts: Texts;
-  /** The node that the writer made last. */
+  /** The node that the writer created last. */
   lastNode(): NodeId;
-  /** An id that was never used. */
+  /** Returns an unused id. */
   newNode(): NodeId;
 }
 
-/** Does to the documents what an operation does to the index. Files of the index are numbers, and those of the documents are nodes. */
+/**
+ * Applies logged operations to the documents, translating the index's inode numbers to the tree's node ids.
+ */
 export class DocumentOperations {
   readonly #options: DocumentOperationsOptions;
 
@@ -40,7 +42,7 @@ export class DocumentOperations {
     this.#options = options;
   }
 
-  /** To be called before the index has the operation. */
+  /** Call before the operation is applied to the index. */
   apply(operation: Operation): void {
     const { index, writer, touched } = this.#options;
     switch (operation.kind) {
@@ -69,22 +71,23 @@ export class DocumentOperations {
     }
   }
 
-  /** To be called after the index has the file's new version. */
+  /** Call after the index has the file's new version. */
   version(ino: number): void {
     const { index, writer, texts } = this.#options;
     const row = index.node(ino);
-    // A file without a name is nobody's but its holder's.
+    // An unlinked file exists only for the programs that hold it open, and does not replicate.
     if (row === undefined || row.nlink === 0) return;
     const node = this.#own(ino, row.ctime);
     if (node === undefined) return;
     const { size, mtime, content } = row;
     const descriptor = content ?? new Uint8Array(0);
     writer.content(node, { size, mtime, descriptor, text: texts.isText(row) });
-    // Contents tell when they were written. What was done to the file since is later, also where it set that time back.
+    // A version carries its mtime. A differing ctime comes from a later change, even one that set the mtime
+    // back.
     if (!sameTime(row.ctime, mtime)) writer.setattr(this.#id(ino) ?? node, {}, row.ctime);
   }
 
-  /** Whether a file merges as text once it has that name. */
+  /** Whether a file may merge as text under this name. */
   isText(node: NodeId, { parent, name }: Pick<At, "parent" | "name">): boolean {
     const { index, texts } = this.#options;
     const [ino, folder] = [index.inoOf(node), parent === ROOT ? ROOT_INO : index.inoOf(parent)];
@@ -92,7 +95,10 @@ export class DocumentOperations {
     return row !== undefined && folder !== undefined && texts.isTextAs(row, folder, name);
   }
 
-  /** A file was saved as another one: it keeps its number, and is called what that one was called. Whoever holds that goes on with it, as with any file that lost its name. */
+  /**
+   * After a save by rename, the new file keeps its inode number and takes the old file's node id. Programs
+   * that hold the old file keep it, as with any unlinked file.
+   */
   goesOn(node: NodeId, as: NodeId): void {
     const { index, touched } = this.#options;
     const [ino, before] = [index.inoOf(node), index.inoOf(as)];
@@ -114,7 +120,7 @@ export class DocumentOperations {
     if (flags !== 0) writer.setxattr(node, FLAGS_XATTR, new Uint8Array([flags]), time);
   }
 
-  /** A file without a name, which is open here, gets one again: to other copies it is a new file. */
+  /** Links an open file that has no name. Other replicas see a new file. */
   #attach(row: NodeRow, { parent: parentIno, name, time }: Link): void {
     const { index, writer, touched, texts, newNode } = this.#options;
     const { ino, size, mtime, content, flags } = row;
@@ -133,13 +139,16 @@ export class DocumentOperations {
     writer.setattr(this.#id(ino) ?? node, {}, time);
   }
 
-  /** `ino`: what had the name when it was asked to go; its name may be another by now if it is a conflict file's. */
+  /**
+   * `ino` is the file that had the name when the unlink was requested. A conflict file may have another name
+   * by now.
+   */
   #unlink(parentIno: number, name: string, time: Timestamp, ino?: number): void {
     const { index, writer, touched } = this.#options;
     const edge = index.edge(parentIno, name);
     const conflict = this.#conflict(ino ?? edge?.ino);
     const [parent, node] = [this.#id(parentIno), edge && this.#id(edge.ino)];
-    // It may have left this directory with its file, which the index does not know yet.
+    // The conflict file may have moved away with its file, which the index does not show yet.
     if (conflict && parent) touched.look(parent);
     if (conflict) return this.#resolve(conflict, time);
     if (!parent || !node) return;
@@ -185,7 +194,7 @@ export class DocumentOperations {
     }
   }
 
-  /** The node that a file is, which no conflict file is. */
+  /** A file's node id; undefined for a conflict file. */
   #id(ino: number): NodeId | undefined {
     if (ino === ROOT_INO) return ROOT;
     const stands = this.#stands(ino);
@@ -202,14 +211,14 @@ export class DocumentOperations {
     return stands?.version === undefined ? undefined : stands;
   }
 
-  /** The node that a file is, and that a conflict file becomes now: what is done to it is done to a file of its own. */
+  /** The node to change for a file. A conflict file first becomes an independent file. */
   #own(ino: number, time: Timestamp): NodeId | undefined {
     const conflict = this.#conflict(ino);
     if (!conflict) return this.#id(ino);
     return (this.#options.index.node(ino)?.nlink ?? 0) > 0 ? this.#adopt(ino, conflict, time) : undefined;
   }
 
-  /** Where a conflict file is shown; what was done in this batch may have moved it. */
+  /** Where a conflict file is shown now, since this batch may have moved it. */
   #shown({ node, version }: Stands): EdgeRow["shown"] {
     const { writer, tree } = this.#options;
     writer.refresh([]);
@@ -223,7 +232,7 @@ export class DocumentOperations {
     this.#options.touched.look(shown.parent);
   }
 
-  /** Makes a conflict file a file of its own, where it is or under another name. Its number stays. */
+  /** Turns a conflict file into an independent file, in place or at `to`. It keeps its inode number. */
   #adopt(ino: number, conflict: Stands, time: Timestamp, to?: EdgeRow["shown"]): NodeId | undefined {
     const { index, tree, writer, touched, lastNode } = this.#options;
     const shown = this.#shown(conflict);

@@ -42,19 +42,22 @@ import { Touched } from "./affected_nodes.ts";
 
 export interface DocumentKeeperOptions {
   readonly copies: ReplicaRows;
-  /** A copy that said nothing for so long is not waited for. */
+  /** A replica that is silent for this long is no longer waited for. */
   readonly retentionSec: number;
   /** Seconds since 1970. */
   nowSec(): number;
-  /** Who only takes the changes of others leaves it to them to trim history. */
+  /** A read-only replica writes no records, so it leaves trimming to the others. */
   isReader(): boolean;
   readonly journal?: JournalBounds;
   readonly merge?: readonly string[];
 }
 
 /**
- * Does to the documents what an operation does to the index, and writes what came of it into the journal, in the same
- * transaction. What the index shows is what the tree of the documents shows: `verify` holds one against the other.
+ * Applies each operation to the documents as well as the index, and appends the resulting records to the
+ * journal in the same transaction. The index must always equal the documents' shown tree, which `verify`
+ * checks.
+ *
+ * In all methods, `seq` is the open transaction's number and `sec` its time in seconds since 1970.
  */
 export class DocumentKeeper {
   readonly key: CopyKey;
@@ -68,9 +71,9 @@ export class DocumentKeeper {
   readonly #operations: DocumentOperations;
   readonly #tidying: Tidying;
   readonly #texts: Texts;
-  /** Odd: files have even numbers. */
+  /** The last number that the Worker allocated. These are odd, and the main isolate's are even. */
   #lastNumber: number;
-  /** What the last `receive` or `merge` brought. */
+  /** The writes that the last `receive` or `merge` brought. */
   #arrivals: Arrivals = () => undefined;
 
   constructor(
@@ -126,12 +129,12 @@ export class DocumentKeeper {
     });
   }
 
-  /** What a new file is called for ever and everywhere. */
+  /** The permanent node id of a file that was created on this replica. */
   idOf(ino: number): NodeId {
     return nodeId(this.#author, ino);
   }
 
-  /** A number for a file that this side makes: odd, where those of the main isolate are even. */
+  /** Allocates an inode number in the Worker. These are odd, and the main isolate's are even. */
   nextIno(): number {
     return this.#lastNumber += 2;
   }
@@ -140,24 +143,24 @@ export class DocumentKeeper {
     this.#writer.createRoot(attributesOf(row));
   }
 
-  /** To be called before the index has the operation. */
+  /** Call before the operation is applied to the index. */
   apply(operation: Operation): void {
     this.#operations.apply(operation);
   }
 
-  /** To be called after the index has the file's new version. */
+  /** Call after the index has the file's new version. */
   version(ino: number): void {
     this.#operations.version(ino);
   }
 
-  /** To be called in each transaction before anything is set in it: `seq`, at that time in seconds since 1970. */
+  /** Call in each transaction before its first change. */
   begin(seq: number, sec: number): void {
     for (let count = this.#journal.tellSeen(seq, sec); count > 0; count--) {
       this.#writer.passRecord();
     }
   }
 
-  /** Ends the batch of one transaction, which is record `seq` of the journal, of that time in seconds since 1970. */
+  /** Ends the transaction's batch and appends its records to the journal. */
   commit(seq: number, sec: number): readonly Updated[] {
     const { records, updates } = this.#writer.commit();
     this.#write(seq, sec, records);
@@ -170,7 +173,7 @@ export class DocumentKeeper {
     this.keepNumber();
   }
 
-  /** To be called in the transaction in which numbers were given. */
+  /** Stores the clock and the last number. Call it in the transaction that advanced them. */
   keepNumber(): void {
     this.#index.setMeta("clock", this.#writer.clock);
     this.#index.setMeta("lastNumber", this.#lastNumber);
@@ -184,19 +187,19 @@ export class DocumentKeeper {
     return this.#author;
   }
 
-  /** The rows of the tree that the documents show. */
+  /** The rows of the documents' shown tree. */
   get tree(): SqliteTreeIndex {
     return this.#tree;
   }
 
-  /** After a commit: nodes of which the index may show something else than the tree. */
+  /** After a commit: the nodes whose index rows may differ from the tree. */
   beyond(updates: readonly Updated[]): Set<NodeId> {
     return this.#touched.beyond(updates);
   }
 
   /**
-   * Takes in, as transaction `seq` at that time in seconds since 1970, records of others, in an order in which nothing comes before what its writer had seen; what is
-   * here already is passed over. Gives the nodes that they are about, edges that are others now, and what was refused.
+   * Applies other replicas' records in causal order, and skips those that are already here. Returns the
+   * affected nodes, the changed edges and the refused records.
    */
   receive(
     records: readonly SignedRecord[],
@@ -214,24 +217,25 @@ export class DocumentKeeper {
     this.#tidying.look(this.#documents.received(documents, this.#journal.lastId));
     this.#touched.forget();
     this.keepNumber();
-    // What copies said to have counts once all is here that they had written by then.
+    // A statement counts once all of its speaker's records have arrived, so more may be stable now.
     if (good.length > 0) this.heard();
     return { nodes: nodesOf([updated]), edges: updated.rows.edges, refused };
   }
 
   /**
-   * Takes in, as transaction `seq` at that time in seconds since 1970, everything that another copy has, records of which are gone. Gives the nodes that it is
-   * about.
+   * Merges another replica's whole state, for when records that this replica lacks were pruned. Returns the
+   * affected nodes.
    */
   merge(state: OtherState, seq: number, sec: number): Set<NodeId> {
     state.checkOne(this.#journal);
     this.#arrivals = arrivalsOfState(numbersIn(this.#journal), numbersIn(state.journal));
     const { documents, updated } = this.#writer.adopt(state.merged(this.#documents, this.#journal));
-    // Records that documents were made of may go with those of others.
+    // Save the documents first: adopting the other journal may delete records that they are loaded from.
     this.#tidying.look(this.#documents.received(documents, this.#journal.lastId));
     this.#tidying.saveAll();
     const last = this.#journal.adopt(seq, sec, state.newer(this.#journal));
-    // What the other copy trimmed it was told of by what it has: whoever lacks that may have written to it.
+    // The other replica may have trimmed on the basis of any record that it has. A replica that lacks one may
+    // have written to a trimmed node.
     this.#tidying.noteTrimmed(last);
     this.begin(seq, sec);
     this.#writer.putAgain([...state.again((node) => this.#tree.edges(node).length > 0)]);
@@ -243,8 +247,9 @@ export class DocumentKeeper {
   }
 
   /**
-   * Ends, within transaction `seq` at that time in seconds since 1970, conflicts over contents that this copy wrote, wrote over itself and let go of since: another copy wrote to the file when it had
-   * heard of the first of these only, and nobody can read that any more. `edges` are those that became others. Gives the nodes that it is about.
+   * Resolves conflict files whose contents this replica wrote, overwrote and has since collected. They appear
+   * if another replica wrote to the file after seeing only the first version, and can no longer be read.
+   * `edges` are the changed edges. Returns the affected nodes.
    */
   resolveOwn(
     edges: readonly EdgeRow[],
@@ -263,12 +268,12 @@ export class DocumentKeeper {
     return nodesOf(updates);
   }
 
-  /** Whether the last `receive` or `merge` brought together contents of two files whose writers had not seen each other's. */
+  /** Whether the last `receive` or `merge` brought together concurrent contents of these two files. */
   areConcurrent(a: NodeId, b: NodeId): boolean {
     return areConcurrent({ tree: this.#tree, documents: this.#documents }, this.#arrivals, [a, b]);
   }
 
-  /** Puts these values in keys, within the transaction that is open: what was set there is called something else. Gives the nodes that it is about. */
+  /** Applies the keys that `yieldBranch` renamed, in the open transaction. Returns the affected nodes. */
   rename(renamed: readonly RenamedKey[]): Set<NodeId> {
     const { documents, updated } = this.#writer.adopt(renamed);
     this.#tidying.look(this.#documents.received(documents, this.#journal.lastId));
@@ -278,25 +283,25 @@ export class DocumentKeeper {
     return nodesOf([updated]);
   }
 
-  /** Lets a copy in, by a record of its own, within transaction `seq` at that time in seconds since 1970. */
+  /** Admits a replica's key to the volume, with a record of its own. */
   letIn(key: Uint8Array, seq: number, sec: number): void {
     this.#journal.append(seq, sec, [new Map()], [key]);
     this.#writer.passRecord();
     this.keepNumber();
   }
 
-  /** What this copy wrote so far may be on others from now on: what they make of it and what is made of it here have it in common. */
+  /** Notes that everything written so far may reach other replicas, and so may become a merge base. */
   share(): void {
     if (this.isShared) return;
     this.#index.setMeta("shared", this.#writer.clock);
   }
 
-  /** Whether that is so of all that it wrote. */
+  /** Whether `share` was called after the last write. */
   get isShared(): boolean {
     return Number(this.#index.meta("shared") ?? 0) === this.#writer.clock;
   }
 
-  /** Makes anew, in the transaction that is open, what of documents and of the rows of their tree is not what was written. */
+  /** Rebuilds damaged documents and tree rows, in the open transaction. Returns a message for each repair. */
   mend(): string[] {
     const mended = this.#documents.mend();
     const damage = this.#tree.firstDamage();
@@ -305,7 +310,7 @@ export class DocumentKeeper {
     return [...mended, `The tree's rows were rebuilt from the documents: ${damage}`];
   }
 
-  /** Makes the rows of the tree anew from the documents, in the transaction that is open. */
+  /** Rebuilds the tree's rows from the documents, in the open transaction. */
   remake(): void {
     this.#tree.clear();
     const keys = new Map<DocId, string[]>();
@@ -316,45 +321,45 @@ export class DocumentKeeper {
     this.#documents.trim();
   }
 
-  /** Of a volume of format 5, as part of the batch: texts that were merged stay as they are shown. */
+  /** Migration from format 5: stores each merged text as a version, as part of the batch. */
   keepMerged(): void {
     keepMergedTexts(this.#tree, this.#writer);
   }
 
-  /** The same, once that batch has ended: decides anew between files in conflict. Gives the nodes that it is about. */
+  /** Migration from format 5, after that batch: decides all conflicts again. Returns the affected nodes. */
   decideAnew(): Set<NodeId> {
     return nodesOf([this.#writer.refresh(inConflict(this.#tree))]);
   }
 
-  /** Merges, within the transaction that is open, what could not be merged without bytes that have come. Gives the nodes that it is about. */
+  /**
+   * Retries the text merges that were waiting for contents, in the open transaction. Returns the affected
+   * nodes.
+   */
   mergeAgain(): Set<NodeId> {
     return nodesOf([this.#writer.refresh(this.#tree.conflicted())]);
   }
 
-  /** Another copy said what it has. */
+  /** Call when another replica's statement arrives. */
   heard(): void {
     this.#tidying.heard();
   }
 
-  /** What collecting history is to make smaller as well. */
+  /** Queues the documents that a collection of history should shrink too. */
   collect(): void {
     this.#tidying.collect();
   }
 
-  /** Whether `tidy` has something to do: at once, or when there is nothing else. */
+  /** Whether `tidy` has work. Work that is not urgent counts only if `isIdle`. */
   isUntidy(isIdle: boolean): boolean {
     return this.#tidying.isDue(isIdle);
   }
 
-  /** One step of making history shorter, within transaction `seq`, at that time in seconds since 1970. */
+  /** Does one step of compaction. */
   tidy(seq: number, sec: number): void {
     this.#tidying.step(seq, sec);
   }
 
-  /**
-   * What was trimmed was told of by records up to this one. A copied home, of which nobody knows before it comes, may have written to what is trimmed where it lacks
-   * one of them.
-   */
+  /** See `Compaction.trimmed`. */
   get trimmed(): number {
     return this.#tidying.trimmed;
   }

@@ -8,24 +8,27 @@ import {
   versionId,
 } from "../tree/mod.ts";
 
-/** What a file of the index stands for: a node of the tree, or a losing version of one, which is a file of its own here. */
+/**
+ * What a file in the index refers to: a node of the tree, or a losing version of one, which the index shows
+ * as a separate file.
+ */
 export interface Stands {
   readonly node: NodeId;
-  /** Of a conflict file. */
+  /** Set for a conflict file. */
   readonly version: VersionId | undefined;
 }
 
-/** What a file of the index is called for ever. Neither part has a `~`. */
+/** A file's permanent id in the index: `NODE` or `NODE~VERSION`. Neither part contains `~`. */
 export function fileId(node: NodeId, version: Version | undefined): string {
   return version === undefined ? node : `${node}~${versionId(version.stamp)}`;
 }
 
-/** What a file without a name, which somebody holds, is called once another has its name for ever. */
+/** The id for an unlinked open file whose own id has passed to another file. */
 export function leftId(id: string, ino: number): string {
   return `${id}!${ino}`;
 }
 
-/** Undefined for what stands for nothing in the tree any longer. */
+/** Undefined for an id that no longer refers to anything in the tree. */
 export function parseFileId(id: string): Stands | undefined {
   const [first, second, ...others] = id.split("~");
   const node = parseNodeId(first);
@@ -34,7 +37,7 @@ export function parseFileId(id: string): Stands | undefined {
   return parseVersionId(second) && { node, version: second as VersionId };
 }
 
-/** The node that a file of the index is, or is a losing version of. */
+/** The node behind a file or conflict file of the index. */
 export function nodeOf(index: IndexWriter, ino: number | undefined): NodeId | undefined {
   return ino === undefined ? undefined : parseFileId(index.id(ino) ?? "")?.node;
 }

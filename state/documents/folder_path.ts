@@ -3,7 +3,7 @@ import type { IndexWriter } from "../store/mod.ts";
 const DEPTH_MAX = 10_000;
 const ROOT_INO = 1;
 
-/** The path of a folder, from the root of the volume on: nothing for that, `/a/b` for others. Undefined for one that no path leads to. */
+/** A folder's path in the volume: "" for the root, `/a/b` for others. Undefined if it is unreachable. */
 export function folderPath(index: IndexWriter, folder: number | undefined): string | undefined {
   let at = folder;
   const names: string[] = [];

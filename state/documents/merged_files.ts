@@ -2,16 +2,16 @@ import type { IndexWriter, SqliteTreeIndex } from "../store/mod.ts";
 import { compareBytes, type NodeId } from "../tree/mod.ts";
 import { folderPath } from "./folder_path.ts";
 
-/** So many are remembered. */
+/** How many merged files are remembered. */
 const MERGED_MAX = 1000;
 
-/** Texts that were merged by what came from other copies, the last ones since this was made. */
+/** Remembers the latest texts that were merged with other replicas' changes, in memory only. */
 export class MergedFiles {
   #nodes: NodeId[] = [];
-  /** How many there were in all. */
+  /** The total number of merges. */
   count = 0;
 
-  /** These nodes may have become others by that, and the index does not show it yet. */
+  /** Notes the merges among these changed nodes. Call it before the index is reconciled. */
   note(tree: SqliteTreeIndex, index: IndexWriter, nodes: Iterable<NodeId>): void {
     for (const node of nodes) {
       const { isMerged, content } = tree.node(node) ?? {};
@@ -24,7 +24,7 @@ export class MergedFiles {
     this.#nodes = this.#nodes.slice(-MERGED_MAX);
   }
 
-  /** Paths of those that came after there had been `count`, from the root of the volume on, as far as they are remembered. */
+  /** The volume paths of the remembered merges since the total was `count`. */
   since(count: number, index: IndexWriter): string[] {
     const added = this.count - count;
     const paths = this.#nodes.slice(added === 0 ? this.#nodes.length : -added).flatMap((node) => {

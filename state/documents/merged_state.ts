@@ -29,7 +29,7 @@ const RECORDS_AT_ONCE = 256;
 
 type Numbers = ReadonlyMap<Author, number>;
 
-/** A value of a document, and which record it came with. */
+/** A value of a document, decoded, with its dot. */
 interface Held {
   readonly value: Uint8Array;
   readonly payload: Uint8Array;
@@ -37,27 +37,27 @@ interface Held {
   readonly number: number;
 }
 
-/** What came of the values of a key: those here, those there, and which of each stand next to each other now. */
+/** The merge of one key: its local and remote values, and those of each that survive. */
 interface Merged {
   readonly before: readonly Held[];
   readonly there: readonly Held[];
   readonly kept: readonly Held[];
   readonly come: readonly Held[];
-  /** Whether the other side has not seen it. */
+  /** Whether the other replica has not seen this value. */
   readonly isNews: (held: Held) => boolean;
 }
 
-/** What another copy of a volume has, in a database of its own, which only has what documents and their authors are in. */
+/** Another replica's state, in a separate database that holds only documents, journal and authors. */
 export class OtherState {
   readonly documents: StoredDocuments;
   readonly journal: Journal;
   readonly #db: DatabaseSync;
   readonly #numbers: Numbers;
-  /** No Lamport clock of its records can be higher. */
+  /** The highest valid Lamport time in this state. */
   readonly #clockMax: number;
-  /** Nodes that one side has written to and the other has not seen that, and directories that such names are in. */
+  /** Nodes with writes that one side has not seen, and the directories of such names. */
   readonly #needed = new Set<NodeId>();
-  /** What one side has and the other one has let go of, knowing it. */
+  /** Entries that one side has, and the other has seen and deleted. */
   readonly #dropped = new Map<NodeId, [DocId, Key, Uint8Array][]>();
 
   constructor(db: DatabaseSync, self: { readonly author: Author; readonly key: CopyKey }) {
@@ -68,7 +68,10 @@ export class OtherState {
     this.#clockMax = clockMax(this.#numbers.values().reduce((sum, number) => sum + number, 0));
   }
 
-  /** EINVAL where somebody writes as an author of whom the other copy has something else: these copies are to meet before. */
+  /**
+   * Throws EINVAL if the two states have forked chains of an author. The replicas must first resolve that in
+   * a session.
+   */
   checkOne(own: Journal): void {
     for (const [author, { number, hash }] of this.journal.authors.entries()) {
       const mine = own.authors.get(author);
@@ -84,7 +87,7 @@ export class OtherState {
     }
   }
 
-  /** What the other copy has of authors of whom this one has less. */
+  /** The other replica's heads and records of the authors for which it is ahead. */
   newer(own: Journal): {
     states: Map<Author, AuthorState>;
     keys: Uint8Array[];
@@ -99,7 +102,15 @@ export class OtherState {
     return { states, keys, records: this.#records(states), numbers: this.#numbers };
   }
 
-  /** Keys whose values are others once both states are one, in `own` documents. */
+  /**
+   * The state-based merge: yields each key whose values change in the `own` documents. A value survives if
+   * both sides have it, or if the side without it has not seen it. The result is the same as if the missing
+   * records had been exchanged.
+   *
+   *     A: rm old (and prunes the record while B is away)
+   *     B: creates new
+   *     Both show: new, and no old
+   */
   *merged(
     own: Documents & Pick<StoredDocuments, "ids">,
     journal: Journal,
@@ -110,7 +121,7 @@ export class OtherState {
       for (const key of new Set([...mine?.keys() ?? [], ...theirs?.keys() ?? []])) {
         const [before, there] = [heldIn(id, key, mine?.get(key)), heldIn(id, key, theirs?.get(key))];
         for (const held of there) this.#check(id, key, held);
-        // What the other side has seen and has not got any more was written over.
+        // A value that the other side has seen but no longer has was overwritten or deleted there.
         const stays = (held: Held, seen: Numbers, others: readonly Held[]) =>
           held.number > (seen.get(held.author) ?? 0) ||
           others.some(({ author, number }) => author === held.author && number === held.number);
@@ -131,11 +142,15 @@ export class OtherState {
   }
 
   /**
-   * Once both states are one: what one side trimmed, as dead, and the other one has written to without knowing so, as this was before. `hasPlace`: whether a place is known of
-   * the node, be it one that was removed.
+   * After the merge: the entries to write again, because one side trimmed a node that the other wrote to
+   * concurrently. `hasPlace` says whether the node still has an edge, even a tombstone.
+   *
+   *     A: rm d/f, rmdir d (and trims the tombstones while B is away)
+   *     B: writes "new" to d/f
+   *     Both show: d/f = "new"
    */
   *again(hasPlace: (node: NodeId) => boolean): Generator<[DocId, Key, Uint8Array]> {
-    // Those above come to it as they are found.
+    // The loop adds parent directories to the set that it iterates.
     for (const node of this.#needed) {
       if (node === ROOT || hasPlace(node)) continue;
       for (const [doc, key, payload] of this.#dropped.get(node) ?? []) {
@@ -145,7 +160,7 @@ export class OtherState {
     }
   }
 
-  /** Values that this copy has not seen, as what records set. */
+  /** The values that this replica has not seen, in the shape of records' changes. */
   *unseen(journal: Journal): Generator<ReadonlyMap<DocId, { key: Key; payload: Uint8Array }[]>> {
     const numbers = numbersIn(journal);
     for (const id of this.documents.ids()) {
@@ -189,7 +204,7 @@ export class OtherState {
     );
   }
 
-  /** Records of these authors, where all up to their last are what they should be. */
+  /** The records of those authors whose chains are intact and signed up to their heads. */
   #records(states: ReadonlyMap<Author, AuthorState>): SignedRecord[] {
     const found: SignedRecord[] = [];
     const last = new Map<Author, SignedRecord>();
@@ -219,7 +234,7 @@ export class OtherState {
   }
 }
 
-/** The number of each author's last record. */
+/** The journal's version vector. */
 export function numbersIn({ authors }: Journal): Numbers {
   return new Map(Array.from(authors.entries(), ([author, { number }]) => [author, number]));
 }

@@ -6,8 +6,9 @@ import { type IndexWriter, Journal, run, SqliteTreeIndex, StoredDocuments } from
 import { authorOf, directoryOf, type DocId, packValue, parseKey, View } from "../tree/mod.ts";
 
 /**
- * Writes the documents of a volume of format 3 anew, whose values did not tell which record they came with, and the rows of their tree. The volume
- * gets a new incarnation, since what the older one wrote are no records of today, and they are taken to have come with the first record of that.
+ * Rewrites the documents of a format 3 volume, whose values had no dots, and rebuilds the tree's rows. The
+ * old changes are not valid records, so the volume gets a new incarnation, and all values are attributed to
+ * its first record.
  */
 export function bringFromFormat3(db: DatabaseSync, index: IndexWriter): void {
   run(db, "BEGIN IMMEDIATE");
@@ -29,7 +30,7 @@ export function bringFromFormat3(db: DatabaseSync, index: IndexWriter): void {
       const next = documents.create(doc);
       for (const key of old.keys()) {
         const node = parseKey(key)?.node ?? directoryOf(doc);
-        // Nobody but this copy ever wrote, so a key has one value.
+        // Only this replica ever wrote, so each key has one value.
         const [payload] = old.get(key);
         if (payload) next.set(key, [packValue(payload, node, { author, number: 1 })]);
       }

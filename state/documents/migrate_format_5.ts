@@ -2,14 +2,18 @@ import type { SqliteTreeIndex } from "../store/mod.ts";
 import type { NodeId, TreeWriter } from "../tree/mod.ts";
 
 /**
- * Up to format 5 of volumes texts merged within lines. What came of that was computed by each copy and stored nowhere, and the rules of today make something else of the same versions. So what is shown becomes a
- * version of its own, as part of the batch. Each copy does that for itself, and as all wrote the same it is no conflict.
+ * Up to format 5, texts merged within lines. Each replica computed the result and never stored it, and the
+ * present rules would merge the same versions differently. So the shown text is stored as a version, as part
+ * of the batch. Every replica does this for itself, and identical contents are no conflict.
  */
 export function keepMergedTexts(tree: SqliteTreeIndex, writer: TreeWriter): void {
   for (const node of tree.keeping()) writer.keepMerged(node);
 }
 
-/** Nodes that may be in no conflict any more, as equal files and names are none. */
+/**
+ * The nodes in conflicts. Some may no longer be, since identical files and contents stopped counting as
+ * conflicts.
+ */
 export function inConflict(tree: SqliteTreeIndex): Set<NodeId> {
   return new Set(tree.allConflicts().map(({ node }) => node));
 }

@@ -1,5 +1,6 @@
 /**
- * The Automerge documents of a volume, and the index that shows them: operations done to both, forks of an author, conflict files, compaction.
+ * Keeps a volume's documents and its index in step: local operations, remote records, forks of an author,
+ * conflict files and compaction.
  *
  * @module
  */

@@ -7,13 +7,14 @@ type Bytes = Pick<NodeRow, "size" | "content">;
 export interface OpenFilesOptions {
   readonly index: IndexWriter;
   readonly tree: TreeIndex;
-  /** The first bytes of a file; undefined where they are not on this copy. */
+  /** A file's first bytes; undefined if they are not on this replica. */
   headOf(file: Bytes): Uint8Array | undefined;
 }
 
 /**
- * Keeps open files with the contents that their writers know. To be called after the tree has the changes of other copies to
- * these nodes, and before the index shows them. Returns the files that are to lose their names instead of their contents.
+ * Protects open files from remote changes, as `FileUse` describes. Call it after the tree has other replicas'
+ * changes to `nodes`, and before the index is reconciled. Returns the files that keep their contents and lose
+ * their names instead.
  */
 export function keepOpenFiles(
   { index, tree, headOf }: OpenFilesOptions,
@@ -42,7 +43,7 @@ function conflictFileOf(file: Bytes, edges: readonly EdgeRow[]): string | undefi
   return lost && fileId(lost.node, lost.version);
 }
 
-/** Where two copies created the same file, and the other copy's is shown: the id of that one. */
+/** If two replicas created identical files and the other replica's is shown, returns that file's id. */
 function equalFileOf(tree: TreeIndex, file: Bytes, edges: readonly EdgeRow[]): string | undefined {
   const hidden = edges.find(({ alive }) => alive);
   if (hidden === undefined || edges.some(({ shown }) => shown)) return undefined;

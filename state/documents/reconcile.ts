@@ -18,30 +18,34 @@ import { fileId, leftId, parseFileId } from "./file_id.ts";
 export interface ReconcileOptions {
   readonly index: IndexWriter;
   readonly tree: TreeIndex;
-  /** Numbers for files that come. */
+  /** Allocates an inode number for a new file. */
   readonly nextIno: () => number;
-  /** A number higher than those of all versions there are, for files that become others. */
+  /** The version number for changed files, higher than all existing ones. */
   readonly version: number;
-  /** Whether somebody goes on with a file that has no name. */
+  /** Whether a client holds the file open, so that it must outlive its last name. */
   readonly isHeld: (ino: number) => boolean;
   /** Open files that keep their contents: their names go to new files. */
   readonly detached?: ReadonlySet<number>;
-  /** A file that has no name and that nobody holds goes. */
+  /** Deletes a file that has no name and is not held. */
   readonly forget: (ino: number) => void;
 }
 
 const utf8 = new TextEncoder();
-/** What the index has that it should not have is met on the way, and looked at anew; it has no more of that each time. */
+/**
+ * A pass that meets stale index rows queues them for another pass. Each pass leaves fewer, so this limit only
+ * catches a bug.
+ */
 const PASSES_MAX = 100;
 
 /**
- * Makes the index, in the transaction that is open, show of these nodes exactly what the tree shows, and of all that comes or goes with them. Gives the
- * numbers of the files that are others now. It costs as much as there is to change:
+ * Makes the index show exactly what the tree shows, for these nodes and all that appear or disappear with
+ * them. Runs in the open transaction, in time proportional to the changes. Returns the changed inode numbers.
  *
- * 1. With a directory that comes or goes all in it does. A directory that is shown as one with another lends it its number, if that one has none.
- * 2. All names go that are not so, before any comes: two files may have changed places.
- * 3. Files are made, and become as the tree tells. Names come.
- * 4. Files without a name go, unless somebody holds them.
+ * 1. A directory appears or disappears with all its entries. A directory that is merged into another passes
+ *    its inode number on, if that one has none.
+ * 2. Stale names are removed before any is added, since two files may have swapped names.
+ * 3. Files are created or updated, and names are added.
+ * 4. Files without a name are deleted, unless a client holds them.
  */
 export function reconcile(options: ReconcileOptions, nodes: Iterable<NodeId>): Set<number> {
   const changed = new Set<number>();
@@ -53,7 +57,7 @@ export function reconcile(options: ReconcileOptions, nodes: Iterable<NodeId>): S
   return changed;
 }
 
-/** The nodes that an update tells of. */
+/** The nodes that these updates changed. */
 export function nodesOf(updates: Iterable<Updated>): Set<NodeId> {
   const nodes = new Set<NodeId>();
   for (const { rows } of updates) {
@@ -65,7 +69,7 @@ export function nodesOf(updates: Iterable<Updated>): Set<NodeId> {
   return nodes;
 }
 
-/** A file as it is to be. */
+/** A file as the tree shows it. */
 interface Wanted {
   readonly id: string;
   readonly row: TreeNode;
@@ -79,7 +83,7 @@ class Pass {
   readonly #nodes: Set<NodeId>;
   readonly #changed: Set<number>;
   readonly #edges = new Map<NodeId, readonly EdgeRow[]>();
-  /** Whether a directory is in the tree. */
+  /** Caches `#isThere`. */
   readonly #there = new Map<NodeId, boolean>([[ROOT, true]]);
   readonly #wanted = new Map<string, Wanted>();
   /** Files that lost names, or have none yet. */
@@ -92,7 +96,7 @@ class Pass {
     this.#changed = changed;
   }
 
-  /** Nodes that are to be looked at once more. */
+  /** Returns the nodes that need another pass. */
   run(): Set<NodeId> {
     for (const node of this.#nodes) this.#gather(node);
     for (const node of this.#nodes) this.#join(node);
@@ -104,7 +108,7 @@ class Pass {
     return this.#again;
   }
 
-  /** Adds to the nodes what comes or goes with one. */
+  /** Adds the nodes that appear or disappear together with this one. */
   #gather(node: NodeId): void {
     const { index, tree } = this.#options;
     const ino = this.#inoOf(node);
@@ -169,7 +173,7 @@ class Pass {
         );
         if (!stays) this.#takeName(edge.parent, edge);
       }
-      // What it is never changes, so it is another file.
+      // A detached file, or one of another kind, gives up its id to a new file.
       if (wanted !== undefined && !fits) index.setId(ino, leftId(id, ino));
     }
   }
@@ -275,14 +279,14 @@ class Pass {
     dir.version = this.#options.version;
   }
 
-  /** Who holds a file without a name goes on with it; what is called so from now on is another file. */
+  /** Frees an id for a new file. A client that holds the old, unlinked file keeps it. */
   #freeId(id: string): void {
     const { index } = this.#options;
     const ino = index.inoOf(id);
     if (ino !== undefined) index.setId(ino, leftId(id, ino));
   }
 
-  /** The file's number, if it has a name or is about to have one. */
+  /** The file's inode number, if it has a name or is about to get one. */
   #inoOf(id: string): number | undefined {
     const { index } = this.#options;
     const ino = index.inoOf(id);
@@ -290,16 +294,16 @@ class Pass {
     return (index.node(ino)?.nlink ?? 0) > 0 ? ino : undefined;
   }
 
-  /** Whether the node is a directory that a path from the root leads to. */
+  /** Whether the node is a directory that is reachable from the root. */
   #isThere(node: NodeId): boolean {
     const known = this.#there.get(node);
     if (known !== undefined) return known;
-    // A tree may be deeper than calls can be.
+    // Iterate, since a tree may be deeper than the call stack.
     const way: NodeId[] = [];
     let isThere: boolean | undefined;
     for (let at = node; isThere === undefined; isThere = this.#there.get(at)) {
       way.push(at);
-      // Nothing is above itself, but who knows what is in a damaged row.
+      // Marking it first ends the loop even if damaged rows form a cycle.
       this.#there.set(at, false);
       const above = this.#above(at);
       if (above === undefined) break;
@@ -309,7 +313,7 @@ class Pass {
     return isThere ?? false;
   }
 
-  /** What a directory is shown in; undefined for all else. */
+  /** A shown directory's parent; undefined for any other node. */
   #above(node: NodeId): NodeId | undefined {
     const shown = this.#edgesOf(node).find((row) => row.directory && row.version === undefined && row.shown)
       ?.shown;
@@ -323,7 +327,7 @@ class Pass {
   }
 }
 
-/** What the tree tells of a file, as a row of the index has it. */
+/** The fields of an index row, as the tree has them. */
 function toldOf({ row, attributes, version }: Wanted) {
   const { uid, gid, atime, mtime, ctime } = attributes;
   const held = version ?? (attributes.kind === "file" ? row.content : undefined);
@@ -336,7 +340,7 @@ function toldOf({ row, attributes, version }: Wanted) {
   };
 }
 
-/** Whether a file of the index can be that of the tree: this never changes. */
+/** Whether the row matches in the attributes that never change: kind, target and device. */
 function isSame(row: NodeRow, attributes: Attributes): boolean {
   return (row.mode & S.IFMT) === (modeOf(attributes) & S.IFMT) && row.target === attributes.target &&
     row.rdev === attributes.rdev;

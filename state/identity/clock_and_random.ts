@@ -1,6 +1,6 @@
 import { randomBytes } from "node:crypto";
 
-/** What a Keeper has of the machine that it runs on; a simulation brings its own. */
+/** The clock and randomness that a Keeper uses. A simulation supplies its own. */
 export interface Surroundings {
   /** Seconds since 1970. */
   nowSec(): number;

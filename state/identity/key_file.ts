@@ -17,12 +17,15 @@ import { realDisk } from "../disk/mod.ts";
 import { placeOf } from "../guard/mod.ts";
 import { KEY_BYTES, newCopyKey } from "../record/mod.ts";
 
-/** A key, and the place of its file: two homes must not have one key, and a file that was copied with its home is somewhere else. */
+/**
+ * The file holds the key and the file's own place (inode and birth time). A copied file has another place, so
+ * two homes never share a key.
+ */
 const FILE_BYTES_MAX = KEY_BYTES + 64;
 
 /**
- * The 32 secret bytes of the key that the copies of a home write with, which a file keeps; made where there is none, and where the file is a copy. Without a file it is a new one
- * each time.
+ * The 32 secret bytes of the key that a home's replicas sign with. Creates a new key if the file is missing
+ * or was copied. Without `file`, returns a new key each time.
  */
 export function secretIn(file: string | undefined): Uint8Array {
   if (file === undefined) return newCopyKey();
@@ -30,7 +33,7 @@ export function secretIn(file: string | undefined): Uint8Array {
   return found instanceof Uint8Array ? found : make(file, found);
 }
 
-/** `foreign`: it is of another place, or nothing that was written here. */
+/** `foreign` means that the file was copied from elsewhere, or is not a key file. */
 function foundAt(file: string): Uint8Array | "none" | "foreign" {
   try {
     const stat = statSync(file);
@@ -56,7 +59,7 @@ function make(file: string, instead: "none" | "foreign"): Uint8Array {
   try {
     const fd = openSync(next, constants.O_WRONLY | constants.O_CREAT | constants.O_EXCL, 0o600);
     try {
-      // It stays that of the file when that gets its name.
+      // The temporary file keeps its place when it is renamed or linked.
       writeSync(fd, Buffer.concat([secret, Buffer.from(placeOf(next))]));
       fsyncSync(fd);
     } finally {
@@ -67,7 +70,7 @@ function make(file: string, instead: "none" | "foreign"): Uint8Array {
     realDisk(dirname(file)).syncFolderBlocking("");
     return secret;
   } catch (thrown) {
-    // Somebody else was faster.
+    // Another process created the file first.
     if (errnoOf(thrown) === Errno.EEXIST && instead === "none") return secretIn(file);
     throw new NineError(
       errnoOf(thrown),

@@ -4,7 +4,7 @@ import { basename, dirname, join } from "node:path";
 import { DatabaseSync } from "node:sqlite";
 import { DATABASE } from "../guard/mod.ts";
 
-/** A copy of a volume: where it is, which volume it is of, and the 32 secret bytes of its key. */
+/** A replica's folder, its volume's id, and the 32 secret bytes of its key. */
 export interface Signing {
   readonly folder: string;
   readonly volume: string;
@@ -12,14 +12,15 @@ export interface Signing {
 }
 
 /**
- * Whether another copy of the volume in the same home has that key. Of a key that says something nobody waits for a copy that has said nothing yet, so each needs one of its own. What cannot be read counts as none: it
- * costs the copy to join anew.
+ * Whether another replica of the volume in the same home uses this key. Each needs its own: once a key has
+ * made a statement, replicas do not wait for a silent second replica with that key. An unreadable database
+ * counts as not using the key, which at worst forces a rejoin.
  */
 export function isTaken({ folder, volume, secret }: Signing): boolean {
   const home = dirname(folder);
   return readdirSync(home).some((name) => {
     const path = join(home, name, DATABASE);
-    // Of one that is being made nobody knows yet what it will be.
+    // Skip unfinished clones, whose key is not decided yet.
     if (name.startsWith(".") || name === basename(folder) || !existsSync(path)) return false;
     try {
       using db = new DatabaseSync(path, { readOnly: true });
@@ -33,7 +34,7 @@ export function isTaken({ folder, volume, secret }: Signing): boolean {
   });
 }
 
-/** Keeps the other volumes of a home from taking a key until it is closed. */
+/** Locks the home, so that its other volumes cannot take a key until the result is disposed. */
 export function holdKeys(folder: string): Disposable {
   const home = Deno.openSync(dirname(folder));
   home.lockSync(true);

@@ -1,5 +1,5 @@
 /**
- * Who a copy of a volume is: its key, and the incarnation that it writes as.
+ * A replica's identity: its key, and the incarnation (author) that it writes as.
  *
  * @module
  */

@@ -13,18 +13,19 @@ export interface NewIncarnationOptions {
   readonly index: IndexWriter;
   readonly guard: DatabaseGuard;
   readonly surroundings: Surroundings;
-  /** The last operation that is applied. */
+  /** The number of the last applied operation. */
   readonly applied: number;
-  /** Of the volume. */
+  /** The volume's folder. */
   readonly folder: string;
-  /** Where the home has its key. */
+  /** The home's key file. */
   readonly keyFile: string | undefined;
 }
 
 /**
- * Two stores must not write under one name: a copy of a volume is a new incarnation of it from its first start on, with a key of its own, and so is one that
- * lost what it had written before, with the key that it had. Which records of an author there are, the journal tells; that others may know more of them is for
- * when they meet. `place`: where the volume is.
+ * Starts a new incarnation if needed, since two stores must never write as the same author. A copied volume
+ * gets a new author and a new key at its first start. A volume that lost writes gets a new author and keeps
+ * its key: peers may have more of the old author's records than its journal, and a later exchange brings
+ * them. `place` identifies the database file, and differs in a copy.
  */
 export function startNewIncarnation(options: NewIncarnationOptions, place: string): void {
   const { index, guard, surroundings, applied } = options;
@@ -32,7 +33,7 @@ export function startNewIncarnation(options: NewIncarnationOptions, place: strin
   const isCopy = before !== undefined && before !== place;
   const { hasLost } = guard;
   if (before === place && !hasLost) return;
-  // The volumes of a home that was copied may be opened all at once.
+  // The volumes of a copied home may all be opened at once.
   using _ = isCopy ? holdKeys(options.folder) : undefined;
   index.begin();
   index.setMeta("place", place);
@@ -43,8 +44,8 @@ export function startNewIncarnation(options: NewIncarnationOptions, place: strin
 }
 
 /**
- * Whoever has the key that was copied with the volume lets another key in that only this copy has: an incarnation of one record, which everything that
- * is written with the new key comes after.
+ * Replaces a copied key with one that only this replica has. The old key admits the new one in the single
+ * record of a temporary author, on which all records signed with the new key depend.
  */
 function takeKey({ db, index, surroundings, folder, keyFile }: NewIncarnationOptions): void {
   const before = index.meta("secret") as Uint8Array;

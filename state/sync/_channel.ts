@@ -1,18 +1,18 @@
 import { Session, type SessionLimits, type SyncStore } from "./mod.ts";
 
 export interface Faults {
-  /** The connection breaks after so many messages. */
+  /** The connection breaks after this many messages. */
   readonly cutAfter?: number;
-  /** What becomes of a message: how often, and when it arrives, of those that are under way in its direction. */
+  /** Queues a message for its direction, and may drop, repeat or reorder it. */
   readonly carry?: (underWay: Uint8Array[], message: Uint8Array) => void;
-  /** Which of so many things happens next; without it they take turns. */
+  /** Picks which of the possible events happens next. Without it they take turns. */
   readonly random?: (below: number) => number;
   readonly limits?: Partial<SessionLimits>;
-  /** Hears every message that arrives; `to`: 0 or 1. */
+  /** Called for every delivered message. `to` is side 0 or 1. */
   readonly hear?: (to: number, message: Uint8Array) => void;
 }
 
-/** Lets two copies meet. Returns both sides of it. */
+/** Runs a session between two replicas, and returns both of its ends. */
 export async function meet(
   one: SyncStore,
   other: SyncStore,
@@ -26,7 +26,7 @@ export async function meet(
 export async function carry(sessions: readonly [Session, Session], faults: Faults = {}): Promise<void> {
   const { cutAfter = Infinity, random, hear } = faults;
   const carry = faults.carry ?? ((underWay, message) => underWay.push(message));
-  /** By the side that they go to. */
+  /** The messages in flight, by receiving side. */
   const underWay: [Uint8Array[], Uint8Array[]] = [[], []];
   const isQuiet = [false, false];
   let delivered = 0;

@@ -21,7 +21,10 @@ export function nameOf(id: Uint8Array): string {
   return text.decode(id);
 }
 
-/** A chunk store in memory, whose chunks and lists are so small that a word needs several. A descriptor is `depth id`. */
+/**
+ * An in-memory chunk store with chunks and lists so small that one word needs several. A descriptor is `depth
+ * id`.
+ */
 export class Chunked {
   readonly chunks = new Map<string, Uint8Array>();
 
@@ -54,7 +57,7 @@ export class Chunked {
     return { id: this.#keep(LIST, bytes), depth, size: pieces.reduce((sum, { size }) => sum + size, 0) };
   }
 
-  /** Undefined where something of it is not here. */
+  /** Undefined if any chunk is missing. */
   read(content: Stored): Uint8Array | undefined {
     const piece = pieceOf(content);
     if (!piece) return new Uint8Array();

@@ -33,7 +33,7 @@ const RETENTION_SEC = 30 * 86_400;
 
 const keys = new Map<number, CopyKey>();
 
-/** The key of copy number so and so. */
+/** The fixed key of the replica with this number. */
 export function keyOf(number: number): CopyKey {
   let key = keys.get(number);
   if (!key) keys.set(number, key = copyKey(new Uint8Array(32).fill(number)));
@@ -70,7 +70,7 @@ interface Kept extends Packed {
 }
 
 export interface CopyOptions {
-  /** Keys that everybody knows from the start; without them those of copies 1 to 9. */
+  /** The keys that are admitted from the start; by default those of replicas 1 to 9. */
   readonly keys?: readonly Uint8Array[];
   readonly format?: number;
   readonly key?: CopyKey;
@@ -78,7 +78,7 @@ export interface CopyOptions {
   readonly vouches?: readonly Uint8Array[];
 }
 
-/** A copy in memory as a session sees it, with what is durable told apart from what is not. */
+/** An in-memory SyncStore, which distinguishes durable records from those that a crash loses. */
 export class Copy implements SyncStore {
   readonly chunked = new Chunked();
   readonly self: Self;
@@ -86,13 +86,13 @@ export class Copy implements SyncStore {
   readonly #options: CopyOptions;
   readonly #key: CopyKey;
   tree: Tree;
-  /** What is in the database, in order; of it `durable` survive. */
+  /** The records in order. The first `durable` of them survive a restart. */
   journal: Kept[] = [];
   durable = 0;
   readonly #hashes = new Map<string, Uint8Array>();
   #authors: Authors;
   #durableAuthors: Authors;
-  /** Up to here the journal has let go of an author's records. */
+  /** For each author, the last record that was pruned from the journal. */
   readonly floor = new Map<Author, number>();
   #said: Statement | undefined;
   readonly #heard = new Map<string, Statement[]>();
@@ -224,13 +224,13 @@ export class Copy implements SyncStore {
     this.#heard.set(speakerOf(statement), [statement, ...before].slice(0, 2));
   }
 
-  /** Everything that was written so far is durable. */
+  /** Makes everything written so far durable. */
   flush(): void {
     this.durable = this.journal.length;
     this.#durableAuthors = this.#authors.fork();
   }
 
-  /** Goes on from what was durable. */
+  /** Simulates a crash: resumes from the durable state. */
   restart({ clock, lastNode } = { clock: this.tree.writer.clock, lastNode: this.tree.lastNode }): void {
     for (const { author, number } of this.journal.splice(this.durable)) {
       this.#hashes.delete(`${author}${number}`);
@@ -242,7 +242,7 @@ export class Copy implements SyncStore {
     this.tree.writer.receive(this.journal.map(({ signed }) => replayed.accept(signed)));
   }
 
-  /** Lets go of records that every registered copy has. Returns how many. */
+  /** Prunes the records that every registered replica has. Returns how many. */
   prune(): number {
     let count = 0;
     for (const [author, number] of this.acknowledged()) {
@@ -266,10 +266,10 @@ export class Copy implements SyncStore {
     }).upTo;
   }
 
-  /** Numbers of all copies of the volume. */
+  /** The numbers of all replicas of the volume. */
   registered: readonly number[] = [];
 
-  /** Lets go of what is dead in documents of which every registered copy has everything. */
+  /** Trims the documents that are stable on all registered replicas. */
   trim(): void {
     const upTo = this.acknowledged();
     const isStable = (id: DocId) =>
@@ -280,7 +280,7 @@ export class Copy implements SyncStore {
     this.tree.commit();
   }
 
-  /** Has a record in its journal that nobody checked: what liars do. */
+  /** Puts an unchecked record into the journal, as a faulty replica would. */
   forge(signed: SignedRecord): SignedRecord {
     this.#authors.wrote(signed, this.#key.publicKey);
     this.#keep(signed);
@@ -288,7 +288,7 @@ export class Copy implements SyncStore {
     return signed;
   }
 
-  /** A second home with everything that is in this one, and its identity. */
+  /** Simulates a copied home: a second replica with the same state and identity. */
   copied(): Copy {
     const copy = new Copy(this.number, this.#options);
     for (const [name, bytes] of this.chunked.chunks) copy.chunked.chunks.set(name, bytes);
@@ -301,7 +301,7 @@ export class Copy implements SyncStore {
     return copy;
   }
 
-  /** The record that would come next, with something changed in it. */
+  /** Signs the next record, with the fields of `change` overridden. */
   signed(change: Partial<Record>): SignedRecord {
     const { author } = this.self;
     const last = this.#authors.get(author);

@@ -9,7 +9,7 @@ import { Session, type SessionLimits } from "./mod.ts";
 type Random = ReturnType<typeof randomFrom>;
 type Log = (line: string) => void;
 
-/** What happens in a schedule: each step decides by its own number alone what it does, so that others can be left out. */
+/** Each step is a seed of its own, so steps can be removed without changing the others. */
 export interface Schedule {
   readonly copies: number;
   readonly steps: readonly number[];
@@ -21,7 +21,7 @@ export function scheduleOf(seed: number): Schedule {
   return { copies, steps: Array.from({ length: 5 + random(30) }, () => random(2 ** 31)) };
 }
 
-/** Small ones, so that a session has several of everything. */
+/** Small limits, so that a session needs several windows, batches and messages. */
 const LIMITS: Partial<SessionLimits>[] = [
   {},
   { fillBytes: 200, windowBytes: 500, batchBytes: 300 },
@@ -29,8 +29,9 @@ const LIMITS: Partial<SessionLimits>[] = [
 ];
 
 /**
- * Two to five copies that work apart and meet over a channel that breaks, loses, repeats and crashes. Throws where afterwards, in quiet, they do not show the same tree,
- * where one shows another one than its documents, or where something that was written and durable is nowhere though nobody who saw it removed it.
+ * Two to five replicas work concurrently, crash, and sync over a channel that breaks, loses and repeats
+ * messages. Throws if they do not converge once the faults stop, if an index differs from its documents, or
+ * if a durable write is lost that no replica saw and removed.
  */
 export async function simulate({ copies: count, steps }: Schedule, log: Log = () => {}): Promise<void> {
   const world = new World(count, log);
@@ -42,9 +43,9 @@ export async function simulate({ copies: count, steps }: Schedule, log: Log = ()
 class World {
   readonly copies: readonly Copy[];
   readonly #tokens = new Tokens();
-  /** Words that each copy wrote and that are not durable. */
+  /** Each replica's written tokens that are not durable yet. */
   readonly #fresh: string[][];
-  /** Messages that a copy was sent in some session. */
+  /** The messages that a replica received in some session, kept for replays. */
   readonly #heard: { readonly to: number; readonly messages: readonly Uint8Array[] }[] = [];
   readonly #log: Log;
 
@@ -83,7 +84,7 @@ class World {
     }
   }
 
-  /** In quiet all meet until nothing is left to say; then all must be the same. */
+  /** Syncs all replicas without faults, and checks that they converged. */
   async settle(): Promise<void> {
     const { copies } = this;
     for (const copy of copies) copy.flush();
@@ -163,7 +164,7 @@ class World {
     const sessions = await meet(this.copies[number], this.copies[other], faults);
     for (const [i, each] of pair.entries()) {
       this.#heard.push({ to: each, messages: heard[i] });
-      // Whatever came made all before it durable, too.
+      // Applying received records also made all earlier writes durable.
       if (this.copies[each].durable === this.copies[each].journal.length) this.#fresh[each].length = 0;
     }
     const endings = sessions.map(({ ending }) => ending?.kind);
@@ -183,7 +184,7 @@ class World {
     if (random(8) === 0) this.#crash(pair[random(2)]);
   }
 
-  /** What a copy heard once comes again. */
+  /** Replays an earlier session's messages to a replica. */
   async #repeat(random: Random): Promise<void> {
     if (this.#heard.length === 0) return;
     const { to, messages } = this.#heard[random(this.#heard.length)];
@@ -201,7 +202,7 @@ class World {
   }
 }
 
-/** Loses a message, sends it twice, or before another one. */
+/** Sometimes drops, duplicates or reorders a message. */
 export function carelessly(random: Random): NonNullable<Faults["carry"]> {
   return (underWay, message) => {
     switch (random(8)) {
@@ -224,7 +225,7 @@ function vectorOf(copy: Copy): string[] {
     .sort();
 }
 
-/** Runs schedules; of the first that fails it finds few steps that fail as well, and says what happens in these. */
+/** Runs schedules. Shrinks the first that fails, and reports its steps. */
 export async function simulateMany(first: number, count: number): Promise<void> {
   for (let seed = first; seed < first + count; seed++) {
     const schedule = scheduleOf(seed);
@@ -252,7 +253,7 @@ async function failure(schedule: Schedule, log?: Log): Promise<unknown> {
 }
 
 /**
- * Few of the steps that still fail: leaves out ever smaller parts, as Zeller's delta debugging does.
+ * Shrinks a failing list of steps by removing ever smaller parts, as Zeller's delta debugging does.
  * https://www.st.cs.uni-saarland.de/papers/tse2002/tse2002.pdf
  */
 export async function shrunk<T>(

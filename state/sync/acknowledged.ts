@@ -2,41 +2,45 @@ import type { Author } from "../tree/mod.ts";
 import type { Statement } from "./statement.ts";
 import type { Numbers } from "./vector.ts";
 
-/** A copy that was let into the volume. */
+/** A replica that was admitted to the volume. */
 export interface RegisteredCopy {
   readonly key: Uint8Array;
-  /** When it was let in, seconds since 1970. */
+  /** When it was admitted, in seconds since 1970. */
   readonly sinceSec: number;
 }
 
 export interface Acknowledged {
-  /** Of each author, up to which record every registered copy has everything. Where there is nothing, the author is not in it. */
+  /**
+   * The stable version vector: the records that every registered replica has. Authors without any are left
+   * out.
+   */
   readonly upTo: ReadonlyMap<Author, number>;
-  /** Keys of copies that were not heard of for the retention time, and are not waited for. */
+  /** The keys of replicas that were silent for the retention time, and are no longer waited for. */
   readonly leftOut: readonly Uint8Array[];
 }
 
 export interface AcknowledgedOptions {
   readonly copies: readonly RegisteredCopy[];
-  /** Signed by keys of registered copies; of each incarnation one or more, this copy's own among them. */
+  /** Signed by registered replicas: one or more for each incarnation, including this replica's own. */
   readonly statements: readonly Statement[];
-  /** What is durable here. */
+  /** This replica's durable version vector. */
   readonly here: Numbers;
   readonly nowSec: number;
   readonly retentionSec: number;
 }
 
 /**
- * What every registered copy has.
+ * Computes causal stability: the minimum of all registered replicas' version vectors.
  *
- * A statement counts once all is here that its copy had written by then: whatever that copy wrote without having seen a record is then here as well, so that what is let go of with
- * the record is nothing that anybody may still refer to. Until then the one before it counts, where it was given too.
+ * A statement counts only once this replica has all records that its speaker had written by then. All of the
+ * speaker's writes that are concurrent with a stable record have then arrived, so none can refer to data that
+ * is deleted with the record. Until then the speaker's previous statement counts, if the caller passed it.
  */
 export function acknowledged(options: AcknowledgedOptions): Acknowledged {
   const { copies, statements, here, nowSec, retentionSec } = options;
   const isRecent = (sec: number) => sec >= nowSec - retentionSec;
   const leftOut: Uint8Array[] = [];
-  // As far as nobody else counts, it is what is here.
+  // Start from this replica's vector. Each other replica can only lower it.
   const upTo = new Map(here);
   for (const { key, sinceSec } of copies) {
     const said = statements.filter((each) => nameOf(each.key) === nameOf(key) && isRecent(each.time));
@@ -45,7 +49,8 @@ export function acknowledged(options: AcknowledgedOptions): Acknowledged {
       else upTo.clear();
       continue;
     }
-    // A key may write as several authors: after a restored backup, or in a copied home. Each of them may be somewhere.
+    // One key may write as several authors, after a restored backup or in a copied home. Each may be a live
+    // replica.
     for (const author of new Set(said.map((each) => each.author))) {
       const counted = said.filter((each) => each.author === author && isWhole(each, here));
       for (const [each, number] of upTo) {

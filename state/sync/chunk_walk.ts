@@ -1,6 +1,6 @@
 import type { Piece, SyncStore } from "./sync_store.ts";
 
-/** A chunk that is not here, and what it is needed for: a number of `roots`. */
+/** A missing chunk, and the index in `roots` of the content that needs it. */
 export interface Needed {
   readonly id: Uint8Array;
   readonly root: number;
@@ -12,22 +12,25 @@ interface Frame {
   at: number;
 }
 
-/** A list stands for some megabytes of content or more. */
+/** Bounds the memory of visited lists. Each list covers some megabytes of content or more. */
 const ENTERED_MAX = 65_536;
 
 /**
- * Walks through the chunks of contents and finds those that are not here, each list before what is in it. At any time it holds one list a level, and lists that were asked
- * for and have not come.
+ * Walks the chunk trees of contents and finds the missing chunks, each list before its children. It holds
+ * only one list for each level, and the lists that were requested and have not arrived.
  */
 export class ChunkWalk {
   readonly #store: Pick<SyncStore, "hasChunk" | "piecesOf">;
   readonly #stack: Frame[] = [];
-  /** Lists that were told as needed: what is in them is looked at once they are here. */
+  /** Lists that were reported as missing. Their children are visited once they arrive. */
   #lists: { readonly piece: Piece; readonly root: number }[] = [];
   readonly #givenUp = new Set<number>();
-  /** Lists that were entered, and the first root that they were entered for: few chunks can make up a content of 2^53 bytes. */
+  /**
+   * Visited lists, each with the first root that reached it. Without this, a few chunks that repeat each
+   * other could force a walk over 2^53 bytes.
+   */
   readonly #entered = new Map<string, number>();
-  /** Roots that have a list in common. */
+  /** Roots that share a list. */
   readonly #related = new Map<number, Set<number>>();
 
   constructor(store: Pick<SyncStore, "hasChunk" | "piecesOf">, roots: readonly (Piece | undefined)[]) {
@@ -38,7 +41,10 @@ export class ChunkWalk {
     }
   }
 
-  /** What is needed next, at most `max`; none where all is here, or where it has to wait for lists that were told before. The same may be told twice. */
+  /**
+   * Returns up to `max` missing chunks, possibly with repeats. Returns none if all are here, or while it
+   * waits for lists that it reported before.
+   */
   next(max: number): Needed[] {
     const here = this.#lists.filter(({ piece }) => this.#store.hasChunk(piece.id));
     this.#lists = this.#lists.filter((list) => !here.includes(list) && !this.#givenUp.has(list.root));
@@ -61,7 +67,10 @@ export class ChunkWalk {
     return needed;
   }
 
-  /** Nothing more is wanted of it, as something of it is nowhere; nor of those that have a list in common with it. */
+  /**
+   * Stops walking a root, because one of its chunks is unavailable. Also stops the roots that share a list
+   * with it.
+   */
   giveUp(root: number): void {
     if (this.#givenUp.has(root)) return;
     this.#givenUp.add(root);
@@ -81,7 +90,7 @@ export class ChunkWalk {
     try {
       this.#stack.push({ pieces: this.#store.piecesOf(list), root, at: 0 });
     } catch {
-      // Whoever wrote it named as a list what is none: there is no such content anywhere.
+      // The writer named a chunk as a list that is not one, so no replica can have this content.
       this.giveUp(root);
     }
   }

@@ -2,7 +2,7 @@ import { compareBytes } from "../tree/mod.ts";
 import { type Hello, PROTOCOL, type Stranger } from "./messages.ts";
 import type { Self } from "./sync_store.ts";
 
-/** Why this copy has nothing to exchange with who says hello; undefined where it may have. */
+/** Why this replica cannot sync with the sender of a hello; undefined if it can. */
 export function whyStrange(
   self: Self,
   peer: Hello | Stranger,
@@ -27,7 +27,7 @@ export function whyStrange(
   return undefined;
 }
 
-/** `isHere`: this program is the older one. */
+/** `isHere` says that this program is the older one. */
 function whichToUpgrade(isHere: boolean): string {
   return isHere ? "upgrade lux9 on this side" : "upgrade lux9 on the other side";
 }

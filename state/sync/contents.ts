@@ -1,7 +1,7 @@
 import { type Content, type Incoming, MERGE_BYTES_MAX, parseKey, unpackVersion } from "../tree/mod.ts";
 import type { Stored } from "./sync_store.ts";
 
-/** The contents that records name, and what these were made from, each once. The records were checked before. */
+/** The contents that validated records refer to, merge bases included, each once. */
 export function contentsIn(changes: Iterable<Incoming["changes"]>): Stored[] {
   const found = new Map<string, Stored>();
   const add = ({ size, descriptor }: Pick<Content, "size" | "descriptor">, isMerged: boolean) => {

@@ -3,30 +3,33 @@ import { packMessage, unpackMessage, type Want, WANT_MAX } from "./messages.ts";
 import { Serving } from "./serving.ts";
 import type { Piece, SyncStore } from "./sync_store.ts";
 
-/** What is left of those that copies have not got is forgotten after so many, and asked for again. */
+/** The limit of `Peer.missing`. A full set is cleared, and those chunks may be requested again. */
 const MISSING_MAX = 65_536;
 
-/** Bytes of a content that somebody waits for. */
+/** A byte range of a content that a reader waits for. */
 export interface Demand {
   readonly descriptor: Uint8Array;
   readonly start: number;
   readonly end: number;
-  /** Also what tells of the rest of it where that is. */
+  /** Also fetch the lists that locate the rest of the content. */
   readonly withLists: boolean;
 }
 
-/** A copy as it is asked on behalf of those who wait. */
+/** The part of a replica's store that on-demand fetching needs. */
 export interface DemandStore extends Pick<SyncStore, "chunk" | "putChunk"> {
-  /** What of it is not here, as far as that is known: not what is in lists that are not here. What was put is here. */
+  /**
+   * The missing chunks of a range, except those below lists that are missing themselves. A chunk counts as
+   * present once it was put.
+   */
   lackingOf(demand: Demand): Iterable<Piece>;
 }
 
-/** Why nothing comes of a demand: no other copy is there, or none that is there has it. */
+/** Why a demand failed: no peer is connected (`nobody`), or no connected peer has the chunk (`nowhere`). */
 export type Unmet = "nobody" | "nowhere";
 
 /**
- * What people wait for that is on other copies, and the copies that are there to be asked. Each chunk is asked of one of them, until one has it; whoever waits is
- * answered as soon as all is here, or when it cannot be. How long somebody waits is his own affair.
+ * Fetches contents on demand from the connected peers. Each chunk is requested from one peer at a time, until
+ * one has it. A demand is answered as soon as it is complete or cannot be met. Timeouts are up to the caller.
  */
 export class Demands {
   readonly #store: DemandStore;
@@ -44,12 +47,14 @@ export class Demands {
     this.#look();
   }
 
-  /** Nobody waits for it any more. What was asked for is taken when it comes. */
+  /** Cancels a demand. Chunks that were already requested are still stored when they arrive. */
   remove(id: number): void {
     this.#waiting.delete(id);
   }
 
-  /** Another copy is there until `leave` is called. `onNews`: there is something to say to it. */
+  /**
+   * Adds a connected peer, until its `leave` is called. Calls `onNews` when there is a message to send to it.
+   */
   meet(onNews: () => void): Peer {
     const peer = new Peer(this.#store, {
       onNews,
@@ -70,18 +75,18 @@ export class Demands {
       this.#waiting.delete(id);
       this.#answer(id, unmet);
     }
-    // What a copy had not got a moment ago it may have the next time.
+    // A peer that lacked a chunk just now may have it by the next demand.
     if (this.#waiting.size === 0) { for (const peer of this.#peers) peer.missing.clear(); }
   }
 
-  /** Undefined where nothing is needed any more. */
+  /** Requests a demand's missing chunks. Undefined if none is missing. */
   #askFor(demand: Demand): Unmet | "waits" | undefined {
     const peers = [...this.#peers];
     let lacking: Piece[];
     try {
       lacking = [...this.#store.lackingOf(demand)];
     } catch {
-      // What came is no list, or damaged: nothing more can be found out, and reading it says why.
+      // A list is invalid or damaged. Answer the demand, and let the read report the error.
       return undefined;
     }
     for (const { id } of lacking) {
@@ -89,7 +94,7 @@ export class Demands {
       if (peers.some((peer) => peer.isAsked(name))) continue;
       const able = peers.filter((peer) => !peer.missing.has(name));
       if (able.length === 0) return "nowhere";
-      // Where all have enough to do it is asked for when something has come.
+      // If all peers are busy, the chunk is requested after the next reply.
       able.find((peer) => peer.hasRoom)?.ask(id);
     }
     return lacking.length > 0 ? "waits" : undefined;
@@ -102,14 +107,14 @@ interface PeerEvents {
   onLeave(): void;
 }
 
-/** One other copy that is there: it is asked, and may ask. */
+/** One connected replica. Each side can request chunks from the other. */
 export class Peer {
   readonly #store: Pick<SyncStore, "chunk" | "putChunk">;
   readonly #events: PeerEvents | undefined;
   readonly #serving: Serving;
   readonly #asked = new Set<string>();
   #toAsk: Uint8Array[] = [];
-  /** What it has not got. */
+  /** The chunks that the peer said it does not have. */
   readonly missing = new Set<string>();
 
   constructor(store: Pick<SyncStore, "chunk" | "putChunk">, events?: PeerEvents) {
@@ -122,7 +127,7 @@ export class Peer {
     return this.#asked.size < WANT_MAX;
   }
 
-  /** It owes no answer. */
+  /** Whether the peer has answered all requests. */
   get isIdle(): boolean {
     return this.#asked.size === 0;
   }
@@ -137,7 +142,7 @@ export class Peer {
     this.#events?.onNews();
   }
 
-  /** The next message for it, if there is anything to say. */
+  /** The next message to send to the peer, if any. */
   next(): Uint8Array | undefined {
     if (this.#toAsk.length > 0) {
       const want: Want = { kind: "want", ids: this.#toAsk };
@@ -148,7 +153,7 @@ export class Peer {
     return chunks && packMessage(chunks);
   }
 
-  /** Takes what it says. Throws Malformed for what no copy says. */
+  /** Handles a message from the peer. Throws Malformed if it breaks the protocol. */
   receive(bytes: Uint8Array): void {
     const message = unpackMessage(bytes);
     if (message.kind === "want") {

@@ -3,11 +3,11 @@ import { ChunkWalk } from "./chunk_walk.ts";
 import { type Chunks, type Want, WANT_MAX } from "./messages.ts";
 import type { Piece, SyncStore } from "./sync_store.ts";
 
-/** Chunks that some contents need, on their way from the other side. */
+/** Fetches the missing chunks of some contents from the peer. */
 export class Fetching {
   readonly #store: Pick<SyncStore, "hasChunk" | "piecesOf" | "putChunk">;
   readonly #walk: ChunkWalk;
-  /** What was asked for, and of which contents it is. */
+  /** The requested chunks, each with the roots that need it. */
   readonly #asked = new Map<string, Set<number>>();
   #isThrough = false;
 
@@ -19,7 +19,7 @@ export class Fetching {
     this.#walk = new ChunkWalk(store, roots);
   }
 
-  /** What to ask for next; nothing while enough is under way. */
+  /** The next request; undefined if nothing is missing or enough chunks are in flight. */
   ask(): Want | undefined {
     if (this.#asked.size > WANT_MAX / 2) return undefined;
     const needed = this.#walk.next(WANT_MAX - this.#asked.size);
@@ -36,17 +36,17 @@ export class Fetching {
     return ids.length > 0 ? { kind: "want", ids } : undefined;
   }
 
-  /** Everything is here that the other side has. */
+  /** Whether every needed chunk that the peer has is here. */
   get isThrough(): boolean {
     return this.#isThrough;
   }
 
-  /** Numbers of roots of which something is missing. */
+  /** The indexes of the roots that stay incomplete. */
   get absent(): ReadonlySet<number> {
     return this.#walk.givenUp;
   }
 
-  /** Throws Malformed for what was not asked for, or is not what was asked for. */
+  /** Throws Malformed for a chunk that was not requested, or whose bytes do not match its id. */
   receive({ chunks }: Chunks): void {
     for (const { id, bytes } of chunks) {
       const roots = this.#asked.get(nameOf(id));

@@ -4,15 +4,18 @@ import { type Probe, SAMPLES_MAX } from "./messages.ts";
 
 type HashOf = (author: Author, number: number) => Uint8Array | undefined;
 
-/** Finds the record from which on two chains of one author differ: each side tells hashes of records in between of what is known to be the same and what is known to differ. */
+/**
+ * Finds the first record at which two chains of one author differ. Each side sends sample hashes from the
+ * range between the last known match and the first known difference, which narrows that range.
+ */
 export class ForkSearch {
   readonly author: Author;
   readonly #hashOf: HashOf;
-  /** The last record that is known to be the same on both sides. */
+  /** The last record known to match on both sides. */
   #same = 0;
-  /** The first one that is known to differ. */
+  /** The first record known to differ. */
   #differs: number;
-  /** The other side's hash of that. */
+  /** The peer's hash of that record. */
   #theirs: Uint8Array | undefined;
 
   constructor(author: Author, differs: number, hashOf: HashOf) {
@@ -21,12 +24,15 @@ export class ForkSearch {
     this.#hashOf = hashOf;
   }
 
-  /** The chains differ from this record on; where that is not `isExact`, or from an earlier one. */
+  /** The first record that differs. Unless `isExact`, the fork may be earlier. */
   get number(): number {
     return this.#differs;
   }
 
-  /** Whose chain has the lower hash there: the same on both sides, and for however many chains. Undefined where it is not known. */
+  /**
+   * Which chain has the lower hash at the fork; undefined while that is unknown. This is a total order, so
+   * all replicas agree on it however many chains there are.
+   */
   get lower(): "mine" | "theirs" | undefined {
     const own = this.#hashOf(this.author, this.#differs);
     if (!own || !this.#theirs || !this.isExact) return undefined;
@@ -37,7 +43,7 @@ export class ForkSearch {
     return this.#differs === this.#same + 1;
   }
 
-  /** Takes in what the other side told; whether that was of use. */
+  /** Compares the peer's samples with the local hashes. Returns whether the range shrank. */
   narrow({ samples }: Probe): boolean {
     const before = this.#differs - this.#same;
     for (const { number, hash } of samples) {
@@ -50,7 +56,9 @@ export class ForkSearch {
     return this.#differs - this.#same < before;
   }
 
-  /** Takes in the other side's record there, whose signature is right. False where it is none that shows that the chains differ from there on. */
+  /**
+   * Checks that the peer's record proves a fork at exactly `number`. The caller has verified its signature.
+   */
   prove({ record: { author, number, previous }, hash }: SignedRecord): boolean {
     const [before, own] = [number - 1, number].map((each) => this.#hashOf(author, each));
     const isThere = this.isExact && author === this.author && number === this.#differs;
@@ -60,7 +68,10 @@ export class ForkSearch {
     return true;
   }
 
-  /** What to tell: the last record that is the same, others that are still known, spread evenly, and the one that differs. */
+  /**
+   * The samples to send: the last match, evenly spread records whose hashes are still known, and the first
+   * difference.
+   */
   probe(): Probe {
     const { author } = this;
     const step = Math.max(1, (this.#differs - this.#same) / SAMPLES_MAX);
@@ -69,7 +80,7 @@ export class ForkSearch {
       const hash = this.#hashOf(author, number);
       if (hash) samples.push({ number, hash });
     };
-    // What is known to be the same here the other side may not know.
+    // The peer may not know yet that this record matches.
     if (this.#same > 0) add(this.#same);
     for (let at = this.#same + step; at < this.#differs && samples.length < SAMPLES_MAX - 1; at += step) {
       add(Math.floor(at));

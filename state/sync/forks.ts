@@ -5,7 +5,10 @@ import type { Hello, Probe, Records } from "./messages.ts";
 import type { SyncStore } from "./sync_store.ts";
 import { type Head, numbersOf, type Vector, vectorOf } from "./vector.ts";
 
-/** Two copies wrote as one author: from this record on, or where that is not exact from an earlier one. `isProven`: both have signed one. */
+/**
+ * Two replicas wrote different records as one author, from `number` on or, unless `isExact`, from an earlier
+ * one. `isProven` says that a signed record of each branch was seen.
+ */
 export interface Fork {
   readonly author: Author;
   readonly number: number;
@@ -13,18 +16,18 @@ export interface Fork {
   readonly isProven: boolean;
 }
 
-/** What both sides told in their hellos. */
+/** The peer's hello and this replica's version vector. */
 interface Both {
   readonly peer: Hello;
   readonly own: Vector;
 }
 
-/** What two copies say to each other where they have different records of one author, until both know from which one on. */
+/** Detects a fork, and exchanges probes with the peer until both know where it begins. */
 export class Forks {
   readonly #store: SyncStore;
   readonly #say: (message: Probe | Records) => void;
   #search: ForkSearch | undefined;
-  /** Both sides know from where on they differ, and the other one is to tell its record there. */
+  /** Both sides know where the fork begins, and the peer has yet to send its record of that number. */
   #awaitsProof = false;
 
   constructor(store: SyncStore, say: (message: Probe | Records) => void) {
@@ -32,7 +35,7 @@ export class Forks {
     this.#say = say;
   }
 
-  /** Whether they talk of one. */
+  /** Whether a search is in progress. */
   get isOpen(): boolean {
     return this.#search !== undefined;
   }
@@ -41,19 +44,19 @@ export class Forks {
     return this.#awaitsProof;
   }
 
-  /** Whose chain has the lower hash where they part; undefined where that is not known. */
+  /** Which chain has the lower hash at the fork; undefined while that is unknown. */
   get lower(): "mine" | "theirs" | undefined {
     return this.#search?.lower;
   }
 
-  /** Whether they were found to part with this record. */
+  /** Whether the search found that the fork begins at this record. */
   isExactAt(number: number): boolean {
     return this.#search?.isExact === true && this.#search.number === number;
   }
 
   /**
-   * Looks for an author of whom the two sides have different records, those of their own first. Undefined where there is none; `asked` where the
-   * other side is to say something first.
+   * Looks for an author whose chain differs between the two sides, preferring their own authors. Returns
+   * undefined if there is none, and `asked` if the peer must answer first.
    */
   find({ peer, own }: Both): Fork | "asked" | undefined {
     const { author } = this.#store.self;
@@ -72,19 +75,19 @@ export class Forks {
     }
     if (peer.author !== author) return undefined;
     const [mine, theirs] = [own, peer.vector].map((vector) => vector.get(author)?.number ?? 0);
-    // Whether its records begin with those of this copy, only the other side knows, and says so.
+    // Only the peer can tell whether its longer chain extends this one, and it will say so.
     if (mine < theirs) return "asked";
     return { author, number: Math.min(mine, theirs) + 1, isExact: true, isProven: false };
   }
 
-  /** Takes in hashes that the other side told, and answers. Gives the fork where nothing more is to be found out. */
+  /** Answers a probe. Returns the fork if the search cannot be narrowed further. */
   probed(probe: Probe, both: Both): Fork | undefined {
     const search = this.#search ??= this.#searchFor(probe.author, both);
     if (probe.author !== search.author) throw new Malformed("It searches for two forks at once");
     const isNarrower = search.narrow(probe);
-    // Of two that began at once.
+    // If both sides began a search at once, a late probe needs no answer.
     if (this.#awaitsProof) return undefined;
-    // Also at the end, so that both sides know both hashes.
+    // Answer even at the end, so that both sides know both hashes.
     this.#say(search.probe());
     if (search.isExact) {
       this.#awaitsProof = true;
@@ -95,7 +98,7 @@ export class Forks {
     return undefined;
   }
 
-  /** The other side told its record from which on the two differ: whoever made up a hash has none that is signed. */
+  /** Checks the peer's record at the fork. A peer that made up a hash has no signed record for it. */
   judge({ records }: Records): Fork {
     const search = this.#search as ForkSearch;
     const signed = records.length > 0 ? unpackRecord(records[0]) : undefined;
@@ -114,7 +117,7 @@ export class Forks {
     return new ForkSearch(author, number, (each, at) => this.#store.hashOf(each, at));
   }
 
-  /** The record of this copy from which on the two sides differ, or none where it is not here any more. */
+  /** This replica's record at the fork, or an empty message if it was pruned. */
   #proofOf({ author, number }: ForkSearch): Records {
     const after = numbersOf(vectorOf(this.#store.authors())).set(author, number - 1);
     const { records } = this.#store.records(after, 0, 1);

@@ -9,7 +9,7 @@ import {
 } from "./statement.ts";
 import { NUMBER_MAX, packVector, unpackVector, type Vector } from "./vector.ts";
 
-/** What two copies say to each other. Each message is one array of bytes, its kind first. */
+/** The messages of the sync protocol. Each is one byte array that begins with its kind. */
 export type Message =
   | Hello
   | Stranger
@@ -22,40 +22,43 @@ export type Message =
   | Refuse
   | Done;
 
-/** The first of each side: who it is and what it has. `protocol format` come first for ever, so that each program can tell why it does not go on. */
+/**
+ * Each side's first message: its identity and version vector. `protocol format` come first in every protocol
+ * version, so that any release can report a mismatch.
+ */
 export interface Hello {
   readonly kind: "hello";
   readonly protocol: number;
-  /** Of the volume, as its database tells it. */
+  /** The exchange format (`Self.format`). */
   readonly format: number;
   readonly volume: Uint8Array;
   readonly author: Author;
   readonly key: Uint8Array;
-  /** For people. */
+  /** For display. */
   readonly name: string;
   readonly vector: Vector;
-  /** Of all statements that the sender knows. */
+  /** The digest of all statements that the sender knows. */
   readonly statements: Uint8Array;
 }
 
-/** A hello in another protocol, of which nothing but this can be read. */
+/** A hello of another protocol version, of which only these fields can be read. */
 export interface Stranger {
   readonly kind: "stranger";
   readonly protocol: number;
   readonly format: number;
 }
 
-/** What copies have, as they said it: after the hellos, where the two sides do not know the same. */
+/** Replicas' statements, sent after the hellos if the two digests differ. */
 export interface Statements {
   readonly kind: "statements";
   readonly statements: readonly Statement[];
-  /** No more come of them. */
+  /** Whether this is the last message of statements. */
   readonly isLast: boolean;
 }
 
 /**
- * Records as packRecord packs them, in an order in which nothing comes before what its writer had seen. At the end of a search by probes it is the sender's record from which on two chains differ, or none
- * where that has gone.
+ * Records in causal order, packed by packRecord. After a fork search it holds the sender's record at the
+ * fork, or nothing if that was pruned.
  */
 export interface Records {
   readonly kind: "records";
@@ -63,7 +66,7 @@ export interface Records {
   readonly isLast: boolean;
 }
 
-/** So many of the records that came in this session are applied and durable, or refused. */
+/** The number of records of this session that the receiver has durably applied or refused. */
 export interface Ack {
   readonly kind: "ack";
   readonly count: number;
@@ -76,60 +79,60 @@ export interface Want {
 
 export interface Chunks {
   readonly kind: "chunks";
-  /** Without bytes where the sender has not got it. */
+  /** A chunk has no bytes if the sender lacks it. */
   readonly chunks: readonly { readonly id: Uint8Array; readonly bytes: Uint8Array | undefined }[];
 }
 
-/** Hashes of some of an author's records, to find out from which one on two chains differ. */
+/** Sample hashes of an author's records, to find where two chains fork. */
 export interface Probe {
   readonly kind: "probe";
   readonly author: Author;
   readonly samples: readonly { readonly number: number; readonly hash: Uint8Array }[];
 }
 
-/** What the sender does not take: a record and all that follow it (`record`, `later`), or the whole session. */
+/** Refuses a record and all that depend on it (`record`, `later`), or the whole session. */
 export interface Refuse {
   readonly kind: "refuse";
   readonly code: RefuseCode;
-  /** Whose record it is about, where it is about one. */
+  /** The record's author, if the refusal concerns a record. */
   readonly author: Author | undefined;
   readonly number: number;
-  /** For people and the log. */
+  /** For display and the log. */
   readonly reason: string;
 }
 
-/** Everything that the receiver lacked was sent and acknowledged, and nothing is wanted of it any more. */
+/** All of the sender's records were acknowledged, and it has nothing more to request. */
 export interface Done {
   readonly kind: "done";
-  /** What the sender has now, where that is not what it said before. */
+  /** The sender's statement, if it changed during the session. */
   readonly statement: Statement | undefined;
 }
 
-/** Only added to at the end, and only with a new protocol number. */
+/** Append only, and only with a new protocol number. */
 const CODES = [
-  /** A record that no copy takes. */
+  /** A record that no replica accepts. */
   "record",
-  /** A record that cannot be taken yet. */
+  /** A record that cannot be accepted yet. */
   "later",
   "protocol",
   "format",
   "volume",
-  /** A message that is none, or that nobody asked for. */
+  /** A malformed or unrequested message. */
   "message",
-  /** Two records of one author with one number. */
+  /** Two different records with the same author and number. */
   "fork",
-  /** The receiver has more of the sender's own records than the sender itself. */
+  /** The receiver has records by the sender that the sender itself lacks. */
   "older",
-  /** The receiver lacks records that the sender has let go of. */
+  /** The receiver lacks records that the sender has pruned. */
   "gone",
-  /** The sender cannot go on: its disk, its database. */
+  /** The sender's disk or database failed. */
   "failed",
 ] as const;
 export type RefuseCode = typeof CODES[number];
 
 export const PROTOCOL = 1;
 export const MESSAGE_BYTES_MAX = 2 * 1024 * 1024;
-/** What a message is filled up to. One thing that is larger goes alone. */
+/** The target size of a message. A single larger item is sent alone. */
 export const FILL_BYTES = 1024 * 1024;
 export const WANT_MAX = 128;
 export const SAMPLES_MAX = 32;
@@ -139,13 +142,13 @@ export const REASON_BYTES_MAX = 1024;
 const VOLUME_BYTES_MAX = 64;
 const NAME_BYTES_MAX = 255;
 const FORMAT_MAX = 2 ** 32;
-/** Names it to whatever else may listen: "lux9 sync". */
+/** Distinguishes the protocol from whatever else may be listening. */
 const MAGIC = new TextEncoder().encode("lux9sync");
 
 const KINDS = ["hello", "statements", "records", "ack", "want", "chunks", "probe", "refuse", "done"] as const;
 
 export function packMessage(message: Exclude<Message, Stranger>): Uint8Array {
-  // Before the packer of the message begins, as all packers share one buffer.
+  // Pack statements before the message, since all Packers share one buffer.
   const statements = message.kind === "statements"
     ? message.statements.map(packStatement)
     : message.kind === "done" && message.statement
@@ -191,7 +194,7 @@ export function packMessage(message: Exclude<Message, Stranger>): Uint8Array {
   }
 }
 
-/** Throws Malformed for what packMessage would not have written. */
+/** Throws Malformed for bytes that packMessage would not have written. */
 export function unpackMessage(bytes: Uint8Array): Message {
   if (bytes.length > MESSAGE_BYTES_MAX) {
     throw new Malformed(`A message has ${bytes.length} bytes; the limit is ${MESSAGE_BYTES_MAX}`);
@@ -279,14 +282,14 @@ function flag(unpacker: Unpacker): boolean {
   return value === 1;
 }
 
-/** As many as are told, of which each takes a byte at least; not allocated before they are there. */
+/** Reads a counted list. It grows item by item, so a false count allocates nothing. */
 function times<T>(unpacker: Unpacker, max: number, one: () => T): T[] {
   const all: T[] = [];
   for (let left = unpacker.number(max); left > 0; left--) all.push(one());
   return all;
 }
 
-/** A reason as UTF-8, at most so long as is allowed, without a character cut in two. */
+/** Encodes a reason as UTF-8, truncated to the limit at a character boundary. */
 function cut(reason: string): Uint8Array {
   const bytes = new Uint8Array(REASON_BYTES_MAX);
   const { written } = new TextEncoder().encodeInto(reason, bytes);

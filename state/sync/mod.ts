@@ -1,6 +1,6 @@
 /**
- * The exchange between two copies of a volume: a state machine that takes a message and gives messages, the same on both sides. Pure: what a copy has, its clock and the way to the
- * other one are arguments.
+ * Anti-entropy between two replicas of a volume: a symmetric state machine that consumes and produces
+ * messages. Pure: the caller supplies the store, the clock and the transport.
  *
  * @module
  */

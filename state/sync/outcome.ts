@@ -2,19 +2,21 @@ import type { Author } from "../tree/mod.ts";
 import type { RefuseCode } from "./messages.ts";
 import type { Refused } from "./refused.ts";
 
-/** Of which side something is: of this copy, of the one at the other end, or of a third one. */
+/** This replica, the peer, or a third one. */
 export type Whose = "mine" | "theirs" | "other";
 
-/** How a session ended. Whatever it was, what was applied stays, and another session goes on from there. */
+/** How a session ended. Applied records always stay, and the next session resumes from them. */
 export type Ending =
-  /** Each side has what the other one has, but for what `summary` says was refused. */
+  /** Both sides have the same records, except those that `summary` lists as refused. */
   | { readonly kind: "done" }
   /** The messages stopped coming. */
   | { readonly kind: "cut" }
   /**
-   * Two copies write as one author: a copied home, or a restored backup that went on. Their chains differ from record `number` on, or where that is not exact from an earlier
-   * one. `isProven`: another record of that author and number was seen, signed; otherwise it is what the other side says.
-   * `lower`: whose chain has the lower hash at that record. Both sides find the same, so that copies that took different chains of a third one know whose tree stays.
+   * Two replicas wrote as one author, after a home was copied or a backup restored. Their chains differ from
+   * record `number` on or, unless `isExact`, from an earlier one. `isProven` says that a second signed record
+   * with that number was seen; otherwise the fork is only the peer's claim. `lower` says which chain has the
+   * lower hash there. Both sides compute the same, so replicas that received different branches of a third
+   * one agree on which branch stays.
    */
   | {
     readonly kind: "fork";
@@ -25,45 +27,51 @@ export type Ending =
     readonly isProven: boolean;
     readonly lower: "mine" | "theirs" | undefined;
   }
-  /** A copy is older than what others have of it: a restored backup. The other one has its record `number`, signed, which it does not know of. */
+  /**
+   * A replica was restored from a backup: the other side has its signed record `number`, which it lacks
+   * itself.
+   */
   | { readonly kind: "older"; readonly whose: Whose; readonly number: number }
-  /** A copy lacks a record that the other one has let go of: it has to rejoin. `whose`: of the copy that lacks it. For `mine` it is what the other side says. */
+  /**
+   * The replica `whose` lacks a record that the other has pruned, and must rejoin. For `mine`, this is the
+   * peer's claim.
+   */
   | { readonly kind: "gone"; readonly whose: Whose; readonly author: Author; readonly number: number }
-  /** It cannot go on. `by`: who said so. */
+  /** The session cannot continue. `by` is the side that refused. */
   | {
     readonly kind: "refused";
     readonly by: "us" | "them";
     readonly code: Exclude<RefuseCode, "record" | "later" | "fork" | "older" | "gone">;
     readonly reason: string;
-    /** What was thrown by this copy's own storage. */
+    /** The exception from this replica's own storage. */
     readonly thrown?: unknown;
   };
 
-/** What went one way. */
+/** Counters for one direction. */
 export interface Moved {
   records: number;
-  /** Of records as they travel. */
+  /** The packed size of the records. */
   recordBytes: number;
   chunks: number;
   chunkBytes: number;
   messages: number;
-  /** Of whole messages. */
+  /** The size of all messages. */
   bytes: number;
 }
 
 export interface Summary {
   readonly sent: Readonly<Moved>;
   readonly received: Readonly<Moved>;
-  /** Records that each side was found to lack when they met. */
+  /** How many records each side lacked at the start. */
   readonly toSend: number;
   readonly toReceive: number;
-  /** Records that this copy did not take. */
+  /** Records that this replica refused. */
   readonly refused: readonly Refused[];
-  /** Records that the other one did not take. */
+  /** Records that the peer refused. */
   readonly refusedByPeer: readonly Refused[];
-  /** Contents that came without all of their chunks, and chunks that are damaged here and were to be healed, as the other one has not got them either. */
+  /** Incomplete contents and damaged local chunks that the peer could not supply. */
   readonly absent: number;
-  /** Contents that are to come when somebody reads them. */
+  /** Contents left to be fetched on demand. */
   readonly putOff: number;
 }
 

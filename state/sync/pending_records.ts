@@ -5,19 +5,21 @@ import { contentsIn } from "./contents.ts";
 import { Fetching } from "./fetching.ts";
 import type { Piece, Stored, SyncStore } from "./sync_store.ts";
 
-/** Chunks that are lacking are asked for so many at a time, with all that is in them. */
+/** How many missing chunks are fetched in one round, each with its children. */
 const LACKING_AT_ONCE = 4096;
 
-/** Records that are about to be applied, and the chunks that they need; without records, what is to be healed. */
+/**
+ * A batch of records that waits for its chunks. A batch without records repairs missing or damaged chunks.
+ */
 export interface Work {
   readonly records: readonly SignedRecord[];
   readonly contents: readonly Stored[];
-  /** Contents that nothing is asked for yet. */
+  /** Contents left to be fetched on demand. */
   readonly later: readonly Stored[];
   readonly fetching: Fetching;
 }
 
-/** Of records that were checked. */
+/** Plans the fetching for validated records. */
 export function workOf(store: SyncStore, good: Checked["good"]): Work {
   const named = contentsIn(good.map(({ incoming }) => incoming.changes));
   const later = named.filter((content) => store.putsOff?.(content));
@@ -30,12 +32,12 @@ export function workOf(store: SyncStore, good: Checked["good"]): Work {
   };
 }
 
-/** Contents of which not everything is here, now that all came that the other side has. */
+/** The contents that are still incomplete after the peer has sent all it has. */
 export function absentIn({ contents, fetching }: Work): Stored[] {
   return contents.filter((_, i) => fetching.absent.has(i));
 }
 
-/** What this copy lacks of the tree as it is, to be healed part by part. */
+/** Splits the current tree's missing and damaged chunks into repair batches. */
 export class Lacking {
   readonly #store: SyncStore;
   #left: Iterator<Piece> | undefined;
@@ -57,13 +59,16 @@ export class Lacking {
   }
 }
 
-/** A record that this copy wrote, and does not know of: it is older than what others have of it. */
+/**
+ * Finds a record in the batch that this replica wrote but does not have, which shows that it was restored
+ * from a backup.
+ */
 export function unknownOwn(store: SyncStore, batch: readonly SignedRecord[]): SignedRecord | undefined {
   const { author, key } = store.self;
   const head = store.authors().get(author);
   const found = batch.find(({ record }) => record.author === author && record.number > (head?.number ?? 0));
   if (!found || !verifySignature(key, found.hash, found.signature)) return undefined;
-  // Two that both went on from the same record are dealt with as a fork.
+  // If both sides continued from the same record, it is handled as a fork.
   const isFork = head && found.record.number === head.number + 1 &&
     compareBytes(found.record.previous, head.hash) !== 0;
   return isFork ? undefined : found;

@@ -4,24 +4,24 @@ import { MESSAGE_BYTES_MAX, type Records } from "./messages.ts";
 import { WINDOW_BYTES } from "./sending.ts";
 import type { Numbers } from "./vector.ts";
 
-/** What is applied in one go is about so long, so that clients do not wait for long. */
+/** The approximate size of a batch that is applied at once, which bounds how long clients wait. */
 export const BATCH_BYTES = 1024 * 1024;
 /** A small record takes some tenths of a millisecond. */
 const BATCH_RECORDS = 1000;
 
-/** Records that came and wait to be applied. */
+/** Buffers received records until they are applied. */
 export class Receiving {
   readonly #lacking: Numbers;
   readonly #promised: Numbers;
   readonly #batchBytes: number;
   #waiting: { readonly signed: SignedRecord; readonly bytes: number }[] = [];
-  /** Of those, and of what was handed out last. */
+  /** The size of the waiting records and of the last batch. */
   #bytes = 0;
   #handedOut = 0;
   #count = 0;
   #isLast: boolean;
 
-  /** `own`: what was here when the session began; `promised`: what the other side said it has. */
+  /** `own` is this replica's version vector at the start of the session, and `promised` is the peer's. */
   constructor(own: Numbers, promised: Numbers, batchBytes = BATCH_BYTES) {
     this.#lacking = own;
     this.#promised = promised;
@@ -29,7 +29,7 @@ export class Receiving {
     this.#isLast = [...promised].every(([author, number]) => number <= (own.get(author) ?? 0));
   }
 
-  /** No more will come, and what came was handed out. */
+  /** Whether the last record has arrived and was handed out. */
   get isThrough(): boolean {
     return this.#isLast && this.#waiting.length === 0;
   }
@@ -39,7 +39,10 @@ export class Receiving {
     return this.#count;
   }
 
-  /** Throws Malformed for what nobody asked for, and for more than is held. Returns how many bytes it took. */
+  /**
+   * Buffers records and returns their size. Throws Malformed for an unrequested record, or if the peer
+   * overruns the window.
+   */
   receive({ records, isLast }: Records): number {
     if (this.#isLast) throw new Malformed("Records arrived after the last one");
     let taken = 0;
@@ -60,7 +63,10 @@ export class Receiving {
     return taken;
   }
 
-  /** What to apply next, once what was handed out before is applied or refused: at least one record where there are any. */
+  /**
+   * The next batch, with at least one record if any is waiting. Call it once the previous batch is applied or
+   * refused.
+   */
   next(): SignedRecord[] {
     this.#bytes -= this.#handedOut;
     let count = 0;

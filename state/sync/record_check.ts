@@ -5,31 +5,35 @@ import type { Refused } from "./refused.ts";
 import type { Stored } from "./sync_store.ts";
 
 export interface Checked {
-  /** What can be applied, in order, and for the tree what it does. */
+  /** The records to apply, in order, each with its decoded changes. */
   readonly good: readonly { readonly signed: SignedRecord; readonly incoming: Incoming }[];
   readonly refused: readonly Refused[];
-  /** The first of `refused` that says, signed, that there are two copies of one name. */
+  /** The first refused record that proves a fork by its signature. */
   readonly split: Split | undefined;
 }
 
-/** A record of an author that says, with the author's signature, that there are two of that name. */
+/** Signed proof that two replicas write as one author. */
 export interface Split {
   readonly author: Author;
   /** The chains differ from this record on, or from an earlier one. */
   readonly number: number;
-  /** The other one's record. */
+  /** The record from the other branch. */
   readonly proof: SignedRecord;
 }
 
 export interface CheckOptions {
   readonly hashOf: (author: Author, number: number) => Uint8Array | undefined;
-  /** Whether a content may be what it is said to be, by what it is called alone: a record that names another is refused, the same on every copy. */
+  /**
+   * Whether a content's descriptor and size are valid. It must depend on those alone, so that every replica
+   * refuses the same records.
+   */
   readonly isContent?: (content: Stored) => boolean;
 }
 
 /**
- * Which records can be taken after what `authors` knows, which notes them. What is here already is in neither list. After a record that is refused, those that follow it are
- * passed over: only those of other authors that come after it are named as well.
+ * Validates records in order, and advances `authors` by the accepted ones. Records that are already here
+ * appear in neither list. After a refusal the author's later records are skipped, so `refused` has at most
+ * one record for each author.
  */
 export function checkAll(
   authors: Authors,

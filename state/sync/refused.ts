@@ -1,10 +1,10 @@
 import type { Author } from "../tree/mod.ts";
 
-/** A record that was not taken, and with it all that come after it. */
+/** A refused record. All records that depend on it are refused with it. */
 export interface Refused {
   readonly author: Author;
   readonly number: number;
   readonly reason: string;
-  /** It may be taken at another time: what it follows is not here, or it is ahead of the clock. */
+  /** The record may be accepted later, for example once its dependencies have arrived. */
   readonly isLater: boolean;
 }

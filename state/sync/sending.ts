@@ -3,7 +3,10 @@ import { FILL_BYTES, type Records } from "./messages.ts";
 import type { Packed, SyncStore } from "./sync_store.ts";
 import type { Numbers } from "./vector.ts";
 
-/** So many bytes of records are under way, and a message more; the receiver holds as many. */
+/**
+ * The flow-control window: this many bytes of records, plus one message, may be unacknowledged. The receiver
+ * buffers as many.
+ */
 export const WINDOW_BYTES = 4 * 1024 * 1024;
 
 export interface SendLimits {
@@ -19,23 +22,26 @@ interface Part {
   readonly isLast: boolean;
 }
 
-/** Records on their way to the other side, as many as its window holds. */
+/** Sends the records that the peer lacks, as fast as the window allows. */
 export class Sending {
   readonly #store: Pick<SyncStore, "records">;
   readonly #after: Numbers;
   readonly #upTo: Numbers;
   readonly #limits: SendLimits;
   #next: number | undefined = 0;
-  /** What was read and did not fit. */
+  /** A part that was read but did not fit in the window. */
   #waiting: Part | undefined;
-  /** Messages that were not acknowledged: how many records there were up to then, and their own bytes. */
+  /** The unacknowledged messages: the running count of records after each, and its size. */
   readonly #open: { readonly upTo: number; readonly bytes: number }[] = [];
   #openBytes = 0;
   #sent = 0;
   #acknowledged = 0;
   readonly #refused = new Set<Author>();
 
-  /** Sends what is in `upTo` and not in `after`; without such a thing it says nothing, as the other side knows both. */
+  /**
+   * Sends the records in `upTo` that are not in `after`. If there are none it sends no message, since the
+   * peer knows both vectors.
+   */
   constructor(store: Pick<SyncStore, "records">, after: Numbers, upTo: Numbers, limits: SendLimits) {
     this.#store = store;
     this.#after = after;
@@ -81,7 +87,7 @@ export class Sending {
     }
   }
 
-  /** No more of that author. */
+  /** Stops sending this author's records. */
   refuse(author: Author): void {
     this.#refused.add(author);
   }

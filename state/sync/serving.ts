@@ -2,7 +2,7 @@ import { Malformed } from "../tree/mod.ts";
 import { type Chunks, FILL_BYTES, type Want, WANT_MAX } from "./messages.ts";
 import type { SyncStore } from "./sync_store.ts";
 
-/** Chunks that the other side asked for. */
+/** Answers the peer's requests for chunks. */
 export class Serving {
   readonly #store: Pick<SyncStore, "chunk">;
   #owed: Uint8Array[] = [];
@@ -15,7 +15,7 @@ export class Serving {
     return this.#owed.length === 0;
   }
 
-  /** Throws Malformed where the other side asks for more than it may wait for. */
+  /** Throws Malformed if the peer has too many requests outstanding. */
   receive({ ids }: Want): void {
     if (this.#owed.length + ids.length > 2 * WANT_MAX) {
       throw new Malformed(

@@ -29,10 +29,10 @@ export interface SessionLimits extends SendLimits {
 }
 
 const LIMITS: SessionLimits = { ...SEND_LIMITS, batchBytes: BATCH_BYTES };
-/** Records of more authors than that are not refused one by one. */
+/** If records of more authors than this are refused, the whole session is refused. */
 const REFUSED_MAX = 256;
 
-/** What is known once both sides have said hello. */
+/** The session's state after both hellos. */
 interface Meeting {
   readonly peer: Hello;
   readonly own: Vector;
@@ -41,19 +41,21 @@ interface Meeting {
 }
 
 /**
- * One exchange of a copy with another one, the same on both sides: messages in, messages out. Each tells what it has, sends what the other lacks, and asks for chunks
- * that it needs before it applies what names them.
+ * One anti-entropy session with a peer, the same on both sides: messages in, messages out. Each side sends
+ * its version vector and then the records that the other lacks. It fetches a record's chunks before applying
+ * it.
  *
- * Messages must come whole and in order; where one is lost or comes twice, the session ends with less, never with anything wrong, and so it may be cut off at any time. What
- * was acknowledged is durable, and the next session goes on from there.
+ * Messages must arrive whole and in order. A lost or repeated message makes the session transfer less, but
+ * never anything wrong, so it may be cut at any time. Acknowledged records are durable, and the next session
+ * resumes from them.
  *
- * Calls take turns: while records are applied, `next` waits.
+ * Calls are serialised: `next` waits while records are applied.
  */
 export class Session {
   readonly #store: SyncStore;
   readonly #limits: SessionLimits;
   readonly #serving: Serving;
-  /** Said before anything else. */
+  /** Messages that are sent before all others. */
   readonly #urgent: Exclude<Message, Stranger>[] = [];
   readonly #hearsay: Hearsay;
   readonly #forks: Forks;
@@ -77,30 +79,30 @@ export class Session {
     this.#forks = new Forks(store, (message) => this.#urgent.push(message));
   }
 
-  /** How it ended; undefined while it goes on. */
+  /** Undefined while the session runs. */
   get ending(): Ending | undefined {
     return this.#ending;
   }
 
-  /** What happened so far. */
+  /** The counters so far. */
   get summary(): Summary {
     return this.#tally.summary;
   }
 
   /**
-   * Who is at the other end, as it says itself, and nobody has checked; undefined before its first message. From then on `summary` tells how much there is to send and to receive,
-   * so that whoever wants to know no more cuts the session here.
+   * The peer's own, unauthenticated claim of who it is; undefined before its hello. From then on `summary`
+   * has the amounts to send and receive, so a dry run can cut the session here.
    */
   get peer(): Pick<Hello, "name" | "key" | "author"> | undefined {
     return this.#meeting?.peer;
   }
 
-  /** The next message for the other side; undefined where there is nothing to say before something comes, or at all. */
+  /** The next message to send; undefined if there is none for now. */
   next(): Promise<Uint8Array | undefined> {
     return this.#turns.take(() => this.#next());
   }
 
-  /** The same, but it waits for something to say; undefined once the session is over. */
+  /** Waits for the next message to send; undefined once the session is over. */
   async message(): Promise<Uint8Array | undefined> {
     for (;;) {
       const { news } = this.#turns;
@@ -110,7 +112,7 @@ export class Session {
     }
   }
 
-  /** Takes in a message of the other side. What is wrong with it ends the session, and never throws. */
+  /** Handles a message from the peer. Never throws: an invalid message ends the session. */
   async receive(bytes: Uint8Array): Promise<void> {
     await this.#turns.take(async () => {
       if (this.#ending) return;
@@ -125,7 +127,7 @@ export class Session {
     this.#turns.wake();
   }
 
-  /** No more messages will come, or are wanted. */
+  /** Ends the session because no more messages will arrive, or are wanted. */
   async cut(): Promise<void> {
     await this.#turns.take(() => {
       this.#ending ??= { kind: "cut" };
@@ -231,7 +233,7 @@ export class Session {
   }
 
   #meet(peer: Hello): void {
-    // What is told and what is sent must be one state, also where the other side was the first to speak.
+    // The hello and the records must reflect the same state, even if the peer spoke first.
     if (!this.#own) this.#hello();
     const own = this.#own as Vector;
     const [ownNumbers, peerNumbers] = [numbersOf(own), numbersOf(peer.vector)];
@@ -281,7 +283,7 @@ export class Session {
     this.#ending = { kind: "refused", by: "them", code, reason };
   }
 
-  /** Applies what has come, as far as its chunks are here, and asks for those that are not. */
+  /** Applies received records whose chunks are here, and requests the missing chunks. */
   async #advance(): Promise<void> {
     while (this.#meeting && !this.#ending && !this.#forks.isOpen) {
       const { receiving } = this.#meeting;
@@ -305,7 +307,7 @@ export class Session {
     }
   }
 
-  /** Checks records before anything is fetched for them. */
+  /** Validates records before any chunk is fetched for them. */
   #prepare(batch: readonly SignedRecord[]): Work | undefined {
     const store = this.#store;
     const authors = store.authors().fork();
@@ -338,7 +340,7 @@ export class Session {
     return workOf(store, good);
   }
 
-  /** The other side has records that this copy wrote, and does not know of. */
+  /** Ends the session if the peer has records that this replica wrote and lost. */
   #isOlder(batch: readonly SignedRecord[]): boolean {
     const found = unknownOwn(this.#store, batch);
     if (!found) return false;
@@ -361,7 +363,7 @@ export class Session {
     for (const each of refused) this.#refuseRecord(each);
   }
 
-  /** The other side has sent all it will: what it said to have and did not send is named. */
+  /** After the peer's last record, reports the records that it announced but did not send. */
   #notePromises({ peer }: Meeting): void {
     const authors = this.#store.authors();
     for (const [author, { number }] of peer.vector) {

@@ -3,11 +3,11 @@ import type { Chunks } from "./messages.ts";
 import { type Moved, nothingMoved, type Summary } from "./outcome.ts";
 import type { Refused } from "./refused.ts";
 
-/** What happened in a session so far. */
+/** Collects a session's `Summary`. */
 export class Tally {
   readonly sent = nothingMoved();
   readonly received = nothingMoved();
-  /** Of each author the first record that this copy did not take, and that the other one did not. */
+  /** For each author, the first record that this replica refused, and the first that the peer refused. */
   readonly refused = new Map<Author, Refused>();
   readonly refusedByPeer = new Map<Author, Refused>();
   absent = 0;
@@ -22,13 +22,12 @@ export class Tally {
   }
 }
 
-/** A message went one way. */
 export function countMessage(moved: Moved, bytes: Uint8Array): void {
   moved.messages++;
   moved.bytes += bytes.length;
 }
 
-/** Chunks did, those of them that there are. */
+/** Counts only the chunks that have bytes. */
 export function countChunks(moved: Moved, { chunks }: Chunks): void {
   for (const { bytes } of chunks) {
     if (!bytes) continue;

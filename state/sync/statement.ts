@@ -4,15 +4,15 @@ import { type Author, compareBytes, Malformed, Packer, Unpacker } from "../tree/
 import { type Numbers, packNumbers, unpackNumbers } from "./vector.ts";
 
 /**
- * What a copy says of itself: that it has all these records, durably. Other copies spread it, so that each knows of every registered one what that has, also of
- * those that it never meets.
+ * A replica's signed acknowledgement of its durable version vector. Replicas gossip statements, so each
+ * learns the progress of all registered replicas, even of those that it never meets.
  */
 export interface Statement {
-  /** The public key of the copy. */
+  /** The replica's public key. */
   readonly key: Uint8Array;
-  /** Who the copy writes as. */
+  /** The author that the replica writes as. */
   readonly author: Author;
-  /** What it has, its own records among them. */
+  /** The replica's version vector, including its own records. */
   readonly numbers: Numbers;
   /** Seconds since 1970, whole. */
   readonly time: number;
@@ -20,9 +20,9 @@ export interface Statement {
 }
 
 const TIME_MAX = 2 ** 40;
-/** Of a digest of all statements. */
+/** The length of the digest of all statements. */
 export const DIGEST_BYTES = 16;
-/** One that is longer tells of more authors than a message has room for. */
+/** A longer statement would list more authors than fit in a message. */
 export const STATEMENT_BYTES_MAX = 512 * 1024;
 
 export function sign(said: Pick<Statement, "author" | "numbers" | "time">, key: CopyKey): Statement {
@@ -31,17 +31,22 @@ export function sign(said: Pick<Statement, "author" | "numbers" | "time">, key: 
   return { ...statement, signature: key.sign(hashOf(statement)) };
 }
 
-/** Whether the holder of the key said so. */
+/** Verifies the signature against the statement's own key. */
 export function isSigned(statement: Statement): boolean {
   return verifySignature(statement.key, hashOf(statement), statement.signature);
 }
 
-/** Whose statement it is: who signs as one author may not speak for another key. */
+/**
+ * Identifies a statement's speaker by author and key, so that one key cannot speak for another key's author.
+ */
 export function speakerOf({ key, author }: Pick<Statement, "key" | "author">): string {
   return author + Reflect.apply(String.fromCharCode, undefined, key);
 }
 
-/** Whether `a` is what the incarnation said later than `b`: what a copy has only grows. */
+/**
+ * Whether `a` is a later statement of the speaker than `b`. A version vector only grows, so the sums decide
+ * before the times.
+ */
 export function isNewer(a: Statement, b: Statement): boolean {
   const [inA, inB] = [total(a), total(b)];
   return inA > inB || inA === inB && a.time > b.time;
@@ -53,7 +58,7 @@ function total({ numbers }: Statement): number {
   return sum;
 }
 
-/** The same for the same statements, in whatever order they come. */
+/** A digest that does not depend on the order of the statements. */
 export function digestOf(statements: Iterable<Statement>): Uint8Array {
   const hash = createHash("sha256");
   for (const each of Array.from(statements, hashOf).sort(compareBytes)) hash.update(each);
@@ -66,7 +71,7 @@ export function packStatement({ key, author, time, numbers, signature }: Stateme
   return packNumbers(packer, numbers).raw(signature).take();
 }
 
-/** Throws Malformed for what packStatement would not have written. */
+/** Throws Malformed for bytes that packStatement would not have written. */
 export function unpackStatement(bytes: Uint8Array): Statement {
   if (bytes.length > STATEMENT_BYTES_MAX) {
     throw new Malformed(`A statement has ${bytes.length} bytes; the limit is ${STATEMENT_BYTES_MAX}`);

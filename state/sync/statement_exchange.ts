@@ -4,10 +4,10 @@ import { digestOf, isNewer, isSigned, packStatement, speakerOf, type Statement }
 import type { SyncStore } from "./sync_store.ts";
 import { AUTHORS_MAX } from "./vector.ts";
 
-/** What copies say to have, told to each other in a session by two that do not know the same of them. */
+/** Gossips statements within a session: if the two sides' digests differ, each sends all that it knows. */
 export class Hearsay {
   readonly #store: Pick<SyncStore, "self" | "authors" | "statements" | "learn">;
-  /** What this copy knew of all when it said hello. */
+  /** The statements that this replica knew when it sent its hello. */
   #own: readonly Statement[] = [];
   #digest: Uint8Array | undefined;
   #toSend: Statement[] = [];
@@ -19,7 +19,7 @@ export class Hearsay {
     this.#store = store;
   }
 
-  /** Whether this side has still to tell some, and the other one. */
+  /** Whether this side still has statements to send. `awaits` says the same of the peer. */
   get owes(): boolean {
     return this.#owes;
   }
@@ -28,13 +28,13 @@ export class Hearsay {
     return this.#awaits;
   }
 
-  /** A digest of what this copy knows now. */
+  /** Takes a snapshot of the known statements, and returns its digest. */
   digest(): Uint8Array {
     this.#own = this.#store.statements();
     return this.#digest = digestOf(this.#own);
   }
 
-  /** The other side told its digest: where it is another, each tells all that it knows. */
+  /** Compares the peer's digest with this side's, and queues all statements if they differ. */
   compare(digest: Uint8Array): void {
     this.#awaits = compareBytes(digest, this.#digest ?? digestOf(this.#own)) !== 0;
     this.#owes = this.#awaits;
@@ -53,7 +53,7 @@ export class Hearsay {
     return { kind: "statements", statements, isLast: !this.#owes };
   }
 
-  /** What this copy says of itself at the end, where it has more by then. */
+  /** This replica's own statement for the end of the session, if it has changed. */
   last(): Statement | undefined {
     const self = speakerOf(this.#store.self);
     const said = this.#own.find((each) => speakerOf(each) === self);
@@ -62,14 +62,17 @@ export class Hearsay {
     return isNew ? statement : undefined;
   }
 
-  /** Throws Malformed for what nobody asked for, as `learn` does for what is wrong. */
+  /** Throws Malformed for unrequested statements, and for those that `learn` rejects. */
   receive({ statements, isLast }: Statements): void {
     if (!this.#awaits) throw new Malformed("Statements arrived that were not requested");
     this.learn(statements);
     if (isLast) this.#awaits = false;
   }
 
-  /** Takes note of those that are newer than what is known. */
+  /**
+   * Stores the statements that are newer than the known ones. Throws Malformed for a bad signature or too
+   * many.
+   */
   learn(statements: readonly Statement[]): void {
     this.#heard += statements.length;
     if (this.#heard > AUTHORS_MAX) {

@@ -4,35 +4,35 @@ import type { Refused } from "./refused.ts";
 import type { Statement } from "./statement.ts";
 import type { Numbers } from "./vector.ts";
 
-/** Who a copy is to others. */
+/** A replica's identity towards its peers. */
 export interface Self {
-  /** At most 64 bytes that all copies of a volume have, and no other. */
+  /** The volume's id, which all of its replicas share. At most 64 bytes. */
   readonly volume: Uint8Array;
-  /** The format in which it exchanges records and chunks, which is not that of its database. */
+  /** The format in which records and chunks are exchanged. The database's format is independent of it. */
   readonly format: number;
-  /** Who it writes as. */
+  /** The author that the replica writes as. */
   readonly author: Author;
-  /** Its public key. */
+  /** The replica's public key. */
   readonly key: Uint8Array;
-  /** For people, at most 255 bytes. */
+  /** For display, at most 255 bytes. */
   readonly name: string;
 }
 
-/** A content as a record names it: the descriptor and what it is said to be long. */
+/** A content as a record refers to it: the descriptor and the claimed size. */
 export interface Stored extends Pick<Content, "size" | "descriptor"> {
-  /** A merge may need it, so it is to be on every copy. */
+  /** A text merge may need the content, so every replica must store it. */
   readonly isNeeded: boolean;
 }
 
-/** A chunk that a content needs: one with bytes of the file, or with depth a list of others. */
+/** A chunk of a content: file bytes at depth 0, and otherwise a list of chunks. */
 export interface Piece {
   readonly id: Uint8Array;
   readonly depth: number;
-  /** Bytes of content that it stands for. */
+  /** The number of content bytes that the chunk covers. */
   readonly size: number;
 }
 
-/** A record of the journal, packed as it travels. */
+/** A record of the journal in its wire encoding. */
 export interface Packed {
   readonly author: Author;
   readonly number: number;
@@ -46,78 +46,97 @@ export interface Page {
 }
 
 /**
- * A copy as a session sees it. Everything is answered at once but `take`, which may wait until the changes of clients stand still. Whatever throws ends the
- * session, and nothing else.
+ * A replica as a session sees it. All methods are synchronous except `take` and `healed`, which may wait for
+ * a pause in clients' changes. An exception ends the session and has no other effect.
  */
 export interface SyncStore {
   readonly self: Self;
 
-  /** What is durable here of each author. The session does not change it, and asks again after each batch. */
+  /**
+   * The durable head of each author's chain. The session does not modify the result, and asks again after
+   * each batch.
+   */
   authors(): Authors;
 
-  /** The hash of a record, where it is still known; of an author's last record always. */
+  /** A record's hash, if it is still known. That of an author's last record always is. */
   hashOf(author: Author, number: number): Uint8Array | undefined;
 
-  /** A record that is not in `after` and that the journal has let go of; undefined where it has all of them. */
+  /**
+   * A record beyond the vector `after` that the journal has pruned; undefined if it still has all of them.
+   */
   gone(after: Numbers): { readonly author: Author; readonly number: number } | undefined;
 
   /**
-   * Durable records that are not in `after`, in the order of the journal, from `start` on: 0, or the `next` of the page before. Together at most `bytesMax`, unless the first
-   * alone is longer; at least one, unless there are none.
+   * A page of the durable records beyond the vector `after`, in journal order. `start` is 0 or the previous
+   * page's `next`. A page has at most `bytesMax` bytes unless its first record alone is larger, and is empty
+   * only if no records are left.
    */
   records(after: Numbers, start: number, bytesMax: number): Page;
 
-  /** Why this copy does not take a record now, whatever is in it, as its author may not write; undefined where it does. */
+  /** Why the record's author may not write at present, whatever the record contains; undefined if it may. */
   refuses?(record: SignedRecord, authors: Authors): string | undefined;
 
   /**
-   * Applies records in this order and all chunks that were put before it, in one transaction that is durable when it answers. What cannot be taken is left out
-   * and told (`checkAll`); what is here already is passed over, as another session may have brought it. `absent`: contents that the other side has not got
-   * all chunks of, and those that were put off; they are to be remembered and shown as not here. `lacking` tells of the former from then on.
+   * Applies the records in order, with all chunks put before, in one transaction that is durable on return.
+   * Returns the records that `checkAll` refused. Skips records that are already here, since another session
+   * may have brought them.
+   *
+   * `absent` lists the contents that the peer could not supply and those that were put off. The store must
+   * remember them as absent, and `lacking` reports the first kind from then on.
    */
   take(
     records: readonly SignedRecord[],
     absent: readonly Stored[],
   ): Promise<readonly Refused[]> | readonly Refused[];
 
-  /** The chunk that a content begins with; undefined where it needs none, or where it is none that this program makes. */
+  /** A content's root chunk; undefined if it needs none, or if its descriptor is invalid. */
   pieceOf(content: Pick<Stored, "size" | "descriptor">): Piece | undefined;
 
-  /** Whether a content is not to be fetched before somebody reads it. */
+  /** Whether a content is fetched only on demand. */
   putsOff?(content: Stored): boolean;
 
   hasChunk(id: Uint8Array): boolean;
 
-  /** What a list that is here consists of, without holes. Whatever it throws leaves the content absent: a chunk that is no list of this size, or that cannot be read. */
+  /**
+   * The children of a stored list, without holes. Throws if the chunk is unreadable or not a list of this
+   * size, which leaves the content absent.
+   */
   piecesOf(list: Piece): readonly Piece[];
 
-  /** The bytes of a chunk; undefined where it is not here, or damaged. */
+  /** A chunk's bytes; undefined if it is missing or damaged. */
   chunk(id: Uint8Array): Uint8Array | undefined;
 
-  /** Keeps a chunk, durable with the next `take`. False where these are not the bytes that have this id, and then nothing is kept. */
+  /**
+   * Stores a chunk, which the next `take` makes durable. Returns false and stores nothing if the bytes do not
+   * match the id.
+   */
   putChunk(id: Uint8Array, bytes: Uint8Array): boolean;
 
   /**
-   * Chunks of the tree that are absent or damaged here: other copies are asked for them. Those of the contents that `take` was told of are among them, unless they were put
-   * off. It is looked through as the exchange goes on.
+   * The tree's absent or damaged chunks, to be requested from peers. Includes those of the absent contents
+   * given to `take`, unless they were put off. The session iterates it lazily.
    */
   lacking(): Iterable<Piece>;
 
-  /** Makes chunks durable that were put without a record, and takes note of what is whole again. How many of the damaged ones that were asked for did not come. */
+  /**
+   * Makes the chunks durable that were put without a record, and notes which contents are whole again.
+   * Returns how many of the requested damaged chunks did not arrive.
+   */
   healed(): Promise<number> | number;
 
   /**
-   * The newest statement of every speaker (`speakerOf`), to be spread; the one of this copy itself always among them, signed anew where it has more by now or a day has
-   * passed.
+   * The newest statement of every speaker (`speakerOf`), for gossip. Always includes this replica's own,
+   * which is signed again when its vector has grown or a day has passed.
    */
   statements(): readonly Statement[];
 
   /**
-   * Takes note of what another copy said; its signature is right. It passes over what is older than what is known (`isNewer`), and keys that were never let in. Of a
-   * speaker it also keeps the one before, as long as the newest does not count yet (`acknowledged`).
+   * Stores another replica's statement, whose signature is verified. Ignores older statements (`isNewer`) and
+   * keys that were never admitted. Keeps a speaker's previous statement while the newest does not count yet
+   * (`acknowledged`).
    */
   learn(statement: Statement): void;
 
-  /** Takes note of what a copy of this volume calls itself, for people: nobody has checked that it has the key. */
+  /** Stores a peer's display name. The peer has not proven that it holds the key. */
   met?(peer: Pick<Self, "key" | "name">): void;
 }

@@ -1,28 +1,28 @@
-/** Calls that take turns, and those who wait for one of them to have brought something. */
+/** Serialises asynchronous calls, and lets callers wait until one of them reports news. */
 export class Turns {
   #last: Promise<unknown> = Promise.resolve();
   #news = 0;
   #waiting: (() => void)[] = [];
 
-  /** Goes up with all that may have brought something. */
+  /** Counts the calls of `wake`. */
   get news(): number {
     return this.#news;
   }
 
-  /** Takes the step once all before it were taken. */
+  /** Runs `step` after all earlier steps have finished. */
   take<T>(step: () => Promise<T> | T): Promise<T> {
     const result = this.#last.then(step);
     this.#last = result.catch(() => {});
     return result;
   }
 
-  /** Something was brought. */
+  /** Reports news to all waiters. */
   wake(): void {
     this.#news++;
     for (const resolve of this.#waiting.splice(0)) resolve();
   }
 
-  /** Resolves when something is brought. */
+  /** Resolves at the next `wake`. */
   wait(): Promise<void> {
     return new Promise((resolve) => this.#waiting.push(resolve));
   }

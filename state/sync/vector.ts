@@ -7,16 +7,15 @@ export interface Head {
   readonly hash: Uint8Array;
 }
 
-/** What a copy has: of each author all records up to that one. */
+/** A version vector with hashes: a replica has each author's records up to this head. */
 export type Vector = ReadonlyMap<Author, Head>;
-/** The same without the hashes; an author of whom there is nothing is not in it. */
+/** A version vector without hashes. Authors without records are left out. */
 export type Numbers = ReadonlyMap<Author, number>;
 
-/** With the hash, a message of so many authors is below its bound. */
+/** A vector of this many authors, with hashes, still fits in a message. */
 export const AUTHORS_MAX = 16_384;
 export const NUMBER_MAX = 2 ** 48 - 1;
 
-/** What is known of authors, as others are told. */
 export function vectorOf(authors: Authors): Vector {
   return new Map(Array.from(authors.entries(), ([author, { number, hash }]) => [author, { number, hash }]));
 }
