@@ -17,6 +17,11 @@ export class Subscribers<Args extends unknown[] = []> {
     };
   }
 
+  /** Subscribes for the next event only. */
+  once(listener: (...args: Args) => unknown): void {
+    const unsubscribe = this.subscribe((...args) => (unsubscribe(), listener(...args)));
+  }
+
   /** Calls every listener, even if one throws. The first exception is thrown after the last listener. */
   emit(...args: Args): void {
     let failure: { thrown: unknown } | undefined;

@@ -9,11 +9,12 @@ Deno.test("Subscribers calls each subscription in order until it is ended, also 
   event.subscribe(twice);
   event.subscribe((n) => n === 2 && endLast());
   const endLast = event.subscribe((n) => heard.push(`last ${n}`));
+  event.once((n) => heard.push(`once ${n}`));
   event.emit(1);
   endFirst();
   endFirst();
   event.emit(2);
-  assert.deepEqual(heard, ["twice 1", "twice 1", "last 1", "twice 2"]);
+  assert.deepEqual(heard, ["twice 1", "twice 1", "last 1", "once 1", "twice 2"]);
   assert.equal(event.size, 2);
 });
 

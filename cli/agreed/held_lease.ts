@@ -1,6 +1,7 @@
 import { statSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
 import { Errno, errnoOf, reasonOf } from "../../9p/mod.ts";
+import { Subscribers } from "../../os/mod.ts";
 import { keepLeaseEnd, type LeaseEnd } from "../../mesh/home/mod.ts";
 import { homeOf } from "../home.ts";
 import { warn } from "../output.ts";
@@ -17,10 +18,10 @@ export class HeldLease {
   sentMs: number;
   /** Why the last renewal failed. */
   trouble = "no answer from the voters";
-  /** Called when `sentMs` has changed. */
-  onChange: () => void = () => {};
-  /** Called when `release` begins to wait for the node. */
-  onWait: () => void = () => {};
+  /** `sentMs` has changed. */
+  readonly changed = new Subscribers();
+  /** `release` begins to wait for the node. */
+  readonly waiting = new Subscribers();
 
   constructor(
     readonly where: Where,
@@ -59,7 +60,7 @@ export class HeldLease {
         if (await this.#leaveInHome(end)) return warn(`${what} is recorded when the node is back: ${reason}`);
         if (!isPassing(thrown) || uptimeMs() >= endMs) return warn(`${what} is not recorded: ${reason}`);
         if (isFirst) {
-          this.onWait();
+          this.waiting.emit();
           warn(`${what} waits for the node: ${reason}`);
         }
         await sleep(RETRY_MS);
@@ -95,7 +96,7 @@ export class HeldLease {
         }
         this.sentMs = -Infinity;
       }
-      this.onChange();
+      this.changed.emit();
     }
   }
 }

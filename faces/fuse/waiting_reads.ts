@@ -1,4 +1,5 @@
 import { type Call, orAborted } from "../../9p/mod.ts";
+import { Subscribers } from "../../os/mod.ts";
 import { UNINTERRUPTED } from "./kernel/request.ts";
 
 const READ_BYTES = 64 * 1024;
@@ -8,8 +9,8 @@ const READ_BYTES = 64 * 1024;
  * signal cancels it. So an interrupted program loses no bytes, and O_NONBLOCK and poll(2) know whether there are any.
  */
 export class WaitingReads {
-  /** Called when `isReady` becomes true. */
-  onReady = () => {};
+  /** `isReady` has become true. */
+  readonly ready = new Subscribers();
   readonly #closing = new AbortController();
   #offset = 0;
   #reading: Promise<void>;
@@ -47,6 +48,6 @@ export class WaitingReads {
     } catch (thrown) {
       this.#came = { thrown };
     }
-    this.onReady();
+    this.ready.emit();
   }
 }

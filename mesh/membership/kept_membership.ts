@@ -1,4 +1,5 @@
 import { NineError, reasonOf } from "../../9p/mod.ts";
+import { Subscribers } from "../../os/mod.ts";
 import {
   type Body,
   type Key,
@@ -26,10 +27,10 @@ export class KeptMembership {
   readonly trouble: string | undefined;
   #keeping: ReturnType<typeof setTimeout> | undefined;
   #writing: Promise<void> = Promise.resolve();
-  /** Called when something could not be written. It is tried again with what comes next. */
-  onTrouble: (reason: string) => void = () => {};
-  /** Called after operations were added: this node's own ones, or what others said. */
-  onAdded: (added: readonly Operation[], isOwn: boolean) => void = () => {};
+  /** The operations could not be saved. The next operation tries again. */
+  readonly saveFailed = new Subscribers<[reason: string]>();
+  /** Operations were added, by this node or from a peer. */
+  readonly added = new Subscribers<[added: readonly Operation[], isOwn: boolean]>();
 
   /** Throws ENOENT where the home is in no mesh, unless it is to be in a new one, or in that of the given id. */
   constructor(folder: MeshFolder, joining?: "new" | OperationId) {
@@ -89,7 +90,7 @@ export class KeptMembership {
     const written = this.#operations.write(body, signer, Math.floor(Date.now() / 1000));
     // Whoever forgets what it said, and says something else, is taken for two.
     this.keep();
-    this.onAdded(written, true);
+    this.added.emit(written, true);
   }
 
   /** Takes what another node says; EPROTO for what no member says. */
@@ -97,7 +98,7 @@ export class KeptMembership {
     const received = this.#operations.receive(message);
     if (received.added.length > 0) {
       this.#keepSoon();
-      this.onAdded(received.added, false);
+      this.added.emit(received.added, false);
     }
     return received;
   }
@@ -124,7 +125,7 @@ export class KeptMembership {
     this.#keeping = undefined;
     return this.#writing = this.#writing.then(() => this.#folder.keepLater(this.#operations)).catch((
       thrown,
-    ) => this.onTrouble(reasonOf(thrown)));
+    ) => this.saveFailed.emit(reasonOf(thrown)));
   }
 
   hello(): Uint8Array {

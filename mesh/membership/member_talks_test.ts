@@ -24,7 +24,7 @@ function node(kept: KeptMembership): Node {
     onAbout: (key, { version }) => void versions.set(key, version),
     onTrouble: (_, reason) => void troubles.push(reason),
   });
-  kept.onAdded = (added, isOwn) => isOwn ? talks.tell(added) : talks.compare();
+  kept.added.subscribe((added, isOwn) => isOwn ? talks.tell(added) : talks.compare());
   return { kept, talks, troubles, versions };
 }
 

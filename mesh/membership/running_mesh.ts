@@ -96,8 +96,8 @@ export class RunningMesh {
       onTrouble: (key, reason) => options.onTrouble(this.nameOf(key), reason),
     });
     this.#redial = new Redial((key, signal) => this.#call(key, signal));
-    kept.onTrouble = (reason) => options.onTrouble("mesh", reason);
-    kept.onAdded = (added, isOwn) => this.#added(added, isOwn);
+    kept.saveFailed.subscribe((reason) => options.onTrouble("mesh", reason));
+    kept.added.subscribe((added, isOwn) => this.#added(added, isOwn));
   }
 
   get talks(): Pick<MemberTalks, "has" | "sendAgreed"> {

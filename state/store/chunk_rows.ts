@@ -1,4 +1,5 @@
 import type { DatabaseSync, StatementSync } from "node:sqlite";
+import { Subscribers } from "../../os/mod.ts";
 import { AbsentRows, type FoundRow } from "./absent_rows.ts";
 import { formatOf } from "./schema.ts";
 
@@ -50,11 +51,14 @@ export class ChunkRowsWriter extends ChunkRows {
   readonly #remove: StatementSync;
   readonly #inPack: StatementSync;
   readonly absent: AbsentRows;
-  /** Called when an absent chunk arrives, in the same transaction. */
+  /** An absent chunk has arrived. Emitted in the same transaction. */
+  readonly found = new Subscribers<[row: FoundRow]>();
+  /** For programs that use the released interface: one listener for `found`. */
   onFound: ((row: FoundRow) => void) | undefined;
 
   constructor(db: DatabaseSync) {
     super(db);
+    this.found.subscribe((row) => this.onFound?.(row));
     this.absent = new AbsentRows(db);
     this.#add = db.prepare(
       "INSERT OR REPLACE INTO chunk(id, pack, offset, length, keyId, sum) VALUES(?, ?, ?, ?, ?, ?)",
@@ -66,7 +70,7 @@ export class ChunkRowsWriter extends ChunkRows {
   add(id: Uint8Array, { pack, offset, length, keyId, sum = null }: ChunkRow): void {
     this.#add.run(id, pack, offset, length, keyId, sum);
     const found = this.absent.take(id);
-    if (found) this.onFound?.(found);
+    if (found) this.found.emit(found);
   }
 
   remove(id: Uint8Array): void {

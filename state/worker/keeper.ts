@@ -154,7 +154,7 @@ export class Keeper implements Disposable {
         this.share();
       },
     });
-    chunks.onFound = (row) => this.copy.noteFound(row);
+    chunks.found.subscribe((row) => this.copy.noteFound(row));
     this.#collector = new Collector(this.#db, chunks, this.#contents, this.#fetched);
     this.#freePages = new FreePages(this.#db, guard);
     this.#incarnation = this.#newIncarnation();

@@ -218,7 +218,7 @@ export class ResultCache {
   passing(key: string, spool: Spool, about: About): Result {
     const result = new Result(key, about, spool.path);
     result.besideBytes = about.size;
-    result.onClosed = () => spool.discard();
+    result.closed.once(() => spool.discard());
     return result;
   }
 
@@ -257,7 +257,7 @@ export class ResultCache {
     // Its file is removed or replaced, and takes its room on the disk all the same.
     this.#beside.take(share.user, bytes);
     result.besideBytes = bytes;
-    result.onClosed = () => this.#beside.give(share.user, bytes);
+    result.closed.once(() => this.#beside.give(share.user, bytes));
   }
 
   #remove(key: string): void {

@@ -1,5 +1,6 @@
 import { closeSync, openSync, readSync } from "node:fs";
 import { NineError } from "../../9p/mod.ts";
+import { Subscribers } from "../../os/mod.ts";
 import type { About } from "./trailer.ts";
 
 /** The output of a run that ended well: a value, which never changes. */
@@ -8,8 +9,8 @@ export class Result {
   bytes: Uint8Array | undefined;
   /** What its file takes of the disk beside what is kept. */
   besideBytes = 0;
-  /** Called once, when its file is open no more: for one that goes with its readers. */
-  onClosed: (() => void) | undefined;
+  /** Its last reader has closed the file. */
+  readonly closed = new Subscribers();
   #fd = -1;
   #readers = 0;
 
@@ -48,8 +49,7 @@ export class Result {
     closeSync(this.#fd);
     this.#fd = -1;
     this.besideBytes = 0;
-    this.onClosed?.();
-    this.onClosed = undefined;
+    this.closed.emit();
   }
 
   /** Fills `into` from `offset` on, and returns how many bytes there were. The result is held. */

@@ -1,10 +1,12 @@
+import { Subscribers } from "../../os/mod.ts";
+
 /** The users who wait for a run that is shared: they come and go while it waits and runs. */
 export class Askers {
   /** In the order in which they came; one may wait several times. */
   readonly #counts = new Map<string, number>();
   #last: string;
-  /** Called when somebody new has come, or has gone for good. */
-  onChange: (() => void) | undefined;
+  /** `names` has changed. */
+  readonly changed = new Subscribers();
 
   /** `first` has asked for the run, and is to be added. */
   constructor(readonly first: string) {
@@ -24,7 +26,7 @@ export class Askers {
   add(name: string): void {
     const count = this.#counts.get(name) ?? 0;
     this.#counts.set(name, count + 1);
-    if (count === 0) this.onChange?.();
+    if (count === 0) this.changed.emit();
   }
 
   remove(name: string): void {
@@ -33,7 +35,7 @@ export class Askers {
     else {
       this.#counts.delete(name);
       this.#last = name;
-      this.onChange?.();
+      this.changed.emit();
     }
   }
 }

@@ -4,7 +4,7 @@ import { Askers } from "./askers.ts";
 Deno.test("Askers are those who are there, and who of them came first is answerable", () => {
   const askers = new Askers("ann");
   let changes = 0;
-  askers.onChange = () => changes++;
+  askers.changed.subscribe(() => changes++);
   strictEqual(askers.answerable, "ann");
   for (const name of ["ann", "bob", "ann", "carol"]) askers.add(name);
   deepStrictEqual([...askers.names], ["ann", "bob", "carol"]);

@@ -54,6 +54,8 @@ interface Job {
   isShown: boolean;
   /** Why the input could not be read. */
   inputError?: unknown;
+  /** Stops following `request.sharers`. */
+  unsubscribe?: () => void;
 }
 
 interface Member {
@@ -111,7 +113,7 @@ export class Pool {
     const { promise, resolve, reject } = Promise.withResolvers<Outcome & { inputError?: unknown }>();
     const finish = () => {
       request.signal?.removeEventListener("abort", abort);
-      if (request.sharers) request.sharers.onChange = undefined;
+      job.unsubscribe?.();
     };
     const job: Job = {
       request,
@@ -180,11 +182,13 @@ export class Pool {
     }
     if (!this.#queue.has(job)) throw refusal;
     if (!sharers) return;
-    sharers.onChange = () => {
+    const reshare = () => {
       if (!this.#queue.has(job)) return;
       this.#queue.share(sharers.names, job);
       this.#dispatch();
     };
+    if (!sharers.changed) sharers.onChange = reshare;
+    job.unsubscribe ??= sharers.changed?.subscribe(reshare) ?? (() => sharers.onChange = undefined);
   }
 
   #abort(job: Job): void {

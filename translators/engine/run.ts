@@ -1,4 +1,5 @@
 import type { Call, FileServer, NineError } from "../../9p/mod.ts";
+import type { Subscribers } from "../../os/mod.ts";
 
 /** What to run, with what, and how much of everything it may use. */
 export interface RunRequest {
@@ -23,8 +24,10 @@ export interface RunRequest {
 export interface Sharers {
   /** Nobody before the caller has come. */
   readonly names: Iterable<string>;
-  /** To be called when those are others: set for as long as the run has to wait. */
-  onChange: (() => void) | undefined;
+  /** `names` has changed. */
+  readonly changed?: Subscribers;
+  /** Without `changed`, the engine puts its listener here while the run waits. */
+  onChange?: (() => void) | undefined;
 }
 
 /** A module by the sha256 of its .wasm, lower-case hex. The bytes are looked at only where it is not compiled yet. */

@@ -88,8 +88,9 @@ async function lock(given: string | undefined, words: string[], options: Options
 
 async function run(job: Job, waiter: LockWaiter, ttlMs: number): Promise<never> {
   const { held, fence } = await waiter.take(ttlMs, job.ready) ?? giveUp(waiter.obstacle);
-  held.onChange = () =>
-    job.tell(held.sentMs > -Infinity ? { kind: "renewed", sentMs: held.sentMs } : { kind: "lost" });
+  held.changed.subscribe(() =>
+    job.tell(held.sentMs > -Infinity ? { kind: "renewed", sentMs: held.sentMs } : { kind: "lost" })
+  );
   const outcome = await job.run({ LUX9_LOCK: waiter.lock, LUX9_FENCE: `${fence}` }, {
     ttlMs,
     sentMs: held.sentMs,
@@ -97,7 +98,7 @@ async function run(job: Job, waiter: LockWaiter, ttlMs: number): Promise<never> 
   if (outcome === "lost") {
     giveUp(`The lock ${visible(waiter.lock)} was lost while the command ran: ${held.trouble}`);
   }
-  held.onWait = () => job[Symbol.dispose]();
+  held.waiting.subscribe(() => job[Symbol.dispose]());
   await held.release(ttlMs);
   job.exit(outcome === "unstarted" ? NOT_STARTED : outcome);
 }

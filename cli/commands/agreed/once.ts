@@ -107,7 +107,7 @@ async function run(job: Job, held: HeldLease, fence: number, keepMs: number): Pr
   await job.ready;
   const outcome = await job.run(isInLock ? {} : { LUX9_FENCE: `${fence}` });
   const code = typeof outcome === "number" ? outcome : undefined;
-  held.onWait = () => job[Symbol.dispose]();
+  held.waiting.subscribe(() => job[Symbol.dispose]());
   await held.release(keepMs, code);
   job.exit(code ?? NOT_STARTED);
 }

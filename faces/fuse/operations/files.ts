@@ -254,7 +254,8 @@ export function fileOperations(fs: FileSystem, log: (message: string) => void): 
     POLL(request) {
       const { fh, kh } = request.take(abi.poll_in);
       const { waiting } = files.get(fh);
-      if (waiting) waiting.onReady = () => fs.device.wakePoll(kh);
+      // The kernel keeps one `kh` for each open file.
+      if (waiting?.ready.size === 0) waiting.ready.subscribe(() => fs.device.wakePoll(kh));
       return (out) =>
         out.put(abi.poll_out, { revents: waiting?.isReady === false ? POLL_WRITABLE : POLL_READY });
     },
