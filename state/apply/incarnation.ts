@@ -28,17 +28,17 @@ export interface IncarnationOptions extends Pick<KeeperOptions, "journal" | "mer
   readonly unsettled: Unsettled;
   /** Seconds since 1970. */
   nowSec(): number;
-  /** Of a volume that a mesh shares. A reader writes no records by itself. */
+  /** The rights in a volume that a mesh shares. A read-only replica writes no records of its own. */
   rights(): Rights | undefined;
-  /** Whether what was written may as well stay in the log where this keeps it from being settled. */
+  /** Whether writes may stay in the log after this error has prevented settling them. */
   leaves(thrown: unknown): boolean;
-  /** Told of what cannot be read, and is left as it is. */
+  /** Called for damage that was found and could not be repaired. */
   onDamage(reason: string): void;
 }
 
 /**
- * All that writes as one author, and knows what is stored of the tree: the documents, and who does operations to them and to the index. Another takes its place where the copy goes on
- * under another name.
+ * The parts that write as one author and cache the stored tree: the documents, and the applier of operations.
+ * The instance is replaced when the replica starts a new incarnation.
  */
 export class Incarnation {
   readonly #options: IncarnationOptions;
@@ -71,7 +71,10 @@ export class Incarnation {
     });
   }
 
-  /** Makes the index show of these nodes what the tree shows. Gives the numbers of the files that are others now. */
+  /**
+   * Updates the index rows of these nodes to match the tree. Returns the inode numbers of the files that
+   * changed.
+   */
   reconcile(
     nodes: Set<NodeId>,
     version: number,
@@ -91,7 +94,10 @@ export class Incarnation {
     return changed;
   }
 
-  /** The same for nodes that other copies changed: open files keep what their writers know, and SQLite databases stay whole. */
+  /**
+   * Like `reconcile`, for nodes that other replicas changed. Open files keep the contents that their writers
+   * rely on, and SQLite databases stay consistent.
+   */
   takeIn(nodes: Set<NodeId>, version: number, held: HeldFiles): Set<number> {
     const { documents, applier } = this;
     const { index, contents, nowSec, rights } = this.#options;

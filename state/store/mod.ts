@@ -1,5 +1,5 @@
 /**
- * The database of a volume: the index of the tree as it is and as it was.
+ * A volume's database: the index of the tree, and its history.
  *
  * @module
  */

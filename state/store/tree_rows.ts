@@ -15,13 +15,13 @@ import type {
   Version,
 } from "../tree/mod.ts";
 
-/** Rows of the shown tree as the database has them. */
+/** The stored form of the merged tree's rows. */
 const KINDS: readonly Kind[] = ["file", "directory", "symlink", "fifo", "character", "block", "socket"];
-/** Before a content that is of several versions; 1 before another one. */
+/** Tags a content that was merged from several versions. Any other content has the tag 1. */
 const MERGED = 2;
 const packer = new Packer();
 
-/** EIO where the bytes are not those that were packed. */
+/** Throws EIO if the bytes do not match their checksum. */
 function unsealed(packed: Uint8Array, what: string): Unpacker {
   const from = new Unpacker(packed);
   if (from.left < 4 || from.u32() !== crc32(packed.subarray(4))) {
@@ -33,7 +33,7 @@ function unsealed(packed: Uint8Array, what: string): Unpacker {
   return from;
 }
 
-/** A view that holds until the next row is packed. */
+/** Returns a view that is valid until the next row is packed. */
 export function packTreeNode(row: NodeRow): Uint8Array {
   const { records, home, attributes, content, isMerged, kept, xattrs, nlink, shows, touched } = row;
   packer.begin().u32(0).text(records).text(home ?? "").u32(nlink).u32(shows);
@@ -87,7 +87,7 @@ export function unpackTreeNode(id: NodeId, alias: NodeId | undefined, packed: Ui
 
 const FLAGS = ["directory", "removed", "displaced", "alive", "conflict"] as const;
 
-/** A view that holds until the next row is packed. */
+/** Returns a view that is valid until the next row is packed. */
 export function packTreeEdge(row: EdgeRow): Uint8Array {
   let flags = 0;
   FLAGS.forEach((flag, i) => flags |= row[flag] ? 1 << i : 0);

@@ -1,31 +1,34 @@
 import type { DatabaseSync, StatementSync } from "node:sqlite";
 import { statementsOf } from "../statements.ts";
 
-/** A copy that was let into the volume. */
+/** A replica that was admitted to the volume. */
 export interface CopyRow {
   readonly key: Uint8Array;
-  /** When, seconds since 1970. */
+  /** The time of admission, in seconds since 1970. */
   readonly since: number;
-  /** What it last called itself; null where nobody heard it. */
+  /** The name that the replica last gave itself, or null if unknown. */
   readonly name: string | null;
 }
 
-/** What an incarnation of a copy said that it has, packed. */
+/** A statement: the version vector that a replica's incarnation announced, packed. */
 export interface StatementRow {
   readonly author: Uint8Array;
-  /** 0 for the newest; 1 for the one before, until that counts. */
+  /** 0 for the newest statement. 1 for the previous one, which is kept until the newest takes effect. */
   readonly slot: 0 | 1;
   readonly bytes: Uint8Array;
-  /** Which copy said so, and when by its own clock, seconds since 1970. */
+  /** The replica that made the statement, and the time by its own clock, in seconds since 1970. */
   readonly key: Uint8Array;
   readonly time: number;
-  /** When that was heard here, by the clock of this machine. */
+  /** The time at which the statement arrived, by this machine's clock. */
   readonly heard: number;
-  /** Of each author the number of the last record, as packSeen packs them: `bytes` tell it too, to whoever knows statements. */
+  /**
+   * The version vector, as `packSeen` packs it. It repeats part of `bytes`, for code that cannot parse
+   * statements.
+   */
   readonly numbers: Uint8Array;
 }
 
-/** What the database knows of other copies. */
+/** The database's rows about other replicas. */
 export class ReplicaRows {
   readonly #sql: Record<keyof typeof SQL, StatementSync>;
 
@@ -49,18 +52,18 @@ export class ReplicaRows {
     this.#sql.putStatement.run(author, slot, bytes, key, time, heard, numbers);
   }
 
-  /** Whatever was heard later than now was so by a clock that was ahead. Seconds since 1970. */
+  /** Clamps local times that lie in the future: they came from a clock that was ahead. */
   noteNow(nowSec: number): void {
     this.#sql.heardNow.run(nowSec, nowSec);
     this.#sql.letInNow.run(nowSec, nowSec);
   }
 
-  /** Those of an incarnation. */
+  /** Deletes the statements of one incarnation. */
   removeStatements(author: Uint8Array): void {
     this.#sql.removeStatements.run(author);
   }
 
-  /** What a copy last called itself. */
+  /** The name that a replica last gave itself. */
   name(key: Uint8Array): string | undefined {
     return (this.#sql.name.get(key) as { name: string | null } | undefined)?.name ?? undefined;
   }
