@@ -10,12 +10,15 @@ export interface DamagedPiecesOptions {
   readonly documents: DocumentKeeper;
 }
 
-/** Chunks that the tree of today and its merges need, that are here and that cannot be read, at most `max`: all of them are read, from the disk. */
+/**
+ * Finds up to `max` stored chunks that are unreadable, among those that the current tree and its merges need.
+ * Reads every such chunk from the disk.
+ */
 export function* damagedPieces(
   { index, contents: { store }, documents }: DamagedPiecesOptions,
   max: number,
 ): Generator<Piece> {
-  // One that remembers nothing of what was in order before.
+  // A fresh reader, which has no cache of chunks that were sound before.
   const reader = new ChunkReader({
     packs: store.packs,
     index: store.index,

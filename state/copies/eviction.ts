@@ -3,17 +3,18 @@ import { type ChunkReader, decodeDescriptor, type Descriptor } from "../chunks/m
 import { type ChunkRowsWriter, SqliteTreeIndex, unpackNode } from "../store/mod.ts";
 import { MERGE_BYTES_MAX } from "../tree/mod.ts";
 
-/** Of one transaction, during which clients wait. */
+/** Bounds on one transaction, during which clients wait. */
 const FILES_AT_ONCE = 2000;
 const CHUNKS_AT_ONCE = 20_000;
 
 /**
- * Gives up the contents of current files, for a copy that is on demand from now on. They become absent, and collecting frees their room.
+ * Evicts the contents of current files when a replica switches to on-demand. They become absent, and
+ * collection frees their space.
  *
- * 1. Only files that were as they are after record `seq` lose them: another copy may not have later ones.
- * 2. Files that are small enough to merge keep theirs, so that all copies go on showing the same tree.
- * 3. Contents that only history has stay: no other copy may have them.
- * 4. Lists stay, so that each chunk that goes can be found from every version that has it.
+ * 1. Only files unchanged since transaction `seq` are evicted, since other replicas may lack later versions.
+ * 2. Files small enough to merge stay, so that all replicas keep showing the same tree.
+ * 3. Contents that only history refers to stay, since no other replica may have them.
+ * 4. Lists stay, so that every version can still locate its evicted chunks.
  */
 export class Eviction {
   readonly #db: DatabaseSync;
@@ -28,7 +29,7 @@ export class Eviction {
     this.#going = this.#pieces(seq);
   }
 
-  /** Gives up some, in the transaction that is open. Returns whether more are left. */
+  /** Evicts some chunks in the open transaction. Returns whether more are left. */
   step(): boolean {
     for (let count = 0; count < CHUNKS_AT_ONCE; count++) {
       const { done, value: piece } = this.#going.next();
@@ -56,7 +57,10 @@ export class Eviction {
     }
   }
 
-  /** Of the files with a name. No statement stays open between two transactions. */
+  /**
+   * The contents of files that have a name. Reads in pages, so that no SQL statement stays open between
+   * transactions.
+   */
   *#contents(seq: number): Generator<Descriptor> {
     const page = this.#db.prepare(
       "SELECT ino, data FROM node WHERE ino > ? AND since <= ? ORDER BY ino LIMIT +?",
@@ -72,7 +76,7 @@ export class Eviction {
     }
   }
 
-  /** `entered`: lists of this content, which may name each other any number of times. */
+  /** `entered` holds the visited lists, since a content may repeat a list any number of times. */
   *#leaves({ id, depth, size }: Descriptor, entered: Set<string>): Generator<Piece> {
     if (id === undefined) return;
     if (depth === 0) return yield { id: id.slice(), depth, size };
@@ -86,7 +90,7 @@ export class Eviction {
         size: list.ends[i] - list.start(i),
       }));
     } catch {
-      // It is absent or damaged, so the chunks in it are not known.
+      // The list is absent or damaged, so its children are unknown.
       return;
     }
     for (const part of parts) yield* this.#leaves(part, entered);

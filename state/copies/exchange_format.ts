@@ -2,14 +2,16 @@ import { NineError } from "../../9p/mod.ts";
 import type { Head } from "./state_messages.ts";
 
 /**
- * The format of records, chunks and rows as copies exchange them. Copies with different numbers exchange nothing, so raising it splits a mesh.
- * The storage format (`FORMAT` in state/store) is a number of its own and can change alone.
+ * The format of records, chunks and rows as replicas exchange them. Replicas with different numbers exchange
+ * nothing, so raising it splits a mesh. The storage format (`FORMAT` in state/store) is a separate number and
+ * can change alone.
  */
 export const EXCHANGE_FORMAT = 7;
 
 /**
- * The tables and columns that a new copy gets, in the order in which they are sent. They are part of the exchange format. A table or column
- * that the storage format adds stays on its copy, so a new column needs a default.
+ * The tables and columns that a clone receives, in the order in which they are sent. They are part of the
+ * exchange format. A table or column that the storage format adds is not sent, so a new column needs a
+ * default.
  */
 export const EXCHANGED_COLUMNS = {
   meta: ["key", "value"],
@@ -52,7 +54,10 @@ export type ExchangedTable = keyof typeof EXCHANGED_COLUMNS;
 
 export const CLONED = Object.keys(EXCHANGED_COLUMNS) as readonly ExchangedTable[];
 
-/** Returns the columns of each table. EINVAL unless the other copy announces exactly these tables, in this exchange format. */
+/**
+ * Returns the columns of each table. Throws EINVAL unless the peer announces exactly these tables, in this
+ * exchange format.
+ */
 export function agreedColumns(head: Head, tables: readonly ExchangedTable[]): (readonly string[])[] {
   if (head.format !== EXCHANGE_FORMAT) {
     const side = head.format > EXCHANGE_FORMAT ? "this side" : "the other side";

@@ -3,85 +3,106 @@ import { NineError } from "../../9p/mod.ts";
 import type { Ending, Summary } from "../sync/mod.ts";
 import type { Conflict } from "../documents/mod.ts";
 
-/** When the contents of files come, unless a merge may need them: with what tells of them, or when somebody reads them. */
+/**
+ * When file contents are fetched: with the records that refer to them, or when they are read. Contents that a
+ * merge may need are always fetched at once.
+ */
 export const CONTENTS = ["whole", "on-demand"] as const;
 export type ContentsChoice = typeof CONTENTS[number];
 
 const wish = z.strictObject({
-  /** `conflicts` only asks this copy which there are. `clone` lets a new copy in and tells it everything. With `rejoin` this copy takes all that the other one has, of which `state` is asked.
-   * With `fetch` on both sides it stays open, and brings what somebody reads on either. `choose` only sets `contents` of this copy. */
+  /**
+   * The kind of exchange:
+   *
+   * - `sync` runs an anti-entropy session.
+   * - `conflicts` only lists this replica's conflicts.
+   * - `clone` admits a new replica and sends it everything.
+   * - `rejoin` merges the state of a peer, which is asked for `state`.
+   * - `fetch`, on both sides, stays open and serves on-demand reads in both directions.
+   * - `choose` only sets this replica's `contents`.
+   */
   do: z.enum(["sync", "conflicts", "clone", "state", "rejoin", "fetch", "choose"]),
-  /** Whether those conflicts are wanted as well that only a name tells of, for which every name has to be looked at. */
+  /** Also list the conflicts that only their names identify, which takes a scan of all names. */
   all: z.boolean().default(false),
-  /** The public key of the new copy, in hexadecimal. */
+  /** The new replica's public key, in hexadecimal. */
   key: z.string().regex(/^[0-9a-f]{64}$/).optional(),
-  /** What this copy is called to the other one. */
+  /** This replica's display name. */
   name: z.string().max(80).default(""),
-  /** The member that has the other copy, 64 hexadecimal digits, where its connection has proven that. */
+  /**
+   * The member that holds the other replica, as 64 hexadecimal digits, if the connection has authenticated
+   * it.
+   */
   peer: z.string().regex(/^[0-9a-f]{64}$/).optional(),
-  /** Only to see how much there is to send and to receive. */
+  /** Only report how much there is to send and to receive. */
   isDry: z.boolean().default(false),
-  /** Whether what was written to files that are still open is to be in it, as a version of its own. */
+  /** First turn pending writes to open files into versions, so that the exchange includes them. */
   settles: z.boolean().default(false),
-  /** Whether to look for damaged chunks, and to ask the other copy for them. */
+  /** Scan for damaged chunks, and request them from the peer. */
   heals: z.boolean().default(false),
-  /** What this copy does from now on, or a new copy; as before if not given. */
+  /** The choice for this replica from now on, or for the clone. Unchanged if not given. */
   contents: z.enum(CONTENTS).optional(),
-  /** With `choose`: files that have not changed since this record give up their contents here. */
+  /** With `choose`: evict the contents of files that have not changed since this transaction. */
   evictsUpTo: z.int().min(0).optional(),
 });
 
-/** What whoever carries an exchange wants of it, in its first frame. */
+/**
+ * The request in an exchange's first frame. It comes from the carrier: the client that relays frames between
+ * the two replicas.
+ */
 export type Wish = z.infer<typeof wish>;
 
 /**
- * `again`: this copy goes on under another name, and another exchange goes on from there. `rejoin`: records are gone that this copy lacks, and it is to take the other one's state: an
- * exchange with `{do: "rejoin"}` here and `{do: "state"}` there.
+ * What the carrier must do next. `again`: this replica has taken a new author, and another session continues
+ * from there. `rejoin`: this replica lacks pruned records and must merge the peer's state, with `{do:
+ * "rejoin"}` here and `{do: "state"}` there.
  */
 export type Next = "again" | "rejoin";
 
-/** What an exchange tells whoever carries it. */
+/** An exchange's reports to its carrier. */
 export type Told =
-  /** It goes on; of a state that is told, or taken, there are so many bytes so far. */
+  /** Still running. A state transfer reports its bytes so far. */
   | { readonly progress: Summary | { readonly bytes: number } }
   | {
     readonly peer: string | undefined;
     readonly ended: Ending | undefined;
     readonly summary: Summary;
-    /** Paths of texts here that were merged by it, of a thousand at most. A program of before says nothing of them. */
+    /** The paths of up to a thousand texts that the session merged here. Older releases leave this out. */
     readonly merged?: readonly string[];
-    /** What is to be done now, whatever the other side says. */
+    /** What to do next, whatever the other side reports. */
     readonly next?: Next;
   }
   | { readonly peer: string | undefined; readonly dry: Summary }
-  /** All of them in several pieces, until the exchange ends. */
+  /** A part of the list of conflicts. More follow until the exchange ends. */
   | { readonly conflicts: readonly Conflict[] }
-  /** A new copy was told everything: so many bytes of messages. */
+  /** A clone was sent completely, in this many bytes. */
   | { readonly cloned: { readonly bytes: number } }
-  /** A copy that rejoins was told this one's state. */
+  /** This replica's state was sent to a rejoining peer. */
   | { readonly stated: { readonly bytes: number } }
-  /** This copy has what the other one has: so many bytes of it came, and so many contents are nowhere. */
+  /** The peer's state was merged: the bytes received, and the number of contents that neither side has. */
   | { readonly rejoined: { readonly bytes: number; readonly absent: number } }
   | { readonly chosen: ContentsChoice }
   | { readonly failed: string };
 
-/** What two copies whose session is over are to do then, so that the next one goes on: another session, or one of them rejoins. */
+/**
+ * The next step for two replicas whose session ended unfinished: another session, or a rejoin of one of them.
+ */
 export type Step = "again" | "own rejoins" | "other rejoins";
 
-/** Undefined where they are done, or where nothing helps. */
+/** Undefined if they are done, or if no step would help. */
 export function nextStep(own: Told | undefined, other: Told | undefined): Step | undefined {
   const [mine, theirs] = [own, other].map((told) => told !== undefined && "ended" in told ? told : undefined);
   if (mine?.next === "rejoin") return "own rejoins";
   if (theirs?.next === "rejoin") return "other rejoins";
   if (mine?.next === "again" || theirs?.next === "again") return "again";
-  // Each may have found first that the other one lacks what is gone; what this one lacks comes next then.
+  // Each side may have found that the other lacks pruned records. What this side lacks is then handled in the
+  // next round.
   if (mine?.ended?.kind === "gone") return "other rejoins";
   return theirs?.ended?.kind === "gone" ? "own rejoins" : undefined;
 }
 
 const WISH_BYTES_MAX = 1024;
 
-/** EINVAL for what is none. */
+/** Throws EINVAL for an invalid request. */
 export function parseWish(payload: Uint8Array): Wish {
   const isShort = payload.byteLength <= WISH_BYTES_MAX;
   try {

@@ -24,63 +24,66 @@ import type { StateSource } from "./state_source.ts";
 import { type Next, parseWish, type Told, type Wish } from "./exchange_messages.ts";
 
 export interface ExchangeSessionsOptions {
-  /** This copy as it is now. */
+  /** Opens this replica's store for one exchange. */
   store(options: CopyOptions): SyncStore & Disposable;
-  /** The same as it is asked for what somebody reads. */
+  /** The store for on-demand fetching. */
   demandStore: DemandStore;
-  /** `all`: also those that only a name tells of. */
+  /** With `all`, includes the conflicts that only their names identify. */
   conflicts(all: boolean): readonly Conflict[];
-  /** How many texts exchanges have merged, and paths of those that came after there had been so many. */
+  /** The total number of text merges. `mergedSince` gives the paths of those after an earlier total. */
   countMerged(): number;
   mergedSince(count: number): readonly string[];
-  /** This copy's state at a moment at which all is in it, with the copy let in whose key this is. */
+  /** Admits the key of a new replica, and returns a snapshot that includes every change so far. */
   clone(key: Uint8Array): Promise<StateSource>;
-  /** Gives up the contents of files that have not changed since that record. */
+  /** Evicts the contents of files that have not changed since transaction `seq`. */
   evict(seq: number): Promise<void>;
-  /** Makes versions of what was written to files that are open. */
+  /** Turns pending writes to open files into versions. */
   settle(): Promise<void>;
   take(records: readonly SignedRecord[], absent: readonly Stored[]): Promise<readonly Refused[]>;
-  /** The same as it is for a copy that rejoins. */
+  /** A snapshot for a peer that rejoins. */
   state(): Promise<StateSource>;
-  /** What takes another copy's state for this one. */
+  /** Starts receiving another replica's state. */
   rejoin(): Rejoin;
-  /** Takes it in, with contents that are nowhere. */
+  /** Merges a received state. `absent` lists the contents that were not fetched. */
   merge(state: OtherState, absent: readonly Stored[], id: number): Promise<void>;
-  /** Does what has to be done after an exchange of this copy, as `self`, that ended so; and says what comes next. */
+  /**
+   * Recovers from a session's ending, such as a fork, and returns the next step. `self` is the author that
+   * the session ran as.
+   */
   putRight(ending: Ending, self: Author, id: number): Promise<Next | undefined>;
   post(message: FromWorker): void;
 }
 
-/** What is said is made only as it is read: no more than so many bytes wait. */
+/** Backpressure: an exchange stops producing messages while this many bytes are unread. */
 const UNREAD_BYTES_MAX = 4 * 1024 * 1024;
-/** For so long nothing else is done while a state is told. */
+/** Sending a clone yields to the event loop after this long. */
 const PAUSE_MS = 10;
-/** Conflicts that are told in one frame: paths may be long. */
+/** Conflicts in one frame. Few, since paths may be long. */
 const TOLD_AT_ONCE = 100;
-/** How often whoever carries an exchange is told how far it is. */
+/** The interval between progress reports. */
 const PROGRESS_MS = 200;
 
-/** Before all contents. */
+/** The position before all packs. */
 const NOWHERE: PackPlace = { pack: 0, offset: 0 };
 
 interface ExchangeSession {
   readonly id: number;
   session: Session | undefined;
-  /** It ends as soon as it is known how much there is to exchange. */
+  /** A dry run, which ends once the amounts to exchange are known. */
   isDry: boolean;
-  /** What it tells another copy of this one's whole state from. */
+  /** The snapshot that a clone or state transfer reads from. */
   source: Promise<StateSource> | undefined;
-  /** Takes messages where that is no session. */
+  /** Handles messages if the exchange has no sync session. */
   hears: ((message: Uint8Array) => Promise<void>) | undefined;
   whenForgotten: (() => void) | undefined;
   unread: number;
   whenRead: (() => void) | undefined;
-  /** Frames are taken one after the other. */
+  /** Serialises the handling of frames. */
   turn: Promise<void>;
   progress: ReturnType<typeof setInterval> | undefined;
 }
 
-/** The exchanges with other copies that go on at this moment. */
+/** Runs this replica's open exchanges in the state Worker. */
 export class ExchangeSessions {
   readonly #options: ExchangeSessionsOptions;
   readonly #open = new Map<number, ExchangeSession>();
@@ -94,12 +97,12 @@ export class ExchangeSessions {
     );
   }
 
-  /** Somebody waits for bytes that are not here. */
+  /** A reader waits for bytes that are not on this replica. */
   demand(id: number, demand: Demand): void {
     this.#demands.add(id, demand);
   }
 
-  /** He does so no longer. */
+  /** Cancels a demand. */
   undemand(id: number): void {
     this.#demands.remove(id);
   }
@@ -110,7 +113,7 @@ export class ExchangeSessions {
       if (!this.#open.has(id)) return;
       if (kind === FRAME.message) await (exchange.session?.receive(payload) ?? exchange.hears?.(payload));
       else await this.#wish(exchange, payload);
-      // There may be nothing to say to the other side then.
+      // End a dry run here, since it may have no further message to send.
       this.#isLooked(exchange);
       this.#options.post({ kind: "exchangeTook", id, bytes: payload.byteLength });
     }).catch((thrown) => this.#end(exchange, { failed: reasonOf(thrown) }));
@@ -123,7 +126,7 @@ export class ExchangeSessions {
     if (exchange.unread < UNREAD_BYTES_MAX) exchange.whenRead?.();
   }
 
-  /** Whether somebody reads packs as they were when that began. */
+  /** Whether a transfer reads from a snapshot, whose packs must not be removed. */
   get needsPacks(): boolean {
     return [...this.#open.values()].some(({ source }) => source !== undefined);
   }
@@ -134,7 +137,7 @@ export class ExchangeSessions {
     exchange?.session?.cut();
   }
 
-  /** All of them end here, but for that one; what was acknowledged stays. */
+  /** Ends all exchanges except `but`. Acknowledged records stay. */
   end(but?: number): void {
     for (const exchange of [...this.#open.values()]) {
       if (exchange.id === but) continue;
@@ -191,9 +194,9 @@ export class ExchangeSessions {
     if (wish.do === "rejoin") return this.#rejoin(exchange);
     if (wish.do === "fetch") return this.#stand(exchange);
     const { name, peer, heals, isDry, contents, settles } = wish;
-    // Where that cannot be, as on a full disk, what there is goes to the other copy.
+    // If that fails, as on a full disk, exchange the versions that exist.
     if (settles) await this.#options.settle().catch(() => {});
-    // It may have ended meanwhile, and frames that came later be of nobody any more.
+    // The exchange may have ended during the wait.
     if (this.#open.get(exchange.id) !== exchange) return;
     const store = this.#options.store({
       ...{ name, peer, heals, take: this.#options.take },
@@ -212,7 +215,7 @@ export class ExchangeSessions {
       throw new NineError("EINVAL", "choose needs contents, and evicts only with on-demand");
     }
     this.#options.store({ name: "", heals: false, take: this.#options.take, contents })[Symbol.dispose]();
-    // Either makes the choice durable.
+    // Either call makes the choice durable.
     await (evictsUpTo === undefined ? this.#options.settle() : this.#options.evict(evictsUpTo));
     this.#end(exchange, { chosen: contents });
   }
@@ -222,7 +225,7 @@ export class ExchangeSessions {
     progress: () => Extract<Told, { progress: unknown }>["progress"],
   ): void {
     exchange.progress = setInterval(
-      // Nobody may read it.
+      // The carrier may have stopped reading.
       () => exchange.unread < UNREAD_BYTES_MAX && this.#tell(exchange, { progress: progress() }),
       PROGRESS_MS,
     );
@@ -232,7 +235,7 @@ export class ExchangeSessions {
     await using undone = new AsyncDisposableStack();
     undone.use(store);
     const merged = this.#options.countMerged();
-    // What it is about to take in counts on what it fetched.
+    // Stop the session before the store is released, since records being applied rely on its fetched chunks.
     undone.defer(() => session.cut());
     for (;;) {
       const bytes = await session.message();
@@ -249,7 +252,7 @@ export class ExchangeSessions {
     });
   }
 
-  /** As long as it is carried, each copy asks the other one for what somebody reads. */
+  /** Serves on-demand requests in both directions until the carrier closes the exchange. */
   #stand(exchange: ExchangeSession): void {
     let isSaying = false;
     const say = async () => {
@@ -270,7 +273,7 @@ export class ExchangeSessions {
     exchange.whenForgotten = () => peer.leave();
   }
 
-  /** Ends one that was only to look, once it has seen what there is. */
+  /** Ends a dry run once the peer's hello has arrived. Returns whether it did. */
   #isLooked(exchange: ExchangeSession): boolean {
     const { session, isDry } = exchange;
     if (!isDry || session?.peer === undefined) return false;
@@ -279,7 +282,7 @@ export class ExchangeSessions {
     return true;
   }
 
-  /** From where on a new copy lacks contents, which it knows once it has all rows. */
+  /** Waits for the clone to say where to start sending packs, which it knows once it has all rows. */
   #heardFrom(exchange: ExchangeSession): Promise<PackPlace> {
     return new Promise((heard) => {
       exchange.hears = (message) => Promise.resolve(heard(parseFrom(message)));
@@ -287,7 +290,7 @@ export class ExchangeSessions {
     });
   }
 
-  /** Tells a new copy everything, as fast as it is read. */
+  /** Sends a clone everything, as fast as the carrier reads. */
   async #tellAll(
     exchange: ExchangeSession,
     source: StateSource,
@@ -304,7 +307,7 @@ export class ExchangeSessions {
     this.#end(exchange, { cloned: { bytes } });
   }
 
-  /** What clients ask comes between; how many bytes were sent. */
+  /** Sends messages, and pauses for clients' requests in between. Returns the bytes sent. */
   async #sendAll(exchange: ExchangeSession, messages: Iterable<Uint8Array>): Promise<number> {
     let bytes = 0;
     let pausedMs = performance.now();
@@ -319,7 +322,7 @@ export class ExchangeSessions {
     return bytes;
   }
 
-  /** Tells what documents are made of, and then chunks that are wanted. */
+  /** Sends documents and journal to a rejoining peer, and then the chunks that it requests. */
   #tellState(exchange: ExchangeSession): void {
     const serving = new Serving(this.#options.store({ name: "", heals: false, take: this.#options.take }));
     let bytes = 0;
@@ -373,7 +376,7 @@ export class ExchangeSessions {
     }
   }
 
-  /** What came of it, and that is all. */
+  /** Sends the final report and ends the exchange. */
   #end(exchange: ExchangeSession, told: Told): void {
     if (!this.#open.has(exchange.id)) return;
     this.#tell(exchange, told);

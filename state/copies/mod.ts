@@ -1,5 +1,6 @@
 /**
- * A copy's exchange with its peers: messages, what each side has and lacks, and taking over a peer's whole state.
+ * A replica's exchanges with its peers, in the state Worker: sync sessions, clones, state merges and
+ * on-demand fetching.
  *
  * @module
  */

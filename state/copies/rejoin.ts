@@ -17,9 +17,9 @@ import { OtherState } from "../documents/mod.ts";
 import { agreedColumns } from "./exchange_format.ts";
 import { parseHead, STATE, stateMessage } from "./state_messages.ts";
 
-/** What documents and their authors are in. */
+/** The tables that a state merge needs: documents, journal and authors. */
 export const STATE_TABLES = ["document", "extent", "journal", "change", "author", "copy"] as const;
-/** Beside the volume's own, as long as it takes. */
+/** A temporary database next to the volume's. */
 const DATABASE = "rejoin.sqlite";
 
 export interface RejoinOptions {
@@ -31,7 +31,8 @@ export interface RejoinOptions {
 }
 
 /**
- * Takes another copy's state, for a copy that lacks records which are gone: documents and what they were made of come into a database beside the volume's, then the chunks that are not here.
+ * Receives a peer's state, for a replica that lacks records which the peer has pruned. Documents and journal
+ * go into a temporary database, and then the missing chunks are fetched.
  */
 export class Rejoin implements Disposable {
   readonly #options: RejoinOptions;
@@ -39,7 +40,7 @@ export class Rejoin implements Disposable {
   #reader: RowsReader | undefined;
   #state: OtherState | undefined;
   #contents: Stored[] = [];
-  /** Contents that come when somebody reads them. */
+  /** Contents left to be fetched on demand. */
   readonly later: Stored[] = [];
   #fetching: Fetching | undefined;
 
@@ -51,17 +52,17 @@ export class Rejoin implements Disposable {
     run(this.#db, "PRAGMA synchronous = OFF");
   }
 
-  /** What can be merged, once everything has come. */
+  /** The state to merge, once everything has arrived. */
   get state(): OtherState | undefined {
     return this.#fetching?.isThrough ? this.#state : undefined;
   }
 
-  /** Contents that the other copy has not got, either. */
+  /** Contents that the peer lacks too. */
   get absent(): Stored[] {
     return this.#contents.filter((_, i) => this.#fetching!.absent.has(i));
   }
 
-  /** Takes a message, and gives what is to be said. EINVAL for what no copy says. */
+  /** Handles a message and returns the replies. Throws EINVAL if it breaks the protocol. */
   take(message: Uint8Array): Uint8Array[] {
     const kind = message[0];
     if (this.#reader === undefined) this.#begin(message);
@@ -130,7 +131,7 @@ export class Rejoin implements Disposable {
   }
 }
 
-/** Also what a process left that was killed while it went on. */
+/** Removes the temporary database, also one that a killed process left. */
 export function removeRejoin(folder: string): void {
   for (const end of ["", "-wal", "-shm", "-journal"]) rmSync(join(folder, DATABASE + end), { force: true });
 }

@@ -10,42 +10,45 @@ import type { ContentsChoice } from "./exchange_messages.ts";
 import { Rejoin } from "./rejoin.ts";
 
 const ROOT_INO = 1;
-/** Of `meta`: when contents come here; and 1 where something that was absent has come since that was last looked at. */
+/**
+ * Keys in `meta`. CHOICE holds the `ContentsChoice`. FOUND is 1 if absent chunks have arrived since text
+ * merges were last retried.
+ */
 export const CHOICE = "contents";
 const FOUND = "found";
 
-/** As whom a copy is seen by another one. `contents`: what it does from now on. */
+/** How this replica presents itself in one exchange. `contents` changes its choice permanently. */
 export type CopyOptions =
   & Pick<ReplicaStoreOptions, "name" | "heals" | "take" | "peer">
   & { readonly contents?: ContentsChoice };
 
-/** What it has of the Keeper, whose transactions these are. */
+/** The parts of the Keeper that this class uses. The Keeper owns all transactions. */
 export interface ReplicaKeeperOptions {
   readonly index: IndexWriter;
   readonly contents: ContentWriter;
   readonly copies: ReplicaRows;
   readonly absent: AbsentRows;
   readonly fetched: FetchedChunks;
-  /** Others where the copy goes on under another name. */
+  /** A function, since the Keeper replaces the object when the replica takes a new author. */
   documents(): DocumentKeeper;
-  /** Who may write. */
+  /** Which members may write. */
   rights(): Rights | undefined;
   /** Seconds since 1970. */
   nowSec(): number;
-  /** Makes versions of what was written, in a transaction of its own. */
+  /** Turns pending writes into versions, in a transaction of its own. */
   settleAll(): void;
-  /** A transaction and a record of history. */
+  /** Runs `act` in a transaction that becomes a point in the volume's history. */
   within(act: () => void): void;
-  /** Something small, in a transaction of its own. */
+  /** Runs a small write in a transaction of its own. */
   write(act: () => void): void;
-  /** Makes the index show of these nodes what the tree shows. `held`: files that somebody has open. */
+  /** Makes the index show what the tree shows for these nodes. `held` lists the open files. */
   reconcile(nodes: Set<NodeId>, version: number, held: HeldFiles): void;
   makeDurable(): void;
-  /** Makes durable what was committed, and notes that others may have it from now on. */
+  /** Makes all commits durable, and notes that other replicas may have them from now on. */
   beShared(): void;
 }
 
-/** One copy of a volume among the others: how they see it, and what it takes in of them. */
+/** The Keeper's replication side: it presents this replica to peers, and applies their records and states. */
 export class ReplicaKeeper {
   readonly #options: ReplicaKeeperOptions;
   readonly merged = new MergedFiles();
@@ -54,12 +57,12 @@ export class ReplicaKeeper {
     this.#options = options;
   }
 
-  /** Paths of texts that were merged by exchanges since so many had been, as far as they are remembered. */
+  /** The paths of the remembered text merges since the total was `count`. */
   mergedSince(count: number): string[] {
     return this.merged.since(count, this.#options.index);
   }
 
-  /** As an exchange with another one sees it, until something fails here. */
+  /** This replica as a SyncStore for one exchange. Valid until an operation of the Keeper fails. */
   store({ contents: choice, ...options }: CopyOptions): SyncStore & Disposable {
     const { index, contents, copies, absent, fetched, nowSec, beShared, write, rights } = this.#options;
     const before = index.meta(CHOICE) ?? "whole";
@@ -72,7 +75,7 @@ export class ReplicaKeeper {
     });
   }
 
-  /** As others are asked on its behalf for what somebody reads. What is put is referred to already. */
+  /** The store for on-demand fetching. Chunks put into it are already referenced. */
   get demandStore(): DemandStore {
     const { contents, fetched } = this.#options;
     return {
@@ -85,7 +88,7 @@ export class ReplicaKeeper {
     };
   }
 
-  /** Lets a new copy in, whose public key this is, for good. What it is told then is durable here. */
+  /** Permanently admits a new replica's public key, and makes the state that it will receive durable. */
   letIn(key: Uint8Array): void {
     const { copies, index, nowSec, within, documents, beShared } = this.#options;
     if (!copies.has(key)) within(() => documents().letIn(key, index.seq, nowSec()));
@@ -93,8 +96,8 @@ export class ReplicaKeeper {
   }
 
   /**
-   * Takes in what others changed, in one transaction, after everything that is logged: `version` is that of its last
-   * operation, and `held` are files that somebody has open. Says which records were refused, and why.
+   * Applies remote changes in one transaction, after all logged operations. `version` is that of the last
+   * logged operation, and `held` lists the open files. Returns the refused records.
    */
   receive(news: News, version: number, held: HeldFiles): readonly Refused[] {
     const { index, contents, fetched, documents, nowSec, within, settleAll, reconcile, makeDurable, rights } =
@@ -117,12 +120,12 @@ export class ReplicaKeeper {
       this.merged.note(documents().tree, index, nodes);
       reconcile(nodes.union(ended), version, held);
     });
-    // What comes next in the log is about files that there are by this alone.
+    // Later operations in the log may refer to files that only this transaction created.
     makeDurable();
     return refused;
   }
 
-  /** What is to take another copy's state for this one. */
+  /** Starts receiving another replica's state. */
   rejoin(folder: string): Rejoin {
     const { author, key, journal } = this.#options.documents();
     return new Rejoin({
@@ -132,8 +135,8 @@ export class ReplicaKeeper {
   }
 
   /**
-   * Takes in everything that another copy has, in one transaction: what either side has and the other has not seen is there. How it was before is a snapshot. `version` and `held` are as with
-   * `receive`.
+   * Merges another replica's state in one transaction, after taking a snapshot. Each side's changes that the
+   * other has not seen survive. `version` and `held` are as in `receive`.
    */
   merge(state: OtherState, absent: readonly Stored[], version: number, held: HeldFiles): void {
     const { index, fetched, documents, nowSec, within, settleAll, reconcile, makeDurable } = this.#options;
@@ -143,7 +146,7 @@ export class ReplicaKeeper {
       const sec = nowSec();
       const name = `before-rejoin-${new Date(sec * 1000).toISOString().slice(0, 19).replaceAll(":", "-")}`;
       const by = index.node(ROOT_INO)!.uid;
-      // A clock that begins anew with each start tells one time more than once.
+      // A clock that resets at each start can give the same time twice.
       for (let i = 1; !index.addSnapshot(i === 1 ? name : `${name}-${i}`, sec, by); i++);
     });
     within(() => {
@@ -155,13 +158,16 @@ export class ReplicaKeeper {
     makeDurable();
   }
 
-  /** What was absent is here: what is in it may be absent in its place, and texts be merged with it. */
+  /**
+   * An absent chunk has arrived. If it is a list, its children may now be absent. Text merges are retried
+   * later.
+   */
   noteFound({ isLater, ...piece }: FoundRow): void {
     this.#options.index.setMeta(FOUND, 1);
     if (piece.depth > 0) this.#noteLacking(piece, isLater);
   }
 
-  /** Contents of which something is not here. */
+  /** Records the missing chunks of these contents as absent. */
   #noteAbsent(contents: readonly Stored[]): void {
     const store = this.#alone();
     for (const content of contents) {
@@ -175,7 +181,7 @@ export class ReplicaKeeper {
     for (const each of contents.reader.lacking(piece)) absent.add(each, isLater);
   }
 
-  /** As it looks at itself. */
+  /** A store for local queries, without a peer. */
   #alone(): SyncStore & Disposable {
     return this.store({ name: "", heals: false, take: () => Promise.resolve([]) });
   }

@@ -23,13 +23,16 @@ import type { ContentWriter, FetchedChunks } from "../contents/mod.ts";
 import { type DocumentKeeper, numbersOf } from "../documents/mod.ts";
 import { damagedPieces } from "./damaged_chunks.ts";
 
-/** What the rows of a record take in the database, about. */
+/** An estimate of a record's size in the database. */
 const RECORD_ROWS_BYTES = 1024;
-/** Records that are looked at for one page. */
+/** How many journal rows one query reads. */
 const RECORDS_AT_ONCE = 64;
-/** Damaged chunks that other copies are asked for in one exchange. */
+/** The most damaged chunks that one exchange requests. */
 const DAMAGED_MAX = 4096;
-/** A copy writes as another author when its home was copied or brought back from a backup, a few times in its life: of a key no more statements are kept, the newest. */
+/**
+ * Only this many of a key's newest statements are kept. An honest replica changes its author only a few times
+ * in its life, after its home was copied or restored.
+ */
 const STATEMENTS_OF_KEY = 16;
 
 export interface ReplicaStoreOptions {
@@ -39,30 +42,30 @@ export interface ReplicaStoreOptions {
   readonly copies: ReplicaRows;
   readonly absent: AbsentRows;
   readonly fetched: FetchedChunks;
-  /** Who may write. */
+  /** Which members may write. */
   rights(): Rights | undefined;
-  /** The member at the other end, as the connection has proven, where there is one. */
+  /** The member at the other end, if the connection has authenticated one. */
   readonly peer?: string;
-  /** What this copy is called to others. */
+  /** This replica's display name. */
   readonly name: string;
-  /** Whether to look for chunks that are damaged. */
+  /** Whether to scan for damaged chunks. */
   readonly heals: boolean;
-  /** Contents that no merge needs come when somebody reads them. */
+  /** Fetch contents only when they are read, unless a merge needs them. */
   readonly isOnDemand: boolean;
   /** Seconds since 1970. */
   nowSec(): number;
-  /** Makes durable what was committed so far. */
+  /** Makes all commits durable. */
   durable(): void;
-  /** Writes something in a transaction of its own. */
+  /** Runs a write in a transaction of its own. */
   write(act: () => void): void;
   take(records: readonly SignedRecord[], absent: readonly Stored[]): Promise<readonly Refused[]>;
 }
 
-/** A copy of a volume as an exchange sees it. */
+/** Implements SyncStore on a volume's database and packs, for one exchange. */
 export class ReplicaStore implements SyncStore, Disposable {
   readonly self: Self;
   readonly #options: ReplicaStoreOptions;
-  /** Ids of chunks that are here and are not what they should be. */
+  /** The ids of stored chunks that are damaged. */
   readonly #damaged = new Set<string>();
 
   constructor(options: ReplicaStoreOptions) {
@@ -91,7 +94,7 @@ export class ReplicaStore implements SyncStore, Disposable {
     return this.#options.documents.journal.hashOf(author, number);
   }
 
-  /** Also one that is still here, where what it tells of is trimmed. */
+  /** A record also counts as gone if it is still in the journal, but trimming has relied on it. */
   gone(after: Numbers): { readonly author: Author; readonly number: number } | undefined {
     const { journal } = this.#options.documents;
     for (const [author, { number }] of journal.authors.entries()) {
@@ -161,7 +164,8 @@ export class ReplicaStore implements SyncStore, Disposable {
     if (this.#damaged.has(String.fromCharCode(...id)) || contents.store.index.find(id) === undefined) {
       return false;
     }
-    // Nothing may use it until the records come, and it is not asked for.
+    // Protect the chunk from collection: it will not be requested, and nothing may refer to it until the
+    // records are applied.
     fetched.spare(id, this);
     return true;
   }
@@ -197,11 +201,12 @@ export class ReplicaStore implements SyncStore, Disposable {
         yield piece;
       }
     }
-    // Also what came for who no longer waits for it: it is not asked for again, and becomes known with the rest.
+    // Includes chunks that arrived for a cancelled read. They are not requested again, but are entered with
+    // the rest.
     yield* absent.all(!isOnDemand);
   }
 
-  /** No exchange goes on with it. */
+  /** Releases the chunks that were protected for this exchange. */
   [Symbol.dispose](): void {
     this.#options.fetched.release(this);
   }
@@ -215,7 +220,7 @@ export class ReplicaStore implements SyncStore, Disposable {
 
   statements(): Statement[] {
     const { copies, documents, write, durable } = this.#options;
-    // It is said to be durable.
+    // A statement promises that its records are durable.
     durable();
     const stored = copies.statements()
       .map(({ slot, bytes, heard }) => ({ slot, heard, said: unpackStatement(bytes) }));
@@ -226,7 +231,8 @@ export class ReplicaStore implements SyncStore, Disposable {
     const isSame = own !== undefined && own.numbers.size === numbers.size &&
       [...numbers].every(([author, number]) => own.numbers.get(author) === number);
     const others = stored.filter(({ slot, said }) => slot === 0 && said.author !== documents.author);
-    // Of two with the same records the later one counts, also where the clock was ahead when the first was made.
+    // Of two statements with equal vectors the later wins, so the time must grow even if the clock was set
+    // back.
     const time = isSame ? Math.max(now, own.time + 1) : now;
     const isFresh = last !== undefined && last.heard <= now && now < last.heard + STATEMENT_SEC;
     const said = own !== undefined && isSame && isFresh
@@ -247,7 +253,8 @@ export class ReplicaStore implements SyncStore, Disposable {
     const newest = before.find(({ slot }) => slot === 0);
     const said = newest && unpackStatement(newest.bytes);
     if (said && (compare(said.key, statement.key) !== 0 || !isNewer(statement, said))) return;
-    // The one before goes on counting until all is here that the copy had written by the newest.
+    // Keep the previous statement: it counts until all records that the speaker had written by the new one
+    // are here.
     const here = documents.journal.authors.get(statement.author)?.number ?? 0;
     const counts = said !== undefined && (said.numbers.get(said.author) ?? 0) <= here;
     const oldest = newest ? undefined : this.#oldestOver(rows, statement.key);
@@ -260,7 +267,7 @@ export class ReplicaStore implements SyncStore, Disposable {
     documents.heard();
   }
 
-  /** Of as many statements of that key as are kept, the one that goes when another comes. */
+  /** The statement to evict if this key already has the most that are kept. */
   #oldestOver(rows: readonly StatementRow[], key: Uint8Array): StatementRow | undefined {
     const own = authorBytes(this.#options.documents.author);
     const ofKey = rows.filter((row) => row.slot === 0 && compare(row.key, key) === 0);
@@ -284,7 +291,7 @@ function rowOf(said: Statement, heard: number): StatementRow {
   };
 }
 
-/** The same on every copy, so that all keep the same. */
+/** A total order, so that all replicas keep the same statements. */
 function isBefore(
   a: Pick<StatementRow, "author" | "time">,
   b: Pick<StatementRow, "author" | "time">,

@@ -2,20 +2,26 @@ import { Buffer } from "node:buffer";
 import type { Authors, SignedRecord } from "../record/mod.ts";
 import type { Rights } from "../volume/mod.ts";
 
-/** A copy writes as another author when its home was copied or brought back from a backup, a few times in its life: more than that it may not tell of itself. */
+/**
+ * The most authors that a peer may introduce for one of its own keys. An honest replica changes its author
+ * only a few times in its life, after its home was copied or restored.
+ */
 const AUTHORS_OF_PEER = 64;
-/** Nor others of it. */
+/** The most authors of one key that other peers may introduce. */
 const AUTHORS_OF_KEY = 1024;
-/** A member can let in new keys at will. All its keys together have the room of so many. */
+/** A member can admit any number of keys, so all of them together get only this many keys' allowance. */
 const KEYS_OF_MEMBER = 4;
-/** Of all keys that no member has claimed, such as those of copies on a stick. */
+/** The limit for all keys that no member has claimed, such as those of replicas on a USB stick. */
 const AUTHORS_UNCLAIMED = 1024;
 
 /**
- * Why this copy does not take a record now, whatever is in it; undefined where it does. `peer`: the member that sends it, as its connection has proven.
+ * Why this replica refuses a record for now, whatever it contains; undefined if it does not. `peer` is the
+ * authenticated member that sends it.
  *
- * Who hands over records answers for them. What a member wrote that may not change the volume, or may not any more, is taken from those who may: they took it while it was allowed, and what they did since may
- * follow it. What is known to count is taken from everybody. So no copy refuses for ever what the work of an honest one needs, and the number of authors is bounded by that of members.
+ * The sender answers for the records that it forwards. A record by a member without write access is accepted
+ * from a peer that has it: that peer may have accepted the record while it was allowed, and its own records
+ * may depend on it. A record that `rights.counts` covers is accepted from any peer. So no replica refuses for
+ * ever a record that an honest one's work depends on, and the number of members bounds the number of authors.
  */
 export function whyRefused(
   { record }: SignedRecord,
@@ -25,7 +31,7 @@ export function whyRefused(
 ): string | undefined {
   const { author } = record;
   const key = authors.get(author)?.key ?? record.key;
-  // Whoever checks records says what is wrong with that.
+  // `checkAll` reports a record without a key.
   if (peer === undefined || rights === undefined || key === undefined) return undefined;
   const memberOf = (key: Uint8Array) => rights.members.get(Buffer.from(key).toString("hex"));
   const member = memberOf(key);

@@ -2,19 +2,19 @@ import { z } from "zod";
 import { NineError } from "../../9p/mod.ts";
 
 /**
- * What is told of a copy's whole state, each a message `kind[1] …` of an exchange:
+ * The messages of a clone or state transfer. Each is `kind[1] …`.
  *
- *     head    JSON: what it is
- *     rows    a piece of them, as rows_stream.ts of the store packs them
- *     pack    pack[4] offset[8] bytes
- *     want    id[32]…              from who takes it: chunks that it has not got
- *     chunks  (id[32] length[4] bytes)…, with a length of 2^32 - 1 and no bytes for one that is not there
- *     end
- *     from    pack[4] offset[8]    from a new copy, once it has all rows: packs from there on
+ * - `head`: JSON that describes the state.
+ * - `rows`: some rows, packed by `rows_stream.ts` of the store.
+ * - `pack`: `pack[4] offset[8] bytes`.
+ * - `want`: the sync protocol's request for chunks, from the receiver.
+ * - `chunks`: the sync protocol's reply to it.
+ * - `end`: no payload.
+ * - `from`: `pack[4] offset[8]`, from a clone that has all rows: send packs from there on.
  */
 export const STATE = { head: 0, rows: 1, pack: 2, want: 3, chunks: 4, end: 5, from: 6 } as const;
 
-/** A place in the packs, which are told in order. */
+/** A position in the packs, which are sent in order. */
 export interface PackPlace {
   readonly pack: number;
   readonly offset: number;
@@ -23,10 +23,10 @@ export interface PackPlace {
 const head = z.strictObject({
   format: z.number().int().nonnegative(),
   volume: z.string().min(1).max(64),
-  /** The columns of the tables that rows are of. */
+  /** The tables that follow, with their columns. */
   tables: z.array(z.strictObject({ name: z.string().max(64), columns: z.array(z.string().max(64)).max(64) }))
     .max(64),
-  /** How much there is, to show how far it is. */
+  /** Totals, for progress reports. */
   files: z.number().int().nonnegative(),
   bytes: z.number().int().nonnegative(),
 });
@@ -36,7 +36,6 @@ export type Head = z.infer<typeof head>;
 const HEAD_BYTES_MAX = 64 * 1024;
 const PACK_AT = 13;
 
-/** A message of that kind. */
 export function stateMessage(kind: number, payload: Uint8Array = new Uint8Array()): Uint8Array {
   const message = new Uint8Array(1 + payload.byteLength);
   message[0] = kind;
@@ -48,7 +47,7 @@ export function packHead(value: Head): Uint8Array {
   return stateMessage(STATE.head, new TextEncoder().encode(JSON.stringify(value)));
 }
 
-/** EINVAL for what is none. */
+/** Throws EINVAL for an invalid head. */
 export function parseHead(message: Uint8Array): Head {
   try {
     if (message[0] !== STATE.head || message.byteLength > HEAD_BYTES_MAX) throw new Error("none came");
@@ -61,7 +60,7 @@ export function parseHead(message: Uint8Array): Head {
   }
 }
 
-/** An empty message for bytes of a pack, and where these go. */
+/** Allocates a pack message. `bytes` is the view to fill with the pack's data. */
 export function newPackMessage(
   { pack, offset }: PackPlace,
   length: number,
@@ -75,7 +74,7 @@ export function newPackMessage(
   return { message, bytes: message.subarray(PACK_AT) };
 }
 
-/** EINVAL for what is none. */
+/** Throws EINVAL for a truncated message. */
 export function parsePack(message: Uint8Array): PackPlace & { readonly bytes: Uint8Array } {
   if (message.byteLength < PACK_AT) throw new NineError("EINVAL", "A piece of a pack ends before it begins");
   const view = new DataView(message.buffer, message.byteOffset, message.byteLength);
@@ -86,12 +85,12 @@ export function parsePack(message: Uint8Array): PackPlace & { readonly bytes: Ui
   };
 }
 
-/** What a new copy says that has all rows. */
+/** The message that a clone sends once it has all rows. */
 export function packFrom(place: PackPlace): Uint8Array {
   return newPackMessage(place, 0, STATE.from).message;
 }
 
-/** EINVAL for what is none. */
+/** Throws EINVAL for any other message. */
 export function parseFrom(message: Uint8Array): PackPlace {
   const { pack, offset } = parsePack(message);
   const isPlace = Number.isSafeInteger(offset) && offset >= 0;

@@ -8,7 +8,7 @@ import { CLONED, EXCHANGE_FORMAT, EXCHANGED_COLUMNS, type ExchangedTable } from 
 import { STATE_TABLES } from "./rejoin.ts";
 import { newPackMessage, packHead, type PackPlace, STATE, stateMessage } from "./state_messages.ts";
 
-/** Entries of `meta` that are the same on a new copy: never its name, its key or its place. */
+/** The entries of `meta` that a clone inherits. Never its author, signing key or place. */
 export const CLONED_META = [
   ...[
     "volume",
@@ -27,7 +27,7 @@ export const CLONED_META = [
 ] as const;
 
 const ROWS_BYTES = 256 * 1024;
-/** With what is around it, it is read in one piece. */
+/** Small enough that a message with its framing is read in one piece. */
 const PACK_BYTES = 960 * 1024;
 
 interface PackEnd {
@@ -36,8 +36,8 @@ interface PackEnd {
 }
 
 /**
- * A copy's state as it was when this was made, while the copy goes on: the database is read as of that moment, and packs only grow. Nobody may remove packs
- * before it has ended.
+ * A snapshot of a replica, to send while it keeps running: a read transaction freezes the database, and packs
+ * only grow. No pack may be removed until the transfer has ended.
  */
 export class StateSource implements Disposable {
   readonly #db: DatabaseSync;
@@ -48,11 +48,11 @@ export class StateSource implements Disposable {
   constructor(folder: string) {
     this.#folder = folder;
     this.#db = new DatabaseSync(`${folder}/${DATABASE}`, { readOnly: true });
-    // What is read first is what is read from then on.
+    // The first read fixes the transaction's snapshot.
     this.#db.exec("BEGIN; SELECT count(*) FROM meta");
   }
 
-  /** Everything that a new copy has to have but contents; `isWhole`: these follow, by `contents`. */
+  /** All rows that a clone needs. With `isWhole`, `contents` sends the packs afterwards. */
   *clone(isWhole: boolean): Generator<Uint8Array> {
     if (isWhole) {
       this.#packs = this.#db.prepare(
@@ -63,7 +63,7 @@ export class StateSource implements Disposable {
     this[Symbol.dispose]();
   }
 
-  /** The packs from that place on, and the end. */
+  /** The packs from that position on, and the end message. */
   *contents(from: PackPlace): Generator<Uint8Array> {
     using files = new Packs(realDisk(this.#folder), PACKS);
     for (const { pack, bytes } of this.#packs) {
@@ -81,13 +81,13 @@ export class StateSource implements Disposable {
     yield stateMessage(STATE.end);
   }
 
-  /** What documents are made of, for a copy that has its own. */
+  /** The rows that a rejoining replica needs. */
   *state(): Generator<Uint8Array> {
     yield* this.rows(STATE_TABLES, 0);
     this[Symbol.dispose]();
   }
 
-  /** The rows of these tables, after what they are; of chunks only where their bytes come as well. */
+  /** The head, and then the rows of these tables. Chunk rows are sent only if their bytes follow. */
   *rows(tables: readonly ExchangedTable[], bytes: number, hasChunks = true): Generator<Uint8Array> {
     const columns = tables.map((name) => [...EXCHANGED_COLUMNS[name]]);
     const { volume, files } = this.#db.prepare(
