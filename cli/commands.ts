@@ -18,6 +18,10 @@ const GROUPS: Readonly<Record<string, readonly (readonly [string, string, string
     ["translator", "write, test and install translators", "./commands/translator.ts"],
   ],
   "Node": [
+    ["serve", "add a folder of this machine to the tree", "./commands/node/serve.ts"],
+    ["plan", "show what a configuration would change", "./commands/node/plan.ts"],
+    ["apply", "change the configuration while the node runs", "./commands/node/apply.ts"],
+    ["rollback", "go back to an earlier configuration", "./commands/node/rollback.ts"],
     ["doctor", "check this machine and the node", "./commands/node/doctor.ts"],
     ["umount", "unmount the node's tree from a folder", "./commands/umount.ts"],
   ],

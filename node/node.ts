@@ -1,5 +1,5 @@
 import { type DirectSession, directSession, type Principals } from "../9p/mod.ts";
-import { readConfig } from "./config/mod.ts";
+import { startingConfig } from "./config/mod.ts";
 import { prepareHome, takeHome } from "./home/mod.ts";
 import { http } from "./services/http.ts";
 import { SERVICE_KEYS } from "./services/list.ts";
@@ -44,7 +44,7 @@ export async function startNode(options: NodeOptions): Promise<RunningNode> {
   if (taken.by !== "nobody") throw taken.busy;
   const { lock } = taken;
   try {
-    const config = readConfig(home, SERVICE_KEYS);
+    const config = startingConfig(home, SERVICE_KEYS);
     const users = loadUsers(config);
     const { services, close } = await buildTree({ home, config, users, launch: options, onRested, restMs });
     const { engine, addresses, demoFiles } = services.get(listeners);

@@ -2,8 +2,10 @@ import { type Call, type ErrorReport, type FileServer, type Later, NineError, th
 import { Namespace } from "../namespace/mod.ts";
 import { ctl, type CtlFile, splitWords } from "../servers/ctl/mod.ts";
 import { AuditLog } from "./audit/mod.ts";
+import { Configuration } from "./config/mod.ts";
 import { auditFolder } from "./home/mod.ts";
 import { NodePolicies } from "./policies/node_policies.ts";
+import { configuration as configurationService } from "./services/configuration.ts";
 import { FileServers } from "./services/file_servers.ts";
 import { SERVICES } from "./services/list.ts";
 import { listeners } from "./services/listeners.ts";
@@ -39,10 +41,17 @@ export async function buildTree(options: TreeOptions): Promise<Tree> {
   const namespace = new Namespace(owned, (server) => servers.close(server), nameOf(options.home), audit);
   const policies = new NodePolicies(namespace, audit, owner);
   const services = new RunningServices(SERVICES, options.config, namespace.server as Server);
+  const configuration = new Configuration(options.home, {
+    keys: services.keys,
+    verify: (next) => services.verify(next),
+    apply: (config) => services.apply(config),
+    snapshot: () => services.get(configurationService).snapshot(),
+    report: (message) => services.get(configurationService).report(message),
+  }, options.config);
   const started = { version: options.launch?.version, pid: Deno.pid, startedAt: new Date().toISOString() };
   const context: ServiceContext = {
     ...options,
-    ...{ owned, call, namespace, servers, policies, audit, services },
+    ...{ owned, call, namespace, servers, policies, audit, services, configuration },
     get config() {
       return services.config;
     },
@@ -56,6 +65,7 @@ export async function buildTree(options: TreeOptions): Promise<Tree> {
 
   async function close(): Promise<void> {
     try {
+      await configuration.stop();
       await services.stop();
     } finally {
       await servers.closeAll();
@@ -68,6 +78,7 @@ export async function buildTree(options: TreeOptions): Promise<Tree> {
     const top = ctl(() => Object.assign({ ctl: ctlFile }, ...services.all.map(({ files }) => files)), owned);
     await namespace.mount(top as Server, "/", call, { label: "ctl", create: false });
     await services.start(context);
+    await configuration.start();
   } catch (thrown) {
     await close();
     throw thrown;

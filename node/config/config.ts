@@ -1,7 +1,7 @@
-import { join } from "node:path";
 import { z } from "zod";
 import { errnoOf, NineError, parseAddress, reasonOf } from "../../9p/mod.ts";
-import { checkedYaml } from "../../yaml/mod.ts";
+import { checkedYaml, yamlText } from "../../yaml/mod.ts";
+import { CONFIG_BYTES_MAX, configFileOf, readConfigFile } from "./config_file.ts";
 import { parseHttpListen } from "./http_listen.ts";
 import { parseListen } from "./listen.ts";
 import { VOLUME_NAME, VOLUME_NAME_PROBLEM } from "../home/mod.ts";
@@ -14,6 +14,8 @@ const name = z.string().min(1).max(255).regex(
   "must have no blanks, colons, commas or slashes",
 );
 
+const volume = z.string().regex(VOLUME_NAME, VOLUME_NAME_PROBLEM);
+
 /** As `MergeRules` of the tree takes them. */
 const globs = z.array(z.string().max(255).regex(/^!?[^!]/, "must be a glob, optionally with a ! in front"))
   .max(
@@ -21,10 +23,18 @@ const globs = z.array(z.string().max(255).regex(/^!?[^!]/, "must be a glob, opti
   );
 
 const local = z.strictObject({
-  volume: z.string().regex(VOLUME_NAME, VOLUME_NAME_PROBLEM),
+  volume,
   folders: z.array(
     z.string().max(250).regex(/^!?\/?[^!/]/, "must be a glob of folders, as node_modules or /target"),
   ).max(256),
+});
+
+/** The options of `lux9 subscribe`. */
+const subscription = z.strictObject({
+  volume,
+  as: volume.optional(),
+  at: path.optional(),
+  contents: z.enum(["whole", "on-demand"]).optional(),
 });
 
 const days = z.number().min(0).max(100_000);
@@ -42,7 +52,7 @@ const mount = z.union([
   z.strictObject({ ...where, host: z.string().min(1).max(4096) }),
   z.strictObject({
     ...where,
-    volume: z.string().regex(VOLUME_NAME, VOLUME_NAME_PROBLEM),
+    volume,
     durable: z.literal("clunk", { error: 'must be "clunk" or absent' }).optional(),
   }),
   z.strictObject({ ...where, mem: z.strictObject({ bytesMax: z.number().int().positive().optional() }) }),
@@ -85,8 +95,21 @@ export const KEYS = {
   http: z.array(textFor(parseHttpListen)).max(16).optional(),
   mounts: z.array(mount).max(1000).default([]),
   retention: retention.optional(),
-  volumes: z.array(z.strictObject({ volume: z.string().regex(VOLUME_NAME, VOLUME_NAME_PROBLEM), retention }))
-    .max(1000).optional(),
+  volumes: z.array(z.strictObject({ volume, retention: retention.optional() })).max(1000).optional(),
+  subscriptions: z.array(subscription).max(1000).superRefine((all, context) => {
+    for (const [i, one] of all.entries()) {
+      const twin = all.slice(0, i).find((other) =>
+        other.volume === one.volume || (other.as ?? other.volume) === (one.as ?? one.volume)
+      );
+      if (twin) {
+        context.addIssue({
+          code: "custom",
+          path: [i],
+          message: `names the same volume as the subscription to ${twin.volume}`,
+        });
+      }
+    }
+  }).optional(),
   copies: z.strictObject({ days }).optional(),
   merge: globs.optional(),
   local: z.array(local).max(1000).optional(),
@@ -119,30 +142,38 @@ export type MountConfig = z.infer<typeof mount> & { readonly place: string };
 /** What members of the mesh may do below a path of this node's tree. */
 export type ExportConfig = Readonly<z.infer<typeof exported>>;
 export type RetentionConfig = Readonly<z.infer<typeof retention>>;
+export type SubscriptionConfig = Readonly<z.infer<typeof subscription>>;
 export type MeshConfig = Readonly<z.infer<typeof mesh>>;
-
-const BYTES_MAX = 1024 * 1024;
 
 /** Checks the text of a `lux9.yaml`; EINVAL with file, line and column of each thing that is wrong. */
 export function parseConfig(text: string | Uint8Array, file = "lux9.yaml", keys: ConfigKeys = KEYS): Config {
   return parseBy(z.strictObject(keys as typeof KEYS), text, file);
 }
 
-const places = new WeakMap<Config, (path: readonly PropertyKey[]) => string>();
+const sources = new WeakMap<Config, { readonly text: string; place(path: readonly PropertyKey[]): string }>();
 
-function parseBy(schema: z.ZodObject<typeof KEYS>, text: string | Uint8Array, file: string): Config {
-  const { value, place } = checkedYaml(schema, text, file, BYTES_MAX);
+function parseBy(schema: z.ZodObject<typeof KEYS>, source: string | Uint8Array, file: string): Config {
+  const text = typeof source === "string" ? source : yamlText(source);
+  const { value, place } = checkedYaml(schema, text, file, CONFIG_BYTES_MAX);
   const config = {
     ...value,
     mounts: value.mounts.map((one, i) => ({ ...one, place: place(["mounts", i]) })),
   };
-  places.set(config, place);
+  sources.set(config, { text, place });
   return config;
+}
+
+/** The text that a configuration was parsed from. */
+export function textOf(config: Config): string {
+  return sources.get(config)!.text;
 }
 
 /** The error `thrown`, with the file, line and column of the value at `path`, as `["listen", 0]`. */
 export function refusal(config: Config, path: readonly PropertyKey[], thrown: unknown): NineError {
-  return new NineError(errnoOf(thrown), `${places.get(config)?.(path) ?? "lux9.yaml"}: ${reasonOf(thrown)}`);
+  return new NineError(
+    errnoOf(thrown),
+    `${sources.get(config)?.place(path) ?? "lux9.yaml"}: ${reasonOf(thrown)}`,
+  );
 }
 
 /**
@@ -150,14 +181,8 @@ export function refusal(config: Config, path: readonly PropertyKey[], thrown: un
  * `KEYS` are passed over, so that a command need not load the services.
  */
 export function readConfig(home: string, keys?: ConfigKeys): Config {
-  const file = join(home, "lux9.yaml");
-  let bytes: Uint8Array;
-  try {
-    bytes = Deno.readFileSync(file);
-  } catch (thrown) {
-    if (thrown instanceof Deno.errors.NotFound) return parseConfig("", file, keys);
-    throw new NineError("EACCES", `${file} cannot be read: ${(thrown as Error).message}`);
-  }
+  const file = configFileOf(home);
+  const bytes = readConfigFile(file) ?? "";
   return keys ? parseConfig(bytes, file, keys) : parseBy(z.object(KEYS), bytes, file);
 }
 

@@ -44,7 +44,10 @@ copies:   {days: 3}
   const more = allowedIn(text, "gamma", "/photos", READ);
   assert.equal(more, text.replace("[beta]", "[beta, gamma]"));
   assert.equal(deniedIn(more, "gamma", "/photos"), text);
-  assert.equal(deniedIn(text, "beta", "/photos"), "listen: []\n\n# What others get\ncopies:   {days: 3}\n");
+  assert.equal(
+    deniedIn(text, "beta", "/photos"),
+    "listen: []\n\n# What others get\n# holidays\n# she asked\ncopies:   {days: 3}\n",
+  );
 });
 
 Deno.test("deniedIn: takes back what was allowed, and says where that was nothing", () => {

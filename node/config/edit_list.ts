@@ -1,38 +1,105 @@
-import { Document, isMap, isNode, type Pair, YAMLMap, type YAMLSeq } from "yaml";
+import {
+  Document,
+  isAlias,
+  isMap,
+  isNode,
+  isSeq,
+  Lexer,
+  type Pair,
+  parseDocument,
+  type YAMLMap,
+  YAMLSeq,
+} from "yaml";
+import { NineError } from "../../os/mod.ts";
 
-const STYLE = { flowCollectionPadding: false, lineWidth: 0 };
+const STYLE = { flowCollectionPadding: false, lineWidth: 0, verifyAliasOrder: false };
 
-/** The text with a list of the document written anew, or without it where it is empty. All else stays, where it can be told from the list. */
-export function withList(text: string, document: Document.Parsed, name: string, all: YAMLSeq): string {
+/** The list at a top-level key of `lux9.yaml`, for editing. It is empty if the key is missing. */
+export class EditedList {
+  readonly #document: Document.Parsed;
+  readonly #list: YAMLSeq;
+
+  constructor(readonly before: string, readonly key: string) {
+    this.#document = parseDocument(before);
+    const found = this.#document.get(key);
+    this.#list = isSeq(found) ? found : new YAMLSeq();
+    if (isAlias(found) || this.#list.items.some(isAlias)) {
+      throw new NineError(
+        "EINVAL",
+        `${key} in lux9.yaml uses a YAML alias: edit it by hand, then lux9 apply`,
+      );
+    }
+  }
+
+  /** The entries that have this value at a field. */
+  where(field: string, value: string): YAMLMap[] {
+    return this.#list.items.filter(isMap).filter((entry) => entry.get(field) === value);
+  }
+
+  add(entry: object): void {
+    this.#list.add(this.node(entry));
+  }
+
+  remove(entries: readonly YAMLMap[]): void {
+    this.#list.items = this.#list.items.filter((entry) => !entries.includes(entry as YAMLMap));
+  }
+
+  /** A value in the one-line style that commands write. */
+  node(value: unknown): unknown {
+    return this.#document.createNode(value, { flow: true });
+  }
+
+  text(): string {
+    return withSection(
+      this.before,
+      this.#document,
+      this.key,
+      this.#list.items.length > 0 ? this.#list : undefined,
+    );
+  }
+}
+
+/**
+ * The text with one top-level key rewritten, or removed if there is no `value`. The other keys keep their bytes, unless the
+ * file is in flow style or has document markers. No comment is lost: those of removed entries move to the end of the section.
+ */
+export function withSection(
+  text: string,
+  document: Document.Parsed,
+  name: string,
+  value: YAMLSeq | YAMLMap | undefined,
+): string {
   const { contents } = document;
   const pair = isMap(contents)
     ? contents.items.find(({ key }) => String(key) === name) as Pair | undefined
     : undefined;
-  // There may be a key with nothing behind it.
-  if (pair) pair.value = all;
-  const isBlock = contents === null || isMap(contents) && !contents.flow;
-  if (isBlock && !/^(---|\.\.\.)/m.test(text)) {
-    const own = all.items.length === 0 ? "" : sectionText(pair, name, all);
-    if (pair === undefined) return `${text}${text === "" || text.endsWith("\n") ? "" : "\n"}${own}`;
-    const { key, value } = pair;
-    if (isNode(key) && isNode(value) && key.range && value.range) {
-      return text.slice(0, key.range[0]) + own + text.slice(value.range[2]);
-    }
+  const start = isNode(pair?.key) ? pair.key.range![0] : text.length;
+  const end = isNode(pair?.value) ? pair.value.range![2] : text.length;
+  if (contents !== null && !(isMap(contents) && !contents.flow) || /^(---|\.\.\.)/m.test(text)) {
+    if (value === undefined) document.delete(name);
+    else document.set(name, value);
+    return withCommentsOf(text, document.toString(STYLE));
   }
-  if (all.items.length === 0) document.delete(name);
-  else document.set(name, all);
-  return document.toString(STYLE);
+  const section = withCommentsOf(text.slice(start, end), value === undefined ? "" : sectionText(name, value));
+  const head = text.slice(0, start);
+  const lineEnd = text.includes("\r\n") ? "\r\n" : "\n";
+  const added = (/(^\ufeff?|\n) *$/.test(head) || section === "" ? "" : "\n") + section;
+  return head + added.replace(/\r?\n/g, lineEnd) + text.slice(end);
 }
 
-function sectionText(pair: Pair | undefined, name: string, all: YAMLSeq): string {
-  const section = new YAMLMap();
-  if (pair === undefined) section.set(name, all);
-  else {
-    section.items.push(pair);
-    // What stands before it is not written anew.
-    if (isNode(pair.key)) Object.assign(pair.key, { commentBefore: undefined, spaceBefore: undefined });
-  }
-  const own = new Document();
-  own.contents = section as typeof own.contents;
-  return own.toString(STYLE);
+function sectionText(name: string, value: YAMLSeq | YAMLMap): string {
+  const section = new Document({});
+  section.set(name, value);
+  return section.toString(STYLE);
+}
+
+/** `after`, followed by the comments that only `before` has. */
+function withCommentsOf(before: string, after: string): string {
+  const lost = commentsIn(before);
+  for (const comment of commentsIn(after)) if (lost.includes(comment)) lost.splice(lost.indexOf(comment), 1);
+  return after + lost.map((comment) => `${comment}\n`).join("");
+}
+
+function commentsIn(text: string): string[] {
+  return [...new Lexer().lex(text)].filter((token) => token.startsWith("#")).map((token) => token.trimEnd());
 }

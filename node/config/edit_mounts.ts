@@ -1,25 +1,30 @@
-import { isMap, isSeq, parseDocument, YAMLSeq } from "yaml";
-import { withList } from "./edit_list.ts";
+import { EditedList } from "./edit_list.ts";
 
-const KEY = "mounts";
-
-/** The text of a `lux9.yaml` that mounts a volume at a path; undefined where it does, or mounts something else there. */
+/** The text of a `lux9.yaml` that mounts a volume at a path; undefined if it mounts anything there already. */
 export function mountedIn(text: string, volume: string, at: string): string | undefined {
-  const document = parseDocument(text);
-  const found = document.get(KEY);
-  const all = isSeq(found) ? found : new YAMLSeq();
-  if (all.items.some((one) => isMap(one) && one.get("at") === at)) return undefined;
-  all.add(document.createNode({ at, volume }, { flow: true }));
-  return withList(text, document, KEY, all);
+  return withMount(text, { at, volume });
 }
 
-/** The text without all mounts of a volume; undefined where there is none. */
+/** The text with one more mount; undefined if it mounts anything at that path already. */
+export function withMount(
+  text: string,
+  mount: { at: string; volume?: string; host?: string },
+): string | undefined {
+  const mounts = new EditedList(text, "mounts");
+  if (mounts.where("at", mount.at).length > 0) return undefined;
+  mounts.add(mount);
+  return mounts.text();
+}
+
+/** The text without the mounts of a volume; undefined if it has none. */
 export function unmountedIn(text: string, volume: string): string | undefined {
-  const document = parseDocument(text);
-  const all = document.get(KEY);
-  if (!isSeq(all)) return undefined;
-  const kept = all.items.filter((one) => !isMap(one) || one.get("volume") !== volume);
-  if (kept.length === all.items.length) return undefined;
-  all.items.splice(0, Infinity, ...kept);
-  return withList(text, document, KEY, all);
+  return without(text, "mounts", volume);
+}
+
+/** The text without the entries of a list that name a volume; undefined if it has none. */
+export function without(text: string, key: string, volume: string): string | undefined {
+  const list = new EditedList(text, key);
+  const entries = list.where("volume", volume);
+  list.remove(entries);
+  return entries.length > 0 ? list.text() : undefined;
 }

@@ -1,8 +1,6 @@
-import { isMap, isSeq, parseDocument, YAMLSeq } from "yaml";
 import type { Config, RetentionConfig } from "./config.ts";
-import { withList } from "./edit_list.ts";
-
-const KEY = "volumes";
+import { EditedList } from "./edit_list.ts";
+import { without } from "./edit_mounts.ts";
 
 /** The bounds that `lux9.yaml` gives a volume's history: its own, and the node's for the rest. */
 export function retentionOf(
@@ -12,12 +10,17 @@ export function retentionOf(
   return { ...retention, ...volumes?.findLast((one) => one.volume === volume)?.retention };
 }
 
-/** The text of a `lux9.yaml` in which a volume has these bounds of its own, and no others. */
+/** The text of a `lux9.yaml` in which a volume has exactly these bounds of its own. Without any, it stays declared. */
 export function retentionIn(text: string, volume: string, retention: RetentionConfig): string {
-  const document = parseDocument(text);
-  const found = document.get(KEY);
-  const all = isSeq(found) ? found : new YAMLSeq();
-  all.items.splice(0, Infinity, ...all.items.filter((one) => !isMap(one) || one.get("volume") !== volume));
-  if (Object.keys(retention).length > 0) all.add(document.createNode({ volume, retention }, { flow: true }));
-  return withList(text, document, KEY, all);
+  const volumes = new EditedList(text, "volumes");
+  const entry = volumes.where("volume", volume).at(-1);
+  if (Object.keys(retention).length === 0) entry?.delete("retention");
+  else if (entry) entry.set("retention", volumes.node(retention));
+  else volumes.add({ volume, retention });
+  return volumes.text();
+}
+
+/** The text without a volume's declaration; undefined if it has none. */
+export function undeclaredIn(text: string, volume: string): string | undefined {
+  return without(text, "volumes", volume);
 }

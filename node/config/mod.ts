@@ -1,5 +1,5 @@
 /**
- * What a node is told to do: `lux9.yaml` and listeners.
+ * `lux9.yaml`: its schema, the edits of commands, its generations, and their one owner.
  *
  * @module
  */
@@ -16,10 +16,19 @@ export {
   readConfig,
   refusal,
   type RetentionConfig,
+  type SubscriptionConfig,
 } from "./config.ts";
+export { CONFIG_BYTES_MAX } from "./config_file.ts";
+export { type Change, Configuration, startingConfig } from "./configuration.ts";
+export { changeLines, generationLines, type ListedGeneration, listGenerations } from "./descriptions.ts";
 export { allowedIn, deniedIn, type ExportRights } from "./edit_exports.ts";
 export { localIn } from "./edit_local.ts";
 export { mountedIn, unmountedIn } from "./edit_mounts.ts";
-export { retentionIn, retentionOf } from "./edit_retention.ts";
+export { quotaIn } from "./edit_quotas.ts";
+export { retentionIn, retentionOf, undeclaredIn } from "./edit_retention.ts";
+export { contentsIn, unsubscribedIn } from "./edit_subscriptions.ts";
+export { Generations } from "./generations.ts";
 export { type HttpListen, type HttpTls, parseHttpListen } from "./http_listen.ts";
 export { formatListen, type Listen, parseListen } from "./listen.ts";
+export { type Answer, answerRequest, parseRequest, type Request } from "./requests.ts";
+export { answerWithoutNode } from "./stopped_node.ts";

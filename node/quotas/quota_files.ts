@@ -1,14 +1,18 @@
 import { type Call, NineError, plainStatfs } from "../../9p/mod.ts";
 import { ctl, type CtlFile, type CtlTree } from "../../servers/ctl/mod.ts";
+import { quotaIn } from "../config/mod.ts";
 import type { Server, ServiceContext } from "../services/service.ts";
 import { jsonText } from "../status_text.ts";
 import { type Kind, parseLimit, type Unit, UNITS } from "./limits.ts";
 import type { Quotas } from "./quotas.ts";
 
 /** `/quota/{volumes,users}/NAME/{bytes,files}`: reading tells use and limit, the owner writes the limit. */
-export function quotaFiles(quotas: Quotas, { users, config, owned, audit }: ServiceContext): Server {
+export function quotaFiles(quotas: Quotas, node: ServiceContext): Server {
+  const { users, owned, audit } = node;
   /** The machine's other users are listed once somebody has walked to them. */
-  const listed = new Set([users.owner.name, ...Object.keys(config.users), ...quotas.limits.users.keys()]);
+  const walked = new Set<string>();
+  const listed = () =>
+    new Set([users.owner.name, ...Object.keys(node.config.users), ...quotas.limits.users.keys(), ...walked]);
 
   function folder(kind: Kind, name: string): CtlTree {
     async function state(unit: Unit, { user }: Call) {
@@ -26,8 +30,13 @@ export function quotaFiles(quotas: Quotas, { users, config, owned, audit }: Serv
           state(unit, call).then(({ used, limit }) => `used ${used}\nlimit ${limit ?? "none"}\n`),
         async command(line, { user }) {
           const limit = parseLimit(line, unit);
-          await quotas.set(kind, name, unit, limit);
           const path = `/quota/${kind}/${name}/${unit}`;
+          if (quotas.isDeclared(kind, name, unit)) {
+            await node.configuration.edit(
+              `limit ${path}`,
+              (text) => quotaIn(text, [kind, name, unit], limit),
+            );
+          } else await quotas.set(kind, name, unit, limit);
           audit.record({
             user: user.name,
             action: `limit ${limit ?? "none"}`,
@@ -45,7 +54,7 @@ export function quotaFiles(quotas: Quotas, { users, config, owned, audit }: Serv
     Object.fromEntries([...names].map((name) => [name, folder(kind, name)]));
   const files = ctl({
     volumes: () => folders("volumes", quotas.volumes.served()),
-    users: () => folders("users", listed),
+    users: () => folders("users", listed()),
   }, owned) as Server;
 
   const { principals } = users;
@@ -69,7 +78,7 @@ export function quotaFiles(quotas: Quotas, { users, config, owned, audit }: Serv
     },
     walk(dir, name, call) {
       const mayAdd = call.user.standing === "owner" || !name.startsWith("uid:");
-      if (files.name(dir) === "users" && mayAdd && isUser(name)) listed.add(name);
+      if (files.name(dir) === "users" && mayAdd && isUser(name)) walked.add(name);
       return files.walk(dir, name, call);
     },
   };

@@ -1,6 +1,7 @@
 import { NineError, reasonOf, type StatFs } from "../../9p/mod.ts";
 import type { Amount, Usage } from "../../servers/volume/mod.ts";
 import type { Volumes } from "../volumes/volumes.ts";
+import { type Declared, withDeclared } from "./declared.ts";
 import { type Kind, type Limits, readLimits, type Unit, UNITS, writeLimits } from "./limits.ts";
 
 /** A volume that no limit concerns is counted for so long after somebody asked, ms. */
@@ -8,19 +9,24 @@ const LINGER_MS = 30_000;
 
 /** Holds volumes and users to their limits. A user's files count in all volumes together. */
 export class Quotas {
+  /** From `quotas.json`. */
+  #stored: Limits;
+  #declared: Declared;
   #limits: Limits;
   readonly #usages = new Map<string, Usage>();
   #changing: Promise<unknown> = Promise.resolve();
   #counting = 0;
   #timer: ReturnType<typeof setTimeout> | undefined;
 
-  private constructor(readonly file: string, readonly volumes: Volumes) {
-    this.#limits = readLimits(file);
+  private constructor(readonly file: string, readonly volumes: Volumes, declared: Declared) {
+    this.#stored = readLimits(file);
+    this.#declared = declared;
+    this.#limits = withDeclared(this.#stored, declared);
   }
 
-  /** Resolves when the limits in the file hold. */
-  static async open(file: string, volumes: Volumes): Promise<Quotas> {
-    const quotas = new Quotas(file, volumes);
+  /** Resolves when the limits in the file and the declared ones hold. */
+  static async open(file: string, volumes: Volumes, declared: Declared): Promise<Quotas> {
+    const quotas = new Quotas(file, volumes, declared);
     volumes.onOpened = (name, usage) => quotas.#isLimited(name) ? quotas.#enforce(name, usage) : undefined;
     await quotas.#enforceAll();
     return quotas;
@@ -43,24 +49,40 @@ export class Quotas {
     }
   }
 
-  /** Sets a limit, or ends it. One below what is used is allowed: nothing grows until enough is removed. */
+  /** Sets or ends a limit in `quotas.json`. One below what is used is allowed: nothing grows until enough is removed. */
   set(kind: Kind, name: string, unit: Unit, value: number | undefined): Promise<void> {
-    const done = this.#changing.then(async () => {
-      const limit = { ...this.#limits[kind].get(name), [unit]: value };
-      const named = new Map(this.#limits[kind]).set(name, limit);
+    return this.#change(async () => {
+      const limit = { ...this.#stored[kind].get(name), [unit]: value };
+      const named = new Map(this.#stored[kind]).set(name, limit);
       if (UNITS.every((one) => limit[one] === undefined)) named.delete(name);
-      const limits = { ...this.#limits, [kind]: named };
-      await writeLimits(this.file, limits);
-      this.#limits = limits;
+      const stored = { ...this.#stored, [kind]: named };
+      await writeLimits(this.file, stored);
+      this.#stored = stored;
+    });
+  }
+
+  /** Replaces the limits that come from `lux9.yaml`. */
+  declare(declared: Declared): Promise<void> {
+    return this.#change(() => this.#declared = declared);
+  }
+
+  isDeclared(kind: Kind, name: string, unit: Unit): boolean {
+    return this.#declared?.[kind][name]?.[unit] !== undefined;
+  }
+
+  close(): void {
+    clearTimeout(this.#timer);
+  }
+
+  #change(change: () => unknown): Promise<void> {
+    const done = this.#changing.then(async () => {
+      await change();
+      this.#limits = withDeclared(this.#stored, this.#declared);
       await this.#enforceAll();
       this.#stopLater();
     });
     this.#changing = done.catch(() => {});
     return done;
-  }
-
-  close(): void {
-    clearTimeout(this.#timer);
   }
 
   #isLimited(volume: string): boolean {

@@ -1,5 +1,6 @@
 import { type ConfigKeys, KEYS } from "../config/mod.ts";
 import { agreed } from "./agreed.ts";
+import { configuration } from "./configuration.ts";
 import { exported } from "./exported.ts";
 import { http } from "./http.ts";
 import { listeners } from "./listeners.ts";
@@ -28,6 +29,7 @@ export const SERVICES = [
   mounts,
   policyFiles,
   quota,
+  configuration,
   mesh,
   remoteChanges,
   // These stay last: clients must find the whole tree.

@@ -1,5 +1,6 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
+import { declaredChanges, declaredLimits } from "../quotas/declared.ts";
 import type { Quotas } from "../quotas/mod.ts";
 import { mountOnDemand } from "./mount_on_demand.ts";
 import { mounts } from "./mounts.ts";
@@ -11,16 +12,27 @@ export const quota = declareService({
   name: "quota",
   needs: { volumes, mounts },
   paths: { quota: { kind: "control" } },
+  keys: { quotas: declaredLimits },
   async start(node, { volumes: { volumes } }) {
     const file = join(node.home, "quotas.json");
+    let declared = node.config.quotas;
     let loaded: Promise<Quotas> | undefined;
-    const load = () => loaded ??= import("../quotas/mod.ts").then(({ Quotas }) => Quotas.open(file, volumes));
+    const load = () =>
+      loaded ??= import("../quotas/mod.ts").then(({ Quotas }) => Quotas.open(file, volumes, declared));
 
-    if (existsSync(file)) await load();
+    if (declared !== undefined || existsSync(file)) await load();
     await mountOnDemand(node, "quota", 0o555, async () => {
       const { quotaFiles } = await import("../quotas/mod.ts");
       return quotaFiles(await load(), node);
     });
-    return { stop: async () => (await loaded?.catch(() => undefined))?.close() };
+    return {
+      verify: ({ quotas }) => declaredChanges(declared, quotas),
+      async apply({ quotas }) {
+        if (declaredChanges(declared, quotas).length === 0) return;
+        declared = quotas;
+        await (await load()).declare(quotas);
+      },
+      stop: async () => (await loaded?.catch(() => undefined))?.close(),
+    };
   },
 });

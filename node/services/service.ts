@@ -2,7 +2,7 @@ import type { Call, Duplex, ErrorReport, FileServer, Later, Listener, Principal 
 import type { Namespace } from "../../namespace/mod.ts";
 import type { CtlFile } from "../../servers/ctl/mod.ts";
 import type { AuditLog } from "../audit/mod.ts";
-import type { Config, ConfigKeys, ConfigWith } from "../config/mod.ts";
+import type { Change, Config, ConfigKeys, Configuration, ConfigWith } from "../config/mod.ts";
 import type { NodePolicies } from "../policies/node_policies.ts";
 import type { Users } from "../users/mod.ts";
 import type { FileServers } from "./file_servers.ts";
@@ -78,18 +78,7 @@ export interface Service<Keys = ConfigKeys> {
   stop?(): Later<void>;
 }
 
-/** One difference between a configuration and what runs. */
-export interface Change {
-  /** The top-level key of `lux9.yaml`. */
-  readonly key: string;
-  readonly action: "add" | "remove" | "change";
-  /** For `lux9 plan`, as "mount the folder /srv/photos at /photos". */
-  readonly text: string;
-  /** It takes effect at the next start, and `verify` reports it until then. */
-  readonly needsRestart?: boolean;
-  /** What is lost for good, even if the earlier configuration comes back. */
-  readonly irreversible?: string;
-}
+export type { Change };
 
 export interface ServiceState {
   readonly name: string;
@@ -130,6 +119,8 @@ export interface ServiceContext<Keys = ConfigKeys> {
   readonly home: string;
   /** The configuration in force, or being applied. It changes, so read it at each use. */
   readonly config: ConfigWith<Keys>;
+  /** The owner of `lux9.yaml`. A command changes it only by `configuration.edit`, which also applies the change. */
+  readonly configuration: Configuration;
   /** Absent for a tree that is served on no socket. */
   readonly launch?: Launch;
   readonly services: Services;

@@ -1,0 +1,79 @@
+import { resolve } from "node:path";
+import { concatenate, Errno, errnoOf, NineError, O, pieces, reasonOf, type Tree } from "../../9p/mod.ts";
+import { type Answer, answerWithoutNode, CONFIG_BYTES_MAX, parseRequest } from "../../node/config/mod.ts";
+import { withUserFolder } from "../../node/users/mod.ts";
+import { quoteWord } from "../../servers/ctl/mod.ts";
+import { Exit } from "../exit.ts";
+import { homeOf, isHome } from "../home.ts";
+import { withHome } from "../mesh/take_home.ts";
+import { reach, type Where } from "../reach.ts";
+
+const CTL = "/configuration/ctl";
+
+/** Gives a line to the owner of the configuration, with the contents of `file` (`-`: the standard input). Works without a node. */
+export async function request(where: Where, line: readonly string[], file?: string): Promise<Answer> {
+  const contents = file === undefined ? undefined : await contentsOf(file);
+  const name = file === "-" ? "stdin" : file?.replaceAll("\n", " ");
+  const words = contents ? [...line, `name=${name}`, `bytes=${contents.length}`] : line;
+  if (words.some((word) => word.includes("\n"))) {
+    throw new Exit("usage", "A path must not contain a line break");
+  }
+  async function withoutNode(home: string): Promise<Answer> {
+    const { SERVICE_KEYS }: typeof import("../../node/mod.ts") = await import(
+      import.meta.resolve("../../node/mod.ts")
+    );
+    return await answerWithoutNode(home, SERVICE_KEYS, parseRequest(words), contents);
+  }
+  // Taking a home would create it.
+  if (line[0] === "plan" && where.addr === undefined && !isHome(homeOf(where.home))) {
+    return await withoutNode(homeOf(where.home));
+  }
+  return await withHome(where, async () => {
+    await using tree = await reach(where);
+    return await ask(tree, words, contents);
+  }, withoutNode);
+}
+
+async function ask(
+  tree: Tree,
+  words: readonly string[],
+  contents: Uint8Array = new Uint8Array(),
+): Promise<Answer> {
+  await using file = await tree.open(CTL, O.RDWR).catch((thrown) => {
+    const why = errnoOf(thrown) === Errno.ENOENT
+      ? "the node is of an older version and needs a restart, or a mount hides /configuration"
+      : "only the node's owner may see and change its configuration";
+    throw new NineError(errnoOf(thrown), `${CTL} cannot be opened (${reasonOf(thrown)}): ${why}`);
+  });
+  async function answer(): Promise<string> {
+    const parts: Uint8Array[] = [];
+    for await (const piece of pieces(file, { size: 0 })) parts.push(piece.slice());
+    return new TextDecoder().decode(concatenate(parts));
+  }
+  const bytes = concatenate([new TextEncoder().encode(`${words.map(quoteWord).join(" ")}\n`), contents]);
+  try {
+    for (let done = 0; done < bytes.length;) {
+      done += await file.write(done, bytes.subarray(done, done + file.iounit));
+    }
+  } catch (thrown) {
+    throw new NineError(errnoOf(thrown), (await answer().catch(() => "")).trimEnd() || reasonOf(thrown));
+  }
+  return JSON.parse(await answer());
+}
+
+async function contentsOf(file: string): Promise<Uint8Array> {
+  const parts: Uint8Array[] = [];
+  let length = 0;
+  try {
+    const source = file === "-" ? Deno.stdin : await Deno.open(resolve(withUserFolder(file)));
+    for await (const part of source.readable) {
+      parts.push(part);
+      if ((length += part.length) > 2 * CONFIG_BYTES_MAX) {
+        throw new Error(`the limit is ${CONFIG_BYTES_MAX} characters`);
+      }
+    }
+  } catch (thrown) {
+    throw new NineError(errnoOf(thrown), `${file} cannot be read: ${reasonOf(thrown)}`);
+  }
+  return concatenate(parts);
+}

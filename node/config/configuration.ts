@@ -1,0 +1,410 @@
+import type { Later } from "../../9p/mod.ts";
+import { errnoOf, NineError, reasonOf, replaceFile } from "../../os/mod.ts";
+import { yamlText } from "../../yaml/mod.ts";
+import { type Config, type ConfigKeys, parseConfig, readConfig, textOf } from "./config.ts";
+import { configFileOf, readConfigFile } from "./config_file.ts";
+import { Generations } from "./generations.ts";
+
+/** One difference between a configuration and what runs. */
+export interface Change {
+  /** The top-level key of `lux9.yaml`. */
+  readonly key: string;
+  readonly action: "add" | "remove" | "change";
+  /** For `lux9 plan`, as "mount the folder /srv/photos at /photos". */
+  readonly text: string;
+  /** It takes effect at the next start, and `verify` reports it until then. */
+  readonly needsRestart?: boolean;
+  /** What is lost for good, even if the earlier configuration comes back. */
+  readonly irreversible?: string;
+}
+
+/** What a configuration is for: the services of a node, or a home where none runs. */
+export interface Configured {
+  readonly keys: ConfigKeys;
+  readonly isStopped?: boolean;
+  verify(next: Config): Later<readonly Change[]>;
+  apply(config: Config): Later<void>;
+  /** Takes a snapshot of every volume before a generation is applied. Returns its name, if there was a volume. */
+  snapshot?(): Promise<string | undefined>;
+  /** Tells of something that happened without a command, such as the end of a trial. */
+  report?(message: string): void;
+}
+
+/** A text that is to become `lux9.yaml`, and its file's name for messages. */
+export interface Candidate {
+  readonly contents: string | Uint8Array;
+  readonly name: string;
+}
+
+export interface Outcome {
+  /** The generation in force afterwards. */
+  readonly generation: number | undefined;
+  readonly changes: readonly Change[];
+  /** The name of the snapshots that were taken first. */
+  readonly snapshot?: string;
+  readonly warnings: readonly string[];
+}
+
+export interface ConfigurationStatus {
+  readonly generation: number | undefined;
+  /** Whether `lux9.yaml` has edits that are not applied. */
+  readonly isEdited: boolean;
+  readonly trial?: { readonly back: number; readonly until: string };
+}
+
+/** One step from the configuration in force to the next. */
+interface Step {
+  readonly config: Config;
+  readonly reason: string;
+  /** The next contents of `lux9.yaml`, which otherwise stays as it is. */
+  readonly file?: string;
+  /** `file` contains the hand edits that `lux9.yaml` has. Otherwise they are saved as a generation. */
+  readonly keepsEdits?: boolean;
+  /** The earlier generation that this returns to. */
+  readonly returnsTo?: number;
+  /** The generation to go back to, if this is on trial. */
+  readonly trial?: ConfigurationStatus["trial"];
+}
+
+/** The configuration that a node starts with: `lux9.yaml`, unless that was on trial and nobody confirmed it. */
+export function startingConfig(home: string, keys: ConfigKeys): Config {
+  const generations = new Generations(home);
+  const back = generations.contentsOf(generations.index.trial?.back);
+  return back === undefined ? readConfig(home, keys) : parseConfig(back, configFileOf(home), keys);
+}
+
+/**
+ * The one owner of a home's configuration. Every change goes through its queue: parse, let every service verify, write
+ * durably, apply. Replacing `lux9.yaml` is the atomic step, so a crash leaves the old or the new generation.
+ */
+export class Configuration {
+  readonly generations: Generations;
+  readonly #file: string;
+  readonly #target: Configured;
+  #text: string;
+  readonly #started = Promise.withResolvers<void>();
+  #queue: Promise<unknown> = this.#started.promise;
+  #isStopping = false;
+  #deadline: ReturnType<typeof setTimeout> | undefined;
+
+  /** `running` is what `target` was started with; without it, the generation that was in force last. */
+  constructor(readonly home: string, target: Configured, running?: Config) {
+    this.generations = new Generations(home);
+    this.#file = configFileOf(home);
+    this.#target = target;
+    this.#text = running ? textOf(running) : this.#textOf(this.generations.index.current) ?? "";
+  }
+
+  /** The text of the configuration in force. */
+  get text(): string {
+    return this.#text;
+  }
+
+  get isRunning(): boolean {
+    return !this.#target.isStopped;
+  }
+
+  /** Opens the queue, once all services run. A hand edit that the node has started with becomes a generation. */
+  start(): Promise<void> {
+    const { generations } = this;
+    const recover = async () => {
+      if (generations.contentsOf(generations.index.trial?.back) !== undefined) {
+        return await this.#abandonTrial("the node stopped during the trial");
+      }
+      const { current } = generations.index;
+      if (this.#textOf(current) === this.#text) return;
+      const reason = this.#text === "" ? "no lux9.yaml" : "lux9.yaml as it was found";
+      generations.update({ current: generations.add(this.#text, reason, current), trial: undefined });
+      // A node starts on a full disk too. The next change saves this generation.
+      await generations.save().catch(() => {});
+    };
+    this.#started.resolve(recover().catch((thrown) => this.#target.report?.(reasonOf(thrown))));
+    return this.#started.promise;
+  }
+
+  /** Finishes the change that is under way, and refuses all others. A trial goes back at the next start. */
+  async stop(): Promise<void> {
+    this.#isStopping = true;
+    this.#started.resolve();
+    await this.#queue;
+    clearTimeout(this.#deadline);
+  }
+
+  parse(contents: string | Uint8Array, name = this.#file): Config {
+    return parseConfig(contents, name, this.#target.keys);
+  }
+
+  status(): ConfigurationStatus {
+    const { current, trial } = this.generations.index;
+    return { generation: current, isEdited: this.#written() !== this.#text, ...trial && { trial } };
+  }
+
+  /** What `apply` would do. */
+  plan(candidate?: Candidate): Promise<Outcome> {
+    const plan = async () => {
+      const config = this.parse(candidate?.contents ?? this.#written(), candidate?.name);
+      const warnings = candidate && this.#wouldLoseEdits(this.#written(), textOf(config))
+        ? ["lux9.yaml has edits that were never applied: they would be replaced, and kept as a generation"]
+        : [];
+      return {
+        generation: this.generations.index.current,
+        changes: await this.#target.verify(config),
+        warnings,
+      };
+    };
+    // Without a node it needs no `start`, which may write.
+    return this.#target.isStopped ? plan() : this.#enqueue(plan);
+  }
+
+  /** Applies a text, or else `lux9.yaml`. With `trialMs` it goes back after that time, unless `confirm` is called. */
+  apply(candidate?: Candidate, trialMs?: number): Promise<Outcome> {
+    return this.#enqueue(async () => {
+      const { current, trial } = this.generations.index;
+      if (trial !== undefined && trialMs === undefined) {
+        throw new NineError(
+          "EBUSY",
+          `Generation ${current} is on trial: lux9 apply --confirm keeps it, lux9 rollback goes back, and --try tries another one`,
+        );
+      }
+      const config = this.parse(candidate?.contents ?? this.#written(), candidate?.name);
+      const reason = ["apply", trialMs && `--try ${trialMs / 1000}s`, candidate?.name].filter(Boolean).join(
+        " ",
+      );
+      if (trialMs === undefined) {
+        return await this.#verified({ config, reason, file: candidate && textOf(config) });
+      }
+      const until = () => new Date(Date.now() + trialMs).toISOString();
+      // Writing the file even if it is unchanged proves that going back can write it. A second trial has the first one's way back.
+      const back = trial?.back ?? current!;
+      const outcome = await this.#verified({
+        config,
+        reason,
+        file: textOf(config),
+        trial: { back, until: until() },
+      });
+      this.generations.update({ trial: { back, until: until() } });
+      this.#goBackIn(trialMs);
+      return outcome;
+    });
+  }
+
+  /** Keeps the generation that is on trial. */
+  confirm(): Promise<Outcome> {
+    return this.#enqueue(async () => {
+      const { generations } = this;
+      const { current, trial } = generations.index;
+      if (trial === undefined) {
+        const made = generations.find(current)?.reason;
+        throw new NineError("ENOENT", `Nothing is on trial: generation ${current} is in force (${made})`);
+      }
+      generations.update({ trial: undefined });
+      await generations.save().catch((thrown) => {
+        generations.update({ trial });
+        throw thrown;
+      });
+      clearTimeout(this.#deadline);
+      return { generation: current, changes: [], warnings: [] };
+    });
+  }
+
+  /** Applies an earlier generation: by default the one before this one, or before the trial. */
+  rollback(number?: number): Promise<Outcome> {
+    return this.#enqueue(async () => {
+      const { generations } = this;
+      const { current, trial } = generations.index;
+      // A stopped node cannot start with an invalid file: the step back from that is the generation that ran last.
+      const isBehindFile = this.#target.isStopped && this.#written() !== this.#text;
+      const returnsTo = number ?? trial?.back ?? (isBehindFile ? current : generations.find(current)?.parent);
+      if (returnsTo === undefined) throw new NineError("ENOENT", "There is no earlier generation");
+      const config = this.parse(generations.required(returnsTo), generations.fileOf(returnsTo));
+      return await this.#verified({
+        config,
+        reason: `rollback to ${returnsTo}`,
+        file: textOf(config),
+        returnsTo,
+      });
+    });
+  }
+
+  /**
+   * A command's change: `edit` maps a text of `lux9.yaml` to the next one, or to undefined to leave it. It is made to the
+   * configuration in force, and separately to a file with hand edits, which stay unapplied. It outlasts a trial that goes
+   * back. Resolves to undefined if there was nothing to change. A service must not await this in its `apply`.
+   */
+  edit(reason: string, edit: (text: string) => string | undefined): Promise<Outcome | undefined> {
+    return this.#enqueue(async () => {
+      const { generations } = this;
+      const edited = (text: string) => {
+        this.parse(text);
+        return edit(text) ?? text;
+      };
+      const config = this.parse(edited(this.#text));
+      const changes = textOf(config) === this.#text ? [] : await this.#target.verify(config);
+      const written = this.#written();
+      const file = textOf(this.parse(edited(written)));
+      let { trial } = generations.index;
+      const back = this.#textOf(trial?.back);
+      if (trial && back !== undefined && edited(back) !== back) {
+        const text = textOf(this.parse(edited(back)));
+        trial = { ...trial, back: generations.add(text, `${reason}, without the trial`, trial.back) };
+      }
+      if (textOf(config) === this.#text && file === written && trial === generations.index.trial) {
+        return undefined;
+      }
+      const warnings = await this.#commit({ config, reason, file, keepsEdits: true, trial });
+      return { generation: generations.index.current, changes, warnings };
+    });
+  }
+
+  #enqueue<T>(job: () => Promise<T>): Promise<T> {
+    const done = this.#queue.then(() => {
+      if (this.#isStopping) throw new NineError("EBADF", "The node is stopping: nothing was changed");
+      return job();
+    });
+    this.#queue = done.catch(() => {});
+    return done;
+  }
+
+  async #verified(step: Step): Promise<Outcome> {
+    const changes = await this.#target.verify(step.config);
+    const warnings: string[] = [];
+    let snapshot: string | undefined;
+    // A change that only waits for its restart was applied before.
+    if (changes.length > 0 && textOf(step.config) !== this.#text) {
+      try {
+        snapshot = await this.#target.snapshot?.();
+      } catch (thrown) {
+        // A full disk or a damaged volume must not block a change that can be rolled back.
+        if (changes.some(({ irreversible }) => irreversible)) throw thrown;
+        warnings.push(reasonOf(thrown));
+      }
+    }
+    warnings.push(...await this.#commit(step));
+    return { generation: this.generations.index.current, changes, snapshot, warnings };
+  }
+
+  /** Writes and applies a step, all or nothing. Returns warnings. */
+  async #commit(step: Step): Promise<string[]> {
+    const { generations } = this;
+    const { trial } = generations.index;
+    const file = readConfigFile(this.#file);
+    const kept = this.#keepEdits(step, file);
+    let isWritten = false;
+    let isApplying = false;
+    try {
+      if (step.trial) generations.update({ trial: step.trial });
+      if (step.trial || kept !== undefined) await generations.save();
+      // Rename leaves the file replaced if only the sync of its folder fails.
+      isWritten = step.file !== undefined &&
+        (!!step.trial || step.file !== yamlText(file ?? new Uint8Array()));
+      if (isWritten) await replaceFile(this.#file, step.file!);
+      isApplying = true;
+      await this.#target.apply(step.config);
+    } catch (thrown) {
+      const troubles = await failuresOf([
+        () => isWritten && this.#restoreFile(file),
+        () => isApplying && this.#target.apply(this.parse(this.#text)),
+        () => (generations.update({ trial }), step.trial && generations.save()),
+      ]);
+      const left = troubles.length === 0
+        ? "Nothing was changed"
+        : `Undoing it failed too: ${troubles.join("; ")}`;
+      throw new NineError(errnoOf(thrown), `${reasonOf(thrown)}\n${left}`);
+    }
+    if (!step.trial) clearTimeout(this.#deadline);
+    this.#record(step);
+    generations.update({ trial: step.trial });
+    const warnings = await failuresOf([() => generations.save()]);
+    if (warnings.length > 0 && trial && !step.trial) {
+      warnings.push("After a restart the node would go back to before the trial");
+    }
+    return kept === undefined ? warnings : [this.#keptText(kept), ...warnings];
+  }
+
+  /** Saves hand edits that the step would overwrite as a generation, and returns its number. */
+  #keepEdits({ file, keepsEdits }: Step, written: Uint8Array | undefined): number | undefined {
+    if (file === undefined || keepsEdits || !written || !this.#wouldLoseEdits(yamlText(written), file)) {
+      return undefined;
+    }
+    return this.generations.add(written, "hand edit, never applied", this.generations.index.current);
+  }
+
+  #wouldLoseEdits(written: string, next: string): boolean {
+    return written !== "" && written !== this.#text && written !== next;
+  }
+
+  #keptText(number: number): string {
+    return `lux9.yaml had edits that were never applied: they are kept in ${this.generations.fileOf(number)}`;
+  }
+
+  #record({ config, reason, returnsTo, trial }: Step): void {
+    const { generations } = this;
+    if (textOf(config) === this.#text) return;
+    this.#text = textOf(config);
+    const before = trial?.back ?? generations.index.current;
+    const parent = returnsTo === undefined ? before : generations.find(returnsTo)?.parent;
+    generations.update({ current: generations.add(this.#text, reason, parent) });
+  }
+
+  async #restoreFile(contents: Uint8Array | undefined): Promise<void> {
+    if (this.#written() === yamlText(contents ?? new Uint8Array())) return;
+    await (contents ? replaceFile(this.#file, contents) : Deno.remove(await Deno.realPath(this.#file)));
+  }
+
+  #goBackIn(ms: number): void {
+    clearTimeout(this.#deadline);
+    const deadline = this.#deadline = setTimeout(() =>
+      this.#enqueue(async () => {
+        // A confirmation or another trial may have been ahead in the queue.
+        if (this.#deadline === deadline && this.generations.index.trial) {
+          await this.#abandonTrial("not confirmed in time");
+        }
+      }).catch((thrown) => this.#isStopping || this.#target.report?.(reasonOf(thrown))), ms);
+  }
+
+  /** Goes back as far as it can, unverified: nobody may be there to answer a refusal. */
+  async #abandonTrial(why: string): Promise<void> {
+    const { generations } = this;
+    const { back } = generations.index.trial!;
+    const config = this.parse(generations.required(back));
+    const step = { config, reason: `back to ${back}: ${why}`, file: textOf(config), returnsTo: back };
+    // After a restart the services already run with `back`.
+    this.#text = this.#textOf(generations.index.current) ?? this.#text;
+    let kept: number | undefined;
+    const troubles = await failuresOf([() => this.#target.apply(config), async () => {
+      kept = this.#keepEdits(step, readConfigFile(this.#file));
+      if (kept !== undefined) await generations.save();
+      await replaceFile(this.#file, step.file);
+      // Until the file is restored, the trial stays recorded, so that a restart goes back too.
+      generations.update({ trial: undefined });
+    }]);
+    this.#record(step);
+    troubles.push(...await failuresOf([() => generations.save()]));
+    if (kept !== undefined) troubles.push(this.#keptText(kept));
+    this.#target.report?.(
+      [`The configuration went back to generation ${back}: ${why}`, ...troubles].join(". "),
+    );
+  }
+
+  #written(): string {
+    return yamlText(readConfigFile(this.#file) ?? new Uint8Array());
+  }
+
+  #textOf(generation: number | undefined): string | undefined {
+    const contents = this.generations.contentsOf(generation);
+    return contents instanceof Uint8Array ? yamlText(contents) : contents;
+  }
+}
+
+/** Runs every step, and returns the reasons of those that failed. */
+async function failuresOf(steps: readonly (() => unknown)[]): Promise<string[]> {
+  const reasons: string[] = [];
+  for (const step of steps) {
+    try {
+      await step();
+    } catch (thrown) {
+      reasons.push(reasonOf(thrown));
+    }
+  }
+  return reasons;
+}

@@ -1,0 +1,67 @@
+import { statSync } from "node:fs";
+import { resolve } from "node:path";
+import { NineError } from "../../os/mod.ts";
+import { withUserFolder } from "../users/mod.ts";
+import { type Config, type ConfigKeys, refusal } from "./config.ts";
+import { type Change, Configuration, startingConfig } from "./configuration.ts";
+import { type Answer, answerRequest, type Request } from "./requests.ts";
+
+/**
+ * Answers a request on a home where no node runs; the caller holds its lock. It starts no service, so it also works on a
+ * configuration that keeps the node from starting. It checks only the schema and the host folders.
+ */
+export async function answerWithoutNode(
+  home: string,
+  keys: ConfigKeys,
+  request: Request,
+  contents?: Uint8Array,
+): Promise<Answer> {
+  if (request.verb === "apply" && request.trialSec !== undefined) {
+    throw new NineError("EINVAL", "A trial needs a running node: start it with lux9 up, or leave out --try");
+  }
+  const isAboutOwnFile = (request.verb === "plan" || request.verb === "apply") && contents === undefined;
+  let running: Config | undefined;
+  try {
+    // The next start would run with the file, so other changes begin from there.
+    if (!isAboutOwnFile) running = startingConfig(home, keys);
+  } catch {
+    // An invalid file is kept as a generation when it is replaced.
+  }
+  const verify = (next: Config): Change[] => differences(home, configuration.parse(configuration.text), next);
+  const configuration = new Configuration(home, { keys, isStopped: true, verify, apply() {} }, running);
+  if (request.verb !== "plan") await configuration.start();
+  return await answerRequest(configuration, request, contents);
+}
+
+function differences(home: string, before: Config, next: Config): Change[] {
+  const changes: Change[] = [];
+  for (const key of new Set([...Object.keys(before), ...Object.keys(next)]) as Set<keyof Config>) {
+    const [old, now] = [entriesOf(before[key]), entriesOf(next[key])];
+    const add = (action: Change["action"], what: string) =>
+      changes.push({ key, action, text: `${action} ${what}` });
+    for (const entry of old) if (!now.includes(entry)) add("remove", entry);
+    for (const entry of now) if (!old.includes(entry)) add("add", entry);
+    if (changes.at(-1)?.key !== key && String(old) !== String(now)) add("change", "the order");
+  }
+  for (const [i, mount] of next.mounts.entries()) {
+    if (!("host" in mount) || before.mounts.some((old) => "host" in old && old.host === mount.host)) continue;
+    const folder = resolve(home, withUserFolder(mount.host));
+    if (statSync(folder, { throwIfNoEntry: false })?.isDirectory()) continue;
+    throw refusal(
+      next,
+      ["mounts", i],
+      new NineError("ENOENT", `the mount at ${mount.at}: there is no folder ${folder}`),
+    );
+  }
+  return changes;
+}
+
+/** The items of a list, or the fields of a map, as JSON. */
+function entriesOf(value: unknown): string[] {
+  const isMap = typeof value === "object" && value !== null && !Array.isArray(value);
+  const entries = isMap
+    ? Object.entries(value).sort().map(([key, one]) => ({ [key]: one }))
+    : [value ?? []].flat();
+  const isNoise = (key: string, one: unknown) => key === "place" || key === "order" && one === "replace";
+  return entries.map((entry) => JSON.stringify(entry, (key, one) => isNoise(key, one) ? undefined : one));
+}

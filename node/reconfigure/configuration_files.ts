@@ -1,0 +1,129 @@
+import { type Call, NineError, reasonOf } from "../../9p/mod.ts";
+import { ctl, type CtlFile, splitWords } from "../../servers/ctl/mod.ts";
+import { yamlText } from "../../yaml/mod.ts";
+import {
+  answerRequest,
+  changeLines,
+  generationLines,
+  listGenerations,
+  parseRequest,
+  type Request,
+} from "../config/mod.ts";
+import type { Server, ServiceContext } from "../services/service.ts";
+import { jsonText, statusText } from "../status_text.ts";
+
+const LINE_BYTES_MAX = 16_384;
+const utf8 = new TextEncoder();
+
+/** A request that has come in part, on one open file. */
+interface Pending {
+  readonly line: string;
+  readonly request: Request;
+  readonly contents: Uint8Array | undefined;
+  filled: number;
+}
+
+/**
+ * `/configuration`, for the owner only. `ctl` takes a line, and then the `bytes=COUNT` that it announces, in any number of
+ * writes. The last write does the work. Reading the same open file gives the answer as JSON, or the reason of a failure.
+ */
+export function configurationFiles({ configuration, owned, audit }: ServiceContext): Server {
+  const file = (text: () => string | Promise<string>): CtlFile => ({ mode: 0o400, text });
+  function twins<T>(name: string, value: () => T | Promise<T>, text: (value: T) => string) {
+    return {
+      [name]: file(async () => text(await value())),
+      [`${name}.json`]: file(async () => jsonText(await value())),
+    };
+  }
+  const lines = (lines: readonly string[]) => lines.map((line) => `${line}\n`).join("");
+  const { generations } = configuration;
+  const files = ctl({
+    ctl: { mode: 0o600, answer: () => "" },
+    "running.yaml": file(() => configuration.text),
+    ...twins("status", () => configuration.status(), (status) => statusText({ ...status })),
+    // An invalid lux9.yaml must not stop programs that read every file of the tree.
+    ...twins(
+      "plan",
+      () => configuration.plan().catch((thrown) => ({ error: reasonOf(thrown) })),
+      (plan) => lines("error" in plan ? [plan.error] : changeLines(plan.changes)),
+    ),
+    ...twins("generations", () => listGenerations(generations), (all) => lines(generationLines(all))),
+    texts: () =>
+      Object.fromEntries(generations.index.generations.map(({ number }) => [
+        `${number}.yaml`,
+        file(() => {
+          const contents = generations.required(number);
+          return typeof contents === "string" ? contents : yamlText(contents);
+        }),
+      ])),
+  }, owned);
+
+  const pending = new WeakMap<object, Pending>();
+
+  /** Returns the answer once the request is complete. */
+  async function take(handle: object, data: Uint8Array, { user }: Call): Promise<string> {
+    let now = pending.get(handle);
+    pending.delete(handle);
+    if (now === undefined) {
+      const end = data.includes(10) ? data.indexOf(10) : data.length;
+      if (end > LINE_BYTES_MAX) {
+        throw new NineError("EMSGSIZE", `A line of ${end} bytes; the limit is ${LINE_BYTES_MAX}`);
+      }
+      const line = new TextDecoder().decode(data.subarray(0, end));
+      const request = parseRequest(splitWords(line));
+      const bytes = "bytes" in request ? request.bytes : undefined;
+      now = { line, request, contents: bytes === undefined ? undefined : new Uint8Array(bytes), filled: 0 };
+      data = data.subarray(end + 1);
+    }
+    const { line, request, contents } = now;
+    const missing = (contents?.length ?? 0) - now.filled;
+    if (data.length > missing) {
+      throw new NineError(
+        "EINVAL",
+        `${data.length - missing} bytes more came than ${JSON.stringify(line)} announces`,
+      );
+    }
+    contents?.set(data, now.filled);
+    now.filled += data.length;
+    if (data.length < missing) {
+      pending.set(handle, now);
+      return "";
+    }
+    const answer = await answerRequest(configuration, request, contents);
+    if (request.verb !== "plan") {
+      audit.record({
+        user: user.name,
+        action: line,
+        path: "/configuration/ctl",
+        effect: "allow",
+        rule: "owner",
+      });
+    }
+    return jsonText(answer);
+  }
+
+  const server: typeof files = {
+    ...files,
+    open(node, flags, call) {
+      // Whoever may change the configuration can mount any folder of the machine, so no policy can grant it.
+      if (
+        call.user.standing !== "owner" && call.user.name !== owned.uid && files.name(node) !== "/" &&
+        files.name(node) !== "texts"
+      ) {
+        throw new NineError("EACCES", `Only ${owned.uid} may see and change the configuration`);
+      }
+      return files.open!(node, flags, call);
+    },
+    async write(_node, handle, _offset, data, call) {
+      const count = data.length;
+      try {
+        handle.bytes = utf8.encode(await take(handle, data, call));
+      } catch (thrown) {
+        handle.bytes = utf8.encode(`${reasonOf(thrown)}\n`);
+        throw thrown;
+      }
+      return count;
+    },
+  };
+  return server as Server;
+}

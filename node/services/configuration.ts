@@ -1,0 +1,45 @@
+import { reasonOf } from "../../os/mod.ts";
+import { log } from "./log.ts";
+import { mountOnDemand } from "./mount_on_demand.ts";
+import { mounts } from "./mounts.ts";
+import { declareService } from "./service.ts";
+import { volumes } from "./volumes.ts";
+
+const loadFiles = (): Promise<typeof import("../reconfigure/mod.ts")> =>
+  import(import.meta.resolve("../reconfigure/mod.ts"));
+
+/** `/configuration`: the files behind `lux9 plan`, `apply`, `rollback` and `serve`. */
+export const configuration = declareService({
+  name: "configuration",
+  needs: { log, volumes, mounts },
+  paths: { configuration: { kind: "control" } },
+  async start(node, { log, volumes: { volumes } }) {
+    const user = node.owned.uid;
+    await mountOnDemand(
+      node,
+      "configuration",
+      0o555,
+      async () => (await loadFiles()).configurationFiles(node),
+    );
+    return {
+      snapshot: async () => await (await loadFiles()).snapshotVolumes(volumes, user),
+      report(reason: string) {
+        console.error(`lux9: ${reason}`);
+        log.error({ user, request: "apply", path: "/configuration", code: "warning", reason });
+        node.audit.record({ user, action: reason, path: "/configuration", effect: "allow", rule: "owner" });
+      },
+      status() {
+        try {
+          const { generation, trial, isEdited } = node.configuration.status();
+          return {
+            ...trial &&
+              { trial: `generation ${generation} goes back at ${trial.until}, unless it is confirmed` },
+            ...isEdited && { configuration: "lux9.yaml has edits that are not applied: see lux9 plan" },
+          };
+        } catch (thrown) {
+          return { configuration: reasonOf(thrown) };
+        }
+      },
+    };
+  },
+});
