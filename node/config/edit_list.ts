@@ -1,6 +1,7 @@
 import {
   Document,
   isAlias,
+  isCollection,
   isMap,
   isNode,
   isSeq,
@@ -61,7 +62,7 @@ export class EditedList {
 
 /**
  * The text with one top-level key rewritten, or removed if there is no `value`. The other keys keep their bytes, unless the
- * file is in flow style or has document markers. No comment is lost: those of removed entries move to the end of the section.
+ * file is in flow style, is indented or has document markers. No comment is lost: those of removed entries move to the end of the section.
  */
 export function withSection(
   text: string,
@@ -74,16 +75,28 @@ export function withSection(
     ? contents.items.find(({ key }) => String(key) === name) as Pair | undefined
     : undefined;
   const start = isNode(pair?.key) ? pair.key.range![0] : text.length;
-  const end = isNode(pair?.value) ? pair.value.range![2] : text.length;
-  if (contents !== null && !(isMap(contents) && !contents.flow) || /^(---|\.\.\.)/m.test(text)) {
+  const last = [pair?.value, pair?.key].find(isNode)?.range?.[2] ?? text.length;
+  let end = text[last - 1] === "\n" ? last : text.indexOf("\n", last) + 1 || text.length;
+  const isPlainMap = isMap(contents) && !contents.flow && text[contents.range[0] - 1] !== " ";
+  if (contents !== null && !isPlainMap || /^(---|\.\.\.)/m.test(text)) {
     if (value === undefined) document.delete(name);
     else document.set(name, value);
     return withCommentsOf(text, document.toString(STYLE));
   }
+  if (isCollection(pair?.value) && !pair.value.flow && pair.value.comment) {
+    // The parser counts the comments above the next key to this one. They keep their bytes.
+    const count = pair.value.comment.split("\n").filter(Boolean).length;
+    const lines = text.slice(start, end).split(/(?<=\n)/);
+    for (let left = count; left > 0 && /^\s*(#|$)/.test(lines.at(-1)!);) {
+      if (lines.pop()!.includes("#")) left--;
+    }
+    end = start + lines.join("").length;
+    pair.value.comment = undefined;
+  }
   const section = withCommentsOf(text.slice(start, end), value === undefined ? "" : sectionText(name, value));
   const head = text.slice(0, start);
   const lineEnd = text.includes("\r\n") ? "\r\n" : "\n";
-  const added = (/(^\ufeff?|\n) *$/.test(head) || section === "" ? "" : "\n") + section;
+  const added = (head === "" || head.endsWith("\n") || section === "" ? "" : "\n") + section;
   return head + added.replace(/\r?\n/g, lineEnd) + text.slice(end);
 }
 
