@@ -62,7 +62,7 @@ export type {
 } from "./server/file_server.ts";
 export { ageMs, GRAIN_MS, isRacy } from "./server/clock_grain.ts";
 export { wallTime } from "./server/wall_clock.ts";
-export { endpoint as endpointOf, holds as isAtEndpoint } from "./server/eager/endpoint.ts";
+export { endpointOf, isAtEndpoint } from "../os/libc/mod.ts";
 export type { Lent } from "./server/lent.ts";
 export { plainAttr, plainStatfs, primaryGroup } from "./server/file_server.ts";
 export { evictOldest } from "./evict_oldest.ts";

@@ -1,6 +1,7 @@
 import { dirname } from "node:path";
 import { fileURLToPath } from "node:url";
 import { formatAddress, reasonOf } from "../9p/mod.ts";
+import { c } from "../os/libc/mod.ts";
 import { findLibrary, WasmEngine, WASMTIME_VERSION } from "../translators/engine/mod.ts";
 import { galleryFolder } from "../translators/gallery/mod.ts";
 import { findTool, type Language, LANGUAGES } from "../translators/sdk/mod.ts";
@@ -31,7 +32,6 @@ const PACKAGES = ["commander", "yaml", "zod"];
 const DISK_BYTES_LOW = 1024 ** 3;
 /** Each open host file, and each connection, takes one. */
 const FILES_LOW = 1024;
-const LIBC = "libc.so.6";
 
 function ok(name: string, found: string): Check {
   return { name, state: "ok", found };
@@ -84,17 +84,11 @@ async function packages(): Promise<Check> {
 
 function libc(): Check {
   try {
-    using library = openLibc();
-    return ok("libc", `${LIBC} by FFI, process ${library.symbols.getpid()}`);
+    return ok("libc", `libc.so.6 by FFI, process ${c.getpid()}`);
   } catch (thrown) {
     const advice = "Host folders cannot be served. Run on Linux with glibc, with deno run -A or --allow-ffi";
     return { name: "libc", state: "fail", found: reasonOf(thrown), advice };
   }
-}
-
-function openLibc() {
-  const library = Deno.dlopen(LIBC, { getpid: { parameters: [], result: "i32" } });
-  return Object.assign(library, { [Symbol.dispose]: () => library.close() });
 }
 
 function openFiles(): Check {

@@ -1,10 +1,6 @@
 import { setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";
-
-const { symbols: libc } = Deno.dlopen("libc.so.6", {
-  mallopt: { parameters: ["i32", "i32"], result: "i32" },
-  malloc_trim: { parameters: ["usize"], result: "i32" },
-});
+import { c } from "../os/libc/mod.ts";
 
 /** mallopt(3) */
 const M_MMAP_THRESHOLD = -3;
@@ -16,7 +12,7 @@ const OWN_PAGES_BYTES = 1024 * 1024;
  * them: after a thousand clients with 8 MiB each, an idle node would go on holding hundreds of megabytes.
  */
 export function returnLargeBuffers(): void {
-  libc.mallopt(M_MMAP_THRESHOLD, OWN_PAGES_BYTES);
+  c.mallopt(M_MMAP_THRESHOLD, OWN_PAGES_BYTES);
 }
 
 /** In a larger heap nobody asks for garbage to be looked for: it would take more than some 50 ms, and V8 does so by itself. */
@@ -30,6 +26,6 @@ export function returnMemory(): void {
     if (Deno.memoryUsage().heapUsed > HEAP_BYTES_MAX) return;
     setFlagsFromString("--expose-gc");
     runInNewContext("gc")();
-    libc.malloc_trim(0n);
+    c.malloc_trim(0n);
   }, ENDED_MS);
 }

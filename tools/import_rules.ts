@@ -12,6 +12,8 @@ export interface ImportRule {
   readonly reason: string;
   /** Past the doors as well. Only for what no part may import itself. */
   readonly pastDoors?: boolean;
+  /** It has no mod.ts: each file is imported by itself, so that a command loads only those that it uses. */
+  readonly isOpen?: boolean;
 }
 
 export const IMPORT_RULES: readonly ImportRule[] = [
@@ -19,6 +21,17 @@ export const IMPORT_RULES: readonly ImportRule[] = [
     part: "9p",
     mayImport: [],
     reason: "the protocol stands alone, so that anybody can serve 9P with it",
+  },
+  {
+    part: "lib",
+    mayImport: [],
+    reason: "every part may import it, so it knows only os/",
+    isOpen: true,
+  },
+  {
+    part: "os/*",
+    mayImport: [],
+    reason: "every part may import it, so it knows none of them",
   },
   {
     part: "os",

@@ -8,6 +8,9 @@ import { fileURLToPath, pathToFileURL } from "node:url";
 import { IMPORT_RULES, type ImportRule } from "./import_rules.ts";
 import { sourceFiles } from "./source_files.ts";
 
+/** Every part may import these without naming them. Among themselves, each may import the ones before it. */
+const SHARED_LAYERS = ["os", "os/*", "lib"];
+
 /** One import as it stands in a file. Paths are relative to the repository's folder. */
 export interface Import {
   readonly file: string;
@@ -56,13 +59,14 @@ function reasonAgainst(
   const wanted = partOf(target, rules);
   if (!wanted) return `${target} is in no part that tools/import_rules.ts knows; add a row for its folder`;
   if (wanted.name === source.name) return undefined;
-  // Every part may import os/, which imports nothing of ours.
-  if (!["os", ...source.rule.mayImport].some((pattern) => fits(pattern, wanted.name))) {
+  const layer = SHARED_LAYERS.findIndex((pattern) => fits(pattern, source.name));
+  const common = layer < 0 ? SHARED_LAYERS : SHARED_LAYERS.slice(0, layer);
+  if (![...common, ...source.rule.mayImport].some((pattern) => fits(pattern, wanted.name))) {
     const allowed = source.rule.mayImport.join(", ") || "nothing of ours";
     return `${source.name} may import ${allowed}: ${source.rule.reason}`;
   }
   const door = `${wanted.name}/mod.ts`;
-  if (target === door || source.rule.pastDoors) return undefined;
+  if (target === door || source.rule.pastDoors || wanted.rule.isOpen) return undefined;
   return `${wanted.name} is entered by ${door} only, so that what is behind it can change`;
 }
 

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
+import { SYMBOLS } from "../os/libc/symbols.ts";
 import { compareVersions, glibcVersions } from "./glibc_versions.ts";
 import { sourceFiles } from "./source_files.ts";
 
@@ -9,37 +10,30 @@ const GLIBC_MIN = "2.27";
 
 const root = dirname(dirname(fileURLToPath(import.meta.url)));
 
-/** A function for Deno.dlopen: `key: { name: "symbol", parameters: […`, where `name` may be absent. */
-const DECLARATION = /(\w+): \{\s*((?:\w+: [^{}]*)?parameters: \[[^{}]*)\}/g;
-
-/** The symbols that a source text declares, but those of wasmtime, which is pinned. */
-function declaredIn(text: string): string[] {
-  return [...text.matchAll(DECLARATION)]
-    .map(([, key, fields]) => /\bname: "(\w+)"/.exec(fields)?.[1] ?? key)
-    .filter((symbol) => !/^(wasm|wasi|wasmtime)_/.test(symbol));
-}
-
-Deno.test("every function of libc that is called by FFI is in the oldest glibc that is supported", async () => {
+Deno.test("every function in the table of libc is in the oldest glibc that is supported", () => {
   const since = glibcVersions();
-  const found = new Set<string>();
-  for (const file of await sourceFiles(root)) {
-    const text = await Deno.readTextFile(join(root, file));
-    if (file.endsWith("_test.ts") || !text.includes("parameters: [")) continue;
-    for (const symbol of declaredIn(text)) {
-      found.add(symbol);
-      const version = since.get(symbol);
-      assert.ok(version !== undefined, `${file}: glibc has no ${symbol}`);
-      assert.ok(
-        compareVersions(version, GLIBC_MIN) <= 0,
-        `${file}: ${symbol} came with glibc ${version}, and ${GLIBC_MIN} is to do: call it by syscall(2)`,
-      );
-    }
+  for (const [key, declared] of Object.entries(SYMBOLS)) {
+    const symbol = "name" in declared ? declared.name : key;
+    const version = since.get(symbol);
+    assert.ok(version !== undefined, `glibc has no ${symbol}`);
+    assert.ok(
+      compareVersions(version, GLIBC_MIN) <= 0,
+      `${symbol} came with glibc ${version}, and ${GLIBC_MIN} is to do: call it by syscall(2)`,
+    );
   }
-  for (
-    const symbol of ["openat", "syscall", "usleep", "setrlimit", "mallopt", "getpid", "sendmsg", "fsync"]
-  ) {
-    assert.ok(found.has(symbol), `${symbol} is called somewhere, and was not found`);
-  }
+});
+
+Deno.test("no other source file opens a native library: add a row to os/libc/symbols.ts instead", async () => {
+  const opening = (await sourceFiles(root))
+    .filter((file) =>
+      !file.endsWith("_test.ts") && /\bdlopen\(/.test(Deno.readTextFileSync(join(root, file)))
+    );
+  // no_inspector.ts runs before the program is loaded, and so imports nothing.
+  assert.deepEqual(opening.sort(), [
+    "os/libc/libc.ts",
+    "os/no_inspector.ts",
+    "translators/wasmtime/library.ts",
+  ]);
 });
 
 Deno.test("glibcVersions tells what came late", () => {
@@ -48,8 +42,4 @@ Deno.test("glibcVersions tells what came late", () => {
   assert.equal(since.get("statx"), "2.28");
   assert.equal(since.get("getdents64"), "2.30");
   assert.ok(compareVersions("2.4", "2.27") < 0 && compareVersions("2.33", "2.4") > 0);
-  assert.deepEqual(
-    declaredIn('{ a: { parameters: [], result: "i32" }, b: { name: "c", parameters: ["u8"] } }'),
-    ["a", "c"],
-  );
 });

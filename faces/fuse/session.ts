@@ -1,11 +1,11 @@
 import { Errno, errnoOf, type FileServer, NineError, reasonOf } from "../../9p/mod.ts";
+import { c } from "../../os/libc/mod.ts";
 import { FileSystem, isGone, type Operation, type Operations, type Server, walkPath } from "./file_system.ts";
 import { followInvalidations } from "./follow.ts";
 import { Inodes } from "./inodes.ts";
 import { Replay } from "./inotify/replay.ts";
 import { abi, Capability, Fuse, IO_BYTES_MAX, MINOR_VERSION, Opcode } from "./kernel/abi.ts";
 import { Device, type Receiver } from "./kernel/device.ts";
-import { c } from "./kernel/libc.ts";
 import type { Poller } from "./kernel/poller.ts";
 import { type Reply, Request, UNINTERRUPTED } from "./kernel/request.ts";
 import { stoppingOf } from "./kernel/signals.ts";

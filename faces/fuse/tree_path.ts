@@ -1,5 +1,5 @@
 import { bytesOfPath } from "../../9p/mod.ts";
-import { c } from "./kernel/libc.ts";
+import { c } from "../../os/libc/mod.ts";
 
 /** Each file in a mount of a node has this attribute, in no list: its path in the node's tree. The mount answers it by itself. */
 export const TREE_PATH_XATTR = "user.lux9.path";

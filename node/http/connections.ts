@@ -1,22 +1,17 @@
 /** Bounds a listener's connections. Deno waits for the rest of a request for ever, and cannot be told to hang up. */
-import { endpointOf, isAtEndpoint } from "../../9p/mod.ts";
 import { PATIENCE_MS } from "../../faces/http/mod.ts";
-
-const { symbols: libc } = Deno.dlopen("libc.so.6", {
-  getsockname: { parameters: ["i32", "buffer", "buffer"], result: "i32" },
-  getpeername: { parameters: ["i32", "buffer", "buffer"], result: "i32" },
-  setsockopt: { parameters: ["i32", "i32", "i32", "buffer", "u32"], result: "i32" },
-  shutdown: { parameters: ["i32", "i32"], result: "i32" },
-  getdtablesize: { parameters: [], result: "i32" },
-});
-const [AF_INET, AF_INET6, SOL_SOCKET, SO_KEEPALIVE, SHUT_RDWR] = [2, 10, 1, 9, 2];
-const [IPPROTO_TCP, TCP_NODELAY] = [6, 1];
-const ON = Int32Array.of(1);
-/** An IPv4 address has these before it in IPv6. */
-const MAPPED = "0,0,0,0,0,0,0,0,0,0,255,255";
+import {
+  c,
+  endpointOf,
+  peerOf,
+  setSocketOption,
+  SHUT_RDWR,
+  SOCKET_OPTION,
+  socketsAt,
+} from "../../os/libc/mod.ts";
 
 /** For each token, and for all who have shown none. */
-const CONNECTIONS_MAX = Math.min(512, libc.getdtablesize() >> 2);
+const CONNECTIONS_MAX = Math.min(512, c.getdtablesize() >> 2);
 const SWEEP_MS = PATIENCE_MS / 4;
 
 interface Connection {
@@ -61,7 +56,7 @@ export class Connections {
         ? group.slice(0, -CONNECTIONS_MAX)
         : group.filter(({ sinceMs }, i) => i >= CONNECTIONS_MAX || nowMs - sinceMs > PATIENCE_MS)
     );
-    for (const { fd } of surplus) libc.shutdown(fd, SHUT_RDWR);
+    for (const { fd } of surplus) c.shutdown(fd, SHUT_RDWR);
     this.#unswept = 0;
   }
 
@@ -69,7 +64,7 @@ export class Connections {
     const before = this.#known;
     this.#known = new Map();
     for (const fd of socketsAt(this.address)) {
-      const peer = peerOf(fd);
+      const peer = peerOf(fd)?.join();
       if (peer === undefined) continue;
       const known = before.get(peer);
       this.#known.set(peer, known?.fd === fd ? known : { fd, sinceMs: nowMs });
@@ -85,38 +80,7 @@ export class Connections {
 /** Sets options that connections inherit, and that Deno does not offer for TLS. A phone that left the network never closes. */
 export function tuneListener(address: Deno.NetAddr): void {
   for (const fd of socketsAt(address)) {
-    libc.setsockopt(fd, SOL_SOCKET, SO_KEEPALIVE, ON, ON.byteLength);
-    libc.setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, ON, ON.byteLength);
-  }
-}
-
-const name = new Uint8Array(128);
-const nameLength = new Uint32Array(1);
-
-/** The descriptors of the sockets with that local address. */
-function* socketsAt(address: Deno.NetAddr): Generator<number> {
-  const own = endpointOf(address)!;
-  const anyOfFamily = { "0.0.0.0": AF_INET, "::": AF_INET6 }[address.hostname];
-  for (const fd of descriptors()) {
-    if (libc.getsockname(fd, name, nameLength.fill(name.length)) !== 0) continue;
-    if (name[0] === anyOfFamily ? (name[2] << 8 | name[3]) === address.port : isAtEndpoint(name, own)) {
-      yield fd;
-    }
-  }
-}
-
-/** As `endpointOf` writes it. Undefined unless the socket is connected. */
-function peerOf(fd: number): string | undefined {
-  if (libc.getpeername(fd, name, nameLength.fill(name.length)) !== 0) return undefined;
-  const host = name[0] === AF_INET ? `${MAPPED},${name.subarray(4, 8)}` : name.subarray(8, 24);
-  return `${host},${name.subarray(2, 4)}`;
-}
-
-function descriptors(): Iterable<number> {
-  try {
-    return Array.from(Deno.readDirSync("/proc/self/fd"), ({ name }) => Number(name));
-  } catch {
-    // None is left to list the others with.
-    return new Array(libc.getdtablesize()).keys();
+    setSocketOption(fd, SOCKET_OPTION.SO_KEEPALIVE, 1);
+    setSocketOption(fd, SOCKET_OPTION.TCP_NODELAY, 1);
   }
 }

@@ -1,9 +1,8 @@
 import { canWrite, type Change, NineError, O, type Principal, S, type Timestamp } from "../../9p/mod.ts";
+import { AT, c, errno, failure, interrupted, UTIME_NOW, UTIME_OMIT } from "../../os/libc/mod.ts";
 import { writeFlags } from "./flags.ts";
 import type { Handle } from "./handle.ts";
-import { AT, UTIME_NOW, UTIME_OMIT } from "./libc/constants.ts";
 import { EMPTY } from "./libc/cstring.ts";
-import { c, errno, failure, interrupted } from "./libc/libc.ts";
 import { stat } from "./libc/statx.ts";
 import type { Place } from "./place.ts";
 import type { Tree } from "./tree.ts";

@@ -1,10 +1,9 @@
 import { type Call, type Created, type Creation, Errno, NineError, S } from "../../9p/mod.ts";
+import { AT, c, errno, failure, OPEN, SYS } from "../../os/libc/mod.ts";
 import { openErrno } from "./descriptors.ts";
 import { writeFlags } from "./flags.ts";
 import { Handle } from "./handle.ts";
-import { AT, OPEN, SYS } from "./libc/constants.ts";
 import { component, EMPTY, path } from "./libc/cstring.ts";
-import { c, errno, failure } from "./libc/libc.ts";
 import { stat, statAt, statFd } from "./libc/statx.ts";
 import { keep, systemFlags } from "./open.ts";
 import type { Place } from "./place.ts";

@@ -1,7 +1,6 @@
 import { type Call, Errno, type Later, NineError, O, S } from "../../9p/mod.ts";
+import { c, errno, F_DUPFD_CLOEXEC, failure, OPEN } from "../../os/libc/mod.ts";
 import type { Handle } from "./handle.ts";
-import { F_DUPFD_CLOEXEC, OPEN } from "./libc/constants.ts";
-import { c, errno, failure } from "./libc/libc.ts";
 import { stat, statFd } from "./libc/statx.ts";
 import type { Place } from "./place.ts";
 import { descriptorOf, isHungUp, Line } from "./stream.ts";
@@ -77,7 +76,9 @@ export async function fsync(
   const path = tree.pathOf(place);
   try {
     const name = handle === undefined && place.inode.isDir ? "syncfs" : dataOnly ? "fdatasync" : "fsync";
-    if (await c[name](fd) < 0) throw new NineError("EIO", `Make ${path} durable: ${name} failed`);
+    if (await c[`${name}InThread`](fd) < 0) {
+      throw new NineError("EIO", `Make ${path} durable: ${name} failed`);
+    }
   } finally {
     c.close(fd);
   }

@@ -1,9 +1,8 @@
 import { Errno, NineError, type User } from "../../9p/mod.ts";
 import { resolve } from "node:path";
+import { AT, c, errno, F_DUPFD_CLOEXEC, failure, OPEN, RLIMIT_NOFILE } from "../../os/libc/mod.ts";
 import { closeApart } from "./last_close.ts";
-import { AT, F_DUPFD_CLOEXEC, OPEN, RLIMIT_NOFILE } from "./libc/constants.ts";
 import { component, path } from "./libc/cstring.ts";
-import { c, errno, failure } from "./libc/libc.ts";
 import { statAt, statFd } from "./libc/statx.ts";
 import type { Place } from "./place.ts";
 

@@ -1,5 +1,4 @@
-import { OPEN, OVERLAYFS_SUPER_MAGIC } from "./libc/constants.ts";
-import { c } from "./libc/libc.ts";
+import { c, OPEN, OVERLAYFS_SUPER_MAGIC } from "../../os/libc/mod.ts";
 
 /** What holds for a whole mounted filesystem, asked for when its first file is seen. */
 export interface Device {

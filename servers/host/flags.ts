@@ -1,8 +1,7 @@
 import { Errno, Qt, S } from "../../9p/mod.ts";
+import { AT, c, errno, failure, SYS } from "../../os/libc/mod.ts";
 import type { Device } from "./device.ts";
-import { AT, SYS } from "./libc/constants.ts";
 import { procfd, procfdChild } from "./libc/cstring.ts";
-import { c, errno, failure } from "./libc/libc.ts";
 
 /**
  * Plan 9's append-only, exclusive and temporary bits, which Unix has no place for, are kept in an attribute of the file

@@ -10,13 +10,12 @@ import {
   type Watch,
   type Watcher,
 } from "../../9p/mod.ts";
+import { c, errno, failure, OPEN, SIG_IGN, SIGXFSZ } from "../../os/libc/mod.ts";
 import { setattr } from "./change.ts";
 import { create, make } from "./creation.ts";
 import { fsync, read, write } from "./data.ts";
 import type { Handle } from "./handle.ts";
-import { OPEN, SIG_IGN, SIGXFSZ } from "./libc/constants.ts";
 import { Inotify } from "./libc/inotify.ts";
-import { c, errno, failure } from "./libc/libc.ts";
 import { list } from "./listing.ts";
 import { link, readlink, remove, rename, walk } from "./names.ts";
 import { closeHandle, open } from "./open.ts";
@@ -136,7 +135,7 @@ export function host(folder: string, options: HostOptions): HostServer {
       const fd = folderToSync(tree);
       if (fd === undefined) return;
       try {
-        if (await c.syncfs(fd) < 0) throw new NineError("EIO", `Sync the filesystem of ${folder}`);
+        if (await c.syncfsInThread(fd) < 0) throw new NineError("EIO", `Sync the filesystem of ${folder}`);
       } finally {
         c.close(fd);
       }

@@ -1,6 +1,5 @@
+import { c, DISK_MAGICS } from "../../os/libc/mod.ts";
 import type { Device } from "./device.ts";
-import { DISK_MAGICS } from "./libc/constants.ts";
-import { c } from "./libc/libc.ts";
 import { stat } from "./libc/statx.ts";
 
 /** Who removes a larger file may need its room at once. In units of 512 bytes. */
@@ -21,5 +20,5 @@ export function mayCloseApart({ magic }: Device): boolean {
 export function closeApart(fd: number): void {
   if (underWay >= UNDER_WAY_MAX) return void c.close(fd);
   underWay++;
-  c.closeApart(fd).then(() => underWay--);
+  c.closeInThread(fd).then(() => underWay--);
 }

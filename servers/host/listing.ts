@@ -1,9 +1,8 @@
 import { type Attr, type Entry, Errno, GRAIN_MS, NineError, plainAttr, S, type U64 } from "../../9p/mod.ts";
+import { c, errno, failure, interrupted, SEEK_SET, SYS } from "../../os/libc/mod.ts";
 import { stale } from "./descriptors.ts";
 import type { Handle } from "./handle.ts";
-import { SEEK_SET, SYS } from "./libc/constants.ts";
 import { DIRENTS, eachDirent } from "./libc/dirent.ts";
-import { c, errno, failure, interrupted } from "./libc/libc.ts";
 import { stat, statAt, statFd } from "./libc/statx.ts";
 import { component } from "./libc/cstring.ts";
 import type { Place } from "./place.ts";

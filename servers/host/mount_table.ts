@@ -1,8 +1,7 @@
 import { Buffer } from "node:buffer";
 import { pathOfBytes } from "../../9p/mod.ts";
-import { AT, OPEN, POLLERR } from "./libc/constants.ts";
+import { AT, c, errno, failure, OPEN, POLLERR } from "../../os/libc/mod.ts";
 import { path } from "./libc/cstring.ts";
-import { c, errno, failure } from "./libc/libc.ts";
 
 /** What is mounted on a folder of this machine. */
 export interface Mounted {

@@ -1,8 +1,7 @@
 import { Errno, errnoOf, NineError, pathOfBytes, S } from "../../9p/mod.ts";
+import { AT, c, errno, failure, OPEN, PATH_MAX, RENAME_NOREPLACE, SYS } from "../../os/libc/mod.ts";
 import { mayCloseApart } from "./last_close.ts";
-import { AT, OPEN, PATH_MAX, RENAME_NOREPLACE, SYS } from "./libc/constants.ts";
 import { component, EMPTY } from "./libc/cstring.ts";
-import { c, errno, failure } from "./libc/libc.ts";
 import { stat, statAt, statFd } from "./libc/statx.ts";
 import type { Place } from "./place.ts";
 import type { Tree } from "./tree.ts";

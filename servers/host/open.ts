@@ -1,9 +1,8 @@
 import { type Call, canWrite, Errno, type Later, NineError, O, Qt, S } from "../../9p/mod.ts";
+import { c, errno, failure, interrupted, OPEN } from "../../os/libc/mod.ts";
 import { openErrno, stale } from "./descriptors.ts";
 import { Handle } from "./handle.ts";
-import { OPEN } from "./libc/constants.ts";
 import { component } from "./libc/cstring.ts";
-import { c, errno, failure, interrupted } from "./libc/libc.ts";
 import { endListing } from "./listing.ts";
 import { stat, statFd } from "./libc/statx.ts";
 import type { Place } from "./place.ts";

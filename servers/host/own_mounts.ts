@@ -1,6 +1,5 @@
 import { bytesOfPath, type FileServer, NineError } from "../../9p/mod.ts";
-import { AT, SYS } from "./libc/constants.ts";
-import { c } from "./libc/libc.ts";
+import { AT, c, SYS } from "../../os/libc/mod.ts";
 import { MountWatch } from "./mount_table.ts";
 
 /** Types of file systems whose files another process or machine serves, and which may therefore be served by this node. */
@@ -156,5 +155,5 @@ function isWithin(path: string, folder: string): boolean {
 
 /** Looks for a path from a thread of its own. */
 async function askApart(path: string): Promise<void> {
-  await c.statxApart(SYS.statx, AT.FDCWD, bytesOfPath(`${path}\0`), 0, 0, new Uint8Array(256));
+  await c.statxInThread(SYS.statx, AT.FDCWD, bytesOfPath(`${path}\0`), 0, 0, new Uint8Array(256));
 }

@@ -1,7 +1,6 @@
 import { type Call, Errno, NineError } from "../../9p/mod.ts";
+import { c, errno, POLLHUP } from "../../os/libc/mod.ts";
 import type { Handle } from "./handle.ts";
-import { POLLHUP } from "./libc/constants.ts";
-import { c, errno } from "./libc/libc.ts";
 
 /**
  * Fifos, terminals and other devices are opened with O_NONBLOCK, so that they never stop the node. What is not ready is

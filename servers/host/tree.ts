@@ -8,12 +8,11 @@ import {
   type Qid,
 } from "../../9p/mod.ts";
 import { resolve } from "node:path";
+import { AT, c, errno, failure, OPEN, PATH_MAX } from "../../os/libc/mod.ts";
 import { Descriptors, descriptorsMax, openErrno, stale } from "./descriptors.ts";
 import type { Handle } from "./handle.ts";
 import { type Inodes, machineInodes } from "./inode.ts";
-import { AT, OPEN, PATH_MAX } from "./libc/constants.ts";
 import { component, digits, DOT, path, procfd } from "./libc/cstring.ts";
-import { c, errno, failure } from "./libc/libc.ts";
 import { stat, statAt, statFd } from "./libc/statx.ts";
 import { Listings } from "./listing.ts";
 import { type Place, Places } from "./place.ts";

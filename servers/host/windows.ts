@@ -1,7 +1,6 @@
 import { Errno, type Lent, NineError } from "../../9p/mod.ts";
+import { c, DISK_MAGICS, errno, MAP_SHARED, PROT_READ } from "../../os/libc/mod.ts";
 import type { Handle } from "./handle.ts";
-import { DISK_MAGICS, MAP_SHARED, PROT_READ } from "./libc/constants.ts";
-import { c, errno } from "./libc/libc.ts";
 import { stat, statFd } from "./libc/statx.ts";
 
 /**

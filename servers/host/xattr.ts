@@ -14,10 +14,9 @@ import {
   O,
   type Whence,
 } from "../../9p/mod.ts";
+import { c, errno, failure, XATTR_LIST_MAX, XATTR_SIZE_MAX } from "../../os/libc/mod.ts";
 import { FLAGS_XATTR } from "./flags.ts";
-import { XATTR_LIST_MAX, XATTR_SIZE_MAX } from "./libc/constants.ts";
 import { attribute, procfd } from "./libc/cstring.ts";
-import { c, errno, failure } from "./libc/libc.ts";
 import { stat } from "./libc/statx.ts";
 import type { Place } from "./place.ts";
 import type { Tree } from "./tree.ts";

@@ -82,7 +82,7 @@ Deno.test("a file of a real disk is the owner's alone, and a failure names its p
     assert.equal(Deno.statSync(`${root}/home/file`).mode! & 0o777, 0o600);
     assert.throws(() => disk.open("no/file"), {
       code: "ENOENT",
-      message: `Open ${root}/home/no/file: ENOENT`,
+      message: `Open ${root}/home/no/file: ENOENT, No such file or directory`,
     });
     const full = realDisk("/dev").open("full");
     assert.throws(() => full.pwrite(bytes("x"), 0), { code: "ENOSPC" });

@@ -1,16 +1,10 @@
 import { mkdirSync, readdirSync, renameSync, statSync, unlinkSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { Errno, errnoOf, NineError, reasonOf } from "../../9p/mod.ts";
+import { c, errno, failure, interrupted, MAP_SHARED, OPEN, PROT_READ, SEEK_END } from "../../os/libc/mod.ts";
 import type { Disk, DiskFile, DiskMapping, DiskStat, OpenOptions } from "./disk.ts";
-import { c, errno, failure, interrupted } from "./libc.ts";
 import { type Room, roomAt } from "./room.ts";
 
-const DIRECTORY = { x86_64: 0o200000, aarch64: 0o40000 }[Deno.build.arch];
-/** open(2) flags. */
-const O = { RDONLY: 0, RDWR: 2, CREAT: 0o100, EXCL: 0o200, DIRECTORY, CLOEXEC: 0o2000000 } as const;
-const SEEK_END = 2;
-const PROT_READ = 1;
-const MAP_SHARED = 1;
 /** fallocate(2) modes. */
 const FALLOC = { KEEP_SIZE: 1, PUNCH_HOLE: 2 } as const;
 /** Linux moves at most 0x7ffff000 bytes a call; a round number below it. */
@@ -42,7 +36,7 @@ class RealDisk implements Disk {
 
   open(path: string, { create = false, exclusive = false }: OpenOptions = {}): DiskFile {
     const full = this.path(path);
-    const flags = O.RDWR | O.CLOEXEC | (create ? O.CREAT : 0) | (exclusive ? O.EXCL : 0);
+    const flags = OPEN.RDWR | OPEN.CLOEXEC | (create ? OPEN.CREAT : 0) | (exclusive ? OPEN.EXCL : 0);
     return new RealFile(openAt(full, flags), full);
   }
 
@@ -83,9 +77,9 @@ class RealDisk implements Disk {
 
   async syncFolder(path: string): Promise<void> {
     const full = this.path(path);
-    const fd = openAt(full, O.DIRECTORY | O.CLOEXEC);
+    const fd = openAt(full, OPEN.DIRECTORY | OPEN.CLOEXEC);
     try {
-      if (await c.fsyncApart(fd) < 0) {
+      if (await c.fsyncInThread(fd) < 0) {
         throw new NineError("EIO", `Make the names in ${full} durable: fsync failed`);
       }
     } finally {
@@ -121,7 +115,7 @@ class ReadingDisk extends RealDisk {
   override open(path: string, { exclusive = false }: OpenOptions = {}): DiskFile {
     const full = this.path(path);
     if (exclusive) throw onlyRead(`Make ${full}`);
-    return new ReadingFile(openAt(full, O.RDONLY | O.CLOEXEC), full);
+    return new ReadingFile(openAt(full, OPEN.RDONLY | OPEN.CLOEXEC), full);
   }
 
   override rename(from: string, to: string): never {
@@ -224,7 +218,7 @@ class RealFile implements DiskFile {
     const fd = this.#open();
     this.#syncing++;
     try {
-      if (await c.fdatasyncApart(fd) < 0) {
+      if (await c.fdatasyncInThread(fd) < 0) {
         throw new NineError("EIO", `Make ${this.path} durable: fdatasync failed`);
       }
     } finally {
@@ -282,7 +276,7 @@ function openAt(path: string, flags: number): number {
 }
 
 function syncFolderAt(path: string): void {
-  const fd = openAt(path, O.DIRECTORY | O.CLOEXEC);
+  const fd = openAt(path, OPEN.DIRECTORY | OPEN.CLOEXEC);
   try {
     if (c.fsync(fd) < 0) throw failure(errno(), `Make the names in ${path} durable`);
   } finally {

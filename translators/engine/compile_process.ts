@@ -6,6 +6,7 @@
  * It writes the file and prints a CompileAnswer.
  */
 import { createHash } from "node:crypto";
+import { c } from "../../os/libc/mod.ts";
 import { compiledHead } from "./compiled_file.ts";
 import { compileModule, findProblem, newEngine, openLibrary, serializeModule } from "../wasmtime/mod.ts";
 
@@ -29,11 +30,6 @@ export type CompileAnswer =
   | { kind: "compiled"; bytes: number }
   | { kind: "oversized" | "changed" | "unreadable" | "invalid" | "no entry"; message: string };
 
-/** `int setrlimit(int resource, const struct rlimit *limits);` `int setpriority(int which, id_t who, int value);` */
-const LIBC = {
-  setrlimit: { parameters: ["i32", "buffer"], result: "i32" },
-  setpriority: { parameters: ["i32", "u32", "i32"], result: "i32" },
-} as const;
 const RLIMIT_CPU = 0;
 const RLIMIT_DATA = 2;
 const RLIMIT_CORE = 4;
@@ -87,17 +83,16 @@ function isBinary(wasm: Uint8Array): boolean {
 }
 
 function limitMyself({ cpuSeconds, dataBytes }: CompileOrder): void {
-  const libc = Deno.dlopen("libc.so.6", LIBC);
   const limit = (resource: number, value: number) => {
     const both = new Uint8Array(new BigUint64Array([BigInt(value), BigInt(value)]).buffer);
-    if (libc.symbols.setrlimit(resource, both) !== 0) {
+    if (c.setrlimit(resource, both) !== 0) {
       throw new Error(`setrlimit of resource ${resource} failed`);
     }
   };
   limit(RLIMIT_CPU, cpuSeconds);
   limit(RLIMIT_DATA, dataBytes);
   limit(RLIMIT_CORE, 0);
-  libc.symbols.setpriority(0, 0, NICE);
+  c.setpriority(0, 0, NICE);
 }
 
 /** Never more than allowed is read. */

@@ -1,5 +1,6 @@
 import { readdirSync, readFileSync, readlinkSync } from "node:fs";
-import { c, SIGNALS } from "./libc.ts";
+import { c } from "../../../os/libc/mod.ts";
+import { SIGNALS } from "./libc.ts";
 
 export interface Process {
   readonly pid: number;

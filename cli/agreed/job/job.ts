@@ -1,16 +1,16 @@
 import { Buffer } from "node:buffer";
 import { errnoName, NineError } from "../../../9p/mod.ts";
+import { AF_UNIX, c, SIG_DFL, SIG_IGN, SOCK_STREAM } from "../../../os/libc/mod.ts";
 import { NO_INSPECTOR } from "../../../os/mod.ts";
 import { note, visible, warn } from "../../output.ts";
 import { isForeground, progress } from "../../terminal/mod.ts";
 import { callerOf, hasSignal, lastArguments } from "./caller.ts";
 import { Channel, type Order, type Plan, type Report } from "./channel.ts";
 import { descendants, killDescendants, type Process } from "./descendants.ts";
-import { adoptOrphans, c, closeOnExec, SIG_DFL, SIG_IGN, SIGNALS } from "./libc.ts";
+import { adoptOrphans, closeOnExec, SIGNALS } from "./libc.ts";
 
 const PASSED_ON = ["SIGINT", "SIGTERM", "SIGHUP", "SIGQUIT", "SIGWINCH"] as const;
 const FLAGS = ["--quiet", "-A", "--no-config", "--no-lock", "--node-modules-dir=none", ...NO_INSPECTOR];
-const [AF_UNIX, SOCK_STREAM] = [1, 1];
 /** What a shell exits with for a command that it cannot start. */
 export const NOT_STARTED = 127;
 

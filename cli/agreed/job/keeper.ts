@@ -2,9 +2,10 @@
  * The process between `lux9` and its command. It adopts the command's orphans, so it knows all descendants in any process group
  * or session. It is a process of its own so that it can kill them when `lux9` is killed or stopped, and no longer renews the lease.
  */
+import { c, SIG_DFL, SIG_IGN } from "../../../os/libc/mod.ts";
 import { Channel, type Order, type Plan, type Report } from "./channel.ts";
 import { canListProcesses, descendants, killDescendants, type Process } from "./descendants.ts";
-import { adoptOrphans, c, closeOnExec, SIG_DFL, SIG_IGN, SIGNALS } from "./libc.ts";
+import { adoptOrphans, closeOnExec, SIGNALS } from "./libc.ts";
 import { spawn } from "./spawn.ts";
 import { uptimeMs } from "./uptime.ts";
 
@@ -62,7 +63,7 @@ class RunningCommand {
     const status = new Int32Array(1);
     let code = 0;
     for (let pid: number; (pid = c.waitpid(-1, status, WNOHANG)) >= 0;) {
-      if (pid === 0) await c.waitid(P_ALL, 0, new Uint8Array(SIGINFO_BYTES), WEXITED | WNOWAIT);
+      if (pid === 0) await c.waitidInThread(P_ALL, 0, new Uint8Array(SIGINFO_BYTES), WEXITED | WNOWAIT);
       if (pid !== this.pid) continue;
       const signal = status[0] & 0x7f;
       code = signal ? 128 + signal : status[0] >> 8 & 0xff;

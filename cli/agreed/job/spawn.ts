@@ -1,13 +1,15 @@
 import { Buffer } from "node:buffer";
+import { c, RLIMIT_NOFILE, SIG_IGN } from "../../../os/libc/mod.ts";
+import { Errno } from "../../../os/mod.ts";
 import { type Caller, hasSignal } from "./caller.ts";
-import { c, SIG_IGN, SIGNALS } from "./libc.ts";
+import { SIGNALS } from "./libc.ts";
 
 /** Of spawn.h. */
 const [SETSIGDEF, SETSIGMASK, SETSID] = [0x04, 0x08, 0x80];
 /** More than `posix_spawnattr_t` has. */
 const ATTRIBUTES_BYTES = 512;
-const RLIMIT_NOFILE = 7;
-const [ENOENT, ENOEXEC, EACCES, ENOTDIR] = [2, 8, 13, 20];
+const { ENOENT, EACCES, ENOTDIR } = Errno;
+const ENOEXEC = 8;
 const PATH_DEFAULT = "/usr/local/bin:/usr/bin:/bin";
 
 /**
@@ -36,7 +38,7 @@ export function spawn(
   c.getrlimit(RLIMIT_NOFILE, limit);
   if (filesMax !== undefined) c.setrlimit(RLIMIT_NOFILE, limit.with(0, BigInt(filesMax)));
   try {
-    let failure = ENOENT;
+    let failure: number = ENOENT;
     for (const path of pathsOf(words[0], environment)) {
       let errno = start(path, words);
       // A script without `#!`.

@@ -5,6 +5,7 @@
 import { constants } from "node:fs";
 import process from "node:process";
 import { createInterface } from "node:readline";
+import { AT, c, OPEN } from "../../../os/libc/mod.ts";
 
 export interface Order {
   readonly does: "create" | "remove" | "modify";
@@ -14,27 +15,14 @@ export interface Order {
   readonly name: readonly number[];
 }
 
-const AT_SYMLINK_NOFOLLOW = 0x100;
-const AT_REMOVEDIR = 0x200;
 /** UTIME_OMIT and UTIME_NOW: a new mtime alone is IN_MODIFY. */
 const TIMES = BigInt64Array.of(0n, 2n ** 30n - 2n, 0n, 2n ** 30n - 1n);
-
-const { symbols: c } = Deno.dlopen("libc.so.6", {
-  open: { parameters: ["buffer", "i32"], result: "i32" },
-  close: { parameters: ["i32"], result: "i32" },
-  fgetxattr: { parameters: ["i32", "buffer", "buffer", "u32"], result: "i32" },
-  faccessat: { parameters: ["i32", "buffer", "i32", "i32"], result: "i32" },
-  mkdirat: { parameters: ["i32", "buffer", "u32"], result: "i32" },
-  mkfifoat: { parameters: ["i32", "buffer", "u32"], result: "i32" },
-  unlinkat: { parameters: ["i32", "buffer", "i32"], result: "i32" },
-  utimensat: { parameters: ["i32", "buffer", "buffer", "i32"], result: "i32" },
-});
 
 const password = new TextEncoder().encode(`${Deno.env.get("LUX9_REPLAY_XATTR")}\0`);
 
 for await (const line of createInterface({ input: process.stdin })) {
   const order: Order = JSON.parse(line);
-  const fd = c.open(Uint8Array.of(...order.folder, 0), constants.O_DIRECTORY);
+  const fd = c.open(Uint8Array.of(...order.folder, 0), OPEN.DIRECTORY, 0);
   // The path may lead elsewhere by now, where the call would be real. Only our daemon knows this attribute.
   if (c.fgetxattr(fd, password, null, 0) === 0) replay(fd, order);
   c.close(fd);
@@ -43,11 +31,11 @@ for await (const line of createInterface({ input: process.stdin })) {
 
 function replay(fd: number, { does, isDirectory, name: bytes }: Order): void {
   const name = Uint8Array.of(...bytes, 0);
-  if (does === "remove") return void c.unlinkat(fd, name, isDirectory ? AT_REMOVEDIR : 0);
+  if (does === "remove") return void c.unlinkat(fd, name, isDirectory ? AT.REMOVEDIR : 0);
   // An event tells only whether the file is a directory.
   if (does === "create" && (isDirectory ? c.mkdirat : c.mkfifoat)(fd, name, 0) === 0) {
     // The lookup gives the real directory its name back, for a program that works in it already.
     return void (isDirectory && c.faccessat(fd, name, constants.F_OK, 0));
   }
-  c.utimensat(fd, name, TIMES, AT_SYMLINK_NOFOLLOW);
+  c.utimensat(fd, name, TIMES, AT.SYMLINK_NOFOLLOW);
 }

@@ -1,6 +1,6 @@
 import { bytesOfName, Errno } from "../../../9p/mod.ts";
+import { c, errno, failure } from "../../../os/libc/mod.ts";
 import { abi, Fuse, IO_BYTES_MAX, PAGE_BYTES } from "./abi.ts";
-import { c, errno, failure } from "./libc.ts";
 import { type Polled, type Poller, POLLIN } from "./poller.ts";
 import type { Reply } from "./request.ts";
 import { Packet } from "./struct.ts";
@@ -141,7 +141,7 @@ export class Device implements Polled {
     const code = errno();
     if (code === Errno.EAGAIN || code === Errno.EINTR || code === Errno.ENOENT) return;
     if (code === Errno.ENODEV || code === ECONNABORTED) this.#ended.resolve();
-    else this.#ended.reject(failure("Cannot read /dev/fuse"));
+    else this.#ended.reject(failure(code, "Cannot read /dev/fuse"));
     this.poller.delete(this);
   }
 }

@@ -1,6 +1,16 @@
 /** Mounts a FUSE file system: by mount(2) as root, else by fusermount3, as libfuse's lib/mount.c does. */
-import { bytesOfPath, NineError, O } from "../../../9p/mod.ts";
-import { c, failure } from "./libc.ts";
+import { bytesOfPath, NineError } from "../../../9p/mod.ts";
+import {
+  AF_UNIX,
+  c,
+  errno,
+  F_SETFD,
+  F_SETFL,
+  failure,
+  MSG_DONTWAIT,
+  OPEN,
+  SOCK_STREAM,
+} from "../../../os/libc/mod.ts";
 
 export interface MountPoint {
   /** An absolute path. */
@@ -14,14 +24,8 @@ export interface MountPoint {
   readonly fusermount: string | undefined;
 }
 
-const O_CLOEXEC = 0o2000000;
-const F_SETFD = 2;
-const F_SETFL = 4;
 const MS_RDONLY = 1n;
 const MS_NOSUID_NODEV = 6n;
-const AF_UNIX = 1;
-const SOCK_STREAM = 1;
-const MSG_DONTWAIT = 0x40;
 const MSG_CMSG_CLOEXEC = 0x40000000;
 const SCM_RIGHTS = 1;
 
@@ -30,24 +34,26 @@ export async function mountDevice(point: MountPoint): Promise<number> {
   // The server sees one user, so the kernel has to check permissions.
   const options = `default_permissions${point.allowOther ? ",allow_other" : ""}`;
   const fd = Deno.uid() === 0 ? bySystemCall(point, options) : await byFusermount(point, options);
-  c.fcntl(fd, F_SETFL, O.NONBLOCK);
+  c.fcntl(fd, F_SETFL, OPEN.NONBLOCK);
   return fd;
 }
 
 function bySystemCall({ folder, source, readOnly }: MountPoint, options: string): number {
-  const fd = c.open(cString("/dev/fuse"), O.RDWR | O_CLOEXEC);
-  if (fd < 0) throw failure("Cannot open /dev/fuse");
+  const fd = c.open(cString("/dev/fuse"), OPEN.RDWR | OPEN.CLOEXEC, 0);
+  if (fd < 0) throw failure(errno(), "Cannot open /dev/fuse");
   const data = `fd=${fd},rootmode=40000,user_id=0,group_id=${Deno.gid()},${options}`;
   const flags = MS_NOSUID_NODEV | (readOnly ? MS_RDONLY : 0n);
   if (c.mount(cString(source), cString(folder), cString("fuse.lux9"), flags, cString(data)) === 0) return fd;
-  const refusal = failure("The kernel refuses the mount (a container needs --cap-add SYS_ADMIN)");
+  const refusal = failure(errno(), "The kernel refuses the mount (a container needs --cap-add SYS_ADMIN)");
   c.close(fd);
   throw refusal;
 }
 
 async function byFusermount(point: MountPoint, options: string): Promise<number> {
   const ends = new Int32Array(2);
-  if (c.socketpair(AF_UNIX, SOCK_STREAM | O_CLOEXEC, 0, ends) < 0) throw failure("Cannot make a socket");
+  if (c.socketpair(AF_UNIX, SOCK_STREAM | OPEN.CLOEXEC, 0, ends) < 0) {
+    throw failure(errno(), "Cannot make a socket");
+  }
   const [ours, theirs] = ends;
   try {
     c.fcntl(theirs, F_SETFD, 0);

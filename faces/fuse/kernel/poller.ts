@@ -1,7 +1,7 @@
 import { nextTick } from "node:process";
 import { setImmediate } from "node:timers";
 import { nap } from "../../../9p/mod.ts";
-import { c } from "./libc.ts";
+import { c } from "../../../os/libc/mod.ts";
 
 export const POLLIN = 1;
 export const POLLOUT = 4;

@@ -1,14 +1,18 @@
-import { type Address, Descriptor, dial, type Duplex, Errno, NineError } from "../../../9p/mod.ts";
-import { c, errno, failure } from "./libc.ts";
+import { type Address, dial, type Duplex, Errno, NineError } from "../../../9p/mod.ts";
 import { type Polled, type Poller, POLLIN, POLLOUT } from "./poller.ts";
+import {
+  c,
+  connectUnix,
+  duplicateSocket,
+  errno,
+  failure,
+  MSG_NOSIGNAL,
+  setSocketOption,
+  SHUT_RDWR,
+  SOCKET_OPTION,
+} from "../../../os/libc/mod.ts";
 import { Packet } from "./struct.ts";
 
-const AF_UNIX = 1;
-const SOCK_STREAM_NONBLOCK_CLOEXEC = 1 | 0o4000 | 0o2000000;
-const SOL_SOCKET = 1;
-const SO_SNDBUF = 7;
-const SHUT_RDWR = 2;
-const MSG_NOSIGNAL = 0x4000;
 /** Small requests are gathered up to this, bytes. */
 const GATHERED_BYTES_MAX = 64 * 1024;
 /** A Tclunk sits through so many short waits, to leave with the next request: waking the node costs more than either. */
@@ -20,19 +24,14 @@ const SEND_BUFFER_BYTES = 2 * 1024 * 1024;
 
 /** Connects as `dial` does, and throws what that throws. The poller serves the socket where its descriptor can be had. */
 export async function dialPolled(address: Address, poller: Poller, signal: AbortSignal): Promise<Duplex> {
-  const own = address.net === "unix" ? connectUnix(address.path) : undefined;
-  if (own !== undefined) return new PolledSocket(own, poller);
+  const own = address.net === "unix" ? connectUnix(address.path) : -1;
+  if (own >= 0) {
+    setSocketOption(own, SOCKET_OPTION.SO_SNDBUF, SEND_BUFFER_BYTES);
+    return new PolledSocket(own, poller);
+  }
   const conn = await dial(address, signal);
-  const found = address.net === "tcp" ? Descriptor.of(conn as Deno.TcpConn)?.release() : undefined;
+  const found = duplicateSocket((conn as Deno.Conn).localAddr, (conn as Deno.Conn).remoteAddr);
   return found === undefined ? conn : new PolledSocket(found, poller, conn);
-}
-
-function connectUnix(path: string): number | undefined {
-  const sockaddr = Uint8Array.of(AF_UNIX, 0, ...new TextEncoder().encode(path), 0);
-  const fd = c.socket(AF_UNIX, SOCK_STREAM_NONBLOCK_CLOEXEC, 0);
-  if (c.connect(fd, sockaddr, sockaddr.length) < 0) return void c.close(fd);
-  c.setsockopt(fd, SOL_SOCKET, SO_SNDBUF, Int32Array.of(SEND_BUFFER_BYTES), 4);
-  return fd;
 }
 
 interface Transfer<T> {
@@ -119,6 +118,8 @@ class PolledSocket implements Duplex, Polled {
   }
 
   #failed(): void {
-    if (errno() !== Errno.EAGAIN && errno() !== Errno.EINTR) this.close(failure("The connection broke"));
+    if (errno() !== Errno.EAGAIN && errno() !== Errno.EINTR) {
+      this.close(failure(errno(), "The connection broke"));
+    }
   }
 }

@@ -1,5 +1,5 @@
 import { bytesOfName, bytesOfPath, NineError } from "../../../9p/mod.ts";
-import { PATH_MAX } from "./constants.ts";
+import { PATH_MAX } from "../../../os/libc/mod.ts";
 
 /**
  * C strings in buffers that are used again and again, outside V8's heap so that they never move. What a function here

@@ -1,7 +1,6 @@
 import { nameOfBytes } from "../../../9p/mod.ts";
-import { OPEN, POLLIN } from "./constants.ts";
+import { c, OPEN, POLLIN } from "../../../os/libc/mod.ts";
 import { procfd } from "./cstring.ts";
-import { c } from "./libc.ts";
 
 /** Bits of an event's mask, from <linux/inotify.h>. */
 export const IN = {
@@ -80,7 +79,7 @@ export class Inotify {
   async wait(): Promise<void> {
     const pollfds = new Int32Array(new ArrayBuffer(16));
     pollfds.set([this.#fd, POLLIN, this.#bell, POLLIN]);
-    await (this.#waiting = c.pollApart(pollfds, 2, -1));
+    await (this.#waiting = c.pollInThread(pollfds, 2, -1));
     // The thread writes to it until here.
     pollfds.fill(0);
   }

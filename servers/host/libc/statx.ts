@@ -1,6 +1,5 @@
-import { AT, SYS } from "./constants.ts";
+import { AT, c, SYS } from "../../../os/libc/mod.ts";
 import { EMPTY } from "./cstring.ts";
-import { c } from "./libc.ts";
 
 /** STATX_BASIC_STATS | STATX_BTIME. */
 const MASK = 0xfff;

@@ -1,10 +1,10 @@
-import { AF_INET, AF_INET6 } from "./libc.ts";
+import { AF_INET, AF_INET6 } from "./constants.ts";
 
 /** An address and a port as sockaddr has them, an IPv4 address in its IPv6 form: 16 bytes and 2. */
 export type Endpoint = readonly number[];
 
 /** `struct sockaddr_in`: u16 family; be16 port; u8 addr[4]. `sockaddr_in6`: u16, be16, u32 flowinfo; u8 addr[16]. */
-export function holds(sockaddr: Uint8Array, wanted: Endpoint): boolean {
+export function isAtEndpoint(sockaddr: Uint8Array, wanted: Endpoint): boolean {
   const family = sockaddr[0] | sockaddr[1] << 8;
   if (sockaddr[2] !== wanted[16] || sockaddr[3] !== wanted[17]) return false;
   if (family === AF_INET6) return wanted.every((byte, i) => i >= 16 || sockaddr[8 + i] === byte);
@@ -13,9 +13,9 @@ export function holds(sockaddr: Uint8Array, wanted: Endpoint): boolean {
 }
 
 /** What an IPv4 address has before it in IPv6, RFC 4291 2.5.5.2. */
-const MAPPED = [0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0xff, 0xff];
+export const MAPPED = [0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0xff, 0xff];
 
-export function endpoint(address: Deno.Addr): Endpoint | undefined {
+export function endpointOf(address: Deno.Addr): Endpoint | undefined {
   if (address.transport !== "tcp") return undefined;
   const { hostname, port } = address as Deno.NetAddr;
   const bytes = hostname.includes(":") ? ipv6(hostname) : ipv4(hostname)?.toSpliced(0, 0, ...MAPPED);

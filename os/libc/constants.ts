@@ -14,6 +14,8 @@ export const BY_ARCHITECTURE = {
 
 /** openat(2) flags of this machine. `O` in 9p/ has those that the wire carries. */
 export const OPEN = {
+  RDONLY: 0,
+  RDWR: 2,
   CREAT: 0o100,
   EXCL: 0o200,
   NOCTTY: 0o400,
@@ -43,10 +45,14 @@ export const SYS = {
 } as const;
 
 export const RENAME_NOREPLACE = 1;
+export const F_SETFD = 2;
+export const F_SETFL = 4;
 export const F_DUPFD_CLOEXEC = 1030;
 export const SEEK_SET = 0;
+export const SEEK_END = 2;
 export const RLIMIT_NOFILE = 7;
 export const SIGXFSZ = 25;
+export const SIG_DFL = 0;
 export const SIG_IGN = 1;
 export const PROT_READ = 1;
 export const MAP_SHARED = 1;
@@ -67,3 +73,20 @@ export const PATH_MAX = 4096;
 /** Bounds of the kernel on one extended attribute and on the list of their names, in bytes. */
 export const XATTR_SIZE_MAX = 65536;
 export const XATTR_LIST_MAX = 65536;
+
+export const AF_UNIX = 1;
+export const AF_INET = 2;
+export const AF_INET6 = 10;
+export const SOCK_STREAM = 1;
+export const SHUT_RDWR = 2;
+export const MSG_DONTWAIT = 0x40;
+export const MSG_NOSIGNAL = 0x4000;
+/** `[level, name]`, as in socket(7) and tcp(7). */
+export const SOCKET_OPTION = {
+  SO_SNDBUF: [1, 7],
+  SO_KEEPALIVE: [1, 9],
+  TCP_NODELAY: [6, 1],
+  TCP_KEEPIDLE: [6, 4],
+  TCP_KEEPINTVL: [6, 5],
+  TCP_USER_TIMEOUT: [6, 18],
+} as const;

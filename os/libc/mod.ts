@@ -1,0 +1,9 @@
+/**
+ * libc by FFI, for the system calls that Deno lacks. Importing it opens nothing. Every part may import it.
+ *
+ * @module
+ */
+export * from "./constants.ts";
+export { endpointOf, isAtEndpoint } from "./endpoint.ts";
+export { c, errno, failure, hasLibc, interrupted } from "./libc.ts";
+export { connectUnix, duplicateSocket, peerOf, setSocketOption, socketsAt } from "./sockets.ts";

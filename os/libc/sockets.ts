@@ -1,0 +1,92 @@
+/** Deno does not tell the descriptors of its sockets, so they are found by their addresses. */
+import { Errno } from "../mod.ts";
+import { AF_INET, AF_INET6, AF_UNIX, F_DUPFD_CLOEXEC, OPEN, SOCK_STREAM } from "./constants.ts";
+import { type Endpoint, endpointOf, isAtEndpoint, MAPPED } from "./endpoint.ts";
+import { c, errno } from "./libc.ts";
+
+/** Descriptors that `duplicateSocket` looks at: about a millisecond at worst. */
+const DESCRIPTORS_MAX = 4096;
+/** sun_path of unix(7), bytes. */
+const UNIX_PATH_BYTES_MAX = 108;
+
+const sockaddr = new Uint8Array(new ArrayBuffer(128));
+const length = new Uint32Array(new ArrayBuffer(4));
+
+/**
+ * A new descriptor of the TCP connection between two addresses or, without `remote`, of the listener. The caller closes it.
+ * The addresses are compared again on the duplicate, whose number no other thread can close and reuse.
+ */
+export function duplicateSocket(local: Deno.Addr, remote?: Deno.Addr): number | undefined {
+  const [here, there] = [endpointOf(local), remote && endpointOf(remote)];
+  if (!here || (remote && !there)) return undefined;
+  for (let fd = 0; fd < DESCRIPTORS_MAX; fd++) {
+    if (!isBetween(fd, here, there)) continue;
+    const copy = c.fcntl(fd, F_DUPFD_CLOEXEC, 0);
+    if (copy < 0) return undefined;
+    if (isBetween(copy, here, there)) return copy;
+    c.close(copy);
+  }
+}
+
+function isBetween(fd: number, local: Endpoint, remote: Endpoint | undefined): boolean {
+  if (!readLocal(fd) || !isAtEndpoint(sockaddr, local)) return false;
+  return readPeer(fd) ? remote !== undefined && isAtEndpoint(sockaddr, remote) : remote === undefined;
+}
+
+/** The descriptors of a listener and its connections. They are not duplicated: use them at once, on the thread that owns them. */
+export function* socketsAt(address: Deno.NetAddr): Generator<number> {
+  const own = endpointOf(address)!;
+  const wildcardFamily = { "0.0.0.0": AF_INET, "::": AF_INET6 }[address.hostname];
+  for (const fd of descriptors()) {
+    if (!readLocal(fd)) continue;
+    const port = sockaddr[2] << 8 | sockaddr[3];
+    if (sockaddr[0] === wildcardFamily ? port === address.port : isAtEndpoint(sockaddr, own)) yield fd;
+  }
+}
+
+/** The other end of a TCP socket. Undefined unless it is connected. */
+export function peerOf(fd: number): Endpoint | undefined {
+  if (!readPeer(fd)) return undefined;
+  const host = sockaddr[0] === AF_INET ? [...MAPPED, ...sockaddr.subarray(4, 8)] : sockaddr.subarray(8, 24);
+  return [...host, sockaddr[2], sockaddr[3]];
+}
+
+/** Sets one of `SOCKET_OPTION`, and says whether it could. */
+export function setSocketOption(
+  fd: number,
+  [level, name]: readonly [number, number],
+  value: number,
+): boolean {
+  return c.setsockopt(fd, level, name, Int32Array.of(value), 4) === 0;
+}
+
+/** Connects at once, unlike `Deno.connect`. Returns a descriptor that does not block, or the errno negated. */
+export function connectUnix(path: string): number {
+  const bytes = new TextEncoder().encode(path);
+  if (bytes.length >= UNIX_PATH_BYTES_MAX) return -Errno.ENAMETOOLONG;
+  const address = Uint8Array.of(AF_UNIX, 0, ...bytes, 0);
+  const fd = c.socket(AF_UNIX, SOCK_STREAM | OPEN.NONBLOCK | OPEN.CLOEXEC, 0);
+  if (fd >= 0 && c.connect(fd, address, address.length) === 0) return fd;
+  const number = errno();
+  if (fd >= 0) c.close(fd);
+  return -number;
+}
+
+function readLocal(fd: number): boolean {
+  length[0] = sockaddr.length;
+  return c.getsockname(fd, sockaddr, length) === 0;
+}
+
+function readPeer(fd: number): boolean {
+  length[0] = sockaddr.length;
+  return c.getpeername(fd, sockaddr, length) === 0;
+}
+
+function descriptors(): Iterable<number> {
+  try {
+    return Array.from(Deno.readDirSync("/proc/self/fd"), ({ name }) => Number(name));
+  } catch {
+    // No descriptor is left to list the others with.
+    return new Array(c.getdtablesize()).keys();
+  }
+}
