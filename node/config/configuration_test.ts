@@ -1,0 +1,288 @@
+import assert from "node:assert/strict";
+import { cpSync, existsSync, readdirSync } from "node:fs";
+import { NineError } from "../../os/mod.ts";
+import { type Config, KEYS } from "./config.ts";
+import { type Change, Configuration, startingConfig } from "./configuration.ts";
+import { mountedIn } from "./edit_mounts.ts";
+import { GENERATIONS_MAX } from "./generations.ts";
+import { parseRequest } from "./requests.ts";
+import { answerWithoutNode } from "./stopped_node.ts";
+
+const HOUR_MS = 3_600_000;
+/** The services below refuse this value, and fail to apply that one. */
+const [REFUSED, FAILING] = [666, 777];
+
+const text = (days: number) => `# mine\ncopies: {days: ${days}}\n`;
+const file = (days: number) => ({ contents: text(days), name: "new.yaml" });
+const mountNotes = (text: string) => mountedIn(text, "notes", "/notes");
+
+/** A node whose only services keep the configuration that they were given. */
+class Node implements AsyncDisposable {
+  running!: Config;
+  owner!: Configuration;
+  readonly reports: string[] = [];
+  reported = Promise.withResolvers<void>();
+  snapshot = () => Promise.resolve("before");
+
+  constructor(readonly home = Deno.makeTempDirSync({ prefix: "lux9-config-" })) {}
+
+  static async with(days: number): Promise<Node> {
+    const node = new Node();
+    node.written = text(days);
+    return await node.start();
+  }
+
+  /** Also a restart. Stopping writes nothing, so it stands for a crash too. */
+  async start(): Promise<this> {
+    await this.owner?.stop();
+    this.running = startingConfig(this.home, KEYS);
+    this.owner = new Configuration(this.home, {
+      keys: KEYS,
+      verify: ({ copies }): Change[] => {
+        if (copies?.days === REFUSED) throw new NineError("EINVAL", "refused");
+        const irreversible = copies?.days === 0 ? "history" : undefined;
+        return copies?.days === this.days
+          ? []
+          : [{ key: "copies", action: "change", text: "days", irreversible }];
+      },
+      apply: (config) => {
+        this.running = config;
+        if (this.days === FAILING) throw new NineError("EIO", "failed");
+      },
+      snapshot: () => this.snapshot(),
+      report: (message) => (this.reports.push(message), this.reported.resolve()),
+    }, this.running);
+    await this.owner.start();
+    return this;
+  }
+
+  get days(): number | undefined {
+    return this.running.copies?.days;
+  }
+  get written(): string {
+    return Deno.readTextFileSync(`${this.home}/lux9.yaml`);
+  }
+  set written(text: string) {
+    Deno.writeTextFileSync(`${this.home}/lux9.yaml`, text);
+  }
+  /** The texts of all generations on disk. */
+  get kept(): string[] {
+    const folder = `${this.home}/generations`;
+    return readdirSync(folder).filter((name) => name.endsWith(".yaml")).map((name) =>
+      Deno.readTextFileSync(`${folder}/${name}`)
+    );
+  }
+
+  assertAt(days: number): void {
+    assert.deepEqual([this.days, this.written, this.owner.text], [days, text(days), text(days)]);
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.owner?.stop();
+    await Deno.remove(this.home, { recursive: true });
+  }
+}
+
+/** Calls `before` ahead of each rename, which is the step that makes a write count. */
+function atRename(before: (to: string) => void): Disposable {
+  const { renameSync } = Deno;
+  Deno.renameSync = (from, to) => (before(String(to)), renameSync(from, to));
+  return { [Symbol.dispose]: () => Deno.renameSync = renameSync };
+}
+
+function fullDisk(isFull: (path: string) => boolean = () => true): Disposable {
+  return atRename((to) => {
+    if (isFull(to)) throw new NineError("ENOSPC", "No space left on device");
+  });
+}
+
+Deno.test("Configuration: an invalid, refused, unwritable or failing configuration changes nothing", async () => {
+  await using node = await Node.with(1);
+  await assert.rejects(
+    node.owner.apply({ contents: "\ncopies: {days: x}", name: "new.yaml" }),
+    /new\.yaml:2:16/,
+  );
+  await assert.rejects(node.owner.apply(file(REFUSED)), /refused/);
+  await assert.rejects(node.owner.apply(file(FAILING)), /failed\nNothing was changed/);
+  await assert.rejects(node.owner.apply(file(FAILING), HOUR_MS), /failed\nNothing was changed/);
+  {
+    using _ = fullDisk();
+    await assert.rejects(node.owner.apply(file(2)), /No space left.*\nNothing was changed/);
+  }
+  node.assertAt(1);
+  assert.deepEqual((await node.start()).owner.status(), { generation: 1, isEdited: false });
+  assert.deepEqual(node.reports, []);
+
+  node.written = text(FAILING);
+  await assert.rejects(node.owner.apply(), /failed/);
+  assert.deepEqual([node.days, node.written], [1, text(FAILING)]);
+});
+
+Deno.test("Configuration: rollback walks back, also over a restart, and the oldest generations go", async () => {
+  await using node = await Node.with(1);
+  await Promise.all([2, 3].map((days) => node.owner.apply(file(days))));
+  node.written = text(4);
+  await node.start();
+  for (const days of [3, 2, 1]) {
+    await node.owner.rollback();
+    node.assertAt(days);
+  }
+  await assert.rejects(node.owner.rollback(), /no earlier generation/);
+  assert.equal((await node.owner.rollback(4)).generation, 8);
+  assert.deepEqual(await node.owner.apply(file(4)), {
+    generation: 8,
+    changes: [],
+    snapshot: undefined,
+    warnings: [],
+  });
+  for (let i = 0; i < GENERATIONS_MAX; i++) node.owner.generations.add("", "filler", undefined);
+  await node.owner.apply(file(5));
+  assert.equal(node.kept.length, GENERATIONS_MAX);
+  await assert.rejects(node.owner.rollback(1), /no generation 1:/);
+});
+
+Deno.test("Configuration: a trial goes back at its deadline or at a restart, unless it is confirmed", async () => {
+  await using node = await Node.with(1);
+  await node.owner.apply(file(2), HOUR_MS);
+  await assert.rejects(node.owner.apply(file(3)), /on trial/);
+  await node.owner.apply(file(3), 1);
+  await node.reported.promise;
+  node.assertAt(1);
+  await assert.rejects(node.owner.confirm(), /Nothing is on trial.*not confirmed in time/);
+  await assert.rejects(node.owner.rollback(), /no earlier generation/);
+
+  node.written = text(4);
+  await node.owner.apply(undefined, HOUR_MS);
+  node.assertAt(4);
+  (await node.start()).assertAt(1);
+  assert.match(node.reports[1], /went back.*the node stopped during the trial/);
+  assert.ok(node.kept.includes(text(4)));
+
+  await node.owner.apply(file(5), HOUR_MS);
+  await node.owner.rollback();
+  node.assertAt(1);
+  await node.owner.apply(file(6), HOUR_MS);
+  await node.owner.confirm();
+  (await node.start()).assertAt(6);
+  await node.owner.rollback();
+  node.assertAt(1);
+});
+
+Deno.test("Configuration: a trial goes back on a full disk, and stays back after a restart", async () => {
+  await using node = await Node.with(1);
+  await node.owner.apply(file(2), 1);
+  {
+    using _ = fullDisk();
+    await node.reported.promise;
+    assert.deepEqual([node.days, (await node.start()).days], [1, 1]);
+  }
+  (await node.start()).assertAt(1);
+  assert.equal(node.owner.status().trial, undefined);
+});
+
+Deno.test("Configuration: a command's edit outlasts a trial, and neither loses nor applies a hand edit", async () => {
+  await using node = await Node.with(1);
+  await node.owner.apply(file(2), HOUR_MS);
+  await node.owner.edit("mount", mountNotes);
+  assert.equal((await node.start()).written, mountNotes(text(1)));
+
+  await node.owner.apply(file(1));
+  node.written = text(3);
+  await node.owner.edit("mount", mountNotes);
+  assert.deepEqual([node.owner.text, node.written], [mountNotes(text(1)), mountNotes(text(3))]);
+  assert.equal(await node.owner.edit("mount", mountNotes), undefined);
+
+  node.written = "copies: [";
+  await assert.rejects(node.owner.edit("mount", mountNotes), /lux9\.yaml:1:/);
+  assert.match((await node.owner.plan(file(4))).warnings[0], /never applied/);
+  const [warning] = (await node.owner.rollback()).warnings;
+  assert.equal(Deno.readTextFileSync(/kept in (.*)/.exec(warning)![1]), "copies: [");
+  node.assertAt(1);
+});
+
+Deno.test("Configuration: writes through a symbolic link, and applies a file that cannot be written", async () => {
+  await using node = await Node.with(1);
+  Deno.renameSync(`${node.home}/lux9.yaml`, `${node.home}/in-git`);
+  Deno.symlinkSync("in-git", `${node.home}/lux9.yaml`);
+  await node.owner.apply(file(2));
+  assert.equal(Deno.readTextFileSync(`${node.home}/in-git`), text(2));
+
+  using _ = fullDisk((path) => path.endsWith("in-git"));
+  node.written = text(3);
+  await assert.rejects(node.owner.apply(undefined, HOUR_MS), /cannot be written/);
+  await node.owner.apply();
+  node.assertAt(3);
+});
+
+Deno.test("Configuration: a failed snapshot stops only a change that cannot be undone", async () => {
+  await using node = await Node.with(1);
+  node.snapshot = () => Promise.reject(new NineError("ENOSPC", "no snapshot"));
+  await assert.rejects(node.owner.apply(file(0)), /no snapshot/);
+  assert.deepEqual((await node.owner.apply(file(2))).warnings, ["no snapshot"]);
+});
+
+Deno.test("Configuration: a crash at any write leaves the old or the new generation, and every hand edit", async () => {
+  const steps: readonly [(node: Node) => Promise<unknown>, string[]][] = [
+    [(node) => node.owner.apply(file(2)), [text(1), text(2)]],
+    [(node) => node.owner.apply(file(3), HOUR_MS), [text(2)]],
+    [(node) => node.owner.edit("mount", mountNotes), [text(2), mountNotes(text(2))!]],
+    [(node) => node.owner.confirm(), [mountNotes(text(2))!, mountNotes(text(3))!]],
+    [(node) => (node.written = text(9), node.owner.rollback(1)), [text(9), text(1)]],
+  ];
+  await using node = await Node.with(1);
+  for (const [step, allowed] of steps) {
+    const images: Node[] = [];
+    const crash = () => cpSync(node.home, images[images.push(new Node()) - 1].home, { recursive: true });
+    {
+      using _ = atRename(crash);
+      await step(node);
+    }
+    crash();
+    const found = new Set<string>();
+    for await (await using image of images) {
+      found.add((await image.start()).written);
+      const { generation, ...status } = image.owner.status();
+      assert.deepEqual(status, { isEdited: false });
+      assert.equal(Deno.readTextFileSync(image.owner.generations.fileOf(generation!)), image.written);
+      if (allowed.includes(text(9))) assert.ok(image.kept.includes(text(9)));
+    }
+    assert.deepEqual([...found], allowed);
+  }
+});
+
+Deno.test("Configuration: a damaged index loses no text and stops no node", async () => {
+  await using node = await Node.with(1);
+  await node.owner.apply(file(2));
+  Deno.writeTextFileSync(`${node.home}/generations/index.json`, "{");
+  await (await node.start()).owner.rollback(1);
+  node.assertAt(1);
+});
+
+Deno.test("answerWithoutNode: plans, applies and serves, and rolls back a file that no node starts with", async () => {
+  await using node = new Node();
+  const ask = (line: string, contents?: string) =>
+    answerWithoutNode(
+      node.home,
+      KEYS,
+      parseRequest(line.split(" ")),
+      contents ? new TextEncoder().encode(contents) : undefined,
+    );
+  node.written = text(1);
+  assert.deepEqual((await ask("plan", text(2))).changes.map(({ text }) => text), [
+    'remove {"days":1}',
+    'add {"days":2}',
+  ]);
+  assert.equal(existsSync(`${node.home}/generations`), false);
+  await assert.rejects(ask("serve /no/such /x"), /lux9\.yaml:4:5: .*there is no folder \/no\/such/);
+  await assert.rejects(ask("apply try=5", text(2)), /needs a running node/);
+  await ask("apply", text(2));
+  await ask(`serve ${node.home} /x/`);
+  assert.deepEqual((await ask(`serve ${node.home} /x`)).changes, []);
+  await assert.rejects(ask("serve /tmp /x"), /something else is mounted at \/x/);
+  await ask("rollback");
+  node.written = "copies: [";
+  await ask("rollback");
+  assert.equal(node.written, text(2));
+  await ask("rollback");
+  assert.equal(node.written, text(1));
+});
