@@ -12,7 +12,7 @@ import {
 import type { NodeId } from "../tree/mod.ts";
 import { COPY_DAYS, type KeeperOptions, type Rights } from "../volume/mod.ts";
 import { Applier } from "./applier.ts";
-import { Conflicts, DocumentKeeper, keepOpenFiles, nodeOf, reconcile } from "../documents/mod.ts";
+import { ConflictFiles, DocumentKeeper, keepOpenFiles, nodeOf, reconcile } from "../documents/mod.ts";
 import type { ContentWriter } from "../contents/mod.ts";
 import { restore } from "./restore.ts";
 import { databasesAmong } from "./sqlite_databases.ts";
@@ -45,7 +45,7 @@ export class Incarnation {
   readonly documents: DocumentKeeper;
   readonly applier: Applier;
   /** The files that are shown under a conflict name. */
-  readonly conflicts: Conflicts;
+  readonly conflicts: ConflictFiles;
 
   constructor(options: IncarnationOptions) {
     this.#options = options;
@@ -55,7 +55,7 @@ export class Incarnation {
       nowSec: () => options.nowSec(),
       isReader: () => options.rights()?.isReader === true,
     });
-    this.conflicts = new Conflicts(index, documents.tree, () => nodeNames(db, options.rights()));
+    this.conflicts = new ConflictFiles(index, documents.tree, () => nodeNames(db, options.rights()));
     const past = new PastReader(db);
     const changes = new ChangeReader(db);
     const applier: Applier = this.applier = new Applier({

@@ -11,7 +11,7 @@ import { copyKey, KEY_BYTES } from "../record/mod.ts";
 import { openDatabase, RowsReader, run, type Value } from "../store/mod.ts";
 import { cloningFolder, FRAME, type Frame, lockFolder } from "../volume/mod.ts";
 import { noteContents } from "./absent_contents.ts";
-import { type LackingFiles, lackingFiles, letGoOf } from "./lacking_contents.ts";
+import { type LackingFiles, lackingFiles, markAbsent } from "./lacking_contents.ts";
 import { type ClonedChunk, ClonedPacks } from "./cloned_packs.ts";
 import {
   agreedColumns,
@@ -28,7 +28,7 @@ import {
   type Told,
   type Wish,
 } from "../copies/mod.ts";
-import { isTaken, secretIn } from "../identity/mod.ts";
+import { isKeyInUse, secretIn } from "../identity/mod.ts";
 import { RowsCheck } from "./rows_check.ts";
 import { type Holder, Swarm } from "./swarm.ts";
 
@@ -290,13 +290,13 @@ export class Clone implements Disposable {
     await this.#packs.finish();
     await this.#check.free();
     this.#checkEnds(db);
-    const applied = this.#name(db);
+    const applied = this.#takeIdentity(db);
     run(db, "PRAGMA journal_mode = WAL");
     run(db, "PRAGMA synchronous = NORMAL");
     run(db, "BEGIN IMMEDIATE");
     // If another replica in this home signs with the same key, store no place. The clone then looks like a
     // copied volume, and gets its own key at its first start.
-    const isSecond = isTaken({
+    const isSecond = isKeyInUse({
       folder: this.#folder,
       volume: this.#head!.volume,
       secret: this.#secret,
@@ -314,7 +314,7 @@ export class Clone implements Disposable {
     }
     // Mark chunks that arrived damaged as absent, so that any peer can supply them.
     run(db, "BEGIN IMMEDIATE");
-    letGoOf(db, this.#disk, damaged);
+    markAbsent(db, this.#disk, damaged);
     run(db, "COMMIT");
     const lacking = this.contents === "whole" ? lackingFiles(db, this.#disk) : undefined;
     this.#guard.before();
@@ -427,7 +427,7 @@ export class Clone implements Disposable {
   }
 
   /** Gives the clone its own incarnation and key. Returns the number of the last applied operation. */
-  #name(db: DatabaseSync): number {
+  #takeIdentity(db: DatabaseSync): number {
     const put = db.prepare("INSERT OR REPLACE INTO meta(key, value) VALUES(?, ?)");
     put.run("incarnation", new Uint8Array(randomBytes(8)));
     put.run("secret", this.#secret);

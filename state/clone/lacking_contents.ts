@@ -11,7 +11,7 @@ const ROOT_INO = 1;
 const DEPTH_MAX = 10_000;
 
 /** Marks damaged chunks as absent in the open transaction, so that they are fetched from another replica. */
-export function letGoOf(db: DatabaseSync, disk: Disk, damaged: readonly Uint8Array[]): void {
+export function markAbsent(db: DatabaseSync, disk: Disk, damaged: readonly Uint8Array[]): void {
   if (damaged.length === 0) return;
   const remove = db.prepare("DELETE FROM chunk WHERE id = ?");
   for (const id of damaged) remove.run(id);

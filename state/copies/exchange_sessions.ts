@@ -16,7 +16,7 @@ import {
 } from "../sync/mod.ts";
 import type { Author } from "../tree/mod.ts";
 import { FRAME, type FromWorker, type ToWorker } from "../volume/mod.ts";
-import type { Conflict, OtherState } from "../documents/mod.ts";
+import type { Conflict, RemoteState } from "../documents/mod.ts";
 import type { Rejoin } from "./rejoin.ts";
 import type { CopyOptions } from "./replica_keeper.ts";
 import { type PackPlace, parseFrom, STATE, stateMessage } from "./state_messages.ts";
@@ -45,7 +45,7 @@ export interface ExchangeSessionsOptions {
   /** Starts receiving another replica's state. */
   rejoin(): Rejoin;
   /** Merges a received state. `absent` lists the contents that were not fetched. */
-  merge(state: OtherState, absent: readonly Stored[], id: number): Promise<void>;
+  merge(state: RemoteState, absent: readonly Stored[], id: number): Promise<void>;
   /**
    * Recovers from a session's ending, such as a fork, and returns the next step. `self` is the author that
    * the session ran as.
@@ -64,7 +64,7 @@ const TOLD_AT_ONCE = 100;
 const PROGRESS_MS = 200;
 
 /** The position before all packs. */
-const NOWHERE: PackPlace = { pack: 0, offset: 0 };
+const BEFORE_ALL_PACKS: PackPlace = { pack: 0, offset: 0 };
 
 interface ExchangeSession {
   readonly id: number;
@@ -114,7 +114,7 @@ export class ExchangeSessions {
       if (kind === FRAME.message) await (exchange.session?.receive(payload) ?? exchange.hears?.(payload));
       else await this.#wish(exchange, payload);
       // End a dry run here, since it may have no further message to send.
-      this.#isLooked(exchange);
+      this.#endDryRun(exchange);
       this.#options.post({ kind: "exchangeTook", id, bytes: payload.byteLength });
     }).catch((thrown) => this.#end(exchange, { failed: reasonOf(thrown) }));
   }
@@ -183,16 +183,16 @@ export class ExchangeSessions {
     if (wish.do === "clone") {
       exchange.source = this.#options.clone(keyIn(wish));
       const isWhole = wish.contents !== "on-demand";
-      const from = isWhole ? this.#heardFrom(exchange) : Promise.resolve(NOWHERE);
-      exchange.source.then((source) => this.#tellAll(exchange, source, isWhole, from)).catch((thrown) =>
+      const from = isWhole ? this.#awaitStart(exchange) : Promise.resolve(BEFORE_ALL_PACKS);
+      exchange.source.then((source) => this.#sendClone(exchange, source, isWhole, from)).catch((thrown) =>
         this.#end(exchange, { failed: reasonOf(thrown) })
       );
       return;
     }
     if (wish.do === "choose") return await this.#choose(exchange, wish);
-    if (wish.do === "state") return this.#tellState(exchange);
+    if (wish.do === "state") return this.#sendState(exchange);
     if (wish.do === "rejoin") return this.#rejoin(exchange);
-    if (wish.do === "fetch") return this.#stand(exchange);
+    if (wish.do === "fetch") return this.#serveDemands(exchange);
     const { name, peer, heals, isDry, contents, settles } = wish;
     // If that fails, as on a full disk, exchange the versions that exist.
     if (settles) await this.#options.settle().catch(() => {});
@@ -240,10 +240,10 @@ export class ExchangeSessions {
     for (;;) {
       const bytes = await session.message();
       if (bytes === undefined || !this.#open.has(exchange.id)) break;
-      if (this.#isLooked(exchange)) return;
+      if (this.#endDryRun(exchange)) return;
       await this.#send(exchange, bytes);
     }
-    if (this.#isLooked(exchange)) return;
+    if (this.#endDryRun(exchange)) return;
     const { ending: ended, summary } = session;
     const next = ended && await this.#options.putRight(ended, store.self.author, exchange.id);
     this.#end(exchange, {
@@ -253,7 +253,7 @@ export class ExchangeSessions {
   }
 
   /** Serves on-demand requests in both directions until the carrier closes the exchange. */
-  #stand(exchange: ExchangeSession): void {
+  #serveDemands(exchange: ExchangeSession): void {
     let isSaying = false;
     const say = async () => {
       if (isSaying) return;
@@ -274,7 +274,7 @@ export class ExchangeSessions {
   }
 
   /** Ends a dry run once the peer's hello has arrived. Returns whether it did. */
-  #isLooked(exchange: ExchangeSession): boolean {
+  #endDryRun(exchange: ExchangeSession): boolean {
     const { session, isDry } = exchange;
     if (!isDry || session?.peer === undefined) return false;
     session.cut();
@@ -283,15 +283,15 @@ export class ExchangeSessions {
   }
 
   /** Waits for the clone to say where to start sending packs, which it knows once it has all rows. */
-  #heardFrom(exchange: ExchangeSession): Promise<PackPlace> {
+  #awaitStart(exchange: ExchangeSession): Promise<PackPlace> {
     return new Promise((heard) => {
       exchange.hears = (message) => Promise.resolve(heard(parseFrom(message)));
-      exchange.whenForgotten = () => heard(NOWHERE);
+      exchange.whenForgotten = () => heard(BEFORE_ALL_PACKS);
     });
   }
 
   /** Sends a clone everything, as fast as the carrier reads. */
-  async #tellAll(
+  async #sendClone(
     exchange: ExchangeSession,
     source: StateSource,
     isWhole: boolean,
@@ -323,7 +323,7 @@ export class ExchangeSessions {
   }
 
   /** Sends documents and journal to a rejoining peer, and then the chunks that it requests. */
-  #tellState(exchange: ExchangeSession): void {
+  #sendState(exchange: ExchangeSession): void {
     const serving = new Serving(this.#options.store({ name: "", heals: false, take: this.#options.take }));
     let bytes = 0;
     this.#tellProgress(exchange, () => ({ bytes }));

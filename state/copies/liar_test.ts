@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { DatabaseSync } from "node:sqlite";
 import { copyKey, hashOf, newCopyKey, packRecord, type SignedRecord } from "../record/mod.ts";
-import { type Message, packMessage, unpackMessage } from "../sync/messages.ts";
+import { type Message, packMessage, unpackMessage } from "../sync/protocol/messages.ts";
 import { authorBytes, authorOf } from "../tree/mod.ts";
 import { DATABASE, FRAME, FrameReader, packFrame } from "../volume/mod.ts";
 import type { Told, Wish } from "./exchange_messages.ts";

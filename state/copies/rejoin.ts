@@ -13,7 +13,7 @@ import {
   unpackMessage,
 } from "../sync/mod.ts";
 import type { Author } from "../tree/mod.ts";
-import { OtherState } from "../documents/mod.ts";
+import { RemoteState } from "../documents/mod.ts";
 import { agreedColumns } from "./exchange_format.ts";
 import { parseHead, STATE, stateMessage } from "./state_messages.ts";
 
@@ -38,7 +38,7 @@ export class Rejoin implements Disposable {
   readonly #options: RejoinOptions;
   readonly #db: DatabaseSync;
   #reader: RowsReader | undefined;
-  #state: OtherState | undefined;
+  #state: RemoteState | undefined;
   #contents: Stored[] = [];
   /** Contents left to be fetched on demand. */
   readonly later: Stored[] = [];
@@ -53,7 +53,7 @@ export class Rejoin implements Disposable {
   }
 
   /** The state to merge, once everything has arrived. */
-  get state(): OtherState | undefined {
+  get state(): RemoteState | undefined {
     return this.#fetching?.isThrough ? this.#state : undefined;
   }
 
@@ -116,8 +116,8 @@ export class Rejoin implements Disposable {
   #endRows(): Uint8Array[] {
     run(this.#db, "COMMIT");
     const { self, store, journal } = this.#options;
-    const state = this.#state = new OtherState(this.#db, self);
-    state.checkOne(journal);
+    const state = this.#state = new RemoteState(this.#db, self);
+    state.checkNoFork(journal);
     for (const content of contentsIn(state.unseen(journal))) {
       (store.putsOff?.(content) ? this.later : this.#contents).push(content);
     }

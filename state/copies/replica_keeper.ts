@@ -5,7 +5,7 @@ import type { NodeId } from "../tree/mod.ts";
 import type { News, Rights } from "../volume/mod.ts";
 import type { ContentWriter, FetchedChunks } from "../contents/mod.ts";
 import { ReplicaStore, type ReplicaStoreOptions } from "./replica_store.ts";
-import { type DocumentKeeper, MergedFiles, type OtherState } from "../documents/mod.ts";
+import { type DocumentKeeper, MergedFiles, type RemoteState } from "../documents/mod.ts";
 import type { ContentsChoice } from "./exchange_messages.ts";
 import { Rejoin } from "./rejoin.ts";
 
@@ -130,7 +130,7 @@ export class ReplicaKeeper {
     const { author, key, journal } = this.#options.documents();
     return new Rejoin({
       ...{ folder, volume: String(this.#options.index.meta("volume")), self: { author, key }, journal },
-      store: this.#alone(),
+      store: this.#localStore(),
     });
   }
 
@@ -138,7 +138,7 @@ export class ReplicaKeeper {
    * Merges another replica's state in one transaction, after taking a snapshot. Each side's changes that the
    * other has not seen survive. `version` and `held` are as in `receive`.
    */
-  merge(state: OtherState, absent: readonly Stored[], version: number, held: HeldFiles): void {
+  merge(state: RemoteState, absent: readonly Stored[], version: number, held: HeldFiles): void {
     const { index, fetched, documents, nowSec, within, settleAll, reconcile, makeDurable } = this.#options;
     fetched.enter();
     settleAll();
@@ -169,7 +169,7 @@ export class ReplicaKeeper {
 
   /** Records the missing chunks of these contents as absent. */
   #noteAbsent(contents: readonly Stored[]): void {
-    const store = this.#alone();
+    const store = this.#localStore();
     for (const content of contents) {
       const piece = store.pieceOf(content);
       if (piece) this.#noteLacking(piece, store.putsOff!(content));
@@ -182,7 +182,7 @@ export class ReplicaKeeper {
   }
 
   /** A store for local queries, without a peer. */
-  #alone(): SyncStore & Disposable {
+  #localStore(): SyncStore & Disposable {
     return this.store({ name: "", heals: false, take: () => Promise.resolve([]) });
   }
 }

@@ -9,17 +9,17 @@ type Shown = NonNullable<EdgeRow["shown"]>;
  * index literally, but with conflicts it can have side effects in the tree: a file's conflict files move with
  * it, and a displaced directory may return to where it was moved.
  */
-export class Touched {
+export class AffectedNodes {
   readonly #tree: SqliteTreeIndex;
   readonly #index: IndexWriter;
   /** The names that operations added, and the nodes that lost names. */
-  readonly #given = new Map<NodeId, Shown[]>();
-  readonly #taken = new Set<NodeId>();
+  readonly #added = new Map<NodeId, Shown[]>();
+  readonly #lostNames = new Set<NodeId>();
   /**
    * Nodes to compare in any case. Includes the parents of those names, whose times must match what other
    * replicas read from the documents.
    */
-  readonly #looked = new Set<NodeId>();
+  readonly #toCompare = new Set<NodeId>();
   /** The nodes with conflict files, loaded on first use. */
   #conflicted: Set<NodeId> | undefined;
 
@@ -29,30 +29,30 @@ export class Touched {
   }
 
   /** An operation adds this name, to both the index and the tree. */
-  gave(node: NodeId, parent: NodeId, name: string): void {
-    this.#looked.add(parent);
-    const given = this.#given.get(node);
+  addedName(node: NodeId, parent: NodeId, name: string): void {
+    this.#toCompare.add(parent);
+    const given = this.#added.get(node);
     if (given) given.push({ parent, name });
-    else this.#given.set(node, [{ parent, name }]);
+    else this.#added.set(node, [{ parent, name }]);
   }
 
   /** An operation removes this name, from both the index and the tree. */
-  took(node: NodeId, parent: NodeId, name: string): void {
-    this.#looked.add(parent);
-    this.#taken.add(node);
-    const given = this.#given.get(node);
+  removedName(node: NodeId, parent: NodeId, name: string): void {
+    this.#toCompare.add(parent);
+    this.#lostNames.add(node);
+    const given = this.#added.get(node);
     const at = given?.findIndex((other) => other.parent === parent && other.name === name) ?? -1;
     if (at >= 0) given!.splice(at, 1);
   }
 
   /** An operation may have changed the node in a way that the index does not show. */
-  look(node: NodeId): void {
-    this.#looked.add(node);
+  compare(node: NodeId): void {
+    this.#toCompare.add(node);
   }
 
   /** The nodes whose index rows may differ from the tree. Call it after a transaction's last operation. */
   beyond(updates: readonly Updated[]): Set<NodeId> {
-    const beyond = new Set(this.#looked);
+    const beyond = new Set(this.#toCompare);
     const before = this.#conflicted ??= new Set(this.#tree.conflicted());
     let areOthers = false;
     for (const { rows } of updates) {
@@ -65,7 +65,7 @@ export class Touched {
       }
       for (const { node, version } of rows.removed) {
         if (version) areOthers = true;
-        if (version || !this.#taken.has(node)) beyond.add(node);
+        if (version || !this.#lostNames.has(node)) beyond.add(node);
       }
       // Conflict files have the attributes of their file.
       if (before.size > 0) { for (const { id } of rows.nodes) if (before.has(id)) beyond.add(id); }
@@ -88,9 +88,9 @@ export class Touched {
   }
 
   #clear(): void {
-    this.#given.clear();
-    this.#taken.clear();
-    this.#looked.clear();
+    this.#added.clear();
+    this.#lostNames.clear();
+    this.#toCompare.clear();
   }
 
   /** Whether the index has these contents for the node. */
@@ -104,9 +104,9 @@ export class Touched {
 
   /** Whether an operation has already made the index show this row. */
   #isDone({ node, shown }: EdgeRow): boolean {
-    if (!shown) return this.#taken.has(node);
+    if (!shown) return this.#lostNames.has(node);
     const { parent, name } = shown;
-    return this.#given.get(node)?.some((given) => given.parent === parent && given.name === name) ?? false;
+    return this.#added.get(node)?.some((given) => given.parent === parent && given.name === name) ?? false;
   }
 }
 

@@ -70,7 +70,7 @@ const ROWS_AT_ONCE = 256;
  * Runs in the open transaction, which must have done nothing else, and takes time in proportion to the
  * rewritten records. Returns the new values of keys, for `DocumentKeeper.rename`.
  */
-export function giveWay(options: BranchOptions, author: Author, number: number): RenamedKey[] {
+export function yieldBranch(options: BranchOptions, author: Author, number: number): RenamedKey[] {
   const { index, journal, self } = options;
   const { branches, rows } = branchesFrom(journal, author, number);
   const renaming = new Renaming();

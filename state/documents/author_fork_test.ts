@@ -27,7 +27,7 @@ Deno.test("a copy that gives way waits for the others as long as before, althoug
     assert.equal(store.statements().length, 2);
     copy.write("file", "written twice");
     const self = keeper.author;
-    keeper.giveWay(self, keeper.numberOf(self), keeper.applied, new Set());
+    keeper.yieldBranch(self, keeper.numberOf(self), keeper.applied, new Set());
     assert.notEqual(keeper.author, self);
     assert.ok(since(copy, other.publicKey) >= now, "It is waited for since it was last heard of");
   });

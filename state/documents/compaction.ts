@@ -8,7 +8,7 @@ import type {
   Untrimmed,
 } from "../store/mod.ts";
 import { type Changes, directoryOf, type DocId, reroot, ROOT, type TreeWriter } from "../tree/mod.ts";
-import type { Registered } from "./copy_progress.ts";
+import type { ReplicaProgress } from "./replica_progress.ts";
 
 /**
  * A document is re-rooted once its history exceeds both `operations` and `part` times its number of keys. The
@@ -29,10 +29,10 @@ const RECORDS_AT_ONCE = 250;
  */
 const AGAIN_PART = 1 / 8;
 
-export interface TidyingOptions {
+export interface CompactionOptions {
   readonly documents: StoredDocuments;
   readonly journal: Journal;
-  readonly registered: Registered;
+  readonly progress: ReplicaProgress;
   readonly untrimmed: Untrimmed;
   readonly tree: SqliteTreeIndex;
   readonly writer: TreeWriter;
@@ -47,8 +47,8 @@ export interface TidyingOptions {
  * Bounds the history in documents and journal: trims tombstones, re-roots documents that are mostly history,
  * and prunes records that no replica needs any more.
  */
-export class Tidying {
-  readonly #options: TidyingOptions;
+export class Compaction {
+  readonly #options: CompactionOptions;
   /** The documents to re-root at once, and all that are mostly history. */
   readonly #urgent = new Set<DocId>();
   readonly #overgrown = new Set<DocId>();
@@ -59,12 +59,12 @@ export class Tidying {
   /** Whether more records may be stable than at the last search for documents to trim. */
   #isNews = true;
 
-  constructor(options: TidyingOptions) {
+  constructor(options: CompactionOptions) {
     this.#options = options;
   }
 
   /** Queues those of these changed documents that are now mostly history. */
-  look(extents: Iterable<Extent>): void {
+  noteChanged(extents: Iterable<Extent>): void {
     for (const { doc, keys, operations } of extents) {
       const exceeds = (bound: typeof IDLE) =>
         operations - keys > Math.max(bound.operations, bound.part * keys);
@@ -75,7 +75,7 @@ export class Tidying {
 
   /** Call when another replica's statement arrives. */
   heard(): void {
-    this.#options.registered.heard();
+    this.#options.progress.heard();
     this.#isNews = true;
     this.#heldAt = undefined;
   }
@@ -86,7 +86,7 @@ export class Tidying {
     this.heard();
     const { operations, part } = COLLECTED;
     for (const id of this.#options.documents.overgrown(operations, part)) this.#overgrown.add(id);
-    if (this.#options.registered.hasOthers) this.#noteRemoved();
+    if (this.#options.progress.hasOthers) this.#noteRemoved();
   }
 
   /** Contents of removed files are kept for other replicas until their documents are trimmed. */
@@ -137,15 +137,15 @@ export class Tidying {
   }
 
   #lookForUntrimmed(): void {
-    const { untrimmed, registered } = this.#options;
+    const { untrimmed, progress } = this.#options;
     this.#isNews = false;
-    for (const id of untrimmed.due(registered.passed.dead, this.#mark())) this.#overgrown.add(id);
+    for (const id of untrimmed.due(progress.passed.dead, this.#mark())) this.#overgrown.add(id);
   }
 
   /** A measure of the other replicas' progress, which grows whenever more becomes stable. */
   #mark(): number {
-    const { registered, journal } = this.#options;
-    return registered.passed.dead + journal.firstId;
+    const { progress, journal } = this.#options;
+    return progress.passed.dead + journal.firstId;
   }
 
   /**
@@ -154,12 +154,12 @@ export class Tidying {
    */
   #isLong(): boolean {
     if (this.#surplus > 0) return true;
-    const { journal, registered } = this.#options;
+    const { journal, progress } = this.#options;
     const { isLong, lastId, bounds } = journal;
     if (!isLong || this.#heldAt !== undefined && lastId < this.#heldAt + bounds.records * AGAIN_PART) {
       return false;
     }
-    const surplus = Math.min(journal.surplus(), registered.passed.records);
+    const surplus = Math.min(journal.surplus(), progress.passed.records);
     if (surplus >= journal.firstId) this.#surplus = surplus;
     else this.#heldAt = lastId;
     return this.#surplus > 0;
@@ -167,9 +167,9 @@ export class Tidying {
 
   /** Deletes a document's dead entries here and, through a record, on the other replicas. */
   #trim(id: DocId, seq: number, sec: number): void {
-    const { registered, journal, untrimmed, writer, write, isReader } = this.#options;
+    const { progress, journal, untrimmed, writer, write, isReader } = this.#options;
     if (isReader()) return;
-    const { dead } = registered.passed;
+    const { dead } = progress.passed;
     let isHeld = false;
     let last = 0;
     const lasts = new Map<DocId, number>();

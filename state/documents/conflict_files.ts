@@ -26,7 +26,7 @@ const TOLD_MAX = 1000;
 const ROOT_INO = 1;
 
 /** Lists the conflict files of a volume. */
-export class Conflicts {
+export class ConflictFiles {
   readonly #index: IndexWriter;
   readonly #tree: SqliteTreeIndex;
   /** The conflicts at the last call of `changes`, by node, slot and version. */

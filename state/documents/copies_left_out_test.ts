@@ -3,7 +3,7 @@ import { copyKey, packSeen } from "../record/mod.ts";
 import { believedSec, Journal, Moments, openDatabase, ReplicaRows } from "../store/mod.ts";
 import { packStatement, sign } from "../sync/mod.ts";
 import { authorBytes, authorOf } from "../tree/mod.ts";
-import { Registered } from "./copy_progress.ts";
+import { ReplicaProgress } from "./replica_progress.ts";
 
 const DAY = 24 * 3600;
 const START = Date.parse("2027-01-01T12:00:00Z") / 1000;
@@ -24,7 +24,7 @@ Deno.test("a clock that is years ahead for some days leaves no copy out, and one
     ...{ time: 5, heard: START, numbers: packSeen(said.numbers) },
   });
   const passed = (nowSec: number) =>
-    new Registered({
+    new ReplicaProgress({
       ...{ copies, journal, author, key: own, retentionSec: 180 * DAY },
       ...{ nowSec: () => nowSec, believedSec: () => believedSec(db, nowSec) },
     }).passed;

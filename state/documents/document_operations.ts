@@ -12,9 +12,9 @@ import {
   versionId,
 } from "../tree/mod.ts";
 import { attributesOf, FLAGS_XATTR } from "./attributes.ts";
-import { leftId, parseFileId, type Stands } from "./file_id.ts";
+import { type FileRef, orphanId, parseFileId } from "./file_id.ts";
 import type { Texts } from "../contents/mod.ts";
-import type { Touched } from "./affected_nodes.ts";
+import type { AffectedNodes } from "./affected_nodes.ts";
 
 const ROOT_INO = 1;
 
@@ -24,7 +24,7 @@ export interface DocumentOperationsOptions {
   readonly tree: SqliteTreeIndex;
   readonly writer: TreeWriter;
   /** Collects the nodes that operations affect. */
-  readonly touched: Touched;
+  readonly affected: AffectedNodes;
   readonly texts: Texts;
   /** The node that the writer created last. */
   lastNode(): NodeId;
@@ -44,7 +44,7 @@ export class DocumentOperations {
 
   /** Call before the operation is applied to the index. */
   apply(operation: Operation): void {
-    const { index, writer, touched } = this.#options;
+    const { index, writer, affected } = this.#options;
     switch (operation.kind) {
       case "create":
         return this.#create(operation);
@@ -52,9 +52,9 @@ export class DocumentOperations {
         const { ino, parent: parentIno, name, time } = operation;
         const row = index.node(ino);
         if (row?.nlink === 0) return this.#attach(row, operation);
-        const [node, parent] = [this.#own(ino, time), this.#id(parentIno)];
+        const [node, parent] = [this.#writableId(ino, time), this.#id(parentIno)];
         if (!node || !parent) return;
-        touched.gave(node, parent, name);
+        affected.addedName(node, parent, name);
         return writer.link({ node, parent, name }, time);
       }
       case "unlink":
@@ -64,7 +64,7 @@ export class DocumentOperations {
       case "attributes":
         return this.#attributes(operation);
       case "xattr": {
-        const node = this.#own(operation.ino, operation.time);
+        const node = this.#writableId(operation.ino, operation.time);
         if (node) writer.setxattr(node, operation.name, operation.value?.slice(), operation.time);
         return;
       }
@@ -77,7 +77,7 @@ export class DocumentOperations {
     const row = index.node(ino);
     // An unlinked file exists only for the programs that hold it open, and does not replicate.
     if (row === undefined || row.nlink === 0) return;
-    const node = this.#own(ino, row.ctime);
+    const node = this.#writableId(ino, row.ctime);
     if (node === undefined) return;
     const { size, mtime, content } = row;
     const descriptor = content ?? new Uint8Array(0);
@@ -100,21 +100,21 @@ export class DocumentOperations {
    * that hold the old file keep it, as with any unlinked file.
    */
   goesOn(node: NodeId, as: NodeId): void {
-    const { index, touched } = this.#options;
+    const { index, affected } = this.#options;
     const [ino, before] = [index.inoOf(node), index.inoOf(as)];
-    if (before !== undefined) index.setId(before, leftId(as, before));
+    if (before !== undefined) index.setId(before, orphanId(as, before));
     if (ino !== undefined) index.setId(ino, as);
-    touched.look(node);
-    touched.look(as);
+    affected.compare(node);
+    affected.compare(as);
   }
 
   #create(operation: Create): void {
-    const { author, writer, touched } = this.#options;
+    const { author, writer, affected } = this.#options;
     const { ino, parent: parentIno, name, mode, uid, gid, flags, rdev, target, time } = operation;
     const parent = this.#id(parentIno);
     if (!parent) return;
     const node = nodeId(author, ino);
-    touched.gave(node, parent, name);
+    affected.addedName(node, parent, name);
     const times = { atime: time, mtime: time, ctime: time };
     writer.create({ node, parent, name }, attributesOf({ mode, uid, gid, rdev, target, ...times }));
     if (flags !== 0) writer.setxattr(node, FLAGS_XATTR, new Uint8Array([flags]), time);
@@ -122,14 +122,14 @@ export class DocumentOperations {
 
   /** Links an open file that has no name. Other replicas see a new file. */
   #attach(row: NodeRow, { parent: parentIno, name, time }: Link): void {
-    const { index, writer, touched, texts, newNode } = this.#options;
+    const { index, writer, affected, texts, newNode } = this.#options;
     const { ino, size, mtime, content, flags } = row;
     const parent = this.#id(parentIno);
     if (!parent) return;
     const node = newNode();
     index.setId(ino, node);
-    touched.gave(node, parent, name);
-    touched.look(node);
+    affected.addedName(node, parent, name);
+    affected.compare(node);
     const text = texts.isTextAs(row, parentIno, name);
     const version = { size, mtime, descriptor: content ?? new Uint8Array(0), text };
     writer.create({ node, parent, name }, attributesOf({ ...row, ctime: time }), version);
@@ -144,20 +144,20 @@ export class DocumentOperations {
    * by now.
    */
   #unlink(parentIno: number, name: string, time: Timestamp, ino?: number): void {
-    const { index, writer, touched } = this.#options;
+    const { index, writer, affected } = this.#options;
     const edge = index.edge(parentIno, name);
     const conflict = this.#conflict(ino ?? edge?.ino);
     const [parent, node] = [this.#id(parentIno), edge && this.#id(edge.ino)];
     // The conflict file may have moved away with its file, which the index does not show yet.
-    if (conflict && parent) touched.look(parent);
+    if (conflict && parent) affected.compare(parent);
     if (conflict) return this.#resolve(conflict, time);
     if (!parent || !node) return;
-    touched.took(node, parent, name);
+    affected.removedName(node, parent, name);
     writer.unlink({ node, parent, name }, time);
   }
 
   #rename({ ino, parent: from, name, toParent, toName, time }: Rename): void {
-    const { index, writer, touched } = this.#options;
+    const { index, writer, affected } = this.#options;
     const [parent, to] = [this.#id(from), this.#id(toParent)];
     const conflict = this.#conflict(ino);
     if (!parent || !to || !conflict && index.edge(from, name)?.ino !== ino) return;
@@ -165,14 +165,14 @@ export class DocumentOperations {
     const over = there === undefined ? undefined : this.#id(there);
     if (conflict || there !== undefined && over === undefined) this.#unlink(toParent, toName, time);
     if (conflict) {
-      touched.look(parent);
-      return void this.#adopt(ino, conflict, time, { parent: to, name: toName });
+      affected.compare(parent);
+      return void this.#promoteConflictFile(ino, conflict, time, { parent: to, name: toName });
     }
     const node = this.#id(ino);
     if (!node) return;
-    if (over) touched.took(over, to, toName);
-    touched.took(node, parent, name);
-    touched.gave(node, to, toName);
+    if (over) affected.removedName(over, to, toName);
+    affected.removedName(node, parent, name);
+    affected.addedName(node, to, toName);
     writer.rename({ node, parent, name }, { parent: to, name: toName }, time, over);
   }
 
@@ -180,7 +180,7 @@ export class DocumentOperations {
     const { index, writer } = this.#options;
     const row = index.node(ino);
     if (row === undefined || row.nlink === 0) return;
-    const node = this.#own(ino, time);
+    const node = this.#writableId(ino, time);
     if (node === undefined) return;
     writer.setattr(node, {
       mode: mode !== row.mode ? mode & 0o7777 : undefined,
@@ -197,44 +197,51 @@ export class DocumentOperations {
   /** A file's node id; undefined for a conflict file. */
   #id(ino: number): NodeId | undefined {
     if (ino === ROOT_INO) return ROOT;
-    const stands = this.#stands(ino);
-    return stands?.version === undefined ? stands?.node : undefined;
+    const ref = this.#refOf(ino);
+    return ref?.version === undefined ? ref?.node : undefined;
   }
 
-  #stands(ino: number): Stands | undefined {
+  #refOf(ino: number): FileRef | undefined {
     const id = this.#options.index.id(ino);
     return id === undefined ? undefined : parseFileId(id);
   }
 
-  #conflict(ino: number | undefined): Stands | undefined {
-    const stands = ino === undefined ? undefined : this.#stands(ino);
-    return stands?.version === undefined ? undefined : stands;
+  #conflict(ino: number | undefined): FileRef | undefined {
+    const ref = ino === undefined ? undefined : this.#refOf(ino);
+    return ref?.version === undefined ? undefined : ref;
   }
 
   /** The node to change for a file. A conflict file first becomes an independent file. */
-  #own(ino: number, time: Timestamp): NodeId | undefined {
+  #writableId(ino: number, time: Timestamp): NodeId | undefined {
     const conflict = this.#conflict(ino);
     if (!conflict) return this.#id(ino);
-    return (this.#options.index.node(ino)?.nlink ?? 0) > 0 ? this.#adopt(ino, conflict, time) : undefined;
+    return (this.#options.index.node(ino)?.nlink ?? 0) > 0
+      ? this.#promoteConflictFile(ino, conflict, time)
+      : undefined;
   }
 
   /** Where a conflict file is shown now, since this batch may have moved it. */
-  #shown({ node, version }: Stands): EdgeRow["shown"] {
+  #shown({ node, version }: FileRef): EdgeRow["shown"] {
     const { writer, tree } = this.#options;
     writer.refresh([]);
     return tree.edges(node).find((row) => row.version && versionId(row.version.stamp) === version)?.shown;
   }
 
-  #resolve(conflict: Stands, time: Timestamp): void {
+  #resolve(conflict: FileRef, time: Timestamp): void {
     const shown = this.#shown(conflict);
     if (!shown) return;
     this.#options.writer.unlink({ node: conflict.node, ...shown }, time);
-    this.#options.touched.look(shown.parent);
+    this.#options.affected.compare(shown.parent);
   }
 
   /** Turns a conflict file into an independent file, in place or at `to`. It keeps its inode number. */
-  #adopt(ino: number, conflict: Stands, time: Timestamp, to?: EdgeRow["shown"]): NodeId | undefined {
-    const { index, tree, writer, touched, lastNode } = this.#options;
+  #promoteConflictFile(
+    ino: number,
+    conflict: FileRef,
+    time: Timestamp,
+    to?: EdgeRow["shown"],
+  ): NodeId | undefined {
+    const { index, tree, writer, affected, lastNode } = this.#options;
     const shown = this.#shown(conflict);
     if (!shown) return undefined;
     const { node } = conflict;
@@ -243,7 +250,7 @@ export class DocumentOperations {
     const own = lastNode();
     for (const [name, value] of xattrs ?? []) writer.setxattr(own, name, value, time);
     index.setId(ino, own);
-    touched.look(shown.parent);
+    affected.compare(shown.parent);
     return own;
   }
 }

@@ -12,7 +12,7 @@ import {
  * What a file in the index refers to: a node of the tree, or a losing version of one, which the index shows
  * as a separate file.
  */
-export interface Stands {
+export interface FileRef {
   readonly node: NodeId;
   /** Set for a conflict file. */
   readonly version: VersionId | undefined;
@@ -24,12 +24,12 @@ export function fileId(node: NodeId, version: Version | undefined): string {
 }
 
 /** The id for an unlinked open file whose own id has passed to another file. */
-export function leftId(id: string, ino: number): string {
+export function orphanId(id: string, ino: number): string {
   return `${id}!${ino}`;
 }
 
 /** Undefined for an id that no longer refers to anything in the tree. */
-export function parseFileId(id: string): Stands | undefined {
+export function parseFileId(id: string): FileRef | undefined {
   const [first, second, ...others] = id.split("~");
   const node = parseNodeId(first);
   if (node === undefined || others.length > 0) return undefined;

@@ -10,7 +10,7 @@ import { authorOf, directoryOf, type DocId, packValue, parseKey, View } from "..
  * old changes are not valid records, so the volume gets a new incarnation, and all values are attributed to
  * its first record.
  */
-export function bringFromFormat3(db: DatabaseSync, index: IndexWriter): void {
+export function migrateFromFormat3(db: DatabaseSync, index: IndexWriter): void {
   run(db, "BEGIN IMMEDIATE");
   try {
     index.setMeta("incarnation", new Uint8Array(randomBytes(8)));

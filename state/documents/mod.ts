@@ -5,13 +5,13 @@
  * @module
  */
 export { FLAGS_XATTR, flagsOf } from "./attributes.ts";
-export { giveWay } from "./author_fork.ts";
-export { type Conflict, Conflicts } from "./conflict_files.ts";
-export { numbersOf } from "./copy_progress.ts";
-export { DocumentKeeper } from "./documents.ts";
+export { yieldBranch } from "./author_fork.ts";
+export { type Conflict, ConflictFiles } from "./conflict_files.ts";
+export { numbersOf } from "./replica_progress.ts";
+export { DocumentKeeper } from "./document_keeper.ts";
 export { fileId, nodeOf } from "./file_id.ts";
 export { MergedFiles } from "./merged_files.ts";
-export { OtherState } from "./merged_state.ts";
-export { bringFromFormat3 } from "./migrate_format_3.ts";
+export { RemoteState } from "./remote_state.ts";
+export { migrateFromFormat3 } from "./migrate_format_3.ts";
 export { keepOpenFiles, type OpenFilesOptions } from "./open_files.ts";
 export { reconcile } from "./reconcile.ts";

@@ -24,10 +24,10 @@ export function keepOpenFiles(
   const detached = new Set<number>();
   const isDatabase = (file: Bytes) => journalModeOf(headOf(file) ?? new Uint8Array()) !== undefined;
   for (const [ino, use] of uses) {
-    const [row, stands] = [index.node(ino), parseFileId(index.id(ino) ?? "")];
-    if (!row?.nlink || !stands || stands.version !== undefined || !nodes.has(stands.node)) continue;
-    const edges = tree.edges(stands.node);
-    const shown = bytesOf(tree.node(stands.node)?.content);
+    const [row, ref] = [index.node(ino), parseFileId(index.id(ino) ?? "")];
+    if (!row?.nlink || !ref || ref.version !== undefined || !nodes.has(ref.node)) continue;
+    const edges = tree.edges(ref.node);
+    const shown = bytesOf(tree.node(ref.node)?.content);
     const isChanged = !isSame(row, shown);
     const heir = isChanged ? conflictFileOf(row, edges) : equalFileOf(tree, row, edges);
     if (heir !== undefined && index.inoOf(heir) === undefined) index.setId(ino, heir);

@@ -13,7 +13,7 @@ import {
   type Version,
 } from "../tree/mod.ts";
 import { FLAGS_XATTR, flagsOf, modeOf } from "./attributes.ts";
-import { fileId, leftId, parseFileId } from "./file_id.ts";
+import { fileId, orphanId, parseFileId } from "./file_id.ts";
 
 export interface ReconcileOptions {
   readonly index: IndexWriter;
@@ -99,12 +99,12 @@ class Pass {
   /** Returns the nodes that need another pass. */
   run(): Set<NodeId> {
     for (const node of this.#nodes) this.#gather(node);
-    for (const node of this.#nodes) this.#join(node);
+    for (const node of this.#nodes) this.#passInode(node);
     for (const node of this.#nodes) this.#want(node);
-    for (const node of this.#nodes) this.#take(node);
-    for (const wanted of this.#wanted.values()) this.#become(wanted);
-    for (const wanted of this.#wanted.values()) this.#put(wanted);
-    this.#end();
+    for (const node of this.#nodes) this.#removeStaleNames(node);
+    for (const wanted of this.#wanted.values()) this.#createOrUpdate(wanted);
+    for (const wanted of this.#wanted.values()) this.#addNames(wanted);
+    this.#dropNameless();
     return this.#again;
   }
 
@@ -126,11 +126,11 @@ class Pass {
   }
 
   #add(id: string | undefined): void {
-    const stands = id === undefined ? undefined : parseFileId(id);
-    if (stands !== undefined) this.#nodes.add(stands.node);
+    const ref = id === undefined ? undefined : parseFileId(id);
+    if (ref !== undefined) this.#nodes.add(ref.node);
   }
 
-  #join(node: NodeId): void {
+  #passInode(node: NodeId): void {
     const { index, tree } = this.#options;
     const ino = this.#inoOf(node);
     if (ino === undefined || !isDirectory(index.node(ino)!)) return;
@@ -158,7 +158,7 @@ class Pass {
     }
   }
 
-  #take(node: NodeId): void {
+  #removeStaleNames(node: NodeId): void {
     const { index } = this.#options;
     for (const id of [node, ...index.joinedIds(node)]) {
       const ino = this.#inoOf(id);
@@ -174,7 +174,7 @@ class Pass {
         if (!stays) this.#takeName(edge.parent, edge);
       }
       // A detached file, or one of another kind, gives up its id to a new file.
-      if (wanted !== undefined && !fits) index.setId(ino, leftId(id, ino));
+      if (wanted !== undefined && !fits) index.setId(ino, orphanId(id, ino));
     }
   }
 
@@ -189,7 +189,7 @@ class Pass {
     this.#touch(parent, -1, row);
   }
 
-  #become(wanted: Wanted): void {
+  #createOrUpdate(wanted: Wanted): void {
     const { index } = this.#options;
     let ino = this.#inoOf(wanted.id);
     if (ino === undefined) {
@@ -212,9 +212,9 @@ class Pass {
     const { index, nextIno, version } = this.#options;
     const ino = nextIno();
     const { target, rdev, ctime } = wanted.attributes;
-    const told = toldOf(wanted);
+    const fields = fieldsOf(wanted);
     index.addNode({
-      ...{ ino, ...told, muid: told.uid, nlink: 0, folders: 0, rdev, target, version, btime: ctime },
+      ...{ ino, ...fields, muid: fields.uid, nlink: 0, folders: 0, rdev, target, version, btime: ctime },
       ...wanted.attributes.kind === "symlink" ? { size: utf8.encode(target).byteLength } : {},
     }, wanted.id);
     this.#nameless.add(ino);
@@ -224,19 +224,20 @@ class Pass {
 
   #update(row: NodeRow, wanted: Wanted): void {
     const { index, version } = this.#options;
-    const { content, size, author, ...told } = toldOf(wanted);
+    const { content, size, author, ...fields } = fieldsOf(wanted);
     const isFile = wanted.attributes.kind === "file";
     const isWritten = isFile && (row.size !== size || !sameBytes(row.content, content));
-    const isOther = row.mode !== told.mode || row.uid !== told.uid || row.gid !== told.gid ||
-      row.flags !== told.flags || !sameTime(row.atime, told.atime) || !sameTime(row.mtime, told.mtime) ||
-      !sameTime(row.ctime, told.ctime);
+    const isOther = row.mode !== fields.mode || row.uid !== fields.uid || row.gid !== fields.gid ||
+      row.flags !== fields.flags || !sameTime(row.atime, fields.atime) ||
+      !sameTime(row.mtime, fields.mtime) ||
+      !sameTime(row.ctime, fields.ctime);
     if (!isOther && !isWritten) return;
     this.#changed.add(row.ino);
-    if (isWritten) Object.assign(index.changeVersion(row.ino)!, { content, size, author, muid: told.uid });
-    Object.assign(index.change(row.ino)!, told, { version });
+    if (isWritten) Object.assign(index.changeVersion(row.ino)!, { content, size, author, muid: fields.uid });
+    Object.assign(index.change(row.ino)!, fields, { version });
   }
 
-  #put({ id, names }: Wanted): void {
+  #addNames({ id, names }: Wanted): void {
     const { index } = this.#options;
     const ino = this.#inoOf(id)!;
     for (const { parent, name } of names) {
@@ -249,8 +250,8 @@ class Pass {
       if (there?.ino === ino) continue;
       if (there !== undefined) {
         this.#takeName(dir, there);
-        const stands = parseFileId(index.id(there.ino) ?? "");
-        if (stands !== undefined) this.#again.add(stands.node);
+        const ref = parseFileId(index.id(there.ino) ?? "");
+        if (ref !== undefined) this.#again.add(ref.node);
       }
       index.addEdge(dir, { eid: index.nextEid(), name, ino });
       const row = index.change(ino)!;
@@ -260,7 +261,7 @@ class Pass {
     }
   }
 
-  #end(): void {
+  #dropNameless(): void {
     const { index, isHeld, forget } = this.#options;
     for (const ino of this.#nameless) {
       const row = index.node(ino);
@@ -283,7 +284,7 @@ class Pass {
   #freeId(id: string): void {
     const { index } = this.#options;
     const ino = index.inoOf(id);
-    if (ino !== undefined) index.setId(ino, leftId(id, ino));
+    if (ino !== undefined) index.setId(ino, orphanId(id, ino));
   }
 
   /** The file's inode number, if it has a name or is about to get one. */
@@ -328,7 +329,7 @@ class Pass {
 }
 
 /** The fields of an index row, as the tree has them. */
-function toldOf({ row, attributes, version }: Wanted) {
+function fieldsOf({ row, attributes, version }: Wanted) {
   const { uid, gid, atime, mtime, ctime } = attributes;
   const held = version ?? (attributes.kind === "file" ? row.content : undefined);
   const size = held?.size ?? 0;

@@ -1,13 +1,13 @@
 import { randomBytes } from "node:crypto";
 
 /** The clock and randomness that a Keeper uses. A simulation supplies its own. */
-export interface Surroundings {
+export interface ClockAndRandom {
   /** Seconds since 1970. */
   nowSec(): number;
   randomBytes(count: number): Uint8Array;
 }
 
-export const MACHINE: Surroundings = {
+export const MACHINE: ClockAndRandom = {
   nowSec: () => Math.floor(Date.now() / 1000),
   randomBytes: (count) => new Uint8Array(randomBytes(count)),
 };

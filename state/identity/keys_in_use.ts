@@ -16,7 +16,7 @@ export interface Signing {
  * made a statement, replicas do not wait for a silent second replica with that key. An unreadable database
  * counts as not using the key, which at worst forces a rejoin.
  */
-export function isTaken({ folder, volume, secret }: Signing): boolean {
+export function isKeyInUse({ folder, volume, secret }: Signing): boolean {
   const home = dirname(folder);
   return readdirSync(home).some((name) => {
     const path = join(home, name, DATABASE);

@@ -3,7 +3,7 @@
  *
  * @module
  */
-export { MACHINE, type Surroundings } from "./clock_and_random.ts";
+export { type ClockAndRandom, MACHINE } from "./clock_and_random.ts";
 export { secretIn } from "./key_file.ts";
-export { isTaken } from "./keys_in_use.ts";
+export { isKeyInUse } from "./keys_in_use.ts";
 export { startNewIncarnation } from "./new_incarnation.ts";

@@ -5,14 +5,14 @@ import { copyKey, newCopyKey } from "../record/mod.ts";
 import { type IndexWriter, Journal } from "../store/mod.ts";
 import { authorOf } from "../tree/mod.ts";
 import { secretIn } from "./key_file.ts";
-import { holdKeys, isTaken } from "./keys_in_use.ts";
-import type { Surroundings } from "./clock_and_random.ts";
+import { holdKeys, isKeyInUse } from "./keys_in_use.ts";
+import type { ClockAndRandom } from "./clock_and_random.ts";
 
 export interface NewIncarnationOptions {
   readonly db: DatabaseSync;
   readonly index: IndexWriter;
   readonly guard: DatabaseGuard;
-  readonly surroundings: Surroundings;
+  readonly surroundings: ClockAndRandom;
   /** The number of the last applied operation. */
   readonly applied: number;
   /** The volume's folder. */
@@ -51,7 +51,7 @@ function takeKey({ db, index, surroundings, folder, keyFile }: NewIncarnationOpt
   const before = index.meta("secret") as Uint8Array;
   const ofHome = secretIn(keyFile);
   const isOther = Buffer.compare(ofHome, before) === 0 ||
-    isTaken({ folder, volume: index.meta("volume") as string, secret: ofHome });
+    isKeyInUse({ folder, volume: index.meta("volume") as string, secret: ofHome });
   const secret = isOther ? newCopyKey() : ofHome;
   const author = authorOf(surroundings.randomBytes(8));
   const journal = new Journal(db, { author, key: copyKey(before) });

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { unpackRecord } from "../record/mod.ts";
 import { type Head, Session, type SessionLimits } from "../sync/mod.ts";
 import { carelessly } from "../sync/_simulation.ts";
-import { unpackMessage } from "../sync/messages.ts";
+import { unpackMessage } from "../sync/protocol/messages.ts";
 import type { Author } from "../tree/mod.ts";
 import { type Random, randomFrom } from "../tree/simulation.ts";
 import type { ContentsChoice } from "../copies/exchange_messages.ts";

@@ -10,7 +10,7 @@ import {
 import type { Author, Changes, Content, DocId, Merger, MergeRequest } from "../tree/mod.ts";
 import { Copy as TreeCopy, type Start } from "../tree/_fixture.ts";
 import { mergeText } from "../text/mod.ts";
-import { contentsIn } from "./contents.ts";
+import { contentsIn } from "./chunks/contents.ts";
 import { Chunked, nameOf, pieceOf } from "./_chunked.ts";
 import {
   acknowledged,

@@ -1,6 +1,6 @@
 import type { Author } from "../tree/mod.ts";
-import type { Statement } from "./statement.ts";
-import type { Numbers } from "./vector.ts";
+import type { Statement } from "./protocol/statement.ts";
+import type { Numbers } from "./protocol/vector.ts";
 
 /** A replica that was admitted to the volume. */
 export interface RegisteredCopy {

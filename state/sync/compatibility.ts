@@ -1,9 +1,9 @@
 import { compareBytes } from "../tree/mod.ts";
-import { type Hello, PROTOCOL, type Stranger } from "./messages.ts";
-import type { Self } from "./sync_store.ts";
+import { type Hello, PROTOCOL, type Stranger } from "./protocol/messages.ts";
+import type { Self } from "./protocol/sync_store.ts";
 
 /** Why this replica cannot sync with the sender of a hello; undefined if it can. */
-export function whyStrange(
+export function whyIncompatible(
   self: Self,
   peer: Hello | Stranger,
 ): { readonly code: "protocol" | "format" | "volume"; readonly reason: string } | undefined {

@@ -1,6 +1,6 @@
 import type { SignedRecord } from "../record/mod.ts";
 import { type Author, compareBytes } from "../tree/mod.ts";
-import { type Probe, SAMPLES_MAX } from "./messages.ts";
+import { type Probe, SAMPLES_MAX } from "./protocol/messages.ts";
 
 type HashOf = (author: Author, number: number) => Uint8Array | undefined;
 

@@ -1,9 +1,9 @@
 import { unpackRecord, verifySignature } from "../record/mod.ts";
 import { type Author, compareBytes, Malformed } from "../tree/mod.ts";
 import { ForkSearch } from "./fork_search.ts";
-import type { Hello, Probe, Records } from "./messages.ts";
-import type { SyncStore } from "./sync_store.ts";
-import { type Head, numbersOf, type Vector, vectorOf } from "./vector.ts";
+import type { Hello, Probe, Records } from "./protocol/messages.ts";
+import type { SyncStore } from "./protocol/sync_store.ts";
+import { type Head, numbersOf, type Vector, vectorOf } from "./protocol/vector.ts";
 
 /**
  * Two replicas wrote different records as one author, from `number` on or, unless `isExact`, from an earlier
@@ -17,7 +17,7 @@ export interface Fork {
 }
 
 /** The peer's hello and this replica's version vector. */
-interface Both {
+interface Hellos {
   readonly peer: Hello;
   readonly own: Vector;
 }
@@ -58,7 +58,7 @@ export class Forks {
    * Looks for an author whose chain differs between the two sides, preferring their own authors. Returns
    * undefined if there is none, and `asked` if the peer must answer first.
    */
-  find({ peer, own }: Both): Fork | "asked" | undefined {
+  find({ peer, own }: Hellos): Fork | "asked" | undefined {
     const { author } = this.#store.self;
     const differs = ({ number, hash }: Head, each: Author) => {
       const known = this.#store.hashOf(each, number);
@@ -81,8 +81,8 @@ export class Forks {
   }
 
   /** Answers a probe. Returns the fork if the search cannot be narrowed further. */
-  probed(probe: Probe, both: Both): Fork | undefined {
-    const search = this.#search ??= this.#searchFor(probe.author, both);
+  probed(probe: Probe, hellos: Hellos): Fork | undefined {
+    const search = this.#search ??= this.#searchFor(probe.author, hellos);
     if (probe.author !== search.author) throw new Malformed("It searches for two forks at once");
     const isNarrower = search.narrow(probe);
     // If both sides began a search at once, a late probe needs no answer.
@@ -99,7 +99,7 @@ export class Forks {
   }
 
   /** Checks the peer's record at the fork. A peer that made up a hash has no signed record for it. */
-  judge({ records }: Records): Fork {
+  checkProof({ records }: Records): Fork {
     const search = this.#search as ForkSearch;
     const signed = records.length > 0 ? unpackRecord(records[0]) : undefined;
     const key = this.#store.authors().get(search.author)?.key;
@@ -108,7 +108,7 @@ export class Forks {
     return { author: search.author, number: search.number, isExact: true, isProven };
   }
 
-  #searchFor(author: Author, { own, peer }: Both): ForkSearch {
+  #searchFor(author: Author, { own, peer }: Hellos): ForkSearch {
     const heads = [own, peer.vector].map((vector) => vector.get(author)?.number ?? 0);
     const number = Math.min(...heads);
     if (number === 0) {

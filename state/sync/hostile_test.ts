@@ -4,12 +4,19 @@ import { authorOf, documentOf, packPuts, ROOT } from "../tree/mod.ts";
 import { Copy as TreeCopy } from "../tree/_fixture.ts";
 import { randomFrom } from "../tree/simulation.ts";
 import { carry, meet } from "./_channel.ts";
-import { ChunkWalk } from "./chunk_walk.ts";
+import { ChunkWalk } from "./chunks/chunk_walk.ts";
 import { Copy, keyOf } from "./_copy.ts";
 import { Chunked } from "./_chunked.ts";
-import { type Hello, type Message, packMessage, PROTOCOL, type Stranger, unpackMessage } from "./messages.ts";
+import {
+  type Hello,
+  type Message,
+  packMessage,
+  PROTOCOL,
+  type Stranger,
+  unpackMessage,
+} from "./protocol/messages.ts";
 import { MESSAGE_BYTES_MAX, type Piece, Session } from "./mod.ts";
-import { digestOf, sign, speakerOf } from "./statement.ts";
+import { digestOf, sign, speakerOf } from "./protocol/statement.ts";
 import { seeds } from "../../tests/seeds.ts";
 
 const kinds = (sessions: readonly Session[]) => sessions.map(({ ending }) => ending?.kind);

@@ -10,14 +10,14 @@ export {
   type AcknowledgedOptions,
   type RegisteredCopy,
 } from "./acknowledged.ts";
-export { contentsIn } from "./contents.ts";
-export { type Demand, Demands, type DemandStore, Peer, type Unmet } from "./demands.ts";
-export { Fetching } from "./fetching.ts";
-export { Serving } from "./serving.ts";
+export { contentsIn } from "./chunks/contents.ts";
+export { type Demand, Demands, type DemandStore, Peer, type Unmet } from "./chunks/demands.ts";
+export { Fetching } from "./chunks/fetching.ts";
+export { Serving } from "./chunks/serving.ts";
 export { checkAll, type Checked, type CheckOptions, type Split } from "./record_check.ts";
-export { MESSAGE_BYTES_MAX, packMessage, PROTOCOL, unpackMessage } from "./messages.ts";
+export { MESSAGE_BYTES_MAX, packMessage, PROTOCOL, unpackMessage } from "./protocol/messages.ts";
 export type { Ending, Moved, Summary, Whose } from "./outcome.ts";
-export type { Refused } from "./refused.ts";
+export type { Refused } from "./protocol/refused.ts";
 export { Session, type SessionLimits } from "./session.ts";
 export {
   isNewer,
@@ -28,6 +28,6 @@ export {
   type Statement,
   STATEMENT_BYTES_MAX,
   unpackStatement,
-} from "./statement.ts";
-export type { Packed, Page, Piece, Self, Stored, SyncStore } from "./sync_store.ts";
-export type { Head, Numbers, Vector } from "./vector.ts";
+} from "./protocol/statement.ts";
+export type { Packed, Page, Piece, Self, Stored, SyncStore } from "./protocol/sync_store.ts";
+export type { Head, Numbers, Vector } from "./protocol/vector.ts";

@@ -1,6 +1,6 @@
 import type { Author } from "../tree/mod.ts";
-import type { RefuseCode } from "./messages.ts";
-import type { Refused } from "./refused.ts";
+import type { RefuseCode } from "./protocol/messages.ts";
+import type { Refused } from "./protocol/refused.ts";
 
 /** This replica, the peer, or a third one. */
 export type Whose = "mine" | "theirs" | "other";
@@ -75,6 +75,6 @@ export interface Summary {
   readonly putOff: number;
 }
 
-export function nothingMoved(): Moved {
+export function zeroCounters(): Moved {
   return { records: 0, recordBytes: 0, chunks: 0, chunkBytes: 0, messages: 0, bytes: 0 };
 }

@@ -1,9 +1,9 @@
 import { type SignedRecord, verifySignature } from "../record/mod.ts";
 import { compareBytes } from "../tree/mod.ts";
 import type { Checked } from "./record_check.ts";
-import { contentsIn } from "./contents.ts";
-import { Fetching } from "./fetching.ts";
-import type { Piece, Stored, SyncStore } from "./sync_store.ts";
+import { contentsIn } from "./chunks/contents.ts";
+import { Fetching } from "./chunks/fetching.ts";
+import type { Piece, Stored, SyncStore } from "./protocol/sync_store.ts";
 
 /** How many missing chunks are fetched in one round, each with its children. */
 const LACKING_AT_ONCE = 4096;
@@ -11,7 +11,7 @@ const LACKING_AT_ONCE = 4096;
 /**
  * A batch of records that waits for its chunks. A batch without records repairs missing or damaged chunks.
  */
-export interface Work {
+export interface PendingRecords {
   readonly records: readonly SignedRecord[];
   readonly contents: readonly Stored[];
   /** Contents left to be fetched on demand. */
@@ -20,7 +20,7 @@ export interface Work {
 }
 
 /** Plans the fetching for validated records. */
-export function workOf(store: SyncStore, good: Checked["good"]): Work {
+export function pendingRecordsOf(store: SyncStore, good: Checked["good"]): PendingRecords {
   const named = contentsIn(good.map(({ incoming }) => incoming.changes));
   const later = named.filter((content) => store.putsOff?.(content));
   const contents = later.length === 0 ? named : named.filter((content) => !store.putsOff?.(content));
@@ -33,12 +33,12 @@ export function workOf(store: SyncStore, good: Checked["good"]): Work {
 }
 
 /** The contents that are still incomplete after the peer has sent all it has. */
-export function absentIn({ contents, fetching }: Work): Stored[] {
+export function absentIn({ contents, fetching }: PendingRecords): Stored[] {
   return contents.filter((_, i) => fetching.absent.has(i));
 }
 
 /** Splits the current tree's missing and damaged chunks into repair batches. */
-export class Lacking {
+export class RepairBatches {
   readonly #store: SyncStore;
   #left: Iterator<Piece> | undefined;
 
@@ -47,7 +47,7 @@ export class Lacking {
     this.#left = store.lacking()[Symbol.iterator]();
   }
 
-  next(): Work | undefined {
+  next(): PendingRecords | undefined {
     const pieces: Piece[] = [];
     while (this.#left && pieces.length < LACKING_AT_ONCE) {
       const { done, value } = this.#left.next();
@@ -63,7 +63,7 @@ export class Lacking {
  * Finds a record in the batch that this replica wrote but does not have, which shows that it was restored
  * from a backup.
  */
-export function unknownOwn(store: SyncStore, batch: readonly SignedRecord[]): SignedRecord | undefined {
+export function lostOwnRecord(store: SyncStore, batch: readonly SignedRecord[]): SignedRecord | undefined {
   const { author, key } = store.self;
   const head = store.authors().get(author);
   const found = batch.find(({ record }) => record.author === author && record.number > (head?.number ?? 0));

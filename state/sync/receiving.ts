@@ -1,8 +1,8 @@
 import { type SignedRecord, unpackRecord } from "../record/mod.ts";
 import { type Author, Malformed } from "../tree/mod.ts";
-import { MESSAGE_BYTES_MAX, type Records } from "./messages.ts";
+import { MESSAGE_BYTES_MAX, type Records } from "./protocol/messages.ts";
 import { WINDOW_BYTES } from "./sending.ts";
-import type { Numbers } from "./vector.ts";
+import type { Numbers } from "./protocol/vector.ts";
 
 /** The approximate size of a batch that is applied at once, which bounds how long clients wait. */
 export const BATCH_BYTES = 1024 * 1024;

@@ -1,8 +1,8 @@
 import { type Authors, BadRecord, type SignedRecord, verifySignature } from "../record/mod.ts";
 import { type Author, compareBytes, type Incoming, Malformed } from "../tree/mod.ts";
-import { contentsIn } from "./contents.ts";
-import type { Refused } from "./refused.ts";
-import type { Stored } from "./sync_store.ts";
+import { contentsIn } from "./chunks/contents.ts";
+import type { Refused } from "./protocol/refused.ts";
+import type { Stored } from "./protocol/sync_store.ts";
 
 export interface Checked {
   /** The records to apply, in order, each with its decoded changes. */

@@ -1,7 +1,7 @@
 import { type Author, Malformed } from "../tree/mod.ts";
-import { FILL_BYTES, type Records } from "./messages.ts";
-import type { Packed, SyncStore } from "./sync_store.ts";
-import type { Numbers } from "./vector.ts";
+import { FILL_BYTES, type Records } from "./protocol/messages.ts";
+import type { Packed, SyncStore } from "./protocol/sync_store.ts";
+import type { Numbers } from "./protocol/vector.ts";
 
 /**
  * The flow-control window: this many bytes of records, plus one message, may be unacknowledged. The receiver

@@ -2,7 +2,7 @@ import type { SignedRecord } from "../record/mod.ts";
 import { type Author, compareBytes, Malformed } from "../tree/mod.ts";
 import { checkAll } from "./record_check.ts";
 import { type Fork, Forks } from "./forks.ts";
-import { Hearsay } from "./statement_exchange.ts";
+import { StatementGossip } from "./statement_gossip.ts";
 import {
   type Hello,
   type Message,
@@ -11,18 +11,24 @@ import {
   type Refuse,
   type Stranger,
   unpackMessage,
-} from "./messages.ts";
+} from "./protocol/messages.ts";
 import type { Ending, Summary, Whose } from "./outcome.ts";
 import { BATCH_BYTES, Receiving } from "./receiving.ts";
-import type { Refused } from "./refused.ts";
+import type { Refused } from "./protocol/refused.ts";
 import { SEND_LIMITS, Sending, type SendLimits } from "./sending.ts";
-import { Serving } from "./serving.ts";
-import { whyStrange } from "./compatibility.ts";
-import type { SyncStore } from "./sync_store.ts";
-import { countChunks, countMessage, Tally } from "./session_counters.ts";
-import { Turns } from "./turns.ts";
-import { countMissing, numbersOf, type Vector, vectorOf } from "./vector.ts";
-import { absentIn, Lacking, unknownOwn, type Work, workOf } from "./pending_records.ts";
+import { Serving } from "./chunks/serving.ts";
+import { whyIncompatible } from "./compatibility.ts";
+import type { SyncStore } from "./protocol/sync_store.ts";
+import { countChunks, countMessage, SessionCounters } from "./session_counters.ts";
+import { CallQueue } from "./call_queue.ts";
+import { countMissing, numbersOf, type Vector, vectorOf } from "./protocol/vector.ts";
+import {
+  absentIn,
+  lostOwnRecord,
+  type PendingRecords,
+  pendingRecordsOf,
+  RepairBatches,
+} from "./pending_records.ts";
 
 export interface SessionLimits extends SendLimits {
   readonly batchBytes: number;
@@ -57,25 +63,25 @@ export class Session {
   readonly #serving: Serving;
   /** Messages that are sent before all others. */
   readonly #urgent: Exclude<Message, Stranger>[] = [];
-  readonly #hearsay: Hearsay;
+  readonly #gossip: StatementGossip;
   readonly #forks: Forks;
   #own: Vector | undefined;
   #meeting: Meeting | undefined;
-  #work: Work | undefined;
-  #lacking: Lacking | undefined;
+  #pending: PendingRecords | undefined;
+  #repairs: RepairBatches | undefined;
   #acknowledged = 0;
   #isDoneSaid = false;
   #isDoneHeard = false;
   #ending: Ending | undefined;
 
-  readonly #tally = new Tally();
-  readonly #turns = new Turns();
+  readonly #counters = new SessionCounters();
+  readonly #calls = new CallQueue();
 
   constructor(store: SyncStore, limits: Partial<SessionLimits> = {}) {
     this.#store = store;
     this.#limits = { ...LIMITS, ...limits };
     this.#serving = new Serving(store);
-    this.#hearsay = new Hearsay(store);
+    this.#gossip = new StatementGossip(store);
     this.#forks = new Forks(store, (message) => this.#urgent.push(message));
   }
 
@@ -86,7 +92,7 @@ export class Session {
 
   /** The counters so far. */
   get summary(): Summary {
-    return this.#tally.summary;
+    return this.#counters.summary;
   }
 
   /**
@@ -99,24 +105,24 @@ export class Session {
 
   /** The next message to send; undefined if there is none for now. */
   next(): Promise<Uint8Array | undefined> {
-    return this.#turns.take(() => this.#next());
+    return this.#calls.take(() => this.#next());
   }
 
   /** Waits for the next message to send; undefined once the session is over. */
   async message(): Promise<Uint8Array | undefined> {
     for (;;) {
-      const { news } = this.#turns;
+      const { news } = this.#calls;
       const bytes = await this.next();
       if (bytes || this.#ending) return bytes;
-      if (news === this.#turns.news) await this.#turns.wait();
+      if (news === this.#calls.news) await this.#calls.wait();
     }
   }
 
   /** Handles a message from the peer. Never throws: an invalid message ends the session. */
   async receive(bytes: Uint8Array): Promise<void> {
-    await this.#turns.take(async () => {
+    await this.#calls.take(async () => {
       if (this.#ending) return;
-      countMessage(this.#tally.received, bytes);
+      countMessage(this.#counters.received, bytes);
       try {
         this.#take(unpackMessage(bytes));
         await this.#advance();
@@ -124,15 +130,15 @@ export class Session {
         this.#fail(thrown);
       }
     });
-    this.#turns.wake();
+    this.#calls.wake();
   }
 
   /** Ends the session because no more messages will arrive, or are wanted. */
   async cut(): Promise<void> {
-    await this.#turns.take(() => {
+    await this.#calls.take(() => {
       this.#ending ??= { kind: "cut" };
     });
-    this.#turns.wake();
+    this.#calls.wake();
   }
 
   #next(): Uint8Array | undefined {
@@ -145,49 +151,49 @@ export class Session {
     }
     let message: Exclude<Message, Stranger> | undefined;
     try {
-      message = this.#urgent.shift() ?? (this.#ending ? undefined : this.#unhurried());
+      message = this.#urgent.shift() ?? (this.#ending ? undefined : this.#nextRegular());
     } catch (thrown) {
       this.#fail(thrown);
       message = this.#urgent.shift();
     }
     if (!message) return undefined;
     const bytes = packMessage(message);
-    countMessage(this.#tally.sent, bytes);
+    countMessage(this.#counters.sent, bytes);
     return bytes;
   }
 
   #hello(): void {
     const { volume, format, author, key, name } = this.#store.self;
     this.#own = vectorOf(this.#store.authors());
-    const statements = this.#hearsay.digest();
+    const statements = this.#gossip.digest();
     this.#urgent.unshift({
       ...{ kind: "hello", protocol: PROTOCOL, format, volume, author, key, name, statements },
       vector: this.#own,
     });
   }
 
-  #unhurried(): Exclude<Message, Stranger> | undefined {
+  #nextRegular(): Exclude<Message, Stranger> | undefined {
     const meeting = this.#meeting;
     if (!meeting || this.#forks.isOpen) return undefined;
-    if (this.#hearsay.owes) return this.#hearsay.next();
+    if (this.#gossip.owes) return this.#gossip.next();
     const chunks = this.#serving.next();
     if (chunks) {
-      countChunks(this.#tally.sent, chunks);
+      countChunks(this.#counters.sent, chunks);
       return chunks;
     }
     const records = meeting.sending.next();
     if (records) {
-      this.#tally.sent.records += records.records.length;
-      this.#tally.sent.recordBytes += records.recordBytes;
+      this.#counters.sent.records += records.records.length;
+      this.#counters.sent.recordBytes += records.recordBytes;
       return records;
     }
     return this.#done(meeting);
   }
 
   #done({ sending, receiving }: Meeting): Message & { kind: "done" } | undefined {
-    if (this.#isDoneSaid || this.#hearsay.awaits || this.#work) return undefined;
+    if (this.#isDoneSaid || this.#gossip.awaits || this.#pending) return undefined;
     if (!sending.isAllAcknowledged || !receiving.isThrough) return undefined;
-    const statement = this.#hearsay.last();
+    const statement = this.#gossip.last();
     this.#isDoneSaid = true;
     if (this.#isDoneHeard) this.#ending = { kind: "done" };
     return { kind: "done", statement };
@@ -197,28 +203,28 @@ export class Session {
     if (message.kind === "refuse") return this.#refusedBy(message);
     if (message.kind === "stranger" || message.kind === "hello") {
       if (this.#meeting) throw new Malformed("It sent hello twice");
-      const strange = whyStrange(this.#store.self, message);
-      if (strange) return this.#refuse(strange.code, strange.reason);
+      const incompatible = whyIncompatible(this.#store.self, message);
+      if (incompatible) return this.#refuse(incompatible.code, incompatible.reason);
       return this.#meet(message as Hello);
     }
     const meeting = this.#meeting;
     if (!meeting) throw new Malformed("It sent a message before hello");
     switch (message.kind) {
       case "statements":
-        return this.#hearsay.receive(message);
+        return this.#gossip.receive(message);
       case "records":
-        if (this.#forks.awaitsProof) return this.#forked(this.#forks.judge(message));
-        this.#tally.received.recordBytes += meeting.receiving.receive(message);
-        this.#tally.received.records += message.records.length;
+        if (this.#forks.awaitsProof) return this.#forked(this.#forks.checkProof(message));
+        this.#counters.received.recordBytes += meeting.receiving.receive(message);
+        this.#counters.received.records += message.records.length;
         return;
       case "ack":
         return meeting.sending.acknowledge(message.count);
       case "want":
         return this.#serving.receive(message);
       case "chunks":
-        if (!this.#work) throw new Malformed("Chunks arrived that were not requested");
-        this.#work.fetching.receive(message);
-        return countChunks(this.#tally.received, message);
+        if (!this.#pending) throw new Malformed("Chunks arrived that were not requested");
+        this.#pending.fetching.receive(message);
+        return countChunks(this.#counters.received, message);
       case "probe": {
         const fork = this.#forks.probed(message, meeting);
         if (fork) this.#forked(fork);
@@ -227,7 +233,7 @@ export class Session {
       case "done":
         if (this.#isDoneHeard) throw new Malformed("It sent done twice");
         this.#isDoneHeard = true;
-        if (message.statement) this.#hearsay.learn([message.statement]);
+        if (message.statement) this.#gossip.learn([message.statement]);
         if (this.#isDoneSaid) this.#ending = { kind: "done" };
     }
   }
@@ -237,8 +243,8 @@ export class Session {
     if (!this.#own) this.#hello();
     const own = this.#own as Vector;
     const [ownNumbers, peerNumbers] = [numbersOf(own), numbersOf(peer.vector)];
-    this.#tally.toSend = countMissing(own, peer.vector);
-    this.#tally.toReceive = countMissing(peer.vector, own);
+    this.#counters.toSend = countMissing(own, peer.vector);
+    this.#counters.toReceive = countMissing(peer.vector, own);
     this.#meeting = {
       ...{ peer, own },
       sending: new Sending(this.#store, peerNumbers, ownNumbers, this.#limits),
@@ -250,16 +256,16 @@ export class Session {
     if (fork) return this.#forked(fork);
     const gone = this.#store.gone(peerNumbers);
     if (gone) return this.#gone(gone, "theirs");
-    this.#hearsay.compare(peer.statements);
-    this.#lacking = new Lacking(this.#store);
-    this.#work = this.#lacking.next();
+    this.#gossip.compare(peer.statements);
+    this.#repairs = new RepairBatches(this.#store);
+    this.#pending = this.#repairs.next();
   }
 
   #refusedBy({ code, author, number, reason }: Refuse): void {
     if (code === "record" || code === "later") {
       if (!author || !this.#meeting) throw new Malformed("A record was refused without its number");
       this.#meeting.sending.refuse(author);
-      this.#note(this.#tally.refusedByPeer, { author, number, reason, isLater: code === "later" });
+      this.#note(this.#counters.refusedByPeer, { author, number, reason, isLater: code === "later" });
       return;
     }
     if (code === "fork" || code === "older" || code === "gone") {
@@ -287,19 +293,19 @@ export class Session {
   async #advance(): Promise<void> {
     while (this.#meeting && !this.#ending && !this.#forks.isOpen) {
       const { receiving } = this.#meeting;
-      this.#work ??= this.#lacking?.next();
-      if (!this.#work) {
-        if (receiving.isThrough) this.#notePromises(this.#meeting);
+      this.#pending ??= this.#repairs?.next();
+      if (!this.#pending) {
+        if (receiving.isThrough) this.#noteUnsent(this.#meeting);
         const batch = receiving.next();
         if (batch.length === 0) break;
-        this.#work = this.#prepare(batch);
-        if (!this.#work) break;
+        this.#pending = this.#prepare(batch);
+        if (!this.#pending) break;
       }
-      const want = this.#work.fetching.ask();
+      const want = this.#pending.fetching.ask();
       if (want) this.#urgent.push(want);
-      if (!this.#work.fetching.isThrough) break;
-      await this.#apply(this.#work);
-      this.#work = undefined;
+      if (!this.#pending.fetching.isThrough) break;
+      await this.#apply(this.#pending);
+      this.#pending = undefined;
       if (receiving.count > this.#acknowledged) {
         this.#acknowledged = receiving.count;
         this.#urgent.push({ kind: "ack", count: receiving.count });
@@ -308,7 +314,7 @@ export class Session {
   }
 
   /** Validates records before any chunk is fetched for them. */
-  #prepare(batch: readonly SignedRecord[]): Work | undefined {
+  #prepare(batch: readonly SignedRecord[]): PendingRecords | undefined {
     const store = this.#store;
     const authors = store.authors().fork();
     if (this.#isOlder(batch)) return undefined;
@@ -316,7 +322,7 @@ export class Session {
     // Lazily, so that each record is judged with the authors that the batch has added before it.
     const due = batch.values().filter((each) => {
       const { author, number } = each.record;
-      if (this.#ending || this.#tally.refused.has(author)) return false;
+      if (this.#ending || this.#counters.refused.has(author)) return false;
       const why = store.refuses?.(each, authors);
       if (why === undefined) return true;
       this.#refuseRecord({
@@ -337,12 +343,12 @@ export class Session {
     }
     for (const each of refused) this.#refuseRecord(each);
     if (this.#ending) return undefined;
-    return workOf(store, good);
+    return pendingRecordsOf(store, good);
   }
 
   /** Ends the session if the peer has records that this replica wrote and lost. */
   #isOlder(batch: readonly SignedRecord[]): boolean {
-    const found = unknownOwn(this.#store, batch);
+    const found = lostOwnRecord(this.#store, batch);
     if (!found) return false;
     const { author } = found.record;
     const number = (this.#meeting as Meeting).peer.vector.get(author)?.number ?? found.record.number;
@@ -351,32 +357,32 @@ export class Session {
     return true;
   }
 
-  async #apply(work: Work): Promise<void> {
-    const absent = absentIn(work);
-    this.#tally.absent += absent.length;
-    this.#tally.putOff += work.later.length;
-    if (work.records.length === 0) {
-      this.#tally.absent += await this.#store.healed();
+  async #apply(pending: PendingRecords): Promise<void> {
+    const absent = absentIn(pending);
+    this.#counters.absent += absent.length;
+    this.#counters.putOff += pending.later.length;
+    if (pending.records.length === 0) {
+      this.#counters.absent += await this.#store.healed();
       return;
     }
-    const refused = await this.#store.take(work.records, [...absent, ...work.later]);
+    const refused = await this.#store.take(pending.records, [...absent, ...pending.later]);
     for (const each of refused) this.#refuseRecord(each);
   }
 
   /** After the peer's last record, reports the records that it announced but did not send. */
-  #notePromises({ peer }: Meeting): void {
+  #noteUnsent({ peer }: Meeting): void {
     const authors = this.#store.authors();
     for (const [author, { number }] of peer.vector) {
       const next = (authors.get(author)?.number ?? 0) + 1;
-      if (next > number || this.#tally.refused.has(author)) continue;
+      if (next > number || this.#counters.refused.has(author)) continue;
       const reason = `Record ${next} of ${author}: the other side announced it, but did not send it`;
-      this.#note(this.#tally.refused, { author, number: next, reason, isLater: true });
+      this.#note(this.#counters.refused, { author, number: next, reason, isLater: true });
     }
   }
 
   #refuseRecord(refused: Refused): void {
     const { author, number, reason, isLater } = refused;
-    this.#note(this.#tally.refused, refused);
+    this.#note(this.#counters.refused, refused);
     if (!this.#ending) this.#say(isLater ? "later" : "record", author, number, reason);
   }
 

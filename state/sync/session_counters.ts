@@ -1,12 +1,12 @@
 import type { Author } from "../tree/mod.ts";
-import type { Chunks } from "./messages.ts";
-import { type Moved, nothingMoved, type Summary } from "./outcome.ts";
-import type { Refused } from "./refused.ts";
+import type { Chunks } from "./protocol/messages.ts";
+import { type Moved, type Summary, zeroCounters } from "./outcome.ts";
+import type { Refused } from "./protocol/refused.ts";
 
 /** Collects a session's `Summary`. */
-export class Tally {
-  readonly sent = nothingMoved();
-  readonly received = nothingMoved();
+export class SessionCounters {
+  readonly sent = zeroCounters();
+  readonly received = zeroCounters();
   /** For each author, the first record that this replica refused, and the first that the peer refused. */
   readonly refused = new Map<Author, Refused>();
   readonly refusedByPeer = new Map<Author, Refused>();

@@ -21,5 +21,5 @@ export function recoveryAfter(
   if (author === self && isSelf && keeper.numberOf(self) < number) return () => keeper.beAnother();
   // Anybody can make up a hash.
   if (!isProven || lower !== "theirs" || !keeper.hasRecord(author, number)) return undefined;
-  return (last, held) => keeper.giveWay(author, number, last, held);
+  return (last, held) => keeper.yieldBranch(author, number, last, held);
 }

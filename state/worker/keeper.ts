@@ -16,8 +16,8 @@ import type {
   Together,
   UsageReport,
 } from "../volume/mod.ts";
-import { MACHINE, startNewIncarnation, type Surroundings } from "../identity/mod.ts";
-import { bringFromFormat3, type Conflicts, giveWay } from "../documents/mod.ts";
+import { type ClockAndRandom, MACHINE, startNewIncarnation } from "../identity/mod.ts";
+import { type ConflictFiles, migrateFromFormat3, yieldBranch } from "../documents/mod.ts";
 import {
   type AppliedSome,
   Checkpoints,
@@ -43,7 +43,7 @@ const TIDY_BYTES = 1024 * 1024;
  * it lives in a Worker.
  */
 export class Keeper implements Disposable {
-  readonly #surroundings: Surroundings;
+  readonly #surroundings: ClockAndRandom;
   readonly #disk: Disk;
   readonly #db: DatabaseSync;
   readonly #index: IndexWriter;
@@ -79,7 +79,7 @@ export class Keeper implements Disposable {
     folder: string,
     options: KeeperOptions,
     guard: DatabaseGuard,
-    surroundings: Surroundings = MACHINE,
+    surroundings: ClockAndRandom = MACHINE,
   ) {
     this.#options = options;
     this.#rights = options.rights;
@@ -98,7 +98,7 @@ export class Keeper implements Disposable {
       nameVolume(this.#db, this.#index, surroundings, options.keyFile);
     }
     const isOld = this.#index.meta("isOfFormat3") !== undefined;
-    if (isOld) bringFromFormat3(this.#db, this.#index);
+    if (isOld) migrateFromFormat3(this.#db, this.#index);
     startNewIncarnation(
       {
         db: this.#db,
@@ -263,7 +263,7 @@ export class Keeper implements Disposable {
   }
 
   /** The files that are shown under a conflict name. */
-  get conflicts(): Conflicts {
+  get conflicts(): ConflictFiles {
     return this.#incarnation.conflicts;
   }
 
@@ -312,12 +312,12 @@ export class Keeper implements Disposable {
    * Another copy wrote as this author, too, from record `number` on, and its records keep the name: what is here from there on gets names of its own, in one
    * transaction. `version` and `held` are as with `receive`.
    */
-  giveWay(author: Author, number: number, version: number, held: ReadonlySet<number>): void {
+  yieldBranch(author: Author, number: number, version: number, held: ReadonlySet<number>): void {
     this.#fetched.enter();
     this.#within(() => {
       const { journal, key, author: self } = this.#incarnation.documents;
       this.#incarnation.documents.free();
-      const renamed = giveWay({ db: this.#db, index: this.#index, journal, key, self }, author, number);
+      const renamed = yieldBranch({ db: this.#db, index: this.#index, journal, key, self }, author, number);
       this.#renew();
       this.#reconcile(this.#incarnation.documents.rename(renamed), version, (ino) => held.has(ino));
       return this.applied;

@@ -4,7 +4,7 @@ import { type IndexWriter, type NodeRow, run } from "../store/mod.ts";
 import { ROOT } from "../tree/mod.ts";
 import type { Owned } from "../volume/mod.ts";
 import type { DocumentKeeper } from "../documents/mod.ts";
-import { secretIn, type Surroundings } from "../identity/mod.ts";
+import { type ClockAndRandom, secretIn } from "../identity/mod.ts";
 
 export const ROOT_INO = 1;
 
@@ -12,7 +12,7 @@ export const ROOT_INO = 1;
 export function nameVolume(
   db: DatabaseSync,
   index: IndexWriter,
-  { randomBytes }: Surroundings,
+  { randomBytes }: ClockAndRandom,
   keyFile: string | undefined,
 ): void {
   run(db, "BEGIN IMMEDIATE");

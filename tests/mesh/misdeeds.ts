@@ -2,7 +2,7 @@
 import { randomBytes } from "node:crypto";
 import { copyKey, HASH_BYTES, hashOf } from "../../state/record/mod.ts";
 import { IndexWriter, Journal } from "../../state/store/mod.ts";
-import { Serving } from "../../state/sync/serving.ts";
+import { Serving } from "../../state/sync/chunks/serving.ts";
 import { authorOf } from "../../state/tree/mod.ts";
 
 const AUTHORS = 3000;

@@ -86,7 +86,7 @@ const CPU_SEC: Readonly<Record<string, number>> = {
   "state/copies/rejoin_test.ts": 40,
   "state/documents/busy_document_test.ts": 2,
   "state/documents/compaction_test.ts": 13,
-  "state/documents/copy_progress_test.ts": 30,
+  "state/documents/replica_progress_test.ts": 30,
   "state/documents/reconcile_test.ts": 2,
   "state/guard/database_guard_test.ts": 7,
   "state/log/recovery_test.ts": 5,

@@ -1,7 +1,7 @@
-import { Malformed } from "../tree/mod.ts";
-import { packMessage, unpackMessage, type Want, WANT_MAX } from "./messages.ts";
+import { Malformed } from "../../tree/mod.ts";
+import { packMessage, unpackMessage, type Want, WANT_MAX } from "../protocol/messages.ts";
 import { Serving } from "./serving.ts";
-import type { Piece, SyncStore } from "./sync_store.ts";
+import type { Piece, SyncStore } from "../protocol/sync_store.ts";
 
 /** The limit of `Peer.missing`. A full set is cleared, and those chunks may be requested again. */
 const MISSING_MAX = 65_536;
@@ -44,7 +44,7 @@ export class Demands {
 
   add(id: number, demand: Demand): void {
     this.#waiting.set(id, demand);
-    this.#look();
+    this.#advance();
   }
 
   /** Cancels a demand. Chunks that were already requested are still stored when they arrive. */
@@ -58,17 +58,17 @@ export class Demands {
   meet(onNews: () => void): Peer {
     const peer = new Peer(this.#store, {
       onNews,
-      onCame: () => this.#look(),
+      onReply: () => this.#advance(),
       onLeave: () => {
         this.#peers.delete(peer);
-        this.#look();
+        this.#advance();
       },
     });
     this.#peers.add(peer);
     return peer;
   }
 
-  #look(): void {
+  #advance(): void {
     for (const [id, demand] of [...this.#waiting]) {
       const unmet = this.#peers.size === 0 ? "nobody" : this.#askFor(demand);
       if (unmet === "waits") continue;
@@ -103,7 +103,7 @@ export class Demands {
 
 interface PeerEvents {
   onNews(): void;
-  onCame(): void;
+  onReply(): void;
   onLeave(): void;
 }
 
@@ -171,7 +171,7 @@ export class Peer {
       if (this.missing.size >= MISSING_MAX) this.missing.clear();
       this.missing.add(name);
     }
-    this.#events?.onCame();
+    this.#events?.onReply();
   }
 
   leave(): void {

@@ -1,5 +1,5 @@
-import { HASH_BYTES, KEY_BYTES, RECORD_BYTES_MAX } from "../record/mod.ts";
-import { type Author, Malformed, Packer, Unpacker } from "../tree/mod.ts";
+import { HASH_BYTES, KEY_BYTES, RECORD_BYTES_MAX } from "../../record/mod.ts";
+import { type Author, Malformed, Packer, Unpacker } from "../../tree/mod.ts";
 import {
   DIGEST_BYTES,
   packStatement,

@@ -1,6 +1,6 @@
 import { createHash } from "node:crypto";
-import { type CopyKey, KEY_BYTES, SIGNATURE_BYTES, verifySignature } from "../record/mod.ts";
-import { type Author, compareBytes, Malformed, Packer, Unpacker } from "../tree/mod.ts";
+import { type CopyKey, KEY_BYTES, SIGNATURE_BYTES, verifySignature } from "../../record/mod.ts";
+import { type Author, compareBytes, Malformed, Packer, Unpacker } from "../../tree/mod.ts";
 import { type Numbers, packNumbers, unpackNumbers } from "./vector.ts";
 
 /**

@@ -1,4 +1,4 @@
-import type { Author } from "../tree/mod.ts";
+import type { Author } from "../../tree/mod.ts";
 
 /** A refused record. All records that depend on it are refused with it. */
 export interface Refused {

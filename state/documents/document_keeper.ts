@@ -31,14 +31,14 @@ import { checkAll, type Refused } from "../sync/mod.ts";
 import { attributesOf } from "./attributes.ts";
 import type { RenamedKey } from "./author_fork.ts";
 import { areConcurrent, type Arrivals, arrivalsOfRecords, arrivalsOfState } from "./causality.ts";
-import { numbersIn, type OtherState } from "./merged_state.ts";
+import { numbersIn, type RemoteState } from "./remote_state.ts";
 import { type ContentWriter, Texts } from "../contents/mod.ts";
 import { DocumentOperations } from "./document_operations.ts";
 import { inConflict, keepMergedTexts } from "./migrate_format_5.ts";
 import { nodesOf } from "./reconcile.ts";
-import { Registered } from "./copy_progress.ts";
-import { Tidying } from "./compaction.ts";
-import { Touched } from "./affected_nodes.ts";
+import { ReplicaProgress } from "./replica_progress.ts";
+import { Compaction } from "./compaction.ts";
+import { AffectedNodes } from "./affected_nodes.ts";
 
 export interface DocumentKeeperOptions {
   readonly copies: ReplicaRows;
@@ -67,9 +67,9 @@ export class DocumentKeeper {
   readonly #journal: Journal;
   readonly #writer: TreeWriter;
   readonly #tree: SqliteTreeIndex;
-  readonly #touched: Touched;
+  readonly #affected: AffectedNodes;
   readonly #operations: DocumentOperations;
-  readonly #tidying: Tidying;
+  readonly #compaction: Compaction;
   readonly #texts: Texts;
   /** The last number that the Worker allocated. These are odd, and the main isolate's are even. */
   #lastNumber: number;
@@ -90,7 +90,7 @@ export class DocumentKeeper {
     this.#journal = new Journal(db, { author: this.#author, key: this.key }, journal);
     this.#texts = new Texts(index, contents, new MergeRules(merge));
     this.#tree = new SqliteTreeIndex(db);
-    this.#touched = new Touched(this.#tree, index);
+    this.#affected = new AffectedNodes(this.#tree, index);
     this.#writer = new TreeWriter({
       documents: this.#documents,
       index: this.#tree,
@@ -106,12 +106,12 @@ export class DocumentKeeper {
       },
     });
     this.#operations = new DocumentOperations({
-      ...{ author: this.#author, index, tree: this.#tree, writer: this.#writer, touched: this.#touched },
+      ...{ author: this.#author, index, tree: this.#tree, writer: this.#writer, affected: this.#affected },
       texts: this.#texts,
       newNode: () => nodeId(this.#author, this.#lastNumber += 2),
       lastNode: () => nodeId(this.#author, this.#lastNumber),
     });
-    this.#tidying = new Tidying({
+    this.#compaction = new Compaction({
       ...{
         documents: this.#documents,
         journal: this.#journal,
@@ -119,7 +119,7 @@ export class DocumentKeeper {
         writer: this.#writer,
         index,
       },
-      registered: new Registered({
+      progress: new ReplicaProgress({
         ...{ copies, journal: this.#journal, author: this.#author, key: this.key, retentionSec, nowSec },
         believedSec: () => believedSec(db, nowSec()),
       }),
@@ -169,7 +169,7 @@ export class DocumentKeeper {
 
   #write(seq: number, sec: number, records: readonly Changes[]): void {
     const entries = this.#journal.append(seq, sec, records);
-    this.#tidying.look(this.#documents.changed(entries));
+    this.#compaction.noteChanged(this.#documents.changed(entries));
     this.keepNumber();
   }
 
@@ -194,7 +194,7 @@ export class DocumentKeeper {
 
   /** After a commit: the nodes whose index rows may differ from the tree. */
   beyond(updates: readonly Updated[]): Set<NodeId> {
-    return this.#touched.beyond(updates);
+    return this.#affected.beyond(updates);
   }
 
   /**
@@ -214,8 +214,8 @@ export class DocumentKeeper {
     const { documents, updated } = this.#writer.receive(incoming);
     this.#arrivals = arrivalsOfRecords(incoming);
     this.#journal.receive(seq, sec, good.map(({ signed }) => signed));
-    this.#tidying.look(this.#documents.received(documents, this.#journal.lastId));
-    this.#touched.forget();
+    this.#compaction.noteChanged(this.#documents.received(documents, this.#journal.lastId));
+    this.#affected.forget();
     this.keepNumber();
     // A statement counts once all of its speaker's records have arrived, so more may be stable now.
     if (good.length > 0) this.heard();
@@ -226,22 +226,22 @@ export class DocumentKeeper {
    * Merges another replica's whole state, for when records that this replica lacks were pruned. Returns the
    * affected nodes.
    */
-  merge(state: OtherState, seq: number, sec: number): Set<NodeId> {
-    state.checkOne(this.#journal);
+  merge(state: RemoteState, seq: number, sec: number): Set<NodeId> {
+    state.checkNoFork(this.#journal);
     this.#arrivals = arrivalsOfState(numbersIn(this.#journal), numbersIn(state.journal));
     const { documents, updated } = this.#writer.adopt(state.merged(this.#documents, this.#journal));
     // Save the documents first: adopting the other journal may delete records that they are loaded from.
-    this.#tidying.look(this.#documents.received(documents, this.#journal.lastId));
-    this.#tidying.saveAll();
+    this.#compaction.noteChanged(this.#documents.received(documents, this.#journal.lastId));
+    this.#compaction.saveAll();
     const last = this.#journal.adopt(seq, sec, state.newer(this.#journal));
     // The other replica may have trimmed on the basis of any record that it has. A replica that lacks one may
     // have written to a trimmed node.
-    this.#tidying.noteTrimmed(last);
+    this.#compaction.noteTrimmed(last);
     this.begin(seq, sec);
-    this.#writer.putAgain([...state.again((node) => this.#tree.edges(node).length > 0)]);
+    this.#writer.putAgain([...state.toRewrite((node) => this.#tree.edges(node).length > 0)]);
     const { records, updates } = this.#writer.commit();
     this.#write(seq, sec, records);
-    this.#touched.forget();
+    this.#affected.forget();
     this.heard();
     return nodesOf([updated, ...updates]);
   }
@@ -264,7 +264,7 @@ export class DocumentKeeper {
     this.begin(seq, sec);
     for (const { node, shown } of rows) this.#writer.unlink({ node, ...shown! }, { sec, nsec: 0 });
     const updates = this.commit(seq, sec);
-    this.#touched.forget();
+    this.#affected.forget();
     return nodesOf(updates);
   }
 
@@ -276,9 +276,9 @@ export class DocumentKeeper {
   /** Applies the keys that `yieldBranch` renamed, in the open transaction. Returns the affected nodes. */
   rename(renamed: readonly RenamedKey[]): Set<NodeId> {
     const { documents, updated } = this.#writer.adopt(renamed);
-    this.#tidying.look(this.#documents.received(documents, this.#journal.lastId));
+    this.#compaction.noteChanged(this.#documents.received(documents, this.#journal.lastId));
     for (const id of documents) if (this.#documents.get(id)?.keys().length === 0) this.#documents.remove(id);
-    this.#touched.forget();
+    this.#affected.forget();
     this.keepNumber();
     return nodesOf([updated]);
   }
@@ -341,27 +341,27 @@ export class DocumentKeeper {
 
   /** Call when another replica's statement arrives. */
   heard(): void {
-    this.#tidying.heard();
+    this.#compaction.heard();
   }
 
   /** Queues the documents that a collection of history should shrink too. */
   collect(): void {
-    this.#tidying.collect();
+    this.#compaction.collect();
   }
 
   /** Whether `tidy` has work. Work that is not urgent counts only if `isIdle`. */
   isUntidy(isIdle: boolean): boolean {
-    return this.#tidying.isDue(isIdle);
+    return this.#compaction.isDue(isIdle);
   }
 
   /** Does one step of compaction. */
   tidy(seq: number, sec: number): void {
-    this.#tidying.step(seq, sec);
+    this.#compaction.step(seq, sec);
   }
 
   /** See `Compaction.trimmed`. */
   get trimmed(): number {
-    return this.#tidying.trimmed;
+    return this.#compaction.trimmed;
   }
 
   free(): void {

@@ -1,4 +1,4 @@
-import type { Piece, SyncStore } from "./sync_store.ts";
+import type { Piece, SyncStore } from "../protocol/sync_store.ts";
 
 /** A missing chunk, and the index in `roots` of the content that needs it. */
 export interface Needed {

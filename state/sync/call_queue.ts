@@ -1,5 +1,5 @@
 /** Serialises asynchronous calls, and lets callers wait until one of them reports news. */
-export class Turns {
+export class CallQueue {
   #last: Promise<unknown> = Promise.resolve();
   #news = 0;
   #waiting: (() => void)[] = [];

@@ -48,7 +48,7 @@ interface Merged {
 }
 
 /** Another replica's state, in a separate database that holds only documents, journal and authors. */
-export class OtherState {
+export class RemoteState {
   readonly documents: StoredDocuments;
   readonly journal: Journal;
   readonly #db: DatabaseSync;
@@ -72,7 +72,7 @@ export class OtherState {
    * Throws EINVAL if the two states have forked chains of an author. The replicas must first resolve that in
    * a session.
    */
-  checkOne(own: Journal): void {
+  checkNoFork(own: Journal): void {
     for (const [author, { number, hash }] of this.journal.authors.entries()) {
       const mine = own.authors.get(author);
       const other = mine &&
@@ -149,7 +149,7 @@ export class OtherState {
    *     B: writes "new" to d/f
    *     Both show: d/f = "new"
    */
-  *again(hasPlace: (node: NodeId) => boolean): Generator<[DocId, Key, Uint8Array]> {
+  *toRewrite(hasPlace: (node: NodeId) => boolean): Generator<[DocId, Key, Uint8Array]> {
     // The loop adds parent directories to the set that it iterates.
     for (const node of this.#needed) {
       if (node === ROOT || hasPlace(node)) continue;

@@ -1,11 +1,18 @@
 import { compareBytes, Malformed } from "../tree/mod.ts";
-import { FILL_BYTES, type Statements } from "./messages.ts";
-import { digestOf, isNewer, isSigned, packStatement, speakerOf, type Statement } from "./statement.ts";
-import type { SyncStore } from "./sync_store.ts";
-import { AUTHORS_MAX } from "./vector.ts";
+import { FILL_BYTES, type Statements } from "./protocol/messages.ts";
+import {
+  digestOf,
+  isNewer,
+  isSigned,
+  packStatement,
+  speakerOf,
+  type Statement,
+} from "./protocol/statement.ts";
+import type { SyncStore } from "./protocol/sync_store.ts";
+import { AUTHORS_MAX } from "./protocol/vector.ts";
 
 /** Gossips statements within a session: if the two sides' digests differ, each sends all that it knows. */
-export class Hearsay {
+export class StatementGossip {
   readonly #store: Pick<SyncStore, "self" | "authors" | "statements" | "learn">;
   /** The statements that this replica knew when it sent its hello. */
   #own: readonly Statement[] = [];

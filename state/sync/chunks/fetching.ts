@@ -1,7 +1,7 @@
-import { Malformed } from "../tree/mod.ts";
+import { Malformed } from "../../tree/mod.ts";
 import { ChunkWalk } from "./chunk_walk.ts";
-import { type Chunks, type Want, WANT_MAX } from "./messages.ts";
-import type { Piece, SyncStore } from "./sync_store.ts";
+import { type Chunks, type Want, WANT_MAX } from "../protocol/messages.ts";
+import type { Piece, SyncStore } from "../protocol/sync_store.ts";
 
 /** Fetches the missing chunks of some contents from the peer. */
 export class Fetching {

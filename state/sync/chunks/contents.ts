@@ -1,5 +1,5 @@
-import { type Content, type Incoming, MERGE_BYTES_MAX, parseKey, unpackVersion } from "../tree/mod.ts";
-import type { Stored } from "./sync_store.ts";
+import { type Content, type Incoming, MERGE_BYTES_MAX, parseKey, unpackVersion } from "../../tree/mod.ts";
+import type { Stored } from "../protocol/sync_store.ts";
 
 /** The contents that validated records refer to, merge bases included, each once. */
 export function contentsIn(changes: Iterable<Incoming["changes"]>): Stored[] {

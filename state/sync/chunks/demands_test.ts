@@ -1,7 +1,7 @@
 import { deepStrictEqual as assertEquals, ok as assert, throws } from "node:assert/strict";
-import { meet } from "./_channel.ts";
-import { Copy } from "./_copy.ts";
-import { nameOf } from "./_chunked.ts";
+import { meet } from "../_channel.ts";
+import { Copy } from "../_copy.ts";
+import { nameOf } from "../_chunked.ts";
 import {
   type Demand,
   Demands,
@@ -10,7 +10,7 @@ import {
   type Piece,
   type Stored,
   type Unmet,
-} from "./mod.ts";
+} from "../mod.ts";
 
 const TEXT = "some words that take a few chunks and lists, so that they come one after the other";
 

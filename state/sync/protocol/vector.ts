@@ -1,5 +1,5 @@
-import { type Authors, HASH_BYTES } from "../record/mod.ts";
-import { type Author, Malformed, type Packer, type Unpacker } from "../tree/mod.ts";
+import { type Authors, HASH_BYTES } from "../../record/mod.ts";
+import { type Author, Malformed, type Packer, type Unpacker } from "../../tree/mod.ts";
 
 /** An author's last record. */
 export interface Head {

@@ -1,5 +1,5 @@
-import type { Authors, SignedRecord } from "../record/mod.ts";
-import type { Author, Content } from "../tree/mod.ts";
+import type { Authors, SignedRecord } from "../../record/mod.ts";
+import type { Author, Content } from "../../tree/mod.ts";
 import type { Refused } from "./refused.ts";
 import type { Statement } from "./statement.ts";
 import type { Numbers } from "./vector.ts";

@@ -1,6 +1,6 @@
-import { Malformed } from "../tree/mod.ts";
-import { type Chunks, FILL_BYTES, type Want, WANT_MAX } from "./messages.ts";
-import type { SyncStore } from "./sync_store.ts";
+import { Malformed } from "../../tree/mod.ts";
+import { type Chunks, FILL_BYTES, type Want, WANT_MAX } from "../protocol/messages.ts";
+import type { SyncStore } from "../protocol/sync_store.ts";
 
 /** Answers the peer's requests for chunks. */
 export class Serving {

@@ -3,7 +3,7 @@ import type { Journal, ReplicaRows } from "../store/mod.ts";
 import { acknowledged, type Statement, unpackStatement } from "../sync/mod.ts";
 import type { Author } from "../tree/mod.ts";
 
-export interface RegisteredOptions {
+export interface ReplicaProgressOptions {
   readonly copies: ReplicaRows;
   readonly journal: Journal;
   /** The author that this replica writes as. */
@@ -32,13 +32,13 @@ export interface Passed {
 }
 
 /** Computes from the replicas' statements which records may be pruned and which tombstones trimmed. */
-export class Registered {
-  readonly #options: RegisteredOptions;
+export class ReplicaProgress {
+  readonly #options: ReplicaProgressOptions;
   #passed: Passed | undefined;
   /** The journal's last id when `#passed` was computed. */
   #lastId = -1;
 
-  constructor(options: RegisteredOptions) {
+  constructor(options: ReplicaProgressOptions) {
     this.#options = options;
   }
 
