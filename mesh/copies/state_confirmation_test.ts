@@ -18,7 +18,7 @@ function forge(folder: string): void {
     .run(ino, name, value, xattrSum(ino, name, value));
   db.close();
   using guard = new DatabaseGuard(realDisk(folder));
-  guard.isWhole(Infinity);
+  guard.isCleanlyClosed(Infinity);
   guard.remake();
 }
 

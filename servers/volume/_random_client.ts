@@ -28,7 +28,7 @@ const REFUSALS = new Set<number>([
   Errno.EOPNOTSUPP,
 ]);
 
-export class Walker {
+export class RandomClient {
   readonly opened: Opened[] = [];
   readonly held: Place[] = [];
 

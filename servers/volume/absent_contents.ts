@@ -10,7 +10,7 @@ const TRIES_MAX = 3;
 const AROUND_BYTES = 1024 * 1024;
 
 /** A part of contents that could not be read. */
-export interface Unread {
+export interface FailedRead {
   /** The settled version, whose chunks may be absent. */
   content(): Uint8Array | null | undefined;
   readonly offset: number;
@@ -23,28 +23,28 @@ export interface Unread {
  * Retries a read that failed with `thrown`, after fetching the absent chunks from other replicas. Rethrows at
  * once if none is absent.
  */
-export function readWhenHere(
+export function readAfterFetch(
   store: VolumeStore,
-  unread: Unread,
+  failed: FailedRead,
   thrown: unknown,
   call: Call,
 ): Promise<Uint8Array> {
-  if (!isAbsent(store, unread)) throw thrown;
-  return read(store, unread, thrown, call.signal);
+  if (!isAbsent(store, failed)) throw thrown;
+  return read(store, failed, thrown, call.signal);
 }
 
 async function read(
   store: VolumeStore,
-  unread: Unread,
+  failed: FailedRead,
   thrown: unknown,
   signal: AbortSignal,
 ): Promise<Uint8Array> {
-  const { content, offset, count } = unread;
-  for (let tries = 0; tries < TRIES_MAX && isAbsent(store, unread); tries++) {
+  const { content, offset, count } = failed;
+  for (let tries = 0; tries < TRIES_MAX && isAbsent(store, failed); tries++) {
     await store.fetch(content()!, offset, offset + count, signal);
     const into = new Uint8Array(count);
     try {
-      return into.subarray(0, unread.read(into));
+      return into.subarray(0, failed.read(into));
     } catch (again) {
       thrown = again;
     }
@@ -52,7 +52,7 @@ async function read(
   throw thrown;
 }
 
-function isAbsent(store: VolumeStore, { content, offset, count }: Unread): boolean {
+function isAbsent(store: VolumeStore, { content, offset, count }: FailedRead): boolean {
   if (!store.hasAbsent) return false;
   const stored = content();
   return !!stored && store.lacks(stored, offset, offset + count);
@@ -62,7 +62,7 @@ function isAbsent(store: VolumeStore, { content, offset, count }: Unread): boole
  * Fetches the absent chunks around a write or truncation, which settling will need. Undefined if none is
  * absent.
  */
-export function whenHere(
+export function fetchAround(
   store: VolumeStore,
   contents: Contents,
   [start, end]: readonly [number, number],

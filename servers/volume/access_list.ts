@@ -7,7 +7,7 @@ const VERSION = 2;
 const TAGS = [0x01, 0x04, 0x20];
 
 /** Whether the attribute is one that the kernel interprets, such as an ACL, and so is not stored as it is. */
-export function isSystems(name: string): boolean {
+export function isSystemXattr(name: string): boolean {
   return name.startsWith("system.");
 }
 

@@ -47,7 +47,7 @@ export interface FileVersions {
 }
 
 /** Parses the name of a history attribute. Undefined for any other attribute. */
-export function historyAsked(name: string): { before: number; path: string | undefined } | undefined {
+export function parseHistoryXattr(name: string): { before: number; path: string | undefined } | undefined {
   const [whole, before, path] = /^lux9\.history(?:@(\d{1,15}))?(?:\/(.*))?$/s.exec(name) ?? [];
   return whole === undefined ? undefined : { before: before === undefined ? Infinity : Number(before), path };
 }
@@ -74,12 +74,12 @@ function shownHistory(tree: Tree, place: Place, before: number, { user }: Call):
   const files = place.removed ? new Map() : filesAt(past, namesTo(place));
   // Include all versions of this file, whatever names it had.
   files.set(inode.ino, Infinity);
-  const isTheirs = ({ uid }: NodeRow) => user.standing === "owner" || user.name === uid;
-  const found = versionsOf(tree, files, before, isTheirs);
+  const mayRead = ({ uid }: NodeRow) => user.standing === "owner" || user.name === uid;
+  const found = versionsOf(tree, files, before, mayRead);
   if (found.versions.length === 0 && inode.isDirectory) {
     throw new NineError("ENODATA", `${place.path} is a directory, which has no versions`);
   }
-  return told(tree, found);
+  return encodeVersions(tree, found);
 }
 
 /**
@@ -104,10 +104,10 @@ export async function historyBelow(
   if (found.versions.length === 0 && !found.more) {
     throw new NineError("ENODATA", `There are no versions of a file at ${place.pathTo(path)}`);
   }
-  return told(tree, found);
+  return encodeVersions(tree, found);
 }
 
-function told({ name }: Tree, found: Omit<FileVersions, "volume">): Uint8Array {
+function encodeVersions({ name }: Tree, found: Omit<FileVersions, "volume">): Uint8Array {
   const all: FileVersions = { volume: name, ...found };
   return new TextEncoder().encode(JSON.stringify(all));
 }
@@ -148,7 +148,7 @@ function versionsOf(
   { store }: Tree,
   files: ReadonlyMap<number, number>,
   before: number,
-  isTold: (node: NodeRow) => boolean,
+  isVisible: (node: NodeRow) => boolean,
 ): Omit<FileVersions, "volume"> {
   const { past } = store.index;
   const names = store.nodeNames();
@@ -159,7 +159,7 @@ function versionsOf(
     const rows = past.history(ino, ROWS_MAX, { before, until });
     for (const { node, sec } of rows) {
       const { version, muid: by, size } = node;
-      if ((node.mode & S.IFMT) !== S.IFREG || !isTold(node)) continue;
+      if ((node.mode & S.IFMT) !== S.IFREG || !isVisible(node)) continue;
       if (isUnwritten(node) && version !== rows[0].node.version) continue;
       const at = `@${ino}.${version}`;
       // A version may have several rows, and the oldest, which comes last, has the time of writing. The mtime

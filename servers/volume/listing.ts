@@ -10,14 +10,14 @@ type Row = ReturnType<IndexReader["list" | "listHeads"]>[number];
  * The start of a listing of a directory that was wholly in memory: its places, oldest first, and their entry
  * numbers then.
  */
-interface Known {
+interface CachedListing {
   readonly dir: Place;
   readonly places: readonly Place[];
   readonly eids: readonly number[];
 }
 
 /** Kept for the most recently begun listing, until it ends. */
-const lastKnown = new WeakMap<Tree, Known>();
+const lastListing = new WeakMap<Tree, CachedListing>();
 
 /**
  * Lists the names after entry number `cookie`, oldest first. A name keeps its number, so a listing resumes
@@ -27,24 +27,29 @@ export function list(tree: Tree, dir: Place, cookie: number, max: number, withAt
   if (!dir.inode.isDirectory) throw new NineError("ENOTDIR", `${dir.path} is not a directory`);
   if (dir.removed) return [];
   const { isAhead } = tree.store;
-  if (cookie === 0 || isAhead) lastKnown.delete(tree);
-  if (cookie === 0 && !isAhead && dir.isComplete) lastKnown.set(tree, knownIn(dir));
-  const known = lastKnown.get(tree);
+  if (cookie === 0 || isAhead) lastListing.delete(tree);
+  if (cookie === 0 && !isAhead && dir.isComplete) lastListing.set(tree, cacheListing(dir));
+  const known = lastListing.get(tree);
   if (known?.dir === dir) {
     const entries = fromMemory(known, cookie, max, withAttr);
     if (entries.length > 0) return entries;
-    lastKnown.delete(tree);
+    lastListing.delete(tree);
   }
   return fromIndex(tree, dir, cookie, max, withAttr);
 }
 
-function knownIn(dir: Place): Known {
+function cacheListing(dir: Place): CachedListing {
   const places = [...dir.children?.values() ?? []].sort((a, b) => a.eid - b.eid);
   return { dir, places, eids: places.map(({ eid }) => eid) };
 }
 
 /** Stops before the first name that has changed or was evicted from memory. */
-function fromMemory({ dir, places, eids }: Known, cookie: number, max: number, withAttr: boolean): Entry[] {
+function fromMemory(
+  { dir, places, eids }: CachedListing,
+  cookie: number,
+  max: number,
+  withAttr: boolean,
+): Entry[] {
   const entries: Entry[] = [];
   for (let at = firstAbove(eids, cookie); at < places.length && entries.length < max; at++) {
     const place = places[at];

@@ -1,6 +1,6 @@
 import type { NodeRow } from "../../state/store/mod.ts";
 import { ROOT_INO } from "./inode.ts";
-import { Past } from "./snapshots.ts";
+import { SnapshotNode } from "./snapshots.ts";
 import type { VolumeStore } from "./store.ts";
 
 type Names = readonly string[];
@@ -16,7 +16,7 @@ const ROWS_MAX = 64;
  * its ancestors. A single version, `@INODE.VERSION`, gets the paths at which it was the file's contents.
  */
 export function presentPaths(store: VolumeStore): (node: object) => Names[] {
-  const known = new WeakMap<Past, { seq: number; paths: Names[] }>();
+  const known = new WeakMap<SnapshotNode, { seq: number; paths: Names[] }>();
 
   function ofFile(ino: number, seq: number, depth = 0): Names[] {
     if (ino === ROOT_INO) return [[]];
@@ -35,7 +35,7 @@ export function presentPaths(store: VolumeStore): (node: object) => Names[] {
       .flatMap((record) => ofFile(ino, record));
   }
 
-  function ofPast(node: Past, seq: number): Names[] {
+  function ofPast(node: SnapshotNode, seq: number): Names[] {
     if (node.row === undefined) return [];
     if (known.get(node)?.seq !== seq) {
       const isVersion = node.parent!.row === undefined && node.row.ino !== ROOT_INO;
@@ -48,5 +48,5 @@ export function presentPaths(store: VolumeStore): (node: object) => Names[] {
     return known.get(node)!.paths;
   }
 
-  return (node) => node instanceof Past ? ofPast(node, store.index.seq) : [];
+  return (node) => node instanceof SnapshotNode ? ofPast(node, store.index.seq) : [];
 }

@@ -14,15 +14,15 @@ const DEPTH_MAX = 10_000;
 export function reload(tree: Tree, changed?: ReadonlySet<number>): void {
   const { index } = tree.store;
   const displaced: Place[] = [];
-  const isOther = ({ ino }: Inode) => changed === undefined || changed.has(ino);
+  const isChanged = ({ ino }: Inode) => changed === undefined || changed.has(ino);
   for (const place of placesBelow(tree.root)) {
-    if (!isOther(place.inode) && !isOther(place.parent.inode)) continue;
+    if (!isChanged(place.inode) && !isChanged(place.parent.inode)) continue;
     const edge = index.edge(place.parent.inode.ino, place.name);
     if (edge?.ino === place.inode.ino) place.eid = edge.eid;
     else displaced.push(place);
   }
   for (const inode of tree.places.inodes()) {
-    if (!isOther(inode)) continue;
+    if (!isChanged(inode)) continue;
     const row = index.node(inode.ino);
     inode.xattrs.clear();
     if (row !== undefined) inode.reload(row);
@@ -37,7 +37,7 @@ export function reload(tree: Tree, changed?: ReadonlySet<number>): void {
   }
   // Take all out before moving any, since two may have swapped names.
   for (const place of displaced) tree.places.displace(place);
-  const following = new Following(tree, displaced);
+  const following = new PlaceFollower(tree, displaced);
   for (const place of displaced) following.follow(place);
   for (const place of displaced) {
     if (place.inTable) continue;
@@ -64,7 +64,7 @@ function* placesBelow(top: Place): Generator<Place> {
  * Moves displaced places that are still needed to a free name of their file, directories before their
  * children.
  */
-class Following {
+class PlaceFollower {
   readonly #tree: Tree;
   readonly #directories = new Map<number, Place>();
 

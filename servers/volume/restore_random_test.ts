@@ -11,7 +11,7 @@ import {
   type Shot,
   withoutNumbers,
 } from "./_expected_tree.ts";
-import { Walker } from "./_random_client.ts";
+import { RandomClient } from "./_random_client.ts";
 import { snapshots, volume } from "./mod.ts";
 import { amount } from "../../tests/amount.ts";
 
@@ -45,7 +45,7 @@ class Run {
   #store!: VolumeStore;
   #server!: Server;
   #root!: Place;
-  #walker!: Walker;
+  #walker!: RandomClient;
   #count = 0;
   #what = "";
 
@@ -231,7 +231,7 @@ class Run {
     });
     this.#server = volume(this.#store, { placesMax: 20 });
     this.#root = now(this.#server.attach("", call));
-    this.#walker = new Walker(this.#server, this.#root, this.#below);
+    this.#walker = new RandomClient(this.#server, this.#root, this.#below);
   }
 
   /** Any snapshot, the latest ones most often, and a path that was there, folders most often. */

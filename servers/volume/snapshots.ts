@@ -14,7 +14,7 @@ import {
   type User,
 } from "../../9p/mod.ts";
 import type { EdgeRow, NodeRow } from "../../state/store/mod.ts";
-import { readWhenHere } from "./absent_contents.ts";
+import { readAfterFetch } from "./absent_contents.ts";
 import { attrOf, ROOT_INO } from "./inode.ts";
 import type { StoredContent, VolumeStore } from "./store.ts";
 
@@ -24,12 +24,12 @@ const TIME = /^\d{4}-\d\d-\d\d/;
 const VERSION = /^@(\d{1,15})\.(\d{1,15})$/;
 
 /** A file in a snapshot, or the directory of all snapshots, which has no row. */
-export class Past {
-  readonly children = new Map<string, WeakRef<Past>>();
+export class SnapshotNode {
+  readonly children = new Map<string, WeakRef<SnapshotNode>>();
   content: StoredContent | undefined;
 
   constructor(
-    readonly parent: Past | undefined,
+    readonly parent: SnapshotNode | undefined,
     readonly name: string,
     /** The journal record after which the tree is shown. */
     readonly seq: number,
@@ -44,11 +44,16 @@ export class Past {
 export function snapshots(
   store: VolumeStore,
   owned: { readonly uid: Principal; readonly gid: Principal },
-): FileServer<Past, undefined> {
-  const root = new Past(undefined, "/", 0, undefined);
+): FileServer<SnapshotNode, undefined> {
+  const root = new SnapshotNode(undefined, "/", 0, undefined);
   const startedSec = Math.floor(Date.now() / 1000);
 
-  function child(parent: Past, name: string, seq: number, row: () => NodeRow | undefined): Past {
+  function child(
+    parent: SnapshotNode,
+    name: string,
+    seq: number,
+    row: () => NodeRow | undefined,
+  ): SnapshotNode {
     const found = find(parent, name, seq, row);
     if (found === undefined) {
       throw new NineError("ENOENT", `Walk to ${name}: no such name in the snapshot`);
@@ -57,12 +62,17 @@ export function snapshots(
   }
 
   /** Returns the same node for as long as anything refers to it. */
-  function find(parent: Past, name: string, seq: number, row: () => NodeRow | undefined): Past | undefined {
+  function find(
+    parent: SnapshotNode,
+    name: string,
+    seq: number,
+    row: () => NodeRow | undefined,
+  ): SnapshotNode | undefined {
     const known = parent.children.get(name)?.deref();
     if (known !== undefined && known.seq === seq) return known;
     const found = row();
     if (found === undefined) return undefined;
-    const made = new Past(parent, name, seq, found);
+    const made = new SnapshotNode(parent, name, seq, found);
     parent.children.set(name, new WeakRef(made));
     return made;
   }
@@ -71,12 +81,12 @@ export function snapshots(
    * Wait for the index: recently acknowledged changes are in no version yet, and may precede the requested
    * time.
    */
-  function walkRoot(name: string, user: User): Later<Past> {
+  function walkRoot(name: string, user: User): Later<SnapshotNode> {
     const lag = VERSION.test(name) || TIME.test(name) ? store.lag() : undefined;
     return lag === undefined ? walkNow(name, user) : lag.then(() => walkNow(name, user));
   }
 
-  function walkNow(name: string, user: User): Past {
+  function walkNow(name: string, user: User): SnapshotNode {
     const { past } = store.index;
     const version = VERSION.exec(name);
     if (version !== null) return walkVersion(name, Number(version[1]), Number(version[2]), user);
@@ -88,7 +98,7 @@ export function snapshots(
   }
 
   /** Only for the owner, because this bypasses the permissions of the directories above the file. */
-  function walkVersion(name: string, ino: number, version: number, user: User): Past {
+  function walkVersion(name: string, ino: number, version: number, user: User): SnapshotNode {
     if (user.standing !== "owner") throw new NineError("EACCES", `Only the owner may read ${name}`);
     return child(root, name, 0, () => {
       const found = store.index.past.version(ino, version);
@@ -96,12 +106,12 @@ export function snapshots(
     });
   }
 
-  const qid = ({ row, seq }: Past) => {
+  const qid = ({ row, seq }: SnapshotNode) => {
     if (row === undefined) return { type: Qt.DIR, version: 0, path: 1 };
     const { type, version } = attrOf(row).qid;
     return { type, version, path: pathOfText(`${seq}/${row.ino}/${row.version}`) };
   };
-  const attr = (node: Past): Attr =>
+  const attr = (node: SnapshotNode): Attr =>
     node.row === undefined
       ? plainAttr(qid(node), S.IFDIR | 0o555, owned.uid, owned.gid, startedSec)
       : { ...attrOf(node.row), qid: qid(node) };
@@ -140,7 +150,7 @@ export function snapshots(
       try {
         return node.content.read(offset, into);
       } catch (thrown) {
-        return readWhenHere(
+        return readAfterFetch(
           store,
           {
             ...{ offset, count: into.byteLength, content: () => content },
@@ -152,7 +162,7 @@ export function snapshots(
       }
     },
     list(dir, _handle, cookie, max, withAttr) {
-      const entry = (node: Past, cookie: number): Entry => {
+      const entry = (node: SnapshotNode, cookie: number): Entry => {
         const about = attr(node);
         return {
           name: node.name,

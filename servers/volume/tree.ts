@@ -30,7 +30,7 @@ const RECORD_BYTES = 64;
 const DEPTH_MAX = 10_000;
 
 type Kind = Operation["kind"];
-type Words<K extends Kind> = Omit<Extract<Operation, { kind: K }>, "kind" | "by" | "time">;
+type Fields<K extends Kind> = Omit<Extract<Operation, { kind: K }>, "kind" | "by" | "time">;
 
 /** A change that the index does not have yet, with the number of its operation. */
 interface Pending {
@@ -88,7 +88,7 @@ export class Tree {
       inTransaction: () => this.open.inTransaction(),
       uses: () => this.open.uses(),
     };
-    for (const left of store.left) this.#takeUp(left);
+    for (const left of store.left) this.#resumeUnsettled(left);
     store.onRenewed = () => this.#renewed();
     store.onSnapshot = () => this.#settleAll();
     this.#usage = options.usage?.of(this);
@@ -108,13 +108,13 @@ export class Tree {
   }
 
   /** Logs an operation. If it throws, nothing has changed. */
-  log<K extends Kind>(kind: K, by: Principal, time: Timestamp, words: Words<K>): Logged {
+  log<K extends Kind>(kind: K, by: Principal, time: Timestamp, fields: Fields<K>): Logged {
     const oldest = this.#written.values().next().value;
     // Settling one file per operation is enough, since an operation adds at most one.
     if (oldest !== undefined && this.#loggedBytes - oldest.since > this.#heldBytesMax) {
       this.settle(oldest.place);
     }
-    return this.#append({ kind, by, time, ...words } as unknown as Operation);
+    return this.#append({ kind, by, time, ...fields } as unknown as Operation);
   }
 
   #append(operation: Operation): Logged {
@@ -226,7 +226,7 @@ export class Tree {
   }
 
   /** Makes the unsettled writes from before this start visible again. */
-  #takeUp({ ino, version, by, time, spans }: LeftFile): void {
+  #resumeUnsettled({ ino, version, by, time, spans }: LeftFile): void {
     // Skip a file that was deleted as an orphan, or that has been settled since.
     const place = this.store.index.unsettledFrom(ino) === undefined ? undefined : this.#placeOf(ino, 0);
     if (place?.inode.contents === undefined) return;

@@ -17,8 +17,8 @@ import {
   type Timestamp,
   withoutStack,
 } from "../../9p/mod.ts";
-import { isSystems, permissionsOf } from "./access_list.ts";
-import { readWhenHere, whenHere } from "./absent_contents.ts";
+import { isSystemXattr, permissionsOf } from "./access_list.ts";
+import { fetchAround, readAfterFetch } from "./absent_contents.ts";
 import { attrOf, Inode } from "./inode.ts";
 import { list } from "./listing.ts";
 import { isWithin, type Place } from "./place.ts";
@@ -148,7 +148,7 @@ export function volume(
       const cut = change.size !== undefined && change.size > 0 && change.size !== size
         ? change.size
         : undefined;
-      const waits = contents && cut !== undefined && whenHere(store, contents, [cut, cut], call);
+      const waits = contents && cut !== undefined && fetchAround(store, contents, [cut, cut], call);
       const act = () => whenReady(() => setattr(tree, place, change, call));
       return waits ? waits.then(act) : act();
     },
@@ -222,11 +222,11 @@ export function volume(
     write(place, handle, offset, data, call) {
       const contents = place.inode.contents!;
       const at = handle.append ? contents.size : offset;
-      const waits = store.behind() ?? whenHere(store, contents, [at, at + data.byteLength], call);
+      const waits = store.behind() ?? fetchAround(store, contents, [at, at + data.byteLength], call);
       if (waits === undefined) return writeThrough(place, handle, offset, data, call);
       const own = data.slice();
       const again = (): Later<number> => {
-        const waits = store.behind() ?? whenHere(store, contents, [at, at + own.byteLength], call);
+        const waits = store.behind() ?? fetchAround(store, contents, [at, at + own.byteLength], call);
         return waits === undefined ? writeThrough(place, handle, offset, own, call) : waits.then(again);
       };
       return waits.then(again);
@@ -256,7 +256,7 @@ export function volume(
       name === DURABLE_XATTR && options.durable ? new Uint8Array() : getxattr(tree, place, name, call),
     listxattr: ({ inode }, call) => listxattr(tree, inode, call),
     setxattr(place, name, value, flags, call) {
-      if (value !== null && isSystems(name)) {
+      if (value !== null && isSystemXattr(name)) {
         const permissions = permissionsOf(name, value);
         return whenReady(() => setattr(tree, place, { mode: place.inode.mode & 0o7000 | permissions }, call));
       }
@@ -278,7 +278,7 @@ function read(store: VolumeStore, { inode }: Place, offset: number, into: Uint8A
   try {
     return contents.read(store, offset, into);
   } catch (thrown) {
-    return readWhenHere(
+    return readAfterFetch(
       store,
       {
         ...{ offset, count: into.byteLength, content: () => contents.settledContent(store) },

@@ -8,7 +8,7 @@ import {
   OTHERS_CHANGE_XATTR,
 } from "../../9p/mod.ts";
 import { othersChange } from "./changes_since.ts";
-import { historyAsked, historyBelow, historyOf } from "./history.ts";
+import { historyBelow, historyOf, parseHistoryXattr } from "./history.ts";
 import type { Inode } from "./inode.ts";
 import { MOMENTS_XATTR, momentsOf } from "./moments.ts";
 import type { Place } from "./place.ts";
@@ -28,7 +28,7 @@ const XATTRS_BYTES_MAX = 256 * 1024;
 export function getxattr(tree: Tree, place: Place, name: string, call: Call): Later<Uint8Array> {
   if (name === MOMENTS_XATTR) return momentsOf(tree, place, call);
   if (name === DISK_FREE_XATTR) return new TextEncoder().encode(`${tree.store.space().free}`);
-  const asked = historyAsked(name);
+  const asked = parseHistoryXattr(name);
   if (asked !== undefined) {
     const { before, path } = asked;
     if (path === undefined) return historyOf(tree, place, before, call);

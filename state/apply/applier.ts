@@ -40,7 +40,7 @@ export class Applier {
 
   apply(operation: Operation, place: Place): void {
     const { index, unsettled, documents } = this.options;
-    if (operation.kind === "create" || operation.kind === "link") this.#makeRoom(operation, place);
+    if (operation.kind === "create" || operation.kind === "link") this.#freeName(operation, place);
     documents.apply(operation);
     switch (operation.kind) {
       case "create":
@@ -145,7 +145,7 @@ export class Applier {
    * Frees a name that is unexpectedly taken, because the operation that removed it was lost to damage in the
    * log. The old file is kept under another name.
    */
-  #makeRoom({ parent, name, by, time }: Create | Link, place: Place): void {
+  #freeName({ parent, name, by, time }: Create | Link, place: Place): void {
     const { index, onDamage } = this.options;
     const before = index.edge(parent, name);
     if (before === undefined) return;

@@ -30,7 +30,7 @@ export class Checkpoints {
   readonly #options: CheckpointsOptions;
   /** The last operation that the database file holds durably without its WAL. */
   #durable: number;
-  #isAllOver = false;
+  #isComplete = false;
   #needless = 0;
   /** The work since the last checkpoint. */
   #bytes = 0;
@@ -95,7 +95,7 @@ export class Checkpoints {
 
   /** Whether the last checkpoint copied the whole WAL into the database. */
   get isAllOver(): boolean {
-    return this.#isAllOver;
+    return this.#isComplete;
   }
 
   /** Makes a checkpoint. The operation log must keep the operations from `first` on. */
@@ -137,9 +137,9 @@ export class Checkpoints {
       log: number;
       checkpointed: number;
     };
-    this.#isAllOver = log === checkpointed;
+    this.#isComplete = log === checkpointed;
     // A reader still uses an older state.
-    if (!this.#isAllOver) return;
+    if (!this.#isComplete) return;
     guard.broughtOver(applied);
     this.#durable = applied;
   }

@@ -50,29 +50,32 @@ export function restore(options: RestoreOptions, operation: Restore, place: Plac
       `There is no snapshot ${operation.snapshot}: nothing was restored`,
     );
   }
-  new Restoring({ ...options, seq }, operation, place).run();
+  new Restorer({ ...options, seq }, operation, place).run();
 }
 
-type Words<Kind extends Operation["kind"]> = Omit<Extract<Operation, { kind: Kind }>, "kind" | "by" | "time">;
+type Fields<Kind extends Operation["kind"]> = Omit<
+  Extract<Operation, { kind: Kind }>,
+  "kind" | "by" | "time"
+>;
 
-class Restoring {
+class Restorer {
   readonly #options: RestoreTo;
   readonly #operation: Restore;
   readonly #place: Place;
   readonly #held: ReadonlySet<number>;
   /** The inode that the path led to in the snapshot, and a cache of which inodes were at or below it. */
   #target = ROOT_INO;
-  readonly #was = new Map<number, boolean>();
+  readonly #wasBelowCache = new Map<number, boolean>();
   /** A file is in reach if it is one of these or below one of them. */
   readonly #reach = new Set<number>();
   readonly #isKept = new Map<number, boolean>();
   /** The hidden folder in which files are parked until they get their name. */
-  #waiting: { readonly ino: number; readonly rootBefore: NodeRow; readonly name: string } | undefined;
-  readonly #waits = new Map<number, string>();
+  #parking: { readonly ino: number; readonly rootBefore: NodeRow; readonly name: string } | undefined;
+  readonly #parked = new Map<number, string>();
   /** Maps the inode of a deleted file to that of its new copy. */
   readonly #copies = new Map<number, number>();
   /** Maps a current inode to the snapshot's inode whose contents and attributes it must get. */
-  readonly #due = new Map<number, number>();
+  readonly #toRestore = new Map<number, number>();
 
   constructor(options: RestoreTo, operation: Restore, place: Place) {
     this.#options = options;
@@ -112,11 +115,11 @@ class Restoring {
     for (const { parent, name, ino } of gone) {
       if (index.edge(parent, name)?.ino !== ino) this.#put(parent, name, ino);
     }
-    this.#endWaiting();
-    for (const ino of kept) this.#due.set(ino, ino);
-    for (const [now, then] of this.#due) this.#becomes(now, then);
+    this.#removeParkingFolder();
+    for (const ino of kept) this.#toRestore.set(ino, ino);
+    for (const [now, then] of this.#toRestore) this.#restoreFile(now, then);
     // If the path's own name was added to the root, the root's times have changed for real.
-    if (at === "everything" || fits || at.parent !== ROOT_INO) this.#rootAsBefore();
+    if (at === "everything" || fits || at.parent !== ROOT_INO) this.#resetRootTimes();
   }
 
   /**
@@ -132,7 +135,7 @@ class Restoring {
       then.push(edge.ino);
     }
     this.#target = then[then.length - 1];
-    this.#was.set(this.#target, true);
+    this.#wasBelowCache.set(this.#target, true);
     const name = names.pop();
     if (name === undefined) return "everything";
     let parent = ROOT_INO;
@@ -140,7 +143,7 @@ class Restoring {
       let ino = index.edge(parent, folder)?.ino;
       if (ino === undefined) {
         ino = this.#create(parent, folder, past.node(then[i + 1], seq)!);
-        this.#due.set(ino, then[i + 1]);
+        this.#toRestore.set(ino, then[i + 1]);
       }
       if (!isDirectory(index.node(ino)!)) return undefined;
       parent = ino;
@@ -156,11 +159,11 @@ class Restoring {
     if (this.#keeps(ino)) {
       // A file with other links need not be parked. If other replicas removed those links concurrently, the
       // hidden name would be the only one left.
-      if (row.nlink > 1) return this.#do("unlink", { ino, parent, name, held: false });
-      const waiting = this.#waitingFolder();
+      if (row.nlink > 1) return this.#apply("unlink", { ino, parent, name, held: false });
+      const waiting = this.#parkingFolder();
       const toName = String(index.nextEid());
-      this.#waits.set(ino, toName);
-      return this.#do("rename", {
+      this.#parked.set(ino, toName);
+      return this.#apply("rename", {
         ...{ ino, parent, name, toParent: waiting, toName, eid: index.nextEid(), held: false },
       });
     }
@@ -172,7 +175,7 @@ class Restoring {
         eid = page[page.length - 1].eid;
       }
     }
-    this.#do("unlink", { ino, parent, name, held: this.#held.has(ino) });
+    this.#apply("unlink", { ino, parent, name, held: this.#held.has(ino) });
   }
 
   /** Adds a name that leads to the snapshot's file `then`, or to a copy of it. */
@@ -187,21 +190,21 @@ class Restoring {
       );
     }
     if (this.#keeps(then)) {
-      const from = this.#waits.get(then);
+      const from = this.#parked.get(then);
       if (from !== undefined) {
-        this.#waits.delete(then);
-        const waiting = this.#waitingFolder();
-        return this.#do("rename", {
+        this.#parked.delete(then);
+        const waiting = this.#parkingFolder();
+        return this.#apply("rename", {
           ...{ ino: then, parent: waiting, name: from, toParent: parent, toName: name },
           ...{ eid: index.nextEid(), held: false },
         });
       }
-      if (!isDirectory(row)) return this.#do("link", { ino: then, parent, eid: index.nextEid(), name });
+      if (!isDirectory(row)) return this.#apply("link", { ino: then, parent, eid: index.nextEid(), name });
     }
     const copy = this.#copies.get(then);
-    if (copy !== undefined) return this.#do("link", { ino: copy, parent, eid: index.nextEid(), name });
+    if (copy !== undefined) return this.#apply("link", { ino: copy, parent, eid: index.nextEid(), name });
     const ino = this.#create(parent, name, row);
-    this.#due.set(ino, then);
+    this.#toRestore.set(ino, then);
     if (!isDirectory(row)) return void this.#copies.set(then, ino);
     // Files that are moved into the new folder must stay in reach.
     this.#reach.add(ino);
@@ -213,7 +216,7 @@ class Restoring {
     }
   }
 
-  #becomes(now: number, then: number): void {
+  #restoreFile(now: number, then: number): void {
     const { past, index, applier } = this.#options;
     const { seq } = this.#options;
     const { by } = this.#operation;
@@ -223,9 +226,9 @@ class Restoring {
     const [attributes, wanted] = [past.xattrs(now, index.seq), past.xattrs(then, seq)];
     if (!sameAttributes(attributes, wanted)) {
       for (const name of attributes.keys()) {
-        if (!wanted.has(name)) this.#do("xattr", { ino: now, name, value: null });
+        if (!wanted.has(name)) this.#apply("xattr", { ino: now, name, value: null });
       }
-      for (const [name, value] of wanted) this.#do("xattr", { ino: now, name, value });
+      for (const [name, value] of wanted) this.#apply("xattr", { ino: now, name, value });
     }
     this.#attributes(row, before);
   }
@@ -236,24 +239,24 @@ class Restoring {
       row.mode === mode && row.uid === uid && row.gid === gid && row.flags === flags &&
       same(row.atime, atime) && same(row.mtime, mtime)
     ) return;
-    this.#do("attributes", { ino, mode, uid, gid, flags, atime, mtime, size: undefined });
+    this.#apply("attributes", { ino, mode, uid, gid, flags, atime, mtime, size: undefined });
   }
 
   #create(parent: number, name: string, { mode, uid, gid, flags, rdev, target }: NodeRow): number {
     const ino = this.#options.nextIno();
     const eid = this.#options.index.nextEid();
-    this.#do("create", { ino, parent, eid, name, mode, uid, gid, flags, rdev, target });
+    this.#apply("create", { ino, parent, eid, name, mode, uid, gid, flags, rdev, target });
     return ino;
   }
 
   /** Whether the file was at or below the path in the snapshot. */
   #wasBelow(ino: number, depth: number): boolean {
     if (this.#target === ROOT_INO) return this.#options.past.node(ino, this.#options.seq) !== undefined;
-    const known = this.#was.get(ino);
+    const known = this.#wasBelowCache.get(ino);
     if (known !== undefined) return known;
     const names = depth > DEPTH_MAX ? [] : this.#options.changes.namesOf(ino, this.#options.seq);
     const was = names.some(({ parent }) => this.#wasBelow(parent, depth + 1));
-    this.#was.set(ino, was);
+    this.#wasBelowCache.set(ino, was);
     return was;
   }
 
@@ -287,33 +290,33 @@ class Restoring {
   }
 
   /** The folder for parked files. No client sees it, since it is removed in the same transaction. */
-  #waitingFolder(): number {
-    if (this.#waiting !== undefined) return this.#waiting.ino;
+  #parkingFolder(): number {
+    if (this.#parking !== undefined) return this.#parking.ino;
     const { index } = this.#options;
     const rootBefore = { ...index.node(ROOT_INO)! };
     let name = `.restoring-${this.#place.number}`;
     while (index.edge(ROOT_INO, name) !== undefined) name += "-";
     const ino = this.#create(ROOT_INO, name, { ...rootBefore, mode: S.IFDIR | 0o700 });
-    this.#waiting = { ino, rootBefore, name };
+    this.#parking = { ino, rootBefore, name };
     this.#reach.add(ino);
     return ino;
   }
 
-  #endWaiting(): void {
-    if (this.#waiting === undefined) return;
-    const { ino: parent, name } = this.#waiting;
-    this.#do("unlink", { ino: parent, parent: ROOT_INO, name, held: false });
+  #removeParkingFolder(): void {
+    if (this.#parking === undefined) return;
+    const { ino: parent, name } = this.#parking;
+    this.#apply("unlink", { ino: parent, parent: ROOT_INO, name, held: false });
   }
 
   /** Resets the root's times, which the hidden folder changed. */
-  #rootAsBefore(): void {
-    if (this.#waiting === undefined || this.#due.has(ROOT_INO)) return;
-    this.#attributes(this.#options.index.node(ROOT_INO)!, this.#waiting.rootBefore);
+  #resetRootTimes(): void {
+    if (this.#parking === undefined || this.#toRestore.has(ROOT_INO)) return;
+    this.#attributes(this.#options.index.node(ROOT_INO)!, this.#parking.rootBefore);
   }
 
-  #do<Kind extends Operation["kind"]>(kind: Kind, words: Words<Kind>): void {
+  #apply<Kind extends Operation["kind"]>(kind: Kind, fields: Fields<Kind>): void {
     const { by, time } = this.#operation;
-    this.#options.applier.apply({ kind, by, time, ...words } as unknown as Operation, this.#place);
+    this.#options.applier.apply({ kind, by, time, ...fields } as unknown as Operation, this.#place);
   }
 }
 

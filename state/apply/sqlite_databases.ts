@@ -31,15 +31,15 @@ export interface DatabaseOptions extends OpenFilesOptions {
 }
 
 /** The SQLite databases that these changed nodes may belong to, according to the index before the change. */
-export function databasesAmong(options: DatabaseOptions, nodes: Iterable<NodeId>): Database[] {
+export function databasesAmong(options: DatabaseOptions, nodes: Iterable<NodeId>): SqliteDatabase[] {
   const { index, tree, held } = options;
-  const found = new Map<string, Database>();
+  const found = new Map<string, SqliteDatabase>();
   const look = (parent: number | undefined, name: string, ino: number | undefined) => {
     const { database, suffix } = splitCompanion(name);
     if (parent === undefined || found.has(`${parent}/${database}`)) return;
     const isOne = suffix !== "" || ino !== undefined && held.uses?.get(ino) === "database" ||
       index.edge(parent, `${name}-wal`) || index.edge(parent, `${name}-journal`);
-    if (isOne) found.set(`${parent}/${database}`, new Database(options, parent, database));
+    if (isOne) found.set(`${parent}/${database}`, new SqliteDatabase(options, parent, database));
   };
   for (const node of nodes) {
     const ino = index.inoOf(node);
@@ -68,7 +68,7 @@ export function databasesAmong(options: DatabaseOptions, nodes: Iterable<NodeId>
  *    journal or WAL is shown there. Every replica decides this from the same tree, so at most one of
  *    them claims the names.
  */
-export class Database {
+export class SqliteDatabase {
   readonly #options: DatabaseOptions;
   readonly #parent: number;
   readonly #name: string;

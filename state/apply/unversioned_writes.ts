@@ -5,7 +5,7 @@ import type { Span } from "../volume/mod.ts";
 import type { Place } from "./applier.ts";
 
 /** The writes to a file since its last version. */
-export interface Unwritten {
+export interface FileWrites {
   /** The number of the first such operation. */
   readonly first: number;
   readonly spans: Span[];
@@ -20,13 +20,13 @@ export interface Unwritten {
  * file's first such write. The log is kept from there on, and replayed from there at the next start.
  */
 export class Unsettled {
-  readonly #files = new Map<number, Unwritten>();
+  readonly #files = new Map<number, FileWrites>();
   /** The files for which settling failed. */
   readonly #left = new Set<number>();
   /** The files that became settled or unsettled since the last transaction. */
   readonly #changed = new Set<number>();
 
-  get files(): ReadonlyMap<number, Unwritten> {
+  get files(): ReadonlyMap<number, FileWrites> {
     return this.#files;
   }
 
@@ -73,7 +73,7 @@ export class Unsettled {
     }
   }
 
-  take(ino: number): Unwritten | undefined {
+  take(ino: number): FileWrites | undefined {
     const file = this.#files.get(ino);
     if (file === undefined) return undefined;
     this.#files.delete(ino);
@@ -83,7 +83,7 @@ export class Unsettled {
   }
 
   /** Puts back the writes from `take`, because they could not be settled. */
-  leave(ino: number, file: Unwritten): void {
+  leave(ino: number, file: FileWrites): void {
     this.#files.set(ino, file);
     this.#left.add(ino);
   }

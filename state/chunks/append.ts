@@ -1,8 +1,8 @@
 import { Buffer } from "node:buffer";
 import { DEPTH_MAX, type Descriptor } from "./descriptor.ts";
 import { encodeList, type ListEntry } from "./list.ts";
-import type { ChunkReader } from "./reader.ts";
-import type { ChunkSink } from "./store.ts";
+import type { ChunkReader } from "./chunk_reader.ts";
+import type { ChunkSink } from "./chunk_store.ts";
 
 /** A tail that would be longer is cut into ordinary chunks. */
 const TAIL_BYTES_MAX = 128 * 1024;

@@ -1,7 +1,7 @@
 import { hex, isSameId } from "./chunk_id.ts";
 import type { PackContents, PlacedChunk } from "./chunk_index.ts";
 import type { PackWriter } from "./packs.ts";
-import type { ChunkStore } from "./store.ts";
+import type { ChunkStore } from "./chunk_store.ts";
 
 /**
  * The result of collecting one pack. Garbage collection is crash-safe at every step if it keeps this order:

@@ -44,12 +44,12 @@ export function cutPoint(gear: GearTable, bytes: Uint8Array, from: number, to: n
 }
 
 /** The window of the rolling hash, in bytes. */
-const MEMORY = 32;
+const HASH_WINDOW = 32;
 
 /** The first cut point after a byte in from…end, or 0. Unrolling the loop makes it slower (cut_bench.ts). */
 function find(gear: GearTable, bytes: Uint8Array, from: number, end: number, shift: number): number {
   let hash = 0;
-  for (let at = from - MEMORY; at < from; at++) hash = (hash << 1) + gear[bytes[at]] | 0;
+  for (let at = from - HASH_WINDOW; at < from; at++) hash = (hash << 1) + gear[bytes[at]] | 0;
   for (let at = from; at < end; at++) {
     hash = (hash << 1) + gear[bytes[at]] | 0;
     if (hash >>> shift === 0) return at + 1;

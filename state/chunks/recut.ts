@@ -3,8 +3,8 @@ import { ID_BYTES } from "./chunk_id.ts";
 import { Cutter } from "./cutter.ts";
 import type { Descriptor } from "./descriptor.ts";
 import { ListBuilder } from "./list.ts";
-import type { Content } from "./reader.ts";
-import type { ChunkSink } from "./store.ts";
+import type { Content } from "./chunk_reader.ts";
+import type { ChunkSink } from "./chunk_store.ts";
 
 /** Bytes read from the new content at once. */
 const STEP = 131072;

@@ -47,7 +47,7 @@ export function dropAbandonedParts(
     for (const { content } of versions) if (content !== null) dropped.add(content.toHex());
     for (const removal of removals) rows += Number(removal.run(ino).changes);
   }
-  if (rows > 0) giveUp(db, contents, chunks, dropped);
+  if (rows > 0) markPurged(db, contents, chunks, dropped);
   return rows < rowsMax;
 }
 
@@ -55,7 +55,7 @@ export function dropAbandonedParts(
  * The contents of removed files are normally kept for other replicas. Marks those of failed uploads absent
  * instead, as a purge does.
  */
-function giveUp(
+function markPurged(
   db: DatabaseSync,
   contents: ContentWriter,
   chunks: ChunkRowsWriter,

@@ -5,7 +5,7 @@ import type { NodeRow } from "../store/mod.ts";
 import type { Usage, UsageReport } from "../volume/mod.ts";
 import { ContentTally } from "./content_tally.ts";
 import { currentRows, keptForCopies, pastRows } from "./file_rows.ts";
-import { filesEver, namesEver, NOW } from "./names_ever.ts";
+import { filesInHistory, namesInHistory, NOW } from "./names_in_history.ts";
 
 const ENTRIES_MAX = 10_000;
 
@@ -17,11 +17,11 @@ type Entry = Usage & { name: string; isFolder: boolean; isRemoved: boolean };
  * neither the tree nor its history.
  */
 export function diskUsage(db: DatabaseSync, contents: ContentWriter, path: readonly string[]): UsageReport {
-  const names = [...namesEver(db, path)];
+  const names = [...namesInHistory(db, path)];
   if (names.length === 0) {
     throw new NineError("ENOENT", `The volume has no /${path.join("/")}, nor has its history`);
   }
-  const files = filesEver(db, names);
+  const files = filesInHistory(db, names);
   const total: Usage = { current: 0, snapshots: 0, history: 0 };
   const entries = new Map<string | undefined, Entry>();
   for (const { top: name, depth, until } of names) {

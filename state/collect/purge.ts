@@ -7,7 +7,12 @@ import type { ChunkRowsWriter, NodeRow } from "../store/mod.ts";
 import type { PurgeReport } from "../volume/mod.ts";
 import { ContentTally } from "./content_tally.ts";
 import { currentRows, IN_SNAPSHOT, keptForCopies, type PastRow, pastRows } from "./file_rows.ts";
-import { type FileEver, filesEver, type NameEver, namesEver } from "./names_ever.ts";
+import {
+  type FileInHistory,
+  filesInHistory,
+  type NameInHistory,
+  namesInHistory,
+} from "./names_in_history.ts";
 
 /**
  * Deletes from history the versions of all files that are or were at or below a path. Current files and
@@ -16,8 +21,8 @@ import { type FileEver, filesEver, type NameEver, namesEver } from "./names_ever
 export class Purge {
   readonly #db: DatabaseSync;
   readonly #contents: ContentWriter;
-  readonly #names: readonly NameEver[];
-  readonly #files: ReadonlyMap<number, FileEver>;
+  readonly #names: readonly NameInHistory[];
+  readonly #files: ReadonlyMap<number, FileInHistory>;
   /** The current rows of those files. */
   readonly #current = new Map<number, NodeRow>();
   readonly #purged: PastRow[] = [];
@@ -27,8 +32,8 @@ export class Purge {
   constructor(db: DatabaseSync, contents: ContentWriter, path: readonly string[]) {
     this.#db = db;
     this.#contents = contents;
-    this.#names = [...namesEver(db, path)];
-    this.#files = filesEver(db, this.#names);
+    this.#names = [...namesInHistory(db, path)];
+    this.#files = filesInHistory(db, this.#names);
     this.#staying = new ContentTally(contents);
     for (const node of currentRows(db)) {
       this.#staying.add(node.content);
@@ -80,7 +85,7 @@ export class Purge {
     const versions = this.#purged.sort((a, b) => b.node.size - a.node.size).slice(0, rowsMax);
     const removeNode = db.prepare("DELETE FROM node_past WHERE rowid = ?");
     for (const { rowid } of versions) removeNode.run(rowid);
-    this.#giveUpRemoved(chunks, versions);
+    this.#markRemovedPurged(chunks, versions);
     let rows = versions.length;
     const removeXattrs = db.prepare(
       `DELETE FROM xattr_past WHERE ino = ? AND since < ? AND NOT ${IN_SNAPSHOT}`,
@@ -102,7 +107,7 @@ export class Purge {
    * renamed the file concurrently. That replica has the contents too, so a purge does not wait, and marks
    * them absent here.
    */
-  #giveUpRemoved(chunks: ChunkRowsWriter, deleted: readonly PastRow[]): void {
+  #markRemovedPurged(chunks: ChunkRowsWriter, deleted: readonly PastRow[]): void {
     const [purged, now] = [contentsOf(this.#purged), contentsOf(deleted)];
     const givenUp: Uint8Array[] = [];
     for (const { content, isRemoved } of keptForCopies(this.#db, this.#contents.reader)) {

@@ -84,7 +84,7 @@ export class ContentWriter {
       if (errnoOf(thrown) === Errno.ENOSPC) this.waiting.set(ino, copied);
       throw thrown;
     }
-    chunks.enter();
+    chunks.addToIndex();
     this.waiting.delete(ino);
     return { content: now.size === 0 ? null : encodeDescriptor(now), size: now.size };
   }

@@ -72,7 +72,7 @@ export class FetchedChunks {
    * could not be settled without them.
    */
   flush(): void {
-    this.#enter(true);
+    this.#addToIndex(true);
   }
 
   /**
@@ -80,10 +80,10 @@ export class FetchedChunks {
    * the chunks.
    */
   enter(): void {
-    this.#enter(false);
+    this.#addToIndex(false);
   }
 
-  #enter(isDurable: boolean): void {
+  #addToIndex(isDurable: boolean): void {
     if (this.#pending.size === 0) return;
     this.#contents.store.packs.syncBlocking();
     this.#write([...this.#pending.values()], isDurable);

@@ -28,7 +28,7 @@ export interface NewChunksOptions {
 
 /**
  * The chunks that one version adds to the store. A chunk that lies in a spool of the log is not written again: the spool
- * becomes a pack. The index gets no row before `enter`, so a version that fails leaves none.
+ * becomes a pack. The index gets no row before `addToIndex`, so a version that fails leaves none.
  */
 export class NewChunks implements ChunkSink {
   readonly gear: GearTable;
@@ -77,7 +77,7 @@ export class NewChunks implements ChunkSink {
   }
 
   /** Adds the chunks to the index. Call after `pack`. */
-  enter(): void {
+  addToIndex(): void {
     for (const { id, place } of this.#placed) this.#options.store.enter(id, place);
   }
 

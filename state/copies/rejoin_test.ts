@@ -51,7 +51,7 @@ function asOriginal(folder: string): void {
   db.prepare("UPDATE meta SET value = ? WHERE key = 'place'").run(placeOf(`${folder}/${DATABASE}`));
   db.close();
   using guard = new DatabaseGuard(realDisk(folder));
-  guard.isWhole(Infinity);
+  guard.isCleanlyClosed(Infinity);
   guard.remake();
 }
 

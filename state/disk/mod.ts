@@ -8,4 +8,4 @@ export { type Random, seeded } from "./random.ts";
 export { readingDisk, realDisk } from "./real.ts";
 export { DISK_FULL, diskFull, type Room, roomAt, roomForVersions } from "./room.ts";
 export { RoomBudget } from "./room_budget.ts";
-export { SimulatedDisk, type SimulatedDiskOptions } from "./simulated.ts";
+export { SimulatedDisk, type SimulatedDiskOptions } from "./simulated_disk.ts";

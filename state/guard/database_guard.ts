@@ -67,10 +67,12 @@ export class DatabaseGuard implements Disposable {
   #guard: DiskFile | undefined;
   #header: Header | undefined;
   /** Pages that are or were in the WAL, and whose checksums the guard has not recorded yet. */
-  #owed = new Set<number>();
+  #unrecordedPages = new Set<number>();
   /** The header fields of a finished checkpoint that the guard has not recorded yet. */
-  #due: { readonly applied: number; readonly salt: string; readonly frames: number } | undefined;
-  /** Set when WAL frames were lost. The caller resets it. */
+  #unrecordedCheckpoint:
+    | { readonly applied: number; readonly salt: string; readonly frames: number }
+    | undefined;
+  /** Set when WAL frames were lost, so that the replica starts a new incarnation, which resets it. */
   hasLost = false;
   /** The next group to check, or Infinity once all were checked. */
   #next = 0;
@@ -99,7 +101,7 @@ export class DatabaseGuard implements Disposable {
     const pages = this.#pagesInFile();
     this.#header = this.#readHeader(problems);
     if (this.#header === undefined) {
-      this.#checkThere(pages);
+      this.#checkExists(pages);
       // Power may fail before the guard is first written. Until then every page is in the WAL, except that an
       // empty database has its one page in the file.
       const inWal = this.#inWal();
@@ -118,14 +120,14 @@ export class DatabaseGuard implements Disposable {
    * Whether the database was closed cleanly, with an empty WAL and no damaged page, so that it can be opened
    * at once. False, without a check, for a database larger than `bytesMax`.
    */
-  isWhole(bytesMax: number): boolean {
+  isCleanlyClosed(bytesMax: number): boolean {
     if (!this.#exists(DATABASE) || !this.#exists(GUARD)) return false;
     const problems: string[] = [];
     const header = this.#header = this.#readHeader(problems);
     const pages = this.#pagesInFile();
     if (header === undefined || problems.length > 0 || header.pages !== pages) return false;
-    if (pages * PAGE_SIZE > bytesMax || !this.#isLogEmpty()) return false;
-    for (let group = 0; group * GROUP < pages; group++) if (!this.#isGood(group)) return false;
+    if (pages * PAGE_SIZE > bytesMax || !this.#isWalEmpty()) return false;
+    for (let group = 0; group * GROUP < pages; group++) if (!this.#isIntact(group)) return false;
     return true;
   }
 
@@ -137,24 +139,24 @@ export class DatabaseGuard implements Disposable {
     const hopeless: number[] = [];
     for (; this.#next < groups; this.#next++) {
       if (performance.now() > end && hopeless.length === 0) return;
-      if (this.#isGood(this.#next)) continue;
+      if (this.#isIntact(this.#next)) continue;
       inWal ??= this.#inWal();
-      hopeless.push(...this.#mend(this.#next, inWal, problems));
+      hopeless.push(...this.#repair(this.#next, inWal, problems));
     }
     this.#next = Infinity;
-    if (hopeless.length > 0) throw beyond(hopeless);
+    if (hopeless.length > 0) throw beyondRepair(hopeless);
   }
 
   /** Rebuilds the guard, trusting all pages as they are. */
   remake(): void {
     const pages = this.#pagesInFile();
-    for (let group = 0; group * GROUP < pages; group++) this.#note(group, pages);
+    for (let group = 0; group * GROUP < pages; group++) this.#writeGroupRecord(group, pages);
     if (this.#header !== undefined) this.#writeHeader({ ...this.#header, pages });
     this.#next = Infinity;
   }
 
   /** Restarts the check at the first page. */
-  again(): void {
+  restartCheck(): void {
     this.#next = 0;
   }
 
@@ -163,7 +165,7 @@ export class DatabaseGuard implements Disposable {
     this.pay();
     let highest = 0;
     for (const page of this.#inWal()) {
-      this.#owed.add(page);
+      this.#unrecordedPages.add(page);
       highest = Math.max(highest, page);
     }
     const [end, size] = [this.#groupAt(Math.ceil(highest / GROUP)), this.#guardFile().size()];
@@ -174,7 +176,7 @@ export class DatabaseGuard implements Disposable {
   /** Call after a complete checkpoint, which put every operation up to `applied` into the database file. */
   broughtOver(applied: number): void {
     const { salt, found } = this.#wal(false);
-    this.#due = { applied, salt, frames: found };
+    this.#unrecordedCheckpoint = { applied, salt, frames: found };
     this.pay();
   }
 
@@ -187,8 +189,8 @@ export class DatabaseGuard implements Disposable {
       isRoom = false;
     }
     close();
-    if (this.#owed.size === 0 || this.#exists(DATABASE_LOG)) return;
-    this.#due = { applied, salt: "", frames: 0 };
+    if (this.#unrecordedPages.size === 0 || this.#exists(DATABASE_LOG)) return;
+    this.#unrecordedCheckpoint = { applied, salt: "", frames: 0 };
     try {
       if (isRoom) return this.pay();
     } catch {
@@ -202,20 +204,20 @@ export class DatabaseGuard implements Disposable {
    * Records the last checkpoint in the guard. Call before any write to the WAL, which may restart the WAL.
    */
   pay(): void {
-    if (this.#due === undefined) return;
+    if (this.#unrecordedCheckpoint === undefined) return;
     const pages = this.#pagesInFile();
     const before = this.#header?.pages ?? 0;
     const groups = new Set<number>();
-    for (const page of this.#owed) groups.add(Math.floor((page - 1) / GROUP));
+    for (const page of this.#unrecordedPages) groups.add(Math.floor((page - 1) / GROUP));
     // If the database changed size, the group at the smaller end has changed too.
     if (before !== pages) groups.add(Math.floor((Math.min(before, pages) - 1) / GROUP));
     for (const group of groups) {
-      if (group >= 0 && group * GROUP < Math.max(pages, 1)) this.#note(group, pages);
+      if (group >= 0 && group * GROUP < Math.max(pages, 1)) this.#writeGroupRecord(group, pages);
     }
     this.#guardFile().syncBlocking();
-    this.#writeHeader({ pageSize: PAGE_SIZE, pages, ...this.#due });
-    this.#owed = new Set();
-    this.#due = undefined;
+    this.#writeHeader({ pageSize: PAGE_SIZE, pages, ...this.#unrecordedCheckpoint });
+    this.#unrecordedPages = new Set();
+    this.#unrecordedCheckpoint = undefined;
   }
 
   /** Lists the current damage and repairs nothing. A node may be writing meanwhile. */
@@ -229,16 +231,16 @@ export class DatabaseGuard implements Disposable {
     }
     let suspects: number[] = [];
     for (let group = 0; group * GROUP < this.#header.pages; group++) {
-      if (!this.#isGood(group)) suspects.push(group);
+      if (!this.#isIntact(group)) suspects.push(group);
     }
     // A node that is checkpointing updates the guard a moment later.
     for (let tries = 0; tries < TRIES_MAX && suspects.length > 0; tries++) {
       Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, TRY_MS);
       this.#header = this.#readHeader([]) ?? this.#header;
-      suspects = suspects.filter((group) => !this.#isGood(group));
+      suspects = suspects.filter((group) => !this.#isIntact(group));
     }
     const inWal = this.#inWal();
-    for (const group of suspects) yield* this.#wrongIn(group, inWal);
+    for (const group of suspects) yield* this.#damageIn(group, inWal);
   }
 
   [Symbol.dispose](): void {
@@ -248,7 +250,7 @@ export class DatabaseGuard implements Disposable {
   }
 
   /** Refuses to start an empty database beside existing packs. */
-  #checkThere(pages: number): void {
+  #checkExists(pages: number): void {
     if (pages > 0 || !this.#disk.list(PACKS).length) return;
     throw new NineError(
       "EIO",
@@ -272,17 +274,17 @@ export class DatabaseGuard implements Disposable {
   }
 
   /** Whether a group's pages, checksums and parity are all intact. */
-  #isGood(group: number): boolean {
-    const { sums, parity } = this.#record(group);
+  #isIntact(group: number): boolean {
+    const { sums, parity } = this.#readGroupRecord(group);
     return sums !== undefined && parity !== undefined && crc32(this.#read(group)) === sums.whole;
   }
 
   /**
    * Repairs a damaged group, ignoring pages that are in the WAL. Returns the pages that it could not repair.
    */
-  #mend(group: number, inWal: ReadonlySet<number>, problems: string[]): number[] {
+  #repair(group: number, inWal: ReadonlySet<number>, problems: string[]): number[] {
     const pages = this.#read(group);
-    const { sums, parity } = this.#record(group);
+    const { sums, parity } = this.#readGroupRecord(group);
     const first = group * GROUP + 1;
     const wrong = wrongPages(pages, sums);
     const bad = wrong.filter((i) => !inWal.has(first + i)).map((i) => first + i);
@@ -290,12 +292,14 @@ export class DatabaseGuard implements Disposable {
       // A power loss during a checkpoint may have torn the group's record. The next checkpoint rewrites it.
       if (hasAny(inWal, first)) return [];
       // Assume a single fault: if the guard's record is damaged, trust the pages.
-      this.#note(group, this.#header!.pages);
+      this.#writeGroupRecord(group, this.#header!.pages);
       problems.push(`${GUARD} was damaged for pages ${first} to ${first + GROUP - 1}, and was rebuilt`);
       return [];
     }
     if (bad.length === 0) return [];
-    const mended = wrong.length === 1 && parity !== undefined ? without(pages, wrong[0], parity) : undefined;
+    const mended = wrong.length === 1 && parity !== undefined
+      ? rebuildPage(pages, wrong[0], parity)
+      : undefined;
     if (mended === undefined || crc32(mended) !== sums!.pages[wrong[0]]) return bad;
     const file = this.#databaseFile();
     file.pwrite(mended, (bad[0] - 1) * PAGE_SIZE);
@@ -305,9 +309,9 @@ export class DatabaseGuard implements Disposable {
   }
 
   /** Describes the damage in a group, ignoring pages that are in the WAL. */
-  *#wrongIn(group: number, inWal: ReadonlySet<number>): Generator<string> {
+  *#damageIn(group: number, inWal: ReadonlySet<number>): Generator<string> {
     const first = group * GROUP + 1;
-    const { sums, parity } = this.#record(group);
+    const { sums, parity } = this.#readGroupRecord(group);
     const wrong = wrongPages(this.#read(group), sums).map((i) => first + i);
     const bad = wrong.filter((page) => !inWal.has(page));
     if (bad.length === 0 && hasAny(inWal, first)) return;
@@ -318,7 +322,7 @@ export class DatabaseGuard implements Disposable {
   }
 
   /** Writes the checksums and parity of a group, trusting its pages as they are. */
-  #note(group: number, pages: number): void {
+  #writeGroupRecord(group: number, pages: number): void {
     const bytes = this.#read(group, pages);
     const record = new Uint8Array(PARITY_AT + PAGE_SIZE);
     const view = new DataView(record.buffer);
@@ -334,7 +338,9 @@ export class DatabaseGuard implements Disposable {
   }
 
   /** Reads a group's checksums and parity. Each is undefined if it is damaged. */
-  #record(group: number): { readonly sums: Sums | undefined; readonly parity: Uint8Array | undefined } {
+  #readGroupRecord(
+    group: number,
+  ): { readonly sums: Sums | undefined; readonly parity: Uint8Array | undefined } {
     const bytes = new Uint8Array(PARITY_AT + PAGE_SIZE);
     const view = new DataView(bytes.buffer);
     this.#guardFile().pread(bytes, this.#groupAt(group));
@@ -364,7 +370,7 @@ export class DatabaseGuard implements Disposable {
     return Math.ceil(this.#databaseFile().size() / PAGE_SIZE);
   }
 
-  #isLogEmpty(): boolean {
+  #isWalEmpty(): boolean {
     if (!this.#exists(DATABASE_LOG)) return true;
     const file = this.#disk.open(DATABASE_LOG);
     try {
@@ -453,7 +459,7 @@ export class DatabaseGuard implements Disposable {
   }
 }
 
-function beyond(pages: readonly number[]): NineError {
+function beyondRepair(pages: readonly number[]): NineError {
   const some = pages.slice(0, 20).join(", ") + (pages.length > 20 ? ` and ${pages.length - 20} more` : "");
   return new NineError(
     "EIO",
@@ -490,7 +496,7 @@ function xorOf(group: Uint8Array): Uint8Array {
 }
 
 /** Rebuilds a page from the parity and the other pages of its group. */
-function without(group: Uint8Array, page: number, parity: Uint8Array): Uint8Array {
+function rebuildPage(group: Uint8Array, page: number, parity: Uint8Array): Uint8Array {
   const others = group.slice();
   others.fill(0, page * PAGE_SIZE, (page + 1) * PAGE_SIZE);
   const found = xorOf(others);

@@ -260,7 +260,7 @@ Deno.test("a guard of which power took a part while pages were brought over is n
         assert.deepEqual(Deno.readFileSync(`${there}/${DATABASE}`), whole);
         const other = new DatabaseSync(`${there}/${DATABASE}`);
         bringOver(again, other);
-        again.again();
+        again.restartCheck();
         const told: string[] = [];
         again.check(Infinity, told);
         assert.deepEqual(told, []);

@@ -1,7 +1,7 @@
 import { concatenate, NineError, reasonOf } from "../../9p/mod.ts";
 import type { Disk } from "../disk/mod.ts";
 import type { LogDamage } from "./damage.ts";
-import { LogReader, type LogRecord } from "./reader.ts";
+import { LogReader, type LogRecord } from "./log_reader.ts";
 import { PAYLOAD_MAX, RECORD_HEADER, seal } from "./record.ts";
 import { type KeptSegment, recover, type TornTail } from "./recovery.ts";
 import { encodeHeader, SEGMENT_HEADER, segmentName, writeMark } from "./segment.ts";
@@ -26,9 +26,9 @@ export interface LogPlace {
 
 const SEGMENT_BYTES = 64 << 20;
 /** A body of at least this size gets its own write, instead of being copied after its header. */
-const BODY_APART = 16384;
+const SEPARATE_BODY_MIN = 16384;
 const BLOCK_BYTES = 4096;
-const SCRATCH = RECORD_HEADER + BODY_APART;
+const SCRATCH = RECORD_HEADER + SEPARATE_BODY_MIN;
 
 /**
  * The operation log, a write-ahead log of consecutively numbered records in segment files. A record is a type
@@ -49,7 +49,7 @@ export class Log {
   readonly #segments = new Map<number, KeptSegment>();
   readonly #spools: Spools;
   /** Segments with records that are not durable, oldest first, without the current one. */
-  #behind: KeptSegment[] = [];
+  #unsyncedSegments: KeptSegment[] = [];
   #current!: KeptSegment;
   #nextSegment: number;
   #isFolderDirty = false;
@@ -86,7 +86,9 @@ export class Log {
       if (found.last <= after) { for (const segment of found.segments) this.#remove(segment); }
       this.#roll();
     } else {
-      this.#behind = found.segments.filter((segment) => segment !== last && segment.last > found.synced);
+      this.#unsyncedSegments = found.segments.filter((segment) =>
+        segment !== last && segment.last > found.synced
+      );
       // The folder may not have been synced since the last segment was created.
       this.#isFolderDirty = true;
       this.#current = last;
@@ -134,7 +136,7 @@ export class Log {
     try {
       this.#write(segment, number, type, head, body);
     } catch (thrown) {
-      this.#cutBack(segment);
+      this.#discardPartial(segment);
       throw thrown;
     }
     segment.end = offset + RECORD_HEADER + length;
@@ -269,11 +271,11 @@ export class Log {
     body: Uint8Array | undefined,
   ): void {
     const { salt, end: offset, file } = segment;
-    const isApart = body !== undefined && body.length >= BODY_APART;
-    const size = RECORD_HEADER + head.length + (body === undefined || isApart ? 0 : body.length);
+    const isSeparate = body !== undefined && body.length >= SEPARATE_BODY_MIN;
+    const size = RECORD_HEADER + head.length + (body === undefined || isSeparate ? 0 : body.length);
     const record = size <= SCRATCH ? this.#scratch : new Uint8Array(size);
     record.set(head, RECORD_HEADER);
-    if (isApart) {
+    if (isSeparate) {
       // Two writes cost less than a copy of this size. The body goes first: without its header it is ignored.
       seal(record, { salt, offset, number, type, head: head.length, body });
       file.pwrite(body, offset + size);
@@ -285,7 +287,7 @@ export class Log {
   }
 
   /** Truncates the bytes that a failed append left after the last record. */
-  #cutBack(segment: KeptSegment): void {
+  #discardPartial(segment: KeptSegment): void {
     try {
       segment.file.truncate(segment.end);
     } catch {
@@ -309,7 +311,7 @@ export class Log {
       throw thrown;
     }
     const before = this.#current;
-    if (before !== undefined && before.last > this.#synced) this.#behind.push(before);
+    if (before !== undefined && before.last > this.#synced) this.#unsyncedSegments.push(before);
     this.#nextSegment = index + 1;
     this.#isFolderDirty = true;
     this.#current = { index, salt, first, hasSpools, file, last: first - 1, end: SEGMENT_HEADER };
@@ -320,7 +322,7 @@ export class Log {
   async #sync(): Promise<void> {
     const last = this.#last;
     const current = this.#current;
-    const behind = this.#behind.slice();
+    const behind = this.#unsyncedSegments.slice();
     const isFolderDirty = this.#isFolderDirty;
     this.#isFolderDirty = false;
     try {
@@ -339,7 +341,7 @@ export class Log {
     } finally {
       this.#running = undefined;
     }
-    this.#behind = this.#behind.filter((segment) => !behind.includes(segment));
+    this.#unsyncedSegments = this.#unsyncedSegments.filter((segment) => !behind.includes(segment));
     this.#synced = last;
     this.#mark(current, last);
   }
@@ -357,6 +359,6 @@ export class Log {
     segment.file.close();
     this.#disk.remove(`${this.#folder}/${segmentName(segment.index)}`);
     this.#segments.delete(segment.index);
-    this.#behind = this.#behind.filter((other) => other !== segment);
+    this.#unsyncedSegments = this.#unsyncedSegments.filter((other) => other !== segment);
   }
 }

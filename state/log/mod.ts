@@ -5,7 +5,7 @@
  */
 export type { LogDamage } from "./damage.ts";
 export { Log, type LogOptions, type LogPlace } from "./log.ts";
-export { LogReader, type LogRecord, type RecordsOptions } from "./reader.ts";
+export { LogReader, type LogRecord, type RecordsOptions } from "./log_reader.ts";
 export { PAYLOAD_MAX } from "./record.ts";
 export type { TornTail } from "./recovery.ts";
 export { spoolPath } from "./spools.ts";

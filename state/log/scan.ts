@@ -73,12 +73,12 @@ export class Scan {
 
   #take(at: number, first: number, last: number): boolean {
     if (at + RECORD_HEADER > this.#size) return false;
-    let found = this.#bring(at, RECORD_HEADER);
+    let found = this.#load(at, RECORD_HEADER);
     const number = numberAt(this.#window, found);
     if (number < first || number > last) return false;
     const length = lengthAt(this.#window, found);
     if (length > PAYLOAD_MAX || at + RECORD_HEADER + length > this.#size) return false;
-    found = this.#bring(at, RECORD_HEADER + length);
+    found = this.#load(at, RECORD_HEADER + length);
     if (!isWhole(this.#window, found, length, this.salt, at)) return false;
     this.number = number;
     this.type = this.#window[found + 16];
@@ -90,7 +90,7 @@ export class Scan {
   }
 
   /** Loads `length` bytes from `at` on into the window, and returns their offset in it. */
-  #bring(at: number, length: number): number {
+  #load(at: number, length: number): number {
     if (at < this.#windowAt || at + length > this.#windowEnd) {
       if (length > this.#window.length) this.#window = new Uint8Array(length);
       const got = this.file.pread(this.#window, at);

@@ -1,7 +1,7 @@
 import type { Timestamp } from "../../9p/mod.ts";
 import { NineError } from "../../9p/mod.ts";
 import { type Operation, RECORD_TYPES } from "./operation.ts";
-import { Packer, Unpacker } from "./packed.ts";
+import { Packer, Unpacker } from "./packer.ts";
 
 /** An operation as a log record. For a write it lacks the data, which the caller appends. */
 export interface Encoded {

@@ -7,4 +7,4 @@ export { decode, encode, type Encoded } from "./encode.ts";
 export { Extents, type ExtentSource } from "./extents.ts";
 export type * from "./operation.ts";
 export { RECORD_TYPES } from "./operation.ts";
-export { Packer, Unpacker } from "./packed.ts";
+export { Packer, Unpacker } from "./packer.ts";

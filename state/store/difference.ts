@@ -178,8 +178,8 @@ function aspectsOf(before: NodeRow, after: NodeRow): Aspect[] {
   const { mtime: a } = before;
   const { mtime: b } = after;
   // Do not report an mtime that is implied: by a directory's added and removed names, or by new contents.
-  const isTold = isDirectory(after) || what.includes("contents");
-  if (!isTold && (a.sec !== b.sec || a.nsec !== b.nsec)) what.push("time");
+  const isImplied = isDirectory(after) || what.includes("contents");
+  if (!isImplied && (a.sec !== b.sec || a.nsec !== b.nsec)) what.push("time");
   return what;
 }
 

@@ -97,7 +97,7 @@ export class Journal {
     this.#moments.add(seq, sec);
     for (const each of vouches) this.#sql.letIn.run(each, Math.floor(sec));
     return changes.map((each, i) => {
-      const seen = this.#news();
+      const seen = this.#newlySeen();
       if (seen.length > SEEN_MAX) {
         throw new Error(`${seen.length} authors are news: they come first, by tellSeen`);
       }
@@ -112,7 +112,7 @@ export class Journal {
    */
   tellSeen(seq: number, sec: number): number {
     let count = 0;
-    for (let left = this.#news(); left.length > SEEN_MAX; left = left.slice(SEEN_MAX)) {
+    for (let left = this.#newlySeen(); left.length > SEEN_MAX; left = left.slice(SEEN_MAX)) {
       if (count++ === 0) this.#moments.add(seq, sec);
       const seen = left.slice(0, SEEN_MAX);
       this.#write(seq, sec, { changes: new Map(), vouches: [], seen });
@@ -156,10 +156,10 @@ export class Journal {
   /** Replaces the record with this id. The caller must update the authors' state with `setAuthor`. */
   replace(id: number, { record, hash, signature }: SignedRecord): void {
     const { author, number, previous, time, key, vouches, seen, changes } = record;
-    const told = packSeen(new Map(seen.map((each) => [each.author, each.number])));
+    const packedSeen = packSeen(new Map(seen.map((each) => [each.author, each.number])));
     const keys = new Uint8Array(vouches.flatMap((each) => [...each]));
     this.#sql.replace.run(
-      ...[authorBytes(author), number, previous, time, key ?? null, keys, told] as const,
+      ...[authorBytes(author), number, previous, time, key ?? null, keys, packedSeen] as const,
       ...[packExtensions(record.extensions), hash, signature, id] as const,
     );
     this.#sql.removeChanges.run(id);
@@ -290,7 +290,7 @@ export class Journal {
   }
 
   /** The entries of this replica's version vector that have advanced since its last record. */
-  #news(): Seen[] {
+  #newlySeen(): Seen[] {
     const state = this.#authors.get(this.#writer.author);
     return [...this.#authors.entries()].flatMap(([author, { number }]) =>
       author !== this.#writer.author && number > (state?.seen.get(author) ?? 0) ? [{ author, number }] : []
@@ -300,7 +300,7 @@ export class Journal {
   #add(seq: number, { record, hash, signature }: SignedRecord): Entry {
     const { author, number, previous, time, key, vouches, seen, changes } = record;
     const id = ++this.#lastId;
-    const told = packSeen(new Map(seen.map((each) => [each.author, each.number])));
+    const packedSeen = packSeen(new Map(seen.map((each) => [each.author, each.number])));
     const keys = new Uint8Array(vouches.flatMap((each) => [...each]));
     this.#sql.add.run(
       id,
@@ -311,7 +311,7 @@ export class Journal {
       time,
       key ?? null,
       keys,
-      told,
+      packedSeen,
       packExtensions(record.extensions),
       hash,
       signature,

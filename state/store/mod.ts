@@ -30,7 +30,7 @@ export {
 export { Moments } from "./record_times.ts";
 export { type Extent, StoredDocuments } from "./stored_documents.ts";
 export { type TreeEdgeColumns, treeRecords, unpackTreeEdge, unpackTreeNode } from "./tree_rows.ts";
-export { SqliteTreeIndex } from "./tree_index.ts";
+export { SqliteTreeIndex } from "./sqlite_tree_index.ts";
 export { type Known, knownIn } from "./copies/sync_state.ts";
 export { type Standing, standingOf, volumeIdIn } from "./copies/standing.ts";
 export { edgeSum, type NodeRow, packNode, unpackNode, xattrSum } from "./node_row.ts";

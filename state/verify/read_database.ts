@@ -28,9 +28,9 @@ export interface DatabaseRead extends Disposable {
  * database is opened as immutable, which needs neither file.
  */
 export function readDatabase(folder: string): DatabaseRead {
-  const before = statesOf(folder);
+  const before = fingerprintOf(folder);
   const isShared = existsSync(`${folder}/${SHARED}`);
-  if (!isShared && isWithoutLog(folder) || isHeadAlone(folder)) return atRest(folder, before);
+  if (!isShared && isWalEmpty(folder) || hasOnlyWalHeader(folder)) return openImmutable(folder, before);
   try {
     return { ...opened(resolve(folder, DATABASE)), isTorn: () => false };
   } catch (thrown) {
@@ -38,7 +38,7 @@ export function readDatabase(folder: string): DatabaseRead {
     if (code === undefined || !UNREADABLE.includes(code & 0xff)) throw thrown;
     // No other connection is open, or SQLite could have read the WAL index. A killed process may have left a
     // WAL without a complete commit.
-    if (isWithoutLog(folder)) return atRest(folder, before);
+    if (isWalEmpty(folder)) return openImmutable(folder, before);
     if (isShared) throw thrown;
     throw new NineError(
       "EROFS",
@@ -48,10 +48,10 @@ export function readDatabase(folder: string): DatabaseRead {
   }
 }
 
-function atRest(folder: string, before: string): DatabaseRead {
+function openImmutable(folder: string, before: string): DatabaseRead {
   const url = pathToFileURL(resolve(folder, DATABASE));
   url.searchParams.set("immutable", "1");
-  return { ...opened(url), isTorn: () => statesOf(folder) !== before };
+  return { ...opened(url), isTorn: () => fingerprintOf(folder) !== before };
 }
 
 function opened(path: string | URL): Omit<DatabaseRead, "isTorn"> {
@@ -67,7 +67,7 @@ function opened(path: string | URL): Omit<DatabaseRead, "isTorn"> {
 }
 
 /** A fingerprint that changes whenever the database is written. */
-function statesOf(folder: string): string {
+function fingerprintOf(folder: string): string {
   return [DATABASE, DATABASE_LOG].map((name) => {
     const found = statSync(`${folder}/${name}`, { bigint: true, throwIfNoEntry: false });
     // An empty WAL counts as none, because it comes and goes.
@@ -79,13 +79,13 @@ function statesOf(folder: string): string {
  * Whether the WAL has only its header, as when a process was killed just after starting it. Without write
  * access, SQLite retries on such a WAL for ten seconds.
  */
-function isHeadAlone(folder: string): boolean {
+function hasOnlyWalHeader(folder: string): boolean {
   const size = statSync(`${folder}/${DATABASE_LOG}`, { throwIfNoEntry: false })?.size ?? 0;
   return size > 0 && size <= LOG_HEAD_BYTES;
 }
 
 /** Whether the WAL has no frame that SQLite would accept. */
-function isWithoutLog(folder: string): boolean {
+function isWalEmpty(folder: string): boolean {
   const disk = readingDisk(folder);
   if (!disk.list("").includes(DATABASE_LOG)) return true;
   const file = disk.open(DATABASE_LOG);

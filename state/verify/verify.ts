@@ -154,7 +154,7 @@ class Verification {
         this.db,
         (content) => this.#bytesOf(content),
         (text) => this.#problem(text),
-        () => this.#tell(),
+        () => this.#reportProgress(),
       ).run();
     };
     const documents = () => this.#attempt("The documents", check);
@@ -354,7 +354,7 @@ class Verification {
   }
 
   #attempt(what: string, act: () => unknown): void {
-    this.#tell();
+    this.#reportProgress();
     try {
       act();
     } catch (thrown) {
@@ -362,7 +362,7 @@ class Verification {
     }
   }
 
-  #tell(): void {
+  #reportProgress(): void {
     this.onProgress?.({ files: this.#files.size, bytes: this.#bytes });
   }
 

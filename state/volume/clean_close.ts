@@ -28,5 +28,5 @@ export function wholeAt(disk: Disk, folder: string): number | undefined {
 /** Apart, as the guard must let go of the database before SQLite opens it: closing a descriptor takes SQLite's locks away. */
 function isGuarded(disk: Disk, bytesMax: number): boolean {
   using guard = new DatabaseGuard(disk);
-  return guard.isWhole(bytesMax);
+  return guard.isCleanlyClosed(bytesMax);
 }

@@ -53,7 +53,7 @@ export class PageChecks {
 
   /** Checks all pages once more, by and by. */
   again(): void {
-    this.#options.guard.again();
+    this.#options.guard.restartCheck();
     this.goOn();
   }
 
@@ -63,7 +63,7 @@ export class PageChecks {
       return false;
     }
     this.#mendedMs = performance.now();
-    this.#options.guard.again();
+    this.#options.guard.restartCheck();
     this.#check(Infinity);
     return true;
   }

@@ -6,7 +6,7 @@ import { CHUNK_MAX } from "./cut.ts";
 import type { Descriptor } from "./descriptor.ts";
 import { List } from "./list.ts";
 import type { Packs } from "./packs.ts";
-import { PackWindows } from "./windows.ts";
+import { PackWindows } from "./pack_windows.ts";
 
 /** The size of the cache of decoded lists, in bytes of their chunks. */
 const LISTS_BYTES = 8 << 20;

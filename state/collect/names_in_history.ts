@@ -5,7 +5,7 @@ const ROOT_INO = 1;
 export const NOW = Number.MAX_SAFE_INTEGER;
 
 /** A name at or below a path, and the range of records in which it was there. */
-export interface NameEver {
+export interface NameInHistory {
   readonly ino: number;
   readonly since: number;
   readonly until: number;
@@ -28,10 +28,10 @@ const EDGES = `SELECT 0 AS rowid, name, ino, since, ${NOW} AS until FROM edge WH
   "SELECT rowid, name, ino, since, until FROM edge_past WHERE WHICH";
 
 /** Every name that is or was at or below a path, as far as history is kept. */
-export function* namesEver(db: DatabaseSync, path: readonly string[]): Generator<NameEver> {
+export function* namesInHistory(db: DatabaseSync, path: readonly string[]): Generator<NameInHistory> {
   const named = db.prepare(EDGES.replaceAll("WHICH", "parent = :parent AND name = :name"));
   const inside = db.prepare(EDGES.replaceAll("WHICH", "parent = :parent"));
-  let found: NameEver[] = [{
+  let found: NameInHistory[] = [{
     ino: ROOT_INO,
     since: 0,
     until: NOW,
@@ -52,7 +52,7 @@ export function* namesEver(db: DatabaseSync, path: readonly string[]): Generator
   }
 }
 
-function during(folder: NameEver, edges: readonly Edge[]): NameEver[] {
+function during(folder: NameInHistory, edges: readonly Edge[]): NameInHistory[] {
   return edges.flatMap(({ rowid, name, ino, ...edge }) => {
     const [since, until] = [Math.max(folder.since, edge.since), Math.min(folder.until, edge.until)];
     const pastRowid = edge.until === until && until < NOW ? rowid : undefined;
@@ -63,7 +63,7 @@ function during(folder: NameEver, edges: readonly Edge[]): NameEver[] {
 }
 
 /** A file that is or was at or below a path. */
-export interface FileEver {
+export interface FileInHistory {
   readonly top: string | undefined;
   /**
    * The file's rows before this record belong to the path. NOW, unless the file lived on under another path.
@@ -74,8 +74,8 @@ export interface FileEver {
 }
 
 /** The files of those names, each with the last name that it had. */
-export function filesEver(db: DatabaseSync, names: Iterable<NameEver>): Map<number, FileEver> {
-  const files = new Map<number, FileEver>();
+export function filesInHistory(db: DatabaseSync, names: Iterable<NameInHistory>): Map<number, FileInHistory> {
+  const files = new Map<number, FileInHistory>();
   for (const { ino, top, until } of names) {
     if (until > (files.get(ino)?.until ?? 0)) files.set(ino, { top, until, isThere: until === NOW });
   }

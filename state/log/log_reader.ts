@@ -1,7 +1,7 @@
 import { Errno, NineError } from "../../9p/mod.ts";
 import type { Disk, DiskFile } from "../disk/mod.ts";
 import { damageError, type LogDamage } from "./damage.ts";
-import { mend } from "./mend.ts";
+import { repairBitFlip } from "./repair_bit_flip.ts";
 import { lengthAt, RECORD_HEADER } from "./record.ts";
 import { Scan } from "./scan.ts";
 import { readHeader, readMark, type SegmentHeader, segmentName, segmentsIn } from "./segment.ts";
@@ -134,12 +134,12 @@ export class LogReader {
     segment: number,
     from: number,
     to: number,
-    told: ((damage: LogDamage) => void) | undefined,
+    onDamage: ((damage: LogDamage) => void) | undefined,
     mends: boolean,
   ): Generator<LogRecord> {
     // Damage before the wanted records does not matter.
     const report = (damage: LogDamage) => {
-      if (damage.last >= from) this.#report({ ...damage, first: Math.max(damage.first, from) }, told);
+      if (damage.last >= from) this.#report({ ...damage, first: Math.max(damage.first, from) }, onDamage);
     };
     try {
       while (scan.expected <= to) {
@@ -166,7 +166,10 @@ export class LogReader {
             });}
           continue;
         }
-        if (found === "bad" && mends && expected >= from && mend(scan.file, offset, scan.salt, expected)) {
+        if (
+          found === "bad" && mends && expected >= from &&
+          repairBitFlip(scan.file, offset, scan.salt, expected)
+        ) {
           scan.refresh();
           report({ segment, offset, bytes: 1, first: expected, last: expected, isMended: true });
           continue;

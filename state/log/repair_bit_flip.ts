@@ -15,7 +15,7 @@ const TRIED_OF_LONGER = RECORD_HEADER + 512;
  * succeeded. A flip late in a long record is not repaired, but the intact beginning then shows which write
  * was lost.
  */
-export function mend(file: DiskFile, at: number, salt: number, expected: number): boolean {
+export function repairBitFlip(file: DiskFile, at: number, salt: number, expected: number): boolean {
   const size = file.size();
   const header = new Uint8Array(RECORD_HEADER);
   if (file.pread(header, at) < RECORD_HEADER) return false;
@@ -26,7 +26,9 @@ export function mend(file: DiskFile, at: number, salt: number, expected: number)
     const record = new Uint8Array(RECORD_HEADER + length);
     if (file.pread(record, at) < record.length) continue;
     put32(record, 4, length);
-    const isMended = bit < 0 ? mendBit(record, salt, at, expected) : isWhole(record, 0, length, salt, at);
+    const isMended = bit < 0
+      ? repairInMemory(record, salt, at, expected)
+      : isWhole(record, 0, length, salt, at);
     if (!isMended || numberAt(record, 0) !== expected) continue;
     file.pwrite(record, at);
     file.syncBlocking();
@@ -36,7 +38,7 @@ export function mend(file: DiskFile, at: number, salt: number, expected: number)
 }
 
 /** Repairs a single flipped bit in memory, in a record whose length field is right. */
-function mendBit(record: Uint8Array, salt: number, at: number, expected: number): boolean {
+function repairInMemory(record: Uint8Array, salt: number, at: number, expected: number): boolean {
   const sumOf = () => crc32(record.subarray(4), salt + at >>> 0);
   const isRight = () => sumOf() === get32(record, 0);
   const found = record.slice(8, 16);
