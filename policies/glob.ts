@@ -1,8 +1,5 @@
 /** Globs of rules: `*` and `?` within a name, `**` for any number of names, `\` before a character that means itself. */
-
-const ANY = 0;
-const ONE = 1;
-type Token = string | typeof ANY | typeof ONE;
+import { type GlobToken, matchesGlob, parseGlob } from "../lib/glob.ts";
 
 /** The names of an absolute path or glob. */
 export function splitPath(path: string): string[] {
@@ -27,7 +24,7 @@ export function stemOf(glob: string): string[] {
 }
 
 interface Pattern<T> {
-  readonly tokens: readonly Token[];
+  readonly tokens: readonly GlobToken[];
   readonly value: T;
 }
 
@@ -51,36 +48,16 @@ export class Patterns<T> {
       const tried = patterns.get(length < 0 ? name.slice(length) : name.slice(0, length));
       if (tried === undefined) continue;
       const chars = [...name];
-      for (const { tokens, value } of tried) if (fits(tokens, chars)) into.push(value);
+      for (const { tokens, value } of tried) if (matchesGlob(tokens, chars)) into.push(value);
     }
   }
 }
 
-function tokensOf(pattern: string): Token[] {
-  return (pattern.match(/\\?./gsu) ?? []).map((text) =>
-    text === "*" ? ANY : text === "?" ? ONE : text.replace(/^\\/, "")
-  );
+/** A `\` at the end is dropped from a literal name, and a pattern with wildcards that ends so matches nothing. */
+function tokensOf(pattern: string): GlobToken[] {
+  return parseGlob(pattern, { escape: { atEnd: "" } });
 }
 
-function isWild(token: Token): boolean {
+function isWild(token: GlobToken): boolean {
   return typeof token !== "string";
-}
-
-/** Backtracks to the last `*` only. A regular expression could take exponential time. */
-function fits(tokens: readonly Token[], chars: readonly string[]): boolean {
-  let [token, star, starAt] = [0, -1, 0];
-  for (let at = 0; at < chars.length;) {
-    if (tokens[token] === ANY) {
-      star = token++;
-      starAt = at;
-    } else if (tokens[token] === ONE || tokens[token] === chars[at]) {
-      token++;
-      at++;
-    } else if (star >= 0) {
-      token = star + 1;
-      at = ++starAt;
-    } else return false;
-  }
-  while (tokens[token] === ANY) token++;
-  return token === tokens.length;
 }

@@ -1,3 +1,5 @@
+import { type GlobToken, matchesGlob, parseGlob, STAR } from "../../lib/glob.ts";
+
 const GLOB_LENGTH_MAX = 255;
 
 /**
@@ -17,7 +19,6 @@ export function matcher(globs: readonly string[]): (path: string) => boolean {
   return (path) => (byLast.get(path.at(-1)!) ?? open).findLast(({ fits }) => fits(path))?.matches ?? false;
 }
 
-/** A glob as a test of its own rather than a regular expression, which takes exponential time for some globs. */
 function fitting(glob: string): (path: string) => boolean {
   if (glob === "" || glob.length > GLOB_LENGTH_MAX) {
     throw new RangeError(`A glob has ${glob.length} characters, and 1 to ${GLOB_LENGTH_MAX} are allowed`);
@@ -25,42 +26,16 @@ function fitting(glob: string): (path: string) => boolean {
   // Most paths fail by the letters that the glob ends in.
   const ending = glob.split(/[*?/]/).at(-1)!;
   if (!glob.includes("/")) {
-    return (path) => path.endsWith(ending) && fitsName(glob, path.slice(path.lastIndexOf("/") + 1));
+    const matches = nameMatcher(glob);
+    return (path) => path.endsWith(ending) && matches(path.slice(path.lastIndexOf("/") + 1));
   }
-  const wanted = glob.split("/");
-  const literals = wanted.filter((name) => !/[*?]/.test(name));
-  return (path) => literals.every((name) => path.includes(name)) && fitsPath(wanted, path.split("/"));
+  const names = glob.split("/");
+  const literals = names.filter((name) => !/[*?]/.test(name));
+  const tokens = names.map((name): GlobToken => name === "**" ? STAR : nameMatcher(name));
+  return (path) => literals.every((name) => path.includes(name)) && matchesGlob(tokens, path.split("/"));
 }
 
-/** `**` is any number of names. Only the last one met is gone back to, which is enough. */
-function fitsPath(glob: readonly string[], path: readonly string[]): boolean {
-  return fitsBy(glob, path, (word) => word === "**", fitsName);
-}
-
-function fitsName(glob: string, name: string): boolean {
-  const same = (wanted: string, given: string) => wanted === "?" || wanted === given;
-  return fitsBy([...glob], [...name], (character) => character === "*", same);
-}
-
-function fitsBy(
-  glob: readonly string[],
-  text: readonly string[],
-  isStar: (part: string) => boolean,
-  fits: (wanted: string, given: string) => boolean,
-): boolean {
-  let [i, j, star, after] = [0, 0, -1, 0];
-  while (j < text.length) {
-    if (i < glob.length && isStar(glob[i])) {
-      star = i++;
-      after = j;
-    } else if (i < glob.length && fits(glob[i], text[j])) {
-      i++;
-      j++;
-    } else if (star >= 0) {
-      i = star + 1;
-      j = ++after;
-    } else return false;
-  }
-  while (i < glob.length && isStar(glob[i])) i++;
-  return i === glob.length;
+function nameMatcher(glob: string): (name: string) => boolean {
+  const tokens = parseGlob(glob);
+  return (name) => matchesGlob(tokens, [...name]);
 }
