@@ -2,8 +2,18 @@
  * Arguments as people type them, turned into those that the commands take: `lux9 --home DIR ls` is `lux9 ls --home DIR`,
  * `help translator install` shows that command, and `ls -la` and `cp -av` mean what they mean elsewhere.
  */
-import { statSync } from "node:fs";
-import type { Command } from "commander";
+
+/** The part of commander's `Command` that is needed here. */
+export interface CommandShape {
+  readonly commands: readonly CommandShape[];
+  readonly options: readonly {
+    readonly short?: string;
+    readonly long?: string;
+    readonly required: boolean;
+  }[];
+  name(): string;
+  aliases(): readonly string[];
+}
 
 /** Options of each command that speaks to a node; they may also stand before the command. */
 const WHERE = ["--home", "--addr", "--aname", "-a"];
@@ -32,7 +42,7 @@ export function commandNamed(args: readonly string[]): string | undefined {
 }
 
 /** `program` must have the whole of the `commandNamed`. */
-export function usualArguments(args: readonly string[], program: Command): string[] {
+export function usualArguments(args: readonly string[], program: CommandShape): string[] {
   const words = args.slice(whereWords(args));
   if (words.length === 0) return [...args];
   if (words[0] === "help") return words.length > 2 ? [...words.slice(1), "--help"] : words;
@@ -44,7 +54,7 @@ export function usualArguments(args: readonly string[], program: Command): strin
 }
 
 /** Moves options that stand before the command behind it, and behind a command of a command: `lux9 --home DIR volume ls`. */
-function commandFirst(args: readonly string[], program: Command): readonly string[] {
+function commandFirst(args: readonly string[], program: CommandShape): readonly string[] {
   const [names, where]: string[][] = [[], []];
   let command = program;
   let rest = args;
@@ -64,7 +74,7 @@ function commandFirst(args: readonly string[], program: Command): readonly strin
 }
 
 /** Puts `--` before the program's first word, so that no option is looked for from there on. */
-function programApart(args: readonly string[], { options }: Command): readonly string[] {
+function programApart(args: readonly string[], { options }: CommandShape): readonly string[] {
   const takesValue = (flag: string) =>
     options.some((one) => one.required && [one.short, one.long].includes(flag));
   let hasName = false;
@@ -136,7 +146,7 @@ function hasAddressAfter(args: readonly string[], at: number, command: string): 
   const others = args.filter((one, i) => i !== at + 1 && !/^-./.test(one) && !isValue(args, i, command));
   if (command !== "ls" && others.length < 2) return false;
   try {
-    return statSync(word).isSocket();
+    return Deno.statSync(word).isSocket === true;
   } catch {
     // A node that has stopped leaves no socket, and the files must not go to the default node instead. The sources of `put`
     // are on this machine, so a missing one is an error either way.

@@ -1,6 +1,7 @@
 import { dirname } from "node:path";
 import { fileURLToPath } from "node:url";
-import { formatAddress, reasonOf } from "../9p/mod.ts";
+import { formatAddress } from "../9p/client_only.ts";
+import { reasonOf } from "../os/mod.ts";
 import { c } from "../os/libc/mod.ts";
 import { findLibrary, WasmEngine, WASMTIME_VERSION } from "../translators/engine/mod.ts";
 import { galleryFolder } from "../translators/gallery/mod.ts";
@@ -14,7 +15,7 @@ import { visible } from "./output.ts";
 import { findFusermount, fuseMissing } from "./mount/fuse_missing.ts";
 import { kernelHas9p } from "./programs.ts";
 import { addressOf, reach, type Where } from "./reach.ts";
-import { bytesText } from "./transfer.ts";
+import { bytesText } from "./text/file_size.ts";
 import { VERSION } from "./version.ts";
 
 /** One line of `lux9 doctor`. */

@@ -1,5 +1,5 @@
-import { join, resolve } from "node:path";
 import { userFolder } from "../node/users/mod.ts";
+import { joinPath, resolvePath } from "../os/mod.ts";
 
 /**
  * Where a user's programs keep their data: `$XDG_DATA_HOME`, else `~/.local/share`. Undefined where neither the
@@ -7,7 +7,7 @@ import { userFolder } from "../node/users/mod.ts";
  */
 export function dataFolder(): string | undefined {
   const home = userFolder();
-  return absolute("XDG_DATA_HOME") ?? (home === undefined ? undefined : join(home, ".local", "share"));
+  return absolute("XDG_DATA_HOME") ?? (home === undefined ? undefined : joinPath(home, ".local", "share"));
 }
 
 /** Where temporary files go: `$TMPDIR` where that is a folder, else `/tmp`. Absolute, since people are shown paths in it. */
@@ -15,7 +15,7 @@ export function temporaryFolder(): string {
   const wanted = Deno.env.get("TMPDIR");
   if (!wanted) return "/tmp";
   try {
-    const path = resolve(wanted);
+    const path = resolvePath(wanted);
     return Deno.statSync(path).isDirectory ? path : "/tmp";
   } catch {
     return "/tmp";

@@ -1,4 +1,4 @@
-import { Errno, errnoOf, reasonOf } from "../9p/mod.ts";
+import { Errno, errnoOf, reasonOf } from "../os/mod.ts";
 import { note } from "./output.ts";
 
 let isAdvised = false;

@@ -1,6 +1,4 @@
-import { existsSync, readdirSync } from "node:fs";
-import { dirname, join, resolve } from "node:path";
-import { Errno, errnoOf, NineError } from "../9p/mod.ts";
+import { Errno, errnoOf, exists, joinPath, NineError, resolvePath } from "../os/mod.ts";
 import { Exit } from "./exit.ts";
 import { withUserFolder } from "../node/users/mod.ts";
 import { dataFolder } from "./folders.ts";
@@ -12,9 +10,9 @@ const VOLUME_FILE = "index.sqlite";
 
 /** The node's home: `--home DIR`, else `$XDG_DATA_HOME/lux9`, else `~/.local/share/lux9`. */
 export function homeOf(option: string | undefined): string {
-  if (option) return resolve(withUserFolder(option));
+  if (option) return resolvePath(withUserFolder(option));
   const data = dataFolder();
-  if (data !== undefined) return join(data, "lux9");
+  if (data !== undefined) return joinPath(data, "lux9");
   throw new NineError(
     "ENOENT",
     `HOME is not set, and user ${Deno.uid()} has no home folder on this machine: choose the node's home with --home DIR`,
@@ -23,13 +21,13 @@ export function homeOf(option: string | undefined): string {
 
 /** Where a home lists the folders that are shared in place. Most homes do not have it. */
 export function inPlaceFolder(home: string): string {
-  return join(home, "in-place");
+  return joinPath(home, "in-place");
 }
 
 /** Exit code 2 for a folder that is no home, before anything is written to it. */
 export function checkHome(folder: string): void {
   if (isHome(folder)) return;
-  const above = [dirname(folder), dirname(dirname(folder))].find(isHome);
+  const above = [joinPath(folder, ".."), joinPath(folder, "../..")].find(isHome);
   throw new Exit(
     "usage",
     `${folder} is not a home of lux9: it has none of ${PARTS.join(", ")}${
@@ -38,14 +36,14 @@ export function checkHome(folder: string): void {
   );
 }
 
-/** Whether there is the home of a node, or something that may not be looked at. */
+/** Whether the folder is the home of a node. A folder that may not be read counts as one. */
 export function isHome(folder: string): boolean {
   try {
-    const names = readdirSync(folder);
+    const names = Array.from(Deno.readDirSync(folder), ({ name }) => name);
     return !names.includes(VOLUME_FILE) &&
-      PARTS.some((part) => names.includes(part) && !existsSync(join(folder, part, VOLUME_FILE)));
+      PARTS.some((part) => names.includes(part) && !exists(joinPath(folder, part, VOLUME_FILE)));
   } catch (thrown) {
-    // That it is somebody else's says whoever opens it.
+    // Opening another user's home reports the error.
     return errnoOf(thrown) === Errno.EACCES;
   }
 }

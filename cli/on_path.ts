@@ -1,4 +1,4 @@
-import { NineError } from "../9p/mod.ts";
+import { NineError } from "../os/mod.ts";
 import { visible } from "./output.ts";
 
 /** Does something about a path, and names it in what is thrown: a server's answer does not. */

@@ -1,4 +1,4 @@
-import { escapeJson, escapeLines, escapeText } from "../9p/mod.ts";
+import { escapeJson, escapeLines, escapeText } from "../9p/client_only.ts";
 import { progress, styledError } from "./terminal/mod.ts";
 
 const utf8 = new TextEncoder();

@@ -1,8 +1,29 @@
-import type { Command } from "commander";
+import { type Command, CommanderError } from "commander";
+import { commandNamed, usualArguments } from "./arguments.ts";
 import { type CommandRow, COMMANDS } from "./commands.ts";
-import { exitsText } from "./exit.ts";
-import { HelpfulCommand, progress } from "./terminal/mod.ts";
+import { EXITS, exitsText } from "./exit.ts";
+import { HelpfulCommand } from "./terminal/help.ts";
+import { progress } from "./terminal/mod.ts";
 import { VERSION } from "./version.ts";
+
+/** Parses the command line with commander, runs the command, and returns the exit code. Throws the command's errors. */
+export async function runProgram(typed: readonly string[]): Promise<number> {
+  const named = commandNamed(typed);
+  const program = await buildProgram(({ name }) => name === named);
+  const args = usualArguments(typed, program);
+  if (args.length === 0) {
+    program.outputHelp();
+    return EXITS.usage.code;
+  }
+  try {
+    await program.parseAsync(args, { from: "user" });
+    return EXITS.done.code;
+  } catch (thrown) {
+    if (!(thrown instanceof CommanderError)) throw thrown;
+    // Commander has printed the mistake. It also throws after printing the help or the version.
+    return thrown.exitCode === 0 ? EXITS.done.code : EXITS.usage.code;
+  }
+}
 
 /** The program with all its commands; those named in `whole` have their options and actions, the others a line. */
 export async function buildProgram(whole: (row: CommandRow) => boolean): Promise<Command> {

@@ -1,4 +1,4 @@
-import { pathOfBytes } from "../9p/mod.ts";
+import { pathOfBytes } from "../9p/client_only.ts";
 
 const CMDLINE = "/proc/self/cmdline";
 /** What Deno puts for bytes that are not UTF-8. */

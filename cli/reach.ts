@@ -1,8 +1,10 @@
 import type { Command } from "commander";
-import { type Address, formatAddress, parseAddress, reasonOf, Tree } from "../9p/mod.ts";
+import { formatAddress, parseAddress, Tree } from "../9p/client_only.ts";
+import type { Address } from "../9p/mod.ts";
+import { reasonOf } from "../os/mod.ts";
 import { Exit } from "./exit.ts";
 import { homeOf } from "./home.ts";
-import { socketOf } from "../node/home/mod.ts";
+import { socketOf } from "../node/home/folder.ts";
 import { machinePrincipals, processClaim, withUserFolder } from "../node/users/mod.ts";
 
 /** Which node a command is for. */

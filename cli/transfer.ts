@@ -5,6 +5,9 @@ import { Exit } from "./exit.ts";
 import { adviseIfFull } from "./full_disk.ts";
 import { print, visible, warn } from "./output.ts";
 import { progress } from "./terminal/mod.ts";
+import { bytesText } from "./text/file_size.ts";
+
+export { bytesText };
 
 /** The path of the standard input as a source. */
 export const INPUT_PATH = "/-";
@@ -101,18 +104,6 @@ export async function shown(
   } finally {
     Deno.removeSignalListener("SIGINT", stop);
   }
-}
-
-/** `12.3 MB` */
-export function bytesText(bytes: number): string {
-  const units = ["B", "kB", "MB", "GB", "TB", "PB"];
-  let unit = 0;
-  let value = bytes;
-  while (value >= 1000 && unit < units.length - 1) {
-    value /= 1000;
-    unit++;
-  }
-  return `${unit === 0 ? value : value.toFixed(1)} ${units[unit]}`;
 }
 
 /** Where a copy named `name` goes when its target is a directory that is there: into it. */

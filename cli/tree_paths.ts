@@ -1,13 +1,6 @@
-import {
-  Errno,
-  errnoOf,
-  mapConcurrently,
-  namesOf,
-  pathOf,
-  Qt,
-  type RemoteEntry,
-  type Tree,
-} from "../9p/mod.ts";
+import { mapConcurrently, namesOf, pathOf, Qt, type Tree } from "../9p/client_only.ts";
+import type { RemoteEntry } from "../9p/mod.ts";
+import { Errno, errnoOf } from "../os/mod.ts";
 
 /** Files of one directory that are removed at a time. */
 const REMOVED_MAX = 64;

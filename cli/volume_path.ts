@@ -1,4 +1,5 @@
-import { namesOf, NineError, pathOf } from "../9p/mod.ts";
+import { namesOf, pathOf } from "../9p/client_only.ts";
+import { NineError } from "../os/mod.ts";
 import type { VolumeStatus } from "../faces/client/control/mod.ts";
 
 /** A path of the tree, and the same path from the root of its volume on. */

@@ -8,6 +8,8 @@ export { ABANDONED, surviveAbandonedPromises } from "./abandoned_promises.ts";
 export { type BackOff, backOffMs } from "./back_off.ts";
 export { Errno, type ErrnoName, errnoName } from "./errno.ts";
 export { errnoOf, NineError, reasonOf, withoutStack } from "./error.ts";
+export { exists } from "./exists.ts";
+export { joinPath, resolvePath } from "./path.ts";
 export { replaceFile, replaceFileSync, syncFile } from "./replace_file.ts";
 export { Subscribers } from "./subscribers.ts";
 

@@ -16,6 +16,17 @@ export interface ImportRule {
   readonly isOpen?: boolean;
 }
 
+/**
+ * Files that may be imported past the door of their part. Every command loads them, and the whole part would slow its start
+ * (cli/start_test.ts).
+ */
+export const SIDE_DOORS: readonly string[] = [
+  "9p/client_only.ts",
+  "node/home/folder.ts",
+  "servers/computed/xattrs.ts",
+  "servers/host/mount_table.ts",
+];
+
 export const IMPORT_RULES: readonly ImportRule[] = [
   {
     part: "9p",

@@ -5,7 +5,7 @@
  */
 import { dirname, join } from "node:path";
 import { fileURLToPath, pathToFileURL } from "node:url";
-import { IMPORT_RULES, type ImportRule } from "./import_rules.ts";
+import { IMPORT_RULES, type ImportRule, SIDE_DOORS } from "./import_rules.ts";
 import { sourceFiles } from "./source_files.ts";
 
 /** Every part may import these without naming them. Among themselves, each may import the ones before it. */
@@ -66,7 +66,9 @@ function reasonAgainst(
     return `${source.name} may import ${allowed}: ${source.rule.reason}`;
   }
   const door = `${wanted.name}/mod.ts`;
-  if (target === door || source.rule.pastDoors || wanted.rule.isOpen) return undefined;
+  if (target === door || SIDE_DOORS.includes(target) || source.rule.pastDoors || wanted.rule.isOpen) {
+    return undefined;
+  }
   return `${wanted.name} is entered by ${door} only, so that what is behind it can change`;
 }
 

@@ -1,4 +1,3 @@
-import process from "node:process";
 import type { Duplex } from "../server/connection.ts";
 import { NineError, reasonOf } from "../../os/mod.ts";
 import { HEADER_BYTES } from "../wire/codec.ts";
@@ -80,7 +79,8 @@ export class Frames {
   kick(): void {
     if (this.#kicked || this.#writing) return;
     this.#kicked = true;
-    Promise.resolve(this.#send).then(this.#together >= MANY ? process.nextTick : this.#send);
+    // The global is loaded at its first use, while an import of node:process would cost every command 20 ms.
+    Promise.resolve(this.#send).then(this.#together >= MANY ? globalThis.process.nextTick : this.#send);
   }
 
   readonly #send = (): void => {

@@ -53,8 +53,10 @@ function compile(dialect: Dialect): Codec {
   const fieldsOf = {} as Record<MessageName, [string, AnyField][]>;
   for (const name of names) {
     const fields = fieldsOf[name] = wireFields(name, dialect);
-    decoders[MESSAGES[name].type] = compileDecode(name, dialect, fields);
-    encoders[name] = compileEncode(name, fields);
+    const { type } = MESSAGES[name];
+    // Each is compiled at its first use: a short command needs few, and in one direction only.
+    decoders[type] = (tag, from) => (decoders[type] = compileDecode(name, dialect, fields))(tag, from);
+    encoders[name] = (to, tag, body) => (encoders[name] = compileEncode(name, fields))(to, tag, body);
   }
   return {
     dialect,

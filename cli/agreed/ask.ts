@@ -1,5 +1,6 @@
 import { Buffer } from "node:buffer";
-import { Errno, errnoOf, NineError, O, type Tree } from "../../9p/mod.ts";
+import { O, type Tree } from "../../9p/client_only.ts";
+import { Errno, errnoOf, NineError } from "../../os/mod.ts";
 import type { Answers, Request } from "../../mesh/agreed/mod.ts";
 import { Exit } from "../exit.ts";
 

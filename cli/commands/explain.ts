@@ -6,7 +6,7 @@ import { locate } from "../mount/mounted_paths.ts";
 import { print, printJson, table, visible } from "../output.ts";
 import { reach, type Where, withWhere } from "../reach.ts";
 import { durationText } from "../trace/latencies.ts";
-import { bytesText } from "../transfer.ts";
+import { bytesText } from "../text/file_size.ts";
 import { cleanPath } from "../tree_paths.ts";
 
 interface Options extends Where {

@@ -4,7 +4,7 @@ import { locate } from "../mount/mounted_paths.ts";
 import { onPath } from "../on_path.ts";
 import { print, printJson, table, visible, warn } from "../output.ts";
 import { reach, type Where, withWhere } from "../reach.ts";
-import { bytesText } from "../transfer.ts";
+import { bytesText } from "../text/file_size.ts";
 import { versionsOf } from "../../faces/client/history/mod.ts";
 
 interface Options extends Where {

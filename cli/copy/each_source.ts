@@ -1,4 +1,4 @@
-import { errnoName, errnoOf, reasonOf } from "../../9p/mod.ts";
+import { errnoName, errnoOf, reasonOf } from "../../os/mod.ts";
 import { Exit, EXITS } from "../exit.ts";
 import { visible, warn } from "../output.ts";
 

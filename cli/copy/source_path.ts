@@ -1,15 +1,24 @@
-import { Errno, errnoOf, type Tree } from "../../9p/mod.ts";
+import type { Tree } from "../../9p/mod.ts";
+import { Errno, errnoOf } from "../../os/mod.ts";
 import { cleanPath } from "../tree_paths.ts";
-import { versionPath } from "../../faces/client/history/mod.ts";
 
-/** Where what a path names is to be read: a file of that name, else the version that `PATH@VERSION` asks for. */
+const loadHistory = (): Promise<typeof import("../../faces/client/history/mod.ts")> =>
+  import(import.meta.resolve("../../faces/client/history/mod.ts"));
+
+/** The path to read: a file of that name, else the version that `PATH@VERSION` asks for. */
 export async function sourcePath(tree: Tree, path: string): Promise<string> {
   try {
     await using _file = await tree.walk(path);
   } catch (thrown) {
-    const version = errnoOf(thrown) === Errno.ENOENT ? await versionPath(tree, path) : undefined;
-    if (version === undefined) throw thrown;
-    return version;
+    return await versionInstead(tree, path, thrown);
   }
   return cleanPath(path);
+}
+
+/** The path of the version that `PATH@VERSION` names, after opening `path` has thrown. Otherwise throws the error again. */
+export async function versionInstead(tree: Tree, path: string, thrown: unknown): Promise<string> {
+  if (errnoOf(thrown) !== Errno.ENOENT) throw thrown;
+  const version = await (await loadHistory()).versionPath(tree, path);
+  if (version === undefined) throw thrown;
+  return version;
 }

@@ -1,5 +1,9 @@
-import { type CopySide, type Identity, isSameFile, NineError, type RemoteFile } from "../../9p/mod.ts";
-import { machineSide, streamSide } from "./machine_side.ts";
+import { isSameFile, type RemoteFile } from "../../9p/client_only.ts";
+import type { CopySide, Identity } from "../../9p/mod.ts";
+import { NineError } from "../../os/mod.ts";
+
+const loadMachineSide = (): Promise<typeof import("./machine_side.ts")> =>
+  import(import.meta.resolve("./machine_side.ts"));
 
 const INPUT = "/proc/self/fd/0";
 const OUTPUT = "/proc/self/fd/1";
@@ -9,6 +13,7 @@ export async function inputSide(machine: CopySide): Promise<CopySide> {
   const { isFile } = await Deno.stat(INPUT);
   const open = () =>
     Promise.resolve({ read: (into: Uint8Array) => Deno.stdin.read(into), [Symbol.dispose]() {} });
+  const { streamSide } = await loadMachineSide();
   return streamSide(machine, open, isFile ? () => identityOf(machine, INPUT) : undefined);
 }
 
@@ -19,7 +24,7 @@ export async function inputSide(machine: CopySide): Promise<CopySide> {
 export async function checkOutput(file: RemoteFile): Promise<boolean> {
   const { isFile, size } = await Deno.stat(OUTPUT);
   if (!isFile || size === 0) return true;
-  using machine = machineSide();
+  using machine = (await loadMachineSide()).machineSide();
   const isSame = isSameFile(await file.identity(), await identityOf(machine, OUTPUT));
   if (isSame) throw itself();
   return isSame === false;
@@ -36,7 +41,7 @@ const itself = () => new NineError("EINVAL", "It is the standard output as well"
 /** Which file the standard input is; undefined where it is none. */
 export async function inputIdentity(): Promise<Identity | undefined> {
   if (!(await Deno.stat(INPUT)).isFile) return undefined;
-  using machine = machineSide();
+  using machine = (await loadMachineSide()).machineSide();
   return await identityOf(machine, INPUT);
 }
 

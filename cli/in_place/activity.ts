@@ -1,7 +1,7 @@
 /** Notices programs that work in a folder while it is replaced. */
 import { readdirSync } from "node:fs";
 import { Exit } from "../exit.ts";
-import { isWithin } from "../mount/mount_point.ts";
+import { isWithin } from "../mount/mounts.ts";
 import { run } from "../programs.ts";
 
 /** `STAMP/PATH` for each file below a folder. The stamp changes with the file. */

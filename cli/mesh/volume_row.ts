@@ -1,6 +1,6 @@
 import type { VolumeStatus } from "../../node/mod.ts";
 import { plural, visible } from "../output.ts";
-import { bytesText } from "../transfer.ts";
+import { bytesText } from "../text/file_size.ts";
 
 type Here = NonNullable<VolumeStatus["here"]>;
 type Copy = Here["copies"][number];

@@ -3,7 +3,7 @@ import { fileURLToPath } from "node:url";
 import { userFolder } from "../../node/users/mod.ts";
 import { dataFolder } from "../folders.ts";
 import { homeOf, isHome } from "../home.ts";
-import { mountedAt, realFolder } from "./mounts.ts";
+import { isWithin, mountedAt, realFolder } from "./mounts.ts";
 
 /** What must stay in view while a tree is mounted: where it is, and what it is to people. */
 export interface Needed {
@@ -27,11 +27,6 @@ export function neededWith(option: string | undefined): Needed[] {
 /** What a mount on that folder would hide; undefined where that is nothing of these. */
 export function hiddenBy(folder: string, needed: readonly Needed[]): Needed | undefined {
   return needed.find(({ path }) => isWithin(realFolder(path), folder));
-}
-
-/** Whether a path is that folder or in it. */
-export function isWithin(path: string, folder: string): boolean {
-  return path === folder || path.startsWith(folder.endsWith("/") ? folder : `${folder}/`);
 }
 
 const NAMES = ["tree", "lux9-tree"];

@@ -1,10 +1,7 @@
-import { basename, dirname, isAbsolute, join, resolve } from "node:path";
-import { existsSync } from "node:fs";
-import { namesOf } from "../../9p/mod.ts";
-import { type Mounted, readMounts } from "../../servers/host/mod.ts";
-import { Exit } from "../exit.ts";
-import { isWithin } from "./mount_point.ts";
-import { reach, type Where } from "../reach.ts";
+import type { Where } from "../reach.ts";
+
+const loadPathsInMounts = (): Promise<typeof import("./paths_in_mounts.ts")> =>
+  import(import.meta.resolve("./paths_in_mounts.ts"));
 
 /** Paths in a node's tree, and the node. */
 export interface Located {
@@ -17,69 +14,8 @@ export interface Located {
  * node is the one that is mounted there. Other paths stay as they are.
  */
 export async function locate(given: readonly string[], where: Where): Promise<Located> {
-  const mounts = readMounts();
-  if (!mounts.some(isOfNode)) return { paths: [...given], where };
-  const paths: string[] = [];
-  const sources = new Set<string>();
-  for (const path of given) {
-    const found = await inMount(path, mounts);
-    const isMounted = found !== undefined && !await isOfTree(path, found.mount, where);
-    paths.push(isMounted ? found.path : path);
-    if (isMounted) sources.add(found.mount.source);
-  }
-  if (sources.size === 0) return { paths, where };
-  if (sources.size > 1) {
-    throw new Exit("usage", "The paths are in mounts of different nodes: name one node's at a time");
-  }
-  const { addr, home } = where;
-  return {
-    paths,
-    where: addr === undefined && home === undefined ? { addr: [...sources][0] } : { addr, home },
-  };
-}
-
-function isOfNode({ type }: Mounted): boolean {
-  return type === "fuse.lux9";
-}
-
-/** The end of the path need not be there: a removed file has a history. */
-async function inMount(
-  given: string,
-  mounts: Mounted[],
-): Promise<{ path: string; mount: Mounted } | undefined> {
-  const rest: string[] = [];
-  let folder = resolve(given);
-  for (; folder !== "/" && !isFolder(folder); folder = dirname(folder)) rest.unshift(basename(folder));
-  const real = Deno.realPathSync(folder);
-  const mount = mounts.findLast(({ path }) => isWithin(real, path));
-  if (!mount || !isOfNode(mount)) return undefined;
-  const { treePathOf }: typeof import("../../faces/fuse/mod.ts") = await import(
-    import.meta.resolve("../../faces/fuse/mod.ts")
-  );
-  const inTree = treePathOf(real);
-  return inTree === undefined ? undefined : { path: join(inTree, ...rest), mount };
-}
-
-function isFolder(path: string): boolean {
-  try {
-    return Deno.statSync(path).isDirectory;
-  } catch {
-    return false;
-  }
-}
-
-/** A path that can be read both ways is one of the tree, as it is without a mount: `data/notes`, or `/mnt/x` with a bind at `/mnt`. */
-async function isOfTree(given: string, mount: Mounted, where: Where): Promise<boolean> {
-  const [first] = given.split("/");
-  if (!isAbsolute(given) && existsSync(first)) return false;
-  const start = isAbsolute(given)
-    ? namesOf(given).slice(0, Math.max(1, namesOf(mount.path).length))
-    : [first];
-  try {
-    await using tree = await reach(where);
-    await using _file = await tree.walk(start.join("/"));
-    return true;
-  } catch {
-    return false;
-  }
+  const hasMount = Deno.readTextFileSync("/proc/self/mountinfo").includes(" - fuse.lux9 ");
+  return hasMount
+    ? await (await loadPathsInMounts()).locateInMounts(given, where)
+    : { paths: [...given], where };
 }

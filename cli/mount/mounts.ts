@@ -1,5 +1,5 @@
 import { basename, dirname, join, resolve } from "node:path";
-import { type Mounted, readMounts } from "../../servers/host/mod.ts";
+import { type Mounted, readMounts } from "../../servers/host/mount_table.ts";
 
 /**
  * The folder without symlinks in its path, as the kernel lists it. What is mounted on it is not looked at: asking a
@@ -37,4 +37,9 @@ export async function waitForMount(folder: string, wanted: boolean, ms: number):
     await new Promise((done) => setTimeout(done, 20));
   }
   return true;
+}
+
+/** Whether a path is that folder or in it. */
+export function isWithin(path: string, folder: string): boolean {
+  return path === folder || path.startsWith(folder.endsWith("/") ? folder : `${folder}/`);
 }

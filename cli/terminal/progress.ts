@@ -1,7 +1,9 @@
-import { escapeText } from "../../9p/mod.ts";
+import { escapeText } from "../../9p/client_only.ts";
 
 /** What a command writes its line of progress to. */
 export interface ProgressTerminal {
+  /** False where the stream is a file or a pipe. */
+  isThere(): boolean;
   /** How wide it is; undefined where nothing may be written to it now. */
   columns(): number | undefined;
   write(text: string): void;
@@ -32,6 +34,8 @@ export class Progress {
   /** From now on `command` works. */
   begin(command: string): void {
     this.end();
+    // Scripts do not pay the 5 ms that loading the timers takes.
+    if (!this.terminal.isThere()) return;
     this.#command = command;
     this.#startedAt = this.#printedAt = this.now();
     this.#timer = setInterval(() => this.#draw(), TICK_MS);
@@ -54,7 +58,7 @@ export class Progress {
 
   /** The command has ended, or what it does from now on is no work that ends: it waits for a person, or for what comes. */
   end(): void {
-    clearInterval(this.#timer);
+    if (this.#timer !== undefined) clearInterval(this.#timer);
     this.#command = undefined;
     this.#detail = "";
     this.giveWay();
@@ -80,8 +84,9 @@ function timeText(seconds: number): string {
 
 /** Of this process. What runs in the background leaves the terminal to others. */
 export const progress = new Progress({
+  isThere: () => Deno.stderr.isTerminal(),
   columns() {
-    if (!Deno.stderr.isTerminal() || !isForeground()) return undefined;
+    if (!isForeground()) return undefined;
     // Some terminals do not say.
     return Deno.consoleSize().columns || 80;
   },

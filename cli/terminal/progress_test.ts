@@ -7,6 +7,7 @@ function shown() {
   const written: string[] = [];
   const clock = { ms: 0 };
   const terminal = {
+    isThere: () => true,
     columns: (): number | undefined => 40,
     write: (text: string) => void written.push(text),
   };

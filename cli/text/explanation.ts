@@ -1,5 +1,6 @@
 import { z } from "zod";
-import { Errno, errnoOf, NineError, O, Qt, reasonOf, type Tree } from "../../9p/mod.ts";
+import { O, Qt, type Tree } from "../../9p/client_only.ts";
+import { Errno, errnoOf, NineError, reasonOf } from "../../os/mod.ts";
 import { EXPLAIN_XATTR, looksLikeRecipe, RECIPE_HEAD_BYTES, recipeName } from "../../servers/computed/mod.ts";
 import { reasonOnPath } from "../../faces/client/control/mod.ts";
 import { Exit } from "../exit.ts";

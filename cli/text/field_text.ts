@@ -1,7 +1,7 @@
-import { escapeJson } from "../../9p/mod.ts";
+import { escapeJson } from "../../9p/client_only.ts";
 import { timeText } from "./file_text.ts";
 import { visible } from "../output.ts";
-import { bytesText } from "../transfer.ts";
+import { bytesText } from "./file_size.ts";
 
 const ISO_TIME = /^\d{4,}-\d\d-\d\dT[\d:.]+Z$/;
 

@@ -1,4 +1,5 @@
-import { type Attr, S } from "../../9p/mod.ts";
+import { S } from "../../9p/client_only.ts";
+import type { Attr } from "../../9p/mod.ts";
 import { visible } from "../output.ts";
 import { type Format, styled } from "../terminal/mod.ts";
 

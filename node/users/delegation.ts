@@ -1,4 +1,6 @@
-import { NineError, NONUNAME, type Scope, type User } from "../../9p/mod.ts";
+import { NONUNAME } from "../../9p/client_only.ts";
+import type { Scope, User } from "../../9p/mod.ts";
+import { NineError } from "../../os/mod.ts";
 import type { Users } from "./users.ts";
 
 interface Delegation {

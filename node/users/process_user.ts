@@ -1,5 +1,9 @@
-import { userInfo } from "node:os";
-import process from "node:process";
+import { c } from "../../os/libc/mod.ts";
+import { Errno } from "../../os/mod.ts";
+
+/** `struct passwd` of glibc on LP64, in words of 8 bytes. */
+const PASSWD = { words: 6, pw_name: 0, pw_dir: 4 };
+const STRINGS_BYTES_MAX = 1024 * 1024;
 
 /** The user that this process runs as. */
 export interface ProcessUser {
@@ -15,13 +19,21 @@ export interface ProcessUser {
  * set that, and su(1) and setpriv(1) leave what it was.
  */
 export function processUser(): ProcessUser {
-  const uid = process.getuid?.() ?? 0;
-  try {
-    const { username, homedir } = userInfo();
-    return { uid, name: username, home: homedir ?? undefined };
-  } catch {
-    return { uid, name: undefined, home: undefined };
+  const uid = Deno.uid() ?? 0;
+  // As `userInfo` of node:os, which takes 10 ms to load. The entry's strings point into `strings`.
+  const [entry, found] = [new BigUint64Array(PASSWD.words), new BigUint64Array(1)];
+  for (let bytes = 1024; bytes <= STRINGS_BYTES_MAX; bytes *= 4) {
+    const strings = new Uint8Array(bytes);
+    if (c.getpwuid_r(uid, entry, strings, BigInt(bytes), found) === Errno.ERANGE) continue;
+    if (found[0] === 0n) break;
+    const start = Deno.UnsafePointer.value(Deno.UnsafePointer.of(strings));
+    const text = (word: number) => {
+      const at = Number(entry[word] - start);
+      return new TextDecoder().decode(strings.subarray(at, strings.indexOf(0, at)));
+    };
+    return { uid, name: text(PASSWD.pw_name), home: text(PASSWD.pw_dir) };
   }
+  return { uid, name: undefined, home: undefined };
 }
 
 /** What this process claims to be to a 9P server: its user's name, or the number of one that has none. */

@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { userInfo } from "node:os";
 import process from "node:process";
 import { processClaim, processUser } from "./process_user.ts";
 
@@ -23,4 +24,11 @@ Deno.test("processClaim: a user without a name is claimed by number", () => {
     nUname: 12345,
   });
   assert.deepEqual(processClaim({ uid: 1000, name: "ann", home: "/home/ann" }), { uname: "ann" });
+});
+
+Deno.test("processUser: agrees with node:os", () => {
+  const { uid, name, home } = processUser();
+  if (name === undefined) return assert.throws(() => userInfo());
+  const expected = userInfo();
+  assert.deepEqual([uid, name, home], [expected.uid, expected.username, expected.homedir]);
 });

@@ -1,4 +1,6 @@
-import { NineError, NONUNAME, type Principal, Principals, type User } from "../../9p/mod.ts";
+import { NONUNAME, Principals } from "../../9p/client_only.ts";
+import type { Principal, User } from "../../9p/mod.ts";
+import { NineError } from "../../os/mod.ts";
 
 /** Which names of users a listener believes: "Who is asking" in docs/security.md. */
 export type Believes = "owner" | "none" | "trust";

@@ -15,6 +15,8 @@ export const SYMBOLS = {
   __errno_location: { parameters: [], result: "pointer" },
   /** `char *strerror(int errnum);` */
   strerror: { parameters: ["i32"], result: "pointer" },
+  /** `int getpwuid_r(uid_t uid, struct passwd *pwd, char *buf, size_t size, struct passwd **result);` It returns the errno. */
+  getpwuid_r: { parameters: ["u32", "buffer", "buffer", "usize", "buffer"], result: "i32" },
 
   /** `int open(const char *pathname, int flags, ... mode_t mode);` */
   open: { parameters: ["buffer", "i32", "u32"], result: "i32" },

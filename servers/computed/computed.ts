@@ -36,11 +36,6 @@ export interface Computed {
   notes?(call: Call): Promise<readonly string[]>;
 }
 
-/** The attribute by which the explanation is read: JSON. It is in no list, so that copies do not carry it. */
-export const EXPLAIN_XATTR = "user.lux9.explain";
-/** The attribute by which the notes are read: lines of text. It is in no list either. */
-export const NOTES_XATTR = "user.lux9.notes";
-
 /** Attributes of a computed file: it is read-only, and belongs to whom the file belongs that it comes from. */
 export function computedAttr(qid: Qid, from: Attr, look: Look): Attr {
   const mtimeSec = look.mtimeSec ?? from.mtimeSec;

@@ -3,7 +3,8 @@
  *
  * @module
  */
-export { type Computed, EXPLAIN_XATTR, type Look, NOTES_XATTR, type Opened, STDIN_NAME } from "./computed.ts";
+export { type Computed, type Look, type Opened, STDIN_NAME } from "./computed.ts";
+export { EXPLAIN_XATTR, NOTES_XATTR } from "./xattrs.ts";
 export { type WithOutputs, withOutputs } from "./outputs.ts";
 export { outputName, recipeName } from "./recipe_name.ts";
 export { paths, type PathsOptions, pathTarget } from "./paths.ts";

@@ -22,12 +22,11 @@ import {
   computedAttr,
   computedPath,
   computedQid,
-  EXPLAIN_XATTR,
   type Look,
-  NOTES_XATTR,
   type Opened,
   UNKNOWN,
 } from "./computed.ts";
+import { EXPLAIN_XATTR, NOTES_XATTR } from "./xattrs.ts";
 import { Arriving } from "./arriving.ts";
 import { OutputListing } from "./output_listing.ts";
 import { outputName, recipeName } from "./recipe_name.ts";

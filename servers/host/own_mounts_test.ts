@@ -1,7 +1,8 @@
 import assert from "node:assert/strict";
 import { type FileServer, NineError } from "../../9p/mod.ts";
 import { fails, Fixture, owner } from "./fixture.ts";
-import { type Mounted, MountWatch, parseMountinfo } from "./mount_table.ts";
+import { type Mounted, parseMountinfo } from "./mount_table.ts";
+import { MountWatch } from "./mount_watch.ts";
 import { OwnMounts } from "./own_mounts.ts";
 import type { Place } from "./place.ts";
 

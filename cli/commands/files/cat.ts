@@ -1,16 +1,19 @@
-import { Buffer } from "node:buffer";
 import type { Command } from "commander";
-import { Errno, errnoOf, NineError, pieces, reasonOf, type Tree } from "../../../9p/mod.ts";
-import { ask, belowAgreed } from "../../agreed/ask.ts";
+import { pieces, type Tree } from "../../../9p/client_only.ts";
+import { Errno, errnoOf, NineError, reasonOf } from "../../../os/mod.ts";
 import { checkOutput } from "../../copy/standard_streams.ts";
 import { sayNotes } from "../../copy/translator_notes.ts";
-import { reasonOnPath } from "../../../faces/client/control/mod.ts";
+import { versionInstead } from "../../copy/source_path.ts";
 import { Exit } from "../../exit.ts";
 import { locate } from "../../mount/mounted_paths.ts";
 import { note, printBytes, visible, warn } from "../../output.ts";
 import { reach, type Where, withWhere } from "../../reach.ts";
 import { cleanPath } from "../../tree_paths.ts";
-import { versionPath } from "../../../faces/client/history/mod.ts";
+
+const loadAgreed = (): Promise<typeof import("../../agreed/ask.ts")> =>
+  import(import.meta.resolve("../../agreed/ask.ts"));
+const loadControl = (): Promise<typeof import("../../../faces/client/control/mod.ts")> =>
+  import(import.meta.resolve("../../../faces/client/control/mod.ts"));
 
 export function define(command: Command): void {
   withWhere(command)
@@ -30,7 +33,8 @@ Examples:
 
 async function cat(given: string[], options: Where & { final?: boolean }): Promise<void> {
   const { paths, where } = await locate(given, options);
-  if (options.final) paths.forEach((path) => belowAgreed(cleanPath(path), "--final"));
+  const agreed = options.final ? await loadAgreed() : undefined;
+  for (const path of paths) agreed?.belowAgreed(cleanPath(path), "--final");
   await using tree = await reach(where);
   let failed = 0;
   for (const path of paths) {
@@ -41,7 +45,9 @@ async function cat(given: string[], options: Where & { final?: boolean }): Promi
       warn(`${visible(path)}: ${reasonOf(thrown)}`);
       // These two do not say what a translator or a recipe found wrong.
       const isVague = errnoOf(thrown) === Errno.EIO || errnoOf(thrown) === Errno.EINVAL;
-      const reason = isVague ? await reasonOnPath(tree, cleanPath(path), thrown) : undefined;
+      const reason = isVague
+        ? await (await loadControl()).reasonOnPath(tree, cleanPath(path), thrown)
+        : undefined;
       if (reason !== undefined) note(`    ${reason}`);
     }
   }
@@ -49,8 +55,9 @@ async function cat(given: string[], options: Where & { final?: boolean }): Promi
 }
 
 async function printFinal(tree: Tree, path: string): Promise<void> {
+  const { ask, belowAgreed } = await loadAgreed();
   const { data } = await ask(tree, { kind: "read", path: belowAgreed(cleanPath(path), "--final") });
-  printBytes(Buffer.from(data, "base64"));
+  printBytes(Uint8Array.fromBase64(data));
 }
 
 /** A file of that name comes first, then a version of another. */
@@ -58,9 +65,7 @@ async function printVersion(tree: Tree, path: string): Promise<void> {
   try {
     return await printFile(tree, path);
   } catch (thrown) {
-    const version = errnoOf(thrown) === Errno.ENOENT ? await versionPath(tree, path) : undefined;
-    if (version === undefined) throw thrown;
-    return await printFile(tree, version);
+    return await printFile(tree, await versionInstead(tree, path, thrown));
   }
 }
 

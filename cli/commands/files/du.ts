@@ -4,7 +4,7 @@ import type { Usage, UsageReport } from "../../../state/volume/mod.ts";
 import { locate } from "../../mount/mounted_paths.ts";
 import { note, plural, print, printJson, table, visible } from "../../output.ts";
 import { reach, type Where, withWhere } from "../../reach.ts";
-import { bytesText } from "../../transfer.ts";
+import { bytesText } from "../../text/file_size.ts";
 import { inVolume } from "../../volume_path.ts";
 
 interface Options extends Where {

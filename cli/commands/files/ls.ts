@@ -1,12 +1,7 @@
 import type { Command } from "commander";
-import {
-  mapConcurrently,
-  Qt,
-  reasonOf,
-  type RemoteAttr,
-  type RemoteEntry,
-  type Tree,
-} from "../../../9p/mod.ts";
+import { mapConcurrently, Qt, type Tree } from "../../../9p/client_only.ts";
+import type { RemoteAttr, RemoteEntry } from "../../../9p/mod.ts";
+import { reasonOf } from "../../../os/mod.ts";
 import { Exit } from "../../exit.ts";
 import { shortSize } from "../../text/file_size.ts";
 import { describe, longRow, nameText, typeName } from "../../text/file_text.ts";

@@ -1,5 +1,6 @@
 import type { Command } from "commander";
-import { Errno, errnoOf, namesOf, pathOf, type Tree } from "../../../9p/mod.ts";
+import { namesOf, pathOf, type Tree } from "../../../9p/client_only.ts";
+import { Errno, errnoOf } from "../../../os/mod.ts";
 import { Exit } from "../../exit.ts";
 import { onPath } from "../../on_path.ts";
 import { reach, type Where, withWhere } from "../../reach.ts";

@@ -1,5 +1,6 @@
 import type { Command } from "commander";
-import { Errno, errnoOf, Qt, reasonOf } from "../../../9p/mod.ts";
+import { Qt } from "../../../9p/client_only.ts";
+import { Errno, errnoOf, reasonOf } from "../../../os/mod.ts";
 import { Exit } from "../../exit.ts";
 import { print, visible, warn } from "../../output.ts";
 import { reach, type Where, withWhere } from "../../reach.ts";

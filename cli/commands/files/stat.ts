@@ -1,5 +1,6 @@
 import type { Command } from "commander";
-import { type RemoteAttr, S } from "../../../9p/mod.ts";
+import { S } from "../../../9p/client_only.ts";
+import type { RemoteAttr } from "../../../9p/mod.ts";
 import { sourcePath } from "../../copy/source_path.ts";
 import { describe, modeText, typeName } from "../../text/file_text.ts";
 import { locate } from "../../mount/mounted_paths.ts";

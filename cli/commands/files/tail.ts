@@ -1,5 +1,5 @@
 import type { Command } from "commander";
-import { O, type RemoteFile } from "../../../9p/mod.ts";
+import { O, type RemoteFile } from "../../../9p/client_only.ts";
 import { checkOutput } from "../../copy/standard_streams.ts";
 import { Exit } from "../../exit.ts";
 import { printBytes, visible, warn } from "../../output.ts";

@@ -1,5 +1,5 @@
 import type { Command } from "commander";
-import { formatAddress } from "../../../9p/mod.ts";
+import { formatAddress } from "../../../9p/client_only.ts";
 import { fieldText } from "../../text/field_text.ts";
 import { print, printBytes, table } from "../../output.ts";
 import { addressOf, reach, type Where, withWhere } from "../../reach.ts";

@@ -4,7 +4,7 @@ import { readModuleFiles } from "../../modules/module_files.ts";
 import { wasmShape } from "../../modules/wasm_shape.ts";
 import { print, visible } from "../../output.ts";
 import { progress } from "../../terminal/mod.ts";
-import { bytesText } from "../../transfer.ts";
+import { bytesText } from "../../text/file_size.ts";
 
 const NEWLINE = 10;
 /** Some compilers are silent for minutes. What they do print takes turns with the line that says so. */

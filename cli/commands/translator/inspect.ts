@@ -12,7 +12,7 @@ import { type WasmShape, wasmShape } from "../../modules/wasm_shape.ts";
 import { print, printJson, table, visible } from "../../output.ts";
 import { reach, type Where, withWhere } from "../../reach.ts";
 import { durationText } from "../../trace/latencies.ts";
-import { bytesText } from "../../transfer.ts";
+import { bytesText } from "../../text/file_size.ts";
 
 interface Options extends Where {
   json?: boolean;

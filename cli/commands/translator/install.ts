@@ -8,7 +8,7 @@ import { isGalleryName } from "../../modules/local_modules.ts";
 import { type ModuleFiles, readModuleFiles } from "../../modules/module_files.ts";
 import { print, visible } from "../../output.ts";
 import { reach, type Where, withWhere } from "../../reach.ts";
-import { bytesText } from "../../transfer.ts";
+import { bytesText } from "../../text/file_size.ts";
 
 interface Options extends Where {
   name?: string;

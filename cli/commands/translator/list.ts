@@ -5,7 +5,7 @@ import { modulesOf, type Origin, type Status, statusOf } from "../../../faces/cl
 import { readModuleFiles } from "../../modules/module_files.ts";
 import { print, printJson, table, visible } from "../../output.ts";
 import { reach, type Where, withWhere } from "../../reach.ts";
-import { bytesText } from "../../transfer.ts";
+import { bytesText } from "../../text/file_size.ts";
 
 interface Options extends Where {
   gallery?: boolean;

@@ -13,7 +13,7 @@ import { serveOnNode } from "../../sync/serve.ts";
 import { lackingText } from "../../sync/words.ts";
 import { checkWrittenName } from "../../sync/written_name.ts";
 import { progress } from "../../terminal/mod.ts";
-import { bytesText } from "../../transfer.ts";
+import { bytesText } from "../../text/file_size.ts";
 
 interface Options {
   home?: string;

@@ -1,7 +1,7 @@
 import type { Command } from "commander";
 import { print, printJson, table, visible } from "../../output.ts";
 import { reach, type Where, withWhere } from "../../reach.ts";
-import { bytesText } from "../../transfer.ts";
+import { bytesText } from "../../text/file_size.ts";
 import { volumesOf } from "../../../faces/client/control/mod.ts";
 
 interface Options extends Where {

@@ -2,7 +2,7 @@ import type { Command } from "commander";
 import { order, volumeOf } from "../../../faces/client/control/mod.ts";
 import { print, printJson, table } from "../../output.ts";
 import { reach, type Where, withWhere } from "../../reach.ts";
-import { bytesText } from "../../transfer.ts";
+import { bytesText } from "../../text/file_size.ts";
 
 const SETTINGS = ["everything", "hourly", "daily", "size"] as const;
 

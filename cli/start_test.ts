@@ -1,0 +1,85 @@
+/** What short commands must not load. `./lux9 task bench-start` measures their start. */
+import assert from "node:assert/strict";
+import { fileURLToPath } from "node:url";
+import { served } from "../9p/client/_served.ts";
+import { formatAddress, Tree } from "../9p/mod.ts";
+import { mem } from "../servers/mem/mod.ts";
+
+const ROOT = new URL("..", import.meta.url).href;
+
+/** A module of ours takes about 0.3 ms to load. */
+const MODULES_MAX = 90;
+
+const FORBIDDEN: readonly (readonly [RegExp, string])[] = [
+  [/^commander$/, "it takes 60 ms: plain_call.ts parses the usual command lines"],
+  [/^node:(fs|process|child_process|crypto|url)/, "each takes 10 to 35 ms: use Deno's own functions"],
+  [/^node:/, "the first node: module takes 10 ms: os/mod.ts has exists, joinPath and resolvePath"],
+  [/^(?!node:)(?!.*\.ts$)/, "a package takes 5 to 100 ms: load it where it is used"],
+  [
+    /^9p\/(mod|server\/(engine|session|connection)|client\/(mod|copy\/copy))\.ts/,
+    "it brings the server or copying: import 9p/client_only.ts",
+  ],
+  [/^(state|mesh|translators|namespace|policies|yaml)\//, "that is the node's work, and hundreds of modules"],
+  [
+    /^(servers\/\w+|node|node\/home)\/mod\.ts$/,
+    "it brings a server: see SIDE_DOORS in tools/import_rules.ts",
+  ],
+  [/^faces\//, "only an error or an option needs it: load it there, with import()"],
+];
+
+/** `locate` loads these only where a node is mounted on the machine, as by another test. They may use `node:` modules. */
+const WITH_MOUNT = /^cli\/mount\/(paths_in_mounts|mounts)\.ts$|^servers\/host\/mount_table\.ts$/;
+
+/** The modules of ours that ran, by V8's coverage. */
+async function modulesOf(args: readonly string[]): Promise<string[]> {
+  const folder = await Deno.makeTempDir();
+  try {
+    const { success, stderr } = await new Deno.Command(Deno.execPath(), {
+      args: [
+        "run",
+        "-A",
+        "--no-code-cache",
+        `--coverage=${folder}`,
+        fileURLToPath(`${ROOT}cli/main.ts`),
+        ...args,
+      ],
+    }).output();
+    assert.ok(success, new TextDecoder().decode(stderr));
+    return Array.from(
+      Deno.readDirSync(folder),
+      ({ name }): string => JSON.parse(Deno.readTextFileSync(`${folder}/${name}`)).url,
+    )
+      .filter((url) => url.startsWith(ROOT) && url.endsWith(".ts")).map((url) => url.slice(ROOT.length));
+  } finally {
+    await Deno.remove(folder, { recursive: true });
+  }
+}
+
+/** Coverage leaves out packages and `node:` modules. */
+function foreignImports(module: string): string[] {
+  const source = Deno.readTextFileSync(new URL(module, ROOT));
+  return [...source.matchAll(/^(?:import|export) (?!type )(?:[^;"]* from )?"([^."][^"]*)";/gm)].map((
+    [, name],
+  ) => name);
+}
+
+Deno.test("cat and ls load only the 9P client", async () => {
+  await using there = await served(mem());
+  await using tree = await Tree.dial(there.address);
+  await tree.writeFile("/file", "text");
+  for (const command of [["cat"], ["ls", "-l"]]) {
+    const modules = await modulesOf([...command, "--addr", formatAddress(there.address), "/file"]);
+    assert.ok(modules.includes("9p/client/tree.ts"), "the coverage names the modules");
+    const faults = modules.filter((module) => !WITH_MOUNT.test(module)).flatMap((module) =>
+      [module, ...foreignImports(module)].flatMap((name) => {
+        const [, reason] = FORBIDDEN.find(([pattern]) => pattern.test(name)) ?? [];
+        return reason ? [`${name}${name === module ? "" : ` (in ${module})`}: ${reason}`] : [];
+      })
+    );
+    assert.deepEqual(faults, [], `lux9 ${command[0]} must not load:\n${faults.join("\n")}`);
+    assert.ok(
+      modules.length <= MODULES_MAX,
+      `lux9 ${command[0]} loads ${modules.length} modules: ${modules}`,
+    );
+  }
+});

@@ -1,0 +1,4 @@
+/** The attribute by which the explanation is read: JSON. It is in no list, so that copies do not carry it. */
+export const EXPLAIN_XATTR = "user.lux9.explain";
+/** The attribute by which the notes are read: lines of text. It is in no list either. */
+export const NOTES_XATTR = "user.lux9.notes";
