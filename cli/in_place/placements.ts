@@ -2,6 +2,7 @@
 import { lstatSync, readdirSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { Errno, errnoOf, reasonOf } from "../../9p/mod.ts";
+import { replaceFileSync } from "../../os/mod.ts";
 import { Exit } from "../exit.ts";
 import { inPlaceFolder } from "../home.ts";
 import { warn } from "../output.ts";
@@ -59,10 +60,7 @@ export function readPlacements(home: string): Placement[] {
 
 /** Atomic and durable. */
 export function writePlacement(home: string, placement: Placement): void {
-  const path = fileOf(home, placement.name);
-  Deno.writeTextFileSync(`${path}.new`, `${JSON.stringify(placement, null, 2)}\n`);
-  sync(`${path}.new`);
-  renameDurably(`${path}.new`, path);
+  replaceFileSync(fileOf(home, placement.name), `${JSON.stringify(placement, null, 2)}\n`);
 }
 
 export function markShared(home: string, placement: Placement): void {

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { S } from "../../9p/mod.ts";
 import { modeText } from "./file_text.ts";
 import { table, visible } from "../output.ts";
-import { FrameStream } from "../trace/frame_stream.ts";
+import { messageReader } from "../trace/message_reader.ts";
 import { durationText, Latencies } from "../trace/latencies.ts";
 import { bytesText } from "../transfer.ts";
 
@@ -37,14 +37,14 @@ Deno.test("durationText and bytesText choose a unit", () => {
   assert.deepEqual([12, 12_345, 2_000_000_000].map(bytesText), ["12 B", "12.3 kB", "2.0 GB"]);
 });
 
-Deno.test("FrameStream cuts a stream into frames wherever its pieces end", () => {
+Deno.test("messageReader cuts a stream into frames wherever its pieces end", () => {
   const frames = [Uint8Array.of(7, 0, 0, 0, 121, 1, 0), Uint8Array.of(8, 0, 0, 0, 122, 2, 0, 9)];
   const all = new Uint8Array(15);
   all.set(frames[0]);
   all.set(frames[1], 7);
   for (let cut = 0; cut <= 15; cut++) {
-    const stream = new FrameStream();
-    assert.deepEqual([...stream.push(all.subarray(0, cut)), ...stream.push(all.subarray(cut))], frames);
+    const stream = messageReader();
+    assert.deepEqual([...stream.add(all.subarray(0, cut)), ...stream.add(all.subarray(cut))], frames);
   }
-  assert.throws(() => [...new FrameStream().push(Uint8Array.of(3, 0, 0, 0))]);
+  assert.throws(() => [...messageReader().add(Uint8Array.of(3, 0, 0, 0))]);
 });

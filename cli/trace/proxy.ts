@@ -1,6 +1,6 @@
 import { type Address, dial, type Duplex, reasonOf } from "../../9p/mod.ts";
 import { Follower, type Passed, type Summary } from "./follower.ts";
-import { FrameStream } from "./frame_stream.ts";
+import { messageReader } from "./message_reader.ts";
 
 export interface ProxyOptions {
   readonly target: Address;
@@ -28,14 +28,14 @@ export async function proxy(number: number, client: Duplex, options: ProxyOption
   onNote(number, "connected");
   const follower = new Follower(summary, () => performance.now());
   const pump = async (from: "client" | "server", source: Duplex, target: Duplex) => {
-    let frames: FrameStream | undefined = new FrameStream();
+    let frames: ReturnType<typeof messageReader> | undefined = messageReader();
     const buffer = new Uint8Array(PART_BYTES);
     for (let count = await source.read(buffer); count !== null; count = await source.read(buffer)) {
       const bytes = buffer.subarray(0, count);
       try {
         // Noted before it is passed on, so that a reply is never seen before its request.
         if (frames) {
-          for (const frame of frames.push(bytes)) options.onMessage(number, follower.pass(from, frame));
+          for (const frame of frames.add(bytes)) options.onMessage(number, follower.pass(from, frame));
         }
       } catch (thrown) {
         onNote(

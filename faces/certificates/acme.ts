@@ -4,6 +4,7 @@ import { createHash, createPublicKey, sign } from "node:crypto";
 import { isIPv4 } from "node:net";
 import { setTimeout as sleep } from "node:timers/promises";
 import { NineError } from "../../9p/mod.ts";
+import { backOffMs } from "../../os/mod.ts";
 import { type CertifiedKey, newKey, signingRequest } from "./x509.ts";
 
 export interface AcmeOrder {
@@ -120,7 +121,8 @@ class Account {
   }
 
   async until(wanted: string, url: string): Promise<Resource> {
-    for (let ms = POLL_MS_FIRST;; ms = Math.min(2 * ms, POLL_MS_MAX)) {
+    for (let polls = 1;; polls++) {
+      const ms = backOffMs({ firstMs: POLL_MS_FIRST, lastMs: POLL_MS_MAX }, polls);
       const { text, retryAfterMs = 0 } = await this.post(url);
       const resource: Resource = JSON.parse(text);
       const { status, challenges = [] } = resource;

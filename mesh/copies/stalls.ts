@@ -1,3 +1,4 @@
+import { backOffMs } from "../../os/mod.ts";
 import type { CopyPeer, Met, MetPeers } from "./met_peers.ts";
 import type { Part } from "./wire/peer_connection.ts";
 
@@ -30,7 +31,8 @@ export class Stalls implements Disposable {
   }
 
   limitsFor({ key }: CopyPeer): Required<Pick<Part, "silentMs" | "patienceMs">> {
-    const ms = this.#stallMs * 2 ** Math.min(this.#stalled.get(key)?.times ?? 0, DOUBLINGS_MAX);
+    const stalls = this.#stalled.get(key)?.times ?? 0;
+    const ms = backOffMs({ firstMs: this.#stallMs, lastMs: this.#stallMs * 2 ** DOUBLINGS_MAX }, stalls + 1);
     return { silentMs: ms, patienceMs: ms };
   }
 

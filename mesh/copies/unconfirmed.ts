@@ -1,6 +1,7 @@
-import { existsSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import { existsSync, readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { z } from "zod";
+import { replaceFileSync } from "../../os/mod.ts";
 
 /** In the folder of a copy whose state came from a member that neither shared the volume nor is an admin. */
 const FILE = "unconfirmed.json";
@@ -31,6 +32,6 @@ export function readUnconfirmed(folder: string): Unconfirmed | undefined {
 export function writeUnconfirmed(folder: string, value: Unconfirmed | undefined): void {
   const path = join(folder, FILE);
   if (value === undefined) return rmSync(path, { force: true });
-  writeFileSync(`${path}.new`, JSON.stringify(value));
-  renameSync(`${path}.new`, path);
+  // The folder of a volume that was removed meanwhile must not be made again.
+  if (existsSync(folder)) replaceFileSync(path, JSON.stringify(value));
 }

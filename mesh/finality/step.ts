@@ -1,3 +1,4 @@
+import { backOffMs } from "../../os/mod.ts";
 import { type Certificate, certificateOf } from "./certificate.ts";
 import type { Checkpoint } from "./checkpoint.ts";
 import { isLie, type Vote } from "./vote.ts";
@@ -132,7 +133,8 @@ function leave(out: Step, event: Event): boolean {
 function skip(out: Step, event: Event): boolean {
   const [{ state }, { voter, now }] = [out, event];
   if (!voter || hasEnded(state, voter.member) || state.votes.length === 0 && !voter.hasBlocks()) return false;
-  const deadline = state.deadline ?? now + Math.min(ROUND_MS_MIN * 2 ** (state.round - 1), ROUND_MS_MAX);
+  const deadline = state.deadline ??
+    now + backOffMs({ firstMs: ROUND_MS_MIN, lastMs: ROUND_MS_MAX }, state.round);
   const leader = leaderOf(state);
   // Only the first rounds end early: on a strangely cut network they would else follow each other without pause.
   const isAway = state.round <= state.voters.length && !voter.reaches(leader) && !awaitsFinal(state, now);

@@ -1,3 +1,4 @@
+import { backOffMs } from "../../os/mod.ts";
 import type { Key } from "../member/mod.ts";
 
 const FIRST_MS = 500;
@@ -36,16 +37,18 @@ export class Redial {
   }
 
   async #run(key: Key, signal: AbortSignal): Promise<void> {
-    let waitMs = FIRST_MS;
+    let failures = 0;
     while (!signal.aborted) {
       const started = performance.now();
       // Why it failed is told by who connects.
       await this.act(key, signal).catch(() => {});
       if (signal.aborted) return;
-      if (performance.now() - started > HELD_MS) waitMs = FIRST_MS;
+      failures = performance.now() - started > HELD_MS ? 1 : failures + 1;
       // Two that lost each other do not call at the same moment for ever.
-      await pause(waitMs * (0.5 + Math.random()), signal);
-      waitMs = Math.min(waitMs * 2, LAST_MS);
+      await pause(
+        backOffMs({ firstMs: FIRST_MS, lastMs: LAST_MS }, failures) * (0.5 + Math.random()),
+        signal,
+      );
     }
   }
 }

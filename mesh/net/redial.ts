@@ -1,3 +1,5 @@
+import { backOffMs } from "../../os/mod.ts";
+
 /** What the next attempt to reach a member depends on. */
 export interface Attempts {
   /** How many have failed in a row. */
@@ -24,10 +26,8 @@ const RELAYED_MS = 1000;
  * from 0 to 1, so that those who lost the same member do not all come back to it at once.
  */
 export function redialMs({ failures, awayMs, isSecond, isRelayed }: Attempts, random: number): number {
-  const spread = 0.5 + random / 2;
-  const doubled = 2 ** Math.min(Math.max(failures - 1, 0), 20);
-  if (isRelayed) return Math.min(RELAYED_MS * doubled, LONGEST_MS) * spread;
-  if (failures === 0) return isSecond ? SECOND_MS * spread : 0;
+  if (isRelayed) return backOffMs({ firstMs: RELAYED_MS, lastMs: LONGEST_MS }, Math.max(failures, 1), random);
+  if (failures === 0) return isSecond ? SECOND_MS * (1 + random) / 2 : 0;
   const longestMs = Math.min(Math.max(awayMs / AWAY_PART, SHORTLY_MS), LONGEST_MS);
-  return Math.min(FIRST_MS * doubled, longestMs) * spread;
+  return backOffMs({ firstMs: FIRST_MS, lastMs: longestMs }, failures, random);
 }

@@ -1,4 +1,5 @@
 import { NineError } from "../../9p/mod.ts";
+import { backOffMs } from "../../os/mod.ts";
 import { type Block, blockFault, type Ref, refOf } from "../dag/mod.ts";
 import { isSignedVote, maySign, type Vote, votesOf } from "../finality/mod.ts";
 import { payloadOf } from "../ledger/mod.ts";
@@ -35,7 +36,7 @@ export class Gossip {
   #inbox: { readonly peer: string; readonly vote: Vote }[] = [];
   readonly #asked = new Set<string>();
   #isBehind = false;
-  #repeatMs = REPEAT_MS_MIN;
+  #repeats = 0;
   #repeatAt = Infinity;
 
   constructor(host: Host, store: Store, listener: GossipListener) {
@@ -68,7 +69,7 @@ export class Gossip {
 
   /** There are news. */
   stir(): void {
-    this.#repeatMs = REPEAT_MS_MIN;
+    this.#repeats = 0;
     this.#repeatAt = Math.min(this.#repeatAt, this.#host.now() + REPEAT_MS_MIN);
   }
 
@@ -83,8 +84,8 @@ export class Gossip {
     this.#asked.clear();
     this.#inbox = this.#inbox.filter(({ vote }) => vote.height <= deciding.height + 1);
     for (const peer of this.peers) this.#hello(peer, isOpen);
-    this.#repeatMs = Math.min(this.#repeatMs * 2, REPEAT_MS_MAX);
-    return this.#repeatAt = isOpen ? now + this.#repeatMs : Infinity;
+    const pauseMs = backOffMs({ firstMs: REPEAT_MS_MIN, lastMs: REPEAT_MS_MAX }, ++this.#repeats + 1);
+    return this.#repeatAt = isOpen ? now + pauseMs : Infinity;
   }
 
   /** The checked votes that came for the height that is being decided. */

@@ -1,4 +1,5 @@
 import { Errno, errnoOf, NineError, reasonOf } from "../../9p/mod.ts";
+import { backOffMs } from "../../os/mod.ts";
 import { accessTo, type Member, type OperationId, type SharedVolume } from "../member/mod.ts";
 import type { CloneProgress, ContentsChoice } from "../../state/worker/mod.ts";
 import { firstCopy, isWordFinal, within } from "../copies/mod.ts";
@@ -40,8 +41,9 @@ export async function fetchFirstCopy(
   });
   // Every other round the source sends all by itself: that works also where no copy has some chunk undamaged.
   let isAlone = true;
-  let stallMs = STALL_MS;
-  for (let waitMs = FIRST_MS;; waitMs = Math.min(waitMs * 2, LAST_MS)) {
+  let [stalls, stallMs] = [0, STALL_MS];
+  for (let rounds = 1;; rounds++) {
+    const waitMs = backOffMs({ firstMs: FIRST_MS, lastMs: LAST_MS }, rounds);
     const there = holdersThere(mesh, id);
     if (there.length === 0) onReason(whyNoSource(mesh, id));
     else isAlone = !isAlone;
@@ -75,7 +77,7 @@ export async function fetchFirstCopy(
         onReason(isFull ? "The disk of this node is full: make room" : `${node}: ${reasonOf(thrown)}`);
         if (errnoOf(thrown) !== Errno.ETIMEDOUT) continue;
         onTrouble(node, reasonOf(thrown));
-        stallMs = Math.min(stallMs * 2, STALL_MS_MAX);
+        stallMs = backOffMs({ firstMs: STALL_MS, lastMs: STALL_MS_MAX }, ++stalls + 1);
       }
     }
     // Whoever comes is tried at once.

@@ -1,4 +1,5 @@
 import { reasonOf } from "../../9p/mod.ts";
+import { backOffMs } from "../../os/mod.ts";
 import type { OperationId } from "../member/mod.ts";
 import { secretIn } from "../../state/identity/mod.ts";
 import type { VolumeStore } from "../../state/volume/mod.ts";
@@ -42,14 +43,14 @@ export class PendingVolume {
   /** Tries until the copy is open or `stop` is called: the cause of a failure, such as a full disk, may end at any time. */
   async run(): Promise<void> {
     const { signal } = this.#stop;
-    for (let waitMs = AGAIN_MS; !signal.aborted; waitMs = Math.min(waitMs * 2, AGAIN_MS_MAX)) {
+    for (let tries = 1; !signal.aborted; tries++) {
       try {
         return await this.#open(signal);
       } catch (thrown) {
         if (signal.aborted) return;
         this.reason = reasonOf(thrown);
         this.#options.onTrouble("mesh", this.reason);
-        await pause(waitMs, signal);
+        await pause(backOffMs({ firstMs: AGAIN_MS, lastMs: AGAIN_MS_MAX }, tries), signal);
       }
     }
   }

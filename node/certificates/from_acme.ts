@@ -9,6 +9,7 @@ import {
   orderCertificate,
   renewalMs,
 } from "../../faces/certificates/mod.ts";
+import { backOffMs } from "../../os/mod.ts";
 import type { HttpTls } from "../config/mod.ts";
 import { keep, kept } from "./kept.ts";
 
@@ -83,7 +84,7 @@ export function fromAcme(
     if (backOff && now() < backOff.sinceMs) backOff.sinceMs = now();
     if (backOff && now() < backOff.sinceMs + backOff.waitMs) throw waiting(backOff);
     const failures = (backOff?.failures ?? 0) + 1;
-    const doubled = (firstMs: number) => Math.min(firstMs * 2 ** (failures - 1), LAST_MS);
+    const doubled = (firstMs: number) => backOffMs({ firstMs, lastMs: LAST_MS }, failures);
     // A node that is restarted again and again during its order backs off too.
     await wait(failures, doubled(FIRST_MS), "the last order was interrupted");
     try {

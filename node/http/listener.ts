@@ -1,5 +1,6 @@
 import { Errno, errnoOf, NineError, reasonOf } from "../../9p/mod.ts";
 import { type Gate, logFault, PATIENCE_MS, type Site } from "../../faces/http/mod.ts";
+import { backOffMs } from "../../os/mod.ts";
 import type { CertificateSource } from "../certificates/mod.ts";
 import type { HttpListen } from "../config/mod.ts";
 import { Connections, tuneListener } from "./connections.ts";
@@ -137,8 +138,8 @@ export class Listener implements Site {
   async #reopen(): Promise<void> {
     this.#socket?.close();
     this.#socket = undefined;
-    for (let ms = RETRY_MS; !this.#socket; ms = Math.min(2 * ms, PATIENCE_MS)) {
-      await sleep(ms);
+    for (let tries = 1; !this.#socket; tries++) {
+      await sleep(backOffMs({ firstMs: RETRY_MS, lastMs: PATIENCE_MS }, tries));
       if (this.#isClosed) return;
       try {
         this.#listen();

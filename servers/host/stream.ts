@@ -1,13 +1,13 @@
 import { type Call, Errno, NineError } from "../../9p/mod.ts";
 import { c, errno, POLLHUP } from "../../os/libc/mod.ts";
+import { backOffMs } from "../../os/mod.ts";
 import type { Handle } from "./handle.ts";
 
 /**
  * Fifos, terminals and other devices are opened with O_NONBLOCK, so that they never stop the node. What is not ready is
  * tried again, after 1 ms at first and every 32 ms in the end, until the request is given up.
  */
-const RETRY_MS_MIN = 1;
-const RETRY_MS_MAX = 32;
+const RETRY = { firstMs: 1, lastMs: 32 };
 
 interface Waiter {
   /** Tries; whether it has ended, well or not. */
@@ -21,7 +21,7 @@ interface Waiter {
 export class Line {
   readonly #waiters = new Set<Waiter>();
   #timer: ReturnType<typeof setTimeout> | undefined;
-  #pauseMs = RETRY_MS_MIN;
+  #failures = 1;
 
   get isEmpty(): boolean {
     return this.#waiters.size === 0;
@@ -55,24 +55,24 @@ export class Line {
       };
       signal.addEventListener("abort", giveUp);
       this.#waiters.add(waiter);
-      this.#timer ??= setTimeout(this.#try, this.#pauseMs);
+      this.#timer ??= setTimeout(this.#try, backOffMs(RETRY, this.#failures));
     });
   }
 
   readonly #try = () => {
     this.#timer = undefined;
-    this.#pauseMs = Math.min(2 * this.#pauseMs, RETRY_MS_MAX);
+    this.#failures++;
     for (const waiter of this.#waiters) {
       if (!waiter.attempt()) break;
-      this.#pauseMs = RETRY_MS_MIN;
+      this.#failures = 1;
     }
-    if (!this.isEmpty) this.#timer ??= setTimeout(this.#try, this.#pauseMs);
+    if (!this.isEmpty) this.#timer ??= setTimeout(this.#try, backOffMs(RETRY, this.#failures));
   };
 
   #stop(): void {
     clearTimeout(this.#timer);
     this.#timer = undefined;
-    this.#pauseMs = RETRY_MS_MIN;
+    this.#failures = 1;
   }
 }
 

@@ -1,5 +1,6 @@
 import { z } from "zod";
 import { NineError } from "../../9p/mod.ts";
+import { replaceFileSync } from "../../os/mod.ts";
 import type { Capability } from "../manifest/mod.ts";
 
 const schema = z.record(
@@ -31,11 +32,7 @@ export class Grants {
     const next = new Map(this.#granted);
     if (capabilities.length === 0) next.delete(hash);
     else next.set(hash, capabilities);
-    const temporary = `${this.#file}.${Deno.pid}.tmp`;
-    Deno.writeTextFileSync(temporary, JSON.stringify(Object.fromEntries(next), null, 2) + "\n", {
-      mode: 0o600,
-    });
-    Deno.renameSync(temporary, this.#file);
+    replaceFileSync(this.#file, JSON.stringify(Object.fromEntries(next), null, 2) + "\n");
     this.#granted = next;
   }
 }

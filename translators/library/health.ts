@@ -1,4 +1,5 @@
 import { NineError } from "../../9p/mod.ts";
+import { backOffMs } from "../../os/mod.ts";
 
 /** How many faults in a row keep a module out. */
 const FAULTS_MAX = 3;
@@ -42,7 +43,7 @@ export interface Stats {
 class Streak {
   faults = 0;
   untilMs = -Infinity;
-  #outMs = 0;
+  #timesOut = 0;
 
   /** Time goes by a clock that may be set back: what is longer than anything is kept out is over. */
   leftMs(nowMs: number): number {
@@ -51,8 +52,7 @@ class Streak {
   }
 
   keepOut(nowMs: number): void {
-    this.#outMs = Math.min(OUT_MS_MAX, this.#outMs === 0 ? OUT_MS_FIRST : this.#outMs * 2);
-    this.untilMs = nowMs + this.#outMs;
+    this.untilMs = nowMs + backOffMs({ firstMs: OUT_MS_FIRST, lastMs: OUT_MS_MAX }, ++this.#timesOut);
   }
 }
 

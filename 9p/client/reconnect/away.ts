@@ -1,3 +1,5 @@
+import { backOffMs } from "../../../os/mod.ts";
+
 /** The next attempt to connect comes so long after the first that failed, ms; twice as long after each further one. */
 const PAUSE_MS_MIN = 100;
 const PAUSE_MS_MAX = 10_000;
@@ -19,8 +21,8 @@ export function connectionLost(reason: string, sinceMs: number): Away {
 
 /** One more attempt has failed. `random`, 0 to 1, spreads the attempts of many that lost the same server. */
 export function attemptFailed(away: Away, reason: string, nowMs: number, random: number): Away {
-  const pauseMs = Math.min(PAUSE_MS_MIN * 2 ** away.failures, PAUSE_MS_MAX);
-  return { ...away, reason, failures: away.failures + 1, nextMs: nowMs + pauseMs * (1 + random) / 2 };
+  const pauseMs = backOffMs({ firstMs: PAUSE_MS_MIN, lastMs: PAUSE_MS_MAX }, away.failures + 1, random);
+  return { ...away, reason, failures: away.failures + 1, nextMs: nowMs + pauseMs };
 }
 
 /** How long a request that may take `waitMs` from the loss on still waits for the other side, ms. 0: it fails now. */

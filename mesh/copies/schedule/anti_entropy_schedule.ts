@@ -1,3 +1,5 @@
+import { backOffMs } from "../../../os/mod.ts";
+
 /** How often a peer is told what is here although nothing is new, as hints and guesses may be wrong. */
 const CHECK_MS = 5 * 60_000;
 /** Until a guess is checked whose source is gone. */
@@ -220,7 +222,7 @@ export class AntiEntropySchedule {
     if (has === undefined) {
       peer.failures++;
       peer.lacks ||= peer.wasLacking;
-      const ms = Math.min(AGAIN_MS * 2 ** Math.min(peer.failures - 1, 20), AGAIN_MS_MAX);
+      const ms = backOffMs({ firstMs: AGAIN_MS, lastMs: AGAIN_MS_MAX }, peer.failures);
       peer.notBeforeMs = this.#later(nowMs, ms);
       if (peer.failures === FAILURES_TOLD) this.#takeBack(nowMs);
       return;
@@ -233,14 +235,14 @@ export class AntiEntropySchedule {
     peer.toComeMs = 0;
     // Each side says at the end what it has, but this copy may have changed since it did.
     peer.told = has === this.#own ? this.#own : undefined;
-    const waitMs = Math.min(WANT_MS * 2 ** Math.min(peer.wants, 20), CHECK_MS);
+    const waitMs = backOffMs({ firstMs: WANT_MS, lastMs: CHECK_MS }, peer.wants + 1);
     peer.wantMs = this.#lacks ? this.#later(nowMs, waitMs) : Infinity;
     peer.statementMs = this.#later(nowMs, STATEMENT_MS);
     const pair = `${this.#own} ${has}`;
     if (has !== this.#own && pair === before) {
       const times = peer.refused?.pair === pair ? peer.refused.times + 1 : 0;
       // The first time something may have come in between that made it look so.
-      const ms = times === 0 ? AGAIN_MS : Math.min(REFUSED_MS * 2 ** Math.min(times - 1, 20), REFUSED_MS_MAX);
+      const ms = times === 0 ? AGAIN_MS : backOffMs({ firstMs: REFUSED_MS, lastMs: REFUSED_MS_MAX }, times);
       peer.refused = { pair, times, untilMs: this.#later(nowMs, ms) };
     } else peer.refused = undefined;
     peer.failures = 0;
