@@ -1,7 +1,7 @@
 import { hostname } from "node:os";
 import { existsSync, realpathSync, statSync } from "node:fs";
 import { Errno, errnoOf, NineError, type Tree } from "../../9p/mod.ts";
-import type { Known } from "../../state/store/mod.ts";
+import type { SyncState } from "../../state/store/mod.ts";
 import type { VolumeStore } from "../../state/volume/mod.ts";
 import { Exit } from "../exit.ts";
 import { checkHome, homeOf } from "../home.ts";
@@ -34,7 +34,7 @@ export interface Side extends AsyncDisposable {
   volumes(): Promise<Named[]>;
   end(volume: string): Promise<End>;
   /** What a copy has that can be read without opening it; undefined where that cannot be. */
-  known(volume: string): Promise<Known | undefined>;
+  known(volume: string): Promise<SyncState | undefined>;
 }
 
 /** The side that the options of a command name: a node by its address, or a home, whether a node runs on it or not. `signal` ends the wait for a node. */

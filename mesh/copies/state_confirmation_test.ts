@@ -19,7 +19,7 @@ function forge(folder: string): void {
   db.close();
   using guard = new DatabaseGuard(realDisk(folder));
   guard.isCleanlyClosed(Infinity);
-  guard.remake();
+  guard.rebuild();
 }
 
 Deno.test("a first copy from somebody whose word does not count is held against the sharer's, and a forged one is found out", async () => {

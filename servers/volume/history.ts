@@ -1,5 +1,5 @@
 import { type Call, type Later, NineError, S } from "../../9p/mod.ts";
-import type { Led, NodeRow, PastReader } from "../../state/store/mod.ts";
+import type { NameTarget, NodeRow, PastReader } from "../../state/store/mod.ts";
 import { ROOT_INO } from "./inode.ts";
 import type { Place } from "./place.ts";
 import type { Tree } from "./tree.ts";
@@ -120,7 +120,7 @@ export function namesTo(place: Place): string[] {
 
 /** Maps each file that was ever at a path to the record at which it last left the path, or Infinity. */
 export function filesAt(past: PastReader, names: readonly string[]): Map<number, number> {
-  let at: readonly Led[] = [{ ino: ROOT_INO, since: 0, until: Infinity }];
+  let at: readonly NameTarget[] = [{ ino: ROOT_INO, since: 0, until: Infinity }];
   for (const name of names) {
     at = at.flatMap((folder) =>
       past.led(folder.ino, name, FILES_MAX).flatMap(({ ino, ...led }) => {

@@ -24,7 +24,7 @@ export interface ApplierOptions {
   /** Builds a file's new content from its last version and the writes since then, in order. */
   readonly contents: (base: NodeRow, spans: readonly Span[]) => { content: Uint8Array | null; size: number };
   /** Whether writes may stay in the log after this error has prevented settling them. */
-  readonly leaves: (thrown: unknown) => boolean;
+  readonly mayStayInLog: (thrown: unknown) => boolean;
   /** Called for damage that was found and could not be repaired. */
   readonly onDamage: (reason: string) => void;
   /** Expands a restore into ordinary operations, and applies them. */
@@ -113,7 +113,7 @@ export class Applier {
       // After an SQLite error, the transaction may already be rolled back.
       if (!(thrown instanceof NineError)) throw thrown;
       const isBase = errnoOf(thrown) === Errno.EIO || errnoOf(thrown) === Errno.EFBIG;
-      if (!isBase && !this.options.leaves(thrown)) throw thrown;
+      if (!isBase && !this.options.mayStayInLog(thrown)) throw thrown;
       unsettled.leave(ino, change);
       return this.options.onDamage(`The data written to file ${ino} stays in the log: ${reasonOf(thrown)}`);
     }

@@ -94,27 +94,27 @@ export class Checkpoints {
   }
 
   /** Whether the last checkpoint copied the whole WAL into the database. */
-  get isAllOver(): boolean {
+  get isComplete(): boolean {
     return this.#isComplete;
   }
 
   /** Makes a checkpoint. The operation log must keep the operations from `first` on. */
   make(first: number): void {
     this.makeDurable();
-    this.bringOver();
+    this.copyWal();
     this.#bytes = this.#operations = this.#transactions = 0;
     this.#walBytes = this.#walSize();
     this.#boundWal();
-    this.need(first);
+    this.keepLogFrom(first);
   }
 
   /** Makes the operation log keep the operations from `first` on, and all that are not checkpointed yet. */
-  need(first: number): void {
+  keepLogFrom(first: number): void {
     this.#needless = Math.min(this.#durable, first - 1);
   }
 
   /** Truncates the WAL after a complete checkpoint. False if a reader still uses an older state. */
-  empty(): boolean {
+  truncateWal(): boolean {
     const { busy } = this.#options.db.prepare("PRAGMA wal_checkpoint(TRUNCATE)").get() as { busy: number };
     return busy === 0;
   }
@@ -129,10 +129,10 @@ export class Checkpoints {
   }
 
   /** Copies as much of the WAL as possible into the database. */
-  bringOver(): void {
+  copyWal(): void {
     const { guard, db } = this.#options;
     const applied = this.#options.applied();
-    guard.before();
+    guard.beforeCheckpoint();
     const { log, checkpointed } = db.prepare("PRAGMA wal_checkpoint(PASSIVE)").get() as {
       log: number;
       checkpointed: number;
@@ -140,7 +140,7 @@ export class Checkpoints {
     this.#isComplete = log === checkpointed;
     // A reader still uses an older state.
     if (!this.#isComplete) return;
-    guard.broughtOver(applied);
+    guard.afterCheckpoint(applied);
     this.#durable = applied;
   }
 }

@@ -15,7 +15,7 @@ import { Applier } from "./applier.ts";
 import { ConflictFiles, DocumentKeeper, keepOpenFiles, nodeOf, reconcile } from "../documents/mod.ts";
 import type { ContentWriter } from "../contents/mod.ts";
 import { restore } from "./restore.ts";
-import { databasesAmong } from "./sqlite_databases.ts";
+import { databasesAmong } from "./sqlite_database.ts";
 import type { Unsettled } from "./unversioned_writes.ts";
 
 const DAY_SEC = 24 * 3600;
@@ -31,7 +31,7 @@ export interface IncarnationOptions extends Pick<KeeperOptions, "journal" | "mer
   /** The rights in a volume that a mesh shares. A read-only replica writes no records of its own. */
   rights(): Rights | undefined;
   /** Whether writes may stay in the log after this error has prevented settling them. */
-  leaves(thrown: unknown): boolean;
+  mayStayInLog(thrown: unknown): boolean;
   /** Called for damage that was found and could not be repaired. */
   onDamage(reason: string): void;
 }
@@ -61,7 +61,7 @@ export class Incarnation {
     const applier: Applier = this.applier = new Applier({
       ...{ index, unsettled, documents, onDamage },
       contents: (base, spans) => contents.settle(base, spans),
-      leaves: (thrown) => options.leaves(thrown),
+      mayStayInLog: (thrown) => options.mayStayInLog(thrown),
       restore: (operation, place) =>
         restore(
           { past, changes, index, applier, nextIno: () => documents.nextIno(), onDamage },
@@ -98,7 +98,7 @@ export class Incarnation {
    * Like `reconcile`, for nodes that other replicas changed. Open files keep the contents that their writers
    * rely on, and SQLite databases stay consistent.
    */
-  takeIn(nodes: Set<NodeId>, version: number, held: HeldFiles): Set<number> {
+  reconcileRemote(nodes: Set<NodeId>, version: number, held: HeldFiles): Set<number> {
     const { documents, applier } = this;
     const { index, contents, nowSec, rights } = this.#options;
     const uses = new Map(held.uses);

@@ -30,7 +30,7 @@ export class Transactions {
    */
   record(act: () => number): void {
     const { guard, contents, index, begin } = this.#options;
-    guard.pay();
+    guard.recordCheckpoint();
     const mark = contents.mark();
     index.begin();
     try {
@@ -52,7 +52,7 @@ export class Transactions {
   /** Runs a small transaction that is not part of history. */
   write(act: () => void): void {
     const { guard, db } = this.#options;
-    guard.pay();
+    guard.recordCheckpoint();
     this.#sql.begin.all();
     try {
       act();

@@ -1,5 +1,5 @@
 import { Errno, errnoOf, NineError, reasonOf } from "../../9p/mod.ts";
-import { Checked } from "./checked.ts";
+import { VerifiedChunks } from "./verified_chunks.ts";
 import { chunkIds, chunkSum, hex, type IdOf, isSameId } from "./chunk_id.ts";
 import type { ChunkIndex, ChunkPlace } from "./chunk_index.ts";
 import { CHUNK_MAX } from "./cut.ts";
@@ -18,7 +18,7 @@ export interface ChunkReaderOptions {
   readonly index: Pick<ChunkIndex, "find" | "isAbsent">;
   /** The volume's key, 32 bytes. */
   readonly key: Uint8Array;
-  readonly checked?: Checked;
+  readonly checked?: VerifiedChunks;
   /** Called when a chunk is found damaged, before the read throws. */
   onDamaged?(): void;
 }
@@ -32,7 +32,7 @@ export interface KnownList {
 /** Reads contents. Any isolate may have one; every call is synchronous. */
 export class ChunkReader {
   readonly packs: Packs;
-  readonly checked: Checked;
+  readonly checked: VerifiedChunks;
   readonly windows: PackWindows;
   readonly #index: Pick<ChunkIndex, "find" | "isAbsent">;
   readonly #idOf: IdOf;
@@ -44,7 +44,7 @@ export class ChunkReader {
   /** Incremented whenever cached places may be stale. */
   generation = 0;
 
-  constructor({ packs, index, key, checked = new Checked(), onDamaged }: ChunkReaderOptions) {
+  constructor({ packs, index, key, checked = new VerifiedChunks(), onDamaged }: ChunkReaderOptions) {
     this.#onDamaged = onDamaged;
     this.packs = packs;
     this.windows = new PackWindows(packs);

@@ -1,6 +1,6 @@
 import { Buffer } from "node:buffer";
 import { CHUNK_MAX, CHUNK_MIN, type GearTable, gearTable } from "./cut.ts";
-import { Checked } from "./checked.ts";
+import { VerifiedChunks } from "./verified_chunks.ts";
 import { chunkIds, chunkSum, type IdOf } from "./chunk_id.ts";
 import type { ChunkIndex, ChunkPlace } from "./chunk_index.ts";
 import { Cutter } from "./cutter.ts";
@@ -21,7 +21,7 @@ export class ChunkStore implements ChunkSink {
   readonly index: ChunkIndex;
   readonly idOf: IdOf;
   readonly gear: GearTable;
-  readonly checked = new Checked();
+  readonly checked = new VerifiedChunks();
   #scratch = new Uint8Array(0);
 
   /** `key` is the volume's key, 32 bytes. */

@@ -4,7 +4,7 @@
  * @module
  */
 export { appendToTail, fitsTail, splitTail } from "./append.ts";
-export { Checked } from "./checked.ts";
+export { VerifiedChunks, VerifiedChunks as Checked } from "./verified_chunks.ts";
 export { chunkIds, chunkSum, ID_BYTES, type IdOf, isSameId } from "./chunk_id.ts";
 export type { ChunkIndex, ChunkPlace, PackContents, PlacedChunk } from "./chunk_index.ts";
 export { type Collected, copyLive, liveBytes, orphanPacks, unusedRanges } from "./collect.ts";

@@ -6,7 +6,7 @@ import type { DatabaseSync, StatementSync } from "node:sqlite";
 import { NineError } from "../../9p/mod.ts";
 import { CHUNK_MAX, chunkIds, ID_BYTES, type IdOf, PACK_BYTES } from "../chunks/mod.ts";
 import { type Disk, realDisk } from "../disk/mod.ts";
-import { DATABASE, DatabaseGuard, PACKS, placeOf } from "../guard/mod.ts";
+import { DATABASE, DatabaseGuard, fileIdentity, PACKS } from "../guard/mod.ts";
 import { copyKey, KEY_BYTES } from "../record/mod.ts";
 import { openDatabase, RowsReader, run, type Value } from "../store/mod.ts";
 import { cloningFolder, FRAME, type Frame, lockFolder } from "../volume/mod.ts";
@@ -302,7 +302,7 @@ export class Clone implements Disposable {
       secret: this.#secret,
     });
     db.prepare("INSERT OR REPLACE INTO meta(key, value) VALUES('place', ?)")
-      .run(isSecond ? "" : placeOf(join(this.#work, DATABASE)));
+      .run(isSecond ? "" : fileIdentity(join(this.#work, DATABASE)));
     if (this.contents !== "whole") noteContents(db);
     run(db, "COMMIT");
     const { problems, damaged } = await this.#check.found(this.#work);
@@ -317,14 +317,14 @@ export class Clone implements Disposable {
     markAbsent(db, this.#disk, damaged);
     run(db, "COMMIT");
     const lacking = this.contents === "whole" ? lackingFiles(db, this.#disk) : undefined;
-    this.#guard.before();
+    this.#guard.beforeCheckpoint();
     run(db, "PRAGMA wal_checkpoint(TRUNCATE)");
     const database = this.#disk.open(DATABASE);
     database.syncBlocking();
-    this.#guard.remake();
-    this.#guard.broughtOver(applied);
+    this.#guard.rebuild();
+    this.#guard.afterCheckpoint(applied);
     this.#db = undefined;
-    this.#guard.closing(() => db.close(), applied);
+    this.#guard.aroundClose(() => db.close(), applied);
     database.close();
     this.#guard[Symbol.dispose]();
     rmSync(join(this.#work, KEY_FILE));

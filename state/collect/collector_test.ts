@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { randomBytes } from "node:crypto";
 import { realDisk } from "../disk/mod.ts";
 import { LogReader } from "../log/mod.ts";
-import { ChunkRowsWriter, Moments, openDatabase, PastReader } from "../store/mod.ts";
+import { ChunkRowsWriter, openDatabase, PastReader, RecordTimes } from "../store/mod.ts";
 import { Collector } from "./collector.ts";
 import { ContentWriter } from "../contents/content_writer.ts";
 import { FetchedChunks } from "../contents/fetched_chunks.ts";
@@ -23,7 +23,7 @@ Deno.test("Collector.thin: whatever time is asked for, what it leads to is whole
     const contents = new ContentWriter(disk, new LogReader(disk, LOG), chunks, key);
     const collector = new Collector(db, chunks, contents, new FetchedChunks(contents, () => {}));
     const past = new PastReader(db);
-    const moments = new Moments(db);
+    const moments = new RecordTimes(db);
     const addRow = db.prepare("INSERT INTO node_past VALUES(?, ?, ?, x'00')");
     const rows: { readonly since: number; readonly until: number }[] = [];
     const rowsAt = db.prepare("SELECT count(*) AS n FROM node_past WHERE since <= ? AND until > ?");

@@ -23,11 +23,11 @@ export class FreePages {
   }
 
   /** Releases one batch of free pages. Returns whether it did. */
-  giveBack(): boolean {
+  release(): boolean {
     if (!this.#isDue) return false;
     const free = this.#pragma("freelist_count");
     if (free < FREE_PAGES_MAX || this.#pragma("auto_vacuum") === 0) return this.#isDue = false;
-    this.#guard.pay();
+    this.#guard.recordCheckpoint();
     this.#db.exec(`PRAGMA incremental_vacuum(${VACUUM_PAGES})`);
     return true;
   }

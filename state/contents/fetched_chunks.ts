@@ -79,7 +79,7 @@ export class FetchedChunks {
    * Like `flush`, but without a sync. The caller must sync the database before a client can write on top of
    * the chunks.
    */
-  enter(): void {
+  flushWithoutSync(): void {
     this.#addToIndex(false);
   }
 

@@ -6,4 +6,4 @@
 export { ContentWriter } from "./content_writer.ts";
 export { FetchedChunks } from "./fetched_chunks.ts";
 export { mergedText } from "./merged_text.ts";
-export { Texts } from "./text_merger.ts";
+export { TextMerger } from "./text_merger.ts";

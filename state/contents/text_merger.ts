@@ -8,7 +8,7 @@ const ROOT_INO = 1;
 const DEPTH_MAX = 1000;
 
 /** Decides which files are mergeable text, and merges them. */
-export class Texts {
+export class TextMerger {
   readonly #index: IndexWriter;
   readonly #contents: ContentWriter;
   readonly #rules: MergeRules;

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { existsSync } from "node:fs";
 import { DatabaseSync } from "node:sqlite";
 import { realDisk } from "../disk/mod.ts";
-import { DatabaseGuard, placeOf } from "../guard/mod.ts";
+import { DatabaseGuard, fileIdentity } from "../guard/mod.ts";
 import { DATABASE } from "../volume/mod.ts";
 import { carry } from "../simulated/carry_exchange.ts";
 import { copyFolder } from "../simulated/folder_exchange.ts";
@@ -48,11 +48,11 @@ async function rejoin(a: Volume, b: Volume): Promise<void> {
 /** As a backup of the whole disk puts it back, or a copy of it: whoever opens it does not see that it is one. */
 function asOriginal(folder: string): void {
   const db = new DatabaseSync(`${folder}/${DATABASE}`);
-  db.prepare("UPDATE meta SET value = ? WHERE key = 'place'").run(placeOf(`${folder}/${DATABASE}`));
+  db.prepare("UPDATE meta SET value = ? WHERE key = 'place'").run(fileIdentity(`${folder}/${DATABASE}`));
   db.close();
   using guard = new DatabaseGuard(realDisk(folder));
   guard.isCleanlyClosed(Infinity);
-  guard.remake();
+  guard.rebuild();
 }
 
 async function begun(folder: string): Promise<void> {

@@ -102,7 +102,7 @@ export class ReplicaKeeper {
   receive(news: News, version: number, held: HeldFiles): readonly Refused[] {
     const { index, contents, fetched, documents, nowSec, within, settleAll, reconcile, makeDurable, rights } =
       this.#options;
-    fetched.enter();
+    fetched.flushWithoutSync();
     settleAll();
     let refused: readonly Refused[] = [];
     within(() => {
@@ -140,7 +140,7 @@ export class ReplicaKeeper {
    */
   merge(state: RemoteState, absent: readonly Stored[], version: number, held: HeldFiles): void {
     const { index, fetched, documents, nowSec, within, settleAll, reconcile, makeDurable } = this.#options;
-    fetched.enter();
+    fetched.flushWithoutSync();
     settleAll();
     within(() => {
       const sec = nowSec();

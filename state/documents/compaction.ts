@@ -5,7 +5,7 @@ import type {
   Journal,
   SqliteTreeIndex,
   StoredDocuments,
-  Untrimmed,
+  UntrimmedDocuments,
 } from "../store/mod.ts";
 import { type Changes, directoryOf, type DocId, reroot, ROOT, type TreeWriter } from "../tree/mod.ts";
 import type { ReplicaProgress } from "./replica_progress.ts";
@@ -33,7 +33,7 @@ export interface CompactionOptions {
   readonly documents: StoredDocuments;
   readonly journal: Journal;
   readonly progress: ReplicaProgress;
-  readonly untrimmed: Untrimmed;
+  readonly untrimmed: UntrimmedDocuments;
   readonly tree: SqliteTreeIndex;
   readonly writer: TreeWriter;
   readonly index: IndexWriter;

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { copyKey, packSeen } from "../record/mod.ts";
-import { believedSec, Journal, Moments, openDatabase, ReplicaRows } from "../store/mod.ts";
+import { believedSec, Journal, openDatabase, RecordTimes, ReplicaRows } from "../store/mod.ts";
 import { packStatement, sign } from "../sync/mod.ts";
 import { authorBytes, authorOf } from "../tree/mod.ts";
 import { ReplicaProgress } from "./replica_progress.ts";
@@ -29,7 +29,7 @@ Deno.test("a clock that is years ahead for some days leaves no copy out, and one
       ...{ nowSec: () => nowSec, believedSec: () => believedSec(db, nowSec) },
     }).passed;
   assert.deepEqual(passed(START + DAY), { records: 3, dead: 3 });
-  const moments = new Moments(db);
+  const moments = new RecordTimes(db);
   for (let day = 0; day < 7; day++) {
     const ahead = START + (4000 + day) * DAY;
     assert.equal(passed(ahead).records, 3, `day ${day}`);

@@ -12,7 +12,7 @@ import {
   type ReplicaRows,
   SqliteTreeIndex,
   StoredDocuments,
-  Untrimmed,
+  UntrimmedDocuments,
 } from "../store/mod.ts";
 import {
   type Author,
@@ -32,7 +32,7 @@ import { attributesOf } from "./attributes.ts";
 import type { RenamedKey } from "./author_fork.ts";
 import { areConcurrent, type Arrivals, arrivalsOfRecords, arrivalsOfState } from "./causality.ts";
 import { numbersIn, type RemoteState } from "./remote_state.ts";
-import { type ContentWriter, Texts } from "../contents/mod.ts";
+import { type ContentWriter, TextMerger } from "../contents/mod.ts";
 import { DocumentOperations } from "./document_operations.ts";
 import { inConflict, keepMergedTexts } from "./migrate_format_5.ts";
 import { nodesOf } from "./reconcile.ts";
@@ -70,7 +70,7 @@ export class DocumentKeeper {
   readonly #affected: AffectedNodes;
   readonly #operations: DocumentOperations;
   readonly #compaction: Compaction;
-  readonly #texts: Texts;
+  readonly #texts: TextMerger;
   /** The last number that the Worker allocated. These are odd, and the main isolate's are even. */
   #lastNumber: number;
   /** The writes that the last `receive` or `merge` brought. */
@@ -88,7 +88,7 @@ export class DocumentKeeper {
     this.#documents = new StoredDocuments(db, automerge);
     this.key = copyKey(index.meta("secret") as Uint8Array);
     this.#journal = new Journal(db, { author: this.#author, key: this.key }, journal);
-    this.#texts = new Texts(index, contents, new MergeRules(merge));
+    this.#texts = new TextMerger(index, contents, new MergeRules(merge));
     this.#tree = new SqliteTreeIndex(db);
     this.#affected = new AffectedNodes(this.#tree, index);
     this.#writer = new TreeWriter({
@@ -123,7 +123,7 @@ export class DocumentKeeper {
         ...{ copies, journal: this.#journal, author: this.#author, key: this.key, retentionSec, nowSec },
         believedSec: () => believedSec(db, nowSec()),
       }),
-      untrimmed: new Untrimmed(db),
+      untrimmed: new UntrimmedDocuments(db),
       isReader,
       write: (seq, sec, records) => this.#write(seq, sec, records),
     });

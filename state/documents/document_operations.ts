@@ -13,7 +13,7 @@ import {
 } from "../tree/mod.ts";
 import { attributesOf, FLAGS_XATTR } from "./attributes.ts";
 import { type FileRef, orphanId, parseFileId } from "./file_id.ts";
-import type { Texts } from "../contents/mod.ts";
+import type { TextMerger } from "../contents/mod.ts";
 import type { AffectedNodes } from "./affected_nodes.ts";
 
 const ROOT_INO = 1;
@@ -25,7 +25,7 @@ export interface DocumentOperationsOptions {
   readonly writer: TreeWriter;
   /** Collects the nodes that operations affect. */
   readonly affected: AffectedNodes;
-  readonly texts: Texts;
+  readonly texts: TextMerger;
   /** The node that the writer created last. */
   lastNode(): NodeId;
   /** Returns an unused id. */

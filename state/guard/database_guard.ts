@@ -108,7 +108,7 @@ export class DatabaseGuard implements Disposable {
       if (pages <= 1 || Array.from({ length: pages }, (_, i) => i + 1).every((page) => inWal.has(page))) {
         problems.length = 0;
       } else if (problems.length === 0) problems.push(`${GUARD} was missing, and was created`);
-      this.remake();
+      this.rebuild();
       return problems;
     }
     this.#checkWal(problems);
@@ -148,7 +148,7 @@ export class DatabaseGuard implements Disposable {
   }
 
   /** Rebuilds the guard, trusting all pages as they are. */
-  remake(): void {
+  rebuild(): void {
     const pages = this.#pagesInFile();
     for (let group = 0; group * GROUP < pages; group++) this.#writeGroupRecord(group, pages);
     if (this.#header !== undefined) this.#writeHeader({ ...this.#header, pages });
@@ -161,8 +161,8 @@ export class DatabaseGuard implements Disposable {
   }
 
   /** Call before a checkpoint. Throws ENOSPC if there is no room for the checksums that it will need. */
-  before(): void {
-    this.pay();
+  beforeCheckpoint(): void {
+    this.recordCheckpoint();
     let highest = 0;
     for (const page of this.#inWal()) {
       this.#unrecordedPages.add(page);
@@ -174,17 +174,17 @@ export class DatabaseGuard implements Disposable {
   }
 
   /** Call after a complete checkpoint, which put every operation up to `applied` into the database file. */
-  broughtOver(applied: number): void {
+  afterCheckpoint(applied: number): void {
     const { salt, found } = this.#wal(false);
     this.#unrecordedCheckpoint = { applied, salt, frames: found };
-    this.pay();
+    this.recordCheckpoint();
   }
 
   /** Wraps `close`, in which SQLite checkpoints unless another connection has the database open. */
-  closing(close: () => void, applied: number): void {
+  aroundClose(close: () => void, applied: number): void {
     let isRoom = true;
     try {
-      this.before();
+      this.beforeCheckpoint();
     } catch {
       isRoom = false;
     }
@@ -192,7 +192,7 @@ export class DatabaseGuard implements Disposable {
     if (this.#unrecordedPages.size === 0 || this.#exists(DATABASE_LOG)) return;
     this.#unrecordedCheckpoint = { applied, salt: "", frames: 0 };
     try {
-      if (isRoom) return this.pay();
+      if (isRoom) return this.recordCheckpoint();
     } catch {
       // Handled below, like a lack of room.
     }
@@ -203,7 +203,7 @@ export class DatabaseGuard implements Disposable {
   /**
    * Records the last checkpoint in the guard. Call before any write to the WAL, which may restart the WAL.
    */
-  pay(): void {
+  recordCheckpoint(): void {
     if (this.#unrecordedCheckpoint === undefined) return;
     const pages = this.#pagesInFile();
     const before = this.#header?.pages ?? 0;

@@ -214,9 +214,9 @@ Deno.test("a guard of which power took a part while pages were brought over is n
     db.exec("PRAGMA synchronous = OFF; CREATE TABLE some(value)");
     const fill = db.prepare("INSERT INTO some VALUES(randomblob(3000))");
     const bringOver = (guard: DatabaseGuard, of: DatabaseSync) => {
-      guard.before();
+      guard.beforeCheckpoint();
       of.exec("PRAGMA wal_checkpoint(PASSIVE)");
-      guard.broughtOver(1);
+      guard.afterCheckpoint(1);
     };
     using guard = new DatabaseGuard(realDisk(folder));
     guard.open(Infinity);

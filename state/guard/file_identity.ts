@@ -5,7 +5,7 @@ import { statSync } from "node:fs";
  * copy of the whole file system does). Device numbers may change at a reboot, so they are used only if the
  * birth time is unknown.
  */
-export function placeOf(path: string): string {
+export function fileIdentity(path: string): string {
   const { ino, dev, birthtimeMs } = statSync(path, { bigint: true });
   return birthtimeMs > 0n ? `${ino} of ${birthtimeMs}` : `${ino} on ${dev}`;
 }

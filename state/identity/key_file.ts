@@ -14,7 +14,7 @@ import {
 import { dirname } from "node:path";
 import { Errno, errnoOf, NineError, reasonOf } from "../../9p/mod.ts";
 import { realDisk } from "../disk/mod.ts";
-import { placeOf } from "../guard/mod.ts";
+import { fileIdentity } from "../guard/mod.ts";
 import { KEY_BYTES, newCopyKey } from "../record/mod.ts";
 
 /**
@@ -41,7 +41,7 @@ function foundAt(file: string): Uint8Array | "none" | "foreign" {
     if (stat.size > FILE_BYTES_MAX) return "foreign";
     const bytes = readFileSync(file);
     const place = bytes.subarray(KEY_BYTES).toString();
-    return place === placeOf(file) ? new Uint8Array(bytes.subarray(0, KEY_BYTES)) : "foreign";
+    return place === fileIdentity(file) ? new Uint8Array(bytes.subarray(0, KEY_BYTES)) : "foreign";
   } catch (thrown) {
     if (errnoOf(thrown) === Errno.ENOENT) return "none";
     throw new NineError(
@@ -60,7 +60,7 @@ function make(file: string, instead: "none" | "foreign"): Uint8Array {
     const fd = openSync(next, constants.O_WRONLY | constants.O_CREAT | constants.O_EXCL, 0o600);
     try {
       // The temporary file keeps its place when it is renamed or linked.
-      writeSync(fd, Buffer.concat([secret, Buffer.from(placeOf(next))]));
+      writeSync(fd, Buffer.concat([secret, Buffer.from(fileIdentity(next))]));
       fsyncSync(fd);
     } finally {
       closeSync(fd);

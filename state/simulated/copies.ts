@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";
 import { join } from "node:path";
 import { S, type Timestamp } from "../../9p/mod.ts";
-import { Checked, ChunkReader, decodeDescriptor, Packs } from "../chunks/mod.ts";
+import { ChunkReader, decodeDescriptor, Packs, VerifiedChunks } from "../chunks/mod.ts";
 import { type Disk, realDisk } from "../disk/mod.ts";
 import { Log } from "../log/mod.ts";
 import { encode, type Operation } from "../operation/mod.ts";
@@ -142,7 +142,7 @@ export class Copy {
     const packs = new Packs(this.parts.disk, PACKS);
     const key = this.index.meta("key") as Uint8Array;
     // One is made for each read, so it gets a small table.
-    return new ChunkReader({ packs, index: this.index.chunks, key, checked: new Checked(6) });
+    return new ChunkReader({ packs, index: this.index.chunks, key, checked: new VerifiedChunks(6) });
   }
 
   log<Kind extends Operation["kind"]>(kind: Kind, words: Words<Kind>): { number: number } {

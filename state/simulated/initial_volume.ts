@@ -74,11 +74,11 @@ function emptied(folder: string, applied: number): void {
   db.prepare("INSERT INTO meta(key, value) VALUES(?, 'on-demand')").run(CHOICE);
   noteContents(db);
   db.exec("COMMIT");
-  guard.before();
+  guard.beforeCheckpoint();
   db.exec("PRAGMA wal_checkpoint(TRUNCATE)");
-  guard.remake();
-  guard.broughtOver(applied);
-  guard.closing(() => db.close(), applied);
+  guard.rebuild();
+  guard.afterCheckpoint(applied);
+  guard.aroundClose(() => db.close(), applied);
   guard[Symbol.dispose]();
 }
 

@@ -17,7 +17,7 @@ import {
   verifySignature,
 } from "../record/mod.ts";
 import { type Author, authorBytes, authorOf, type Changes, type DocId } from "../tree/mod.ts";
-import { type Moment, Moments, momentSum } from "./record_times.ts";
+import { type Moment, momentSum, RecordTimes } from "./record_times.ts";
 import { statementsOf } from "./statements.ts";
 
 type Appended = [changes: readonly Changes[], vouches?: readonly Uint8Array[]];
@@ -49,7 +49,7 @@ export interface Writer {
  */
 export class Journal {
   readonly #sql: globalThis.Record<keyof typeof SQL, StatementSync>;
-  readonly #moments: Moments;
+  readonly #moments: RecordTimes;
   readonly #writer: Writer;
   #authors: Authors;
   #records: number;
@@ -58,7 +58,7 @@ export class Journal {
 
   constructor(db: DatabaseSync, writer: Writer, readonly bounds: JournalBounds = JOURNAL_BOUNDS) {
     this.#sql = statementsOf(db, SQL);
-    this.#moments = new Moments(db);
+    this.#moments = new RecordTimes(db);
     this.#writer = writer;
     this.#records = (this.#sql.count.get() as { records: number }).records;
     this.#bytes = (this.#sql.countBytes.get() as { bytes: number }).bytes;

@@ -16,8 +16,20 @@ export { copiesSeen, type CopySeen } from "./copies/copies_seen.ts";
 export { type Difference, differences, sameAttributes, sameContents } from "./difference.ts";
 export type { EdgeRow } from "./edge_row.ts";
 export { IndexReader } from "./index_reader.ts";
-export { KEPT, type Kept, packKept, unpackKept } from "./retained_history.ts";
-export { type Led, type PastNode, PastReader, type SnapshotRow } from "./past_reader.ts";
+export {
+  KEPT,
+  packKept,
+  type RetainedHistory,
+  type RetainedHistory as Kept,
+  unpackKept,
+} from "./retained_history.ts";
+export {
+  type NameTarget,
+  type NameTarget as Led,
+  type PastNode,
+  PastReader,
+  type SnapshotRow,
+} from "./past_reader.ts";
 export { type EdgeFound, IndexWriter } from "./index_writer.ts";
 export {
   checkJournal,
@@ -27,15 +39,26 @@ export {
   type JournalBounds,
   type Writer,
 } from "./journal.ts";
-export { Moments } from "./record_times.ts";
+export { RecordTimes, RecordTimes as Moments } from "./record_times.ts";
 export { type Extent, StoredDocuments } from "./stored_documents.ts";
 export { type TreeEdgeColumns, treeRecords, unpackTreeEdge, unpackTreeNode } from "./tree_rows.ts";
 export { SqliteTreeIndex } from "./sqlite_tree_index.ts";
-export { type Known, knownIn } from "./copies/sync_state.ts";
-export { type Standing, standingOf, volumeIdIn } from "./copies/standing.ts";
+export {
+  type SyncState,
+  type SyncState as Known,
+  syncStateIn,
+  syncStateIn as knownIn,
+} from "./copies/sync_state.ts";
+export {
+  type DatabaseState,
+  type DatabaseState as Standing,
+  databaseStateOf,
+  databaseStateOf as standingOf,
+  volumeIdIn,
+} from "./copies/database_state.ts";
 export { edgeSum, type NodeRow, packNode, unpackNode, xattrSum } from "./node_row.ts";
 export { columnsOf, packRows, RowsReader, type Value } from "./rows_stream.ts";
-export { Untrimmed } from "./untrimmed.ts";
+export { UntrimmedDocuments, UntrimmedDocuments as Untrimmed } from "./untrimmed_documents.ts";
 export { believedSec, mayBeBehind, recordsByAge } from "./copies/wrong_clock.ts";
 export { FORMAT, formatOf, openDatabase, run } from "./schema.ts";
 export { statementsOf } from "./statements.ts";

@@ -34,7 +34,7 @@ export interface PastNode {
  * A file that a name led to, from record `since` up to, but not including, `until`. That is Infinity if it
  * still does.
  */
-export interface Led {
+export interface NameTarget {
   readonly ino: number;
   readonly since: number;
   readonly until: number;
@@ -149,8 +149,8 @@ export class PastReader {
   }
 
   /** The last `max` files that a name in a directory led to, newest first. */
-  led(parent: number, name: string, max: number): Led[] {
-    const rows = this.#sql.led.all(parent, name, parent, name, max) as unknown as (Led & EdgeSum)[];
+  led(parent: number, name: string, max: number): NameTarget[] {
+    const rows = this.#sql.led.all(parent, name, parent, name, max) as unknown as (NameTarget & EdgeSum)[];
     return rows.map(({ eid, ino, sum, since, until }) => {
       checkEdge({ eid, parent, name, ino, sum });
       return { ino, since, until: until ?? Infinity };

@@ -20,7 +20,7 @@ export function checkMoment({ seq, time, sum }: Moment): void {
 }
 
 /** Writes the time of each record. */
-export class Moments {
+export class RecordTimes {
   readonly #add: StatementSync;
 
   constructor(db: DatabaseSync) {

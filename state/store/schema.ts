@@ -1,6 +1,6 @@
 import { NineError } from "../../9p/mod.ts";
 import { DatabaseSync } from "node:sqlite";
-import { Moments } from "./record_times.ts";
+import { RecordTimes } from "./record_times.ts";
 
 /**
  * The storage format that this version writes. A store with a higher number is from a newer version, and is
@@ -101,7 +101,7 @@ const MIGRATIONS: readonly (string | ((db: DatabaseSync) => void))[] = [
     ALTER TABLE document DROP COLUMN seq;
     ALTER TABLE document DROP COLUMN keys;
     `);
-    const moments = new Moments(db);
+    const moments = new RecordTimes(db);
     const records = db.prepare("SELECT seq, time FROM journal").all() as { seq: number; time: number }[];
     for (const { seq, time } of records) moments.add(seq, Math.floor(time));
   },

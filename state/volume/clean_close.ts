@@ -1,6 +1,6 @@
 import type { Disk } from "../disk/mod.ts";
-import { DATABASE, DatabaseGuard, placeOf } from "../guard/mod.ts";
-import { standingOf } from "../store/mod.ts";
+import { DATABASE, DatabaseGuard, fileIdentity } from "../guard/mod.ts";
+import { databaseStateOf } from "../store/mod.ts";
 import { frozenIndex } from "./space/frozen_index.ts";
 
 /** The pages of a larger database are looked at by the Worker, so that nobody waits: this much takes some 20 ms. */
@@ -17,8 +17,10 @@ export function wholeAt(disk: Disk, folder: string): number | undefined {
     // Without room the Worker cannot start, so it cannot check a large database either.
     const frozen = frozenIndex(folder);
     if (!isGuarded(disk, frozen === undefined ? DATABASE_BYTES_MAX : Infinity)) return undefined;
-    const standing = standingOf(frozen ?? path);
-    if (standing === undefined || standing.isAnyLeft || standing.place !== placeOf(path)) return undefined;
+    const standing = databaseStateOf(frozen ?? path);
+    if (standing === undefined || standing.isAnyLeft || standing.place !== fileIdentity(path)) {
+      return undefined;
+    }
     return standing.applied;
   } catch {
     return undefined;

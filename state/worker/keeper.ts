@@ -1,7 +1,7 @@
 import type { DatabaseSync } from "node:sqlite";
 import { Errno, errnoOf } from "../../9p/mod.ts";
 import { type Disk, diskFull } from "../disk/mod.ts";
-import { DATABASE, type DatabaseGuard, LOG, placeOf } from "../guard/mod.ts";
+import { DATABASE, type DatabaseGuard, fileIdentity, LOG } from "../guard/mod.ts";
 import { LogReader } from "../log/mod.ts";
 import { ChunkRowsWriter, IndexWriter, mayBeBehind, openDatabase, ReplicaRows } from "../store/mod.ts";
 import type { Author, NodeId } from "../tree/mod.ts";
@@ -89,7 +89,7 @@ export class Keeper implements Disposable {
     this.#db = openDatabase(`${folder}/${DATABASE}`);
     using undone = new DisposableStack();
     // A Worker that ends with the database open would bring pages over that the guard does not know.
-    undone.defer(() => guard.closing(() => this.#db.close(), guard.applied ?? 0));
+    undone.defer(() => guard.aroundClose(() => this.#db.close(), guard.applied ?? 0));
     this.#index = new IndexWriter(this.#db);
     this.#log = new LogReader(disk, LOG);
     undone.defer(() => this.#log.close());
@@ -109,7 +109,7 @@ export class Keeper implements Disposable {
         folder,
         keyFile: options.keyFile,
       },
-      placeOf(`${folder}/${DATABASE}`),
+      fileIdentity(`${folder}/${DATABASE}`),
     );
     const chunks = this.#chunks = new ChunkRowsWriter(this.#db);
     this.#contents = new ContentWriter(disk, this.#log, chunks, this.#index.meta("key") as Uint8Array);
@@ -145,7 +145,7 @@ export class Keeper implements Disposable {
       write: (act) => this.#transactions.write(act),
       rights: () => this.#rights,
       reconcile: (nodes, version, held) => {
-        for (const ino of this.#incarnation.takeIn(nodes, version, held)) this.#changed.add(ino);
+        for (const ino of this.#incarnation.reconcileRemote(nodes, version, held)) this.#changed.add(ino);
       },
       makeDurable: () => this.makeDurable(),
       beShared: () => {
@@ -172,13 +172,13 @@ export class Keeper implements Disposable {
     if (isOld) this.#showAll();
     if (this.#index.meta(IS_OF_FORMAT_5) !== undefined) this.#bringFromFormat5();
     try {
-      this.#checkpoints.bringOver();
+      this.#checkpoints.copyWal();
       // Somebody may have copied the folder: what two copies make of a text has what was in it in common.
       this.share();
     } catch {
       // On a full disk the log of operations goes on to have what the database's own log has.
     }
-    this.#checkpoints.need(first);
+    this.#checkpoints.keepLogFrom(first);
     undone.move();
   }
 
@@ -313,7 +313,7 @@ export class Keeper implements Disposable {
    * transaction. `version` and `held` are as with `receive`.
    */
   yieldBranch(author: Author, number: number, version: number, held: ReadonlySet<number>): void {
-    this.#fetched.enter();
+    this.#fetched.flushWithoutSync();
     this.#within(() => {
       const { journal, key, author: self } = this.#incarnation.documents;
       this.#incarnation.documents.free();
@@ -339,7 +339,7 @@ export class Keeper implements Disposable {
       nowSec: () => this.#surroundings.nowSec(),
       rights: () => this.#rights,
       // Later operations are applied on a full disk too, so that files can be removed and history freed.
-      leaves: (thrown) => errnoOf(thrown) === Errno.ENOSPC,
+      mayStayInLog: (thrown) => errnoOf(thrown) === Errno.ENOSPC,
       onDamage: (reason) => this.#damage.push(reason),
     });
   }
@@ -375,7 +375,7 @@ export class Keeper implements Disposable {
         this.#incarnation.documents.tidy(this.#index.seq, this.#surroundings.nowSec());
         return this.applied;
       });
-    } else if (!isIdle || !this.#freePages.giveBack()) return false;
+    } else if (!isIdle || !this.#freePages.release()) return false;
     this.#checkpoints.note(TIDY_BYTES, 0);
     return true;
   }
@@ -390,7 +390,7 @@ export class Keeper implements Disposable {
     retention: Retention,
     purged?: readonly string[],
   ): { packs: number[]; problems: string[]; isMore: boolean } {
-    this.#guard.pay();
+    this.#guard.recordCheckpoint();
     const problems: string[] = [];
     const nowSec = this.#surroundings.nowSec();
     this.#collector.beginRound(this.#disk.room?.().available);
@@ -428,7 +428,7 @@ export class Keeper implements Disposable {
     // A fetched chunk has its bytes before its row.
     this.#fetched.flush();
     this.checkpoint();
-    return this.#checkpoints.isAllOver && this.#collector.free(packs);
+    return this.#checkpoints.isComplete && this.#collector.free(packs);
   }
 
   /**
@@ -446,7 +446,7 @@ export class Keeper implements Disposable {
    */
   empty(): boolean {
     this.checkpoint();
-    return this.#checkpoints.isAllOver && this.#checkpoints.empty();
+    return this.#checkpoints.isComplete && this.#checkpoints.truncateWal();
   }
 
   /** Closes the files that the main isolate has removed from the log. */
@@ -469,7 +469,7 @@ export class Keeper implements Disposable {
     this.#contents.close();
     this.#log.close();
     const { applied } = this;
-    this.#guard.closing(() => this.#db.close(), applied);
+    this.#guard.aroundClose(() => this.#db.close(), applied);
   }
 
   /** What operations do, as a transaction and a record of the journal. */

@@ -41,7 +41,7 @@ export class PageChecks {
       return guard.open(CHECK_MS);
     } catch (thrown) {
       if (errorMessage(thrown).errno !== Errno.EIO || wrongRows(folder).length > 0) throw thrown;
-      guard.remake();
+      guard.rebuild();
       return [`${reasonOf(thrown)}; all rows are valid, so the pages were accepted as they are`];
     }
   }

@@ -32,7 +32,7 @@ const SEEDED_TESTS = [
   "servers/volume/restore_random_test.ts",
   "state/log/recovery_test.ts",
   "state/chunks/cut_test.ts",
-  "state/chunks/store_test.ts",
+  "state/chunks/chunk_store_test.ts",
   "translators/wasi/hostile_test.ts",
   "translators/gallery/native_test.ts",
 ];

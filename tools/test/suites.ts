@@ -74,7 +74,7 @@ const CPU_SEC: Readonly<Record<string, number>> = {
   "state/automerge/automerge_document_test.ts": 2,
   "state/chunks/collect_test.ts": 3,
   "state/chunks/hostile_test.ts": 3,
-  "state/chunks/store_test.ts": 6,
+  "state/chunks/chunk_store_test.ts": 6,
   "state/clone/absent_test.ts": 4,
   "state/clone/clone_test.ts": 22,
   "state/collect/purge_test.ts": 2,

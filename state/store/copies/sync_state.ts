@@ -3,7 +3,7 @@ import { DatabaseSync } from "node:sqlite";
 import { PURGED } from "../absent_rows.ts";
 
 /** A summary of a replica's state, enough to decide that two replicas have nothing to exchange. */
-export interface Known {
+export interface SyncState {
   readonly volume: string;
   /** The incarnation that the replica writes as. */
   readonly incarnation: Uint8Array;
@@ -18,7 +18,7 @@ export interface Known {
 }
 
 /** Reads the summary from a database that has no writer. */
-export function knownIn(path: string): Known {
+export function syncStateIn(path: string): SyncState {
   const db = new DatabaseSync(path, { readOnly: true });
   try {
     const meta = (key: string) => db.prepare("SELECT value FROM meta WHERE key = ?").get(key)?.value;

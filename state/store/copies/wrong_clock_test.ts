@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { Moments } from "../record_times.ts";
+import { RecordTimes } from "../record_times.ts";
 import { PastReader } from "../past_reader.ts";
 import { openDatabase } from "../schema.ts";
 import { believedSec, mayBeBehind, recordsByAge } from "./wrong_clock.ts";
@@ -12,7 +12,7 @@ const START = Date.parse("2027-01-01T00:00:00Z") / 1000;
 /** A volume with a record an hour while it is in use, by whatever clock. */
 class Used {
   readonly db = openDatabase(":memory:");
-  readonly #moments = new Moments(this.db);
+  readonly #moments = new RecordTimes(this.db);
   seq = 0;
 
   write(fromSec: number, hours: number): this {

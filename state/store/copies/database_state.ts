@@ -2,7 +2,7 @@ import { DatabaseSync } from "node:sqlite";
 import { FORMAT, formatOf } from "../schema.ts";
 
 /** The facts that decide whether a database can be served read-only, without starting its Worker. */
-export interface Standing {
+export interface DatabaseState {
   /** The last operation that it contains. */
   readonly applied: number;
   /** The database file's identity (`placeOf`), as its last writer recorded it. */
@@ -12,7 +12,7 @@ export interface Standing {
 }
 
 /** Reads those facts. Undefined if the database has another format, or its creation was interrupted. */
-export function standingOf(path: string): Standing | undefined {
+export function databaseStateOf(path: string): DatabaseState | undefined {
   const db = new DatabaseSync(path, { readOnly: true });
   try {
     if (formatOf(db) !== FORMAT) return undefined;

@@ -6,7 +6,7 @@ import { statementsOf } from "./statements.ts";
  * The documents that were trimmed before all replicas had seen their tombstones, and so must be trimmed
  * again.
  */
-export class Untrimmed {
+export class UntrimmedDocuments {
   readonly #sql: Record<keyof typeof SQL, StatementSync>;
 
   constructor(db: DatabaseSync) {

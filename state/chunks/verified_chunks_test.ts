@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
-import { Checked } from "./mod.ts";
+import { VerifiedChunks } from "./mod.ts";
 
-Deno.test("Checked remembers a few chunks that meet, and forgets the oldest of many", () => {
+Deno.test("VerifiedChunks keeps a few colliding chunks, and evicts the oldest of many", () => {
   // So few slots that all of these meet.
-  const checked = new Checked(2);
+  const checked = new VerifiedChunks(2);
   const places = Array.from({ length: 5 }, (_, i) => ({ pack: 1, offset: i * 1000, length: 10, keyId: 0 }));
   for (const place of places.slice(0, 4)) checked.add(place);
   for (const place of places.slice(0, 4)) assert.ok(checked.has(place));
@@ -13,8 +13,8 @@ Deno.test("Checked remembers a few chunks that meet, and forgets the oldest of m
   assert.deepEqual(places.map((place) => checked.has(place)), [false, true, true, true, true]);
 });
 
-Deno.test("Checked remembers the first chunks and those that come after them", () => {
-  const checked = new Checked();
+Deno.test("VerifiedChunks remembers the first chunks and those that come after them", () => {
+  const checked = new VerifiedChunks();
   const places = Array.from(
     { length: 2000 },
     (_, i) => ({ pack: 1, offset: i * 1000, length: 10, keyId: 0 }),

@@ -10,7 +10,7 @@ const WAYS = 4;
  * evicts its oldest entry, and that chunk is merely verified again. With one way, two colliding chunks of one
  * file were hashed again at every read.
  */
-export class Checked {
+export class VerifiedChunks {
   /**
    * Zero marks an empty slot, so unused pages of memory are never touched. Allocated at the first `add`,
    * which many readers never call.
