@@ -105,7 +105,7 @@ function see(server: Server, root: Place): Map<string, Seen> {
   return seen;
 }
 
-Deno.test("differences of anything are what the two trees say", async () => {
+Deno.test("differences after random changes match a comparison of the two trees", async () => {
   const seed = Number(Deno.env.get("LUX9_SEED") ?? 1);
   console.log(`seed ${seed}`);
   const below = numbers(seed);

@@ -32,7 +32,7 @@ function begin(server: Server, root: Place, name: string) {
   return { node, close: () => server.close(node, handle, call) };
 }
 
-Deno.test("durable: clunk: a close of what was changed is answered when it survives the loss of power, many at once", async () => {
+Deno.test("durable: clunk: closing a changed file waits for a sync, which concurrent closes share", async () => {
   await slowly({ durable: "clunk" }, async (server, root, store) => {
     const { node, close } = begin(server, root, "one");
     assert.ok(store.log.synced < store.log.last);
@@ -63,7 +63,7 @@ Deno.test("durable: clunk: a close of what was changed is answered when it survi
   });
 });
 
-Deno.test("durable: clunk is asked for: without it a close does not wait for the disk", async () => {
+Deno.test("without durable: clunk, a close does not wait for the disk", async () => {
   await slowly({}, (server, root, store) => {
     now(begin(server, root, "one").close());
     assert.ok(store.log.synced < store.log.last);

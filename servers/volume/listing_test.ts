@@ -30,7 +30,7 @@ async function listedAround(change: (server: Server, dir: Place, root: Place) =>
 
 const without = (name: string) => NAMES.filter((other) => other !== name);
 
-Deno.test("a listing from memory follows what happens to the names that it has not come to", async () => {
+Deno.test("a listing from memory reflects changes to the names that it has not reached yet", async () => {
   const at = (server: Server, dir: Place) => walk(server, dir, "f15");
   assert.deepEqual(await listedAround((server, dir) => server.remove(at(server, dir), call)), without("f15"));
   assert.deepEqual(
@@ -43,7 +43,7 @@ Deno.test("a listing from memory follows what happens to the names that it has n
   );
 });
 
-Deno.test("a listing from memory goes on in the index when its names leave memory", async () => {
+Deno.test("a listing from memory continues in the index when its names are evicted", async () => {
   const crowd = (server: Server, _dir: Place, root: Place) => {
     for (let i = 0; i < 100; i++) put(server, root, `other ${i}`, "");
   };

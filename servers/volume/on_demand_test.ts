@@ -130,7 +130,7 @@ async function withCopies(
 const isRefused = (reason: RegExp) => (thrown: unknown) =>
   errnoOf(thrown) === Errno.EIO && reason.test((thrown as Error).message);
 
-Deno.test("a copy on demand has the tree and texts; a first read brings contents while an exchange is carried, and they stay", async () => {
+Deno.test("an on-demand replica has the tree and texts; a first read fetches contents over an open exchange, and keeps them", async () => {
   const [large, small] = [noise(9 * MIB, 1), noise(5000, 2)];
   await withCopies(async (a) => {
     await a.volume.put("notes.md", "words\n");
@@ -163,7 +163,7 @@ Deno.test("a copy on demand has the tree and texts; a first read brings contents
   });
 });
 
-Deno.test("what comes later is put off as well, until the copy is to be whole, which goes on where it was cut", async () => {
+Deno.test("later contents are deferred too, and fetching everything resumes after an interruption", async () => {
   await withCopies((a) => a.volume.put("first", noise(100, 1)), async (a, b, folder) => {
     for (let i = 0; i < 20; i++) await a.volume.put(`file ${i}`, noise(200_000, i));
     await a.volume.put("a.md", "text\n");
@@ -184,7 +184,7 @@ Deno.test("what comes later is put off as well, until the copy is to be whole, w
   });
 });
 
-Deno.test("a copy that never answers holds a read no longer than the bound, and one that has not got it says so at once", async () => {
+Deno.test("a read times out on a silent peer, and fails at once if the peer lacks the contents", async () => {
   await withCopies((a) => a.volume.put("file", noise(300_000, 1)), async (a, b, folder) => {
     {
       await using _ = await stand(b, a, { isDeaf: true });
@@ -207,7 +207,7 @@ Deno.test("a copy that never answers holds a read no longer than the bound, and 
   }, { waitMs: 300 });
 });
 
-Deno.test("writing into contents that are not here fails, or brings what is around; the rest stays where it is", async () => {
+Deno.test("a write into absent contents fails, or fetches only the chunks around it", async () => {
   const large = noise(12 * MIB, 3);
   await withCopies((a) => a.volume.put("large", large), async (a, b, folder) => {
     const patch = new TextEncoder().encode("changed");
@@ -232,7 +232,7 @@ Deno.test("writing into contents that are not here fails, or brings what is arou
   });
 });
 
-Deno.test("texts come to the same on a whole copy and on one on demand, also where one is made of what was put off", async () => {
+Deno.test("a whole and an on-demand replica merge texts alike, even from deferred contents", async () => {
   await withCopies(async (a) => {
     await a.volume.put("notes.md", "one\n\ntwo\n\nthree\n");
     await a.volume.put("plain", "one\n\ntwo\n\nthree\n");
@@ -257,7 +257,7 @@ Deno.test("texts come to the same on a whole copy and on one on demand, also whe
   });
 });
 
-Deno.test("a node that is killed while contents come has a sound copy, and reads go on", async () => {
+Deno.test("a node that is killed during a fetch has an intact replica, and can read on", async () => {
   const folder = await Deno.makeTempDir({ prefix: "lux9-demand-" });
   try {
     const large = noise(8 * MIB, 4);

@@ -187,7 +187,7 @@ Deno.test("open files: a connection whose database lost its name cannot use or r
     current.close();
   }));
 
-Deno.test("open files: a client that was away learns what other copies did to its file", () =>
+Deno.test("open files: a reconnected client learns how other replicas changed its file", () =>
   withPair(
     ({ server, root }) => ["own", "longer", "other"].forEach((name) => put(server, root, name, "0")),
     async (pair) => {
@@ -261,7 +261,7 @@ Deno.test("open files: of two logs for one database, the one that loses gets a d
   }
 });
 
-Deno.test("open files: two copies that only have a database open come to rest", () =>
+Deno.test("open files: two replicas that merely have a database open converge", () =>
   withDatabase(async (pair) => {
     const connections = [pair.a, pair.b].map((side) => connect(side, true));
     connections.forEach(({ shm }, i) => shm.write(`index ${i}`));

@@ -94,7 +94,7 @@ Deno.test("volume: a change of nothing is none, a size that is set is a change, 
   });
 });
 
-Deno.test("volume: names of attributes are of 1 to 255 bytes, of user. for files and directories alone, of trusted. the owner's", async () => {
+Deno.test("volume: attribute names have 1 to 255 bytes; user. is for files and directories, trusted. for the owner", async () => {
   await withVolume((server, root) => {
     const file = put(server, root, "file", "hello");
     const set = (node: Place, name: string) => server.setxattr(node, name, bytes, 0, call);
@@ -117,7 +117,7 @@ Deno.test("volume: names of attributes are of 1 to 255 bytes, of user. for files
   });
 });
 
-Deno.test("volume: who writes to a program, cuts it or gives it away takes its capabilities", async () => {
+Deno.test("volume: a write, a truncation or a chown removes a file's capabilities", async () => {
   await withVolume(async (server, root, store) => {
     const acts: Record<string, (file: Place) => unknown> = {
       write: (file) => server.write(file, now(server.open(file, O.WRONLY, other)), 0, bytes, other),

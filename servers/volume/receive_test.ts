@@ -19,7 +19,7 @@ import { type Side, withPair } from "./_pair.ts";
 const text = (bytes: string) => new TextEncoder().encode(bytes);
 const conflictOf = ({ server, root }: Side) => dump(server, root).join("\n").match(/\S*\.conflict-\S*/)![0];
 
-Deno.test("receive: what others changed is seen at once, also by who has it open", async () => {
+Deno.test("receive: merged changes are visible at once, also through open files", async () => {
   await withPair(({ server, root }) => {
     put(server, mkdir(server, root, "d"), "f", "old");
     put(server, root, "g", "g");
@@ -48,7 +48,7 @@ Deno.test("receive: what others changed is seen at once, also by who has it open
   });
 });
 
-Deno.test("receive: changes wait meanwhile, and what is being written is not lost", async () => {
+Deno.test("receive: local changes wait during a merge, and unsettled writes are not lost", async () => {
   await withPair(({ server, root }) => {
     put(server, root, "f", "old");
     put(server, root, "g", "old");
@@ -84,7 +84,7 @@ Deno.test("receive: changes wait meanwhile, and what is being written is not los
   });
 });
 
-Deno.test("receive: a file that goes while somebody has it open is read to its end, and is gone after that", async () => {
+Deno.test("receive: a file that is removed while open stays readable until it is closed", async () => {
   await withPair(({ server, root }) => put(server, root, "f", "old"), async ({ a, b, receive }) => {
     const f = walk(a.server, a.root, "f");
     const reading = now(a.server.open(f, O.RDWR, call));
@@ -103,7 +103,7 @@ Deno.test("receive: a file that goes while somebody has it open is read to its e
   });
 });
 
-Deno.test("where there are conflicts, what an operation changes beyond what it says is seen as well", async () => {
+Deno.test("with conflicts, an operation's side effects on other names are visible too", async () => {
   await withPair(({ server, root }) => put(server, root, "f", "old"), async ({ a, b, receive }) => {
     rewrite(a.server, walk(a.server, a.root, "f"), "mine");
     rewrite(b.server, walk(b.server, b.root, "f"), "yours");
@@ -131,7 +131,7 @@ Deno.test("where there are conflicts, what an operation changes beyond what it s
   });
 });
 
-Deno.test("two sides that are worked with at random while they exchange what they do show the same in the end", async () => {
+Deno.test("two replicas converge after random changes and exchanges", async () => {
   await withPair(({ server, root }) => void mkdir(server, root, "n1"), async ({ a, b, receive }) => {
     const below = numbers(7);
     const held = new Map<Side, Place[]>([[a, []], [b, []]]);
@@ -149,7 +149,7 @@ Deno.test("two sides that are worked with at random while they exchange what the
   });
 });
 
-Deno.test("receive: a conflict file that goes to another folder, as the name beside it is removed, is found there as soon as it is listed", async () => {
+Deno.test("receive: a conflict file that a removal moves to another folder can be walked to as soon as it is listed", async () => {
   await withPair(({ server, root }) => {
     put(server, mkdir(server, root, "d"), "f.bin", "old");
     server.link!(walk(server, root, "d/f.bin"), mkdir(server, root, "e"), "g.bin", call);

@@ -79,7 +79,7 @@ Deno.test("a home of the release opens whole: files, links, attributes, conflict
   });
 });
 
-Deno.test("a home of the release whose node was killed has what only its log had", async () => {
+Deno.test("a home of the release whose node was killed recovers the operations in its log", async () => {
   await withReleasedHomes(async ({ killed }) => {
     await withHome(killed, async (server, root, store) => {
       const notes = walk(server, root, "docs/notes.md");
@@ -89,7 +89,7 @@ Deno.test("a home of the release whose node was killed has what only its log had
   });
 });
 
-Deno.test("copies of the release that are opened apart show the same, and go on meeting", async () => {
+Deno.test("replicas of the release that are migrated separately show the same tree, and still sync", async () => {
   await withReleasedHomes(async ({ here, there }) => {
     await withHome(here, async (a, aRoot, aStore) => {
       await withHome(there, async (b, bRoot, bStore) => {
@@ -102,7 +102,7 @@ Deno.test("copies of the release that are opened apart show the same, and go on 
   });
 });
 
-Deno.test("a copy of the release that was cut off, as its clock had been ahead, comes back, and nothing that it wrote is lost", async () => {
+Deno.test("a replica of the release that was refused for its fast clock syncs again, and loses nothing", async () => {
   await withHomeCutOff(async ({ ahead, right }) => {
     await withHome(ahead, async (a, aRoot, aStore) => {
       await withHome(right, async (b, bRoot, bStore) => {

@@ -20,7 +20,7 @@ const FIRST = Number(Deno.env.get("LUX9_SEED") ?? 1);
 const COUNT = Number(Deno.env.get("LUX9_RUNS") ?? (Deno.env.has("LUX9_SEED") ? 1 : amount(1, 4)));
 const STEPS = Number(Deno.env.get("LUX9_STEPS") ?? 12);
 
-Deno.test(`restore after anything: what is at the path is as it was, all else as it is, and so is the past; ${COUNT} seeds from ${FIRST}`, async () => {
+Deno.test(`a restore after random changes resets the path, and leaves the rest and history alone; ${COUNT} seeds from ${FIRST}`, async () => {
   for (let seed = FIRST; seed < FIRST + COUNT; seed++) await new Run(seed).run();
 });
 

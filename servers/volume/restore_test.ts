@@ -16,7 +16,7 @@ import {
   withVolume,
 } from "./_fixture.ts";
 
-Deno.test("restore: everything is as it was, open files go on, and it can be taken back", async () => {
+Deno.test("restore: the tree is reset, open files keep working, and the restore can be undone", async () => {
   let [then, later]: string[][] = [[], []];
   await withVolume(async (server, root, store) => {
     const docs = mkdir(server, root, "docs");
@@ -90,7 +90,7 @@ Deno.test("restore of a folder or a file leaves alone what is outside of it", as
   });
 });
 
-Deno.test("restore: what cannot be is refused, and nothing is named", async () => {
+Deno.test("restore: an impossible restore is refused, and creates no snapshot", async () => {
   await withVolume(async (server, root, store) => {
     put(server, mkdir(server, root, "dir"), "file", "file");
     await store.snapshot("then", "me");
@@ -110,7 +110,7 @@ Deno.test("restore: what cannot be is refused, and nothing is named", async () =
   });
 });
 
-Deno.test("restore: changes wait until it is there, readers do not, and see all of it or nothing", async () => {
+Deno.test("restore: writers wait for it, and readers see all of it or nothing", async () => {
   await withVolume(async (server, root, store) => {
     for (let i = 0; i < 100; i++) put(server, root, `file ${i}`, "then");
     await store.snapshot("then", "me");
@@ -142,7 +142,7 @@ Deno.test("restore: changes wait until it is there, readers do not, and see all 
   });
 });
 
-Deno.test("restore of a folder whose parent has another name now makes both anew, and what has moved stays as it is", async () => {
+Deno.test("restore of a folder whose parent was renamed recreates both, and leaves the renamed one alone", async () => {
   await withVolume(async (server, root, store) => {
     const sub = mkdir(server, mkdir(server, root, "docs"), "sub");
     put(server, sub, "removed", "removed");
@@ -161,7 +161,7 @@ Deno.test("restore of a folder whose parent has another name now makes both anew
   });
 });
 
-Deno.test("restore: two names of a file lead to one again, wherever their folders went", async () => {
+Deno.test("restore: hard links share one file again, wherever their folders moved", async () => {
   const inodeAt = (server: Server, root: Place, path: string) => walk(server, root, path).inode.ino;
   /** `docs/p` and `docs/q` have a name each of a file, and what else is done moves them about. */
   const check = (names: string[], act: (server: Server, root: Place) => void) =>
@@ -196,7 +196,7 @@ Deno.test("restore: two names of a file lead to one again, wherever their folder
   }
 });
 
-Deno.test("restore: a name that comes to the root changes its time, and one that only waits there does not", async () => {
+Deno.test("restore: a name added to the root changes its mtime, but a parked file does not", async () => {
   await withVolume(async (server, root, store) => {
     const docs = mkdir(server, root, "docs");
     put(server, docs, "a", "a");
@@ -219,7 +219,7 @@ Deno.test("restore: a name that comes to the root changes its time, and one that
   });
 });
 
-Deno.test("restore: a file that goes while somebody begins to read it is read to its end, and is not opened for writing", async () => {
+Deno.test("restore: a file that it removes while a client opens it stays readable, but cannot be opened for writing", async () => {
   await withVolume(async (server, root, store) => {
     await store.snapshot("then", "me");
     put(server, root, "since", "since");
@@ -246,7 +246,7 @@ Deno.test("restore: a file that goes while somebody begins to read it is read to
   });
 });
 
-Deno.test("restore of a folder with more names than are looked at together", async () => {
+Deno.test("restore of a folder with more than one page of names", async () => {
   await withVolume(async (server, root, store) => {
     const docs = mkdir(server, root, "docs");
     for (let i = 0; i < 1100; i++) put(server, docs, `then ${i}`, "");
@@ -261,7 +261,7 @@ Deno.test("restore of a folder with more names than are looked at together", asy
   });
 });
 
-Deno.test("a file that is open over a snapshot is read from what that made a version, once the log has gone on", async () => {
+Deno.test("a file that stays open across a snapshot is read from its new version once the log is dropped", async () => {
   await withVolume(
     async (server, root, store) => {
       const { node, handle } = now(server.create(root, "open", file, O.RDWR, call));

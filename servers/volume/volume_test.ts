@@ -85,7 +85,7 @@ function dump(server: Server, dir: Place, path = ""): string[] {
   }
 }
 
-Deno.test("volume: what is seen before the index has it, after it has it, and after a restart is the same", async () => {
+Deno.test("volume: the tree is the same before and after the index catches up, and after a restart", async () => {
   const dumps: string[][] = [];
   await volumes(async (server, root, store) => {
     const dir = now(server.make(root, "dir", { mode: S.IFDIR | 0o775, uid: "me" }, call));
@@ -146,7 +146,7 @@ Deno.test("volume: a file that is written over, cut and extended reads the same 
   }, (server, root) => check(server, now(server.walk(root, "file", call)), 80_001));
 });
 
-Deno.test("volume: a file without a name goes on for who holds it, and is gone after a restart", async () => {
+Deno.test("volume: an orphan stays usable for its holder, and is gone after a restart", async () => {
   await volumes(async (server, root, store) => {
     const { node, handle } = now(server.create(root, "file", file, O.RDWR, call));
     server.hold(node);
@@ -171,7 +171,7 @@ Deno.test("volume: a file without a name goes on for who holds it, and is gone a
   });
 });
 
-Deno.test("volume.list goes on behind a cookie whatever is added and removed meanwhile, and whatever the index has", async () => {
+Deno.test("volume.list resumes at a cookie despite additions and removals, indexed or not", async () => {
   await volumes(async (server, root, store) => {
     for (let i = 0; i < 100; i++) put(server, root, `file ${i}`, new Uint8Array(0));
     await store.caughtUp();
@@ -194,7 +194,7 @@ Deno.test("volume.list goes on behind a cookie whatever is added and removed mea
   });
 });
 
-Deno.test("snapshots: the tree as it was, whatever becomes of it, and gone with what held it", async () => {
+Deno.test("snapshots: a snapshot is unaffected by later changes, and can be removed", async () => {
   const owned = { uid: "me", gid: "us" };
   let before: string[] = [];
   const paths = (server: Server, root: Place) => dump(server, root).map((line) => line.split(" ")[0]);
@@ -241,7 +241,7 @@ Deno.test("snapshots: the tree as it was, whatever becomes of it, and gone with 
   });
 });
 
-Deno.test("snapshots: a time shows the last that is kept by then, and what somebody still looks at is listed as far as it is", async () => {
+Deno.test("snapshots: a time shows the last kept tree, and a held directory lists the files that thinning left", async () => {
   const second = () => new Promise((wake) => setTimeout(wake, 1100));
   await volumes(async (server, root, store) => {
     const owned = { uid: "me", gid: "us" };
@@ -293,7 +293,7 @@ Deno.test("snapshots: a time shows the last that is kept by then, and what someb
   });
 });
 
-Deno.test("volume: a file tells its versions, also those that came and went at once", async () => {
+Deno.test("volume: a file's history has every version, even those superseded at once", async () => {
   await volumes(async (server, root, store) => {
     put(server, root, "file", new Uint8Array([1]));
     const node = now(server.walk(root, "file", call));
@@ -321,7 +321,7 @@ Deno.test("volume: a file tells its versions, also those that came and went at o
   });
 });
 
-Deno.test("volume: what was written a moment ago is in history, in versions and in the time of now", async () => {
+Deno.test("volume: a write is in history, in versions and under the current time at once", async () => {
   await volumes(async (server, root, store) => {
     // As with any other, a second of the clock belongs to the last record in it.
     const minute = new Date(Date.now() + 60_000).toISOString().slice(0, 16) + "Z";
@@ -365,7 +365,7 @@ Deno.test("volume: a new file whose writer was slow has no empty version before 
   });
 });
 
-Deno.test("volume: a path tells the versions of all that was there, also where nothing is any more", async () => {
+Deno.test("volume: history covers every file that had a path, even if the path is gone", async () => {
   await volumes(async (server, root, store) => {
     const history = async (place: Place, path?: string) => {
       const name = path === undefined ? HISTORY_XATTR : `${HISTORY_XATTR}/${path}`;
@@ -417,7 +417,7 @@ Deno.test("volume: a path tells the versions of all that was there, also where n
   });
 });
 
-Deno.test("volume: of many versions of a file each is told, a page after the other, and can be read", async () => {
+Deno.test("volume: a long history is listed page by page, and every version can be read", async () => {
   await volumes(async (server, root, store) => {
     const count = 700;
     put(server, root, "file", new Uint8Array([0]));
@@ -453,7 +453,7 @@ Deno.test("volume: of many versions of a file each is told, a page after the oth
   });
 });
 
-Deno.test("volume: the history of a file tells when it was written, whatever its owner says of it", async () => {
+Deno.test("volume: history has the time of writing, whatever the mtime is set to", async () => {
   await volumes(async (server, root, store) => {
     const startedMs = Math.floor(Date.now() / 1000) * 1000;
     put(server, root, "file", new Uint8Array([1]));
@@ -476,7 +476,7 @@ Deno.test("volume: the history of a file tells when it was written, whatever its
   });
 });
 
-Deno.test("volume: attributes that it keeps for itself are nobody's to set", async () => {
+Deno.test("volume: reserved attributes cannot be set", async () => {
   await volumes(async (server, root, store) => {
     const node = put(server, root, "file", new Uint8Array([1]));
     const set = (name: string) => () => server.setxattr(node, name, new Uint8Array([255, 1]), 0, call);
@@ -488,7 +488,7 @@ Deno.test("volume: attributes that it keeps for itself are nobody's to set", asy
   }, (_server, _root, store) => assert.deepEqual(verify(store.folder).problems, []));
 });
 
-Deno.test("volume: an access list is its file's mode, and one that says more than a mode can is refused", async () => {
+Deno.test("volume: an ACL sets the file's mode, and one that a mode cannot express is refused", async () => {
   const list = (...entries: [tag: number, permissions: number, id?: number][]) => {
     const view = new DataView(new ArrayBuffer(4 + 8 * entries.length));
     view.setUint32(0, 2, true);
@@ -527,7 +527,7 @@ Deno.test("volume: an access list is its file's mode, and one that says more tha
   });
 });
 
-Deno.test("volume: offsets and times that the log cannot tell are refused, and nothing has changed", async () => {
+Deno.test("volume: offsets and times that the log cannot store are refused, and change nothing", async () => {
   await volumes(async (server, root, store) => {
     const { node, handle } = now(server.create(root, "file", file, O.RDWR | O.APPEND, call));
     server.hold(node);
@@ -556,7 +556,7 @@ Deno.test("volume: offsets and times that the log cannot tell are refused, and n
   });
 });
 
-Deno.test("volume: what nothing shows any more is let go, and everything else is still there", async () => {
+Deno.test("volume: garbage collection frees unreferenced contents, and nothing else", async () => {
   // No two of them have a part in common, which would be kept once.
   const random = (i: number) =>
     Uint8Array.from({ length: 200_000 }, (_, at) => {
@@ -585,7 +585,7 @@ Deno.test("volume: what nothing shows any more is let go, and everything else is
   });
 });
 
-Deno.test("volume: a file that lost one of its names, held by nobody, is written to by another", async () => {
+Deno.test("volume: a file that lost an unheld hard link can be written through another", async () => {
   await volumes((server, root) => {
     const first = put(server, root, "first", new Uint8Array([1]));
     now(server.link(first, root, "second", call));

@@ -31,7 +31,7 @@ function watch(store: VolumeStore): Operation[] {
   return seen;
 }
 
-Deno.test("volume: a snapshot settles what is being written by operations of its own, and so does what precedes a restoring", async () => {
+Deno.test("volume: a snapshot, also the one before a restore, logs a settle for every written file", async () => {
   await withVolume(async (server, root, store) => {
     const a = begin(server, root, "a");
     const b = begin(server, root, "b");
@@ -54,7 +54,7 @@ Deno.test("volume: a snapshot settles what is being written by operations of its
   });
 });
 
-Deno.test("volume: the time of a change does not go back when what was written before it becomes a version", async () => {
+Deno.test("volume: settling earlier writes does not move the ctime back", async () => {
   let times: (number | undefined)[] = [];
   const timesOf = (place: Place, server: Server) => {
     const { mtimeSec, mtimeNsec, ctimeSec, ctimeNsec } = now(server.getattr(place, undefined, call));
@@ -89,7 +89,7 @@ Deno.test("volume: a file that stays open does not keep the log for ever", async
   }, (server, root) => assert.equal(get(server, walk(server, root, "idle")), "again"));
 });
 
-Deno.test("volume: a file that is written to without end gets a version now and then, and not with each write from there on", async () => {
+Deno.test("volume: a continuously written file gets a version now and then, not one per write", async () => {
   await withVolume(async (server, root, store) => {
     const long = begin(server, root, "long");
     const seen = watch(store);
@@ -103,7 +103,7 @@ Deno.test("volume: a file that is written to without end gets a version now and 
   });
 });
 
-Deno.test("volume: what was written stays in view where its last close could not be logged, and is kept later", async () => {
+Deno.test("volume: writes stay visible if their close could not be logged, and are settled later", async () => {
   const folder = await Deno.makeTempDir({ prefix: "lux9-written-" });
   try {
     const store = await VolumeStore.open(folder);
@@ -145,7 +145,7 @@ function flip(path: string, at: number): void {
   Deno.writeFileSync(path, bytes);
 }
 
-Deno.test("volume: what was written over a damaged content stays in view, and goes on from there, over a restart as well", async () => {
+Deno.test("volume: writes over a damaged content stay visible, also across a restart", async () => {
   const folder = await Deno.makeTempDir({ prefix: "lux9-left-" });
   const troubles: string[] = [];
   const on = async (act: (server: Server, file: Place, store: VolumeStore) => Promise<void>) => {

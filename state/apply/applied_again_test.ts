@@ -251,7 +251,7 @@ function applyAgain(
 }
 
 for (let seed = 3; seed < 3 + SEEDS; seed++) {
-  Deno.test(`applied again: in other transactions the same comes of the log, numbers and snapshots too (seed ${seed})`, async () => {
+  Deno.test(`replaying the log in different transactions gives the same tree, numbers and snapshots (seed ${seed})`, async () => {
     const top = await Deno.makeTempDir({ prefix: "lux9-again-" });
     try {
       const folder = `${top}/first`;

@@ -30,7 +30,7 @@ async function incarnationOf(folder: string, name: string): Promise<unknown> {
   return incarnation;
 }
 
-Deno.test("a copy of a volume is a new incarnation from its first start on, and what moves stays what it is", async () => {
+Deno.test("a copied volume starts as a new incarnation, and a moved one does not", async () => {
   const folder = await Deno.makeTempDir({ prefix: "lux9-incarnation-" });
   try {
     const [home, copied, moved] = ["home", "copied", "moved"].map((name) => join(folder, name));
@@ -54,7 +54,7 @@ Deno.test("a copy of a volume is a new incarnation from its first start on, and 
   }
 });
 
-Deno.test("a volume that lost what its database's log had is a new incarnation, as others may have seen that", async () => {
+Deno.test("a volume that lost WAL frames starts as a new incarnation, since peers may have seen their records", async () => {
   const folder = await Deno.makeTempDir({ prefix: "lux9-incarnation-" });
   try {
     const home = join(folder, "home");

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { type Copy, meet, World } from "../simulated/copies.ts";
 
-Deno.test("what was restored here and removed elsewhere is back under a name that it had, never in the folder that nobody sees", async () => {
+Deno.test("a file restored here and concurrently removed elsewhere is revived under a real name, never in the hidden folder", async () => {
   for (const isReversed of [false, true]) {
     await World.with(2, (copies) => {
       const [a, b] = isReversed ? copies.toReversed() : copies;

@@ -33,7 +33,7 @@ function readAll(reader: ChunkReader, descriptor: Descriptor, step = 1 << 20): U
   return bytes.subarray(0, at);
 }
 
-Deno.test("contents of all sizes are read back, whole and in parts, by who knows nothing but index and packs", () => {
+Deno.test("contents of all sizes are read back, whole and in parts, from only the index and the packs", () => {
   const root = Deno.makeTempDirSync();
   try {
     const { store, index, disk } = chunkStore({ disk: realDisk(root), packBytes: 3 << 20 });
@@ -125,7 +125,7 @@ Deno.test("a content of many chunks has lists of lists, of which a change leaves
   assert.equal(new Set([...reader.ids(one)].map(hex)).size, chunks);
 });
 
-Deno.test("chunks that lie side by side are read by one call, and each is checked once", () => {
+Deno.test("adjacent chunks are read by one call, and each is verified once", () => {
   const { store, index, disk } = chunkStore({ packBytes: 1 << 28 });
   const bytes = randomBytes(4_000_000);
   const descriptor = store.putContent(bytes);
@@ -148,7 +148,7 @@ Deno.test("chunks that lie side by side are read by one call, and each is checke
   assert.equal(index.finds, finds, "places are remembered");
 });
 
-Deno.test("what was read and checked of a content with lists of lists is lent from where it lies", async () => {
+Deno.test("verified chunks of a content with nested lists are lent from mapped memory", async () => {
   const folder = await Deno.makeTempDir({ prefix: "lux9-spans-" });
   const { store, reader } = chunkStore({ disk: realDisk(folder) });
   try {
@@ -233,7 +233,7 @@ Deno.test("a read checks a chunk by its sum, and by its id where that is missing
   assert.throws(() => reader().chunk(id), { code: "EIO" }, "what verify and other copies get goes by the id");
 });
 
-Deno.test("a chunk that is damaged is not relied on: storing it again heals it wherever it is used", () => {
+Deno.test("storing a damaged chunk again repairs every content that uses it", () => {
   const { store, disk, index } = chunkStore();
   const bytes = randomBytes(300_000);
   const descriptor = store.putContent(bytes);
@@ -251,7 +251,7 @@ Deno.test("a chunk that is damaged is not relied on: storing it again heals it w
   });
 });
 
-Deno.test("what no descriptor or list is, is EIO", () => {
+Deno.test("a malformed descriptor or list is EIO", () => {
   for (const length of [0, 8, 10, 40, 42, 100]) {
     assert.throws(() => decodeDescriptor(new Uint8Array(length)), { code: "EIO" });
   }
@@ -263,7 +263,7 @@ Deno.test("what no descriptor or list is, is EIO", () => {
   }
 });
 
-Deno.test("a full disk is ENOSPC, and what was stored before stays; with space it goes on", () => {
+Deno.test("a full disk is ENOSPC and keeps earlier chunks; storing resumes once there is space", () => {
   const disk = new SimulatedDisk();
   const { store, reader } = chunkStore({ disk });
   const one = store.putContent(randomBytes(400_000));
@@ -276,7 +276,7 @@ Deno.test("a full disk is ENOSPC, and what was stored before stays; with space i
   assert.ok(Buffer.compare(readAll(reader, one), randomBytes(400_000)) === 0);
 });
 
-Deno.test("what a transaction that failed had stored can be taken back, and tried again on the same space", async () => {
+Deno.test("the chunks of a failed transaction can be discarded, and a retry reuses their space", async () => {
   for (const packBytes of [100_000, 1 << 20]) {
     const disk = new SimulatedDisk();
     let index = new MemoryIndex();
@@ -310,7 +310,7 @@ Deno.test("what a transaction that failed had stored can be taken back, and trie
   }
 });
 
-Deno.test("after a loss of power all chunks are there that were synced, each pack goes on, and nothing is taken for another", async () => {
+Deno.test("after a power loss all synced chunks are intact, and appending resumes without mixing chunks up", async () => {
   for (let seed = 0; seed < 50; seed++) {
     const random = seeded(seed);
     let disk = new SimulatedDisk({ seed });
@@ -349,7 +349,7 @@ Deno.test("two syncs at once: each waits for what was written before it", async 
   assert.equal(readAll(chunkStore({ disk: after, index }).reader, descriptor).length, 100);
 });
 
-Deno.test("after a sync that failed the packs take nothing more", async () => {
+Deno.test("after a failed sync the packs refuse writes", async () => {
   const disk = new SimulatedDisk();
   const { store, packs } = chunkStore({ disk });
   store.putContent(randomBytes(100));
@@ -360,7 +360,7 @@ Deno.test("after a sync that failed the packs take nothing more", async () => {
   assert.throws(() => store.putContent(randomBytes(200)), { code: "EIO" });
 });
 
-Deno.test("recut gives what cutting all anew gives, and looks only at what is around the changes", () => {
+Deno.test("recut equals cutting the whole content, and reads only around the changes", () => {
   fc.assert(
     fc.property(fc.integer(), fc.integer({ min: 0, max: 4 }), (seed, count) => {
       const random = seeded(seed);

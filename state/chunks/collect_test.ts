@@ -41,7 +41,7 @@ function commit(index: MemoryIndex, { moved, dead }: Collected): void {
   for (const { id } of dead) index.chunks.delete(hex(id));
 }
 
-Deno.test("collecting a pack keeps what is live, and gives the rest back", () => {
+Deno.test("collecting a pack keeps its live chunks, and frees the rest", () => {
   const root = Deno.makeTempDirSync();
   try {
     const { store, packs, index, reader, live, isLive, disk } = filled(realDisk(root));

@@ -42,7 +42,7 @@ Deno.test("chunks are within their bounds, and near the average", () => {
   assert.deepEqual(pieces(Uint8Array.of(0)), [1]);
 });
 
-Deno.test("a cut is where the definition of the hash says, byte by byte", () => {
+Deno.test("cut points match a byte-by-byte reference of the hash", () => {
   const bytes = randomBytes(2 << 20, seeded(3));
   // Bit k of the hash is of the last k + 1 bytes, so that it can be computed anew at each place.
   const isCut = (end: number, from: number) => {
@@ -82,7 +82,7 @@ Deno.test("after an insertion the cuts are soon the same", () => {
   assert.ok(lost.length < 10, `${lost.length} of ${before.length}`);
 });
 
-Deno.test("a hole is a run of HOLE_MIN zeros or more, as long as it is", () => {
+Deno.test("a hole is a maximal run of at least HOLE_MIN zeros", () => {
   const bytes = randomBytes(1_000_000).map((byte) => byte || 1);
   bytes.fill(0, 0, HOLE_MIN);
   bytes.fill(0, 200_001, 200_001 + HOLE_MIN - 1);
@@ -92,7 +92,7 @@ Deno.test("a hole is a run of HOLE_MIN zeros or more, as long as it is", () => {
   assert.deepEqual(holes, [-HOLE_MIN, -3 * HOLE_MIN, -HOLE_MIN - 7]);
 });
 
-Deno.test("the pieces are the same however the bytes come", () => {
+Deno.test("the pieces do not depend on how the bytes are split into writes", () => {
   fc.assert(
     fc.property(
       content,

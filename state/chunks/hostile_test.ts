@@ -23,7 +23,7 @@ function endless(store: ChunkStore): Descriptor {
   return { size: ENTRIES ** 4, depth: 4, id };
 }
 
-Deno.test("what is live of a content whose few lists name each other without end is found in a moment", () => {
+Deno.test("marking is fast for a content whose few lists repeat each other exponentially", () => {
   const { store, reader } = chunkStore();
   const content = endless(store);
   assert.equal(new Set(Array.from(reader.ids(content), (id) => id.join())).size, 5);
@@ -32,7 +32,7 @@ Deno.test("what is live of a content whose few lists name each other without end
   assert.deepEqual([...into], [7, 7, 7]);
 });
 
-Deno.test("a change of a content of more pieces than memory has room for is refused, instead of taking all of it", () => {
+Deno.test("a change to a content with too many pieces is refused before it exhausts memory", () => {
   const { store, reader } = chunkStore();
   const content = endless(store);
   const before = Deno.memoryUsage().rss;
@@ -45,7 +45,7 @@ Deno.test("a change of a content of more pieces than memory has room for is refu
   assert.ok(taken < 1000, `${taken} MiB`);
 });
 
-Deno.test("in a chunk that is named as a list and is none nothing is live", () => {
+Deno.test("a chunk that is referred to as a list but is none has no live entries", () => {
   const { store, reader } = chunkStore();
   const id = store.put(randomBytes(1000));
   assert.deepEqual([...reader.ids({ size: 5000, depth: 1, id })], [id]);

@@ -32,7 +32,7 @@ const begun = (first: Copy) => {
   first.write("file", "begun");
 };
 
-Deno.test("a file that was removed and collected here is there with its contents where another copy gave it a name or moved it meanwhile", async () => {
+Deno.test("a file removed and collected here keeps its contents if another replica concurrently linked or moved it", async () => {
   for (const act of [(copy: Copy) => copy.ln("file", "name"), (copy: Copy) => copy.mv("file", "name")]) {
     await World.with(2, ([a, b]) => {
       a.write("file", "written since");
@@ -44,7 +44,7 @@ Deno.test("a file that was removed and collected here is there with its contents
   }
 });
 
-Deno.test("contents of a file that is gone go with it where there is no other copy", async () => {
+Deno.test("without other replicas, a removed file's contents are collected", async () => {
   await World.with(1, ([copy]) => {
     copy.write("file", "passing ".repeat(99));
     copy.write("other", "staying");
@@ -56,7 +56,7 @@ Deno.test("contents of a file that is gone go with it where there is no other co
   });
 });
 
-Deno.test("what came for an exchange stays as long as that or another one counts on it, and goes then", async () => {
+Deno.test("a fetched chunk is spared until no exchange relies on it", async () => {
   await World.with(2, async ([a, b]) => {
     b.write("file", "on its way ".repeat(99));
     const { id } = decodeDescriptor(b.row("file").content!);
@@ -80,7 +80,7 @@ Deno.test("what came for an exchange stays as long as that or another one counts
   }, begun);
 });
 
-Deno.test("of history another copy may not have had the contents, and verify says nothing of that", async () => {
+Deno.test("verify accepts old versions whose contents the peer did not have", async () => {
   await World.with(2, async ([a, b]) => {
     a.write("file", "one");
     a.write("file", "two");

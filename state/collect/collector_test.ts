@@ -10,7 +10,7 @@ import { DATABASE, LOG } from "../volume/mod.ts";
 
 const DAY_SEC = 24 * 3600;
 
-Deno.test("Collector.thin: whatever time is asked for, what it leads to is whole, however often history was thinned", async () => {
+Deno.test("Collector.thin: every time leads to a complete tree, however often history was thinned", async () => {
   const seed = Number(Deno.env.get("LUX9_SEED") ?? 1);
   console.log(`seed ${seed}`);
   const below = numbers(seed);

@@ -4,7 +4,7 @@ import { LiveIds } from "./live_ids.ts";
 
 const idOf = (i: number) => new Uint8Array(createHash("sha256").update(`${i}`).digest());
 
-Deno.test("LiveIds has what was added, however often, and nothing else", () => {
+Deno.test("LiveIds has exactly the ids that were added, however often", () => {
   const ids = new LiveIds();
   const zeros = new Uint8Array(32);
   assert.ok(!ids.has(zeros));

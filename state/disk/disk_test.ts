@@ -92,7 +92,7 @@ Deno.test("a file of a real disk is the owner's alone, and a failure names its p
   }
 });
 
-Deno.test("a disk for reading shows what is there, and makes and changes nothing", () => {
+Deno.test("a read-only disk reads files, and creates and changes nothing", () => {
   const root = Deno.makeTempDirSync();
   try {
     assert.deepEqual(readingDisk(`${root}/none`).list(""), []);

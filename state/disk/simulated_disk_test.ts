@@ -24,7 +24,7 @@ async function outcomes(
   return seen;
 }
 
-Deno.test("what was synced, in a folder that was, is there after every power loss; what was not may be or not", async () => {
+Deno.test("synced files in synced folders survive every power loss; unsynced ones may not", async () => {
   const seen = await outcomes(async (disk) => {
     disk.makeFolder("f");
     const file = disk.open("f/file", { create: true });
@@ -66,7 +66,7 @@ Deno.test("without its folder's sync a new file may be gone, a renamed one back,
   assert.deepEqual([...seen].sort(), ["a,b", "b,c", "c", "c,d"]);
 });
 
-Deno.test("a sync under way has promised nothing, and one that failed never will", async () => {
+Deno.test("a running sync guarantees nothing, and the writes of a failed one never become durable", async () => {
   const cut = await outcomes((disk) => {
     const file = disk.open("file", { create: true });
     disk.syncFolderBlocking("");

@@ -60,7 +60,7 @@ Deno.test("a damaged page of the database is named by verify and mended at the n
   });
 });
 
-Deno.test("an empty database without a guard is a volume that is just being made, and nothing is told of it", async () => {
+Deno.test("an empty database without a guard counts as a new volume, and reports no problem", async () => {
   await withFolder(async (folder) => {
     const db = new DatabaseSync(`${folder}/${DATABASE}`);
     db.exec("PRAGMA auto_vacuum = INCREMENTAL; PRAGMA journal_mode = WAL");
@@ -71,7 +71,7 @@ Deno.test("an empty database without a guard is a volume that is just being made
   });
 });
 
-Deno.test("a volume of which more pages are damaged than can be mended is refused, and named", async () => {
+Deno.test("a volume with more damaged pages than parity can repair is refused, and the pages are named", async () => {
   await withFolder(async (folder) => {
     await make(folder);
     change(`${folder}/${DATABASE}`, (bytes) => bytes.fill(0xee, 2 * PAGE, 4 * PAGE));
@@ -80,7 +80,7 @@ Deno.test("a volume of which more pages are damaged than can be mended is refuse
   });
 });
 
-Deno.test("a database that is gone is not begun anew where there are contents of it", async () => {
+Deno.test("a missing database is not recreated beside existing packs", async () => {
   await withFolder(async (folder) => {
     const store = await VolumeStore.open(folder);
     const ino = store.nextIno();
@@ -98,7 +98,7 @@ Deno.test("a database that is gone is not begun anew where there are contents of
   });
 });
 
-Deno.test("pages that another program wrote are taken where all rows are as they should be", async () => {
+Deno.test("pages that another program wrote are accepted if all rows are valid", async () => {
   await withFolder(async (folder) => {
     await make(folder);
     const db = new DatabaseSync(`${folder}/${DATABASE}`);
@@ -113,7 +113,7 @@ Deno.test("pages that another program wrote are taken where all rows are as they
   });
 });
 
-Deno.test("a guard of a newer version is refused, and one that is not there is made", async () => {
+Deno.test("a guard of a newer version is refused, and a missing one is created", async () => {
   await withFolder(async (folder) => {
     await make(folder);
     const troubles: string[] = [];
@@ -189,7 +189,7 @@ Deno.test("verify of a volume that is not there says so, and makes none", async 
   });
 });
 
-Deno.test("a guard that power took before it was written for the first time is made, and nothing is told", async () => {
+Deno.test("a guard lost to a power loss before its first write is created, and reports no problem", async () => {
   await withFolder((folder) => {
     const db = new DatabaseSync(`${folder}/${DATABASE}`);
     db.exec("PRAGMA journal_mode = WAL; PRAGMA wal_autocheckpoint = 0; CREATE TABLE some(value)");
@@ -207,7 +207,7 @@ Deno.test("a guard that power took before it was written for the first time is m
   });
 });
 
-Deno.test("a guard of which power took a part while pages were brought over is no damage, and is whole after the next time", async () => {
+Deno.test("a guard torn by a power loss during a checkpoint is not damage, and the next checkpoint repairs it", async () => {
   await withFolder((folder) => {
     const db = new DatabaseSync(`${folder}/${DATABASE}`);
     db.exec("PRAGMA auto_vacuum = INCREMENTAL; PRAGMA journal_mode = WAL; PRAGMA wal_autocheckpoint = 0");

@@ -16,7 +16,7 @@ const WRITER = `
   }
 `;
 
-Deno.test("a process that is killed leaves every record that it said is there", async () => {
+Deno.test("a killed process leaves every record that it acknowledged", async () => {
   const root = Deno.makeTempDirSync();
   try {
     let last = 0;

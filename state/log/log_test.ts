@@ -55,7 +55,7 @@ Deno.test("a log goes on where it was when it is opened again, synced or not", a
   assert.equal(contents(new Log(disk, "log")).length, 100);
 });
 
-Deno.test("all who wait share one sync, which holds everything appended before they asked", async () => {
+Deno.test("concurrent callers share one sync, which covers everything appended before their calls", async () => {
   const disk = new SimulatedDisk({ seed: 7 });
   const log = new Log(disk, "log");
   let syncs = 0;
@@ -88,7 +88,7 @@ Deno.test("all who wait share one sync, which holds everything appended before t
   }
 });
 
-Deno.test("after a sync that failed the log takes nothing more, and opened again it is what the disk has", async () => {
+Deno.test("after a failed sync the log refuses records, and reopens with the records on disk", async () => {
   const disk = new SimulatedDisk();
   const log = new Log(disk, "log");
   fill(log, 5);
@@ -103,7 +103,7 @@ Deno.test("after a sync that failed the log takes nothing more, and opened again
   assert.equal(contents(new Log(disk.powerLoss(1), "log")).length, 5);
 });
 
-Deno.test("on a full disk an append is ENOSPC and the log as it was; with space it goes on", async () => {
+Deno.test("on a full disk an append is ENOSPC and leaves the log unchanged; it resumes once there is space", async () => {
   for (let room = 0; room < 900; room += 7) {
     const disk = new SimulatedDisk();
     using log = new Log(disk, "log", { segmentBytes: 500 });
@@ -126,7 +126,7 @@ Deno.test("on a full disk an append is ENOSPC and the log as it was; with space 
   }
 });
 
-Deno.test("segments that nobody needs go, oldest first, and the log opens without them", async () => {
+Deno.test("unneeded segments are dropped oldest first, and the log opens without them", async () => {
   const disk = new SimulatedDisk();
   const log = new Log(disk, "log", { segmentBytes: 1000 });
   fill(log, 100);
@@ -182,7 +182,7 @@ Deno.test("a reader in another isolate follows a log as it grows", () => {
   assert.equal([...reader.records(log.first, { to: log.last })].length, log.last - log.first + 1);
 });
 
-Deno.test("a reader does not remember what was half written when it looked", () => {
+Deno.test("a reader does not cache a half-written record", () => {
   const disk = new SimulatedDisk();
   const log = new Log(disk, "log");
   fill(log, 2);

@@ -25,7 +25,7 @@ function diskWith(files: Record<string, Uint8Array>): SimulatedDisk {
   return disk;
 }
 
-Deno.test("cut at every record boundary and inside each record, a log holds what is whole, and goes on", () => {
+Deno.test("a log truncated at or inside any record keeps its whole records, and continues", () => {
   const disk = new SimulatedDisk();
   const log = new Log(disk, "log");
   const ends = [128];
@@ -54,7 +54,7 @@ Deno.test("cut at every record boundary and inside each record, a log holds what
   }
 });
 
-Deno.test("cut in a segment that others follow, a log that was not synced ends there", () => {
+Deno.test("an unsynced log ends at a truncated segment, even if others follow", () => {
   const disk = new SimulatedDisk();
   fill(new Log(disk, "log", { segmentBytes: 500 }), 30);
   const names = disk.list("log").map((name) => `log/${name}`);
@@ -73,7 +73,7 @@ Deno.test("cut in a segment that others follow, a log that was not synced ends t
   }
 });
 
-Deno.test("a flipped bit in what was synced costs one record at most, which is named; nothing else is cut or changed", async () => {
+Deno.test("a flipped bit in synced data loses at most one record, which is reported; nothing else changes", async () => {
   const disk = new SimulatedDisk();
   const log = new Log(disk, "log", { segmentBytes: 500 });
   fill(log, 12);
@@ -100,7 +100,7 @@ Deno.test("a flipped bit in what was synced costs one record at most, which is n
   assert.deepEqual(contents(new Log(disk, "log")), upTo(12));
 });
 
-Deno.test("a log with a flipped bit goes on behind it, also where the bit is in the last record", async () => {
+Deno.test("a log continues after a flipped bit, even one in the last record", async () => {
   const disk = new SimulatedDisk();
   const log = new Log(disk, "log");
   fill(log, 5);
@@ -119,7 +119,7 @@ Deno.test("a log with a flipped bit goes on behind it, also where the bit is in 
   assert.equal(again.last, 8);
 });
 
-Deno.test("both copies of a header bad: its records are lost and named, the other segments' are not", async () => {
+Deno.test("a segment with both headers damaged loses and reports only its own records", async () => {
   const disk = new SimulatedDisk();
   const log = new Log(disk, "log", { segmentBytes: 500 });
   fill(log, 30);
@@ -141,7 +141,7 @@ Deno.test("both copies of a header bad: its records are lost and named, the othe
   }
 });
 
-Deno.test("a payload that is a piece of this very log is not taken for records of it", async () => {
+Deno.test("a payload that contains part of this log is not mistaken for records", async () => {
   const disk = new SimulatedDisk();
   const log = new Log(disk, "log", { salt: () => 77 });
   fill(log, 5);
@@ -158,7 +158,7 @@ Deno.test("a payload that is a piece of this very log is not taken for records o
   await opened.sync();
 });
 
-Deno.test("a log that died before its folder was synced is synced with its folder", async () => {
+Deno.test("a log whose process died before syncing the folder syncs it after reopening", async () => {
   for (let seed = 0; seed < 20; seed++) {
     const disk = new SimulatedDisk();
     new Log(disk, "log").close();
@@ -169,7 +169,7 @@ Deno.test("a log that died before its folder was synced is synced with its folde
   }
 });
 
-Deno.test("after a loss of power everything synced is there, and the rest is a beginning, in order", async () => {
+Deno.test("after a power loss the log has all synced records, and a prefix of the rest", async () => {
   let kept = 0;
   let lost = 0;
   await fc.assert(
@@ -246,7 +246,7 @@ function flip(file: DiskFile, at: number, bit: number): void {
   file.pwrite(byte, at);
 }
 
-Deno.test("damage before the records that are wanted is not told", () => {
+Deno.test("damage before the wanted records is not reported", () => {
   const disk = new SimulatedDisk();
   const log = new Log(disk, "log");
   const { offset } = log.append(1, payloadOf(100));
@@ -263,7 +263,7 @@ Deno.test("damage before the records that are wanted is not told", () => {
   assert.deepEqual(damage, []);
 });
 
-Deno.test("a record in which one bit is wrong is put right, whichever it is; of a long one only where it begins", () => {
+Deno.test("any single flipped bit in a record is repaired; in a long record, only near its start", () => {
   for (const length of [0, 40, 9000]) {
     const disk = new SimulatedDisk();
     const log = new Log(disk, "log");
@@ -296,7 +296,7 @@ Deno.test("a record in which one bit is wrong is put right, whichever it is; of 
   }
 });
 
-Deno.test("a reader that left off at a record goes on with it, and reads nothing before it again", () => {
+Deno.test("a reader that stopped at a record resumes there, without rereading earlier ones", () => {
   const disk = new SimulatedDisk();
   const log = new Log(disk, "log", { segmentBytes: 2000 });
   fill(log, 60);

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { IndexWriter, openDatabase } from "./mod.ts";
 
-Deno.test("a transaction that the disk has no room for is as if it had not begun, and the next one goes", async () => {
+Deno.test("a transaction that fails on a full disk is rolled back, and the next one succeeds", async () => {
   const folder = await Deno.makeTempDir({ prefix: "lux9-index-" });
   const db = openDatabase(`${folder}/index.sqlite`);
   try {

@@ -4,7 +4,7 @@ import { authorOf, documentOf, packPuts, ROOT } from "../tree/mod.ts";
 import { checkJournal, Journal } from "./journal.ts";
 import { openDatabase } from "./schema.ts";
 
-Deno.test("what a later version says with a record is kept and passed on as it came", () => {
+Deno.test("a record's extensions from a later version are stored and passed on unchanged", () => {
   const db = openDatabase(":memory:");
   const [own, other] = [1, 2].map((byte) => copyKey(new Uint8Array(32).fill(byte)));
   const [self, author] = [1, 2].map((byte) => authorOf(new Uint8Array(8).fill(byte)));

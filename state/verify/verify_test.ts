@@ -47,7 +47,7 @@ function setRow(db: DatabaseSync, ino: number, change: Partial<ReturnType<typeof
   );
 }
 
-Deno.test("whatever the index says otherwise than the documents is found, of files in one document and in several", () =>
+Deno.test("every mismatch between index and documents is found, for files in one document or in several", () =>
   withChanges((wrongIn) => {
     for (const which of ["stayed", "moved"] as const) {
       for (const change of [{ mode: 0o100600 }, { uid: "them" }, { mtime: { sec: 1, nsec: 2 } }]) {
@@ -82,7 +82,7 @@ Deno.test("whatever the index says otherwise than the documents is found, of fil
     }
   }));
 
-Deno.test("a file that was removed and that somebody holds is no damage, and keeps nobody from a clone", async () => {
+Deno.test("an open orphan is not damage, and does not prevent a clone", async () => {
   const folder = await Deno.makeTempDir({ prefix: "lux9-verify-" });
   try {
     await using volume = await Volume.open(`${folder}/a`);
@@ -96,7 +96,7 @@ Deno.test("a file that was removed and that somebody holds is no damage, and kee
   }
 });
 
-Deno.test("a file of which the index knows less documents than tell of it is found", () =>
+Deno.test("verify finds a file that more documents mention than the index knows", () =>
   withChanges((wrongIn) => {
     const wrong = wrongIn((db, { moved }) => {
       const { id } = db.prepare("SELECT id FROM node WHERE ino = ?").get(moved) as { id: NodeId };
@@ -142,7 +142,7 @@ Deno.test("verify changes nothing, makes nothing, and finds what is wrong", asyn
   }
 });
 
-Deno.test("verify looks again where a node opened the volume meanwhile", async () => {
+Deno.test("verify starts again if a node opened the volume meanwhile", async () => {
   const folder = await Deno.makeTempDir({ prefix: "lux9-verify-" });
   try {
     {

@@ -29,7 +29,7 @@ async function withVolume(act: (folder: string) => Promise<void> | void): Promis
   }
 }
 
-Deno.test("a database that is cut short under an open volume is an error, and the process lives", async () => {
+Deno.test("truncating the database of an open volume causes an error, not a crash", async () => {
   await withVolume(async (folder) => {
     const told: string[] = [];
     const store = await VolumeStore.open(folder, { onTrouble: (reason) => void told.push(reason) });
@@ -43,7 +43,7 @@ Deno.test("a database that is cut short under an open volume is an error, and th
   });
 });
 
-Deno.test("what fails while the index is looked at anew is told, and the next change is seen", async () => {
+Deno.test("a failure while renewing the index is reported, and the next change is visible", async () => {
   await withVolume(async (folder) => {
     const told: string[] = [];
     const store = await VolumeStore.open(folder, { onTrouble: (reason) => void told.push(reason) });

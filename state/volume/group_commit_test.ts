@@ -34,7 +34,7 @@ Deno.test("a few operations are applied once they are durable, and a burst when 
   assert.deepEqual(await eventsAfter(500), ["gathered", "gathered", "apply 500"]);
 });
 
-Deno.test("a burst is applied at once for other copies, and for whoever waits for the index", async () => {
+Deno.test("a burst is applied at once if peers or callers wait for it", async () => {
   const atOnce = ["gathered", "apply 500"];
   assert.deepEqual(await eventsAfter(500, (gathering) => gathering.isHurried = true), atOnce);
   assert.deepEqual(await eventsAfter(500, (gathering) => gathering.flush()), atOnce);

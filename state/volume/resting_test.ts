@@ -63,7 +63,7 @@ async function make(folder: string): Promise<void> {
 
 const clean = (folder: string) => assert.deepEqual(verify(folder).problems, []);
 
-Deno.test("a volume that was closed whole is read without a Worker, which the first change starts", async () => {
+Deno.test("a cleanly closed volume is read without a Worker, and the first change starts one", async () => {
   await withFolder(async (folder) => {
     await make(folder);
     let store = await VolumeStore.open(folder, { onTrouble: assert.fail });
@@ -88,7 +88,7 @@ Deno.test("a volume that was closed whole is read without a Worker, which the fi
   });
 });
 
-Deno.test("a volume that was not closed whole, or is damaged, begins with a Worker", async () => {
+Deno.test("a volume that is damaged or was not closed cleanly opens with a Worker", async () => {
   await withFolder(async (folder) => {
     await make(folder);
     let store = await VolumeStore.open(folder, { gatherMs: 1e9 });
@@ -113,7 +113,7 @@ Deno.test("a volume that was not closed whole, or is damaged, begins with a Work
   });
 });
 
-Deno.test("the Worker rests when there was nothing to do, and the next change starts another", async () => {
+Deno.test("an idle Worker exits, and the next change starts another", async () => {
   await withFolder(async (folder) => {
     const store = await VolumeStore.open(folder, { ...RESTING, onTrouble: assert.fail });
     for (let round = 0; round < 4; round++) {
@@ -135,7 +135,7 @@ Deno.test("the Worker rests when there was nothing to do, and the next change st
   });
 });
 
-Deno.test("files that are being written and files that somebody holds without a name stay over a rest", async () => {
+Deno.test("unsettled files and open orphans survive the exit of an idle Worker", async () => {
   await withFolder(async (folder) => {
     let store = await VolumeStore.open(folder, { ...RESTING, onTrouble: assert.fail });
     const ino = create(store, "open");
@@ -167,7 +167,7 @@ Deno.test("files that are being written and files that somebody holds without a 
   });
 });
 
-Deno.test("whatever is asked while the Worker starts or goes to rest is done, also where the volume is closed meanwhile", async () => {
+Deno.test("requests made while the Worker starts or exits are served, even if the volume closes meanwhile", async () => {
   await withFolder(async (folder) => {
     const answered = new Map<string, string>();
     let next = 0;
@@ -198,7 +198,7 @@ Deno.test("whatever is asked while the Worker starts or goes to rest is done, al
   });
 });
 
-Deno.test("a volume is closed whole also while its Worker starts", async () => {
+Deno.test("a volume closes cleanly even while its Worker starts", async () => {
   await withFolder(async (folder) => {
     await make(folder);
     let store = await VolumeStore.open(folder, { gatherMs: 0, onTrouble: assert.fail });
@@ -213,7 +213,7 @@ Deno.test("a volume is closed whole also while its Worker starts", async () => {
   });
 });
 
-Deno.test("when a Worker does not start, what waits for it ends with the reason, and goes on once it does", async () => {
+Deno.test("if the Worker fails to start, waiting requests fail with the reason, and work resumes once it starts", async () => {
   await withFolder(async (folder) => {
     await make(folder);
     const troubles: string[] = [];

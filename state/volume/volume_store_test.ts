@@ -70,7 +70,7 @@ Deno.test("a volume of a newer version is refused, and left as it is", async () 
   });
 });
 
-Deno.test("what is appended while the log is synced is applied as well, when nothing comes after it", async () => {
+Deno.test("operations appended during a sync are applied even if no more follow", async () => {
   await withVolume(async (folder, ino) => {
     const store = await VolumeStore.open(folder, { gatherMs: 1 });
     const { log } = store;
@@ -196,7 +196,7 @@ Deno.test("operations that were torn out of the log's end are gone, and those be
   }
 });
 
-Deno.test("the database's own log begins anew while a volume is written, though its index is always looked at", async () => {
+Deno.test("the WAL restarts while a volume is written, although its index is always being read", async () => {
   const folder = await Deno.makeTempDir({ prefix: "lux9-store-" });
   try {
     const store = await VolumeStore.open(folder, { gatherMs: 0, checkpointOperations: 20 });
@@ -227,7 +227,7 @@ Deno.test("a volume that a node has open is refused to another, whatever home it
   });
 });
 
-Deno.test("a volume that is abandoned while its log is synced has no trouble to tell of", async () => {
+Deno.test("abandoning a volume during a sync reports no trouble", async () => {
   await withVolume(async (folder, ino) => {
     const told: string[] = [];
     const store = await VolumeStore.open(folder, { gatherMs: 0, onTrouble: (message) => told.push(message) });
@@ -245,7 +245,7 @@ Deno.test("a volume that is abandoned while its log is synced has no trouble to 
   });
 });
 
-Deno.test("a start that fails leaves the database and its guard to the next one as they belong together", async () => {
+Deno.test("a failed start leaves the database consistent with its guard", async () => {
   const top = await Deno.makeTempDir({ prefix: "lux9-store-" });
   try {
     const [folder, left] = [`${top}/volume`, `${top}/left`];

@@ -58,7 +58,7 @@ const wish = (value: unknown) => ({
 });
 const turn = () => new Promise((next) => setTimeout(next, 0));
 
-Deno.test("what is told to have become another is durable, also where an exchange only waits for what clients did", async () => {
+Deno.test("changes are durable before they are reported, even if an exchange only waits for local changes", async () => {
   await withSide(async ({ exchanges, exclusiveWork, keeper, events }) => {
     exchanges.frame({ kind: "exchange", id: 1, frame: wish(SETTLES) });
     await turn();
@@ -71,7 +71,7 @@ Deno.test("what is told to have become another is durable, also where an exchang
   });
 });
 
-Deno.test("an exchange that ended while it waited for what clients did begins no more, whatever else comes of it", async () => {
+Deno.test("an exchange that ended while it waited for local changes does not begin on later frames", async () => {
   await withSide(async ({ exchanges, exclusiveWork, events }) => {
     exchanges.frame({ kind: "exchange", id: 1, frame: wish(SETTLES) });
     await turn();

@@ -25,7 +25,7 @@ async function withOldVolume(act: (folder: string) => Promise<void>): Promise<vo
   }
 }
 
-Deno.test("a volume of format 3 is brought to today's, with its history and snapshots, and goes on", async () => {
+Deno.test("a volume of format 3 is migrated with its history and snapshots, and keeps working", async () => {
   await withOldVolume(async (folder) => {
     const { olderFormat, files, problems } = verify(folder);
     assert.deepEqual([olderFormat, files, problems], [3, 5, []]);
@@ -66,7 +66,7 @@ Deno.test("a volume of format 3 is brought to today's, with its history and snap
   });
 });
 
-Deno.test("verify tells an older volume that is damaged from one that is only older", async () => {
+Deno.test("verify tells a damaged older volume from an intact one", async () => {
   await withOldVolume((folder) => {
     const pack = `${folder}/packs/000001`;
     const bytes = Deno.readFileSync(pack);
@@ -79,7 +79,7 @@ Deno.test("verify tells an older volume that is damaged from one that is only ol
   });
 });
 
-Deno.test("an old volume is brought to today's in one step: one that was killed in it begins again", async () => {
+Deno.test("migration is atomic: one that was killed starts again", async () => {
   await withOldVolume(async (folder) => {
     // As after a kill between the new tables and the documents that are to be written anew.
     openDatabase(`${folder}/${DATABASE}`).close();

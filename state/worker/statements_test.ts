@@ -6,7 +6,7 @@ import { World } from "../simulated/copies.ts";
 
 const DAY = 24 * 3600;
 
-Deno.test("who was let in says what it has as so many names and no more, and is heard when it is, whatever time it claims", async () => {
+Deno.test("a replica's statements are limited to a few incarnations, and timed by the local clock", async () => {
   await World.with(2, (copies) => {
     const [member, honest] = [copyKey(newCopyKey()), copyKey(newCopyKey())];
     const now = Math.floor(Date.now() / 1000);

@@ -26,7 +26,7 @@ class Used {
   }
 }
 
-Deno.test("a clock that is right is believed, also by a volume that is used each day, or was just made", () => {
+Deno.test("a correct clock is trusted, also by a new volume or one that is used daily", () => {
   for (const days of [1, 3, 30]) {
     const used = new Used().write(START, days * 24);
     const now = START + days * DAY - 1;
@@ -36,7 +36,7 @@ Deno.test("a clock that is right is believed, also by a volume that is used each
   }
 });
 
-Deno.test("nothing is older for a clock that is ten years ahead for some days", () => {
+Deno.test("a clock that is ten years ahead for a few days ages nothing", () => {
   const used = new Used().write(START, 30 * 24);
   const end = START + 30 * DAY;
   const before = recordsByAge(used.db, end)(14);
@@ -48,7 +48,7 @@ Deno.test("nothing is older for a clock that is ten years ahead for some days", 
   }
 });
 
-Deno.test("a volume that nobody used for a year lets go of what is old within a week of use", () => {
+Deno.test("a volume that was unused for a year expires old history within a week of use", () => {
   const used = new Used().write(START, 48);
   const again = START + YEAR;
   for (let day = 0; day < 7; day++) used.write(again + day * DAY, 1);
@@ -57,7 +57,7 @@ Deno.test("a volume that nobody used for a year lets go of what is old within a 
   assert.equal(recordsByAge(used.db, now)(30), 48);
 });
 
-Deno.test("a clock that is behind makes nothing old, and one that was ahead holds up what is old for as long as that was", () => {
+Deno.test("a slow clock ages nothing, and a fast one delays expiry for as long as it was fast", () => {
   const used = new Used().write(START, 30 * 24).write(0, 5);
   assert.ok(mayBeBehind(used.db, 5 * HOUR));
   assert.equal(recordsByAge(used.db, 5 * HOUR)(1), 0);
@@ -74,7 +74,7 @@ Deno.test("a clock that is behind makes nothing old, and one that was ahead hold
   assert.ok(recordsByAge(ahead.db, now + 3 * DAY)(2) >= 240);
 });
 
-Deno.test("a time leads to what there was then, whatever the clock said before and afterwards", () => {
+Deno.test("a time leads to the tree of that time, even if the clock was wrong before or after", () => {
   const end = START + 10 * DAY;
   const now = end + 20 * DAY;
   for (const wrong of [0, START - YEAR, START + 3 * DAY, end + 5 * DAY, end + YEAR]) {
