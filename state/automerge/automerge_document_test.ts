@@ -27,7 +27,7 @@ function reloaded(document: TreeDocument): TreeDocument {
   return automerge.load(ID, saved, ACTOR);
 }
 
-Deno.test("a document has what was set, whenever it is read, saved and loaded", () => {
+Deno.test("a document keeps its values across any order of reads, saves and loads", () => {
   const property = fc.property(fc.array(step, { maxLength: 200, size: "max" }), (steps) => {
     const expected = new Map<Key, readonly Uint8Array[]>();
     let document = automerge.create(ID, ACTOR);
@@ -54,7 +54,7 @@ Deno.test("a document has what was set, whenever it is read, saved and loaded", 
   fc.assert(property, { seed: 1, numRuns: amount(50, 500) });
 });
 
-Deno.test("what is set again counts as history once for each change, also before it is saved", () => {
+Deno.test("rewriting a key counts as history once for each change, even before a save", () => {
   const document = automerge.create(ID, ACTOR);
   for (let change = 0; change < 3; change++) {
     for (const byte of [1, 2]) document.set(KEYS[3], [Uint8Array.of(change, byte)]);

@@ -15,7 +15,7 @@ function flip(folder: string): void {
   }
 }
 
-Deno.test("bytes that no copy has are not here, and nothing is damaged by that; they come from whoever has them", async () => {
+Deno.test("contents that no replica has are absent, not damaged, and arrive from any replica that has them", async () => {
   const folder = await Deno.makeTempDir({ prefix: "lux9-absent-" });
   try {
     {

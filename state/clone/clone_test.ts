@@ -32,7 +32,7 @@ async function made(folder: string, options = {}): Promise<Volume> {
   return volume;
 }
 
-Deno.test("a clone is a copy of its own: it shows the same, now and in snapshots, and the two meet", async () => {
+Deno.test("a clone is an independent replica with the same tree and snapshots, and syncs with its source", async () => {
   await withFolder(async (folder) => {
     await using source = await made(`${folder}/a`);
     const told: number[] = [];
@@ -59,7 +59,7 @@ Deno.test("a clone is a copy of its own: it shows the same, now and in snapshots
   });
 });
 
-Deno.test("what is written while a clone is made comes with the next exchange, and nothing of it is half there", async () => {
+Deno.test("writes during a clone arrive whole with the next exchange", async () => {
   await withFolder(async (folder) => {
     await using source = await made(`${folder}/a`);
     const plain = await source.source();
@@ -86,7 +86,7 @@ Deno.test("what is written while a clone is made comes with the next exchange, a
   });
 });
 
-Deno.test("a clone that is interrupted anywhere is no volume, and the next try makes one", async () => {
+Deno.test("a clone that is interrupted anywhere leaves no volume, and the next attempt succeeds", async () => {
   await withFolder(async (folder) => {
     await using source = await made(`${folder}/a`);
     let isDone = false;
@@ -123,7 +123,7 @@ Deno.test("a clone that is interrupted anywhere is no volume, and the next try m
   });
 });
 
-Deno.test("a clone that was stopped goes on with the contents that came, as far as they are sound", async () => {
+Deno.test("a stopped clone resumes with the received contents that are sound", async () => {
   await withFolder(async (folder) => {
     await using source = await made(`${folder}/a`, ONE_PACK);
     // How many bytes of contents come in a try that is cut after so many messages with some.
@@ -168,7 +168,7 @@ Deno.test("a clone that was stopped goes on with the contents that came, as far 
   });
 });
 
-Deno.test("a clone on demand has nothing left of one that was to be whole and was stopped", async () => {
+Deno.test("an on-demand clone drops the packs of a stopped whole clone", async () => {
   await withFolder(async (folder) => {
     await using source = await made(`${folder}/a`);
     const plain = await source.source();
@@ -190,7 +190,7 @@ Deno.test("a clone on demand has nothing left of one that was to be whole and wa
   });
 });
 
-Deno.test("a new copy that asks for contents from a place that cannot be is told so", async () => {
+Deno.test("a clone that asks for contents from an impossible position gets an error", async () => {
   await withFolder(async (folder) => {
     await using source = await made(`${folder}/a`);
     for (const offset of [-1, 0.5, NaN, 2 ** 53]) {
@@ -210,7 +210,7 @@ Deno.test("a new copy that asks for contents from a place that cannot be is told
   });
 });
 
-Deno.test("what a source tells that is not sound makes no volume", async () => {
+Deno.test("unsound data from a source creates no volume", async () => {
   await withFolder(async (folder) => {
     await using source = await made(`${folder}/a`);
     const wrong = async (change: (message: Uint8Array) => Uint8Array, why: RegExp) => {
@@ -265,7 +265,7 @@ Deno.test("what a source tells that is not sound makes no volume", async () => {
   });
 });
 
-Deno.test("a clone of a copy with damaged contents is there without them, says of which files, and another copy brings them", async () => {
+Deno.test("a clone of a damaged replica names the affected files, and another replica repairs them", async () => {
   await withFolder(async (folder) => {
     await using source = await made(`${folder}/a`, ONE_PACK);
     await receiveClone(`${folder}/whole`, await source.source());
@@ -289,7 +289,7 @@ Deno.test("a clone of a copy with damaged contents is there without them, says o
   });
 });
 
-Deno.test("a clone takes no other bytes for a chunk because their sum is right, and no sum that is none", async () => {
+Deno.test("a clone rejects forged chunk bytes with a matching checksum, and invalid checksums", async () => {
   await withFolder(async (folder) => {
     await using source = await made(`${folder}/a`, ONE_PACK);
     await source.store.caughtUp();

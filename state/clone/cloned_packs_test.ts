@@ -25,7 +25,7 @@ function counting(disk: Disk): Disk & { readonly most: number } {
   });
 }
 
-Deno.test("however many packs came before, only some are open at once when they are kept", async () => {
+Deno.test("resuming a clone opens only a few of its packs at once", async () => {
   const folder = await Deno.makeTempDir({ prefix: "lux9-cloned-packs-" });
   try {
     const disk = counting(realDisk(folder));

@@ -27,7 +27,7 @@ Deno.test("edit / edit of mergeable text: both edits are in it", () =>
     ["notes.md = ONE\ntwo\nthree\nfour\n"],
   ));
 
-Deno.test("write / write: one wins, the other is beside it", () =>
+Deno.test("write / write: one wins, the other becomes a conflict file", () =>
   apart(
     (copy) => copy.write("f", "old"),
     (copy) => copy.write("f", "mine"),
@@ -35,7 +35,7 @@ Deno.test("write / write: one wins, the other is beside it", () =>
     ["f = yours", "f.conflict-A-H = mine"],
   ));
 
-Deno.test("write / delete: the file is back", () =>
+Deno.test("write / delete: the file is revived", () =>
   apart(
     (copy) => copy.write("f", "old"),
     (copy) => copy.write("f", "new"),
@@ -55,7 +55,7 @@ Deno.test("move / move of one file: one place", () =>
     ["d/", "e/", "e/f = x"],
   ));
 
-Deno.test("move / move of one file, which is removed then: the index shows what the documents do", () =>
+Deno.test("move / move of one file, then a removal: the index matches the documents", () =>
   apart(
     (copy) => {
       copy.mkdir("d");
@@ -136,7 +136,7 @@ Deno.test("mkdir / mkdir: one directory with both contents, which keeps its numb
   });
 });
 
-Deno.test("directories that became one part again where one of them moves elsewhere", () =>
+Deno.test("merged directories separate again when one of them moves", () =>
   World.with(3, ([a, b, c]) => {
     a.mkdir("d");
     a.write("d/f", "x");
@@ -148,7 +148,7 @@ Deno.test("directories that became one part again where one of them moves elsewh
     assert.deepEqual(meet([a, b, c]), ["d/", "d/f = x", "e/", "e/g = y"]);
   }));
 
-Deno.test("rmdir / create inside: the directory is back with the new file, and goes when it is removed", () =>
+Deno.test("rmdir / create inside: the directory is revived with the new file, and goes when that is removed", () =>
   apart(
     (copy) => copy.mkdir("d"),
     (copy) => copy.rm("d"),
@@ -191,7 +191,7 @@ Deno.test("link / unlink of the other name: the file has the new one", () =>
     ([a]) => assert.equal(a.row("g").nlink, 1),
   ));
 
-Deno.test("names that change places do so in one go", () =>
+Deno.test("two files swap names atomically", () =>
   apart(
     (copy) => {
       copy.write("f", "f");
@@ -228,7 +228,7 @@ Deno.test("a conflict file: removing it resolves the conflict everywhere", () =>
     assert.deepEqual(meet([a, b]), ["f = yours"]);
   }));
 
-Deno.test("a conflict file: what is moved is a file of its own, and keeps its number", () =>
+Deno.test("a conflict file: moving it makes it an independent file with the same inode number", () =>
   apart(...wroteBoth, both, ([a, b]) => {
     a.setfattr("f", "user.x", "1");
     const ino = a.at(conflictOf(a));
@@ -240,7 +240,7 @@ Deno.test("a conflict file: what is moved is a file of its own, and keeps its nu
     assert.deepEqual(meet([a, b]), ["f = mine"]);
   }));
 
-Deno.test("a conflict file: what takes the place of the file that won is that alone", () =>
+Deno.test("a conflict file: moving it over the winner leaves only it", () =>
   apart(...wroteBoth, both, ([a, b]) => {
     a.mv(conflictOf(a), "f");
     a.check();
@@ -256,7 +256,7 @@ for (
     ["given a second name", (copy, path) => copy.ln(path, "g"), "mine"],
   ] as readonly [string, (copy: Copy, path: string) => void, string][]
 ) {
-  Deno.test(`a conflict file: what is ${what} is a file of its own, where it is, and keeps its number`, () =>
+  Deno.test(`a conflict file that is ${what} becomes an independent file in place, with the same inode number`, () =>
     apart(...wroteBoth, both, ([a, b]) => {
       const path = conflictOf(a);
       const ino = a.at(path);
@@ -273,7 +273,7 @@ for (
     }));
 }
 
-Deno.test("a conflict file goes where its file goes, has its mode, and stays when that is removed", () =>
+Deno.test("a conflict file moves with its file, has its mode, and outlives its removal", () =>
   apart(...wroteBoth, both, ([a, b]) => {
     a.mkdir("d");
     a.mv("f", "d/g");
@@ -289,7 +289,7 @@ Deno.test("a conflict file goes where its file goes, has its mode, and stays whe
     assert.deepEqual(meet([a, b]), []);
   }));
 
-Deno.test("a conflict file that moved with its file is found by what it was called before", () =>
+Deno.test("a conflict file that moved with its file is found by its earlier name", () =>
   apart(...wroteBoth, both, ([a, b]) => {
     const path = conflictOf(a);
     const [ino, place] = [a.at(path), a.place(path)];
@@ -301,7 +301,7 @@ Deno.test("a conflict file that moved with its file is found by what it was call
     assert.deepEqual(meet([a, b]), ["g = yours"]);
   }));
 
-Deno.test("a conflict file with a file that has two names goes to the other one", () =>
+Deno.test("a conflict file of a file with two names moves to the remaining name", () =>
   apart(
     (copy) => {
       copy.write("f", "old");
@@ -318,7 +318,7 @@ Deno.test("a conflict file with a file that has two names goes to the other one"
     },
   ));
 
-Deno.test("the winner of a name goes, and who lost it keeps the name that it is shown under", () =>
+Deno.test("when the winner of a name goes, the loser keeps its conflict name", () =>
   apart(nothing, (copy) => copy.write("f", "mine"), (copy) => copy.write("f", "yours"), both, ([a, b]) => {
     const { ino } = a.row(conflictOf(a));
     a.rm("f");
@@ -372,7 +372,7 @@ for (
     ));
 }
 
-Deno.test("what is named nearly as a conflict file is, or is a directory, is in no list of conflicts", () =>
+Deno.test("directories and near misses of conflict names are not listed as conflicts", () =>
   World.with(1, ([copy]) => {
     for (
       const name of ["f.conflict-", "f.conflict-0123456-01234567", ".conflict-01234567-01234567", "conflict"]
@@ -387,7 +387,7 @@ Deno.test("what is named nearly as a conflict file is, or is a directory, is in 
     ]]);
   }));
 
-Deno.test("a file that is back for what was written to it stays where it is when it gets another name", () =>
+Deno.test("a revived file keeps its name when it gets a hard link", () =>
   apart(
     (copy) => copy.write("f", "old"),
     (copy) => copy.write("f", "new"),
@@ -400,7 +400,7 @@ Deno.test("a file that is back for what was written to it stays where it is when
     },
   ));
 
-Deno.test("a file that is back for what was written to it: the index shows what the documents do when it moves", () =>
+Deno.test("the index matches the documents when a revived file moves", () =>
   apart(
     (copy) => copy.write("f.md", "one\ntwo\nthree\n"),
     (copy) => copy.write("f.md", "ONE\ntwo\nthree\n"),
@@ -416,7 +416,7 @@ Deno.test("a file that is back for what was written to it: the index shows what 
     },
   ));
 
-Deno.test("a file that somebody holds and that others remove goes on without a name, and what comes back is another", () =>
+Deno.test("an open file that another replica removes stays open without a name, and is a new file if revived", () =>
   World.with(2, ([a, b]) => {
     const ino = a.at("f");
     a.held.add(ino);
@@ -433,7 +433,7 @@ Deno.test("a file that somebody holds and that others remove goes on without a n
     meet([a, b]);
   }, (copy) => copy.write("f", "x")));
 
-Deno.test("a file that was removed here, is held, and is written to elsewhere is back beside the one that is held", () =>
+Deno.test("a removed open file that another replica writes to is revived as a separate file", () =>
   World.with(2, ([a, b]) => {
     const ino = a.at("f");
     a.held.add(ino);
@@ -447,7 +447,7 @@ Deno.test("a file that was removed here, is held, and is written to elsewhere is
     assert.deepEqual(meet([a, b]), ["f = y"]);
   }, (copy) => copy.write("f", "x")));
 
-Deno.test("a file has another version after others changed it, and one that did not change has not", () =>
+Deno.test("a remote change gives a file a new version, and other files keep theirs", () =>
   World.with(2, ([a, b]) => {
     const [f, g] = [a.row("f"), a.row("g")];
     b.append("f", "y");
@@ -465,7 +465,7 @@ Deno.test("a file has another version after others changed it, and one that did 
     copy.write("g", "x");
   }));
 
-Deno.test("snapshots and history show what was before others changed it", () =>
+Deno.test("snapshots and history show the state before remote changes", () =>
   World.with(2, ([a, b]) => {
     const [before, seq] = [a.tree(), a.snapshot("before")];
     const { ino, version } = a.row("d/f");

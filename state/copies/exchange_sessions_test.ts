@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { FRAME, FrameReader, type FromWorker, packFrame } from "../volume/mod.ts";
 import { ExchangeSessions, type ExchangeSessionsOptions } from "./exchange_sessions.ts";
 
-Deno.test("as many conflicts as there are are told, in frames that whoever reads them takes", async () => {
+Deno.test("any number of conflicts is reported, in frames within the reader's limit", async () => {
   const conflicts = Array.from({ length: 30_000 }, (_, i) => ({
     ...{ path: `/folder/${i}.conflict`.padEnd(200, "x"), of: `/folder/${i}`, lost: "contents" as const },
     ...{ by: "somebody", sec: 1_700_000_000, size: i },

@@ -67,7 +67,7 @@ async function withCopies(
   }
 }
 
-Deno.test("what was answered before an exchange began is in it, however far the index is behind", async () => {
+Deno.test("an exchange includes every acknowledged write, however far the index lags", async () => {
   await withCopies(async (a, b) => {
     // As git does: the one name is never there when it is done.
     const ino = put(a, "index.lock", noise(1000, 2));
@@ -78,7 +78,7 @@ Deno.test("what was answered before an exchange began is in it, however far the 
   }, 60_000);
 });
 
-Deno.test("two copies that meet come to one tree, with all bytes; meeting again says nothing", async () => {
+Deno.test("two replicas converge with all contents, and a second exchange transfers nothing", async () => {
   await withCopies(async (a, b) => {
     const large = noise(3_000_000, 5);
     put(a, "large", large);
@@ -103,7 +103,7 @@ Deno.test("two copies that meet come to one tree, with all bytes; meeting again 
   });
 });
 
-Deno.test("an exchange that is cut goes on where it was", async () => {
+Deno.test("an interrupted exchange resumes", async () => {
   await withCopies(async (a, b) => {
     for (let i = 0; i < 30; i++) {
       put(a, `a ${i}`, noise(100_000, i));
@@ -125,7 +125,7 @@ Deno.test("an exchange that is cut goes on where it was", async () => {
   });
 });
 
-Deno.test("only looking tells how much there is, and moves nothing", async () => {
+Deno.test("a dry run reports the amounts and transfers nothing", async () => {
   await withCopies(async (a, b) => {
     put(a, "new", noise(10, 1));
     await a.caughtUp();
@@ -153,7 +153,7 @@ Deno.test("a damaged chunk is healed from the other copy", async () => {
   });
 });
 
-Deno.test("what no copy can heal is told", async () => {
+Deno.test("damage that no replica can heal is reported", async () => {
   await withCopies(async (a, b, folders) => {
     const bytes = noise(50_000, 9);
     put(a, "file", bytes);

@@ -104,7 +104,7 @@ function list(length: number, id: Uint8Array): Uint8Array {
   return bytes;
 }
 
-Deno.test("a chunk that is named as a list and is none keeps nobody from taking the record in, nor from collecting", async () => {
+Deno.test("a chunk that is falsely named as a list blocks neither its record nor collection", async () => {
   const chunk = new Uint8Array(1000).fill(3);
   const content = (idOf: IdOf) => ({
     size: 5000,
@@ -129,11 +129,11 @@ function endless(idOf: IdOf): Named {
   return { size: 4096 ** 4, descriptor };
 }
 
-Deno.test("a content whose few lists name each other without end is taken in, noted as absent and collected in a moment", async () => {
+Deno.test("a content whose few lists repeat each other endlessly is accepted, marked absent and collected quickly", async () => {
   assert.deepEqual(await meetsLiar(endless, endlessLists, true), []);
 });
 
-Deno.test("what is written into such a content stays in the log, and all else goes on", async () => {
+Deno.test("a write into such a content stays in the log, and everything else continues", async () => {
   const act = (honest: Copy) => {
     const { ino } = honest.row("evil.txt");
     honest.log("write", { ino, offset: 5, bytes: new Uint8Array(9) });

@@ -18,7 +18,7 @@ async function meet(a: string, b: string): Promise<void> {
   await carry(await one.store.exchange(), await other.store.exchange());
 }
 
-Deno.test("two closed copies are seen to be one without opening them, and only where they are", async () => {
+Deno.test("two closed replicas are recognised as equal without opening them, and only if they are", async () => {
   const folder = await Deno.makeTempDir({ prefix: "lux9-rest-" });
   const [a, b] = [`${folder}/a`, `${folder}/b`];
   try {

@@ -60,7 +60,7 @@ for (
     }],
   ] as readonly [string, (own: Hello, previous: Uint8Array, number: number) => Said][]
 ) {
-  Deno.test(`nobody makes a copy give way ${what}: what it wrote keeps its name`, async () => {
+  Deno.test(`no peer makes a replica yield its branch ${what}: its writes keep their author`, async () => {
     const folder = await Deno.makeTempDir({ prefix: "lux9-liar-" });
     try {
       await using volume = await Volume.open(folder);
@@ -99,7 +99,7 @@ for (
   });
 }
 
-Deno.test("only looking ends also where there is nothing to say, as the other side has what was refused before", async () => {
+Deno.test("a dry run ends even with nothing to send, when the peer has records that were refused before", async () => {
   const folder = await Deno.makeTempDir({ prefix: "lux9-liar-" });
   try {
     await using volume = await Volume.open(folder);

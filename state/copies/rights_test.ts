@@ -14,7 +14,7 @@ const keyOf = (seed: number) => copyKey(new Uint8Array(32).fill(seed)).publicKey
 const first = (number: number, key: Uint8Array) =>
   ({ record: { author: author(number), number: 1, key } }) as unknown as SignedRecord;
 
-Deno.test("whyRefused: of one key a peer may begin few authors by itself, others tell of more, and nobody of thousands", () => {
+Deno.test("whyRefused: a peer may introduce few authors of its own key, more of others', and never thousands", () => {
   const [key, other] = [keyOf(1), keyOf(2)];
   const members = new Map([[Buffer.from(key).toString("hex"), "a"], [
     Buffer.from(other).toString("hex"),
@@ -38,7 +38,7 @@ Deno.test("whyRefused: of one key a peer may begin few authors by itself, others
   assert.equal(whyRefused(first(7, key), having(1024), rights, "a"), undefined);
 });
 
-Deno.test("whyRefused: what a member wrote that may not change the volume is taken from those who may", () => {
+Deno.test("whyRefused: records of a member without write access are accepted from members that have it", () => {
   const key = keyOf(1);
   const rights: Rights = {
     isReader: false,

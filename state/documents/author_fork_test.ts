@@ -12,7 +12,7 @@ function since(copy: Copy, key: Uint8Array): number {
   return Number(db.prepare("SELECT since FROM copy WHERE key = ?").get(key)!.since);
 }
 
-Deno.test("a copy that gives way waits for the others as long as before, although what they said of the old names is gone", async () => {
+Deno.test("a replica that yields a branch waits for the others as long as before, although their statements are dropped", async () => {
   await World.with(1, ([copy]) => {
     const { keeper } = copy;
     const other = copyKey(newCopyKey());

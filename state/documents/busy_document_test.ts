@@ -6,7 +6,7 @@ import { verify } from "../worker/mod.ts";
 const ROOT_INO = 1;
 const time = { sec: 1_700_000_000, nsec: 0 };
 
-Deno.test("a document that is counted within a transaction loads again: what a key is set to twice is one put", async () => {
+Deno.test("a document that is counted within a transaction loads again: two writes of a key are one put", async () => {
   const folder = await Deno.makeTempDir({ prefix: "lux9-busy-" });
   try {
     // All of it is one transaction.

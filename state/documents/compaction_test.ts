@@ -106,7 +106,7 @@ async function withFolder(act: (folder: string) => Promise<void>): Promise<void>
   }
 }
 
-Deno.test("collecting re-roots documents that are mostly history, and nothing that can be seen changes", async () => {
+Deno.test("collection re-roots documents that are mostly history, without any visible change", async () => {
   await withFolder(async (folder) => {
     const store = await work(folder, {});
     const before = seen(store.index);
@@ -139,7 +139,7 @@ Deno.test("collecting re-roots documents that are mostly history, and nothing th
   });
 });
 
-Deno.test("the journal is bounded, and what is left of it is a chain", async () => {
+Deno.test("the journal is bounded, and its remaining records form a chain", async () => {
   await withFolder(async (folder) => {
     const store = await work(folder, { journal: { records: 20, bytes: 1 << 20 } });
     const before = seen(store.index);
@@ -156,7 +156,7 @@ Deno.test("the journal is bounded, and what is left of it is a chain", async () 
   });
 });
 
-Deno.test("a document that is edited without end is re-rooted on the way", async () => {
+Deno.test("a document that is edited continuously is re-rooted meanwhile", async () => {
   await withFolder(async (folder) => {
     const store = await VolumeStore.open(folder, { gatherMs: 0 });
     let most = 0;
@@ -174,7 +174,7 @@ Deno.test("a document that is edited without end is re-rooted on the way", async
   });
 });
 
-Deno.test("whenever it is killed while history is made shorter, all is there and fits together", async () => {
+Deno.test("a kill at any point of compaction leaves everything intact and consistent", async () => {
   await withFolder(async (folder) => {
     const store = await work(folder, {});
     await store.close();

@@ -75,7 +75,7 @@ async function churn(copy: Volume): Promise<void> {
   for (let i = 0; i < 90; i++) await copy.rm(`d/${i}`);
 }
 
-Deno.test("no record goes before every registered copy has it, and then they do", async () => {
+Deno.test("records are pruned once every registered replica has them, and not before", async () => {
   await withCopies(3, { journal: JOURNAL }, async ([a, b, c]) => {
     for (const copy of [a, b, c]) await meet(a, copy === a ? b : copy);
     await meet(a, b);
@@ -96,7 +96,7 @@ Deno.test("no record goes before every registered copy has it, and then they do"
   });
 });
 
-Deno.test("a copy that is alone lets go of what it likes", async () => {
+Deno.test("a lone replica prunes without waiting", async () => {
   await withCopies(1, { journal: JOURNAL }, async ([a]) => {
     await write(a, 40);
     await a.store.collect();
@@ -105,7 +105,7 @@ Deno.test("a copy that is alone lets go of what it likes", async () => {
   });
 });
 
-Deno.test("a Worker whose journal is too long and may not go has nothing to do", async () => {
+Deno.test("a Worker is idle if its journal is too long but cannot be pruned", async () => {
   let rested = 0;
   const options = { journal: JOURNAL, restMs: 100, onRested: () => rested++ };
   await withCopies(2, options, async ([a]) => {
@@ -119,7 +119,7 @@ Deno.test("a Worker whose journal is too long and may not go has nothing to do",
   });
 });
 
-Deno.test("a copy that was away for the retention time is not waited for, is named, and is told when it comes back", async () => {
+Deno.test("a replica absent for the retention time is not waited for, is reported, and is told when it returns", async () => {
   await withCopies(3, { journal: JOURNAL }, async (copies) => {
     const [first, b, c] = copies;
     await meet(first, c);
@@ -138,7 +138,7 @@ Deno.test("a copy that was away for the retention time is not waited for, is nam
   });
 });
 
-Deno.test("what is dead goes once all copies have all that tells of it, on one and by that on the others, also after a start", async () => {
+Deno.test("stable tombstones are trimmed on one replica and through it on the others, also after a restart", async () => {
   const before = (a: Volume) => a.mkdir("d");
   await withCopies(2, {}, async (copies) => {
     const [a, b] = copies;
@@ -161,7 +161,7 @@ Deno.test("what is dead goes once all copies have all that tells of it, on one a
   }, before);
 });
 
-Deno.test("a copy that did not hear of a removal and writes brings the file back whole", async () => {
+Deno.test("a write that is concurrent with a removal revives the whole file", async () => {
   await withCopies(2, { journal: JOURNAL }, async ([a, b]) => {
     await meet(a, b);
     await churn(a);
@@ -184,7 +184,7 @@ Deno.test("a copy that did not hear of a removal and writes brings the file back
   });
 });
 
-Deno.test("also one that was away for the retention time does, as long as no record went that it lacks", async () => {
+Deno.test("so does a write by a replica absent for the retention time, unless records that it lacks were pruned", async () => {
   await withCopies(3, {}, async (copies) => {
     const [first, b, c] = copies;
     await meet(first, c);
@@ -206,7 +206,7 @@ Deno.test("also one that was away for the retention time does, as long as no rec
   });
 });
 
-Deno.test("a copied home that nobody knew of is told to join anew where it lacks what was trimmed", async () => {
+Deno.test("an unregistered copy of a home must rejoin if it lacks records that trimming relied on", async () => {
   await withCopies(1, {}, async (copies) => {
     const [first] = copies;
     await first.mkdir("d");
@@ -235,7 +235,7 @@ Deno.test("a copied home that nobody knew of is told to join anew where it lacks
   });
 });
 
-Deno.test("a copy that was met is known by the name that it gave", async () => {
+Deno.test("a peer is known by the name that it gave", async () => {
   await withCopies(2, {}, async ([a, b]) => {
     await carry(await a.store.exchange(), await b.store.exchange(), { wish: { name: "the stick" } });
     assert.deepEqual(copiesOf(a).map(({ name, behind }) => [name, behind]), [[undefined, 0], [
@@ -245,7 +245,7 @@ Deno.test("a copy that was met is known by the name that it gave", async () => {
   });
 });
 
-Deno.test("whoever saw more authors than a record has room for tells of them in several", async () => {
+Deno.test("more dependencies than fit in one record are spread over several", async () => {
   await withCopies(2, {}, async (copies) => {
     await meet(copies[0], copies[1]);
     for (const copy of copies) {

@@ -16,7 +16,7 @@ const SAVES: Record<string, (copy: Copy, old: number, backup: number) => void> =
 };
 
 for (const [program, save] of Object.entries(SAVES)) {
-  Deno.test(`a write to the backup is kept that comes in one transaction with a save by ${program}`, () =>
+  Deno.test(`a write to the backup survives in one transaction with a save by ${program}`, () =>
     World.with(2, ([a, b]) => {
       const old = a.at("f");
       a.batch(() => {

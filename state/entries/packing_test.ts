@@ -77,7 +77,7 @@ Deno.test("packed values take few bytes", () => {
   assertEquals(packXattr({ stamp, value: new Uint8Array(3) }, node).length, 7);
 });
 
-Deno.test("an id is written in one way, and its order as text is its order as a number", () => {
+Deno.test("an id has one canonical form, and sorts as text as it does as a number", () => {
   fc.assert(fc.property(fc.uint8Array({ minLength: 8, maxLength: 8 }), (bytes) => {
     assertEquals(authorBytes(authorOf(bytes)), bytes);
     assertEquals(parseAuthor(authorOf(bytes)), authorOf(bytes));
@@ -200,7 +200,7 @@ Deno.test("packVersion, packXattr, versionId and packEntryLocations have inverse
   assertEquals(unpackEntryLocations(packEntryLocations(records)), records);
 });
 
-Deno.test("whatever bytes come, unpacking gives what packs to the same bytes, or says that they are malformed", () => {
+Deno.test("unpacking arbitrary bytes either round-trips or throws Malformed", () => {
   const bytes = fc.oneof(fc.uint8Array({ maxLength: 80 }), mutated(packEdge(made, node)));
   const version = packVersion(
     { size: 5, descriptor: new Uint8Array(33), mtime: time, text: true, stamp },
@@ -217,7 +217,7 @@ Deno.test("whatever bytes come, unpacking gives what packs to the same bytes, or
   );
 });
 
-Deno.test("parseKey takes the keys that there are, and no others", () => {
+Deno.test("parseKey accepts valid keys and no others", () => {
   for (
     const part of [
       "e",

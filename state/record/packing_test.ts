@@ -26,7 +26,7 @@ function signed(record: Record, by = key) {
   return { record, hash, signature: by.sign(hash) };
 }
 
-Deno.test("a record comes out as it went in, and cut off anywhere it is none", () => {
+Deno.test("a record round-trips, and every truncation is malformed", () => {
   const extensions = new Map([[3, new Uint8Array([1, 2])], [70_000, new Uint8Array()]]);
   const record = { ...first, seen: [{ author: seen, number: 300 }], extensions };
   const bytes = packRecord(signed(record));
@@ -52,7 +52,7 @@ Deno.test("everything in a record is in its hash", () => {
   assertEquals(new Set([...hashes, String(hashOf(first))]).size, changes.length + 1);
 });
 
-Deno.test("a record has so many extensions at most, with so many bytes together", () => {
+Deno.test("a record's extensions are limited in number and total size", () => {
   const extended = (extensions: Map<number, Uint8Array>) => packRecord(signed({ ...first, extensions }));
   const half = new Uint8Array(EXTENSION_BYTES_MAX / 2);
   const ids = Array.from({ length: EXTENSIONS_MAX }, (_, id) => [id, new Uint8Array([id])] as const);
@@ -65,7 +65,7 @@ Deno.test("a record has so many extensions at most, with so many bytes together"
   assertThrows(() => unpackRecord(extended(new Map([...ids, [99, half]]))), Malformed);
 });
 
-Deno.test("what is tried out in a fork is not known to what it was made from", () => {
+Deno.test("a dry run on Authors.fork leaves the original unchanged", () => {
   const authors = new Authors([], [key.publicKey]);
   const fork = authors.fork();
   fork.accept(signed(first));
@@ -74,7 +74,7 @@ Deno.test("what is tried out in a fork is not known to what it was made from", (
   assertEquals(authors.accept(signed(first)).number, 1);
 });
 
-Deno.test("a signature that was found right is so for that key alone", () => {
+Deno.test("a cached signature check holds for its key alone", () => {
   const record = signed({ ...first, vouches: [] });
   new Authors([], [key.publicKey]).accept(record);
   const hers = { key: other.publicKey, number: 0, hash: new Uint8Array(32), seen: new Map() };
@@ -84,7 +84,7 @@ Deno.test("a signature that was found right is so for that key alone", () => {
   assertThrows(() => authors.accept(record), /its signature is not from its author/);
 });
 
-Deno.test("what was seen comes out as it went in", () => {
+Deno.test("packSeen and unpackSeen are inverse", () => {
   const numbers = new Map([[author, 5], [seen, 2 ** 48 - 1]]);
   assertEquals(unpackSeen(packSeen(numbers)), numbers);
 });

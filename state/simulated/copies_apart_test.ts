@@ -3,7 +3,7 @@ import { scheduleOf, simulate, simulateMany } from "./schedule.ts";
 import type { Neglect } from "./power_loss_copy.ts";
 import { seeds } from "../../tests/seeds.ts";
 
-Deno.test("copies that work, die and meet show one tree, and lose nothing", async () => {
+Deno.test("replicas that write, crash and sync converge, and lose nothing", async () => {
   for (const seed of seeds(5, 20)) await simulateMany(seed, 1);
 });
 

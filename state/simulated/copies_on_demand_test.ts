@@ -17,7 +17,7 @@ async function withCopies(
   }
 }
 
-Deno.test("what is written over contents that just came is a version after the power went, as these are durable before it is", async () => {
+Deno.test("a write over freshly fetched contents survives a power loss, since those are durable first", async () => {
   for (let lossSeed = 1; lossSeed < 5; lossSeed++) {
     await withCopies(2, [1], async (world) => {
       const { reads, copies: [, copy] } = world;
@@ -32,7 +32,7 @@ Deno.test("what is written over contents that just came is a version after the p
   }
 });
 
-Deno.test("a text of two copies that both lack what it was made from is merged as soon as that comes from a third one", async () => {
+Deno.test("a text whose base both replicas lack is merged as soon as a third supplies it", async () => {
   await withCopies(3, [0, 1], async ({ copies, meetings }) => {
     const [a, b, whole] = copies;
     a.write("d.md", "of a\nbegun\n");
@@ -49,7 +49,7 @@ Deno.test("a text of two copies that both lack what it was made from is merged a
   });
 });
 
-Deno.test("contents that came for who no longer waited for them are known once all are to be here", async () => {
+Deno.test("contents fetched for a cancelled read are entered once the replica becomes whole", async () => {
   await withCopies(2, [1], async ({ copies: [whole, copy], meetings }) => {
     whole.write("e", "later\n");
     await whole.catchUp();

@@ -12,7 +12,7 @@ async function write(copy: PoweredCopy, path: string, text: string): Promise<voi
   await copy.catchUp();
 }
 
-Deno.test("copies of which one is years ahead, or back in 1970, go on together, and so do those that met them", async () => {
+Deno.test("replicas keep syncing when one's clock is years ahead or in 1970, and so do their peers", async () => {
   for (const skewSec of [YEAR_SEC, 60 * YEAR_SEC, -1_700_000_000]) {
     const world = await World.open({ copies: 3, log });
     try {
@@ -64,7 +64,7 @@ Deno.test("a clock that is ten years ahead while history is thinned takes none o
   }
 });
 
-Deno.test("a write tells the time of the last change also where that was in the future before", async () => {
+Deno.test("a write sets the time of the last change even if that was in the future", async () => {
   const world = await World.open({ copies: 2, log });
   try {
     const [copy, other] = world.copies;

@@ -26,20 +26,20 @@ function judge(copies: number[], statements: Statement[], here: Record<string, n
   return { upTo: Object.fromEntries(upTo), leftOut: leftOut.map(([first]) => first) };
 }
 
-Deno.test("what all registered copies have is the least of what each says", () => {
+Deno.test("the stable vector is the minimum of all registered replicas' statements", () => {
   const statements = [said(1, { [A]: 9, [B]: 4 }), said(2, { [A]: 7, [B]: 5 })];
   assertEquals(judge([1, 2], statements, { [A]: 9, [B]: 5 }), { upTo: { [A]: 7, [B]: 4 }, leftOut: [] });
 });
 
-Deno.test("it is not more than what is here", () => {
+Deno.test("the stable vector never exceeds the local one", () => {
   assertEquals(judge([2], [said(2, { [A]: 99, [C]: 5 })], { [A]: 9 }).upTo, { [A]: 9 });
 });
 
-Deno.test("a copy that has said nothing has nothing", () => {
+Deno.test("a replica without a statement counts as having nothing", () => {
   assertEquals(judge([1, 2], [said(1, { [A]: 9 })], { [A]: 9 }), { upTo: {}, leftOut: [] });
 });
 
-Deno.test("a copy that was not heard of for long is left out and named", () => {
+Deno.test("a long-silent replica is left out and reported", () => {
   const old = NOW - 11 * DAY;
   const statements = [said(1, { [A]: 9 }), said(2, { [A]: 2 }, old)];
   const { upTo, leftOut } = acknowledged({
@@ -50,7 +50,7 @@ Deno.test("a copy that was not heard of for long is left out and named", () => {
   assertEquals([[...upTo], leftOut.map(([first]) => first)], [[[A, 9]], [2, 3]]);
 });
 
-Deno.test("a statement counts once all is here that its copy had written, and until then the one before it", () => {
+Deno.test("a statement counts once its speaker's own records are here, and until then the previous one does", () => {
   const before = said(2, { [A]: 3, [B]: 1 });
   const after = said(2, { [A]: 9, [B]: 2 });
   assertEquals(judge([2], [after], { [A]: 9, [B]: 1 }).upTo, {});
@@ -63,7 +63,7 @@ Deno.test("a key that writes as two authors may be two copies, and both count", 
   assertEquals(judge([2], statements, { [A]: 9, [B]: 1, [C]: 1 }).upTo, { [A]: 4 });
 });
 
-Deno.test("what somebody wrote to a removed file before they knew is not lost to one who lets go of it", async () => {
+Deno.test("trimming does not lose a write that is concurrent with a removal", async () => {
   const copies = [1, 2, 3].map((number) => number === 1 ? Copy.first(1) : new Copy(number));
   const [a, b, c] = copies;
   for (const copy of copies) copy.registered = [1, 2, 3];

@@ -76,7 +76,7 @@ async function refused(forge: (liar: Copy, a: Copy) => SignedRecord | Partial<Re
 const doc = documentOf(ROOT);
 const puts = (bytes: Uint8Array) => ({ changes: new Map([[doc, bytes]]) });
 
-Deno.test("a record with puts that are none is refused and named", async () => {
+Deno.test("a record with malformed puts is refused and reported", async () => {
   await refused(() => puts(new Uint8Array([5, 1, 2, 3])), /^Record 2 of .*in document/);
 });
 
@@ -112,7 +112,7 @@ Deno.test("a record in another's name is refused", async () => {
   await goOn(a, b);
 });
 
-Deno.test("whatever time a record claims, it is taken, and all others go on after it", async () => {
+Deno.test("a record is accepted whatever time it claims, and others can write after it", async () => {
   for (const time of [0, 32_503_680_000, 2 ** 40]) {
     const { a, b, liar } = await members();
     liar.forge(liar.signed({ time }));
@@ -127,7 +127,7 @@ Deno.test("whatever time a record claims, it is taken, and all others go on afte
   }
 });
 
-Deno.test("who sets the highest clock that is taken, again and again, leaves room to all others", async () => {
+Deno.test("repeatedly setting the highest accepted clock leaves room for other replicas", async () => {
   const { a, b, liar } = await members();
   for (let i = 0; i < 3; i++) {
     const { number } = liar.authors().get(liar.self.author) ?? { number: 0 };
@@ -156,13 +156,13 @@ Deno.test("a record with an absurd clock is refused", async () => {
   await refused(() => ({ changes }), /A clock is at 14073748835532\d/);
 });
 
-Deno.test("a record that comes after what does not exist is refused", async () => {
+Deno.test("a record that depends on a nonexistent one is refused", async () => {
   const nobody = authorOf(new Uint8Array(8).fill(200));
   await refused(() => ({ seen: [{ author: nobody, number: 3 }] }), /needs record 3 of .* only 0 are here/);
   await refused((_, a) => ({ seen: [{ author: a.self.author, number: 99 }] }), /needs record 99/);
 });
 
-Deno.test("a record that goes back in what it has seen, or has seen itself, is refused", async () => {
+Deno.test("a record whose dependencies go back, or list its own author, is refused", async () => {
   await refused((_, a) => ({ seen: [{ author: a.self.author, number: 1 }] }), /had seen record 1 .* before/);
   await refused(
     (liar) => ({ seen: [{ author: liar.self.author, number: 1 }] }),
@@ -186,7 +186,7 @@ Deno.test("an author's first record that follows another is refused, and so is o
   }
 });
 
-Deno.test("who was never let in is not let in by its own word", async () => {
+Deno.test("a key that was never admitted cannot admit itself", async () => {
   const { a, b } = await members();
   const stranger = new Copy(8, { keys: [...KEYS, keyOf(8).publicKey], vouches: [keyOf(8).publicKey] });
   const honest = [a, b].map((copy) => {
@@ -206,7 +206,7 @@ Deno.test("who was never let in is not let in by its own word", async () => {
   await goOn(honest[0], honest[1]);
 });
 
-Deno.test("others are heard although one author's records are refused", async () => {
+Deno.test("other authors' records are accepted although one author's are refused", async () => {
   const { a, b, liar } = await members();
   b.tree.mkdir("honest");
   b.flush();
@@ -218,7 +218,7 @@ Deno.test("others are heard although one author's records are refused", async ()
   await goOn(a, b);
 });
 
-Deno.test("a chain that its author breaks is found out, with the author's own signature", async () => {
+Deno.test("an author's own signature proves that it broke its chain", async () => {
   const { a, b, liar } = await members();
   liar.tree.mkdir("one");
   liar.flush();
@@ -235,7 +235,7 @@ Deno.test("a chain that its author breaks is found out, with the author's own si
   await goOn(a, b);
 });
 
-Deno.test("an author that tells two copies different things is named when these meet", async () => {
+Deno.test("an author that sends two replicas different records is reported when they sync", async () => {
   const { a, b, liar } = await members();
   const twin = liar.copied();
   for (let i = 0; i < 40; i++) liar.tree.mkdir(`same${i}`);
@@ -267,7 +267,7 @@ Deno.test("an author that tells two copies different things is named when these 
   assertEquals([a.tree.tree(), b.tree.tree()], before);
 });
 
-Deno.test("a copied home is found where both go on, from the right record on", async () => {
+Deno.test("a fork by a copied home is found at the right record", async () => {
   const a = Copy.first(1);
   for (let i = 0; i < 100; i++) a.tree.mkdir(`d${i}`);
   a.flush();
@@ -294,7 +294,7 @@ Deno.test("a copied home is found where both go on, from the right record on", a
   await goOn(a, b);
 });
 
-Deno.test("a fork of which the records are gone is named as far as it is known", async () => {
+Deno.test("a fork whose records were pruned is located as far as possible", async () => {
   const { a, b } = await members();
   a.registered = b.registered = [1, 2];
   const copied = a.copied();
@@ -313,7 +313,7 @@ Deno.test("a fork of which the records are gone is named as far as it is known",
   await goOn(a, b);
 });
 
-Deno.test("a restored backup is told by its own signature that it is old", async () => {
+Deno.test("a restored backup learns from its own signature that it is out of date", async () => {
   const { a, b } = await members();
   const backup = a.copied();
   a.tree.mkdir("since");
@@ -328,7 +328,7 @@ Deno.test("a restored backup is told by its own signature that it is old", async
   await goOn(a, b);
 });
 
-Deno.test("a copy that says to have more than it has is named, and makes nobody believe to be old", async () => {
+Deno.test("a replica that claims records it lacks is reported, and no peer believes itself out of date", async () => {
   const { a, b, liar } = await members();
   const claimed = new Map([
     [a.self.author, { number: 1_000_000, hash: new Uint8Array(32).fill(1) }],
@@ -342,7 +342,7 @@ Deno.test("a copy that says to have more than it has is named, and makes nobody 
   await goOn(a, b);
 });
 
-Deno.test("a copy that says to have less than it has hears again what it has, and nothing changes", async () => {
+Deno.test("a replica that understates its vector receives duplicates, and nothing changes", async () => {
   class Forgetful extends Copy {
     isForgetful = false;
     override authors() {
@@ -358,7 +358,7 @@ Deno.test("a copy that says to have less than it has hears again what it has, an
   await goOn(a, b);
 });
 
-Deno.test("a hash that is not that of a record ends the session with the liar, and no other", async () => {
+Deno.test("a forged hash ends the session with the faulty replica, and no other", async () => {
   const { a, b, liar } = await members();
   const claimed = new Map([[a.self.author, { number: 2, hash: new Uint8Array(32).fill(1) }]]);
   const { session, answers } = await speakTo(a, liar, { claimed }, [
@@ -388,7 +388,7 @@ Deno.test("a chunk that is not what its id says is refused", async () => {
   await goOn(a, b);
 });
 
-Deno.test("nobody says for another copy what that has", async () => {
+Deno.test("no replica can make a statement for another", async () => {
   const { a, b, liar } = await members();
   await goOn(a, b);
   const before = b.statements().map(speakerOf).sort();
@@ -405,7 +405,7 @@ Deno.test("nobody says for another copy what that has", async () => {
   await goOn(a, b);
 });
 
-Deno.test("chunks and records that nobody asked for are refused", async () => {
+Deno.test("unrequested chunks and records are refused", async () => {
   const { a, b, liar } = await members();
   const chunk = { id: new Uint8Array(32), bytes: new Uint8Array(9) };
   const record = packRecord(a.journal[0].signed);
@@ -427,7 +427,7 @@ Deno.test("chunks and records that nobody asked for are refused", async () => {
   await goOn(a, b);
 });
 
-Deno.test("newer programs and other volumes are told so in words", async () => {
+Deno.test("newer programs and other volumes get a readable refusal", async () => {
   const { a, b, liar } = await members();
   const [mine, theirs] = await meet(a, new Copy(3, { format: 4 }));
   assertEquals(mine.ending, {
@@ -445,7 +445,7 @@ Deno.test("newer programs and other volumes are told so in words", async () => {
   await goOn(a, b);
 });
 
-Deno.test("who floods is stopped before it takes room", async () => {
+Deno.test("a flooding peer is stopped before it uses up memory", async () => {
   const { a, b, liar } = await members();
   const unknown = { id: new Uint8Array(32).fill(1), root: 0 };
   const large = liar.signed({ changes: new Map([[doc, new Uint8Array(900_000)]]) });
@@ -493,7 +493,7 @@ Deno.test("a content whose few lists name each other a billion times is walked t
   assertEquals(walk.next(10), []);
 });
 
-Deno.test("a list that is none, and a chunk that two contents share, leave contents absent", () => {
+Deno.test("an invalid list, and a missing chunk that two contents share, leave contents absent", () => {
   const chunked = new Chunked();
   const leaf = chunked.content(new Uint8Array(1), false, { sec: 0, nsec: 0 }).descriptor.slice(1);
   const missing = { id: new Uint8Array(32).fill(65), depth: 0, size: 8 };
@@ -513,7 +513,7 @@ Deno.test("a list that is none, and a chunk that two contents share, leave conte
   assertEquals([...walk.givenUp].sort(), [0, 1, 2]);
 });
 
-Deno.test("whatever becomes of the bits of messages, nothing wrong is taken", async () => {
+Deno.test("corrupted messages never apply anything wrong", async () => {
   for (const seed of seeds(40, 150)) {
     const random = randomFrom(seed);
     const a = Copy.first(1);
@@ -543,7 +543,7 @@ Deno.test("whatever becomes of the bits of messages, nothing wrong is taken", as
   }
 });
 
-Deno.test("messages of noise are refused, and of any length", async () => {
+Deno.test("random messages of any length are refused", async () => {
   const { a, b } = await members();
   const random = randomFrom(1);
   const noise = [

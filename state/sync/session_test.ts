@@ -17,7 +17,7 @@ function fixture(): Copy {
   return a;
 }
 
-Deno.test("two copies that meet have the same tree, and next time have nothing to say", async () => {
+Deno.test("two replicas converge in one session, and the next transfers nothing", async () => {
   const [a, b] = [fixture(), new Copy(2)];
   const sessions = await meet(a, b);
   assertEquals(kinds(sessions), DONE);
@@ -40,7 +40,7 @@ Deno.test("two copies that meet have the same tree, and next time have nothing t
   assertEquals(again.map(({ summary }) => summary.sent.messages), [2, 2]);
 });
 
-Deno.test("what two equal copies say does not grow with the tree", async () => {
+Deno.test("the traffic between equal replicas does not grow with the tree", async () => {
   const [a, b] = [fixture(), new Copy(2)];
   const bytes: number[] = [];
   for (const count of [1, 300]) {
@@ -56,7 +56,7 @@ Deno.test("what two equal copies say does not grow with the tree", async () => {
   assert(bytes[1] <= bytes[0] + 4, `${bytes}`);
 });
 
-Deno.test("a session that is cut after any message goes on in the next one, and nothing comes twice", async () => {
+Deno.test("a session that is cut after any message resumes in the next, without duplicates", async () => {
   for (let cutAfter = 0;; cutAfter++) {
     const [a, b] = [fixture(), new Copy(2)];
     const limits = { fillBytes: 1, windowBytes: 300, batchBytes: 1 };
@@ -72,7 +72,7 @@ Deno.test("a session that is cut after any message goes on in the next one, and 
   }
 });
 
-Deno.test("no more than a window of records is under way", async () => {
+Deno.test("at most one window of records is in flight", async () => {
   const a = fixture();
   for (let i = 0; i < 50; i++) a.tree.mkdir(`many${i}`);
   a.flush();
@@ -90,7 +90,7 @@ Deno.test("no more than a window of records is under way", async () => {
   assert(most > 1000 && most < 1600, `${most}`);
 });
 
-Deno.test("a third copy gets through the second what the first wrote", async () => {
+Deno.test("a third replica receives the first one's records through the second", async () => {
   const [a, b, c] = [fixture(), new Copy(2), new Copy(3)];
   await meet(a, b);
   b.tree.write("from b", "b");
@@ -101,7 +101,7 @@ Deno.test("a third copy gets through the second what the first wrote", async () 
   assertEquals(c.statements().map(({ author }) => author).sort(), [a, b, c].map(({ self }) => self.author));
 });
 
-Deno.test("contents of which the other side has lost chunks are named, and come later from whoever has them", async () => {
+Deno.test("contents with chunks that the peer lost are reported, and arrive later from another replica", async () => {
   const [a, b, c] = [fixture(), new Copy(2), new Copy(3)];
   await meet(a, c);
   const lost = [...a.chunked.chunks].find(([, bytes]) => new TextDecoder().decode(bytes).includes("some"));
@@ -120,7 +120,7 @@ Deno.test("contents of which the other side has lost chunks are named, and come 
   assert(a.chunked.chunks.has(lost?.[0] as string));
 });
 
-Deno.test("a text of which nobody has what it was made from is a conflict until a copy comes that has it", async () => {
+Deno.test("a text whose base is unavailable is a conflict until a replica supplies it", async () => {
   const [a, b, c] = [new Copy(1), new Copy(2), new Copy(3)];
   a.tree.createRoot();
   a.tree.write("notes", "one\n\ntwo\n\nthree\n", true);
@@ -146,7 +146,7 @@ Deno.test("a text of which nobody has what it was made from is a conflict until 
   assert(line.includes("one of b") && line.includes("three of a"), line);
 });
 
-Deno.test("a copy meets several at once, and writes meanwhile", async () => {
+Deno.test("a replica syncs with several peers at once while it writes", async () => {
   const a = fixture();
   const [b, c, d] = [2, 3, 4].map((number) => new Copy(number));
   await meet(a, b);
@@ -168,7 +168,7 @@ Deno.test("a copy meets several at once, and writes meanwhile", async () => {
   assert(a.tree.tree().some((line) => line.startsWith("meanwhile")));
 });
 
-Deno.test("a copy whose disk is full in the middle says so, stays as it was, and goes on later", async () => {
+Deno.test("a replica whose disk fills up reports it, stays unchanged, and resumes later", async () => {
   class Full extends Copy {
     left = 2;
     override take(...given: Parameters<Copy["take"]>) {
@@ -189,7 +189,7 @@ Deno.test("a copy whose disk is full in the middle says so, stays as it was, and
   assertEquals(b.tree.tree(), a.tree.tree());
 });
 
-Deno.test("a batch that waits for its turn holds the session up, and nothing else", async () => {
+Deno.test("a batch that waits to be applied blocks only its session", async () => {
   class Slow extends Copy {
     override async take(...given: Parameters<Copy["take"]>): Promise<Awaited<ReturnType<Copy["take"]>>> {
       await new Promise((resolve) => setTimeout(resolve, 5));
@@ -201,7 +201,7 @@ Deno.test("a batch that waits for its turn holds the session up, and nothing els
   assertEquals(b.tree.tree(), a.tree.tree());
 });
 
-Deno.test("a copy that lacks what the other one has let go of is told so, on both sides", async () => {
+Deno.test("both sides learn that one lacks records which the other has pruned", async () => {
   const [a, b, c] = [fixture(), new Copy(2), new Copy(3)];
   a.registered = b.registered = [1, 2];
   await meet(a, b);
@@ -237,7 +237,7 @@ Deno.test("a key that a record vouches for may write from then on", async () => 
   assertEquals(a.tree.tree(), ["mine/"]);
 });
 
-Deno.test("a message waits for what there is to say, until the session is over", async () => {
+Deno.test("message() waits for something to send until the session is over", async () => {
   const { Session } = await import("./mod.ts");
   const [a, b] = [new Session(fixture()), new Session(new Copy(2))];
   const pump = async (source: Session, target: Session) => {

@@ -12,7 +12,7 @@ function apply(before: string, after: string): string {
   return lines.join("");
 }
 
-Deno.test("changesOf tells whole lines, and a last one without an end is another than with one", () => {
+Deno.test("changesOf works on whole lines, and a missing final newline is a difference", () => {
   assertEquals(changes("a\nthe quick fox\nb\n", "a\nthe slow fox\nb\n"), [
     { start: 1, end: 2, lines: ["the slow fox\n"] },
   ]);
@@ -24,14 +24,14 @@ Deno.test("changesOf tells whole lines, and a last one without an end is another
   assertEquals(changes("a\n", "a\r\n"), [{ start: 0, end: 1, lines: ["a\r\n"] }]);
 });
 
-Deno.test("changesOf tells an insertion among lines that repeat at one place, whatever else was changed", () => {
+Deno.test("changesOf places an insertion among repeated lines at one position, whatever else changed", () => {
   const [one, two] = ["f() {\n}\n\n", "g() {\n}\n\n"];
   const added = { start: 4, end: 4, lines: ["g() {\n", "}\n", "\n"] };
   assertEquals(changes("x\n" + one, "x\n" + one + two), [added]);
   assertEquals(changes("x\n" + one, "y\n" + one + two), [{ start: 0, end: 1, lines: ["y\n"] }, added]);
 });
 
-Deno.test("changesOf any two texts turn one into the other, with a line that stayed between two changes", () => {
+Deno.test("changesOf turns any text into any other, with an unchanged line between two changes", () => {
   const text = fc.array(fc.constantFrom("a\n", "b\n", "c\n", "\n", "d\r\n", "e"), { maxLength: 14 })
     .map((parts) => parts.join(""));
   fc.assert(
@@ -44,7 +44,7 @@ Deno.test("changesOf any two texts turn one into the other, with a line that sta
   );
 });
 
-Deno.test("changesOf long texts without anything in common end soon", () => {
+Deno.test("changesOf finishes quickly on long texts with nothing in common", () => {
   const before = Array.from({ length: 8000 }, (_, i) => `l${i}`).join("\n");
   const after = Array.from({ length: 8000 }, (_, i) => `m${i}`).join("\n");
   assertEquals(apply(before, after), after);

@@ -12,7 +12,7 @@ const merged = (base: string, ...sides: string[]) => {
 };
 const CONFLICT = undefined;
 
-Deno.test("mergeText keeps the changes of all sides where lines between them stayed", () => {
+Deno.test("mergeText keeps all sides' changes if unchanged lines separate them", () => {
   assertEquals(merged("a\nb\nc\n", "A\nb\nc\n", "a\nb\nC\n"), "A\nb\nC\n");
   assertEquals(
     merged("a\nb\nc\nd\ne\n", "A\nb\nc\nd\ne\n", "a\nb\nC\nd\ne\n", "a\nb\nc\nd\nE\n"),
@@ -37,7 +37,7 @@ Deno.test("mergeText does not guess the order of two insertions at one place", (
   assertEquals(merged("a\nb\n", "a\nmine\nb\n", "a\nB\n"), CONFLICT);
 });
 
-Deno.test("mergeText takes what several sides did alike once", () => {
+Deno.test("mergeText applies identical changes once", () => {
   assertEquals(merged("a\nb\nc\n", "A\nb\nc\n", "A\nb\nC\n"), "A\nb\nC\n");
   assertEquals(merged("a\n", "a\nnew\n", "a\nnew\n"), "a\nnew\n");
   assertEquals(merged("", "x\n", "x\n", "x\n"), "x\n");
@@ -57,14 +57,14 @@ Deno.test("mergeText keeps ends of lines as they are", () => {
   assertEquals(merged("a\r\nb\r\nc\r\n", "a\nb\nc\n", "A\r\nb\r\nc\r\n"), CONFLICT);
 });
 
-Deno.test("mergeText has nothing to say to what is no text, or too long", () => {
+Deno.test("mergeText refuses binary and overlong contents", () => {
   assertEquals(mergeText(bytes("a"), [bytes("b"), new Uint8Array([0xff])]), undefined);
   assertEquals(mergeText(bytes("a"), [bytes("b"), new Uint8Array(65537).fill(0x61)]), undefined);
   const half = "0123456\n".repeat(5000);
   assertEquals(merged("a\nb\nc\n", half + "b\nc\n", "a\nb\n" + half), undefined, "together");
 });
 
-Deno.test("mergeText of two whole rewrites of 64 KiB ends soon", () => {
+Deno.test("mergeText finishes quickly on two complete rewrites of 64 KiB", () => {
   const lines = (word: string) => Array.from({ length: 4000 }, (_, i) => `${word} ${i}`).join("\n");
   assertEquals(merged(lines("base"), lines("mine"), lines("yours")), CONFLICT);
 });
@@ -109,7 +109,7 @@ Deno.test("mergeText makes no line that nobody wrote, whatever the order of the 
   assertEquals(count > 200, true);
 });
 
-Deno.test("mergeText gives for the same texts what it gave in every version of format 6", () => {
+Deno.test("mergeText gives the same results as in every release with format 6", () => {
   const random = randomFrom(6);
   const pick = () => ["a\n", "b\n", "\n", "}\n", "c\r\n", "d\n", "e"][random(7)];
   const hash = createHash("sha256");

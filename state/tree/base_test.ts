@@ -18,7 +18,7 @@ function assertSame(copies: readonly Copy[], text: string): void {
   }
 }
 
-Deno.test("texts that were changed twice on either side, with a copy in between that the other side never met, merge without a loss", () => {
+Deno.test("texts edited twice on each side merge without loss, when each side synced with a different replica in between", () => {
   const [a, b, c, d] = copies(4);
   a.write("/d.md", "begun\na1\n", true);
   c.pull(a);
@@ -29,7 +29,7 @@ Deno.test("texts that were changed twice on either side, with a copy in between 
   assertSame([a, b], "b2\nb1\nbegun\na1\na2\n");
 });
 
-Deno.test("a text that was made from a merge and one that was made from one side of it merge without a loss", () => {
+Deno.test("a text based on a merge and one based on a side of that merge are merged without loss", () => {
   const [a, b, c] = copies(3);
   const lines = (...changed: (string | undefined)[]) =>
     "1234567".replace(/./g, (at) => `${changed[Number(at) - 1] ?? at}\n`);
@@ -47,7 +47,7 @@ Deno.test("a text that was made from a merge and one that was made from one side
   assertSame([a, b, c], lines(x, _, x, _, x, _, x));
 });
 
-Deno.test("texts that were changed so often that nothing is left which both were made from stand next to each other", () => {
+Deno.test("texts with no remembered common base are a conflict", () => {
   const [a, b, c, d] = copies(4);
   for (let i = 1; i <= 9; i++) {
     a.write("/d.md", `begun\na${i}\n`, true);

@@ -2,7 +2,7 @@ import { deepStrictEqual as assertEquals } from "node:assert/strict";
 import { Copy } from "./_fixture.ts";
 import { compareWithDocuments } from "./simulation.ts";
 
-Deno.test("what was set after a new file came that was made and changed in one record is later than that", () => {
+Deno.test("a write after receiving a file that one record created and changed gets a later stamp", () => {
   const a = Copy.first(1);
   const b = new Copy(2);
   b.pull(a);

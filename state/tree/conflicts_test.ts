@@ -31,7 +31,7 @@ Deno.test("edit / edit of mergeable text: both edits are in it", () => {
   assertEquals(tree, ["notes.md = ONE\ntwo\nthree\nfour\n"]);
 });
 
-Deno.test("write / write: one wins, the other is beside it", () => {
+Deno.test("write / write: one wins, the other becomes a conflict file", () => {
   const [tree] = meet(
     (copy) => copy.write("f", "old"),
     (copy) => copy.write("f", "mine"),
@@ -40,7 +40,7 @@ Deno.test("write / write: one wins, the other is beside it", () => {
   assertEquals(tree, ["f = yours", "f.conflict-A-H = mine"]);
 });
 
-Deno.test("write / delete: the file is back", () => {
+Deno.test("write / delete: the file is revived", () => {
   const [tree] = meet(
     (copy) => copy.write("f", "old"),
     (copy) => copy.write("f", "new"),
@@ -92,7 +92,7 @@ Deno.test("mkdir / mkdir: one directory with both contents", () => {
   assertEquals(tree, ["d/", "d/f = x", "d/g = y"]);
 });
 
-Deno.test("rmdir / create inside: the directory is back", () => {
+Deno.test("rmdir / create inside: the directory is revived", () => {
   const [tree] = meet((copy) => copy.mkdir("d"), (copy) => copy.rm("d"), (copy) => copy.write("d/f", "x"));
   assertEquals(tree, ["d/", "d/f = x"]);
 });
@@ -138,7 +138,7 @@ Deno.test("a conflict file that is moved is a file of its own", () => {
   assertEquals(b.tree(), ["f = yours", "kept = mine too"]);
 });
 
-Deno.test("a name that two copies gave to one file, and that a directory won, is free once that is removed", () => {
+Deno.test("a name that two replicas gave to one file, and that a directory won, is free once the directory is removed", () => {
   const one = Copy.first(1);
   one.write("a", "text");
   const [two, three] = [new Copy(2), new Copy(3)];
@@ -164,7 +164,7 @@ Deno.test("a file that lost its name keeps the conflict name once the name is fr
   assertEquals(a.tree(), []);
 });
 
-Deno.test("a write that did not know of another's keeps that one as a conflict file", () => {
+Deno.test("a write keeps a version that it did not build on as a conflict file", () => {
   const a = Copy.first(1);
   const node = a.write("f", "old");
   const base = a.index.node(node)?.content?.stamp;
@@ -182,7 +182,7 @@ Deno.test("a write that did not know of another's keeps that one as a conflict f
   ]);
 });
 
-Deno.test("modes, owners, times and extended attributes that are set apart are all set", () => {
+Deno.test("concurrent changes of mode, owner, times and extended attributes all survive", () => {
   const [, a, b] = meet(
     (copy) => copy.write("f", "x"),
     (copy) => {

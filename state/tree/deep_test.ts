@@ -6,7 +6,7 @@ const DEPTH = 10_000;
 const time = { sec: 1_700_000_000, nsec: 0 };
 const common = { uid: "me", gid: "us", atime: time, mtime: time, ctime: time, target: "", rdev: 0 };
 
-Deno.test("directories that are 10,000 deep and back for what is new in the deepest are there for good once somebody works in it", () => {
+Deno.test("revived directories 10,000 deep become permanent once a user works in the deepest", () => {
   const [a, b] = [Copy.first(1), new Copy(2)];
   const way: NodeId[] = [ROOT];
   for (let depth = 1; depth <= DEPTH; depth++) {

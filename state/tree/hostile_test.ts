@@ -81,7 +81,7 @@ function deceive(
 const BEFORE = ["d/", "d/g = y", "e/", "f = x"];
 const AFTER = [...BEFORE, "works/", "works/here = z"];
 
-Deno.test("malformed values and keys are set aside and named", () => {
+Deno.test("malformed values and keys are ignored and reported", () => {
   const { tree, problems } = deceive((liar, honest) => {
     const { node } = honest.at("f");
     const other = nodeId(liar.author, 1);
@@ -110,7 +110,7 @@ Deno.test("malformed values and keys are set aside and named", () => {
   assertEquals(problems.length, 6);
 });
 
-Deno.test("names that no directory may hold are set aside", () => {
+Deno.test("invalid names are ignored", () => {
   const bad = ["..", ".", "a/b", "a\0b", "", "x".repeat(256)];
   const { tree, problems } = deceive((liar) =>
     bad.forEach((name, i) => liar.edge(ROOT, nodeId(liar.author, i), name))
@@ -158,7 +158,7 @@ Deno.test("a cycle without a way out is shown in the root", () => {
   assertEquals(tree, [...BEFORE, "two/", "two/one/", "works/", "works/here = z"]);
 });
 
-Deno.test("edges that take a file for a directory, or have nothing behind them, show nothing", () => {
+Deno.test("edges that call a file a directory, or whose node has no attributes, show nothing", () => {
   const { tree } = deceive((liar, honest) => {
     liar.edge(ROOT, honest.at("f").node, "f", { directory: true, counter: 7 });
     liar.edge(ROOT, nodeId(liar.author, 5), "ghost");
@@ -187,7 +187,7 @@ Deno.test("two contents with one stamp, resolved or not, are one content everywh
   });
 });
 
-Deno.test("a file that is called as a conflict file will be is shown next to it", () => {
+Deno.test("a file that already has a future conflict name is shown next to the conflict file", () => {
   const a = Copy.first(1);
   const b = new Copy(2);
   b.pull(a);
@@ -218,7 +218,7 @@ Deno.test("a file that is called as a conflict file will be is shown next to it"
   }
 });
 
-Deno.test("whatever edges, contents and marks a liar invents, honest copies agree", () => {
+Deno.test("honest replicas converge whatever entries a faulty one forges", () => {
   for (const seed of seeds(40, 150)) {
     const random = randomFrom(seed);
     deceive((liar, honest) => {

@@ -27,7 +27,7 @@ Deno.test("MergeRules merge prose and source text, and nothing that breaks when 
   ) assertEquals(rules.allows(path), false, path);
 });
 
-Deno.test("MergeRules of a volume hold instead, except for what never merges", () => {
+Deno.test("a volume's MergeRules replace the default, except for files that never merge", () => {
   const rules = new MergeRules(["**", "*", "!drafts/**", "drafts/*/keep.?d"]);
   assertEquals(rules.allows("a/b.json"), true);
   assertEquals(rules.allows("drafts/x"), false);
@@ -39,12 +39,12 @@ Deno.test("MergeRules of a volume hold instead, except for what never merges", (
   assertThrows(() => new MergeRules(["x".repeat(256)]), RangeError);
 });
 
-Deno.test("MergeRules take no long time for a glob of many stars", () => {
+Deno.test("MergeRules are fast on a glob with many stars", () => {
   assertEquals(new MergeRules(["*a".repeat(100) + "b"]).allows("a".repeat(255)), false);
   assertEquals(new MergeRules(["**/a/".repeat(50) + "b"]).allows("a/".repeat(1000) + "c"), false);
 });
 
-Deno.test("MergeRules take what is no text, or too long, for binary", () => {
+Deno.test("MergeRules treat invalid or overlong text as binary", () => {
   const rules = new MergeRules();
   assertEquals(rules.merges("a.md", bytes("text")), true);
   assertEquals(rules.merges("a.md", new Uint8Array([0x66, 0xff])), false);

@@ -161,7 +161,7 @@ mv n m; mkdir n | chmod n: d/, m/, m/f = old, n/
 chmod n | chmod n: d/, n/, n/f = old
 `;
 
-Deno.test("every two things done to one file come to one tree", () => {
+Deno.test("every pair of concurrent operations on one file converges", () => {
   check(TO_A_FILE, FILES, (copy) => {
     copy.mkdir("d");
     copy.write("n", "old");
@@ -169,7 +169,7 @@ Deno.test("every two things done to one file come to one tree", () => {
   });
 });
 
-Deno.test("every two things done to one directory come to one tree", () => {
+Deno.test("every pair of concurrent operations on one directory converges", () => {
   check(TO_A_DIRECTORY, DIRECTORIES, (copy) => {
     copy.mkdir("d");
     copy.mkdir("n");

@@ -34,7 +34,7 @@ Deno.test("placeFor goes down where documents are full, by the name alone", () =
   }
 });
 
-Deno.test("a directory that grows large is in many documents, made apart on two copies, and is one directory", () => {
+Deno.test("a large directory that two replicas shard concurrently is still one directory", () => {
   const a = Copy.first(1);
   const parent = a.mkdir("d");
   fill(a, parent, 0, 1500);

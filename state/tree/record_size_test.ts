@@ -1,7 +1,7 @@
 import { ok as assert } from "node:assert/strict";
 import { Copy } from "./_fixture.ts";
 
-Deno.test("a record is not longer than it is meant to be where each of its puts is in a document of its own", () => {
+Deno.test("a record keeps its size limit when each put is in a different document", () => {
   const copy = Copy.first();
   const time = copy.now();
   const attributes = { mode: 0o644, uid: "a", gid: "a", atime: time, mtime: time, ctime: time, target: "" };

@@ -36,7 +36,7 @@ Deno.test("a file that two copies moved is gone once it is removed, also from th
   assertEquals(meet([a, b]), ["d/", "e/"]);
 });
 
-Deno.test("a directory that would be in itself is gone once it is removed", () => {
+Deno.test("a directory that was displaced from a cycle is gone once it is removed", () => {
   const [a, b] = copies(2, (copy) => {
     copy.mkdir("d");
     copy.mkdir("e");
@@ -49,7 +49,7 @@ Deno.test("a directory that would be in itself is gone once it is removed", () =
   assertEquals(meet([a, b]), []);
 });
 
-Deno.test("whoever moves a file while another one removes it wins, also where it was moved before", () => {
+Deno.test("a move beats a concurrent removal, even after earlier moves", () => {
   const [a, b] = copies(2, (copy) => {
     copy.mkdir("d");
     copy.mkdir("e");
@@ -72,14 +72,14 @@ function revived(): Copy[] {
   return [a, b];
 }
 
-Deno.test("a file that is back keeps its name when it gets another one", () => {
+Deno.test("a revived file keeps its name when it gets a hard link", () => {
   const [a, b] = revived();
   a.ln("f", "l");
   assertEquals(a.tree(), ["f = new", "l = new"]);
   assertEquals(meet([a, b]), ["f = new", "l = new"]);
 });
 
-Deno.test("a file that is back under a conflict name keeps that when it gets another one", () => {
+Deno.test("a file revived under a conflict name keeps that name when it gets a hard link", () => {
   const [a, b] = copies(2, (copy) => copy.write("f", "old"));
   a.rm("f");
   a.write("f", "another");
@@ -90,7 +90,7 @@ Deno.test("a file that is back under a conflict name keeps that when it gets ano
   assertEquals(meet([a, b]), [...before, "l = new"]);
 });
 
-Deno.test("what the remover of a file had seen stays away when the file that is back is moved", () => {
+Deno.test("versions that the remover had seen stay deleted when the revived file is moved", () => {
   for (const mergeable of [false, true]) {
     const [a, b, c] = copies(3, (copy) => copy.write("f", "old\n", mergeable));
     a.write("f", "seen\n", mergeable);
@@ -110,7 +110,7 @@ Deno.test("what the remover of a file had seen stays away when the file that is 
   }
 });
 
-Deno.test("what was written is back where it was left to a name that others removed who had not seen it", () => {
+Deno.test("a write that was left to another name survives that name's concurrent removal", () => {
   const [a, b, c] = copies(3, (copy) => {
     copy.write("f", "old");
     copy.ln("f", "l");
@@ -126,7 +126,7 @@ Deno.test("what was written is back where it was left to a name that others remo
   assertEquals(meet([a, b, c]), []);
 });
 
-Deno.test("both writes are there where each was left to a name that the other one removed", () => {
+Deno.test("two writes both survive if each was left to a name that the other replica removed", () => {
   const [a, b] = copies(2, (copy) => {
     copy.write("f", "old");
     copy.ln("f", "l");
@@ -141,7 +141,7 @@ Deno.test("both writes are there where each was left to a name that the other on
   assertEquals(meet([a, b]), tree);
 });
 
-Deno.test("what was left to a name is back where somebody moved that meanwhile, and who removed it then had not seen it", () => {
+Deno.test("a write that was left to a name survives that name's concurrent move and removal", () => {
   for (const to of ["d/f", "g"]) {
     const [a, b, c] = copies(3, (copy) => {
       copy.mkdir("d");
@@ -160,7 +160,7 @@ Deno.test("what was left to a name is back where somebody moved that meanwhile, 
   }
 });
 
-Deno.test("trimming brings nothing back that another copy removes meanwhile", () => {
+Deno.test("trimming does not revive a file that another replica removes concurrently", () => {
   const [a, b] = copies(2, (copy) => {
     copy.mkdir("d");
     for (const name of ["f", "g"]) copy.write(name, "old");
@@ -173,7 +173,7 @@ Deno.test("trimming brings nothing back that another copy removes meanwhile", ()
   assertEquals(meet([a, b]), ["g = new"]);
 });
 
-Deno.test("trimming brings nothing back, in whatever order documents let go of a file", () => {
+Deno.test("trimming revives nothing, in whatever order the documents are trimmed", () => {
   const [a, b, c] = copies(3, (copy) => {
     copy.mkdir("d");
     copy.write("d/x", "x");
@@ -221,7 +221,7 @@ Deno.test("a file with two names is gone where two copies that had seen the same
   assertEquals(meet([a, b]), []);
 });
 
-Deno.test("a conflict file that was left when the file was removed is one when the file that is back is moved", () => {
+Deno.test("a conflict file that outlived its file's removal stays one when the revived file is moved", () => {
   const [a, b, c] = copies(3, (copy) => copy.write("f", "old"));
   b.write("f", "kept");
   c.write("f", "won");
@@ -236,7 +236,7 @@ Deno.test("a conflict file that was left when the file was removed is one when t
   assertEquals(meet([a, b, c]), before.map((line) => line.replace(/^f/, "g")));
 });
 
-Deno.test("trimming leaves away what the remover of a file that is back had seen, whatever became of the removed name", () => {
+Deno.test("trimming keeps the versions deleted that a revived file's remover had seen, wherever the tombstone is", () => {
   const [a, b, c] = copies(3, (copy) => {
     copy.mkdir("d");
     copy.write("f", "old");
@@ -258,7 +258,7 @@ Deno.test("trimming leaves away what the remover of a file that is back had seen
   assertEquals(meet(all), ["d/", "d/f = by c"]);
 });
 
-Deno.test("the time of a directory is that of the last name that left it, too", () => {
+Deno.test("a name that leaves a directory updates its time", () => {
   const [a, b] = copies(2, (copy) => {
     copy.mkdir("d");
     copy.mkdir("e");
@@ -290,7 +290,7 @@ Deno.test("the time of a directory is that of the last name that left it, too", 
   assertEquals(timeOf(b, "d"), timeOf(a, "d"));
 });
 
-Deno.test("a name that is in a directory by itself, and shown in another that is one with it, tells of both when it goes", () => {
+Deno.test("removing a name from either of two merged directories updates the shown time", () => {
   const [a, b] = copies(2, () => {});
   a.mkdir("d");
   b.mkdir("d");

@@ -53,7 +53,7 @@ Deno.test("trimming leaves nothing of what was moved and then removed", () => {
   assertEquals(copy.log.length, records, "there is nothing left to do");
 });
 
-Deno.test("what was trimmed on one copy is trimmed on the others, and conflicts stay", () => {
+Deno.test("a trim replicates, and conflicts stay", () => {
   const a = Copy.first();
   a.write("f", "old");
   a.write("g", "gone");
@@ -78,7 +78,7 @@ Deno.test("what was trimmed on one copy is trimmed on the others, and conflicts 
   assertEquals(lines(a), lines(b));
 });
 
-Deno.test("what a copy that did not hear of it may still write to stays", () => {
+Deno.test("a removed file is not trimmed while a replica has not seen the removal", () => {
   const a = Copy.first();
   a.write("f", "old");
   const b = new Copy(2);
@@ -93,7 +93,7 @@ Deno.test("what a copy that did not hear of it may still write to stays", () => 
   assertEquals(lines(a), lines(b));
 });
 
-Deno.test("trimming shows the same tree, whatever was done before", () => {
+Deno.test("trimming never changes the shown tree", () => {
   for (let seed = 1; seed <= 100; seed++) {
     const copies = workApart(seed);
     for (const copy of copies) for (const other of copies) if (other !== copy) copy.pull(other);

@@ -45,6 +45,6 @@ function run(seed: number): void {
   assertEquals(linesOf(copy.shown()), copy.tree(), `Seed ${seed}: ${done.join("; ")}`);
 }
 
-Deno.test("on one copy names are as rename(2) says, whatever is taken for a save", () => {
+Deno.test("on one replica, names follow rename(2) whether or not it counts as a save", () => {
   for (const seed of seeds(100, 400)) run(seed);
 });

@@ -47,7 +47,7 @@ function meet(copies: readonly Copy[]): string[] {
 }
 
 for (const [how, save] of Object.entries(SAVES)) {
-  Deno.test(`a file that is saved as by ${how} meets what others did to it`, () => {
+  Deno.test(`a save as by ${how} merges with concurrent changes to the file`, () => {
     const done = (there: (copy: Copy) => void) => {
       const [a, b] = copies(2);
       save(a, NEW);
@@ -73,7 +73,7 @@ for (const [how, save] of Object.entries(SAVES)) {
     );
   });
 
-  Deno.test(`a file that is saved twice as by ${how}, with others looking on, stays one file`, () => {
+  Deno.test(`a file that is saved twice as by ${how}, with syncs in between, stays one file`, () => {
     const [a, b, c] = copies(3);
     const { node } = a.at("f.md");
     // A sync that goes on meanwhile tells of each step.
@@ -91,7 +91,7 @@ for (const [how, save] of Object.entries(SAVES)) {
   });
 }
 
-Deno.test("a file that is saved beside a backup goes on, and the backup is another file", () => {
+Deno.test("a file that is saved with a backup keeps its identity, and the backup is a new file", () => {
   const [a, b] = copies(2);
   const { node } = a.at("f.md");
   for (const text of ["one\n2\nthree\n", NEW]) {
@@ -103,7 +103,7 @@ Deno.test("a file that is saved beside a backup goes on, and the backup is anoth
   assertEquals(meet([a, b]), ["d/", `d/g.md = ${NEW}`, "f.md~ = one\n2\nthree\n"]);
 });
 
-Deno.test("a file that is saved beside a hard link as its backup goes on, as with perl -i.bak", () => {
+Deno.test("a file that is saved with a hard link as its backup keeps its identity, as with perl -i.bak", () => {
   const [a, b] = copies(2);
   a.write("XXtemp", NEW);
   a.ln("f.md", "f.md.bak");
@@ -114,7 +114,7 @@ Deno.test("a file that is saved beside a hard link as its backup goes on, as wit
   assertEquals(meet([a, b]), ["d/", "d/g.md = ONE\ntwo\nTHREE\n", `f.md.bak = ${OLD}`]);
 });
 
-Deno.test("a file that another copy wrote to is one of its own when it takes a name", () => {
+Deno.test("a file that another replica wrote to keeps its identity when it is renamed over another", () => {
   const [a, b] = copies(2);
   a.write("draft.md", "draft\n", true);
   b.pull(a);
@@ -127,7 +127,7 @@ Deno.test("a file that another copy wrote to is one of its own when it takes a n
   assertEquals(meet([a, b]), ["d/", `d/old.md = ${OLD}`, "f.md = draft\nof b\n"]);
 });
 
-Deno.test("what another copy writes to a file that takes a name meanwhile is under that name, alone", () => {
+Deno.test("a concurrent write to the temporary file of a save appears under the target name, without a conflict", () => {
   for (const text of [true, false]) {
     const [a, b, c] = copies(3);
     a.write("draft", "draft\n", text);
@@ -142,7 +142,7 @@ Deno.test("what another copy writes to a file that takes a name meanwhile is und
   }
 });
 
-Deno.test("what two copies write to a file that takes a name meanwhile is there, as a conflict", () => {
+Deno.test("concurrent writes by two replicas to the temporary file of a save are kept as a conflict", () => {
   const [a, b] = copies(2);
   a.write("draft", "draft\n");
   b.pull(a);
@@ -152,7 +152,7 @@ Deno.test("what two copies write to a file that takes a name meanwhile is there,
   assertEquals(meet([a, b]).map((line) => line.replace(/.* = /, "")).sort(), ["d/", "of a\n", "of b\n"]);
 });
 
-Deno.test("a file with other names, and what takes the place of one that was moved for good, are files of their own", () => {
+Deno.test("renaming a file with hard links, or onto a name that was vacated for good, is not a save", () => {
   const [a, b] = copies(2);
   a.ln("f.md", "l");
   a.write("new", NEW, true);
@@ -171,7 +171,7 @@ Deno.test("a file with other names, and what takes the place of one that was mov
   ]);
 });
 
-Deno.test("a file that is put aside in the folder that it was made in goes on with what is saved", () => {
+Deno.test("a file that is moved aside within the folder of its creation takes the saved contents", () => {
   const [a, b] = [Copy.first(1), new Copy(2)];
   a.mkdir("d");
   a.write("f", "old\n");
@@ -193,7 +193,7 @@ Deno.test("a backup that went through other folders does not take the saved file
   assertEquals(copy.tree(), ["d/", "e/", "f = new\n", "f~ = old\n"]);
 });
 
-Deno.test("what was saved stays beside a new file that another copy wrote to without knowing it", () => {
+Deno.test("saved contents survive next to a concurrent write that did not build on them", () => {
   const [a, b] = copies(2);
   a.write("draft", "first\n");
   b.pull(a);

@@ -1,6 +1,6 @@
 import { simulateMany } from "./simulation.ts";
 import { seeds } from "../../tests/seeds.ts";
 
-Deno.test("copies that work apart and meet show one tree", () => {
+Deno.test("replicas that work concurrently converge", () => {
   for (const seed of seeds(60, 200)) simulateMany(seed, 1);
 });

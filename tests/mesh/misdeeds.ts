@@ -46,7 +46,7 @@ const MISDEEDS = {
     };
     Journal.prototype.append = function (seq, sec, ...rest) {
       Journal.prototype.append = append;
-      const entries = append.call(this, seq, sec, ...rest);
+      const entries: ReturnType<typeof append> = Reflect.apply(append, this, [seq, sec, ...rest]);
       const key = copyKey(secret);
       const records = Array.from({ length: AUTHORS }, () => {
         const record = {

@@ -70,7 +70,7 @@ const whole = (copy: Copy): DemandStore => ({
   lackingOf: () => [],
 });
 
-Deno.test("a session puts contents off that no merge needs; they come when the copy is to be whole", async () => {
+Deno.test("a session defers contents that no merge needs, until the replica becomes whole", async () => {
   const [a, b] = await fixture();
   const { content } = [...b.tree.index.nodes()].find(({ content }) => content?.size === TEXT.length)!;
   assertEquals(b.chunked.read(content!), undefined);
@@ -89,7 +89,7 @@ Deno.test("a session puts contents off that no merge needs; they come when the c
   assertEquals((await meet(a, b))[1].summary.received.chunks, 0);
 });
 
-Deno.test("what somebody waits for is asked of the copy that is there, lists first, each chunk once, and he is answered when all is here", async () => {
+Deno.test("a demand requests lists first and each chunk once, and is answered when complete", async () => {
   const [a, b] = await fixture();
   const answers: [number, Unmet | undefined][] = [];
   const mine = new Demands(b, (id, unmet) => answers.push([id, unmet]));
@@ -109,7 +109,7 @@ Deno.test("what somebody waits for is asked of the copy that is there, lists fir
   assertEquals(answers, [[5, undefined]], "it is here");
 });
 
-Deno.test("a chunk that one copy has not got is asked of another; where none has it, or all go, whoever waits is told", async () => {
+Deno.test("a chunk that one peer lacks is requested from another; the demand fails if none has it or all leave", async () => {
   const [a, b] = await fixture();
   const answers: (Unmet | undefined)[] = [];
   const mine = new Demands(b, (_, unmet) => answers.push(unmet));
@@ -133,7 +133,7 @@ Deno.test("a chunk that one copy has not got is asked of another; where none has
   assertEquals(answers, ["nobody"]);
 });
 
-Deno.test("chunks that nobody asked for, that are others than they are said to be, and other messages end it", async () => {
+Deno.test("unrequested chunks, wrong bytes and other messages end an on-demand connection", async () => {
   const [, b] = await fixture();
   const mine = new Demands(b, () => {});
   const here = mine.meet(() => {});

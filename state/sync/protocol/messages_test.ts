@@ -46,11 +46,11 @@ const MESSAGES: Exclude<Message, Stranger>[] = [
   { kind: "done", statement: undefined },
 ];
 
-Deno.test("every message comes out as it went in", () => {
+Deno.test("every message round-trips", () => {
   for (const message of MESSAGES) assertEquals(unpackMessage(packMessage(message)), message);
 });
 
-Deno.test("a message that is cut off anywhere, or goes on, is none", () => {
+Deno.test("a truncated or overlong message is malformed", () => {
   for (const message of MESSAGES) {
     const bytes = packMessage(message);
     for (let length = 0; length < Math.min(bytes.length, 400); length++) {
@@ -60,7 +60,7 @@ Deno.test("a message that is cut off anywhere, or goes on, is none", () => {
   }
 });
 
-Deno.test("what is told to be more than a message may have is refused before it is looked for", () => {
+Deno.test("a count beyond a message's limit is refused before its items are read", () => {
   const told = (kind: number, ...numbers: number[]) => {
     const packer = new Packer().u8(kind);
     for (const number of numbers) packer.number(number);
@@ -90,7 +90,7 @@ Deno.test("what is told to be more than a message may have is refused before it 
   for (const [bytes, reason] of wrong) assertThrows(() => unpackMessage(bytes), reason);
 });
 
-Deno.test("of another protocol nothing is read but its number and the format", () => {
+Deno.test("only the protocol number and the format are read from a hello of another protocol", () => {
   const bytes = new Packer().u8(1).raw(new TextEncoder().encode("lux9sync")).number(9).number(12).text(
     "whatever",
   );
@@ -109,7 +109,7 @@ Deno.test("a reason that is too long is cut between characters", () => {
   assertEquals(reason, "ä".repeat(512));
 });
 
-Deno.test("a statement is its copy's own, and the one with more is the newer", () => {
+Deno.test("a statement is bound to its replica's key, and the one with more records is newer", () => {
   assertEquals(isSigned(statement), true);
   for (
     const changed of [
