@@ -1,15 +1,15 @@
-/** Going back to a snapshot, or taking in what others changed. */
+/** The reason for closing the gate: a restore, or a merge of other replicas' changes. */
 export interface Closing {
-  /** The operation of the former, once that is in the log. */
+  /** The number of the restore operation, once it is logged. */
   number: number | undefined;
   readonly done: PromiseWithResolvers<void>;
 }
 
-/** While it is closed, everything that changes the volume waits. */
+/** While the gate is closed, every change to the volume waits. */
 export class Gate {
   #closing: Closing | undefined;
 
-  /** What it is closed for; undefined while it is open. */
+  /** The reason why the gate is closed, or undefined while it is open. */
   get closing(): Closing | undefined {
     return this.#closing;
   }

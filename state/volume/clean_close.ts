@@ -3,13 +3,16 @@ import { DATABASE, DatabaseGuard, fileIdentity } from "../guard/mod.ts";
 import { databaseStateOf } from "../store/mod.ts";
 import { frozenIndex } from "./space/frozen_index.ts";
 
-/** The pages of a larger database are looked at by the Worker, so that nobody waits: this much takes some 20 ms. */
+/**
+ * Checking this much takes about 20 ms. The Worker checks larger databases, so that the main isolate is not
+ * blocked.
+ */
 const DATABASE_BYTES_MAX = 16 * 1024 * 1024;
 
 /**
- * The last operation in the database of a volume that was closed whole: every page is as it was written, and nothing is to be settled,
- * forgotten, brought to today's format or given another name. If the log has no more than that, it needs no Worker. Undefined for
- * all others, of which the Worker says what is wrong, and for large ones.
+ * The last operation in the database of a cleanly closed volume: no page is damaged, and no settling, orphan,
+ * migration or new incarnation is due. If the log ends there too, the volume opens without a Worker.
+ * Undefined for a large database, and for any other volume, whose problems the Worker then reports.
  */
 export function wholeAt(disk: Disk, folder: string): number | undefined {
   const path = `${folder}/${DATABASE}`;
@@ -27,7 +30,10 @@ export function wholeAt(disk: Disk, folder: string): number | undefined {
   }
 }
 
-/** Apart, as the guard must let go of the database before SQLite opens it: closing a descriptor takes SQLite's locks away. */
+/**
+ * A function of its own, so that the guard closes the database before SQLite opens it. Closing any descriptor
+ * releases SQLite's locks.
+ */
 function isGuarded(disk: Disk, bytesMax: number): boolean {
   using guard = new DatabaseGuard(disk);
   return guard.isCleanlyClosed(bytesMax);

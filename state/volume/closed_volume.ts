@@ -4,12 +4,12 @@ import { Log } from "../log/mod.ts";
 import { databaseStateOf, type SyncState, syncStateIn, volumeIdIn } from "../store/mod.ts";
 import { lockFolder } from "./folder_lock.ts";
 
-/** After so long a copy says again what it has, so that others know that it is still there; seconds. */
+/** A replica repeats its statement after this many seconds, so that its peers know that it still exists. */
 export const STATEMENT_SEC = 24 * 3600;
 
 /**
- * What a volume has that was closed whole and that nobody has open: it is read without a Worker, however large it is. Undefined for all others. Whether its pages are as they were written
- * is not looked at, so it says nothing of that.
+ * The sync summary of a volume that was closed cleanly and is not open now, or else undefined. It needs no
+ * Worker, however large the volume is, and does not check the database's pages.
  */
 export function knownAtRest(folder: string): SyncState | undefined {
   const path = `${folder}/${DATABASE}`;
@@ -24,24 +24,27 @@ export function knownAtRest(folder: string): SyncState | undefined {
     log.close();
     return isWhole ? syncStateIn(path) : undefined;
   } catch {
-    // What is wrong says whoever opens it.
+    // Opening the volume reports the problem.
     return undefined;
   } finally {
     lock.close();
   }
 }
 
-/** The id of the volume in a folder, which all its copies have. Undefined where it cannot be read. */
+/** The id of the volume in a folder, which all its replicas share. Undefined if it cannot be read. */
 export function volumeIdAt(folder: string): string | undefined {
   try {
     return volumeIdIn(`${folder}/${DATABASE}`);
   } catch {
-    // What is wrong says whoever opens it.
+    // Opening the volume reports the problem.
     return undefined;
   }
 }
 
-/** Whether an exchange between two copies would tell neither of them anything. `nowSec`: seconds since 1970. */
+/**
+ * Whether an exchange between two replicas would bring neither anything new. `nowSec` is in seconds since
+ * 1970.
+ */
 export function haveNothingToTell(a: SyncState, b: SyncState, nowSec: number): boolean {
   const isFresh = ({ told, absent }: SyncState) =>
     absent === 0 && told <= nowSec && nowSec < told + STATEMENT_SEC;

@@ -1,7 +1,9 @@
 import { join } from "node:path";
 import { NineError } from "../../9p/mod.ts";
 
-/** Holds a volume for one node, whatever home it is in. The kernel lets go of it when the process ends. */
+/**
+ * Locks a volume for one node, whichever home it is in. The kernel releases the lock when the process exits.
+ */
 export function lockFolder(folder: string): Deno.FsFile {
   const lock = Deno.openSync(join(folder, "lock"), { create: true, write: true, mode: 0o600 });
   if (lock.tryLockSync(true)) return lock;

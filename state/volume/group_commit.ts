@@ -2,39 +2,42 @@ import { NineError } from "../../9p/mod.ts";
 import type { Log } from "../log/mod.ts";
 
 const GATHER_MS = 50;
-/** Where other copies wait for changes, it ends as soon as nothing came for so long. */
+/** While peers wait for changes, a batch ends after this long without a new operation. */
 const QUIET_MS = 3;
-/** But not more often than this: each end of it is a transaction. */
+/** But batches end at most this often, because each is a transaction. */
 const HURRIED_MS = 20;
-/** So many operations in one gathering are a burst, as of `tar -x`. They are made durable as any, and applied when it ends. */
+/**
+ * A batch of this many operations is a burst, as from `tar -x`. It is synced as usual, but applied only when
+ * the burst ends.
+ */
 const BURST_OPERATIONS = 50;
-/** Or after so long, ms. */
+/** A burst is applied after this long even if it continues. */
 const BURST_MS_MAX = 2000;
-/** Until the log is synced again where that failed. */
+/** The delay before a failed sync is retried. */
 const RETRY_MS = 500;
 
 export interface GatheringOptions {
   readonly log: Log;
-  /** How long an operation waits for others; 50 ms. */
+  /** How long an operation waits for others to join its batch. The default is 50 ms. */
   readonly gatherMs: number | undefined;
-  /** Told up to which operation all are durable, and are to be applied. */
+  /** Called when the operations up to `last` are durable and should be applied. */
   onSynced(last: number): void;
   onTrouble(error: NineError): void;
 }
 
-/** Operations of the log that wait for others, until all are made durable and applied together. */
+/** Group commit: collects logged operations into batches, which are synced and applied together. */
 export class Gathering {
   readonly #options: GatheringOptions;
   #timer: ReturnType<typeof setTimeout> | undefined;
   #isClosed = false;
-  /** Other copies are there, which wait for what changes. */
+  /** Set while peers are waiting for changes. */
   isHurried = false;
   #beganMs = 0;
   #lastMs = 0;
   #flushedMs = 0;
-  /** The last operation of the last gathering. */
+  /** The last operation of the previous batch. */
   #gathered: number;
-  /** When the burst began that is going on. */
+  /** The start of the current burst. */
   #burstMs: number | undefined;
 
   constructor(options: GatheringOptions) {
@@ -42,7 +45,7 @@ export class Gathering {
     this.#gathered = options.log.last;
   }
 
-  /** An operation was appended. */
+  /** Call after appending an operation. */
   begin(): void {
     if (this.isHurried) this.#lastMs = performance.now();
     if (this.#timer !== undefined) return;
@@ -53,7 +56,7 @@ export class Gathering {
       : setTimeout(() => this.#whenGathered(), gatherMs);
   }
 
-  /** A file that is saved is some operations, one close after the other. */
+  /** Waits for a pause, because saving one file takes several operations in quick succession. */
   #whenQuiet(): void {
     const nowMs = performance.now();
     const dueMs = Math.min(
@@ -64,7 +67,10 @@ export class Gathering {
     else this.#timer = setTimeout(() => this.#whenQuiet(), dueMs - nowMs);
   }
 
-  /** Applying takes more time than the operations did, and would take it from the program that makes them. */
+  /**
+   * Defers applying during a burst: it costs more than the operations did, and would slow the program that
+   * makes them.
+   */
   #whenGathered(): void {
     const { log } = this.#options;
     const nowMs = performance.now();
@@ -74,7 +80,7 @@ export class Gathering {
     void this.#sync(!isBurst || nowMs - this.#burstMs! > BURST_MS_MAX);
   }
 
-  /** Waits for no others. */
+  /** Syncs and applies at once. */
   flush(): Promise<void> {
     return this.#sync(true);
   }
@@ -88,13 +94,13 @@ export class Gathering {
       await log.sync();
       if (applies) onSynced(log.synced);
     } catch (thrown) {
-      // `close` syncs as well, and says what fails; what was abandoned meanwhile is no trouble.
+      // `close` syncs too and reports its own failure. A failure after `abandon` does not matter.
       if (this.#isClosed) return;
       onTrouble(thrown instanceof NineError ? thrown : new NineError("EIO", String(thrown)));
       nextMs = RETRY_MS;
     }
     if (this.#isClosed) return;
-    // What was appended meanwhile had no timer of its own.
+    // Operations that were appended during the sync have no timer yet.
     const isLeft = log.synced < log.last || !applies;
     clearTimeout(this.#timer);
     this.#timer = isLeft ? setTimeout(() => this.#whenGathered(), nextMs) : undefined;

@@ -1,23 +1,23 @@
 import type { StateWorker } from "./state_worker.ts";
 
-/** After so long with nothing to do the Worker ends. */
+/** The idle time before the Worker exits. */
 const REST_MS = 30_000;
-/** It is not looked more often than this whether it has something to do. */
+/** The shortest interval between two checks for idleness. */
 const BUSY_MS = 10;
 
 export interface RestWatchOptions {
   readonly state: StateWorker;
-  /** After so long; 30 s, never if Infinity. */
+  /** Idle time in milliseconds before the Worker exits. The default is 30 s; Infinity means never. */
   readonly restMs: number | undefined;
-  /** Whether there is something to do. */
+  /** Whether the Worker has work to do. */
   isBusy(): boolean;
 }
 
-/** Lets the Worker rest once it has had nothing to do for long enough. */
+/** Tells the Worker to exit once it has been idle for long enough. */
 export class RestWatch {
   readonly #options: RestWatchOptions;
   #timer: ReturnType<typeof setTimeout> | undefined;
-  /** Since when it has nothing to do. */
+  /** The time at which the Worker became idle. */
   #idleMs = performance.now();
   #isClosed = false;
 
@@ -28,7 +28,7 @@ export class RestWatch {
       this.#isClosed || restMs === Infinity || !state.isRunning || isBusy() ? undefined : this.#idleMs;
   }
 
-  /** It has just done something. */
+  /** Restarts the idle time. */
   worked(): void {
     this.#idleMs = performance.now();
   }

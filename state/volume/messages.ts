@@ -4,7 +4,7 @@ import type { FileUse, JournalBounds } from "../store/mod.ts";
 import type { Frame } from "./copies/exchange_port.ts";
 import type { Question } from "./reports.ts";
 
-/** Who has the root directory of a new volume. */
+/** The owner and group of a new volume's root directory. */
 export interface Owned {
   readonly uid: Principal;
   readonly gid: Principal;
@@ -12,54 +12,54 @@ export interface Owned {
 
 /** Who may change a volume that a mesh shares. Members are named by their keys, 64 hexadecimal digits each. */
 export interface Rights {
-  /** This copy only takes the changes of others, and writes no records. */
+  /** Whether this replica only receives changes, and writes no records. */
   readonly isReader: boolean;
-  /** Whose each copy is, by its public key. */
+  /** Maps each replica's public key to its member. */
   readonly members: ReadonlyMap<string, string>;
   /** The name of each member. */
   readonly names?: ReadonlyMap<string, string>;
-  /** Members that may change it. */
+  /** The members that may change the volume. */
   readonly changers: ReadonlySet<string>;
-  /** Up to which record the work of members counts that may not change it any more, by author. */
+  /** For members that lost the right to write: the last record of each of their authors that still counts. */
   readonly counts?: ReadonlyMap<string, number>;
 }
 
 export interface KeeperOptions {
-  /** All copies that were let in may write where it is not given. */
+  /** By default, every admitted replica may write. */
   readonly rights?: Rights;
   readonly owned: Owned;
-  /** After so many operations the database is made durable and the log is shortened. */
+  /** After this many operations the database is checkpointed and the log is shortened. */
   readonly checkpointOperations: number;
-  /** What the journal may have. */
+  /** The journal's size limits. */
   readonly journal?: JournalBounds;
   /** Globs of the files that merge as text. */
   readonly merge?: readonly string[];
-  /** After so many days without a word a copy is not waited for; COPY_DAYS if not given. */
+  /** A replica that is silent for this many days is no longer waited for. The default is COPY_DAYS. */
   readonly copyDays?: number;
-  /** Where the home keeps the key that new copies in it write with; each has one of its own if not given. */
+  /** The home's key file, whose key new replicas sign with. Without it, each replica gets its own key. */
   readonly keyFile?: string;
 }
 
-/** A piece of a file that is in the log, or a cut. */
+/** A logged write to a file, or a truncation. */
 export interface Span {
-  /** The operation that made it. */
+  /** The operation's number. */
   readonly number: number;
-  /** Where a write begins; undefined for a cut. */
+  /** The start of a write. Undefined for a truncation. */
   readonly start: number | undefined;
-  /** Where a write ends, or what the file was cut or extended to. */
+  /** The end of a write, or the new size after a truncation. */
   readonly end: number;
   readonly segment: number;
   readonly position: number;
-  /** Why it cannot be read, where that is so. */
+  /** The reason, if the data cannot be read. */
   readonly lost?: string;
 }
 
-/** A file of which what was written is in no version, as something that it takes is damaged. */
+/** A file whose writes could not be settled, for example because data that they depend on is damaged. */
 export interface LeftFile {
   readonly ino: number;
   readonly version: number;
   readonly by: Principal;
-  /** When it was written; undefined where its times were set afterwards. */
+  /** The time of the last write. Undefined if the file's times were set after it. */
   readonly time: Timestamp | undefined;
   readonly spans: readonly Span[];
 }
@@ -74,19 +74,21 @@ export interface LostWrite {
   readonly reason: string;
 }
 
-/** No transaction may end after operation `from` and before operation `to`: other copies would see half of it. */
+/**
+ * No transaction may end between operations `from` and `to`: other replicas would see only a part of them.
+ */
 export interface Together {
   readonly from: number;
   readonly to: number;
 }
 
-/** What others changed. */
+/** Changes from other replicas. */
 export interface News {
-  /** Records that this copy may not have, each after what its writer had seen. */
+  /** Records that this replica may lack, in causal order. */
   readonly records: readonly SignedRecord[];
-  /** Chunks that contents among them need and that are not here. */
+  /** The chunks that their contents need and this replica lacks. */
   readonly chunks: readonly Uint8Array[];
-  /** Contents of which chunks are nowhere. */
+  /** Contents with chunks that no peer could supply. */
   readonly absent?: readonly {
     readonly size: number;
     readonly descriptor: Uint8Array;
@@ -94,56 +96,56 @@ export interface News {
   }[];
 }
 
-/** How long history is kept, days: everything, then the last of each hour, then the last of each day. */
+/** How many days history is kept: all of it, then the last record of each hour, then the last of each day. */
 export interface Retention {
   readonly everything: number;
   readonly hourly: number;
   readonly daily: number;
-  /** The oldest history goes sooner if all of it takes more bytes than this. */
+  /** The oldest history is deleted sooner if all history takes more bytes than this. */
   readonly bytesMax?: number;
 }
 
 export const RETENTION: Retention = { everything: 2, hourly: 14, daily: 180 };
 
-/** How long a copy is waited for that says nothing, days: until then the journal keeps what it lacks. */
+/** How many days a silent replica is waited for. Until then the journal keeps the records that it lacks. */
 export const COPY_DAYS = 180;
 
-/** What the main isolate says to the state Worker. */
+/** Messages from the main isolate to the state Worker. */
 export type ToWorker =
-  /** `isWaking`: files may be open, and what was written to them goes on to be in the log. */
+  /** `isWaking`: the volume is already in use, so files may be open, and their writes stay in the log. */
   | ({ readonly kind: "open"; readonly folder: string; readonly isWaking: boolean } & KeeperOptions)
-  /** The log is open and durable up to that number: apply it, and settle what is open. */
+  /** The log is open and durable up to `last`. Apply it, and settle all files. */
   | { readonly kind: "recover"; readonly last: number }
-  /** Operations up to that number are durable in the log. */
+  /** The operations up to `last` are durable in the log. */
   | { readonly kind: "logged"; readonly last: number }
-  /** Told before these operations are said to be durable. */
+  /** Sent before these operations are reported as durable. */
   | ({ readonly kind: "together" } & Together)
-  /** The index was renewed after an "applied" that waits. */
+  /** The reply to an "applied" with `waits`: the index was renewed. */
   | { readonly kind: "renewed" }
-  /** Let go of history that is not kept and of contents that nothing shows, and of the history of the path `purged`. */
+  /** Collect garbage: expired history, unreferenced contents, and the history of the path `purged`. */
   | {
     readonly kind: "collect";
     readonly retention: Retention;
     readonly purged: readonly string[] | undefined;
   }
   | ({ readonly kind: "question"; readonly id: number } & Question)
-  /** Make the database durable and empty SQLite's log, once everything is applied. */
+  /** Once everything is applied, checkpoint the database and truncate its WAL. */
   | { readonly kind: "shrink" }
   /** Files of the log were removed: close them. */
   | { readonly kind: "dropped" }
-  /** Nobody reads these packs any more. */
+  /** The main isolate no longer reads these packs. */
   | { readonly kind: "forgotten"; readonly packs: readonly number[] }
-  /** From now on these may write. */
+  /** The rights have changed. */
   | { readonly kind: "rights"; readonly rights: Rights | undefined }
-  /** Take in what others changed, once the main isolate holds back changes for that. */
+  /** Merge these changes, once the main isolate has blocked local ones. */
   | { readonly kind: "receive"; readonly news: News }
-  /** A frame of an exchange with another copy, the first of which begins it. */
+  /** A frame of an exchange with another replica. The first frame begins the exchange. */
   | { readonly kind: "exchange"; readonly id: number; readonly frame: Frame }
-  /** So many bytes of what it said were read. */
+  /** This many bytes of the Worker's frames were read. */
   | { readonly kind: "exchangeRead"; readonly id: number; readonly bytes: number }
-  /** Nobody carries it any more. */
+  /** The exchange's transport has closed. */
   | { readonly kind: "exchangeClosed"; readonly id: number }
-  /** Somebody waits for these bytes of a content, which are to come from another copy. See `Demand` of state/sync. */
+  /** A client waits for these bytes of an absent content. See `Demand` in state/sync. */
   | {
     readonly kind: "demand";
     readonly id: number;
@@ -152,30 +154,36 @@ export type ToWorker =
     readonly end: number;
     readonly withLists: boolean;
   }
-  /** He does so no longer. */
+  /** The client no longer waits. */
   | { readonly kind: "undemand"; readonly id: number }
-  /** Changes are held back, and everything up to number `last` is durable in the log. Somebody holds these files. */
+  /** Local changes are blocked, and the log is durable up to `last`. Clients hold `files` open. */
   | {
     readonly kind: "held";
     readonly last: number;
     readonly files: readonly number[];
     readonly uses?: ReadonlyMap<number, FileUse>;
   }
-  /** Why they are not. */
+  /** Local changes could not be blocked. */
   | { readonly kind: "unheld"; readonly errno: number; readonly message: string }
-  /** End once there is nothing to do, with the database whole, which goes on to be read; unless something else is said before. */
+  /**
+   * Exit when idle, leaving the database checkpointed for the main isolate to read. Any later request cancels
+   * this.
+   */
   | { readonly kind: "rest" }
-  /** Apply what is logged, and end. */
+  /** Apply the logged operations, and exit. */
   | { readonly kind: "close"; readonly last: number };
 
-/** What the state Worker says. */
+/** Messages from the state Worker to the main isolate. */
 export type FromWorker =
-  /** The database is open. Records up to `needless` are not needed any more; `applied` is the last one it has. */
+  /**
+   * The database is open. It contains the operations up to `applied`, and the log may drop those up to
+   * `needless`.
+   */
   | {
     readonly kind: "opened";
     readonly needless: number;
     readonly applied: number;
-    /** What was wrong and is mended. */
+    /** The damage that was repaired. */
     readonly damage: readonly string[];
   }
   | {
@@ -184,32 +192,41 @@ export type FromWorker =
     readonly left: readonly LeftFile[];
     readonly waiting: Waiting;
   }
-  /** `waits`: nothing is applied until the index was renewed. `damage`: what could not be applied, and is left out. */
+  /**
+   * With `waits`, nothing more is applied until the index is renewed. `damage` describes operations that were
+   * skipped.
+   */
   | {
     readonly kind: "applied";
     readonly needless: number;
     readonly waits: boolean;
     readonly damage: readonly string[];
     readonly lost: readonly LostWrite[];
-    /** The first write that is in no version, from which on the log is kept; Infinity if there is none. */
+    /** The first unsettled write, from which on the log is kept, or Infinity. */
     readonly pinned: number;
     readonly waiting: Waiting;
   }
-  /** Changes are to be held back: what is shown is about to be something else than operations of this side made of it. */
+  /** Block local changes: the Worker is about to change the tree itself. */
   | { readonly kind: "holds" }
-  /** It is, or nothing came of it: these files and directories are others than they were. */
+  /**
+   * The Worker is done, and local changes may resume. `changed` lists the files and directories that it
+   * changed.
+   */
   | { readonly kind: "received"; readonly changed: readonly number[] }
-  /** What came with the oldest `receive` is in, but for what was refused, and why. */
+  /** The oldest `receive` is merged. `refused` has the reason for each record that was refused. */
   | { readonly kind: "taken"; readonly refused: readonly string[] }
   | { readonly kind: "untaken"; readonly errno: number; readonly message: string }
-  /** A frame of an exchange, for whoever carries it. */
+  /** A frame of an exchange, for its transport. */
   | { readonly kind: "exchange"; readonly id: number; readonly frame: Frame }
-  /** So many bytes of frames for an exchange were looked at. */
+  /** This many bytes of an exchange's frames were processed. */
   | { readonly kind: "exchangeTook"; readonly id: number; readonly bytes: number }
   | { readonly kind: "exchangeEnded"; readonly id: number }
-  /** What somebody waited for is here, or why it is not: no other copy is there, or none that is has it. */
+  /**
+   * The demanded bytes have arrived, unless `unmet`: no peer is connected ("nobody"), or none has them
+   * ("nowhere").
+   */
   | { readonly kind: "demanded"; readonly id: number; readonly unmet?: "nobody" | "nowhere" }
-  /** Files that are shown under conflict names came and went: what they are, and what they lost against. */
+  /** Conflict files appeared or disappeared. `of` is the path of the winning file. */
   | {
     readonly kind: "conflicts";
     readonly came: readonly { readonly path: string; readonly of: string }[];
@@ -231,12 +248,12 @@ export type FromWorker =
     readonly error?: { readonly errno: number; readonly message: string };
   }
   | { readonly kind: "shrunk" }
-  /** What was found to be damaged meanwhile. */
+  /** Damage that a background check found. */
   | { readonly kind: "found"; readonly damage: readonly string[] }
-  /** Applying does not work, as on a full disk, and is tried again. */
+  /** Applying failed, as on a full disk, and will be retried. */
   | { readonly kind: "stuck"; readonly errno: number; readonly message: string }
   | { readonly kind: "failed"; readonly errno: number; readonly message: string }
-  /** It is to rest no more. */
+  /** The Worker has cancelled its idle exit. */
   | { readonly kind: "awake" }
   | { readonly kind: "rested" }
   | { readonly kind: "closed"; readonly needless: number };

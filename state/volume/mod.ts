@@ -1,5 +1,6 @@
 /**
- * The main isolate's side of a volume: it logs operations and reads what is there, and starts the Worker that keeps it.
+ * The main isolate's side of a volume. It logs operations, reads the stored state, and starts the state
+ * Worker.
  *
  * @module
  */

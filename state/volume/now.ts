@@ -1,6 +1,6 @@
 import type { Timestamp } from "../../9p/mod.ts";
 
-/** The time that operations are done at. */
+/** The current time, for stamping operations. */
 export function now(): Timestamp {
   const ms = Date.now();
   const sec = Math.floor(ms / 1000);

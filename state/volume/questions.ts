@@ -3,7 +3,7 @@ import type { FromWorker } from "./messages.ts";
 import type { Reports } from "./reports.ts";
 import type { StateWorker } from "./state_worker.ts";
 
-/** Questions that take a walk through a volume's whole history. The Worker answers them, in order. */
+/** Queries that scan a volume's whole history. The Worker answers them in order. */
 export class Questions {
   readonly #state: StateWorker;
   readonly #waiting = new Map<number, PromiseWithResolvers<unknown>>();

@@ -2,7 +2,10 @@ import { existsSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { Rights } from "./messages.ts";
 
-/** In the folder of a copy that only takes the changes of others: it does so from its next start on, before anybody says so again. */
+/**
+ * A marker file in the folder of a read-only replica. It keeps the replica read-only after a restart, until
+ * the mesh sets its rights again.
+ */
 const MARK = "reader";
 const READER: Rights = { isReader: true, members: new Map(), changers: new Set() };
 

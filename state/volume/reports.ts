@@ -5,14 +5,16 @@ export interface Usage {
   history: number;
 }
 
-/** What a path of a volume takes on the disk. */
+/** The disk space that a path of a volume takes. */
 export interface UsageReport extends Usage {
   /** The names in it, removed ones too, largest first. */
   readonly entries:
     readonly (Usage & { readonly name: string; readonly isFolder: boolean; readonly isRemoved: boolean })[];
   /** How many more names it has than `entries` may hold. They are in the totals. */
   readonly more: number;
-  /** Only of a whole volume: contents of removed files and bases of merges, which other copies may still need. */
+  /**
+   * Only for a whole volume: merge bases and contents of removed files, which other replicas may still need.
+   */
   readonly forCopies?: number;
 }
 
@@ -23,11 +25,11 @@ export interface PurgeReport {
   /** The disk has no room to apply the latest changes: a purge may delete more than this says. */
   readonly isBehind?: boolean;
   readonly versions: number;
-  /** Bytes of those versions that nothing else has. */
+  /** Bytes of those versions that nothing else uses. */
   readonly bytes: number;
   /** Bytes of those versions that stay, because current files, snapshots or the history of other paths have them too. */
   readonly sharedBytes: number;
-  /** Bytes of those versions that stay, because texts are merged from them. */
+  /** Bytes of those versions that stay, because they are the bases of text merges. */
   readonly mergeBytes: number;
   /** Files that are at the path now, and removed ones that a program still has open. */
   readonly currentFiles: number;
@@ -36,7 +38,7 @@ export interface PurgeReport {
   readonly snapshots: readonly string[];
 }
 
-/** What the main isolate may ask the Worker. A path is its names from the root on. */
+/** A query from the main isolate to the Worker. `path` lists the names from the root on. */
 export interface Question {
   readonly about: keyof Reports;
   readonly path: readonly string[];

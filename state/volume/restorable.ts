@@ -3,7 +3,7 @@ import type { IndexReader, SnapshotRow } from "../store/mod.ts";
 
 const ROOT_INO = 1;
 
-/** ENOENT for what was not there, ENOTDIR where something else is in the way now. */
+/** Throws ENOENT if the snapshot lacks the path, and ENOTDIR if a non-directory is in the way now. */
 export function checkRestorable(
   index: IndexReader,
   path: readonly string[],

@@ -6,29 +6,29 @@ import type { Gate } from "./change_gate.ts";
 import { now } from "./now.ts";
 import { checkRestorable } from "./restorable.ts";
 
-/** Files in the record of a restoring. */
+/** The most open files that a restore operation can list. */
 const HELD_MAX = 1_000_000;
 
-/** What they have of the store. */
+/** The parts of the store that snapshots need. */
 export interface SnapshotsOptions {
   readonly following: Following;
   readonly gate: Gate;
   index(): IndexReader;
-  /** Gives the number of the operation. */
+  /** Logs an operation, and returns its number. */
   append(operation: Operation): number;
-  /** Resolves when the index has everything up to that operation, by default the last. */
+  /** Resolves when the index has every operation up to `number`, by default the last. */
   caughtUp(number?: number): Promise<void>;
-  /** While history goes that is not kept. */
+  /** The running garbage collection, if any. */
   collecting(): Promise<void> | undefined;
-  /** Makes versions of what was written. */
+  /** Settles all written files. */
   settle(): void;
   /** Throws ENOSPC while writes wait in the log for room: a snapshot would lack them. */
   checkRoom(): void;
-  /** Files that somebody has open. */
+  /** The files that clients have open. */
   heldFiles(): number[];
 }
 
-/** Names the tree of a moment, takes such names away, and goes back to what had one. */
+/** Creates, removes and restores snapshots. */
 export class Snapshots {
   readonly #options: SnapshotsOptions;
 
@@ -47,17 +47,18 @@ export class Snapshots {
   async remove(name: string, by: Principal): Promise<void> {
     const { index, gate, following, append, caughtUp } = this.#options;
     await caughtUp();
-    // It may be what is gone back to.
+    // A running restore may be using this snapshot.
     while (gate.closing !== undefined) await gate.closing.done.promise;
     if (!index().past.snapshot(name)) throw new NineError("ENOENT", `There is no snapshot ${name}`);
     following.checkAlive();
     await caughtUp(append({ kind: "unsnapshot", name, by, time: now() }));
   }
 
-  /** `name` is that of a snapshot, or a time. */
+  /** `name` is a snapshot's name, or a time. */
   async restore(name: string, path: readonly string[], before: string, by: Principal): Promise<void> {
     const { index, gate, following, append, caughtUp, collecting, heldFiles } = this.#options;
-    // One after the other, and none while history goes that it needs.
+    // One restore at a time, and none during a garbage collection, which could delete the history that it
+    // needs.
     while (gate.closing !== undefined) await gate.closing.done.promise;
     const restoring = gate.close();
     try {

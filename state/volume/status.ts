@@ -10,18 +10,18 @@ export interface StatusOptions {
   readonly log: Log;
   /** Seconds since 1970. */
   readonly nowSec: number;
-  /** Copies that were not heard of for so long are not waited for. */
+  /** A replica that is silent for this long is no longer waited for. */
   readonly copyRetentionSec: number;
   readonly isAtRest: boolean;
-  /** Why the index does not follow. */
+  /** The error that blocks applying, if any. */
   readonly trouble: string | undefined;
   readonly isFull: boolean;
-  /** What the writes that wait in the log need of the disk. */
+  /** The disk space that the writes waiting in the log need. */
   readonly waitingBytes: number;
   readonly retention: Retention;
 }
 
-/** How a volume is, in words and numbers. */
+/** A volume's status report. */
 export function statusOf(options: StatusOptions): Record<string, unknown> {
   const { folder, index, log, nowSec, copyRetentionSec, isAtRest, trouble, isFull } = options;
   const { waitingBytes, retention } = options;
@@ -53,7 +53,7 @@ export function statusOf(options: StatusOptions): Record<string, unknown> {
   };
 }
 
-/** Without their holes. */
+/** The size of all packs, not counting holes. */
 function packBytes(folder: string): number {
   const disk = realDisk(folder);
   return disk.list(PACKS).reduce((sum, name) => {

@@ -1,9 +1,9 @@
-/** How often to look for a Worker that can give way, ms. */
+/** How often to look for an idle Worker that can give way. */
 const LOOK_MS = 50;
 
 /** A volume's Worker, as the limit sees it. */
 export interface Limited {
-  /** Since when it has had nothing to do, ms by `performance.now()`; undefined while it works, starts or ends. */
+  /** The `performance.now()` at which the Worker became idle. Undefined while it works, starts or exits. */
   idleSinceMs(): number | undefined;
   rest(): void;
 }
@@ -20,7 +20,7 @@ export class WorkerLimit {
 
   constructor(readonly most: number, readonly patienceMs: number) {}
 
-  /** Undefined where it may start at once. */
+  /** Waits for a free slot. Undefined if the Worker may start at once. */
   enter(worker: Limited): Promise<void> | undefined {
     if (this.#running.size < this.most) return void this.#running.add(worker);
     if (this.#waiting.size === 0) this.#movedMs = performance.now();
@@ -28,7 +28,7 @@ export class WorkerLimit {
     return new Promise((start) => this.#waiting.set(worker, start));
   }
 
-  /** It has ended, or waits no longer. */
+  /** Call when a Worker has exited, or no longer waits. */
   leave(worker: Limited): void {
     this.#waiting.get(worker)?.();
     this.#waiting.delete(worker);

@@ -4,11 +4,15 @@ import type { Refused } from "../sync/mod.ts";
 import type { FromWorker, News, ToWorker } from "../volume/mod.ts";
 import type { Keeper } from "./keeper.ts";
 
-/** What is done while clients change nothing, after all that they did, as to take in what others changed. */
+/**
+ * A job that runs while local changes are blocked and after all of them are applied, such as merging other
+ * replicas' changes.
+ */
 export interface Incoming {
   /**
-   * `last`: the last operation that is applied; `held`: files that somebody has open. All that is committed is durable when it is done: operations that are logged then may be about what only the
-   * database tells. What it gives is called once the main isolate was told.
+   * Runs the job. `last` is the last applied operation, and `held` has the files that clients hold open. All
+   * commits must be durable on return, because later operations may refer to files that only the database
+   * knows. The returned function is called after the main isolate was notified.
    */
   act(keeper: Keeper, last: number, held: HeldFiles): () => void;
   failed(thrown: unknown): void;
@@ -18,20 +22,20 @@ type Held = Extract<ToWorker, { kind: "held" }>;
 
 export interface ExclusiveWorkOptions {
   post(message: FromWorker): void;
-  /** Called where something failed, before who brought it is told. */
+  /** Called when a job has failed, before the job's own `failed`. */
   onFailed(): void;
 }
 
 /**
- * What others changed, on its way in. The main isolate is asked to hold back changes, which it does once all that clients did is logged; then one batch is taken in, and the main isolate
- * is told what is other now.
+ * Runs jobs that exclude local changes. It asks the main isolate to block changes, which happens once all
+ * earlier ones are logged. Then it runs one job, and reports the changed files to the main isolate.
  */
 export class ExclusiveWork {
   readonly #options: ExclusiveWorkOptions;
   readonly #waiting: Incoming[] = [];
-  /** Files that are others than the main isolate knows. */
+  /** Changed files that the main isolate does not know about yet. */
   #changed = new Set<number>();
-  /** The main isolate was asked to hold back changes, and does so. */
+  /** Whether the main isolate was asked to block changes, and its confirmation. */
   #isHoldAsked = false;
   #held: Held | undefined;
 
@@ -39,12 +43,12 @@ export class ExclusiveWork {
     this.#options = options;
   }
 
-  /** Nothing is to be taken in or told. */
+  /** Whether there is no job to run and no change to report. */
   get isIdle(): boolean {
     return !this.#isHoldAsked && this.#waiting.length === 0 && this.#changed.size === 0;
   }
 
-  /** Changes are held back: something can be taken in once everything that was logged is applied. */
+  /** Whether local changes are blocked. A job can run once all logged operations are applied. */
   get isHeld(): boolean {
     return this.#held !== undefined;
   }
@@ -54,7 +58,7 @@ export class ExclusiveWork {
     this.ask();
   }
 
-  /** What the main isolate shows is about to be something else, or is so already: it is to hold back changes, if it does not. */
+  /** Asks the main isolate to block changes, if a job or a report is waiting and it was not asked already. */
   ask(): void {
     if (this.#isHoldAsked || this.#waiting.length === 0 && this.#changed.size === 0) return;
     this.#isHoldAsked = true;
@@ -65,13 +69,16 @@ export class ExclusiveWork {
     this.#held = message;
   }
 
-  /** The main isolate could not: the first batch has failed. */
+  /** The main isolate could not block changes, so the first job fails. */
   unheld({ errno, message }: Extract<ToWorker, { kind: "unheld" }>): void {
     this.#isHoldAsked = false;
     this.#waiting.shift()?.failed(new NineError(errno, message));
   }
 
-  /** Takes in the next batch: everything that was logged is applied, and no change comes before the main isolate was told what is other now. Throws what it failed of, once that is told. */
+  /**
+   * Runs the next job. All logged operations are applied, and no new one arrives until the changed files are
+   * reported. If the job fails, this reports the failure and rethrows it.
+   */
   take(keeper: Keeper): void {
     const { post, onFailed } = this.#options;
     const { last, files, uses } = this.#held!;
@@ -93,7 +100,7 @@ export class ExclusiveWork {
     }
   }
 
-  /** Takes note of what became another by itself, and tells of conflicts that came or went. */
+  /** Collects the files that the Worker itself changed, and reports new and resolved conflicts. */
   noteChanged(keeper: Keeper): void {
     for (const ino of keeper.takeChanged()) this.#changed.add(ino);
     const { came, went } = keeper.conflicts.changes();
@@ -101,7 +108,7 @@ export class ExclusiveWork {
   }
 }
 
-/** Takes in records of others; `done` is told which of them were refused. */
+/** A job that merges other replicas' records. `done` receives those that were refused. */
 export function receiving(news: News, done: (refused: readonly Refused[]) => void): Pick<Incoming, "act"> {
   return {
     act(keeper, last, held) {

@@ -3,8 +3,13 @@ import type { Author } from "../tree/mod.ts";
 import type { Keeper } from "./keeper.ts";
 
 /**
- * What this copy is to do after an exchange that ended so, where two copies have one name, or one has forgotten what it wrote: go on under another name, or leave its
- * name to the other one. Undefined where there is nothing to do here. `self`: who it wrote as in the exchange.
+ * The recovery step, if any, after an exchange revealed a fork (two replicas wrote as one author) or that
+ * this replica has lost records that it wrote. It starts a new incarnation, or yields the author to the other
+ * branch. `self` is the author that this replica was during the exchange.
+ *
+ *     A's folder is restored from a backup, and writes records 6 and 7 again. B has the old 6 and 7.
+ *     Their exchange finds the fork at record 6.
+ *     One branch keeps the author. The other's records from 6 on move to a new author, so none is lost.
  */
 export function recoveryAfter(
   keeper: Keeper,
@@ -17,9 +22,9 @@ export function recoveryAfter(
   }
   if (ending.kind !== "fork" || !ending.isExact) return undefined;
   const { author, number, lower, isProven } = ending;
-  // One of the two has not written anything since.
+  // This replica has written nothing since the fork, so a new incarnation is enough.
   if (author === self && isSelf && keeper.numberOf(self) < number) return () => keeper.beAnother();
-  // Anybody can make up a hash.
+  // Yield only to a proven fork: anyone can make up a hash.
   if (!isProven || lower !== "theirs" || !keeper.hasRecord(author, number)) return undefined;
   return (last, held) => keeper.yieldBranch(author, number, last, held);
 }

@@ -31,16 +31,16 @@ import { ContentWriter, FetchedChunks } from "../contents/mod.ts";
 import { Eviction, ReplicaKeeper } from "../copies/mod.ts";
 import { addRoot, nameVolume, ROOT_INO } from "./new_volume.ts";
 
-/** Nodes of an older volume that are looked at in one transaction. */
+/** Nodes per transaction when migrating an older volume. */
 const SHOWN_AT_ONCE = 1000;
-/** Set until a volume of that format is wholly brought to today's. */
+/** A key of `meta`, set until the migration from format 5 is complete. */
 const IS_OF_FORMAT_5 = "isOfFormat5";
-/** What a step of tidying adds to the database's own log, about. */
+/** The approximate growth of the WAL per step of tidying. */
 const TIDY_BYTES = 1024 * 1024;
 
 /**
- * Brings operations from the log into the database and the contents into packs. The only writer of both. It blocks, so
- * it lives in a Worker.
+ * Applies logged operations to the database, and moves their contents into packs. It is the only writer of
+ * both. It blocks, so it runs in a Worker.
  */
 export class Keeper implements Disposable {
   readonly #surroundings: ClockAndRandom;
@@ -56,7 +56,7 @@ export class Keeper implements Disposable {
   #incarnation: Incarnation;
   readonly #options: KeeperOptions;
   readonly #copies: ReplicaRows;
-  /** It among the other copies of the volume. */
+  /** This replica's exchange with its peers. */
   readonly copy: ReplicaKeeper;
   readonly #fetched: FetchedChunks;
   readonly #collector: Collector;
@@ -64,16 +64,19 @@ export class Keeper implements Disposable {
   readonly #freePages: FreePages;
   readonly #guard: DatabaseGuard;
   #rights: Rights | undefined;
-  /** Everything that was committed is durable, and known to be shared. */
+  /** Whether every commit is durable and marked as shared. */
   #isShared = false;
   /** The segment of the last operation. */
   #segment = 0;
-  /** Files that are others than the operations made them, since it was asked. */
+  /** The files that changed other than by local operations, since the last `takeChanged`. */
   #changed = new Set<number>();
-  /** What applying found, for who asked for it. */
+  /** The current caller's list of damage. */
   #damage: string[] = [];
 
-  /** `folder` is that of the volume, which `disk` shows. `guard` was opened, and outlives this. */
+  /**
+   * `folder` is the volume's folder, and `disk` gives access to it. `guard` must be open, and must outlive
+   * the Keeper.
+   */
   constructor(
     disk: Disk,
     folder: string,
@@ -88,7 +91,7 @@ export class Keeper implements Disposable {
     this.#surroundings = surroundings;
     this.#db = openDatabase(`${folder}/${DATABASE}`);
     using undone = new DisposableStack();
-    // A Worker that ends with the database open would bring pages over that the guard does not know.
+    // If the Worker exited with the database open, SQLite would checkpoint without the guard.
     undone.defer(() => guard.aroundClose(() => this.#db.close(), guard.applied ?? 0));
     this.#index = new IndexWriter(this.#db);
     this.#log = new LogReader(disk, LOG);
@@ -163,7 +166,8 @@ export class Keeper implements Disposable {
       addRoot(this.#index, this.#incarnation.documents, options.owned);
     }
     const first = Math.min(...this.#index.unsettled().values(), Infinity);
-    // What a process left that was killed may be in the kernel alone, and the log is about to lose what is said to be needless.
+    // A killed process's commits may be only in the page cache. Sync them before the log drops their
+    // operations.
     this.#checkpoints = new Checkpoints({
       ...{ disk, db: this.#db, guard, operationsMax: options.checkpointOperations },
       applied: () => this.applied,
@@ -173,31 +177,34 @@ export class Keeper implements Disposable {
     if (this.#index.meta(IS_OF_FORMAT_5) !== undefined) this.#bringFromFormat5();
     try {
       this.#checkpoints.copyWal();
-      // Somebody may have copied the folder: what two copies make of a text has what was in it in common.
+      // The folder may have been copied, so its current texts must stay available as merge bases.
       this.share();
     } catch {
-      // On a full disk the log of operations goes on to have what the database's own log has.
+      // On a full disk, the operation log keeps the operations that could not be checkpointed.
     }
     this.#checkpoints.keepLogFrom(first);
     undone.move();
   }
 
-  /** The last operation that is applied. */
+  /** The number of the last applied operation. */
   get applied(): number {
     return Number(this.#index.meta("applied") ?? 0);
   }
 
-  /** Operations up to this number are durable in the database: the log need not have them. */
+  /** The log may drop the operations up to this number, which are durable in the database. */
   get needless(): number {
     return this.#checkpoints.needless;
   }
 
-  /** The first write that is in no version; Infinity if there is none. */
+  /** The first unsettled write, or Infinity. */
   get pinned(): number {
     return this.#unsettled.first;
   }
 
-  /** Applies what the log has up to `last`, then settles everything: nobody has it open. Says what was damaged. */
+  /**
+   * Replays the log up to `last`, then settles all files and deletes orphans, since no file is open yet.
+   * Returns the damage that it found.
+   */
   recover(last: number): string[] {
     const damage: string[] = [];
     this.#damage = damage;
@@ -210,18 +217,18 @@ export class Keeper implements Disposable {
       for (const ino of orphans) this.#incarnation.applier.forget(ino);
       return { applied: this.applied };
     });
-    // No operation of the log says so: when power is lost, applying those that come now again would find it undone, and
-    // a snapshot among them would be without what was written before it.
+    // No logged operation records this. If a power loss undid it, later operations would be replayed without
+    // it, and a snapshot among them would lack earlier writes.
     this.makeDurable();
     return damage;
   }
 
-  /** Takes up again what the log holds of files that were not settled. */
+  /** Reloads the writes of unsettled files from the log. */
   resume(damage: string[]): void {
     this.#logged.resume(this.applied, damage);
   }
 
-  /** What was found since the last time to be lost of what was written. */
+  /** Returns the writes that were found damaged since the last call. */
   takeLost(): LostWrite[] {
     return this.#logged.takeLost();
   }
@@ -239,8 +246,9 @@ export class Keeper implements Disposable {
   }
 
   /**
-   * Applies some operations, up to `last` at most, in one transaction. Where it throws, nothing is done, and another
-   * Keeper is to go on: this one remembers what is not so. Adds to `damage` what could not be had from the log.
+   * Applies a batch of operations, up to `last`, in one transaction, and adds any damage in the log to
+   * `damage`. If it throws, nothing is committed, but this Keeper's caches are wrong: replace it with a new
+   * one.
    */
   apply(last: number, damage: string[], together: readonly Together[] = []): void {
     const from = this.applied + 1;
@@ -258,7 +266,8 @@ export class Keeper implements Disposable {
       isRestored = some.isRestored;
       return some;
     });
-    // Operations that are logged from now on, which is once this is told, call what came back by numbers of this side.
+    // Once the restore is reported, new operations refer to the restored files by numbers that the Worker
+    // assigned.
     if (isRestored) this.makeDurable();
   }
 
@@ -267,7 +276,7 @@ export class Keeper implements Disposable {
     return this.#incarnation.conflicts;
   }
 
-  /** Who this copy writes as, how many records it has written so, and how many of another author are here. */
+  /** The author that this replica writes as. */
   get author(): Author {
     return this.#incarnation.documents.author;
   }
@@ -276,17 +285,17 @@ export class Keeper implements Disposable {
     return this.#incarnation.documents.journal.authors.get(author)?.number ?? 0;
   }
 
-  /** From now on these may write. */
+  /** Sets who may write. */
   allow(rights: Rights | undefined): void {
     this.#rights = rights;
   }
 
-  /** Whether that record is here. */
+  /** Whether the journal has this record. */
   hasRecord(author: Author, number: number): boolean {
     return this.#incarnation.documents.journal.record(author, number) !== undefined;
   }
 
-  /** Everything that was written becomes versions, before changes of other copies come. ENOSPC where there is no room. */
+  /** Settles all files before other replicas' changes are merged. Throws ENOSPC if there is no room. */
   #settleAll(): void {
     const unsettled = this.#unsettled.inos;
     if (unsettled.length === 0) return;
@@ -294,11 +303,11 @@ export class Keeper implements Disposable {
       for (const ino of unsettled) this.#incarnation.applier.settle(ino);
       return { applied: this.applied };
     });
-    // Writes that wait in the log must not end up over another copy's version.
+    // Writes that wait in the log must not end up on top of another replica's version.
     if (this.waiting().size > 0) throw diskFull("the copy");
   }
 
-  /** Goes on under another name: others know records of this one that are not here. */
+  /** Continues as a new author, because peers have records of the current one that this replica lacks. */
   beAnother(): void {
     this.#within(() => {
       this.#index.setMeta("incarnation", this.#surroundings.randomBytes(8));
@@ -309,8 +318,9 @@ export class Keeper implements Disposable {
   }
 
   /**
-   * Another copy wrote as this author, too, from record `number` on, and its records keep the name: what is here from there on gets names of its own, in one
-   * transaction. `version` and `held` are as with `receive`.
+   * Resolves a fork in favour of the other branch, which also wrote as `author` from record `number` on. The
+   * local records from there on move to a new author, in one transaction. `version` and `held` are as in
+   * `receive`.
    */
   yieldBranch(author: Author, number: number, version: number, held: ReadonlySet<number>): void {
     this.#fetched.flushWithoutSync();
@@ -325,7 +335,7 @@ export class Keeper implements Disposable {
     this.makeDurable();
   }
 
-  /** Takes up what is stored of the documents, as somebody else wrote it. */
+  /** Reloads the documents, after the stored ones were changed behind their cache. */
   #renew(): void {
     this.#incarnation.free();
     this.#incarnation = this.#newIncarnation();
@@ -344,7 +354,7 @@ export class Keeper implements Disposable {
     });
   }
 
-  /** What this copy did so far may be on others from now on. */
+  /** Marks all local changes so far as possibly known to other replicas. */
   share(): void {
     if (!this.#incarnation.documents.isShared) {
       this.#transactions.write(() => this.#incarnation.documents.share());
@@ -352,22 +362,23 @@ export class Keeper implements Disposable {
     this.#isShared = true;
   }
 
-  /** Files and directories that became others by themselves since the last time: by what was received, or where conflicts are. */
+  /** Returns the files and directories that merges or conflict handling have changed since the last call. */
   takeChanged(): number[] {
     const changed = [...this.#changed];
     this.#changed = new Set();
     return changed;
   }
 
-  /** Makes anew what is damaged of documents and of their tree, from what else there is. Adds to `damage` what that was. */
+  /**
+   * Rebuilds damaged documents and tree rows from the remaining data, and describes the repairs in `damage`.
+   */
   mend(damage: string[]): void {
     this.#transactions.write(() => damage.push(...this.#incarnation.documents.mend()));
   }
 
   /**
-   * Makes one step of history shorter in the documents and in the journal, in a transaction of its own, if there is one to
-   * make: at once, or when there is nothing else to do. Says whether there was. What a snapshot or history shows is not
-   * touched by it.
+   * Runs one step of compacting the documents and the journal, in a transaction of its own. Unless `isIdle`,
+   * only urgent steps run. Returns whether there was a step to run. Snapshots and history are not affected.
    */
   tidy(isIdle: boolean): boolean {
     if (this.#incarnation.documents.isUntidy(isIdle)) {
@@ -380,12 +391,15 @@ export class Keeper implements Disposable {
     return true;
   }
 
-  /** What a path takes on the disk, or what a purge of it would do. */
+  /** Reports a path's disk usage, or the effect of purging it. */
   report(question: Question): UsageReport | PurgeReport {
     return this.#collector.report(question);
   }
 
-  /** Thins history and moves contents together; returns the packs that have space to free, what is damaged, and whether a full disk left work for another call. */
+  /**
+   * Thins out history and compacts packs. Returns the packs that have space to free, any damage, and whether
+   * a full disk left work for another call.
+   */
   collect(
     retention: Retention,
     purged?: readonly string[],
@@ -407,11 +421,14 @@ export class Keeper implements Disposable {
     return { packs, problems, isMore };
   }
 
-  /** Begins to give up the contents of files that have not changed since that record. Each call of the result is a step, and says whether more are left. */
+  /**
+   * Begins to evict the contents of files that have not changed since record `seq`. Each call of the result
+   * runs one step, and returns whether more remain.
+   */
   evicting(seq: number): () => boolean {
     const eviction = new Eviction(this.#db, this.#chunks, this.#contents.reader, seq);
     return () => {
-      // What was written becomes a version with the contents around it.
+      // Settling needs the contents around the writes, so settle before evicting.
       this.#settleAll();
       let isLeft = false;
       this.#transactions.write(() => void (isLeft = eviction.step()));
@@ -421,19 +438,20 @@ export class Keeper implements Disposable {
   }
 
   /**
-   * Frees the space in packs that nobody reads any more, and says whether all of it is free. Chunks that the database
-   * without its log still knows are found the next time.
+   * Frees the space in packs that are no longer read, and returns whether all of it is free. If the
+   * checkpoint is incomplete, the database file still refers to the chunks, and they wait for the next
+   * collection.
    */
   removePacks(packs: readonly number[]): boolean {
-    // A fetched chunk has its bytes before its row.
+    // A fetched chunk is in a pack before it has a row, and must not be taken for garbage.
     this.#fetched.flush();
     this.checkpoint();
     return this.#checkpoints.isComplete && this.#collector.free(packs);
   }
 
   /**
-   * Makes the database durable, so that the log need not hold what it has. The database's own log begins anew only if
-   * nobody looks at an older state when it is called, nor, until the next transaction, at anything but the newest.
+   * Checkpoints the database, so that the log can drop the applied operations. The WAL restarts only if no
+   * reader uses an older state, both now and until the next transaction.
    */
   checkpoint(): void {
     this.#checkpoints.make(this.#unsettled.first);
@@ -441,8 +459,8 @@ export class Keeper implements Disposable {
   }
 
   /**
-   * Brings everything over and empties the database's own log, so that the database is whole while somebody goes on
-   * reading it. False where somebody looks at an older state.
+   * Checkpoints and truncates the WAL, so that the database file is complete even while it is being read.
+   * False if a reader still uses an older state.
    */
   empty(): boolean {
     this.checkpoint();
@@ -454,12 +472,12 @@ export class Keeper implements Disposable {
     this.#log.forgetDropped();
   }
 
-  /** Makes durable what was committed. */
+  /** Makes all commits durable. */
   makeDurable(): void {
     this.#checkpoints.makeDurable();
   }
 
-  /** Whether so much was applied since the last checkpoint that another is due. */
+  /** Whether enough was applied since the last checkpoint to make another. */
   get isCheckpointDue(): boolean {
     return this.#checkpoints.isDue;
   }
@@ -472,12 +490,12 @@ export class Keeper implements Disposable {
     this.#guard.aroundClose(() => this.#db.close(), applied);
   }
 
-  /** What operations do, as a transaction and a record of the journal. */
+  /** Runs local operations as one transaction and one journal record. */
   #transaction(act: () => Pick<AppliedSome, "applied"> & Partial<AppliedSome>): void {
     this.#within(() => {
       const { applied, sec = this.#surroundings.nowSec() } = act();
       const updates = this.#incarnation.documents.commit(this.#index.seq, sec);
-      // Who holds what is not known: files without a name go at the next start.
+      // It is not known here which files are open, so keep all orphans. The next start deletes them.
       this.#reconcile(this.#incarnation.documents.beyond(updates), applied, () => true);
       return applied;
     });
@@ -491,7 +509,7 @@ export class Keeper implements Disposable {
     });
   }
 
-  /** Makes the index show of these nodes what the tree shows. */
+  /** Updates the index rows of these nodes to match the tree. */
   #reconcile(nodes: Set<NodeId>, version: number, isHeld: (ino: number) => boolean): void {
     for (const ino of this.#incarnation.reconcile(nodes, version, isHeld)) {
       this.#changed.add(ino);
@@ -513,7 +531,10 @@ export class Keeper implements Disposable {
     this.makeDurable();
   }
 
-  /** Volumes of before did not hold some times in the index against those in the documents. */
+  /**
+   * Reconciles every node: older formats did not keep some times in the index equal to those in the
+   * documents.
+   */
   #showAll(): void {
     const { tree } = this.#incarnation.documents;
     for (let nodes = tree.after("", SHOWN_AT_ONCE); nodes.length > 0;) {

@@ -7,20 +7,20 @@ import type { Keeper } from "./keeper.ts";
 import { recoveryAfter } from "./fork_recovery.ts";
 
 export interface KeeperExchangesOptions {
-  /** One that works: another one after a failure. */
+  /** The current Keeper. It is replaced after a failure. */
   keeper(): Keeper;
-  /** Of the volume. */
+  /** The volume's folder. */
   folder(): string;
-  /** By which all goes in that changes the volume, or has to have in it what clients did. */
+  /** Runs every job that changes the volume, or that must include all local changes. */
   readonly exclusiveWork: ExclusiveWork;
   post(message: FromWorker): void;
 }
 
-/** The exchanges of a volume with its other copies, by what its Keeper has. */
+/** Connects a volume's exchanges with other replicas to its Keeper. */
 export function keeperExchanges(
   { keeper, folder, exclusiveWork, post }: KeeperExchangesOptions,
 ): ExchangeSessions {
-  /** This copy's state once that is done, at a moment at which all is in it that clients did. */
+  /** Runs `act`, then captures this replica's state at a moment when it includes all local changes. */
   const stateAfter = (act: (keeper: Keeper) => void) =>
     new Promise<StateSource>((done, failed) =>
       exclusiveWork.add({
@@ -33,18 +33,18 @@ export function keeperExchanges(
       })
     );
 
-  /** Copies that have one name, or one of which has forgotten what it wrote, are to go on under two. */
+  /** Recovers from a fork or from lost records, by giving one of the two replicas a new author. */
   const putRight = (ending: Ending, self: Author, id: number) => {
     if (ending.kind === "gone" && ending.whose === "mine") return Promise.resolve<Next>("rejoin");
     if (recoveryAfter(keeper(), ending, self) === undefined) return Promise.resolve(undefined);
     return new Promise<Next>((done, failed) =>
       exclusiveWork.add({
         act(keeper, last, held) {
-          // Another exchange may have led to it before.
+          // Another exchange may have done the recovery already.
           const act = recoveryAfter(keeper, ending, self);
           if (act) {
             act(last, held);
-            // What they know of this copy is not so any more.
+            // The other exchanges' view of this replica is now stale.
             exchanges.end(id);
           } else keeper.makeDurable();
           return () => done("again");
@@ -92,7 +92,7 @@ export function keeperExchanges(
         exclusiveWork.add({
           act(keeper, last, held) {
             keeper.copy.merge(state, absent, last, held);
-            // What they know of this copy is not so any more.
+            // The other exchanges' view of this replica is now stale.
             exchanges.end(id);
             return done;
           },
@@ -103,7 +103,7 @@ export function keeperExchanges(
       new Promise((done, failed) =>
         exclusiveWork.add({
           act(keeper) {
-            // What became another by the versions that were made is told now.
+            // The job itself only syncs: running it settles all files, and reports the resulting changes.
             keeper.makeDurable();
             return done;
           },

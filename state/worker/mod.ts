@@ -1,5 +1,5 @@
 /**
- * The Worker that is the only writer of a volume. Offers `verify`, cloning and the messages of an exchange as well.
+ * The Worker that is a volume's only writer. Also exports `verify`, cloning, and the messages of an exchange.
  *
  * @module
  */

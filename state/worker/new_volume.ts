@@ -8,7 +8,7 @@ import { type ClockAndRandom, secretIn } from "../identity/mod.ts";
 
 export const ROOT_INO = 1;
 
-/** What tells a new volume from all others. `keyFile`: where the home has its key. */
+/** Gives a new volume its id, incarnation and keys. `keyFile` is the home's key file. */
 export function nameVolume(
   db: DatabaseSync,
   index: IndexWriter,
@@ -23,7 +23,7 @@ export function nameVolume(
   run(db, "COMMIT");
 }
 
-/** A new volume has nothing but its root. */
+/** Creates the root directory of a new volume. */
 export function addRoot(index: IndexWriter, documents: DocumentKeeper, { uid, gid }: Owned): void {
   index.begin();
   const now = timestamp(Date.now());

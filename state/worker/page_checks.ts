@@ -3,26 +3,35 @@ import type { DatabaseGuard } from "../guard/mod.ts";
 import { errorMessage } from "./error_message.ts";
 import { wrongRows } from "../verify/mod.ts";
 
-/** So long the database's pages are checked before it is opened; the rest of a large one comes between transactions. */
+/**
+ * Pages are checked for this long before the database opens. The rest of a large one is checked between
+ * transactions.
+ */
 const CHECK_MS = 1000;
 const CHECK_PART_MS = 20;
 const CHECK_PAUSE_MS = 200;
-/** After a failure that may come of damage all pages are checked again, at most once in so long. */
+/**
+ * After a failure that damage may have caused, all pages are checked again, but at most once per this
+ * interval.
+ */
 const MEND_MS = 60_000;
 
 export interface PageChecksOptions {
   readonly guard: DatabaseGuard;
-  /** Of the volume. */
+  /** The volume's folder. */
   readonly folder: string;
-  /** Told of what was wrong and is mended, or cannot be. */
+  /** Called with the damage that was found, repaired or not. */
   onFound(damage: readonly string[]): void;
-  /** Told when all pages are checked. */
+  /** Called when all pages are checked. */
   onChecked(): void;
-  /** Whether there is no time for it any more. */
+  /** Whether the volume is closing, which stops the check. */
   isClosing(): boolean;
 }
 
-/** When the pages of the database are checked: when it is opened, between transactions, and again after what may come of damage. */
+/**
+ * Schedules the checks of the database's pages: on opening, between transactions, and after a suspicious
+ * failure.
+ */
 export class PageChecks {
   readonly #options: PageChecksOptions;
   #mendedMs = -Infinity;
@@ -32,8 +41,8 @@ export class PageChecks {
   }
 
   /**
-   * Checks for some time, before the database is opened. Says what was wrong. Pages that cannot be mended may be in order all the same, where another program than this
-   * wrote them.
+   * Checks pages for a while before the database is opened, and returns the problems. Pages that cannot be
+   * repaired may still be valid, if another program wrote them.
    */
   open(): string[] {
     const { guard, folder } = this.#options;
@@ -46,18 +55,21 @@ export class PageChecks {
     }
   }
 
-  /** Goes on with the pages of a large database, by and by. */
+  /** Continues checking a large database in the background. */
   goOn(): void {
     setTimeout(() => this.#checkPart(), CHECK_PAUSE_MS);
   }
 
-  /** Checks all pages once more, by and by. */
+  /** Checks all pages again in the background. */
   again(): void {
     this.#options.guard.restartCheck();
     this.goOn();
   }
 
-  /** What failed may have met a page that was damaged since it was checked: all are checked at once. False where that is not so, or was done not long ago. */
+  /**
+   * Checks all pages at once after an EIO, which a newly damaged page may have caused. Returns false for
+   * other errors, or if it did so recently.
+   */
   mend(thrown: unknown): boolean {
     if (errorMessage(thrown).errno !== Errno.EIO || performance.now() < this.#mendedMs + MEND_MS) {
       return false;

@@ -1,6 +1,8 @@
 import { basename, dirname, join } from "node:path";
 
-/** Where a clone that becomes a volume in that folder is made, and what an interrupted one left. */
+/**
+ * The staging folder of a clone whose destination is `folder`. An interrupted clone leaves its data there.
+ */
 export function cloningFolder(folder: string): string {
   return join(dirname(folder), `.${basename(folder)}.cloning`);
 }

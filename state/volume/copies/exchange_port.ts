@@ -1,17 +1,17 @@
 import { NineError } from "../../../9p/mod.ts";
 
-/** What a frame of an exchange holds. */
+/** The kinds of frame in an exchange. */
 export const FRAME = {
-  /** A message between the two copies. */
+  /** A message between the two replicas. */
   message: 1,
-  /** JSON, for or from whoever carries the messages: what is wanted, how far it is, what came of it. */
+  /** JSON control data for or from the transport: the request, the progress, and the outcome. */
   word: 2,
 } as const;
 
-/** `length[4] kind[1]`, little-endian; the length is that of what follows. */
+/** `length[4] kind[1]`, little-endian. `length` counts only the payload. */
 const HEAD_BYTES = 5;
 export const FRAME_BYTES_MAX = 4 * 1024 * 1024;
-/** With more bytes that the Worker has not looked at, whoever writes waits. */
+/** Backpressure: the writer waits while the Worker has more unprocessed bytes than this. */
 const WAITING_BYTES_MAX = 8 * 1024 * 1024;
 
 export interface Frame {
@@ -27,12 +27,12 @@ export function packFrame({ kind, payload }: Frame): Uint8Array {
   return bytes;
 }
 
-/** Puts frames together from bytes as they come. */
+/** Reassembles frames from a byte stream. */
 export class FrameReader {
   #parts: Uint8Array[] = [];
   #bytes = 0;
 
-  /** The frames that are whole with these bytes. EINVAL for what is none. */
+  /** Yields the frames that these bytes complete. Throws EINVAL for a malformed frame. */
   *add(bytes: Uint8Array): Generator<Frame> {
     this.#parts.push(bytes);
     this.#bytes += bytes.byteLength;
@@ -55,7 +55,7 @@ export class FrameReader {
     }
   }
 
-  /** The first bytes, in one piece. */
+  /** Makes at least the first `count` bytes contiguous, and returns them. */
   #peek(count: number): Uint8Array {
     if (this.#parts[0].byteLength < count) {
       const whole = new Uint8Array(this.#bytes);
@@ -71,32 +71,32 @@ export class FrameReader {
 }
 
 export interface ExchangePortOptions {
-  /** Gives a frame to the Worker. */
+  /** Passes a frame to the Worker. */
   post(frame: Frame): void;
-  /** Tells the Worker that so many bytes of frames were read. */
+  /** Tells the Worker how many bytes of its frames were read. */
   onRead(bytes: number): void;
-  /** Tells it that nobody reads any more. */
+  /** Tells the Worker that the reader has gone. */
   onClose(): void;
 }
 
-/** The main isolate's end of an exchange that the state Worker holds with another copy: bytes in, bytes out. */
+/** The main isolate's end of an exchange between the state Worker and another replica, as a byte stream. */
 export class ExchangePort {
   readonly #reader = new FrameReader();
-  /** What waits to be read. */
+  /** Frames that wait to be read. */
   readonly #out: Frame[] = [];
-  /** What is left of one that is being read, and how long that was. */
+  /** The rest of a partly read frame, and that frame's whole length. */
   #rest: Uint8Array | undefined;
   #whole = 0;
   #wake: (() => void) | undefined;
   #isEnded = false;
   #failure: NineError | undefined;
-  /** Bytes that the Worker has not looked at. */
+  /** Bytes that the Worker has not processed yet. */
   #untaken = 0;
   #room: PromiseWithResolvers<void> | undefined;
 
   constructor(readonly options: ExchangePortOptions) {}
 
-  /** Resolves when there is room for more. EPIPE once it has ended. */
+  /** Resolves when there is room for more. Throws EPIPE after the exchange has ended. */
   write(bytes: Uint8Array): void | Promise<void> {
     if (this.#failure !== undefined) throw this.#failure;
     if (this.#isEnded) throw new NineError("EPIPE", "The exchange has ended: open a new one");
@@ -109,7 +109,7 @@ export class ExchangePort {
     return this.#room.promise;
   }
 
-  /** The next bytes, at most `max`; none at the end. */
+  /** Reads at most `max` bytes. Empty at the end of the stream. */
   read(max: number, signal: AbortSignal): Uint8Array | Promise<Uint8Array> {
     const next = this.#take(max);
     if (next !== undefined) return next;
@@ -118,7 +118,7 @@ export class ExchangePort {
     return this.#waitFor(max, signal);
   }
 
-  /** The next frame, for who does not need it as bytes; none at the end. */
+  /** Reads a whole frame instead of bytes. Undefined at the end of the stream. */
   async next(signal: AbortSignal): Promise<Frame | undefined> {
     for (;;) {
       const frame = this.#out.shift();
@@ -137,14 +137,14 @@ export class ExchangePort {
     this.options.onClose();
   }
 
-  /** A frame from the Worker. */
+  /** Queues a frame from the Worker. */
   push(frame: Frame): void {
     if (this.#isEnded) return;
     this.#out.push(frame);
     this.#wake?.();
   }
 
-  /** The Worker has looked at so many bytes more. */
+  /** Called when the Worker has processed this many more bytes. */
   took(bytes: number): void {
     this.#untaken -= bytes;
     if (this.#untaken > WAITING_BYTES_MAX / 2) return;
@@ -152,7 +152,7 @@ export class ExchangePort {
     this.#room = undefined;
   }
 
-  /** Nothing more comes: what is there can still be read. With a reason, the next read fails with it. */
+  /** Ends the stream. Queued frames can still be read. After them, a read throws `failure` if it is given. */
   end(failure?: NineError): void {
     this.#isEnded = true;
     this.#failure ??= failure;

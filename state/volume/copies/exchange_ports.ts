@@ -5,7 +5,7 @@ import type { Following } from "../index_progress.ts";
 import type { OpenWrites } from "./open_writes.ts";
 import type { StateWorker } from "../state_worker.ts";
 
-/** The main isolate's ends of the exchanges that the Worker holds with other copies. */
+/** The main isolate's ends of the Worker's exchanges with other replicas. */
 export class ExchangePorts {
   readonly #state: StateWorker;
   readonly #log: Log;
@@ -13,7 +13,7 @@ export class ExchangePorts {
   readonly #writes: OpenWrites;
   readonly #open = new Map<number, ExchangePort>();
   #last = 0;
-  /** Those that wait for the Worker. */
+  /** The number of exchanges that wait for the Worker before they begin. */
   #beginning = 0;
 
   constructor(state: StateWorker, log: Log, following: Following, writes: OpenWrites) {
@@ -23,25 +23,26 @@ export class ExchangePorts {
     this.#writes = writes;
   }
 
-  /** Whether there is one. */
+  /** Whether any exchange is open. */
   get isAny(): boolean {
     return this.#open.size > 0;
   }
 
-  /** Or one is about to be. */
+  /** Whether any exchange is open or about to begin. */
   get isAnySoon(): boolean {
     return this.isAny || this.#beginning > 0;
   }
 
   async begin(): Promise<ExchangePort> {
     this.#following.checkAlive();
-    // It starts the Worker if that rests, which it does not while there are exchanges.
+    // This starts the Worker if it has exited. It does not exit while an exchange is open.
     const id = ++this.#last;
     this.#beginning++;
     try {
       this.#state.say({ kind: "logged", last: this.#writes.applicable(this.#log.synced) });
       await this.#state.settled();
-      // Whoever asks for an exchange means all that he was answered before: half of it may be what nobody ever saw. What the index cannot take in, as on a full disk, is no reason to keep the rest.
+      // An exchange must include every change that was acknowledged before it: a part of them may be a state
+      // that no client ever saw. If the index cannot catch up, as on a full disk, still exchange what it has.
       await this.#following.caughtUp(this.#writes.beforeExchange()).catch(() => {});
       this.#following.checkAlive();
       if (!this.#state.isRunning) {
@@ -65,12 +66,12 @@ export class ExchangePorts {
     return this.#open.get(id);
   }
 
-  /** Whether it was there. */
+  /** Returns whether the exchange was open. */
   remove(id: number): boolean {
     return this.#open.delete(id);
   }
 
-  /** The next read of each fails. */
+  /** Makes the next read of every exchange fail. */
   fail(error: NineError): void {
     for (const exchange of this.#open.values()) exchange.end(error);
   }

@@ -2,9 +2,9 @@ import { Buffer } from "node:buffer";
 import { NineError } from "../../../9p/mod.ts";
 import type { FromWorker, ToWorker } from "../messages.ts";
 
-/** So much is fetched at a time around what is read; it also comes over a slow line within the time. */
+/** Fetches are aligned blocks of this size, small enough to cross a slow link before the timeout. */
 const FETCH_BYTES = 2 * 1024 * 1024;
-/** Nobody waits for longer than that. */
+/** The timeout of a fetch. */
 const WAIT_MS = 30_000;
 const WAITING_MAX = 256;
 const HOW =
@@ -17,26 +17,32 @@ interface Waiting {
 }
 
 export interface Wanted {
-  /** Of the content. */
+  /** The content's descriptor. */
   readonly descriptor: Uint8Array;
   readonly size: number;
-  /** The bytes of it that are needed. */
+  /** The range of bytes that is needed. */
   readonly start: number;
   readonly end: number;
-  /** Also what tells of the rest of it where that is. */
+  /** Also fetch the chunk lists of the rest of the content. */
   readonly withLists: boolean;
 }
 
 export interface OnDemandOptions {
   say(message: ToWorker): void;
-  /** Whether somebody carries an exchange, so that there is anybody to ask. */
+  /** Whether an exchange is open, so that there is a peer to ask. */
   isCarried(): boolean;
-  /** Has copies meet that are there to be asked, and resolves when they do; undefined where nobody keeps copies together by himself. */
+  /**
+   * Starts exchanges with the reachable peers, and resolves once they have begun. Undefined if nothing syncs
+   * this volume automatically.
+   */
   meet?(): Promise<void> | undefined;
   readonly waitMs?: number;
 }
 
-/** Those who wait for contents that are to come from other copies; who waits for the same waits together. */
+/**
+ * Fetches absent contents from other replicas for the clients that need them. Requests for the same range
+ * share one fetch.
+ */
 export class OnDemand {
   readonly #options: OnDemandOptions;
   readonly #waiting = new Map<number, Waiting>();
@@ -47,7 +53,7 @@ export class OnDemand {
     this.#options = options;
   }
 
-  /** Resolves when they are here. EIO where nobody gives them in time, with what would. */
+  /** Resolves when the bytes are stored here. Throws EIO, with advice, if no peer delivers them in time. */
   async fetch(wanted: Wanted, signal: AbortSignal): Promise<void> {
     signal.throwIfAborted();
     const aborted = Promise.withResolvers<never>();
@@ -62,7 +68,7 @@ export class OnDemand {
     }
   }
 
-  /** What the Worker said of one. */
+  /** Handles the Worker's answer to a fetch. */
   took({ id, unmet }: Extract<FromWorker, { kind: "demanded" }>): void {
     const reason = unmet === "nobody"
       ? `The contents are on another copy, and none is connected: ${HOW}`
@@ -70,7 +76,7 @@ export class OnDemand {
     this.#end(id, unmet && new NineError("EIO", reason));
   }
 
-  /** Nothing will come any more. */
+  /** Fails all pending fetches. */
   fail(error: NineError): void {
     for (const id of [...this.#waiting.keys()]) this.#end(id, error);
   }
@@ -98,7 +104,7 @@ export class OnDemand {
       this.#end(id, new NineError("EIO", reason));
     }, waitMs);
     const came = Promise.withResolvers<void>();
-    // Whoever read may have gone.
+    // All readers may have given up.
     came.promise.catch(() => {});
     this.#waiting.set(id, { key, came, timer });
     this.#byKey.set(key, id);

@@ -1,22 +1,24 @@
 import { NineError } from "../../../9p/mod.ts";
 import type { FileUse } from "../../store/mod.ts";
 
-/** Most programs close a file right after fsync(2), which makes the version. */
+/** Most programs close a file right after fsync(2), and the close makes the version. */
 const CLOSE_MS = 50;
-/** Files that are written all the time get a version this often, after a burst of so many. */
+/**
+ * A token bucket: files that are written continuously get one version per interval, after an initial burst.
+ */
 const INTERVAL_MS = 2000;
 const BURST = 8;
-/** Taking in changes makes versions too, which the other copy then takes in: two busy copies do that this often. */
+/** Merging makes versions too, which the peer then merges. Two busy replicas do so at most this often. */
 const RECEIVE_MS = 1000;
-/** Writes that nobody syncs wait as long as Linux keeps them in memory. */
+/** Unsynced writes wait as long as Linux keeps dirty pages in memory. */
 const UNSYNCED_MS = 30_000;
-/** How long a version waits for the end of a database transaction, and how often it looks. */
+/** How long a version waits for a database transaction to end, and the polling interval. */
 const TRANSACTION_MS = 1000;
 const POLL_MS = 5;
 
-/** What the file server knows of its open files. */
+/** The file server's knowledge of its open files. */
 export interface OpenFiles {
-  /** Logs a version of each. */
+  /** Logs a version of each file. */
   settle(inos: readonly number[]): void;
   /** The databases that are in a transaction with a rollback journal. */
   inTransaction(): number[];
@@ -26,35 +28,36 @@ export interface OpenFiles {
 export interface OpenWritesOptions {
   /** The number of the last operation in the log. */
   last(): number;
-  /** Whether other copies wait for what changes here. */
+  /** Whether other replicas are waiting for this one's changes. */
   isFollowed(): boolean;
   /** The operations after `from` are released, and must be applied in one transaction up to `to`. */
   onReleased(from: number, to: number): void;
 }
 
 /**
- * Decides when writes to files that stay open become versions, which is how they reach other copies.
+ * Decides when writes to files that stay open become versions, which is how they reach other replicas.
  *
- * Another copy must never show an operation without the writes that were synced before it: no disk would, after a loss of
- * power. A version at each fsync(2) would cost without bound. So from an fsync(2) on, operations are withheld from the index
- * until all synced files have a version, and then applied together.
+ * Another replica must never show an operation without the writes that were synced before it, just as no disk
+ * would after a power loss. A version per fsync(2) would have unbounded cost. So from an fsync(2) on,
+ * operations are withheld from the index until all synced files have a version, and are then applied
+ * together.
  */
 export class OpenWrites {
   files: OpenFiles | undefined;
   readonly #options: OpenWritesOptions;
-  /** Files with writes that are in no version, and since when, the oldest first. */
+  /** The unsettled files, each with the time of its first unsettled write, oldest first. */
   readonly #written = new Map<number, number>();
   readonly #synced = new Set<number>();
   /** Operations after this one are withheld. */
   #from: number | undefined;
-  /** Released operations of which the last is not durable yet. */
+  /** Released ranges of operations whose last one is not durable yet. */
   #released: { readonly from: number; readonly to: number }[] = [];
   #lastMs = -Infinity;
-  /** From then on a whole burst is allowed again. */
+  /** The time at which the token bucket is full again. */
   #restedMs = -Infinity;
-  /** Databases whose transaction was waited for in vain. */
+  /** Databases whose transaction outlasted TRANSACTION_MS. */
   readonly #overdue = new Set<number>();
-  /** Each tries to run something that waits for the end of transactions. */
+  /** Retries of the actions that wait for transactions to end. */
   readonly #waiting = new Set<() => void>();
   readonly #timers = new Set<ReturnType<typeof setTimeout>>();
   #isSyncedDue = false;
@@ -65,7 +68,7 @@ export class OpenWrites {
     this.#options = options;
   }
 
-  /** The file has its first write since its last version. */
+  /** Called at a file's first write since its last version. */
   wrote(ino: number): void {
     this.#written.set(ino, performance.now());
     this.schedule();
@@ -78,37 +81,39 @@ export class OpenWrites {
     this.schedule();
   }
 
-  /** A version of the file is in the log, or the file is gone. */
+  /** Called when a version of the file is logged, or the file is deleted. */
   settled(ino: number): void {
     this.#written.delete(ino);
     if (this.#synced.delete(ino) && this.#synced.size === 0) this.#release();
   }
 
-  /** Nobody has a lock on the file at this moment, which may be short. */
+  /** Called when the file has no lock, which may last only a moment. */
   unlocked(ino: number): void {
     this.#overdue.delete(ino);
     for (const attempt of [...this.#waiting]) attempt();
   }
 
-  /** Up to which operation the index may go, when the log is durable up to `durable`. */
+  /** The last operation that the index may apply, given that the log is durable up to `durable`. */
   applicable(durable: number): number {
     this.#released = this.#released.filter(({ to }) => to > durable);
     return Math.min(durable, this.#released.at(0)?.from ?? this.#from ?? Infinity);
   }
 
-  /** Somebody waits until the index has that operation. */
+  /** Called when a caller waits for the index to reach this operation. */
   need(number: number): void {
     if (number > (this.#from ?? Infinity)) this.#settle(this.#synced);
   }
 
   /** The operation that the index must have before an exchange begins. */
   beforeExchange(): number {
-    // Without other copies nothing was withheld, so the index may be ahead of synced writes.
+    // Nothing was withheld while there were no peers, so the index may be ahead of synced writes.
     if (this.#from === undefined) this.#settle(this.#synced);
     return this.#from ?? this.#options.last();
   }
 
-  /** Calls `hold` when changes of other copies may come in. All writes get versions then. */
+  /**
+   * Calls `hold` when it is time to merge other replicas' changes. All unsettled writes become versions then.
+   */
   beforeReceiving(hold: () => void): void {
     const dueMs = this.#written.size === 0 ? 0 : Math.min(this.#allowedMs(), this.#lastMs + RECEIVE_MS);
     this.#betweenTransactions(dueMs - performance.now(), () => {
@@ -117,7 +122,7 @@ export class OpenWrites {
     });
   }
 
-  /** Plans the next versions; also to be called when other copies begin to follow. */
+  /** Schedules the next versions. Also call it when peers connect. */
   schedule(): void {
     if (!this.#options.isFollowed()) return;
     if (this.#synced.size > 0 && !this.#isSyncedDue) {
@@ -152,7 +157,7 @@ export class OpenWrites {
       this.files?.settle(inos);
     } catch (thrown) {
       if (!(thrown instanceof NineError)) throw thrown;
-      // The log takes nothing, as on a full disk. The removals that make room must not be withheld.
+      // The log refuses operations, as on a full disk. The removals that make room must not be withheld.
       this.#release();
     }
   }
@@ -165,7 +170,7 @@ export class OpenWrites {
     this.#options.onReleased(from, to);
   }
 
-  /** Versions are made now. */
+  /** Takes a token from the bucket. */
   #count(): void {
     const nowMs = this.#lastMs = performance.now();
     this.#restedMs = Math.min(Math.max(this.#restedMs, nowMs) + INTERVAL_MS, nowMs + BURST * INTERVAL_MS);
@@ -180,8 +185,8 @@ export class OpenWrites {
   }
 
   /**
-   * Calls `act` after a delay, and if possible while no database is in a transaction. A program on another copy would roll half
-   * of one back, and so cause a conflict.
+   * Calls `act` after a delay, if possible while no database is in a transaction. A program on another
+   * replica would roll back a half-finished transaction, and so cause a conflict.
    */
   #betweenTransactions(delayMs: number, act: () => void): void {
     if (delayMs > 0) return this.#after(delayMs, () => this.#betweenTransactions(0, act));

@@ -4,7 +4,7 @@ import { BALLAST } from "../../guard/mod.ts";
 /** The ballast is as large as the reserve, within these bounds. */
 const BYTES_MIN = 1024 * 1024;
 const BYTES_MAX = 4 * 1024 * 1024;
-/** It is given back in so many portions, since a program that fills the disk may take each of them. */
+/** It is released in this many portions, since a program that fills the disk may take each of them. */
 const PORTIONS = 8;
 /** How many portions each purpose leaves: applying removals must not take the room for freeing their space. */
 const PORTIONS_LEFT = { applying: 4, removing: 3, freeing: 0 } as const;
@@ -13,8 +13,9 @@ const PORTIONS_LEFT = { applying: 4, removing: 3, freeing: 0 } as const;
 export type Purpose = keyof typeof PORTIONS_LEFT;
 
 /**
- * An empty file that holds blocks of the disk. Other programs do not keep the reserve, and opening a volume, removing a
- * file and freeing space all write a little: on a disk without a free block, they get their room from here.
+ * An empty file that holds allocated blocks. Other programs ignore the reserve, but opening a volume,
+ * removing a file and freeing space all need to write a little. On a disk without a free block, they get
+ * their room from here.
  */
 export class Ballast {
   readonly #disk: Disk;
@@ -27,7 +28,7 @@ export class Ballast {
     if (disk.list("").includes(BALLAST)) this.#held = disk.stat?.(BALLAST).allocated ?? 0;
   }
 
-  /** Takes its whole size, if the disk has that much to spare. */
+  /** Grows to its full size, if the disk has that much to spare. */
   fill({ free }: Room): void {
     if (this.#held < this.#bytes && free > 2 * this.#bytes) this.#hold(Math.ceil(this.#bytes));
   }

@@ -3,14 +3,16 @@ import type { Following } from "../index_progress.ts";
 import type { Gate } from "../change_gate.ts";
 import type { Space } from "./free_space.ts";
 
-/** How often it is done. */
+/** The interval between periodic collections. */
 const COLLECT_MS = 6 * 3600 * 1000;
-/** History that is bounded by size is collected so long after a change, and takes at most this part of the time. */
+/**
+ * History with a size bound is collected this long after a change, but for at most TIME_PART_MAX of the time.
+ */
 const AFTER_CHANGE_MS = 20_000;
-/** A failed upload that has filled the disk is collected so long after its removal. */
+/** A failed upload that has filled the disk is collected this long after its removal. */
 const AFTER_PART_MS = 500;
 const TIME_PART_MAX = 1 / 50;
-/** On a full disk it is tried so often, each time after a pause in which the Worker starts again. */
+/** On a full disk a step is tried this often, with a pause in which the Worker recovers. */
 const TRIES_MAX = 6;
 const PAUSE_MS = 700;
 const ROUNDS_MAX = 1000;
@@ -21,14 +23,16 @@ export interface CollectingOptions {
   readonly space: Space;
   /** Resolves when the index has everything that the log has, and the logs have shrunk. */
   shrink(settles: boolean): Promise<void>;
-  /** Lets the log go on in another segment, so that it can drop all earlier bytes while clients write. */
+  /** Begins a new log segment, so that all earlier ones can be dropped while clients write. */
   endSegment(): void;
-  /** Has the Worker do it. */
+  /** Asks the Worker for one round of collection. */
   begin(purged: readonly string[] | undefined): void;
   isBoundedBySize(): boolean;
 }
 
-/** Lets go of history that is not kept, and of contents that nothing shows any more: from time to time, and when somebody asks. */
+/**
+ * Schedules garbage collection of expired history and unreferenced contents: periodically, and on request.
+ */
 export class Collecting {
   readonly #options: CollectingOptions;
   readonly #timer: ReturnType<typeof setInterval>;
@@ -46,7 +50,7 @@ export class Collecting {
     if (typeof this.#timer === "number") Deno.unrefTimer(this.#timer);
   }
 
-  /** What goes on now. */
+  /** The running collection, if any. */
   get running(): Promise<void> | undefined {
     return this.#running;
   }
@@ -61,7 +65,10 @@ export class Collecting {
     await this.#run(true, path);
   }
 
-  /** Has the log applied and shrunk. False where the index cannot follow: collecting may be what makes room for that. */
+  /**
+   * Has the log applied and shrunk. Returns false if the index cannot catch up; collecting may then make room
+   * for it.
+   */
   async catchUp(settles = true): Promise<boolean> {
     const { space, shrink } = this.#options;
     for (let tries = 1;; tries++) {
@@ -76,7 +83,7 @@ export class Collecting {
     this.#isMore = isMore;
   }
 
-  /** The volume, or its bounds, have changed. */
+  /** Call when the volume or its retention has changed. */
   changed(): void {
     if (this.#afterChange !== undefined || this.#isClosed || !this.#options.isBoundedBySize()) return;
     this.#afterChange = setTimeout(() => {
@@ -114,7 +121,7 @@ export class Collecting {
   }
 
   #unasked(): void {
-    // What keeps it from happening is told as trouble.
+    // Failures are already reported through `onTrouble`.
     if (this.#running === undefined) this.#run(false, undefined).catch(() => {});
     else this.changed();
   }

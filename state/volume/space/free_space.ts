@@ -2,14 +2,17 @@ import { diskFull, realDisk, type Room, roomAt, roomForVersions } from "../../di
 import type { Operation } from "../../operation/mod.ts";
 import { Ballast, type Purpose } from "./ballast.ts";
 
-/** The disk is asked again after so many bytes or milliseconds. */
+/** Free space is queried again after this many bytes or milliseconds. */
 const ASKED_BYTES = 1024 * 1024;
 const ASKED_MS = 500;
-/** What an operation takes in the database and in the database's own log, about. */
+/** The approximate space that an operation takes in the database and its WAL. */
 const OPERATION_BYTES = 2048;
-/** After a refusal so much more must be free, or small writes would take turns with refusals. */
+/** Hysteresis: after a refusal this much more must be free, or small writes would alternate with refusals. */
 const RESUME_BYTES = 1024 * 1024;
-/** The log may owe the disk this part of the free space, since other volumes and peers write too; or this part of the reserve. */
+/**
+ * The log's debt may reach this fraction of the free space (other volumes and peers write too), or this
+ * fraction of the reserve.
+ */
 const OWED_OF_FREE = 1 / 4;
 const OWED_OF_RESERVE = 1 / 16;
 
@@ -21,7 +24,7 @@ export class Space {
   readonly #ballast: Ballast;
   #room: Room;
   #askedMs = -Infinity;
-  /** Bytes admitted since the disk was asked. */
+  /** Bytes admitted since the last query. */
   #taken = 0;
   /** After a refusal: how many bytes must be free before the volume grows again. */
   #wanted = 0;
@@ -47,7 +50,7 @@ export class Space {
     this.owed += owed;
   }
 
-  /** The same for bytes that go to the disk beside the log. */
+  /** Like `admit`, for bytes that are written outside the log. */
   admitBeside(bytes: number): void {
     this.#take("free", bytes);
   }
@@ -87,7 +90,7 @@ export class Space {
     return this.waiting.values().some((bytes) => bytes + ASKED_BYTES < room);
   }
 
-  /** Gives back some of the ballast if the disk has next to nothing left. */
+  /** Releases some ballast if the disk is almost completely full. */
   makeRoom(purpose: Purpose): void {
     this.#ballast.makeRoom(this.#ask(), purpose);
   }

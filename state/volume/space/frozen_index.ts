@@ -12,8 +12,8 @@ export function lacksRoomToRead(folder: string): boolean {
 }
 
 /**
- * The name under which SQLite reads a volume's database without making any file, if the disk has no room for one and the
- * database is whole without its log. Nothing may write to the database while it is open so
+ * A URI with which SQLite reads a volume's database without creating any file. Undefined unless the disk
+ * lacks room for such files and the WAL is empty. Nothing may write to the database while it is open this way
  * (https://www.sqlite.org/uri.html#uriimmutable).
  */
 export function frozenIndex(folder: string): string | undefined {

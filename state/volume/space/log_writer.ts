@@ -4,15 +4,15 @@ import type { Log } from "../../log/mod.ts";
 import { encode, type Operation, type Write } from "../../operation/mod.ts";
 import type { Space } from "./free_space.ts";
 
-/** Where an operation of the log is. */
+/** An operation's place in the log. */
 export interface Logged {
   readonly number: number;
-  /** Of a write: where its bytes begin. The segment is negative for a spool. */
+  /** For a write: the place of its data. The segment is negative for a spool. */
   readonly segment: number;
   readonly position: number;
 }
 
-/** A file's writes go to a spool once it has had so many bytes since its last version. */
+/** A file's writes go to a spool after this many bytes since its last version. */
 const SPOOL_AFTER_BYTES = 1024 * 1024;
 /** Shorter writes stay in the segments: the first bound is for a write that continues the last, the second for any other. */
 const CONTINUED_BYTES_MIN = 4096;
@@ -68,7 +68,7 @@ export class LogWriter {
     }
   }
 
-  /** A spool that the Worker may make a pack of must not grow any more. */
+  /** A spool must stop growing before the Worker may adopt it as a pack. */
   #endStreams(operation: Operation): void {
     const { kind } = operation;
     if (kind === "settle" || kind === "forget" || kind === "unlink") {

@@ -3,10 +3,10 @@ import type { Log } from "../../log/mod.ts";
 import type { Space } from "./free_space.ts";
 import type { Following } from "../index_progress.ts";
 
-/** The logs shrink after so long without a change, if they have grown by so many bytes. */
+/** The logs shrink after this long without a change, if they have grown by GROWN_BYTES. */
 const QUIET_MS = 2000;
 const GROWN_BYTES = 1024 * 1024;
-/** How often the disk is asked whether files that wait in the log have room. */
+/** How often to check whether the files that wait in the log have room now. */
 const RESUME_MS = 1000;
 /** A shorter log is not worth a new segment when a volume opens, rests or closes. */
 const KEPT_BYTES = 256 * 1024;
@@ -15,24 +15,27 @@ export interface ShrinkingOptions {
   readonly log: Log;
   readonly space: Space;
   readonly following: Following;
-  /** Makes versions of everything that was written. */
+  /** Settles all written files. */
   settle(): void;
-  /** Asks the Worker to make the database durable and to empty SQLite's log. */
+  /** Asks the Worker to checkpoint the database and truncate its WAL. */
   begin(): void;
   /** Tells the Worker that files of the log were removed. */
   dropped(): void;
 }
 
-/** Gives back the space of the log of operations and of SQLite's log: when the volume is quiet, and when the disk is tight. */
+/**
+ * Frees the space of the operation log and of SQLite's WAL, when the volume is quiet or the disk is nearly
+ * full.
+ */
 export class Shrinking {
   readonly #options: ShrinkingOptions;
   #running: Promise<void> | undefined;
   #done: PromiseWithResolvers<void> | undefined;
   #timer: ReturnType<typeof setTimeout> | undefined;
   #needless = 0;
-  /** The first write that is in no version, which keeps the log from there on. */
+  /** The first unsettled write, from which on the log is kept. */
   #pinned = Infinity;
-  /** How long the log stayed for that reason the last time. */
+  /** The size that the log kept for that reason after the last shrink. */
   #leftBytes = 0;
   #isClosed = false;
 
@@ -44,7 +47,10 @@ export class Shrinking {
     return this.#running !== undefined;
   }
 
-  /** What a change must wait for on a tight disk. It never rejects: removing a file must work in any case. */
+  /**
+   * A promise that changes must wait for on a nearly full disk. It never rejects, because removing a file
+   * must always work.
+   */
   relief(): Promise<void> | undefined {
     const { space, following } = this.#options;
     if (!space.isTight || following.stuck !== undefined) return undefined;
@@ -71,7 +77,7 @@ export class Shrinking {
 
   /** For a volume whose Worker has ended: everything up to `needless` is durable in the database. */
   async dropAll(needless = this.#needless): Promise<void> {
-    // A log that stays long is no fault.
+    // A log that fails to shrink does no harm.
     if (this.#options.log.bytes > KEPT_BYTES) await this.#options.log.shrink(needless).catch(() => {});
   }
 
