@@ -3,13 +3,16 @@ import type { Told, Wish } from "../copies/exchange_messages.ts";
 
 const READ_BYTES = 65_536;
 
-/** Carries an exchange between two copies, for tests: what each told at its end. `cutAfter`: so many messages, then nothing more comes. */
+/**
+ * Relays an exchange between two replicas, for tests, and returns each side's final report. `cutAfter` cuts
+ * the connection after that many messages.
+ */
 export async function carry(
   a: ExchangePort,
   b: ExchangePort,
   { wish = {}, other = wish, cutAfter = Infinity }: {
     wish?: Partial<Wish>;
-    /** What is wanted of the second, if that is something else. */
+    /** The request for the second replica, if it differs. */
     other?: Partial<Wish>;
     cutAfter?: number;
   } = {},

@@ -1,12 +1,15 @@
 import { isRegular } from "./copies.ts";
 import type { Shell } from "./client_operations.ts";
 
-/** Several copies write these, so that they write the same. */
+/** Several replicas write these, to produce identical concurrent writes. */
 const SHARED_WORDS = ["t1t\n", "t2t\n"];
 
 type Pick = <T>(things: readonly T[]) => T;
 
-/** Does as people do who edit files: they save by renames, change some lines of a text, and write here what they wrote elsewhere. Says what. */
+/**
+ * Edits a file as people do: saves by rename, changes a line, or writes the same text as on another replica.
+ * Returns a line for the log.
+ */
 export async function edit(
   shell: Shell,
   path: string,
@@ -31,31 +34,37 @@ export async function edit(
     copy.write(path, text);
     return `edit ${path}: ${JSON.stringify(text)}`;
   }
-  // The old contents go once the new ones are there.
+  // The old contents are replaced only once the new ones are written.
   done.replaces(before, text);
   return await save(shell, path, there.row.ino, text, { pick, replaced });
 }
 
-/** What is in a backup whose name a save takes. Undefined where somebody else has a temporary name, or writes to the backup. */
+/**
+ * The text of the backup that a save would replace. Undefined if a temporary name is taken, or the backup is
+ * being written.
+ */
 function replacedBySave({ copy, contents }: Shell, path: string): string | undefined {
-  // They may be left of a save that was cut off.
+  // These names can be left over from an interrupted save.
   if (copy.find(`${path}.new`) !== undefined || copy.find(`${path}.old`) !== undefined) return undefined;
   const backup = copy.entries().find((entry) => entry.path === `${path}~`);
   if (!backup) return "";
   return isRegular(backup.row) && !copy.writing.has(backup.row.ino) ? contents.text(backup.row) : undefined;
 }
 
-/** A text with one of its lines changed, removed, or followed by another one. */
+/** Replaces, removes or inserts one line. */
 function changed(before: string, word: string, { random }: Shell): string {
   const lines = before.split(/(?<=\n)/);
   const gone = random(3) === 0 ? 0 : 1;
   const come = gone > 0 && random(4) === 0 ? [] : [word];
   lines.splice(random(lines.length + 1), gone, ...come);
-  // A last line without an end gets none behind it.
+  // Start afresh before the text outgrows the merge limit.
   return lines.join("").length > 60_000 ? word : lines.join("");
 }
 
-/** As `sed -i`, vim, Emacs, Word and `perl -i~` do. Between two steps others may see what is there, or the power goes. */
+/**
+ * Saves as `sed -i`, vim, Emacs, Word and `perl -i~` do. Between two steps, other replicas may see the state
+ * or the power may fail.
+ */
 async function save(
   { copy, random, isAlone, done }: Shell,
   path: string,

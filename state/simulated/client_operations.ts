@@ -7,39 +7,42 @@ import type { PoweredCopy } from "./power_loss_copy.ts";
 import { freshName, restore, snapshot } from "./client_snapshots.ts";
 import type { Doing } from "./written_words.ts";
 
-/** Names are few, so that copies meet at them. */
+/** Few names, so that replicas collide often. */
 const NAMES = ["a", "b", "c", "d.md", "e"];
 const HELD_MAX = 2;
 const SNAPSHOTS_MAX = 4;
-/** Bytes, of which a chunk has 16 KiB at least, and 64 in the mean. */
+/** Several chunks: one has at least 16 KiB, and 64 KiB on average. */
 const LARGE_MAX = 200_000;
 
 export interface Shell {
   readonly copy: PoweredCopy;
   readonly random: Random;
-  /** Paths that what comes next in one transaction is not about: what a client sees there by then, the index has later. */
+  /**
+   * Paths that later operations of the same transaction must avoid, since the index does not show their
+   * changes yet.
+   */
   readonly used: string[];
   readonly done: Doing;
-  /** Nothing else is in the transaction. */
+  /** The operation is alone in its transaction. */
   readonly isAlone: boolean;
   readonly contents: Contents;
-  /** Whether people save by renames, and write the same on several copies. */
+  /** Whether clients save by rename, and write the same text on several replicas. */
   readonly edits: boolean;
 }
 
-/** Contents of files as those see them who work on a copy, which may not have them. */
+/** File contents as a replica's clients see them, even if the replica does not store them. */
 export interface Contents {
-  /** What a file has, wherever that is; undefined where nobody can say at this moment. */
+  /** A file's text, from any replica that has it; undefined if that cannot be known at present. */
   text(row: NodeRow): string | undefined;
-  /** Has these bytes brought here with all that a change in them needs; false where they do not come. */
+  /** Fetches a byte range with everything that a write to it needs. Returns false if it does not arrive. */
   bring(row: NodeRow, start: number, end: number): Promise<boolean>;
-  /** A file has contents again that may be nowhere any more. */
+  /** Notes that a restore brought back contents that no replica may have any more. */
   restored(row: NodeRow): void;
   /** Whether files may have several chunks. */
   readonly hasLarge: boolean;
 }
 
-/** Does something that a client could do, and says what. */
+/** Does a random client operation, and returns a line for the log. */
 export async function operate(shell: Shell): Promise<string | undefined> {
   const { copy, random, used, done, isAlone, contents } = shell;
   const pick = <T>(things: readonly T[]): T => things[random(things.length)];
@@ -52,7 +55,7 @@ export async function operate(shell: Shell): Promise<string | undefined> {
   const isUsed = (path: string) =>
     used.some((other) => `${path}/`.startsWith(`${other}/`) || `${other}/`.startsWith(`${path}/`));
   if (isUsed(path) || any && isUsed(any.path)) return;
-  // Of a file that is written to, the index has not what a client sees; another name of it may be meant.
+  // The index lags for a file with pending writes, under any of its names.
   const inos = [any, there].flatMap((entry) => entry ? [entry.row.ino] : []);
   const namesOf = (inos: readonly number[]) =>
     entries.filter(({ row }) => inos.includes(row.ino)).map(({ path }) => path);
@@ -65,7 +68,7 @@ export async function operate(shell: Shell): Promise<string | undefined> {
     return "settle";
   }
   if (shell.edits && random(4) === 0) {
-    // A save may replace its backup, and the index goes on showing the old one.
+    // A save may replace its backup, while the index still shows the old one.
     const backups = namesOf(entries.filter((entry) => entry.path === `${path}~`).map(({ row }) => row.ino))
       .filter((name) => !names.includes(name));
     if (backups.some(isUsed)) return;
@@ -169,7 +172,7 @@ export async function operate(shell: Shell): Promise<string | undefined> {
       return `ln -s ${JSON.stringify(target)} ${path}`;
     }
     case 18: {
-      // Its times are of before, so directories that it is below go with it.
+      // rm -r: each removal is applied before the next, deepest first.
       const directory = any && isDirectory(any.row) ? any : undefined;
       if (!directory || !isAlone) return;
       copy.settleAll();
@@ -186,7 +189,7 @@ export async function operate(shell: Shell): Promise<string | undefined> {
       return `rm -r ${told}`;
     }
     case 19: {
-      // It stays open, so that it is no version yet.
+      // The file stays open, so the write does not become a version yet.
       if (!any || !isFile) return;
       const before = content(any.row);
       if (before === undefined) return;
@@ -263,7 +266,7 @@ function strandedOf(copy: PoweredCopy): NodeRow | undefined {
     .find((row) => row.nlink === 0 && copy.lacking(row).length === 0);
 }
 
-/** Letters that no word has. */
+/** Filler in letters that no written word contains. */
 function noise(size: number, random: Random): string {
   const bytes = new Uint8Array(size);
   const letters = randomFrom(random(2 ** 31));

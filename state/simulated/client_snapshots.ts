@@ -38,11 +38,12 @@ export async function restore(
   const before = texts();
   const there = new Set(copy.entries().map(({ row }) => named(row)));
   const links = copy.entries().filter(({ row }) => row.nlink > 1);
-  // Until it is done, anything may go.
+  // Until the restore is done, any text may be lost.
   for (const text of before) done.replaces(text ?? "", "");
   copy.log("restore", { snapshot: found.name, path, held: [...copy.held] });
   await copy.catchUp();
-  // As with rm, who takes one name of a file gives it up: another copy may take the other one.
+  // As with rm, removing one name of a file gives the file up, since another replica may remove the other
+  // name.
   const unlinked = links.filter(({ path, row }) => copy.find(path) !== row.ino).map(({ row }) => row.ino);
   for (const { row } of copy.entries()) {
     if (isRegular(row) && !unlinked.includes(row.ino)) done.keeps(contents.text(row) ?? "");

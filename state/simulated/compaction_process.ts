@@ -1,4 +1,4 @@
-/** A process that makes the history of a volume shorter, a step for each line that it writes, until it is killed. */
+/** A process that compacts a volume and prints a line for each step, until it is killed. */
 import { realDisk } from "../disk/mod.ts";
 import { RETENTION } from "../volume/mod.ts";
 import { DatabaseGuard } from "../guard/mod.ts";

@@ -8,7 +8,7 @@ import type { World } from "./world.ts";
 import { isRegular, named } from "./copies.ts";
 import type { PoweredCopy } from "./power_loss_copy.ts";
 
-/** In quiet all meet until nothing is left to say; then all must be the same. */
+/** Syncs all replicas without faults, and checks that they converged. */
 export async function settle(world: World): Promise<void> {
   const { copies, reads, steps, words } = world;
   const checksAll = steps % 8 === 0;
@@ -22,7 +22,7 @@ export async function settle(world: World): Promise<void> {
     await copy.catchUp();
   }
   const isOne = () => new Set(copies.map((copy) => vectorOf(copy).join())).size === 1;
-  // What one hears may be for it to end, which the others are to hear in turn.
+  // Receiving can make a replica resolve a conflict, and the others must then receive that record.
   for (let round = 0; round < 2 || round < 4 && !isOne(); round++) {
     for (let other = 1; other < copies.length; other++) await world.meetings.quiet([0, other]);
   }
@@ -43,7 +43,7 @@ export async function settle(world: World): Promise<void> {
       assert.equal(copy.lacking(row).length, 0, `${i + 1} has all of ${path}: ${named(row)}`);
     }
   }
-  // It takes a fifth of all time where it looks at each.
+  // Verifying every replica would take a fifth of the total time.
   const verified = [...copies.keys()].filter((i) => checksAll || i === steps % copies.length);
   for (const i of verified) copies[i].check();
   checkShape(first.copy);
@@ -62,7 +62,10 @@ async function nothingToDo({ copies, meetings }: World): Promise<void> {
   }
 }
 
-/** Copies show the same but for what is in files; of what is not here they know that. Then all of it comes, in one way or the other. */
+/**
+ * Checks that the replicas agree apart from contents, and know which are absent. Then fetches all contents,
+ * by a sync or by reads.
+ */
 async function bringAll(world: World): Promise<void> {
   const { copies, meetings, reads, steps, log } = world;
   const random = randomFrom(steps);
@@ -84,7 +87,7 @@ async function bringAll(world: World): Promise<void> {
     if (copies[number].contents === "whole" || random(2)) {
       for (const other of others) await meetings.quiet([number, other], "whole");
     } else {
-      // Some have it, and no connection is bad for ever.
+      // Some replica has the contents, and no connection stays faulty for ever.
       for (let tries = 0; tries < 100; tries++) {
         const lacking = filesOf(copies[number]).filter((row) => copies[number].lacking(row).length > 0);
         if (lacking.every((row) => reads.unsure.has(named(row)))) break;
@@ -97,7 +100,10 @@ async function bringAll(world: World): Promise<void> {
   await nothingToDo(world);
 }
 
-/** All that copies agree on. Of what was restored where it was not, bytes may be on some, or nowhere. */
+/**
+ * Everything that replicas must agree on. Contents that were restored while absent are compared by
+ * descriptor, since their bytes may be on only some replicas, or none.
+ */
 function dumpOf({ reads, isOnDemand }: World, copy: PoweredCopy): string[] {
   if (!isOnDemand) return copy.dump();
   const lines = copy.entries().map(({ path, row }, i) => [path, row, i] as const);
@@ -107,7 +113,7 @@ function dumpOf({ reads, isOnDemand }: World, copy: PoweredCopy): string[] {
   );
 }
 
-/** The same for the same line, and no page long. */
+/** Replaces long filler with its hash. */
 function short(line: string): string {
   return line.replaceAll(/[A-Z]{100,}/g, (letters) => {
     const hash = createHash("sha256").update(letters).digest("hex");
@@ -115,7 +121,7 @@ function short(line: string): string {
   });
 }
 
-/** What is not here is known not to be, and cannot be read; all else can. */
+/** Checks that absent contents fail with EIO, and that all others are readable. */
 function checkAbsent(copy: PoweredCopy): void {
   if (!copy.index.chunks.hasAbsent) return;
   copy.check();
@@ -137,7 +143,7 @@ function vectorOf(copy: PoweredCopy): string[] {
   ).sort();
 }
 
-/** Directories are in one place; names are names. */
+/** Checks that each directory is in one place and that every name is valid. */
 function checkShape(copy: PoweredCopy): void {
   const places = new Map<number, string>();
   for (const { path, row: { ino, mode } } of copy.entries()) {

@@ -1,4 +1,4 @@
-/** Copies of one volume as Keepers on folders of their own, and what is done to them, for the tests beside this. */
+/** Replicas of one volume as Keepers on real folders, with shell-like operations, for tests. */
 import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";
 import { join } from "node:path";
@@ -20,15 +20,15 @@ const utf8 = new TextEncoder();
 
 type Words<Kind extends Operation["kind"]> = Omit<Extract<Operation, { kind: Kind }>, "kind" | "by" | "time">;
 
-/** Tells when operations are done. */
+/** Gives operations their times. */
 export interface Clock {
-  /** When the next one is. */
+  /** The time of the next operation. */
   time(): Timestamp;
-  /** The same, and it is done. */
+  /** Returns that time and advances the clock. */
   tick(): Timestamp;
 }
 
-/** What a copy consists of while it is open. */
+/** The parts of an open replica. */
 export interface Parts {
   readonly disk: Disk;
   readonly guard: DatabaseGuard;
@@ -36,7 +36,7 @@ export interface Parts {
   readonly log: Log;
 }
 
-/** Copies that know of each other what they were told. Times go up by a second from operation to operation. */
+/** A set of replicas with a shared clock, which advances by a second with each operation. */
 export class World implements Clock {
   readonly copies: Copy[] = [];
   sec = 1_700_000_000;
@@ -51,7 +51,9 @@ export class World implements Clock {
     return { sec: this.sec++, nsec: 0 };
   }
 
-  /** Acts on copies that begin as `before` made the first one. All are sound in the end. */
+  /**
+   * Runs `act` on replicas that all start from the state that `before` creates, and verifies them at the end.
+   */
   static async with(
     count: number,
     act: (copies: Copy[], world: World) => void | Promise<void>,
@@ -65,7 +67,7 @@ export class World implements Clock {
       first.close();
       for (let i = 1; i < count; i++) copyFolder(first.folder, join(world.folder, String(i)));
       for (let i = 0; i < count; i++) world.copies.push(new Copy(world, join(world.folder, String(i))));
-      // Of two equal clocks the higher name wins, and here that is the later copy.
+      // The higher author wins ties, so this order makes the later replica win.
       world.copies.sort((a, b) => a.incarnation < b.incarnation ? -1 : 1);
       await act(world.copies, world);
       for (const copy of world.copies) copy.check();
@@ -76,7 +78,7 @@ export class World implements Clock {
   }
 }
 
-/** Everybody gets everything, and shows the same. */
+/** Gives every replica all records, and checks that they show the same tree. */
 export function meet(copies: readonly Copy[]): string[] {
   for (const to of copies) for (const from of copies) to.receive(from);
   for (const copy of copies) copy.check();
@@ -92,7 +94,7 @@ export class Copy {
   #nextEid: number;
   #isOpen = true;
   held = new Set<number>();
-  /** Of these, the files that are open for writing. */
+  /** How the held files that are open for writing are used. */
   readonly uses = new Map<number, FileUse>();
 
   constructor(readonly clock: Clock, readonly folder: string, parts = openParts(folder)) {
@@ -122,7 +124,7 @@ export class Copy {
     assert.deepEqual(verify(this.folder, undefined, this.parts.disk).problems, []);
   }
 
-  /** Takes in what the other one has and this one has not; says which files are others by that. */
+  /** Receives the records that `from` has and this replica lacks. Returns the changed inode numbers. */
   receive(from: Copy): readonly number[] {
     if (from === this) return [];
     from.keeper.share();
@@ -141,7 +143,7 @@ export class Copy {
   #reader(): ChunkReader {
     const packs = new Packs(this.parts.disk, PACKS);
     const key = this.index.meta("key") as Uint8Array;
-    // One is made for each read, so it gets a small table.
+    // Each read makes a new reader, so it gets a small table.
     return new ChunkReader({ packs, index: this.index.chunks, key, checked: new VerifiedChunks(6) });
   }
 
@@ -152,7 +154,7 @@ export class Copy {
     return this.parts.log.append(type, payload, operation.kind === "write" ? operation.bytes : undefined);
   }
 
-  /** Applies what is logged. */
+  /** Applies the logged operations. */
   apply(): void {
     const damage: string[] = [];
     while (this.keeper.applied < this.parts.log.last) this.keeper.apply(this.parts.log.last, damage);
@@ -160,7 +162,7 @@ export class Copy {
     this.index.renew();
   }
 
-  /** Logs something, and applies it unless several are to be one transaction. */
+  /** Logs an operation, and applies it unless a batch is open. */
   protected do<Kind extends Operation["kind"]>(kind: Kind, words: Words<Kind>): void {
     this.log(kind, words);
     if (!this.isBatching) this.apply();
@@ -205,7 +207,7 @@ export class Copy {
     return this.#create(path, S.IFLNK | 0o777, target);
   }
 
-  /** A new file, or new contents. */
+  /** Creates or overwrites a file. */
   write(path: string, text: string): number {
     const ino = this.find(path);
     if (ino === undefined) return this.writeNew(path, text);
@@ -216,7 +218,7 @@ export class Copy {
     return ino;
   }
 
-  /** A new file, also where the index has one of that name still. */
+  /** Creates a file, even if the index still shows one with that name. */
   writeNew(path: string, text: string): number {
     const ino = this.#create(path, S.IFREG | 0o644);
     this.do("write", { ino, offset: 0, bytes: utf8.encode(text) });
@@ -224,7 +226,7 @@ export class Copy {
     return ino;
   }
 
-  /** A new file with times of its own, as a copy has it. */
+  /** Creates a file with preserved times, as `cp -p` does. */
   copy(path: string, text: string, sec: number): void {
     const ino = this.#create(path, S.IFREG | 0o644);
     this.do("write", { ino, offset: 0, bytes: utf8.encode(text) });
@@ -283,7 +285,7 @@ export class Copy {
     this.link(this.at(path), to);
   }
 
-  /** Also of a file that is open and has no name. */
+  /** Also works for an open file without a name. */
   link(ino: number, to: string): void {
     this.do("link", { ino, ...this.place(to), eid: this.#nextEid += 2 });
   }
@@ -300,7 +302,7 @@ export class Copy {
     this.move(this.at(path), path, to, this.find(to));
   }
 
-  /** `replaced`: the file that has the new name. */
+  /** `replaced` is the file that has the target name. */
   move(ino: number, path: string, to: string, replaced?: number): void {
     const { parent: toParent, name: toName } = this.place(to);
     const held = replaced !== undefined && this.held.has(replaced);
@@ -319,7 +321,7 @@ export class Copy {
     return ino;
   }
 
-  /** Everything that is shown, or was in record `seq`, each directory before what is in it. */
+  /** All shown entries, now or at transaction `seq`, each directory before its entries. */
   entries(seq?: number): { path: string; row: NodeRow }[] {
     const { past } = this.index;
     const found: { path: string; row: NodeRow }[] = [];
@@ -340,24 +342,29 @@ export class Copy {
     return this.textOf(this.row(path));
   }
 
-  /** What a file has from one byte to another one. */
+  /** A byte range of a file, as text. */
   textOf(row: NodeRow, start = 0, end = row.size): string {
     using reader = disposable(this.#reader());
     return textOf(reader.value, row, start, end);
   }
 
-  /** What is not here of what these bytes of a file need; `withLists`: or of what tells of the rest of it where that is. */
+  /**
+   * The missing chunks of a byte range. `withLists` adds the missing lists that locate the rest of the file.
+   */
   lacking({ content, size }: NodeRow, start = 0, end = size, withLists = false): Uint8Array[] {
     if (content === null) return [];
     const descriptor = decodeDescriptor(content);
     const { id, depth } = descriptor;
-    // To make a reader takes longer than anything else here.
+    // Creating a reader takes longer than anything else here.
     if (depth === 0 && id && this.index.chunks.find(id)) return [];
     using reader = disposable(this.#reader());
     return Array.from(reader.value.lacking(descriptor, start, end, withLists), ({ id }) => id);
   }
 
-  /** One line a name: `path/`, `path -> target` or `path = content`; of contents that are not here, what they are called. */
+  /**
+   * One line a name: `path/`, `path -> target` or `path = content`. Absent contents appear as their
+   * descriptor.
+   */
   tree(seq?: number): string[] {
     using reader = disposable(this.#reader());
     const { hasAbsent } = this.index.chunks;
@@ -370,7 +377,7 @@ export class Copy {
     });
   }
 
-  /** The same with all that copies agree on. */
+  /** The tree with all metadata that replicas must agree on. */
   dump(lines = this.tree()): string[] {
     const numbers = new Map<number, number>();
     const told = (row: NodeRow) => {
@@ -399,7 +406,7 @@ function openParts(folder: string): Parts {
   return { disk, guard, keeper, log };
 }
 
-/** Conflict names without what is another each time. */
+/** Replaces the author and hash in conflict names with placeholders. */
 export function plain(lines: readonly string[]): string[] {
   return lines.map((line) => line.replaceAll(/-[0-9a-f]{8}-[0-9a-f]{8}/g, "-A-H"));
 }
@@ -410,7 +417,7 @@ function textOf(reader: ChunkReader, { content, size }: NodeRow, start = 0, end 
   return new TextDecoder().decode(bytes);
 }
 
-/** The same for the same contents on every copy, whether they are here or not. */
+/** A label that is equal for equal contents on every replica, even if they are absent. */
 export function named({ content }: NodeRow): string {
   return content === null ? "nothing" : `contents ${Buffer.from(content).toString("hex")}`;
 }

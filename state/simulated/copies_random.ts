@@ -1,10 +1,13 @@
-/** Copies of one volume that work apart at random: run by the test beside this, and by hand with `deno run -A FILE FIRST COUNT`. */
+/**
+ * Replicas of one volume with random concurrent operations. Run by `copies_random_test.ts`, or by hand with
+ * `deno run -A FILE FIRST COUNT`.
+ */
 import assert from "node:assert/strict";
 import { S } from "../../9p/mod.ts";
 import type { Copy } from "./copies.ts";
 import { meet, World } from "./copies.ts";
 
-/** Few, so that copies meet at them. */
+/** Few names, so that replicas collide often. */
 const NAMES = ["a", "b", "c", "d.md", "e"];
 
 export function simulate(seed: number, log: (line: string) => void = () => {}): Promise<void> {
@@ -16,7 +19,8 @@ export function simulate(seed: number, log: (line: string) => void = () => {}): 
       const number = copies.indexOf(copy) + 1;
       const many = below(3) === 0 ? 2 + below(4) : 1;
       const used: string[] = [];
-      // What comes next in one transaction is about other names: those that a client sees by then, the index has later.
+      // The operations of one transaction use different names, since the index does not show their changes
+      // yet.
       copy.batch(() => {
         for (let i = 0; i < many; i++) {
           const line = operate(copy, below, pick, used);
@@ -36,7 +40,7 @@ export function simulate(seed: number, log: (line: string) => void = () => {}): 
   });
 }
 
-/** Does something that a client could do, and says what. */
+/** Does a random client operation, and returns a line for the log. */
 function operate(
   copy: Copy,
   below: (n: number) => number,
@@ -121,7 +125,7 @@ function operate(
   }
 }
 
-/** Mulberry32: numbers from 0 to below, the same for the same seed. */
+/** Mulberry32: a seeded generator of integers from 0 to `below` − 1. */
 function randomFrom(seed: number): (below: number) => number {
   let state = seed;
   return (below) => {
@@ -132,7 +136,7 @@ function randomFrom(seed: number): (below: number) => number {
   };
 }
 
-/** Runs schedules, and says of the first that fails which it was and what led there. */
+/** Runs schedules. For the first that fails, reports the seed and the operations. */
 export async function simulateMany(first: number, count: number): Promise<void> {
   for (let seed = first; seed < first + count; seed++) {
     const script: string[] = [];

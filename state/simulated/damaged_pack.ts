@@ -1,7 +1,7 @@
 import { Buffer } from "node:buffer";
 import { PACKS } from "../guard/mod.ts";
 
-/** Less than the shortest chunk that has another behind it. */
+/** Shorter than any chunk but a content's last. */
 const SOUGHT_BYTES = 2000;
 
 /**

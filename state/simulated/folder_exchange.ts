@@ -1,4 +1,6 @@
-/** What copies on folders of this machine hand to each other, for tests, without the exchange that is for that. */
+/**
+ * Passes records and chunks directly between replicas in local folders, without the sync protocol. For tests.
+ */
 import { Buffer } from "node:buffer";
 import { DatabaseSync } from "node:sqlite";
 import { join } from "node:path";
@@ -9,7 +11,7 @@ import { ChunkRows, Journal } from "../store/mod.ts";
 import { authorBytes, authorOf } from "../tree/mod.ts";
 import { DATABASE, type News, PACKS } from "../volume/mod.ts";
 
-/** What the copy in one folder has and that in the other has not. Both may be open. */
+/** The records and chunks that the replica in `from` has and the one in `to` lacks. Both may be open. */
 export function newsFrom(from: string, to: string): News {
   using theirs = opened(from);
   using ours = opened(to);
@@ -35,7 +37,7 @@ function hex(bytes: Uint8Array): string {
   return Buffer.from(bytes).toString("hex");
 }
 
-/** Chunks that the copy in one folder has and that in the other has not. */
+/** The chunks that the replica in `from` has and the one in `to` lacks. */
 function* missing(from: string, to: string): Generator<Uint8Array> {
   using theirs = opened(from);
   using ours = opened(to);
@@ -53,7 +55,7 @@ function opened(folder: string): { readonly value: DatabaseSync; [Symbol.dispose
   return { value, [Symbol.dispose]: () => value.close() };
 }
 
-/** A copy of a volume that nobody has open. */
+/** Copies the folder of a closed volume. */
 export function copyFolder(from: string, to: string): void {
   Deno.mkdirSync(to);
   for (const { name, isDirectory } of Deno.readDirSync(from)) {

@@ -19,13 +19,13 @@ const FOLDERS = [LOG, PACKS];
 
 export interface Templates {
   readonly whole: Template;
-  /** The same without contents, as a clone has it to which these come when they are read. */
+  /** The same volume as an on-demand clone, without contents. */
   readonly onDemand: Template;
 }
 
 let made: Promise<Templates> | undefined;
 
-/** They are made once. */
+/** Built on first use, and then cached. */
 export function templates(): Promise<Templates> {
   return made ??= makeTemplates();
 }
@@ -65,7 +65,7 @@ function read(folder: string, disk: Disk, paths: readonly string[]): Template {
   return { database: Deno.readFileSync(join(folder, DATABASE)), files };
 }
 
-/** Makes of the database in a folder one of a clone that has no contents. */
+/** Turns the database in a folder into that of an on-demand clone. */
 function emptied(folder: string, applied: number): void {
   const guard = new DatabaseGuard(realDisk(folder));
   guard.open(0);
@@ -105,7 +105,7 @@ export function copyTo(
   return PoweredCopy.open(wiring, new PoweredDisk(folder, disk, neglects));
 }
 
-/** Memory, where there is a file system of that kind: what a disk would lose is simulated. */
+/** A tmpfs if there is one. A real disk would add nothing, since losses are simulated. */
 export function fastest(): string | undefined {
   try {
     return Deno.statSync("/dev/shm").isDirectory ? "/dev/shm" : undefined;

@@ -1,10 +1,11 @@
 /**
- * The long form of the simulation of copies that work apart:
+ * The long run of the simulation of replicas:
  *
  *     deno task simulate-copies --first 1 --count 100000
  *     deno task simulate-copies --first 4711 --count 1
  *
- * `--seconds N` ends it after that time. It says how far it is, so that it can go on from there, and with `--all` it goes on after a schedule that fails. With `--on-demand` it passes over those in which all copies have all contents.
+ * It prints its progress, so that a later run can resume. `--seconds N` stops it after that time, `--all`
+ * continues after a failure, and `--on-demand` runs only schedules with an on-demand replica.
  */
 import { parseArgs } from "node:util";
 import { rememberValidSignatures } from "../../signing/mod.ts";

@@ -18,11 +18,11 @@ import { Keeper } from "../worker/keeper.ts";
 import { verify } from "../verify/verify.ts";
 
 const OPTIONS = { owned: { uid: "me", gid: "us" }, checkpointOperations: 50_000 };
-/** Short, so that there are several. */
+/** Small, so that the log has several segments. */
 const SEGMENT_BYTES = 3000;
 const RETAIN_NOTHING = { everything: 0, hourly: 0, daily: 0 };
 
-/** What is not done that keeps copies safe, to see that a simulation notices. */
+/** A safety measure to leave out, to check that the simulation notices. */
 export type Neglect = Negligence | "chunks" | "shared" | "needed";
 
 interface PoweredParts extends Parts {
@@ -32,23 +32,26 @@ interface PoweredParts extends Parts {
 export interface Wiring {
   readonly clock: SteppingClock;
   readonly folder: string;
-  /** Goes into what is random on this copy. */
+  /** Seeds this replica's random values. */
   readonly number: number;
   readonly neglects?: Neglect;
-  /** So often something random was wanted. */
+  /** How many random values were drawn. */
   draws: number;
 }
 
-/** A copy with the storage of a real one, driven as the state Worker and the main isolate do, whose power can go at any moment. */
+/**
+ * A replica with real storage, driven as the state Worker and the main isolate would, that can lose power at
+ * any moment.
+ */
 export class PoweredCopy extends Copy {
   readonly disk: PoweredDisk;
   readonly #log: Log;
   readonly wiring: Wiring;
-  /** Files with writes that are in no version yet. */
+  /** Files with writes that are not versions yet. */
   readonly writing = new Set<number>();
-  /** Of each author what this copy said to have for good. */
+  /** For each author, the last record that this replica told a peer it has durably. */
   readonly promised: Map<Author, Head>;
-  /** What people here wait for that is on other copies, and who they are, by number. */
+  /** This replica's on-demand fetches. `waiting` holds their callbacks by id. */
   readonly demands: Demands;
   readonly waiting = new Map<number, (unmet: Unmet | undefined) => void>();
   #isAbandoned = false;
@@ -78,7 +81,7 @@ export class PoweredCopy extends Copy {
     }
   }
 
-  /** Number of the last operation, and of the last that is durable. */
+  /** The number of the last logged operation. `synced` is that of the last durable one. */
   get last(): number {
     return this.#log.last;
   }
@@ -88,8 +91,8 @@ export class PoweredCopy extends Copy {
   }
 
   /**
-   * The copy after it died, with what was not synced lost if there is a seed for that. `callsLeft`: it dies again while it starts, unless it needs fewer calls that
-   * write.
+   * Crashes and reopens the replica. With `lossSeed`, unsynced data may be lost. It crashes again during
+   * recovery if that takes more than `callsLeft` writing calls.
    */
   async restart(lossSeed?: number, callsLeft = Infinity): Promise<PoweredCopy> {
     const [last, synced] = [this.last, this.synced];
@@ -109,7 +112,7 @@ export class PoweredCopy extends Copy {
     return next;
   }
 
-  /** It dies, and stays so. */
+  /** Crashes without a restart. */
   abandon(): void {
     this.disk.turnOff();
     if (this.#isAbandoned) return;
@@ -118,7 +121,7 @@ export class PoweredCopy extends Copy {
     closeAll(this.parts);
   }
 
-  /** What was durable is there. */
+  /** Checks that all durable operations and promised records survived. */
   #checkKept(last: number, kept: number): void {
     assert.ok(
       this.last >= kept,
@@ -143,7 +146,7 @@ export class PoweredCopy extends Copy {
     }
   }
 
-  /** Makes durable what is logged, and applies it. */
+  /** Syncs the log and applies it. */
   async catchUp(): Promise<void> {
     await this.#log.sync();
     this.apply();
@@ -154,13 +157,13 @@ export class PoweredCopy extends Copy {
     await this.#log.sync();
   }
 
-  /** Applies what is logged. */
+  /** Applies the logged operations. */
   override apply(): void {
     super.apply();
     this.keeper.takeChanged();
   }
 
-  /** After the power went, the database's log is bad at its end until it is begun anew. */
+  /** After a power loss, the WAL's tail stays damaged until SQLite restarts it. */
   override check(): void {
     const { problems } = verify(this.folder, undefined, this.disk);
     assert.deepEqual(problems.filter((each) => !/-wal is damaged/.test(each)), []);
@@ -172,7 +175,7 @@ export class PoweredCopy extends Copy {
     this.#log.drop(this.keeper.needless);
   }
 
-  /** As `lux9 volume gc` and a Worker that has nothing else to do. */
+  /** Does what `lux9 volume gc` and an idle Worker do. */
   collect(): void {
     const { packs } = this.keeper.collect(RETAIN_NOTHING);
     this.index.renew();
@@ -181,13 +184,13 @@ export class PoweredCopy extends Copy {
     this.index.renew();
   }
 
-  /** What was written to files becomes versions of them. */
+  /** Turns all pending writes into versions. */
   settleAll(): void {
     for (const ino of this.writing) this.log("settle", { ino });
     this.writing.clear();
   }
 
-  /** Nobody holds any file. */
+  /** Closes all open files. */
   letGo(): void {
     this.settleAll();
     for (const ino of this.held) if (this.index.node(ino)?.nlink === 0) this.log("forget", { ino });
@@ -195,12 +198,12 @@ export class PoweredCopy extends Copy {
     this.uses.clear();
   }
 
-  /** When contents come here. */
+  /** Whether this replica is whole or on-demand. */
   get contents(): ContentsChoice {
     return (this.index.meta(CHOICE) ?? "whole") as ContentsChoice;
   }
 
-  /** This copy as a session sees it. `contents`: when they come from now on. */
+  /** This replica as a SyncStore. `contents` changes its choice permanently. */
   store(contents?: ContentsChoice): SyncStore {
     const store = this.keeper.copy.store({
       contents,
@@ -214,7 +217,7 @@ export class PoweredCopy extends Copy {
     return store;
   }
 
-  /** After what is done already, and before what comes: clients wait while something is taken in, and the other way round. */
+  /** Serialises client work and received batches, which exclude each other on a real node. */
   inTurn<T>(act: () => Promise<T>): Promise<T> {
     const result = this.#turn.then(act);
     this.#turn = result.catch(() => {});
@@ -271,7 +274,7 @@ function openLog(wiring: Wiring, disk: PoweredDisk, after: number): Log {
   return new Log(disk, LOG, { after, segmentBytes: SEGMENT_BYTES, salt });
 }
 
-/** Where the power went, nothing can be closed in peace; the database is closed first. */
+/** Closing fails after a power loss, which is expected. The database is closed first. */
 function closeAll({ keeper, guard, log }: Partial<Parts>): void {
   for (const part of [keeper, guard, log]) {
     try {

@@ -12,27 +12,28 @@ import {
 import { DATABASE, DATABASE_LOG } from "../volume/mod.ts";
 
 const PAGE = 4096;
-/** SQLite makes it durable when it begins its log anew. */
+/** SQLite syncs the WAL's header whenever it restarts the WAL. */
 const WAL_HEADER = 32;
 
-/** What such a disk does not sync, to see who notices. */
+/** The files whose syncs a disk ignores, to check that the simulation notices. */
 export type Negligence = "database" | "packs" | "log";
 
 /**
- * The disk of one copy, whose power can go. Of the volume's files the database and its log are real ones, as SQLite opens no others; all else is simulated. SQLite itself
- * makes the database durable whenever it writes to it, which is when it brings its log over; of that log, what was not synced may be there or not, page by page.
+ * One replica's disk, which can lose power. The database and its WAL are real files, since SQLite opens no
+ * others; everything else is simulated. SQLite itself syncs the database whenever it writes to it, at a
+ * checkpoint. Each unsynced page of the WAL may or may not survive.
  */
 export class PoweredDisk implements Disk {
   readonly #folder: string;
   readonly #real: Disk;
   readonly #simulated: SimulatedDisk;
-  /** One of `Negligence`, or anything else. */
+  /** A `Negligence`. Other values have no effect. */
   readonly #neglects: string | undefined;
-  /** The database's log as it is durably. */
+  /** The WAL as of its last sync. */
   #wal: Uint8Array<ArrayBuffer>;
-  /** What was there when the power went. */
+  /** The database and WAL at the moment of the power loss. */
   #left: { readonly database: Uint8Array; readonly wal: Uint8Array | undefined } | undefined;
-  /** So many calls that write or sync are done before the power goes by itself. */
+  /** The power fails after this many more calls that write or sync. */
   callsLeft = Infinity;
 
   constructor(folder: string, simulated: SimulatedDisk, neglects?: string) {
@@ -47,19 +48,22 @@ export class PoweredDisk implements Disk {
     return this.#left !== undefined;
   }
 
-  /** From now on every call is EIO. What is there stays as it is, whatever SQLite does when it is closed. */
+  /**
+   * Makes every further call fail with EIO, and freezes the files' contents, whatever SQLite does when it is
+   * closed.
+   */
   turnOff(): void {
     this.#left ??= { database: this.#read(DATABASE) ?? new Uint8Array(0), wal: this.#read(DATABASE_LOG) };
   }
 
   /**
-   * The disk as it is after that; nobody may have the database open. Without a seed nothing is lost, as where a process was killed; with one, what was not synced is lost
-   * or not.
+   * The disk after a restart, for which the database must be closed. Without a seed nothing is lost, as after
+   * a killed process. With one, unsynced data may be lost.
    */
   turnOn(lossSeed?: number): PoweredDisk {
     const { database, wal } = this.#left!;
     const found = lossSeed === undefined ? wal : wal && this.#afterLoss(wal, seeded(lossSeed));
-    // In place: a file of another inode would be that of another copy.
+    // Write in place: with a new inode, the volume would look like a copy.
     this.#write(DATABASE, database);
     for (const name of [DATABASE_LOG, `${DATABASE}-shm`]) {
       try {
@@ -103,7 +107,7 @@ export class PoweredDisk implements Disk {
   }
 
   makeFolder(path: string): void {
-    // Nothing happens to one that is there.
+    // Not counted as a write, since it does nothing to an existing folder.
     this.check();
     this.#simulated.makeFolder(path);
   }
@@ -119,7 +123,7 @@ export class PoweredDisk implements Disk {
     this.#simulated.syncFolderBlocking(path);
   }
 
-  /** For files: something is about to be written or synced. */
+  /** Files call this before each write or sync. */
   change(): void {
     this.check();
     if (this.callsLeft-- > 0) return;
@@ -135,7 +139,7 @@ export class PoweredDisk implements Disk {
     return path === DATABASE || path === DATABASE_LOG ? this.#real : this.#simulated;
   }
 
-  /** Into the same memory where it fits: this happens at every sync. */
+  /** Reuses the buffer if it is large enough, since this runs at every sync. */
   #keepWal(file: DiskFile): void {
     const size = file.size();
     const { buffer } = this.#wal;
@@ -143,11 +147,11 @@ export class PoweredDisk implements Disk {
     file.pread(this.#wal, 0);
   }
 
-  /** All that was synced, and of the rest all, nothing, a beginning, or some pages. */
+  /** Keeps everything that was synced. Of the rest it keeps all, nothing, a prefix, or random pages. */
   #afterLoss(wal: Uint8Array, random: Random): Uint8Array {
     const durable = this.#wal;
     const how = random.below(4);
-    // SQLite cuts it when nothing in it is needed any more.
+    // SQLite truncates the WAL only when nothing in it is needed.
     if (how === 0 || wal.length < durable.length) return wal;
     const after = new Uint8Array(wal.length);
     after.set(durable);

@@ -8,7 +8,7 @@ import { named } from "./copies.ts";
 import type { PoweredCopy } from "./power_loss_copy.ts";
 import type { Contents } from "./client_operations.ts";
 
-/** Somebody waits for that. */
+/** A byte range that a reader waits for. */
 export interface Part {
   readonly row: NodeRow;
   readonly start: number;
@@ -16,41 +16,43 @@ export interface Part {
   readonly withLists: boolean;
 }
 
-/** A connection between two copies by which contents come; all that one says the other one hears, unless it is bad. */
+/** An on-demand connection between two replicas. It delivers every message unless `isBad`. */
 interface Link {
   readonly ends: readonly [End, End];
   readonly isBad: boolean;
   isOpen: boolean;
-  /** It breaks after so many messages. */
+  /** The connection breaks after this many messages. */
   messagesLeft: number;
 }
 
 interface End {
   readonly number: number;
   readonly peer: Peer;
-  /** What was said to it. */
+  /** The messages in flight to this end. */
   readonly underWay: Uint8Array[];
   mayHaveNews: boolean;
 }
 
 export interface ReadsOptions {
-  /** Those that there are at this moment. */
+  /** The current replicas. A restart replaces an element. */
   readonly copies: readonly PoweredCopy[];
   readonly log: Log;
   readonly isOnDemand: boolean;
-  /** Copies that this one could ask. */
+  /** The replicas that this one can reach. */
   around(number: number): readonly number[];
 }
 
-/** As in `state/volume/copies/on_demand.ts`: what is written takes so much around it. */
+/** As in `state/volume/copies/on_demand.ts`: a write needs this many bytes around it. */
 const AROUND_BYTES = 1024 * 1024;
 
-/** Contents that come to a copy when somebody reads them there or writes to them. */
+/** Simulates fetching contents when a client reads or writes them. */
 export class Reads {
   readonly #options: ReadsOptions;
-  /** Contents that somebody restored where they are not: whoever had them may have let go of them. */
+  /**
+   * Contents that were restored on a replica that lacked them. Every other replica may have collected them.
+   */
   readonly unsure = new Set<string>();
-  /** Those that there are at this moment. */
+  /** The current connections. */
   readonly #links = new Set<Link>();
   #last = 0;
 
@@ -58,13 +60,14 @@ export class Reads {
     this.#options = options;
   }
 
-  /** As clients of a copy see them. */
+  /** The contents as one replica's clients see them. */
   of(number: number, random: Random): Contents {
     const { copies, isOnDemand } = this.#options;
     const copy = copies[number];
     return {
       hasLarge: isOnDemand,
-      // In the middle of an exchange it may show a version whose bytes are nowhere, until a later one comes.
+      // During an exchange, a replica may show a version whose bytes no replica has, until a later version
+      // arrives.
       text: (row) =>
         isOnDemand ? this.text(number, row) : copy.lacking(row).length > 0 ? undefined : copy.textOf(row),
       restored: (row) => {
@@ -82,7 +85,7 @@ export class Reads {
     };
   }
 
-  /** What a file has, wherever that is: nothing if it is nowhere, undefined if it could be on a copy that is off. */
+  /** A file's text from any replica: empty if none has it, and undefined if one that is off might. */
   text(number: number, row: NodeRow): string | undefined {
     const { copies } = this.#options;
     const on = [copies[number], ...copies].filter(({ disk }) => !disk.isOff);
@@ -91,7 +94,10 @@ export class Reads {
     return copies.some(({ disk }) => disk.isOff) ? undefined : "";
   }
 
-  /** Asks copies that are there for what is not here of some files. Whether all of it came. `meanwhile`: goes on between messages. */
+  /**
+   * Fetches the missing chunks of `parts` from reachable replicas, and returns whether all arrived.
+   * `meanwhile` sometimes runs between messages.
+   */
   async bring(
     number: number,
     parts: readonly Part[],
@@ -137,7 +143,7 @@ export class Reads {
       await meanwhile([number, ...others]);
     }
     for (const each of links) this.#links.delete(each);
-    // What was asked over another connection is not asked over this one.
+    // A chunk that was requested over another connection is not requested over this one.
     const isOther = [...this.#links].some(({ ends }) => ends.some((end) => end.number === number));
     if (!isOther && !isOff() && links.every(({ isOpen, isBad }) => !isOpen || !isBad)) {
       assert.equal(
@@ -158,7 +164,7 @@ export class Reads {
     return parts.every(isHere);
   }
 
-  /** None of those who were asked has all that did not come. */
+  /** Checks that a demand failed only because no peer had one of its chunks. */
   #checkNowhere(others: readonly number[], needed: readonly Part[], copy: PoweredCopy): void {
     const { copies } = this.#options;
     const lacking = needed.flatMap(({ row, start, end, withLists }) =>
@@ -186,7 +192,7 @@ function link(
   return { ends, isBad: random(4) === 0, isOpen: true, messagesLeft };
 }
 
-/** What can happen next on a connection. */
+/** The possible next events on a connection. */
 function waysOf(link: Link, copies: readonly PoweredCopy[], random: Random): (() => void)[] {
   return link.ends.flatMap((end, i) => {
     const ways: (() => void)[] = [];

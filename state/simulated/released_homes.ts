@@ -1,16 +1,17 @@
 import { fileURLToPath } from "node:url";
 import { brotliDecompressSync } from "node:zlib";
 
-/** The homes are as old as they say, and grow older: nothing of them is to go for that. */
+/** These homes keep ageing, and no retention limit may remove anything from them. */
 export const KEEP_ALL = {
   retention: { everything: Infinity, hourly: Infinity, daily: Infinity },
   copies: { days: 1_000_000 },
 } as const;
 
 /**
- * Homes with a volume `data` as the released commit 3c6f921 wrote them (volume format 5), unpacked for as long as `act` takes:
+ * Unpacks homes with a volume `data` as the released commit 3c6f921 wrote them (volume format 5), for the
+ * duration of `act`:
  *
- * - `here` and `there`: two copies that were changed apart, met, and were closed cleanly.
+ * - `here` and `there`: two replicas that were changed concurrently, synced, and closed cleanly.
  * - `killed`: a copy of `here` whose node was killed with a write that only the log of operations has.
  */
 export function withReleasedHomes(
@@ -23,7 +24,8 @@ export function withReleasedHomes(
 }
 
 /**
- * The same of two copies that 3c6f921 no longer brought together: `ahead` wrote the file `future` while its clock said 2100, and went on with a right one; `right` is another copy.
+ * Unpacks two replicas that 3c6f921 could no longer sync. `ahead` wrote the file `future` while its clock
+ * said 2100, and continued with a correct clock. `right` is the other replica.
  */
 export function withHomeCutOff(
   act: (homes: { readonly ahead: string; readonly right: string }) => Promise<void>,
@@ -43,8 +45,8 @@ export function withMeshHome(act: (home: string) => Promise<void>): Promise<void
 }
 
 /**
- * The same as the released commit c273337 wrote it (volume format 7), with a file and a finished job in `/agreed`. Its node was
- * killed right after it had taken `last.txt`.
+ * The same home as the released commit c273337 wrote it (volume format 7), with a file and a finished job in
+ * `/agreed`. Its node was killed right after it had accepted `last.txt`.
  */
 export function withKilledMeshHome(act: (home: string) => Promise<void>): Promise<void> {
   return withUnpacked("mesh_home_of_c273337", (folder) => act(`${folder}/alpha`));

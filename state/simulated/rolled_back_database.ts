@@ -1,14 +1,14 @@
-/** Volumes whose database lost what the log has, as by a loss of power, for the tests beside this. */
+/** Builds volumes whose database is behind the log, as after a power loss. For tests. */
 import { DATABASE, GUARD } from "../volume/mod.ts";
 
-/** What of a volume that is closed is durable. */
+/** The database and guard files of a closed volume. */
 export type Durable = ReadonlyMap<string, Uint8Array>;
 
 export function durableOf(folder: string): Durable {
   return new Map([DATABASE, GUARD].map((name) => [name, Deno.readFileSync(`${folder}/${name}`)]));
 }
 
-/** Makes a volume whose database is what it was, and which has all of the log and of the contents. */
+/** Creates a volume with the earlier database, and the current log and packs. */
 export function takeBack(folder: string, to: string, durable: Durable): void {
   for (const part of ["log", "packs"]) {
     Deno.mkdirSync(`${to}/${part}`, { recursive: true });

@@ -1,4 +1,4 @@
-/** Copies of one volume that work apart, die, and meet: what `copies_apart_test.ts` runs. */
+/** Replicas of one volume that work concurrently, crash and sync. Run by `copies_apart_test.ts`. */
 import { shrunk } from "../sync/_simulation.ts";
 import { type Random, randomFrom } from "../tree/simulation.ts";
 import type { Log } from "./sessions.ts";
@@ -6,13 +6,13 @@ import { settle } from "./convergence.ts";
 import { World } from "./world.ts";
 import type { Neglect } from "./power_loss_copy.ts";
 
-/** What happens: each step decides by its own number alone what it does, so that others can be left out. */
+/** Each step is a seed of its own, so steps can be removed without changing the others. */
 export interface Schedule {
   readonly copies: number;
   readonly steps: readonly number[];
-  /** Copies to which contents come when somebody reads them: never all, and mostly none. */
+  /** The on-demand replicas: usually none, and never all. */
   readonly onDemand?: readonly number[];
-  /** Whether people save files by renames, and write the same on several copies. */
+  /** Whether clients save by rename, and write the same text on several replicas. */
   readonly edits?: boolean;
 }
 
@@ -36,9 +36,11 @@ export interface Tested {
 }
 
 /**
- * Two to five copies with their databases, packs and logs of operations: clients work on them, sessions run between them and break, processes are killed and power is lost. Contents of some come
- * when somebody reads them. Throws where something is not kept that was durable or promised, where afterwards, in quiet, copies differ, where one shows another tree than its documents, or where
- * something that was written is nowhere though nobody who saw it removed it.
+ * Runs two to five replicas with their databases, packs and logs. Clients work on them, sessions run and
+ * break, processes are killed and power fails. Some replicas may be on-demand.
+ *
+ * Throws if durable or promised data is lost, if the replicas do not converge once the faults stop, if an
+ * index differs from its documents, or if a write is lost that no replica saw and removed.
  */
 export async function simulate(schedule: Schedule, { neglects, log = () => {} }: Tested = {}): Promise<void> {
   const world = await World.open({ ...schedule, log, neglects });
@@ -50,7 +52,7 @@ export async function simulate(schedule: Schedule, { neglects, log = () => {} }:
   }
 }
 
-/** Runs schedules; of the first that fails it finds few steps that fail as well, and says what happens in these. */
+/** Runs schedules. Shrinks the first that fails, and reports its steps. */
 export async function simulateMany(
   first: number,
   count: number,
@@ -91,7 +93,7 @@ async function explained(
   );
 }
 
-/** What fails, without what is another each time. */
+/** A failure's message without the numbers and ids that vary between runs. */
 function messageOf(thrown: unknown): string | undefined {
   if (thrown === undefined) return undefined;
   return String(thrown).split("\n")[0].replaceAll(/\d+|[0-9a-f]{8,}/g, "").slice(0, 60);

@@ -10,7 +10,7 @@ import type { PoweredCopy } from "./power_loss_copy.ts";
 
 export type Log = (line: string) => void;
 
-/** Messages that one session has at most. */
+/** A session with more turns than this counts as endless. */
 const MESSAGES_MAX = 5000;
 
 export interface How {
@@ -18,30 +18,30 @@ export interface How {
   readonly isCareless: boolean;
   readonly isBusy: boolean;
   readonly limits: Partial<SessionLimits>;
-  /** What the first of the two does with contents from now on, if that is said. */
+  /** If given, changes the first replica's choice of contents. */
   readonly contents?: ContentsChoice;
 }
 
 const QUIET: How = { cutAfter: Infinity, isCareless: false, isBusy: false, limits: {} };
 
-/** A side of a session, and what was heard there. */
+/** One side of a session, and the messages that it received. */
 export interface Side {
   readonly number: number;
   readonly session: Session;
   readonly heard: Uint8Array[];
-  /** Records that came, in order. */
+  /** The received records, in order. */
   readonly records: { readonly author: Author; readonly head: Head }[];
 }
 
 export interface MeetingsOptions {
-  /** Those that there are at this moment. */
+  /** The current replicas. A restart replaces an element. */
   readonly copies: readonly PoweredCopy[];
   readonly log: Log;
-  /** What clients of a copy do while it meets another one. */
+  /** Does client work on a replica during a session. */
   work(number: number, random: Random): Promise<void>;
 }
 
-/** Sessions between copies; what they say in these to have, they have to keep. */
+/** Runs sessions between replicas, and notes the records that each replica promises to keep. */
 export class Meetings {
   readonly #options: MeetingsOptions;
   readonly #heard: { readonly to: number; readonly messages: readonly Uint8Array[] }[] = [];
@@ -50,7 +50,7 @@ export class Meetings {
     this.#options = options;
   }
 
-  /** Lets two copies meet. Throws where that ends as no session should. */
+  /** Runs one session. Throws if it ends in a way that the injected faults do not explain. */
   async meet(pair: readonly number[], how: How, random: Random): Promise<[Side, Side]> {
     const { copies, log } = this.#options;
     const sides = pair.map((number, i): Side => ({
@@ -75,7 +75,7 @@ export class Meetings {
     return sides;
   }
 
-  /** The same with nothing in between: all that one has the other one gets. */
+  /** Runs a session without faults, which must complete. */
   async quiet(pair: readonly number[], contents?: ContentsChoice): Promise<[Side, Side]> {
     const sides = await this.meet(pair, { ...QUIET, contents }, randomFrom(1));
     for (const { session: { ending, summary: { refused } } } of sides) {
@@ -88,7 +88,7 @@ export class Meetings {
     return sides;
   }
 
-  /** What a copy heard once comes again. */
+  /** Replays an earlier session's messages to a replica. */
   async repeat(random: Random): Promise<void> {
     const { copies, log } = this.#options;
     if (this.#heard.length === 0) return;
@@ -146,13 +146,13 @@ export class Meetings {
       delivered++;
       isQuiet[to] = false;
       if (sides.some(({ number }) => copies[number].disk.isOff)) break;
-      // Clients go on meanwhile.
+      // Clients keep working during the session.
       if (isBusy && random(6) === 0) await work(number, random);
     }
     for (const { session } of sides) await session.cut();
   }
 
-  /** What a message says that is to be so for good. */
+  /** Notes the records that a message claims are durable. */
   #promise({ number, records, session }: Side, bytes: Uint8Array): void {
     const { promised } = this.#options.copies[number];
     const promise = (author: Author, head: Head) => {
@@ -162,7 +162,7 @@ export class Meetings {
     if (message.kind === "hello") { for (const [author, head] of message.vector) promise(author, head); }
     if (message.kind === "ack") {
       const { refused } = session.summary;
-      // Of whom one is refused, no other is taken in this session.
+      // After one of an author's records is refused, the session accepts no more of them.
       for (const { author, head } of records.slice(0, message.count)) {
         if (!refused.some((each) => each.author === author)) promise(author, head);
       }
@@ -175,7 +175,7 @@ export class Meetings {
   }
 }
 
-/** Without `random` as it should be; with it, a message may be lost, come twice, or before another one. */
+/** Queues a message. With `random`, it may be lost, duplicated or reordered. */
 export function carry(underWay: Uint8Array[], message: Uint8Array, random: Random | undefined): void {
   if (random) carelessly(random)(underWay, message);
   else underWay.push(message);

@@ -5,20 +5,20 @@ import type { Clock } from "./copies.ts";
 const HOUR_SEC = 3600;
 const YEAR_SEC = 365 * 24 * HOUR_SEC;
 
-/** By how many seconds a clock may be wrong: hours to decades ahead, behind, or begun anew in 1970. */
+/** A random clock error in seconds: hours to decades ahead or behind, or a reset to 1970. */
 export function wrongBy(random: Random): number {
   const since1970 = -(1_700_000_000 - random(HOUR_SEC));
   const most = [HOUR_SEC, 100 * HOUR_SEC, YEAR_SEC, 70 * YEAR_SEC][random(4)];
   return [1 + random(most), 1 + random(most), -random(Math.min(most, 20 * YEAR_SEC)), since1970][random(4)];
 }
 
-/** The time on one copy: that of the schedule, and wrong by some seconds. */
+/** One replica's clock: the schedule's time plus a skew. */
 export class SteppingClock implements Clock {
   #nsec = 0;
   #sec = 1_700_000_000;
   skewSec = 0;
 
-  /** What is done from now on is done later. */
+  /** Advances the schedule's time. */
   step(sec: number): void {
     this.#sec += sec;
     this.#nsec = 0;

@@ -1,4 +1,4 @@
-/** Volumes of whole nodes, without the node: what clients do to them and what they show, for the tests beside this. */
+/** A client of a VolumeStore without a node around it, for tests. */
 import { S } from "../../9p/mod.ts";
 import {
   type ExchangePort,
@@ -24,7 +24,7 @@ export class Volume implements AsyncDisposable {
     await this.store.close();
   }
 
-  /** A file in the root, or one in a directory there, with these contents from now on. */
+  /** Creates or overwrites a file. Its directory must exist. */
   async put(path: string, contents: string | Uint8Array): Promise<void> {
     const bytes = typeof contents === "string" ? utf8.encode(contents) : contents;
     await this.store.behind();
@@ -47,7 +47,7 @@ export class Volume implements AsyncDisposable {
     await this.store.caughtUp();
   }
 
-  /** `held`: somebody has the file open. */
+  /** `held` says that a client has the file open. */
   async rm(path: string, held = false): Promise<void> {
     await this.store.behind();
     const { parent, name, ino } = this.#find(path);
@@ -124,7 +124,7 @@ export class Volume implements AsyncDisposable {
   }
 }
 
-/** Frames of an exchange. */
+/** Wraps an exchange as a clone's source of frames. */
 export function sourceOf(exchange: ExchangePort): Source {
   const reader = new FrameReader();
   return {
@@ -142,7 +142,7 @@ export function sourceOf(exchange: ExchangePort): Source {
   };
 }
 
-/** Bytes of which no two chunks are alike, the same for a seed (Marsaglia's xorshift). */
+/** Seeded random bytes, in which no two chunks are equal (Marsaglia's xorshift). */
 export function noise(length: number, seed: number): Uint8Array {
   let state = Math.imul(seed + 1, 0x9e3779b1) | 1;
   return Uint8Array.from({ length }, () => {

@@ -10,7 +10,7 @@ import { wrongBy } from "./stepping_clock.ts";
 import { operate } from "./client_operations.ts";
 import { Words } from "./written_words.ts";
 
-/** Small ones, so that a session has several of everything. */
+/** Small limits, so that a session needs several windows, batches and messages. */
 const LIMITS: Partial<SessionLimits>[] = [
   {},
   { fillBytes: 500, windowBytes: 1500, batchBytes: 800 },
@@ -25,18 +25,18 @@ export interface WorldOptions {
   readonly neglects?: Neglect;
 }
 
-/** Copies of one volume, and what happens to them step by step. */
+/** The replicas of one volume, and the random steps that happen to them. */
 export class World {
   readonly copies: PoweredCopy[] = [];
   readonly words = new Words();
   readonly meetings: Meetings;
   readonly reads: Reads;
   readonly log: Log;
-  /** Whether contents of some come when they are read; which ones these are may change. */
+  /** Whether the schedule has on-demand replicas. Which ones they are may change. */
   readonly isOnDemand: boolean;
   readonly #folder: string;
   readonly #edits: boolean;
-  /** Copies meet only those of the same group. */
+  /** Network partitions: a replica reaches only those in its group. */
   #groups: number[];
   #steps = 0;
 
@@ -81,12 +81,12 @@ export class World {
     return this.#steps;
   }
 
-  /** All meet whom they like. */
+  /** Heals all partitions. */
   join(): void {
     this.#groups.fill(0);
   }
 
-  /** Starts a copy once more that was without power again before it had started, and did not notice. */
+  /** Restarts a replica that is still off, because it lost power again unnoticed while starting. */
   async start(number: number): Promise<void> {
     const copy = this.copies[number];
     if (!copy.disk.isOff) return;
@@ -104,18 +104,18 @@ export class World {
     const number = random(this.copies.length);
     for (const copy of this.copies) copy.wiring.clock.step(random(3) === 0 ? 1 + random(100) : 1);
     const isArmed = random(10) === 0;
-    // It dies somewhere within the step, if that does so much.
+    // The replica crashes within this step, if the step makes that many calls.
     if (isArmed) this.copies[number].disk.callsLeft = random(random(2) ? 20 : 120);
     await this.#act(number, random);
     for (const [number, copy] of this.copies.entries()) {
       if (copy.disk.isOff) await this.#die(number, random);
       else copy.disk.callsLeft = Infinity;
     }
-    // Last, so that it takes nothing from what decides the rest.
+    // Last, so that it uses up no random numbers that decide the rest.
     if (random(8) === 0) this.#setClock(number, random);
   }
 
-  /** Somebody sets the clock of a machine, right or wrong. */
+  /** Sets a replica's clock, correctly or not. */
   #setClock(number: number, random: Random): void {
     const { clock } = this.copies[number].wiring;
     clock.skewSec = random(3) === 0 ? 0 : wrongBy(random);
@@ -149,7 +149,7 @@ export class World {
     }
   }
 
-  /** Does what throws, unless that is because the power went. */
+  /** Runs `act`, and ignores an exception that a power loss caused. */
   async #powered(number: number, act: () => Promise<void> | void): Promise<void> {
     try {
       await act();
@@ -221,7 +221,7 @@ export class World {
     const others = this.#around(number);
     if (others.length === 0) return;
     const pairs = [[number, others[random(others.length)]]];
-    // A second session of one of them, with whomever, at the same time.
+    // A second, simultaneous session of one of the two, with any peer.
     if (random(5) === 0) pairs.push([pairs[0][random(2)], others[random(others.length)]]);
     const meetings = pairs.filter(([a, b]) => a !== b).map((pair) => {
       const how = {
@@ -236,7 +236,7 @@ export class World {
     await Promise.all(meetings);
   }
 
-  /** What a copy does with contents from now on, where that is another thing than before; one has them all always. */
+  /** Sometimes switches a replica between whole and on-demand. At least one replica always stays whole. */
   #choice(number: number, random: Random): ContentsChoice | undefined {
     if (random(6) > 0) return undefined;
     if (this.copies[number].contents === "on-demand") return "whole";
@@ -244,7 +244,7 @@ export class World {
     return isOther ? "on-demand" : undefined;
   }
 
-  /** Somebody reads on a copy what is not there, from some byte of each file to another one; what is shown, or was. */
+  /** Reads random ranges of absent files on a replica, in the current tree or a snapshot. */
   async #read(number: number, random: Random): Promise<void> {
     const copy = this.copies[number];
     await this.#powered(number, async () => {
@@ -268,7 +268,7 @@ export class World {
     });
   }
 
-  /** Those that it can meet. */
+  /** The replicas that this one can reach. */
   #around(number: number): number[] {
     return [...this.copies.keys()].filter((other) =>
       other !== number && this.#groups[other] === this.#groups[number]

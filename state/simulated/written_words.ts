@@ -1,22 +1,24 @@
 import assert from "node:assert/strict";
 
-/** What something that was done to a copy wrote and took away, in the operations of its log from `first` to `last`. */
+/** One client action on a replica: the operations `first` to `last` of its log. */
 export interface Done {
   readonly copy: number;
   readonly first: number;
   last: number;
-  /** Whether it is in the log for good: it may have gone with the power, or a part of it. */
+  /** Whether the action survived in the log. A power loss may drop all or part of it. */
   state: "there" | "lost" | "unsure";
 }
 
-/** Follows what was written: each write is a word of its own, and is there for ever unless somebody who had seen it took it away. */
+/**
+ * Detects lost writes: every write is a unique word, which must survive unless a client saw and removed it.
+ */
 export class Words {
   readonly #done: Done[] = [];
   readonly #made = new Map<string, Done>();
   readonly #taken = new Map<string, Done[]>();
   readonly #risked = new Map<string, Done[]>();
 
-  /** Something is about to be done; until it is known how far it came, it may or may not have been. */
+  /** Begins an action. Until its `last` is set, a crash leaves it unsure. */
   begin(copy: number, first: number): Doing {
     const done: Done = { copy, first, last: Infinity, state: "there" };
     this.#done.push(done);
@@ -27,7 +29,9 @@ export class Words {
     this.#made.set(word.trim(), done);
   }
 
-  /** Those of the words that are in a text; where one was cut off, another may begin with what is left of it. */
+  /**
+   * The known words in a text. Matches substrings, since a word may follow the remains of a truncated one.
+   */
   in(text: string): string[] {
     return [...this.#made.keys()].filter((word) => text.includes(word));
   }
@@ -38,7 +42,7 @@ export class Words {
     else this.#taken.set(word, [done]);
   }
 
-  /** The log of a copy ends at `last` after it died. */
+  /** Notes that a replica's log ends at `last` after a crash. */
   lost(copy: number, last: number): void {
     for (const done of this.#done) {
       if (done.copy !== copy || done.last <= last || done.state !== "there") continue;
@@ -46,7 +50,7 @@ export class Words {
     }
   }
 
-  /** It is gone where that was done in part. */
+  /** The word may be lost if the action survives only in part. */
   risk(done: Done, word: string): void {
     const risked = this.#risked.get(word);
     if (risked) risked.push(done);
@@ -69,7 +73,7 @@ export class Words {
   }
 }
 
-/** Something that is being done. */
+/** An action in progress, which notes the words that it writes and removes. */
 export class Doing {
   readonly #done: Done;
   readonly #words: Words;
@@ -88,18 +92,18 @@ export class Doing {
     this.#words.make(this.#done, word);
   }
 
-  /** `after` takes the place of `before`, which goes first. */
+  /** `before` is truncated first, and then `after` is written. */
   rewrites(before: string, after: string): void {
     this.replaces(before, after);
     for (const word of this.#words.in(before)) this.#words.risk(this.#done, word);
   }
 
-  /** `after` takes the place of `before`. */
+  /** `after` replaces `before` atomically. */
   replaces(before: string, after: string): void {
     for (const word of this.#words.in(before)) if (!after.includes(word)) this.#words.take(this.#done, word);
   }
 
-  /** These words are there after all. */
+  /** The words of this text were not removed after all. */
   keeps(text: string): void {
     for (const word of this.#words.in(text)) this.#words.untake(this.#done, word);
   }
