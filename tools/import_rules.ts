@@ -50,6 +50,11 @@ export const IMPORT_RULES: readonly ImportRule[] = [
     reason: "a process sets itself up before anything else is loaded",
   },
   {
+    part: "supervisor",
+    mayImport: [],
+    reason: "it starts, watches and ends children, and knows nothing of their work",
+  },
+  {
     part: "policies/text",
     mayImport: ["9p", "yaml", "policies"],
     reason: "every node of a mesh must judge a policy's text alike, so it knows no node",
@@ -86,7 +91,7 @@ export const IMPORT_RULES: readonly ImportRule[] = [
   },
   {
     part: "mesh/relay",
-    mayImport: ["9p", "os", "mesh/member", "mesh/tls"],
+    mayImport: ["9p", "supervisor", "os", "mesh/member", "mesh/tls"],
     reason: "relaying takes streams whose ends are proven, and gives such streams",
   },
   {
@@ -180,7 +185,7 @@ export const IMPORT_RULES: readonly ImportRule[] = [
   },
   {
     part: "state/disk",
-    mayImport: ["9p"],
+    mayImport: ["9p", "supervisor"],
     reason: "a disk is files and their durability; what they hold is somebody else's",
   },
   {
@@ -222,6 +227,7 @@ export const IMPORT_RULES: readonly ImportRule[] = [
     part: "state/volume",
     mayImport: [
       "9p",
+      "supervisor",
       "state/disk",
       "state/log",
       "state/chunks",
@@ -272,6 +278,7 @@ export const IMPORT_RULES: readonly ImportRule[] = [
     part: "state/apply",
     mayImport: [
       "9p",
+      "supervisor",
       "state/contents",
       "state/disk",
       "state/documents",
@@ -342,7 +349,7 @@ export const IMPORT_RULES: readonly ImportRule[] = [
   },
   {
     part: "state/worker",
-    mayImport: ["9p", "state/*"],
+    mayImport: ["9p", "supervisor", "state/*"],
     reason: "the Worker wires the rooms of a volume together; servers see what it hands to them",
   },
   { part: "state/simulated", mayImport: ["**"], reason: "", pastDoors: true },
@@ -494,7 +501,7 @@ export const IMPORT_RULES: readonly ImportRule[] = [
   },
   {
     part: "node/http",
-    mayImport: ["9p", "faces/*", "node/certificates", "node/config", "node/home", "node/users"],
+    mayImport: ["9p", "supervisor", "faces/*", "node/certificates", "node/config", "node/home", "node/users"],
     reason: "the Worker wires the faces together, and reaches the tree only by 9P",
   },
   {
@@ -506,6 +513,7 @@ export const IMPORT_RULES: readonly ImportRule[] = [
     part: "node",
     mayImport: [
       "9p",
+      "supervisor",
       "yaml",
       "policies",
       "policies/text",

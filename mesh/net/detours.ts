@@ -16,7 +16,7 @@ export interface DetourOptions {
 
 /** Relays that two members use for each other. Both know the same ones, and take the first by key. */
 const RELAYS_MAX = 2;
-/** After a relay has refused, or the Worker has failed, ms. */
+/** After a relay has refused, ms. */
 const REST_MS = 10_000;
 /** What nobody has needed for so long is ended, ms. */
 const UNUSED_MS = 60_000;
@@ -34,15 +34,22 @@ interface Carrier {
  * is started by the first member that needs it, and ends when none does.
  */
 export class Detours {
-  #worker: RelayWorker | undefined;
+  readonly #worker: RelayWorker;
   readonly #carriers = new Map<Key, Carrier>();
   /** Relays that are not to be asked before a certain time. */
   readonly #resting = new Map<Key, number>();
-  #notBefore = 0;
   #usedAt = 0;
-  #isClosed = false;
 
-  constructor(readonly options: DetourOptions) {}
+  constructor(readonly options: DetourOptions) {
+    this.#worker = new RelayWorker({
+      secret: options.secret,
+      onStream: (key, stream) => this.#receive(key, stream),
+      onFail: (reason) => {
+        this.#resting.clear();
+        options.report({ message: `The relay Worker ended: ${reason}` });
+      },
+    });
+  }
 
   /** Members through whom others reach this node now. */
   get relays(): Key[] {
@@ -111,23 +118,17 @@ export class Detours {
     for (const { stream, neededAt } of this.#carriers.values()) {
       if (now - neededAt > UNUSED_MS) stream.close();
     }
-    if (this.#worker?.carried) this.#usedAt = now;
-    else if (this.#worker && now - this.#usedAt > UNUSED_MS) this.#end();
+    if (this.#worker.carried) this.#usedAt = now;
+    else if (now - this.#usedAt > UNUSED_MS) this.#worker.rest();
     return found;
   }
 
   close(): void {
-    this.#isClosed = true;
-    this.#end();
-  }
-
-  #end(): void {
-    this.#worker?.close();
-    this.#worker = undefined;
+    this.#worker.close();
   }
 
   #mayAsk(relay: Key, now: number): boolean {
-    return now >= this.#notBefore && now >= (this.#resting.get(relay) ?? 0);
+    return now >= (this.#resting.get(relay) ?? 0);
   }
 
   readonly #opening = new Map<Key, Promise<Carrier>>();
@@ -152,7 +153,9 @@ export class Detours {
       this.#carriers.delete(relay);
     };
     const worker = this.#running();
-    worker.carry(relay, true, stream);
+    if (!worker.carry(relay, true, stream)) {
+      throw new NineError("EHOSTUNREACH", "The relay Worker does not run");
+    }
     const reserved = worker.reserve(relay);
     reserved.catch(() => stream.close());
     const carrier = { stream, reserved, neededAt: performance.now() };
@@ -162,17 +165,8 @@ export class Detours {
   }
 
   #running(): RelayWorker {
-    if (this.#isClosed) throw new Error("The mesh is closed on this node");
     this.#usedAt = performance.now();
-    return this.#worker ??= new RelayWorker({
-      secret: this.options.secret,
-      onStream: (key, stream) => this.#receive(key, stream),
-      onFail: (reason) => {
-        this.#worker = undefined;
-        this.#notBefore = performance.now() + REST_MS;
-        this.options.report({ message: `Relaying has stopped, and starts again: ${reason}` });
-      },
-    });
+    return this.#worker;
   }
 
   /** The other end's key is proven; what the stream is for is said on it, as on a direct one. */

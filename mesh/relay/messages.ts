@@ -10,6 +10,7 @@ export type ToWorker =
   | { type: "connect"; id: number; relay: string; key: string };
 
 export type FromWorker =
+  | { type: "ready" }
   /** An answer to `reserve`, or to `connect`, which has a port. */
   | { type: "done"; id: number; port?: MessagePort }
   | { type: "failed"; id: number; reason: string }

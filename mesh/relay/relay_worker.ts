@@ -1,4 +1,5 @@
 import { type Duplex, NineError } from "../../9p/mod.ts";
+import { Child, type Instance, type Run, WorkerThread } from "../../supervisor/mod.ts";
 import type { Key } from "../member/mod.ts";
 import { splice } from "../tls/mod.ts";
 import type { FromWorker, ToWorker } from "./messages.ts";
@@ -9,45 +10,41 @@ export interface RelayOptions {
   readonly secret: string;
   /** A member has opened a stream through another one. */
   onStream(key: Key, stream: PortStream): void;
-  /** The Worker has failed. All streams have ended; a new one may be started. */
+  /** The Worker has died, and all its streams with it. */
   onFail(reason: string): void;
 }
 
 /** What the Worker has not done within this time, it never will, ms. */
 const ANSWER_MS = 20_000;
 
-/** The Worker with libp2p, as the main isolate sees it. */
+/** The supervised Worker with libp2p, as the main isolate sees it. It starts when it is first used. */
 export class RelayWorker {
-  readonly #worker = new Worker(new URL("./worker.ts", import.meta.url), {
-    type: "module",
-    name: "mesh relay",
-  });
+  readonly #child = new Child({ spawn: (run) => this.#spawn(run) });
+  #thread: WorkerThread<ToWorker, FromWorker> | undefined;
   readonly #waiting = new Map<number, PromiseWithResolvers<MessagePort | undefined>>();
   readonly #streams = new Set<PortStream>();
   #lastId = 0;
-  #isClosed = false;
 
   constructor(readonly options: RelayOptions) {
-    this.#worker.onmessage = ({ data }) => this.#receive(data);
-    this.#worker.onerror = (event) => {
-      event.preventDefault();
-      if (this.#isClosed) return;
-      this.close(event.message);
-      options.onFail(event.message);
-    };
-    this.#post({ type: "start", secret: options.secret });
+    this.#child.list("relay");
   }
 
   /** How many streams libp2p runs on. */
   carried = 0;
 
-  /** Gives libp2p a stream to a proven member, until either ends. */
-  carry(key: Key, isDialler: boolean, duplex: Duplex): void {
+  /** Gives libp2p a stream to a proven member, until either ends. False, with the stream closed, if no Worker runs. */
+  carry(key: Key, isDialler: boolean, duplex: Duplex): boolean {
+    const thread = this.#running();
+    if (thread === undefined) {
+      duplex.close();
+      return false;
+    }
     const { port1, port2 } = new MessageChannel();
     const inner = this.#hold(new PortStream(port1));
-    this.#post({ type: "carry", key, isDialler, port: port2 }, [port2]);
+    thread.post({ type: "carry", key, isDialler, port: port2 }, [port2]);
     this.carried++;
     splice(duplex, inner).then(() => this.carried--);
+    return true;
   }
 
   /** Lets others reach this node through `relay`, to whom a stream is carried. Throws EHOSTUNREACH where it does not. */
@@ -72,13 +69,43 @@ export class RelayWorker {
     }
   }
 
-  close(reason = "It was closed"): void {
-    if (this.#isClosed) return;
-    this.#isClosed = true;
-    this.#worker.terminate();
+  /** Ends the Worker until it is used again. */
+  rest(): void {
+    if (this.#child.state.phase.name !== "running") return;
+    this.#thread?.kill();
+    this.#thread = undefined;
+  }
+
+  close(): void {
+    void this.#child.close();
+    this.#endAll("It was closed");
+  }
+
+  #spawn(run: Run): Instance {
+    const thread = this.#thread = new WorkerThread(new URL("./worker.ts", import.meta.url), {
+      name: "mesh relay",
+      onMessage: (message: FromWorker) => message.type === "ready" ? run.ready() : this.#receive(message),
+      onExit: (reason) => {
+        if (reason !== undefined && this.#thread !== undefined) this.options.onFail(reason);
+        this.#endAll(reason ?? "It was idle");
+        run.exited(reason);
+      },
+    });
+    thread.post({ type: "start", secret: this.options.secret });
+    return thread;
+  }
+
+  #endAll(reason: string): void {
+    this.#thread = undefined;
     for (const { reject } of this.#waiting.values()) reject(unreachable(reason));
     this.#waiting.clear();
     for (const stream of [...this.#streams]) stream.close();
+  }
+
+  /** Undefined while it is stopped or backs off. */
+  #running(): WorkerThread<ToWorker, FromWorker> | undefined {
+    this.#child.send("need");
+    return this.#thread;
   }
 
   #hold(stream: PortStream): PortStream {
@@ -89,11 +116,12 @@ export class RelayWorker {
   }
 
   #ask(message: (id: number) => ToWorker): Promise<MessagePort | undefined> {
-    if (this.#isClosed) return Promise.reject(unreachable("It was closed"));
+    const thread = this.#running();
+    if (thread === undefined) return Promise.reject(unreachable("The relay Worker does not run"));
     const id = ++this.#lastId;
     const waiting = Promise.withResolvers<MessagePort | undefined>();
     this.#waiting.set(id, waiting);
-    this.#post(message(id));
+    thread.post(message(id));
     const late = setTimeout(() => {
       this.#waiting.delete(id);
       waiting.reject(unreachable(`It took longer than ${ANSWER_MS} ms`));
@@ -101,11 +129,7 @@ export class RelayWorker {
     return waiting.promise.finally(() => clearTimeout(late));
   }
 
-  #post(message: ToWorker, transfer: Transferable[] = []): void {
-    this.#worker.postMessage(message, transfer);
-  }
-
-  #receive(message: FromWorker): void {
+  #receive(message: Exclude<FromWorker, { type: "ready" }>): void {
     if (message.type === "incoming") {
       return this.options.onStream(message.key, this.#hold(new PortStream(message.port)));
     }

@@ -1,6 +1,7 @@
 /** The Worker's entry: it does what the main isolate asks for, one libp2p node for the life of the Worker. */
 import { reasonOf } from "../../9p/mod.ts";
 import { surviveAbandonedPromises } from "../../os/mod.ts";
+import { supervised } from "../../supervisor/mod.ts";
 import { Libp2pNode } from "./libp2p_node.ts";
 import type { FromWorker, ToWorker } from "./messages.ts";
 
@@ -10,6 +11,7 @@ const scope = self as unknown as {
   postMessage(message: FromWorker, transfer?: Transferable[]): void;
 };
 
+supervised();
 surviveAbandonedPromises();
 
 let node: Promise<Libp2pNode> | undefined;
@@ -17,8 +19,8 @@ let node: Promise<Libp2pNode> | undefined;
 scope.onmessage = ({ data }) => {
   if (data.type === "start") {
     node = Libp2pNode.start(data.secret, (key, port) => post({ type: "incoming", key, port }, [port]));
-    // Ends the Worker, so that the main isolate starts another one.
-    node.catch(reportError);
+    // A failure ends the Worker, and the supervisor starts another one.
+    node.then(() => post({ type: "ready" }), reportError);
     return;
   }
   obey(data).catch((thrown) => {

@@ -1,4 +1,5 @@
 import { NineError } from "../../9p/mod.ts";
+import { Child, type Instance, type Run, WorkerThread } from "../../supervisor/mod.ts";
 import type { Report, Start } from "./messages.ts";
 
 export interface RunningHttp {
@@ -9,39 +10,56 @@ export interface RunningHttp {
   stop(): Promise<void>;
 }
 
-const STOP_MS = 3000;
-
-/** Resolves when all listeners are open, and throws why one is not. `onRested` is called when requests have ceased. */
+/**
+ * Resolves when all listeners are open, and throws why one is not. From then on the Worker is supervised. `onRested` is
+ * called when requests have ceased.
+ */
 export async function startHttp(start: Start, onRested?: () => void): Promise<RunningHttp> {
-  const worker = new Worker(new URL("./worker.ts", import.meta.url), { type: "module", name: "http" });
   const listening = Promise.withResolvers<readonly string[]>();
-  const stopped = Promise.withResolvers<void>();
+  let { listens } = start;
   let troubles: readonly string[] = [];
-  worker.onmessage = ({ data }: MessageEvent<Report>) => {
-    if (data.kind === "listening") listening.resolve(data.urls);
-    else if (data.kind === "failed") listening.reject(new NineError(data.errno, data.message));
-    else if (data.kind === "troubles") troubles = data.troubles;
-    else if (data.kind === "rested") onRested?.();
-    else stopped.resolve();
-  };
-  worker.onerror = (event) => {
-    // 9P goes on without it. Deno has printed the error.
-    event.preventDefault();
-    listening.reject(new NineError("EIO", `The Worker for HTTP failed: ${event.message}`));
-    stopped.resolve();
-  };
-  async function stop(): Promise<void> {
-    worker.postMessage("stop");
-    const timer = setTimeout(stopped.resolve, STOP_MS);
-    await stopped.promise;
-    clearTimeout(timer);
-    worker.terminate();
+  let hasListened = false;
+
+  function spawn(run: Run): Instance {
+    const thread = new WorkerThread<Start | "stop", Report>(new URL("./worker.ts", import.meta.url), {
+      name: "http",
+      onMessage(report) {
+        if (report.kind === "listening") {
+          // Clients know these ports, so a successor takes the same ones where any would have done.
+          listens = listens.map((listen, i) => ({ ...listen, port: report.ports[i] }));
+          hasListened = true;
+          listening.resolve(report.urls);
+          run.ready();
+        } else if (report.kind === "failed") {
+          listening.reject(new NineError(report.errno, report.message));
+          thread.kill(report.message);
+        } else if (report.kind === "troubles") troubles = report.troubles;
+        else if (report.kind === "rested") onRested?.();
+        else thread.kill();
+      },
+      onExit(reason) {
+        troubles = [];
+        listening.reject(new NineError("EIO", `The Worker for HTTP failed: ${reason}`));
+        if (!hasListened) void child.close();
+        run.exited(reason);
+      },
+    });
+    thread.post({ ...start, listens });
+    return {
+      stop: () => thread.post("stop"),
+      kill: (reason) => thread.kill(reason),
+      memory: () => thread.memory(),
+    };
   }
-  worker.postMessage(start);
+
+  const child = new Child({ spawn });
+  child.send("start");
   try {
-    return { urls: await listening.promise, troubles: () => troubles, stop };
+    const urls = await listening.promise;
+    child.list("http");
+    return { urls, troubles: () => troubles, stop: () => child.close() };
   } catch (thrown) {
-    worker.terminate();
+    await child.close();
     throw thrown;
   }
 }

@@ -3,6 +3,7 @@ import { errnoOf, reasonOf, Tree } from "../../9p/mod.ts";
 import { type Grant, Tokens } from "../../faces/access/mod.ts";
 import { Files } from "../../faces/files/mod.ts";
 import { Callers, Gate, logFault, PartNotes, PATIENCE_MS } from "../../faces/http/mod.ts";
+import { supervised } from "../../supervisor/mod.ts";
 import { delegatedUname, loadUsers } from "../users/mod.ts";
 import { FACES } from "./faces.ts";
 import { Listener } from "./listener.ts";
@@ -19,7 +20,11 @@ const DRAIN_MS = 1000;
 const REST_MS = 30_000;
 const REST_CHECK_MS = 5000;
 
+supervised();
+
 port.onmessage = ({ data }) => {
+  // "stop" may come before the listeners are open.
+  port.onmessage = () => port.postMessage({ kind: "stopped" });
   serve(data).catch((thrown) =>
     port.postMessage({ kind: "failed", errno: errnoOf(thrown), message: reasonOf(thrown) })
   );
@@ -59,7 +64,11 @@ async function serve({ listens, home, socket, folder, version, users }: Start): 
     callers.close();
     port.postMessage({ kind: "stopped" });
   };
-  port.postMessage({ kind: "listening", urls: listeners.map(({ url }) => url) });
+  port.postMessage({
+    kind: "listening",
+    urls: listeners.map(({ url }) => url),
+    ports: listeners.map(({ port }) => port),
+  });
 }
 
 function reportRests(gate: Gate): void {

@@ -1,4 +1,5 @@
 import { S } from "../../9p/mod.ts";
+import { killPoint } from "../../supervisor/mod.ts";
 import { LOG } from "../guard/mod.ts";
 import type { LogDamage, LogReader, LogRecord } from "../log/mod.ts";
 import { decode, type Operation, RECORD_TYPES } from "../operation/mod.ts";
@@ -82,6 +83,7 @@ export class LoggedOperations {
         isLater = true;
         break;
       }
+      killPoint();
       applier.apply(operation, placeOf(record, operation));
       isRestored ||= operation.kind === "restore";
       applied = number;

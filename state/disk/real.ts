@@ -2,6 +2,7 @@ import { mkdirSync, readdirSync, renameSync, statSync, unlinkSync } from "node:f
 import { dirname, join } from "node:path";
 import { Errno, errnoOf, NineError, reasonOf } from "../../9p/mod.ts";
 import { c, errno, failure, interrupted, MAP_SHARED, OPEN, PROT_READ, SEEK_END } from "../../os/libc/mod.ts";
+import { fileClosed, fileOpened, killPoint } from "../../supervisor/mod.ts";
 import type { Disk, DiskFile, DiskMapping, DiskStat, OpenOptions } from "./disk.ts";
 import { type Room, roomAt } from "./room.ts";
 
@@ -83,7 +84,7 @@ class RealDisk implements Disk {
         throw new NineError("EIO", `Make the names in ${full} durable: fsync failed`);
       }
     } finally {
-      c.close(fd);
+      closeFile(fd);
     }
   }
 
@@ -241,11 +242,12 @@ class RealFile implements DiskFile {
    */
   #end(): void {
     if (this.#fd < 0 || this.#syncing > 0) return;
-    c.close(this.#fd);
+    closeFile(this.#fd);
     this.#fd = -1;
   }
 
   #open(): number {
+    killPoint();
     if (this.#closing) throw new NineError("EBADF", `${this.path} is closed`);
     return this.#fd;
   }
@@ -271,8 +273,14 @@ function openAt(path: string, flags: number): number {
     const fd = c.open(name, flags, 0o600);
     if (interrupted(fd)) continue;
     if (fd < 0) throw failure(errno(), `Open ${path}`);
+    fileOpened(fd);
     return fd;
   }
+}
+
+function closeFile(fd: number): void {
+  fileClosed(fd);
+  c.close(fd);
 }
 
 function syncFolderAt(path: string): void {
@@ -280,7 +288,7 @@ function syncFolderAt(path: string): void {
   try {
     if (c.fsync(fd) < 0) throw failure(errno(), `Make the names in ${path} durable`);
   } finally {
-    c.close(fd);
+    closeFile(fd);
   }
 }
 

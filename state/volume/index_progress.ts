@@ -25,8 +25,6 @@ export class Following {
   readonly #options: FollowingOptions;
   #whenApplied: (() => void)[] = [];
   #stuck: NineError | undefined;
-  /** Why there is no Worker any more. */
-  #dead: NineError | undefined;
   /** Why there is none as long as it could not be started. */
   #unstarted: NineError | undefined;
 
@@ -39,21 +37,16 @@ export class Following {
     return this.#stuck;
   }
 
-  get isDead(): boolean {
-    return this.#dead !== undefined;
-  }
-
   /** What is asked of a Worker that is no more would wait in the log for the next start. */
   checkAlive(): void {
-    const error = this.#dead ?? this.#unstarted;
-    if (error !== undefined) throw error;
+    if (this.#unstarted !== undefined) throw this.#unstarted;
   }
 
   /** What changes have to wait for, where the index is too far behind; throws where it cannot follow. */
   behind(): Promise<void> | undefined {
     const { log, behindMax = BEHIND_MAX } = this.#options;
     // Files can be removed while the Worker waits for room.
-    if (this.#dead !== undefined || this.#unstarted?.errno !== Errno.ENOSPC) this.checkAlive();
+    if (this.#unstarted?.errno !== Errno.ENOSPC) this.checkAlive();
     const { applied } = this.#options.index();
     const isBehind = log.last - applied > behindMax;
     const isLong = log.bytes > BEHIND_BYTES_MAX && applied < log.last;
@@ -82,10 +75,6 @@ export class Following {
   /** It could not be, which is tried again. */
   unstarted(error: NineError): void {
     this.#unstarted = error;
-  }
-
-  died(error: NineError): void {
-    this.#dead = error;
   }
 
   /** It applied something: what kept it does so no more. */

@@ -94,7 +94,7 @@ async function openLocked<T>(
     if (opened !== undefined) {
       await state.ask({ kind: "close", last: opened.applied }, "closed").catch(() => {});
     }
-    state.terminate();
+    await state.terminate();
     log?.close();
     throw thrown;
   }

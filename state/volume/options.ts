@@ -39,7 +39,7 @@ export interface VolumeStoreOptions {
   readonly restMs?: number;
   /** Whoever reads what is to come from another copy waits for so long at most; 30 s. */
   readonly waitMs?: number;
-  /** Until a Worker that could not be started is started again; 5 s. */
+  /** The longest delay before a Worker that keeps failing is started again; 5 s. */
   readonly retryMs?: number;
   /** Told when the Worker has ended by that. */
   readonly onRested?: () => void;

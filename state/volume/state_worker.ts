@@ -1,207 +1,230 @@
-import { NineError, reasonOf } from "../../9p/mod.ts";
+import { basename } from "node:path";
+import { errnoOf, NineError, reasonOf } from "../../9p/mod.ts";
+import { Child, type Instance, type Run, WorkerThread } from "../../supervisor/mod.ts";
 import type { FromWorker, KeeperOptions, Rights, ToWorker } from "./messages.ts";
 import { type Limited, WorkerLimit } from "./worker_limit.ts";
 
 /** For all volumes of this process: some 320 MB. */
 const limit = new WorkerLimit(8, 3000);
 
-/** Until a Worker that could not be started is started again. */
-const RETRY_MS = 5000;
-
 type Answer<Kind extends FromWorker["kind"]> = Extract<FromWorker, { kind: Kind }>;
 
 export interface StateWorkerOptions extends Omit<KeeperOptions, "rights"> {
   readonly folder: string;
-  /** As they are now: the next Worker begins with them. */
+  /** The current rights: the next Worker begins with them. */
   rights?: Rights;
 }
 
-/** Who is told what becomes of the Worker, and of what it says but for that. */
+/** Receives the Worker's messages, and the events of its life. */
 export interface StateWorkerListener {
   took(message: FromWorker): void;
-  /** It is about to be started. If this throws, it is tried again later. */
+  /** The last operation that the index has. */
+  applied(): number;
+  /** A Worker is about to start. If this throws, the start has failed. */
   starting(): void;
-  /** It has been started, by something that was said to it. `damage` is what was wrong and is mended. */
+  /** A Worker has opened the database. `damage` is what it repaired. */
   woke(damage: readonly string[]): void;
-  /** It goes on, although it was to rest. */
+  /** The Worker was asked to rest, but got more work. */
   stayed(): void;
-  /** It has let go of the database, which is whole. What is said to it from now on starts another. */
+  /** The Worker has closed the database cleanly and exited. The next message starts another. */
   rested(): void;
-  /** It could not be started, which is tried again. */
-  failed(error: NineError): void;
-  /** It ended while it worked, and stays so. */
+  /** The Worker has exited in mid-work, and its requests are lost. The supervisor starts another. */
   died(error: NineError): void;
+  /** No Worker is to be expected soon: it does not start, keeps crashing, or was stopped. `woke` ends that. */
+  failed(error: NineError): void;
 }
 
-/** `waiting`: it could not be started, and will be later. */
-type State = "none" | "starting" | "running" | "resting" | "waiting" | "dead";
-
 /**
- * The life of the state Worker, which takes some 40 MB: it is started when there is something to do, and ends when there was nothing
- * for some time. What is said to it while it is not there, or comes too late for the one that was, the next one hears.
+ * A volume's supervised Worker, which takes some 40 MB: it starts when there is work, and exits when there was none for a
+ * while. Messages sent while there is no Worker go to the next one.
  */
 export class StateWorker implements Limited {
-  /** Set by who watches its work. */
+  /** Set by the idle watch. */
   idleSinceMs: Limited["idleSinceMs"] = () => undefined;
+  readonly #child: Child;
+  #name = "";
   #listener: StateWorkerListener | undefined;
-  #worker: Worker | undefined;
-  #state: State = "none";
-  /** What the next Worker has to hear, in order; of how far the log is, the last only. */
+  #thread: WorkerThread<ToWorker, FromWorker> | undefined;
+  #isResting = false;
+  /** Messages for the next Worker, in order. */
   #unheard: ToWorker[] = [];
-  #retry: ReturnType<typeof setTimeout> | undefined;
-  #between: PromiseWithResolvers<void> | undefined;
+  /** Messages that a successor must hear again: how far the log is, which operations belong together, and an open hold. */
+  #lasting: ToWorker[] = [];
+  #asked: (PromiseWithResolvers<FromWorker> & { readonly kind: FromWorker["kind"] }) | undefined;
+  #changed: PromiseWithResolvers<void> | undefined;
 
-  constructor(readonly options: StateWorkerOptions, readonly retryMs = RETRY_MS) {}
+  /** `retryMs` is the longest back-off. */
+  constructor(readonly options: StateWorkerOptions, readonly retryMs = 5000) {
+    this.#child = new Child({
+      spawn: (run) => this.#spawn(run),
+      backOff: { firstMs: 100, lastMs: retryMs },
+      onChange: ({ phase }) => {
+        if (phase.name === "stopped") {
+          this.#fail("EIO", `it is stopped; write start to /proc/${this.#name}/ctl`);
+        }
+        this.#notify();
+      },
+    });
+  }
 
-  /** The one that there is at the moment. */
   get worker(): Worker | undefined {
-    return this.#worker;
+    return this.#thread?.worker;
   }
 
   get isRunning(): boolean {
-    return this.#state === "running";
+    return this.#child.state.phase.name === "running" && !this.#isResting;
   }
 
-  /** Starts one for a volume that nobody uses yet, which is told only what `ask` asks. */
-  async open(): Promise<Answer<"opened">> {
-    const opened = await this.#start(false);
-    this.#state = "running";
+  /** Starts the first Worker, before `listen`. Until then it hears only `ask`, and is not restarted. */
+  open(): Promise<Answer<"opened">> {
+    const opened = this.#answer("opened");
+    this.#child.send("need");
     return opened;
   }
 
-  /** For a Worker that says nothing by itself yet. */
   ask<Kind extends FromWorker["kind"]>(message: ToWorker, kind: Kind): Promise<Answer<Kind>> {
-    const worker = this.#worker!;
-    return new Promise((resolve, reject) => {
-      worker.onmessage = ({ data }: MessageEvent<FromWorker>) => {
-        if (data.kind === kind) resolve(data as Answer<Kind>);
-        else if (data.kind === "failed") reject(new NineError(data.errno, data.message));
-      };
-      worker.onerror = (event) => {
-        event.preventDefault();
-        reject(new NineError("EIO", `The state Worker ended: ${event.message}`));
-      };
-      worker.postMessage(message);
-    });
+    if (!this.isRunning) return Promise.reject(new NineError("EIO", "The state Worker does not run"));
+    this.#thread!.post(message);
+    return this.#answer(kind);
   }
 
-  /** From now on what it says goes to the listener. */
+  /** From now on the Worker is in `/proc` and may be killed, so the caller must keep the index open (see `starting`). */
   listen(listener: StateWorkerListener): void {
     this.#listener = listener;
-    if (this.#worker !== undefined) this.#hear(this.#worker);
+    this.#name = this.#child.list(`state-${basename(this.options.folder)}`);
   }
 
-  /** Starts one where there is none. */
+  /** Starts a Worker if there is none. */
   say(message: ToWorker): void {
-    if (this.#state === "running" || message.kind === "renewed") return this.#worker!.postMessage(message);
-    if (this.#state === "dead") return;
-    if (message.kind === "logged") this.#unheard = this.#unheard.filter(({ kind }) => kind !== "logged");
+    const { kind } = message;
+    if (kind === "renewed") return this.#thread?.post(message);
+    if (kind === "close") this.#child.unlist();
+    if (kind === "logged" || kind === "together" || kind === "held") {
+      const isNeeded = (old: ToWorker) =>
+        old.kind === "together" ? old.to > this.#listener!.applied() : old.kind !== kind;
+      this.#lasting = [...this.#lasting.filter(isNeeded), message];
+    }
+    // A resting Worker either hears this and stays, or has exited before.
+    if (this.isRunning || this.#isResting) this.#thread!.post(message);
+    if (this.isRunning) return;
+    if (kind === "logged") this.#unheard = this.#unheard.filter((old) => old.kind !== kind);
     this.#unheard.push(message);
-    // Either it hears this and stays, or it has rested before.
-    if (this.#state === "resting") this.#worker!.postMessage(message);
-    if (this.#state === "none") void this.#wake();
+    this.#child.send("need");
   }
 
-  /** Asks it to end as soon as it has nothing to do. */
+  /** Asks the Worker to exit as soon as it has nothing to do. */
   rest(): void {
-    if (this.#state !== "running") return;
-    this.#state = "resting";
-    this.#worker!.postMessage({ kind: "rest" } satisfies ToWorker);
+    if (!this.isRunning) return;
+    this.#isResting = true;
+    this.#thread!.post({ kind: "rest" });
   }
 
-  /** Resolves when it runs or there is none. */
+  /** Resolves when a Worker runs or there is none. */
   async settled(): Promise<void> {
-    while (this.#state === "starting" || this.#state === "resting") {
-      this.#between ??= Promise.withResolvers();
-      await this.#between.promise;
+    while (this.#isResting || ["starting", "stopping"].includes(this.#child.state.phase.name)) {
+      await (this.#changed ??= Promise.withResolvers()).promise;
     }
   }
 
-  /** Ends it wherever it is. */
-  terminate(): void {
-    clearTimeout(this.#retry);
-    this.#worker?.terminate();
-    this.#worker = undefined;
-    this.#become("dead");
+  /** Kills the Worker wherever it is, for good. Resolves when its files are closed. */
+  terminate(): Promise<void> {
+    this.#listener = undefined;
+    return this.#child.close().then(() => this.#notify());
   }
 
-  async #wake(): Promise<void> {
-    clearTimeout(this.#retry);
-    try {
-      const { damage } = await this.#start(true);
-      // It was terminated meanwhile.
-      if (this.#state !== "starting") return;
-      this.#hear(this.#worker!);
-      this.#become("running");
-      this.#listener!.woke(damage);
-      this.#tellUnheard();
-    } catch (thrown) {
-      if (this.#state !== "starting") return;
-      this.#worker?.terminate();
-      this.#worker = undefined;
-      // Who said anything else is told, and has to say it again.
-      this.#unheard = this.#unheard.filter(({ kind }) => kind === "logged");
-      this.#become("waiting");
-      this.#retry = setTimeout(() => this.#wake(), this.retryMs);
-      const why = thrown instanceof NineError ? thrown : new NineError("EIO", reasonOf(thrown));
-      this.#listener!.failed(
-        new NineError(why.errno, `The volume accepts no changes until its Worker starts: ${why.message}`),
-      );
-    }
+  #answer<Kind extends FromWorker["kind"]>(kind: Kind): Promise<Answer<Kind>> {
+    return (this.#asked = { ...Promise.withResolvers(), kind }).promise as Promise<Answer<Kind>>;
   }
 
-  async #start(isWaking: boolean): Promise<Answer<"opened">> {
-    this.#state = "starting";
+  #spawn(run: Run): Instance {
+    let [isOver, failure] = [false, undefined as NineError | undefined];
+    const onExit = (reason: string | undefined) => {
+      if (isOver) return;
+      isOver = true;
+      this.#exited(run, reason, failure);
+    };
+    const start = () => {
+      if (isOver) return;
+      try {
+        this.#listener?.starting();
+      } catch (thrown) {
+        failure = new NineError(errnoOf(thrown), reasonOf(thrown));
+        return onExit(failure.message);
+      }
+      const thread = this.#thread = new WorkerThread(new URL("../worker/worker.ts", import.meta.url), {
+        name: "state",
+        onExit,
+        onMessage: (message: FromWorker) => {
+          if (message.kind === "failed" && this.#child.state.phase.name === "starting") {
+            failure = new NineError(message.errno, message.message);
+            return thread.kill(failure.message);
+          }
+          if (message.kind === "opened") run.ready();
+          this.#take(message);
+        },
+      });
+      thread.post({ kind: "open", isWaking: this.#listener !== undefined, ...this.options });
+    };
     const turn = limit.enter(this);
-    if (turn) await turn;
-    if (this.#state !== "starting") {
-      throw new NineError("EIO", "The volume was closed before its Worker started");
-    }
-    this.#listener?.starting();
-    this.#worker = new Worker(new URL("../worker/worker.ts", import.meta.url), {
-      type: "module",
-      name: "state",
-    });
-    return this.ask({ kind: "open", isWaking, ...this.options }, "opened");
-  }
-
-  #hear(worker: Worker): void {
-    worker.onmessage = ({ data }: MessageEvent<FromWorker>) => this.#take(data);
-    worker.onerror = (event) => {
-      event.preventDefault();
-      this.#become("dead");
-      this.#listener!.died(
-        new NineError("EIO", `The state Worker ended, and the volume accepts no changes: ${event.message}`),
-      );
+    if (turn) turn.then(start);
+    else start();
+    return {
+      kill: (reason) => this.#thread ? this.#thread.kill(reason) : onExit(reason),
+      memory: () => this.#thread?.memory() ?? Promise.resolve(undefined),
     };
   }
 
   #take(message: FromWorker): void {
-    if (message.kind === "rested") {
-      this.#worker!.terminate();
-      this.#worker = undefined;
-      this.#become("none");
-      this.#listener!.rested();
-      // The last one did not hear it.
-      if (this.#unheard.length > 0 && this.#state === "none") void this.#wake();
+    if (this.#listener === undefined) {
+      if (message.kind === this.#asked?.kind) this.#asked.resolve(message);
+      else if (message.kind === "failed") this.#asked?.reject(new NineError(message.errno, message.message));
+    } else if (message.kind === "opened") {
+      for (const unheard of this.#unheard.splice(0)) this.#thread!.post(unheard);
+      this.#listener.woke(message.damage);
+    } else if (message.kind === "rested") {
+      this.#thread!.kill();
     } else if (message.kind === "awake") {
       this.#unheard = [];
-      this.#become("running");
-      this.#listener!.stayed();
+      this.#isResting = false;
+      this.#notify();
+      this.#listener.stayed();
     } else {
-      this.#listener!.took(message);
+      if (message.kind === "received") this.#lasting = this.#lasting.filter(({ kind }) => kind !== "held");
+      this.#listener.took(message);
     }
   }
 
-  #tellUnheard(): void {
-    for (const message of this.#unheard) this.#worker!.postMessage(message);
-    this.#unheard = [];
+  #exited(run: Run, reason: string | undefined, failure: NineError | undefined): void {
+    const { phase, failures } = this.#child.state;
+    this.#thread = undefined;
+    this.#isResting = false;
+    limit.leave(this);
+    if (this.#listener === undefined) {
+      this.#asked?.reject(failure ?? new NineError("EIO", `The state Worker ended: ${reason}`));
+      void this.#child.close();
+    } else if (reason === undefined) {
+      this.#listener.rested();
+    } else {
+      this.#unheard = [...this.#lasting];
+      if (failure === undefined) {
+        this.#listener.died(new NineError("EIO", `The state Worker ended (${reason}): try again`));
+      }
+      const isFailing = phase.name === "starting" || phase.name === "running" && failures > 1;
+      if (isFailing) this.#fail(failure?.errno ?? "EIO", reason);
+    }
+    run.exited(reason);
+    if (this.#unheard.length > 0) this.#child.send("need");
   }
 
-  #become(state: State): void {
-    this.#state = state;
-    if (state !== "running") limit.leave(this);
-    this.#between?.resolve();
-    this.#between = undefined;
+  #fail(errno: number | "EIO", reason: string): void {
+    this.#unheard = [...this.#lasting];
+    this.#listener?.failed(
+      new NineError(errno, `The volume accepts no changes until its Worker starts: ${reason}`),
+    );
+  }
+
+  #notify(): void {
+    this.#changed?.resolve();
+    this.#changed = undefined;
   }
 }

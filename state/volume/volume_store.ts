@@ -89,6 +89,8 @@ export class VolumeStore {
   #nextIno: number;
   #nextEid: number;
   #onClosed: (() => void) | undefined;
+  /** A Worker has died, and the next one has not opened the database yet. */
+  #isSuccessorDue = false;
 
   private constructor(
     readonly folder: string,
@@ -168,16 +170,23 @@ export class VolumeStore {
       onDamaged: () => this.onDamaged?.(),
     });
     state.listen({
-      took: (message) => this.#tookOrTold(message),
+      took: (message) => {
+        const isTaken = this.#readingIndex(() => this.#take(message));
+        if (!isTaken && message.kind === "applied" && message.waits) state.say({ kind: "renewed" });
+      },
+      applied: () => this.#index?.applied ?? 0,
       starting: () => {
         space.makeRoom("applying");
-        if (!this.#isFrozen) return;
-        if (lacksRoomToRead(folder)) throw diskFull(folder);
-        this.#reopen();
+        if (this.#isFrozen && !lacksRoomToRead(folder)) this.#reopen();
+        // If a killed Worker had the last connection, SQLite would checkpoint behind the page guard's back.
+        this.#readingIndex(() => this.index);
+        if (this.#isFrozen) throw diskFull(folder);
       },
       woke: (damage) => {
         this.#following.started();
         for (const reason of damage) options.onTrouble?.(reason);
+        if (this.#isSuccessorDue) this.#succeeded();
+        this.#resting.worked();
         this.#resting.watch();
       },
       stayed: () => {
@@ -194,12 +203,11 @@ export class VolumeStore {
         if (error.errno === Errno.ENOSPC) space.release("applying");
         this.#following.unstarted(error);
         this.#failAll(error);
-        this.#exchanges.clear();
         this.#onDemand.fail(error);
         this.#following.trouble(error);
         this.#onClosed?.();
       },
-      died: (error) => this.#die(error),
+      died: (error) => this.#died(error),
     });
     this.#collecting = new Collecting({
       ...{ ...parts, space },
@@ -419,7 +427,7 @@ export class VolumeStore {
   /** Ends as a killed process would: nothing more is applied, and nothing is synced. */
   abandon(): void {
     this.#end();
-    this.state.terminate();
+    void this.state.terminate();
     this.#onDemand.fail(new NineError("EBADF", `The volume in ${this.folder} was closed`));
     // The index stays open: a Worker that ends closes the database, and must not be the last, who would put it in order.
     this.contents.close();
@@ -438,8 +446,8 @@ export class VolumeStore {
       await this.state.settled();
     }
     const closed = new Promise<void>((wake) => this.#onClosed = wake);
-    // The index's view would keep the database from being closed whole; where the Worker is dead, it must (see `abandon`).
-    if (!this.#following.isDead) this.#reopen();
+    // The index's view would keep the database from being closed whole.
+    this.#reopen();
     if (this.state.isRunning) {
       this.state.say({ kind: "close", last: this.log.last });
       await closed;
@@ -450,7 +458,7 @@ export class VolumeStore {
     this.#onDemand.fail(closedError);
     this.contents.close();
     this.log.close();
-    this.state.terminate();
+    await this.state.terminate();
     this.lock.close();
   }
 
@@ -471,6 +479,7 @@ export class VolumeStore {
     this.#questions.fail(error);
     this.#receiving.fail(error);
     this.#exchanges.fail(error);
+    this.#exchanges.clear();
   }
 
   /** Whether the Worker has something to do, or is about to have. */
@@ -486,16 +495,17 @@ export class VolumeStore {
     return this.#receiving.isAhead;
   }
 
-  /** Nobody catches what a message's listener throws: where the index cannot be read, that would end the node. */
-  #tookOrTold(message: FromWorker): void {
+  /** For listeners, where an exception from an unreadable index would end the node. False if there was one. */
+  #readingIndex(act: () => void): boolean {
     try {
-      this.#take(message);
+      act();
+      return true;
     } catch (thrown) {
       this.options.onTrouble?.(`Read ${DATABASE}: ${reasonOf(thrown)}`);
-      // Whoever waits for the index opens it, and is told what is wrong if that is so for good.
+      // Waiters open the index again, and get the error if it lasts.
       this.#reopen();
-      if (message.kind === "applied" && message.waits) this.state.say({ kind: "renewed" });
       this.#following.wake();
+      return false;
     }
   }
 
@@ -540,12 +550,17 @@ export class VolumeStore {
       this.#receiving.hold();
     } else if (message.kind === "received") {
       // All that clients did was applied, and seen here, before changes were held back.
-      const from = this.index.seq;
+      const { missedFrom } = this.#receiving;
+      const from = missedFrom ?? this.index.seq;
       this.#renew();
-      this.onRestored?.(new Set(message.changed));
+      const missed = missedFrom === undefined
+        ? []
+        : [...this.index.changes.files({ from, to: this.index.seq })].flat();
+      const changed = new Set([...message.changed, ...missed]);
+      this.onRestored?.(changed);
       this.#receiving.told();
       this.#gate.open();
-      if (message.changed.length > 0) this.options.onReceived?.({ from, to: this.index.seq });
+      if (changed.size > 0) this.options.onReceived?.({ from, to: this.index.seq });
     } else if (message.kind === "taken") {
       this.#receiving.took(message.refused);
     } else if (message.kind === "untaken") {
@@ -590,19 +605,34 @@ export class VolumeStore {
     this.#hasAbsent = undefined;
     this.onRenewed?.();
     this.onRecords?.();
-    if ((this.#gate.closing?.number ?? Infinity) > this.index.applied) return;
+    if (this.#isSuccessorDue || (this.#gate.closing?.number ?? Infinity) > this.index.applied) return;
     this.onRestored?.();
     this.#gate.open();
   }
 
-  /** The Worker is no more: nobody waits for it any longer. */
-  #die(error: NineError): void {
-    this.#following.died(error);
+  /** Operations stay in the log and their waiters keep waiting, for the successor. Other requests to the Worker fail. */
+  #died(error: NineError): void {
+    this.options.onTrouble?.(error.message);
     this.#failAll(error);
     this.#onDemand.fail(error);
-    this.#following.trouble(error);
-    if (this.#gate.closing !== undefined) this.#gate.open();
-    this.#onClosed?.();
+    if (this.#onClosed !== undefined) return this.#onClosed();
+    this.#readingIndex(() => {
+      // Only other copies make the Worker change files by itself.
+      if (this.index.authors().length > 1 || this.isAhead) this.#receiving.missed();
+      this.#reopen();
+      this.#isSuccessorDue = true;
+      this.#renew();
+      this.contents.forgetPlaces();
+    });
+    this.#following.wake();
+  }
+
+  /** The successor has made durable what the dead Worker committed, so clients may build on it. */
+  #succeeded(): void {
+    this.#isSuccessorDue = false;
+    this.#readingIndex(() => this.#renew());
+    this.#receiving.resume();
+    this.#following.wake();
   }
 
   /**
@@ -612,6 +642,7 @@ export class VolumeStore {
   #reopen(): void {
     this.#index?.[Symbol.dispose]();
     this.#index = undefined;
+    this.#isFrozen = false;
   }
 }
 

@@ -1,5 +1,6 @@
 /** The state Worker: the only writer of a volume's database and packs. */
 import { reasonOf } from "../../9p/mod.ts";
+import { supervised } from "../../supervisor/mod.ts";
 import { realDisk } from "../disk/mod.ts";
 import { DatabaseGuard } from "../guard/mod.ts";
 import { ExclusiveWork, receiving } from "./exclusive_work.ts";
@@ -55,6 +56,8 @@ let isShrinkDue = false;
 /** It ends once there is nothing to do; and whether all was brought over since that was said. */
 let isResting = false;
 let isBroughtOver = false;
+
+supervised();
 
 scope.onmessage = ({ data }) => {
   try {

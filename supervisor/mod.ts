@@ -1,0 +1,10 @@
+/**
+ * Keeps Workers and processes running: it starts them, restarts them after a crash, and remembers why they died.
+ *
+ * @module
+ */
+export { Child, type ChildOptions, children, type Instance, type Run } from "./child.ts";
+export { fileClosed, fileOpened, killPoint, supervised } from "./in_worker.ts";
+export { startProcess } from "./process.ts";
+export { type Command, COMMANDS, type State } from "./step.ts";
+export { WorkerThread } from "./worker_thread.ts";

@@ -1,0 +1,11 @@
+/** The Int32Array that a Worker shares with its supervisor: three words, then one bit for each open descriptor. */
+export const [IS_KILLED, THREAD_ID, HEAP_KIB, DESCRIPTORS] = [0, 1, 2, 3];
+
+/** Linux allows 2^20 descriptors by default (fs.nr_open). Pages that are never written take no memory. */
+export const SHARED_BYTES = 4 * DESCRIPTORS + 2 ** 20 / 8;
+
+/** Messages from the supervisor, which the Worker's own handler never sees. */
+export interface Supervision {
+  /** The first message has the shared words. Later ones ask for `HEAP_KIB`. */
+  readonly supervision: Int32Array | "measure";
+}
