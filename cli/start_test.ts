@@ -27,9 +27,6 @@ const FORBIDDEN: readonly (readonly [RegExp, string])[] = [
   [/^faces\//, "only an error or an option needs it: load it there, with import()"],
 ];
 
-/** `locate` loads these only where a node is mounted on the machine, as by another test. They may use `node:` modules. */
-const WITH_MOUNT = /^cli\/mount\/(paths_in_mounts|mounts)\.ts$|^servers\/host\/mount_table\.ts$/;
-
 /** The modules of ours that ran, by V8's coverage. */
 async function modulesOf(args: readonly string[]): Promise<string[]> {
   const folder = await Deno.makeTempDir();
@@ -70,7 +67,7 @@ Deno.test("cat and ls load only the 9P client", async () => {
   for (const command of [["cat"], ["ls", "-l"]]) {
     const modules = await modulesOf([...command, "--addr", formatAddress(there.address), "/file"]);
     assert.ok(modules.includes("9p/client/tree.ts"), "the coverage names the modules");
-    const faults = modules.filter((module) => !WITH_MOUNT.test(module)).flatMap((module) =>
+    const faults = modules.flatMap((module) =>
       [module, ...foreignImports(module)].flatMap((name) => {
         const [, reason] = FORBIDDEN.find(([pattern]) => pattern.test(name)) ?? [];
         return reason ? [`${name}${name === module ? "" : ` (in ${module})`}: ${reason}`] : [];

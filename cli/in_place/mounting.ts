@@ -1,6 +1,6 @@
 import { closeSync, fchmodSync, lstatSync, openSync } from "node:fs";
 import { formatAddress, reasonOf, type Tree } from "../../9p/mod.ts";
-import { unmount } from "../commands/umount.ts";
+import { unmount } from "../mount/unmount.ts";
 import { Exit } from "../exit.ts";
 import { mountInBackground } from "../mount/background.ts";
 import { clearDeadMount } from "../mount/dead_mount.ts";

@@ -1,5 +1,5 @@
 import type { Tree } from "../../9p/mod.ts";
-import { unmount } from "../commands/umount.ts";
+import { unmount } from "../mount/unmount.ts";
 import { reach } from "../reach.ts";
 import { isMounted, mountPlacement } from "./mounting.ts";
 import {

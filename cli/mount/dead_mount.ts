@@ -1,4 +1,4 @@
-import { unmount } from "../commands/umount.ts";
+import { unmount } from "./unmount.ts";
 import { mountedAt } from "./mounts.ts";
 import { warn } from "../output.ts";
 

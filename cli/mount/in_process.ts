@@ -2,7 +2,7 @@ import { formatAddress, reasonOf } from "../../9p/mod.ts";
 import { Owners, Poller } from "../../faces/fuse/mod.ts";
 import type { RunningNode } from "../../node/mod.ts";
 import { machinePrincipals } from "../../node/users/mod.ts";
-import { prepareMount } from "../commands/mount.ts";
+import { prepareMount } from "./prepare_mount.ts";
 import { Exit } from "../exit.ts";
 import { isWithin, realFolder } from "./mounts.ts";
 import { warn } from "../output.ts";

@@ -1,4 +1,4 @@
-import { basename, dirname, join, resolve } from "node:path";
+import { joinPath, resolvePath } from "../../os/mod.ts";
 import { type Mounted, readMounts } from "../../servers/host/mount_table.ts";
 
 /**
@@ -6,9 +6,9 @@ import { type Mounted, readMounts } from "../../servers/host/mount_table.ts";
  * file system whose server is gone would hang. A path that leads nowhere stays as it is.
  */
 export function realFolder(folder: string): string {
-  const path = resolve(folder);
+  const path = resolvePath(folder);
   try {
-    const inPlace = join(Deno.realPathSync(dirname(path)), basename(path));
+    const inPlace = joinPath(Deno.realPathSync(joinPath(path, "..")), path.slice(path.lastIndexOf("/")));
     return mountedAt(inPlace) ? inPlace : Deno.realPathSync(inPlace);
   } catch {
     return path;

@@ -1,7 +1,7 @@
 import { formatAddress, reasonOf } from "../../9p/mod.ts";
 import type { RunningNode } from "../../node/mod.ts";
-import { prepareMount } from "../commands/mount.ts";
-import { unmount } from "../commands/umount.ts";
+import { prepareMount } from "./prepare_mount.ts";
+import { unmount } from "./unmount.ts";
 import { mountedAt, realFolder } from "./mounts.ts";
 import { warn } from "../output.ts";
 import { addressOf } from "../reach.ts";

@@ -1,4 +1,3 @@
-import { Buffer } from "node:buffer";
 import { pathOfBytes } from "../../9p/client_only.ts";
 
 /** What is mounted on a folder of this machine. */
@@ -22,7 +21,12 @@ export function readMounts(): Mounted[] {
 
 /** proc_pid_mountinfo(5): `36 35 98:0 /root /mount/point options … - type source options`. */
 export function parseMountinfo(table: Uint8Array): Mounted[] {
-  return Buffer.from(table).toString("latin1").split("\n").flatMap((line) => {
+  // A character for each byte. Every command reads the table, so it does without node:buffer.
+  let text = "";
+  for (let at = 0; at < table.length; at += 4096) {
+    text += Reflect.apply(String.fromCharCode, undefined, table.subarray(at, at + 4096));
+  }
+  return text.split("\n").flatMap((line) => {
     const [before, after] = line.split(" - ");
     const [id, , device, , path] = before.split(" ");
     const [type, source] = after?.split(" ") ?? [];
@@ -32,6 +36,7 @@ export function parseMountinfo(table: Uint8Array): Mounted[] {
 
 /** Blanks and the like stand as `\040`. `text` has a character for each byte; what comes out is a path as it is served. */
 function unescape(text: string): string {
+  if (!/[\\\x80-\xff]/.test(text)) return text;
   const raw = text.replace(/\\([0-7]{3})/g, (_, octal) => String.fromCharCode(parseInt(octal, 8)));
-  return pathOfBytes(Buffer.from(raw, "latin1")) ?? raw;
+  return pathOfBytes(Uint8Array.from(raw, (char) => char.charCodeAt(0))) ?? raw;
 }

@@ -13,7 +13,7 @@ import { onPath } from "../../on_path.ts";
 import { print, shellWord, visible, warn } from "../../output.ts";
 import { reach, type Where, withWhere } from "../../reach.ts";
 import { transfer } from "../../transfer.ts";
-import { keepLocal, localOption } from "../volume/local.ts";
+import { keepLocal, localOption } from "../../local_globs.ts";
 
 interface Options extends Where {
   with?: string;

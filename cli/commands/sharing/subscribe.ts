@@ -12,7 +12,7 @@ import {
 } from "../../in_place/mod.ts";
 import { orderIfKept } from "../../mesh/last_copy.ts";
 import { meshStatusOf, orderMesh } from "../../mesh/order_mesh.ts";
-import { BEFORE, takeUpFolder, takeUpVolume } from "../../mesh/take_up.ts";
+import { BEFORE, takeUpFolder, takeUpVolume } from "../../in_place/take_up.ts";
 import { withMesh } from "../../mesh/with_mesh.ts";
 import { realFolder } from "../../mount/mounts.ts";
 import { note, plural, print, shellWord, visible } from "../../output.ts";
@@ -20,7 +20,7 @@ import { reach, type Where, withWhere } from "../../reach.ts";
 import { progress } from "../../terminal/mod.ts";
 import { bytesText } from "../../text/file_size.ts";
 import { volumesOf } from "../../../faces/client/control/mod.ts";
-import { keepLocal, localOption } from "../volume/local.ts";
+import { keepLocal, localOption } from "../../local_globs.ts";
 
 interface Options extends Where {
   at?: string;

@@ -1,7 +1,7 @@
-import { type Command, Option } from "commander";
-import type { Tree } from "../../../9p/mod.ts";
+import type { Command } from "commander";
 import { order, volumeOf } from "../../../faces/client/control/mod.ts";
 import { Exit } from "../../exit.ts";
+import { keepLocal } from "../../local_globs.ts";
 import { note, print, printJson, visible } from "../../output.ts";
 import { reach, type Where, withWhere } from "../../reach.ts";
 
@@ -27,17 +27,6 @@ Examples:
   lux9 volume local code --remove /target`,
     )
     .action(local);
-}
-
-/** `--local GLOB`, any number of times. */
-export function localOption(): Option {
-  return new Option("--local <glob>", "folders that stay on this node (repeatable)")
-    .argParser((glob, before: string[] = []) => [...before, glob]);
-}
-
-/** Adds globs to those of a volume, whose first copy may still be on its way. */
-export async function keepLocal(tree: Tree, name: string, globs: readonly string[] = []): Promise<void> {
-  if (globs.length > 0) await order(tree, ["volume", "local", name, ...globs], "/ctl");
 }
 
 async function local(name: string, globs: string[], { remove, json, ...where }: Options): Promise<void> {

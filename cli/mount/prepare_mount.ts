@@ -1,0 +1,118 @@
+import { accessSync, constants } from "node:fs";
+import { resolve } from "node:path";
+import { type Address, formatAddress } from "../../9p/mod.ts";
+import { Exit } from "../exit.ts";
+import { fuseCommand, mountInBackground } from "./background.ts";
+import { fuseMissing } from "./fuse_missing.ts";
+import { type MountOptions, waitMsOf } from "./options.ts";
+import { mountBy, otherClient } from "./other_clients.ts";
+import { entriesIn, hiddenBy, neededWith, suggestedMountPoint } from "./mount_point.ts";
+import { isOurs, mountedAt } from "./mounts.ts";
+import { plural, print, shellWord, warn } from "../output.ts";
+import { findProgram, kernelHas9p } from "../programs.ts";
+import { addressOf, reach } from "../reach.ts";
+import { progress } from "../terminal/mod.ts";
+
+/** Makes the checks that need no node, and returns the function that mounts. `folder` is a `realFolder`. */
+export async function prepareMount(folder: string, options: MountOptions): Promise<() => Promise<void>> {
+  checkFolder(folder, options);
+  const address = absolute(addressOf(options));
+  const other = usesFuse(options) ? undefined : await otherClient(address, folder, options);
+  if (!other) checkAccess(folder, constants.W_OK);
+  if (!other && await standsForV9fs(options)) options = { ...options, allowOther: true };
+  const announce = () => {
+    progress.end();
+    const how = `with ${other?.name ?? "fuse"}. To unmount it: lux9 umount ${shellWord(folder)}`;
+    print(`${formatAddress(address)} is mounted on ${folder} ${how}`);
+  };
+  return async () => {
+    if (options.dryRun) {
+      const words = other ? [other.program, ...other.args] : fuseCommand(address, folder, options);
+      return print(words.map(shellWord).join(" "));
+    }
+    if (options.foreground) {
+      const { serveMount } = await import("./daemon.ts");
+      return await serveMount(address, folder, options, announce);
+    }
+    // A mount of a node that does not answer would hang every program that looks at the folder.
+    await (await reach(options))[Symbol.asyncDispose]();
+    await (other ? mountBy(other, folder) : mountInBackground(address, folder, options));
+    announce();
+  };
+}
+
+function usesFuse(options: MountOptions): boolean {
+  waitMsOf(options);
+  const needsFuse = options.wait !== undefined || options.allowOther || options.readOnly ||
+    options.foreground;
+  if (options.with === "9pfuse" || options.with === "v9fs") {
+    if (!needsFuse) return false;
+    throw new Exit(
+      "usage",
+      `--wait, --allow-other, --read-only and --foreground do not work with ${options.with}`,
+    );
+  }
+  if (options.with !== undefined && options.with !== "fuse") {
+    throw new Exit("usage", `--with ${options.with}: write fuse, 9pfuse or v9fs`);
+  }
+  const missing = fuseMissing();
+  if (missing !== undefined && (needsFuse || options.with === "fuse")) throw new Exit("failed", missing);
+  return missing === undefined;
+}
+
+/** Version 0.1.0 mounts by v9fs here, which lets other users in. Scripts rely on that. */
+async function standsForV9fs(options: MountOptions): Promise<boolean> {
+  const isPlain = options.with === undefined && !options.foreground;
+  return isPlain && Deno.uid() === 0 && !findProgram("9pfuse") && (await kernelHas9p()).has;
+}
+
+/** The daemon leaves the working directory. */
+function absolute(address: Address): Address {
+  return address.net === "unix" ? { ...address, path: resolve(address.path) } : address;
+}
+
+/** Root may mount on any folder, also of a read-only file system. */
+function checkAccess(folder: string, mode: number): void {
+  try {
+    if (Deno.uid() !== 0) accessSync(folder, mode);
+  } catch {
+    throw new Exit("failed", `You have no permission to mount on ${folder}: choose a folder of your own`);
+  }
+}
+
+function checkFolder(folder: string, { home }: MountOptions): void {
+  const there = mountedAt(folder);
+  if (there) {
+    const advice = isOurs(there) ? "unmount it first with lux9 umount" : "choose another folder";
+    throw new Exit("failed", `${folder} is already a mount point (${there.type}): ${advice}`);
+  }
+  try {
+    if (!Deno.statSync(folder).isDirectory) throw new Exit("failed", `${folder} is not a folder`);
+  } catch (thrown) {
+    if (thrown instanceof Deno.errors.NotFound) {
+      throw new Exit(
+        "failed",
+        `The folder ${folder} does not exist: make it with mkdir -p ${shellWord(folder)}`,
+      );
+    }
+    throw thrown;
+  }
+  const needed = neededWith(home);
+  const hidden = hiddenBy(folder, needed);
+  if (hidden) {
+    const advice = suggestedMountPoint(needed);
+    throw new Exit(
+      "failed",
+      `A mount on ${folder} would hide ${hidden.what} (${hidden.path}): choose another folder, such as ${advice}`,
+    );
+  }
+  checkAccess(folder, constants.R_OK);
+  const entries = entriesIn(folder);
+  if (entries > 0) {
+    warn(
+      `${folder} is not empty: its contents (${
+        plural(entries, "name")
+      }) are hidden while the tree is mounted`,
+    );
+  }
+}
