@@ -90,14 +90,14 @@ interface Seen {
   readonly about: string;
 }
 
-/** What is at each path, by the tree itself. */
+/** Describes each path by walking the tree. */
 function see(server: Server, root: Place): Map<string, Seen> {
   const seen = new Map<string, Seen>();
   for (const line of dump(server, root)) {
     const path = line.slice(0, line.indexOf(" "));
     const place = walk(server, root, path);
     const { inode } = place;
-    // A directory's time and count of names are told by its names, and a file's count of names by these.
+    // Ignore a directory's mtime and size, and a file's link count: the names imply them.
     const about = line.slice(path.length).replace(/ #\d*/, "").replace(/^( \S+ \S+ \d+) \d+ \d+/, "$1")
       .replace(inode.isDirectory ? /^( \S+ \S+) \d+ \S+/ : /$^/, "$1");
     seen.set(path, { ino: inode.ino, parent: place.parent.inode.ino, about });
@@ -112,7 +112,7 @@ Deno.test("differences after random changes match a comparison of the two trees"
   await withVolume(async (server, root, store) => {
     const held: Place[] = [];
     const act = async () => {
-      // Where the Worker is far behind, changes wait for it.
+      // Changes must wait if the Worker is far behind.
       await store.behind();
       change(server, root, below, held);
     };
@@ -157,7 +157,7 @@ function check(a: Map<string, Seen>, b: Map<string, Seen>, found: Difference[], 
       assert.equal(a.get(one.from)!.ino, b.get(one.path)!.ino, what);
     } else changed.add(one.path);
   }
-  // What is left are names that lead to another file.
+  // The remaining names lead to another file than before.
   assert.deepEqual([...gone].sort(), [...come].sort(), what);
   for (const path of gone) {
     assert.equal(changed.delete(path), a.get(path)!.about !== b.get(path)!.about, `${what}: ${path}`);

@@ -6,7 +6,7 @@ import { volume, type VolumeOptions } from "./mod.ts";
 
 const text = (words: string) => new TextEncoder().encode(words);
 
-/** A volume whose log nobody makes durable unasked. */
+/** A volume whose log is synced only on request. */
 async function slowly(
   options: VolumeOptions,
   act: (server: Server, root: Place, store: VolumeStore) => Promise<void>,

@@ -4,7 +4,7 @@ import { call, file, now, type Place, type Server, walk, withVolume } from "./_f
 
 const MIB = 1024 * 1024;
 
-/** Where data and holes begin, in turn. */
+/** The offsets at which data and holes begin, alternately. */
 function edges(server: Server, node: Place): number[] {
   const seek = (whence: Whence, offset: number) =>
     Number(new TextDecoder().decode(now(server.getxattr(node, seekXattr(whence, offset), call))));

@@ -5,7 +5,10 @@ import { volume } from "./mod.ts";
 
 const NAMES = Array.from({ length: 30 }, (_, i) => `f${i}`);
 
-/** The names of a directory that was just filled, and so is all in memory. `change` comes after the first ten. */
+/**
+ * Lists a directory that was just filled, and so is wholly in memory. `change` runs after the first ten
+ * names.
+ */
 async function listedAround(change: (server: Server, dir: Place, root: Place) => void): Promise<string[]> {
   const seen: string[] = [];
   await withVolume(async (_server, _root, store) => {

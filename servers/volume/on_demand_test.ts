@@ -1,4 +1,4 @@
-/** Copies whose contents come when they are read: two stores with file servers, an exchange carried between them. */
+/** On-demand replicas: two stores with file servers, and an exchange between them. */
 import assert from "node:assert/strict";
 import { assertBytes } from "../../tests/assert_bytes.ts";
 import { Errno, errnoOf, O } from "../../9p/mod.ts";
@@ -25,7 +25,7 @@ interface Side extends AsyncDisposable {
 
 async function open(folder: string, options: VolumeStoreOptions = {}): Promise<Side> {
   const opened = await Volume.open(folder, options);
-  /** One that knows what was logged past the one before. */
+  /** Use a new server, which sees the operations that were logged behind the previous one's back. */
   const opens = async (path: string, flags: number) => {
     const server = volume(opened.store);
     const node = walk(server, now(server.attach("", call)), path);
@@ -66,7 +66,7 @@ async function open(folder: string, options: VolumeStoreOptions = {}): Promise<S
   };
 }
 
-/** Carries what is read on either side, until it is let go. `isDeaf`: no message arrives. */
+/** Relays an exchange in both directions until it is disposed. With `isDeaf`, no message arrives. */
 async function stand(
   a: Side,
   b: Side,
@@ -105,7 +105,7 @@ async function sync(a: Side, b: Side, wishes: { wish?: Partial<Wish>; other?: Pa
   return told as Extract<Told, { ended: unknown }>;
 }
 
-/** A copy `a` and one on demand `b` of it, which has had its first exchange. */
+/** A replica `a`, and an on-demand clone `b` that has had its first exchange. */
 async function withCopies(
   before: (a: Side) => Promise<void>,
   act: (a: Side, b: Side, folder: string) => Promise<void>,
@@ -147,7 +147,7 @@ Deno.test("an on-demand replica has the tree and texts; a first read fetches con
     await assert.rejects(b.read("large"), isRefused(/lux9 sync OTHER --watch/));
     {
       await using carried = await stand(b, a);
-      // Of a part only what is around it comes, once for all that wait.
+      // A partial read fetches only the surrounding chunks, once for all readers.
       const parts = await Promise.all(
         Array.from({ length: 4 }, () => b.read("large", 3 * MIB, READ_BYTES)),
       );
@@ -172,7 +172,7 @@ Deno.test("later contents are deferred too, and fetching everything resumes afte
     assert.ok(summary.received.chunks <= 2, `${summary.received.chunks} chunks`);
     assert.equal(new TextDecoder().decode(await b.read("a.md")), "text\n");
     assert.equal((await sync(b, a)).summary.received.chunks, 0);
-    // Killed in the middle: lists that are here, and what is in them not.
+    // Interrupted midway: the lists have arrived, but not their chunks.
     await carry(await b.volume.store.exchange(), await a.volume.store.exchange(), {
       ...{ wish: { contents: "whole" }, other: {}, cutAfter: 14 },
     });
@@ -190,7 +190,7 @@ Deno.test("a read times out on a silent peer, and fails at once if the peer lack
       await using _ = await stand(b, a, { isDeaf: true });
       await assert.rejects(b.read("file"), isRefused(/timed out after 0.3 s/));
     }
-    // A copy of the copy: neither has it.
+    // A clone of the on-demand replica: neither has the contents.
     await receiveClone(`${folder}/c`, await b.volume.source());
     await using c = await open(`${folder}/c`);
     await sync(c, b);
@@ -237,7 +237,7 @@ Deno.test("a whole and an on-demand replica merge texts alike, even from deferre
     await a.volume.put("notes.md", "one\n\ntwo\n\nthree\n");
     await a.volume.put("plain", "one\n\ntwo\n\nthree\n");
   }, async (a, b) => {
-    // On both it becomes a text, over something that is here on one alone.
+    // The file becomes mergeable text on both sides, with a base that only one has.
     await a.volume.mv("plain", "plain.md");
     await sync(b, a);
     for (const name of ["notes.md", "plain.md"]) {

@@ -1,4 +1,4 @@
-/** What a Unix file system does in the corners, and `host` by its kernel: a volume does the same. */
+/** Corner cases of Unix file systems, which `host` gets from the kernel and a volume must imitate. */
 import assert from "node:assert/strict";
 import { type Call, O, S } from "../../9p/mod.ts";
 import { call, mkdir, now, type Place, put, type Server, walk, withVolume } from "./_fixture.ts";
@@ -137,7 +137,7 @@ Deno.test("volume: a write, a truncation or a chown removes a file's capabilitie
     const again = put(server, root, "again", "hello");
     now(server.setxattr(again, CAPABILITY, bytes, 0, call));
   }, (server, root) => {
-    // What another start has put there is found as well.
+    // A capability that was set before the restart is found too.
     const file = walk(server, root, "again");
     now(server.write(file, now(server.open(file, O.WRONLY, other)), 0, bytes, other));
     assert.deepEqual(server.listxattr(file, call), []);

@@ -24,7 +24,7 @@ Deno.test("receive: merged changes are visible at once, also through open files"
     put(server, mkdir(server, root, "d"), "f", "old");
     put(server, root, "g", "g");
   }, async ({ a, b, receive }) => {
-    // All of it is in memory.
+    // Load the whole tree into memory.
     dump(a.server, a.root);
     const f = walk(a.server, a.root, "d/f");
     const reading = now(a.server.open(f, O.RDONLY, call));
@@ -60,7 +60,7 @@ Deno.test("receive: local changes wait during a merge, and unsettled writes are 
     rewrite(b.server, walk(b.server, b.root, "f"), "yours");
     rewrite(b.server, walk(b.server, b.root, "g"), "yours");
     const received = receive(a, b);
-    // Until the Worker has asked, nothing waits.
+    // No change waits until the Worker asks to block them.
     let waited: unknown;
     while (!((waited = a.server.create(a.root, "made", file, O.WRONLY, call)) instanceof Promise)) {
       a.server.remove(walk(a.server, a.root, "made"), call);

@@ -12,7 +12,7 @@ const NOTES = "/docs/notes.md 100644 6 2 [user.colour=103,114,101,101,110] third
 const LIST = "line 1\nline two\n" + Array.from({ length: 8 }, (_, i) => `line ${i + 3}\n`).join("") +
   "line eleven\nline 12\n";
 
-/** Opens a home's volume, and closes it; what is stored of it must be sound then. */
+/** Opens and closes a home's volume, which must then pass verification. */
 async function withHome(
   home: string,
   act: (server: Server, root: Place, store: VolumeStore) => Promise<void>,
@@ -29,7 +29,7 @@ async function withHome(
   assert.deepEqual(verify(folder).problems, []);
 }
 
-/** What there is, without what is different for each copy or long: numbers, owners and times. */
+/** The tree without inode numbers, owners and times, which are long or differ between replicas. */
 function shown(server: Server, root: Place): string[] {
   return dump(server, root).map((line) =>
     line.replace(/ #\d* (\d+) \S+ (\d+ \d+) \d+ [\d.]+ /, " $1 $2 ").replace(/-[\da-f]{8}-[\da-f]{8} /, " ")

@@ -24,7 +24,7 @@ Deno.test(`a restore after random changes resets the path, and leaves the rest a
   for (let seed = FIRST; seed < FIRST + COUNT; seed++) await new Run(seed).run();
 });
 
-/** A snapshot: the tree when it was made, and what of it was to be seen in the past right then. */
+/** A snapshot, with the tree at its creation and its own listing at that time. */
 interface Named {
   readonly name: string;
   readonly then: Picture;
@@ -38,7 +38,7 @@ interface Seen {
   readonly text: string;
 }
 
-/** One volume, to which everything happens. */
+/** One random run on one volume. */
 class Run {
   readonly #below: (n: number) => number;
   readonly #snapshots: Named[] = [];
@@ -129,7 +129,7 @@ class Run {
     this.#note(undo, before);
     this.#checkOpened(opened, after, what);
     if (this.#below(3) > 0) return;
-    // Taken back as a whole, or the path alone.
+    // Undo the restore, for the whole volume or only the path.
     const top = this.#below(2) === 0 || !before.has(path) ? "" : path;
     await this.#store.restore(undo, namesOf(top), `redo ${this.#count}`, "me");
     const back = this.#picture();
@@ -137,7 +137,10 @@ class Run {
     this.#note(`redo ${this.#count}`, after);
   }
 
-  /** Whoever has a file open writes to it while it is restored: that waits, and then goes on with what there is. */
+  /**
+   * A client writes to an open file during the restore. The write waits, and then applies to the restored
+   * file.
+   */
   async #restoreAndWrite(): Promise<void> {
     const { snapshot, path } = this.#choose();
     const before = this.#picture();
@@ -166,7 +169,7 @@ class Run {
     else anyOf(attempts);
   }
 
-  /** After the death of the process all of it is there, or nothing. */
+  /** After a kill, the restore is either complete or absent. */
   async #restoreAndKill(folder: string): Promise<void> {
     const { snapshot, path } = this.#choose();
     const before = this.#picture();
@@ -179,7 +182,8 @@ class Run {
     const isNamed = this.#store.index.past.snapshot(undo) !== undefined;
     if (isNamed) this.#note(undo, before);
     const what = `${this.#what}, ${path} of ${snapshot.name}, killed`;
-    // Between the name of what was before and the restoring itself nothing is logged, yet a process may end.
+    // The process may die between the `before` snapshot and the restore, although they are logged back to
+    // back.
     anyOf([
       () => assert.deepEqual(exactly(after), exactly(before), what),
       () => {
@@ -189,7 +193,7 @@ class Run {
     ]);
   }
 
-  /** Snapshots are removed, and history goes that no other shows. */
+  /** Removes snapshots, and collects the history that only they kept. */
   async #forget(): Promise<void> {
     if (this.#snapshots.length > 3) {
       const [{ name }] = this.#snapshots.splice(this.#below(this.#snapshots.length), 1);
@@ -201,7 +205,7 @@ class Run {
     this.#checkPast();
   }
 
-  /** The volume is closed, or its process is killed, and opened again: it is the same. */
+  /** Closes or kills the volume, and checks that it reopens unchanged. */
   async #reopen(folder: string, kills: boolean): Promise<void> {
     const before = this.#picture();
     if (kills) await this.#kill(folder);
@@ -234,7 +238,7 @@ class Run {
     this.#walker = new RandomClient(this.#server, this.#root, this.#below);
   }
 
-  /** Any snapshot, the latest ones most often, and a path that was there, folders most often. */
+  /** Picks a snapshot, preferring recent ones, and a path in it, preferring folders. */
   #choose(): { readonly snapshot: Named; readonly path: string } {
     const below = this.#below;
     const latest = this.#snapshots.slice(-(1 + below(this.#snapshots.length)));
@@ -261,7 +265,7 @@ class Run {
     }
   }
 
-  /** What whoever holds a file sees of it. */
+  /** Each held file, as its holder sees it. */
   #opened(): Seen[] {
     const held = [...this.#walker.held, ...this.#walker.opened.map(({ place }) => place)];
     return held.map((place) => ({
@@ -271,7 +275,9 @@ class Run {
     }));
   }
 
-  /** Who holds a file has it as it is now, at one of its names if that is to be had; a file that is gone stays as it was. */
+  /**
+   * A holder sees the restored file, at one of its names if possible. A removed file keeps its old contents.
+   */
   #checkOpened(opened: readonly Seen[], after: Picture, what: string): void {
     for (const { place, ino, text } of opened) {
       const named = [...after.values()].filter((shot) => shot.ino === ino);
@@ -305,7 +311,7 @@ function namesOf(path: string): string[] {
   return path.split("/").filter((name) => name !== "");
 }
 
-/** Whether something that is no directory is where one above the path was. */
+/** Whether a non-directory is in the place of one of the path's parents. */
 function isInTheWay(before: Picture, path: string): boolean {
   for (let at = path.lastIndexOf("/"); at > 0; at = path.lastIndexOf("/", at - 1)) {
     if (before.get(path.slice(0, at))?.isDirectory === false) return true;
@@ -313,7 +319,7 @@ function isInTheWay(before: Picture, path: string): boolean {
   return false;
 }
 
-/** One of them is so. */
+/** Passes if any of the assertions does. */
 function anyOf(attempts: readonly (() => void)[]): void {
   const failures: unknown[] = [];
   for (const attempt of attempts) {

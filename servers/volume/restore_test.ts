@@ -42,7 +42,7 @@ Deno.test("restore: the tree is reset, open files keep working, and the restore 
     const late = dump(server, root);
     await store.restore("monday", [], "before monday", "me");
     assert.deepEqual(dump(server, root), then);
-    // The place that somebody holds went where its file is.
+    // The held place has followed its file.
     assert.equal(kept.path, "/docs/kept");
     assert.equal(get(server, kept), "first");
     now(server.write(kept, open, 0, new TextEncoder().encode("F"), call));
@@ -67,7 +67,7 @@ Deno.test("restore of a folder or a file leaves alone what is outside of it", as
     server.link(put(server, docs, "shared", "shared"), root, "outside", call);
     const then = dump(server, docs);
     await store.snapshot("then", "me");
-    // What is moved out of the folder stays where it is, and a copy takes its old place.
+    // A folder that was moved out stays there, and a copy takes its old place.
     server.rename(sub, root, "moved out", false, call);
     rewrite(server, walk(server, root, "moved out/deep"), "changed outside");
     server.remove(walk(server, root, "docs/shared"), call);
@@ -80,7 +80,7 @@ Deno.test("restore of a folder or a file leaves alone what is outside of it", as
     assert.deepEqual(dump(server, walk(server, root, "docs")), then);
     assert.equal(get(server, walk(server, root, "moved out/deep")), "changed outside");
     assert.equal(now(server.getattr(walk(server, root, "outside"), undefined, call)).nlink, 2);
-    // Folders above that are gone are made again, with nothing else in them.
+    // Missing parents are recreated, with nothing else in them.
     for (const path of ["docs/sub/deep", "docs/sub", "docs/plan", "docs/shared", "docs"]) {
       server.remove(walk(server, root, path), call);
     }
@@ -163,7 +163,7 @@ Deno.test("restore of a folder whose parent was renamed recreates both, and leav
 
 Deno.test("restore: hard links share one file again, wherever their folders moved", async () => {
   const inodeAt = (server: Server, root: Place, path: string) => walk(server, root, path).inode.ino;
-  /** `docs/p` and `docs/q` have a name each of a file, and what else is done moves them about. */
+  /** `docs/p` and `docs/q` each hold a link to one file, and `act` moves them around. */
   const check = (names: string[], act: (server: Server, root: Place) => void) =>
     withVolume(async (server, root, store) => {
       const docs = mkdir(server, root, "docs");
@@ -179,14 +179,14 @@ Deno.test("restore: hard links share one file again, wherever their folders move
       assert.deepEqual(shape(dump(server, walk(server, root, "docs"))), shape(then));
     });
   for (const names of [["p", "q"], ["q", "p"]]) {
-    // The folder itself is below what has its name now.
+    // The original folder is now below the one that took its name.
     await check(names, (server, root) => {
       server.rename(walk(server, root, "docs/p"), root, "p", false, call);
       const other = mkdir(server, root, "other");
       server.rename(walk(server, root, "docs"), other, "docs", false, call);
       server.rename(other, root, "docs", false, call);
     });
-    // It is elsewhere, and a part of it is below what has its name now.
+    // The original folder is elsewhere, and part of it is below the one that took its name.
     await check(names, (server, root) => {
       const other = mkdir(server, root, "other");
       server.rename(walk(server, root, "docs/q"), other, "q", false, call);
@@ -202,7 +202,7 @@ Deno.test("restore: a name added to the root changes its mtime, but a parked fil
     put(server, docs, "a", "a");
     put(server, mkdir(server, docs, "deep"), "b", "b");
     await store.snapshot("then", "me");
-    // What is exchanged has to wait.
+    // Swapped files have to be parked.
     server.rename(walk(server, root, "docs/a"), docs, "c", false, call);
     server.rename(walk(server, root, "docs/deep/b"), docs, "a", false, call);
     const time = () => server.getattr(root, undefined, call) as { mtimeSec: number; mtimeNsec: number };
@@ -235,7 +235,7 @@ Deno.test("restore: a file that it removes while a client opens it stays readabl
     const opened = server.open(since, O.RDWR, call);
     assert.ok(opened instanceof Promise);
     const refused = assert.rejects(opened, { code: "ENOENT" });
-    // Whoever held it then does so no longer.
+    // The holder drops the file while the restore runs.
     server.drop(held);
     await restored;
     assert.equal(get(server, since), "since");
@@ -294,7 +294,7 @@ async function waitUntil(isSo: () => boolean): Promise<void> {
   while (!isSo()) await new Promise((wake) => setTimeout(wake, 1));
 }
 
-/** Names and what is in them, without how many names a file has. */
+/** Names and contents, without link counts. */
 function shape(lines: string[]): string[] {
   return lines.map((line) => line.replace(/( \S+:\S+ \d+) \d+ /, "$1 "));
 }

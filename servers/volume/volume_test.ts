@@ -22,7 +22,7 @@ const now = <T>(value: T | Promise<T>): T => {
   return value;
 };
 
-/** Opens the volume in the folder as often as `acts` has acts, each on what the one before left. */
+/** Reopens one volume for each of `acts`, in order. */
 async function volumes(
   ...acts: ((server: Server, root: Place, store: VolumeStore) => void | Promise<void>)[]
 ) {
@@ -59,7 +59,7 @@ function get(server: Server, node: Place, offset = 0, count = 1 << 20): Uint8Arr
   );
 }
 
-/** All there is below a directory, one line a name. */
+/** Everything below a directory, one line per name. */
 function dump(server: Server, dir: Place, path = ""): string[] {
   const lines: string[] = [];
   const handle = now(server.open(dir, O.RDONLY, call));
@@ -166,7 +166,7 @@ Deno.test("volume: an orphan stays usable for its holder, and is gone after a re
   }, (server, root, store) => {
     assert.deepEqual(dump(server, root), []);
     assert.equal(store.index.node(4), undefined);
-    // Numbers of files are never given out again.
+    // Inode numbers are never reused.
     assert.ok(put(server, root, "next", new Uint8Array(1)).inode.ino > 4);
   });
 });
@@ -231,7 +231,7 @@ Deno.test("snapshots: a snapshot is unaffected by later changes, and can be remo
     assert.deepEqual([...get(past, now(past.walk(first, "open", call)))], [9]);
     assert.deepEqual([...now(past.getxattr(dir, "user.a", call))], [1]);
     assert.deepEqual(paths(past, now(past.walk(top, "second", call))), paths(server, root));
-    // What a snapshot holds stays, whatever the rule of retention keeps.
+    // A snapshot's contents stay, whatever the retention is.
     await store.collect();
     assert.deepEqual([...get(past, now(past.walk(now(past.walk(top, "first", call)), "removed", call)))], [
       4,
@@ -377,7 +377,7 @@ Deno.test("volume: history covers every file that had a path, even if the path i
     const dir = now(server.make(root, "dir", { mode: S.IFDIR | 0o755, uid: "me" }, call));
     put(server, dir, "file", new Uint8Array([1]));
     await store.caughtUp();
-    // It leaves, and what becomes of it elsewhere is told there.
+    // The file leaves the path. Its later versions belong to its new path.
     server.rename(now(server.walk(dir, "file", call)), root, "moved", false, call);
     const moved = now(server.walk(root, "moved", call));
     const handle = now(server.open(moved, O.WRONLY | O.TRUNC, call));
@@ -557,7 +557,7 @@ Deno.test("volume: offsets and times that the log cannot store are refused, and 
 });
 
 Deno.test("volume: garbage collection frees unreferenced contents, and nothing else", async () => {
-  // No two of them have a part in common, which would be kept once.
+  // No two share a chunk, which would be deduplicated.
   const random = (i: number) =>
     Uint8Array.from({ length: 200_000 }, (_, at) => {
       const mixed = Math.imul(at + i * 200_000, 0x9e3779b1);

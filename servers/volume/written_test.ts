@@ -195,7 +195,7 @@ Deno.test("volume: writes over a damaged content stay visible, also across a res
       await store.caughtUp();
       assert.equal(tail(server, node), "one two three");
       isDamaged(server, node);
-      // What is damaged is written over.
+      // Overwrite the damaged content.
       const handle = now(server.open(node, O.WRONLY, call));
       now(server.write(node, handle, 0, text("z".repeat(200_000)), call));
       now(server.close(node, handle, call));

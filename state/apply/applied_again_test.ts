@@ -1,7 +1,7 @@
 /**
- * The log may be applied twice, and must come to the same: when power is lost, the database is older than what clients and
- * other operations have seen, and transactions are others the second time. Operations in the log name files by numbers, also
- * those that this side gave.
+ * Replaying the log must be deterministic. After a power loss the database may be older than the state that
+ * clients and later operations saw, and the replay uses different transactions. Operations refer to files by
+ * inode number, including numbers that the Worker assigned.
  */
 import assert from "node:assert/strict";
 import { DatabaseSync } from "node:sqlite";
@@ -19,7 +19,7 @@ import { amount } from "../../tests/amount.ts";
 const ROOT_INO = 1;
 const STEPS = 250;
 const OPTIONS = { owned: { uid: "me", gid: "us" }, checkpointOperations: 50_000 };
-/** History that no snapshot shows goes with each collection. */
+/** Every collection deletes all history outside snapshots. */
 const RETENTION = { everything: 0, hourly: 0, daily: 0 };
 const NAMES = ["a", "b", "c", "d", "e"];
 const SNAPSHOTS_MAX = 4;
@@ -32,7 +32,7 @@ interface Found {
   readonly mode: number;
 }
 
-/** Changes a volume at random, as clients would: what it says next depends on what the index shows. */
+/** Changes a volume at random, as a client would: each operation depends on the current index. */
 class Client {
   readonly #store: VolumeStore;
   readonly #random: Random;
@@ -188,7 +188,7 @@ class Client {
   }
 }
 
-/** All that clients and operations can see: current rows with their numbers, and what each snapshot shows. */
+/** Everything that clients and operations can see: the current rows with their numbers, and each snapshot. */
 function seen(folder: string): string[] {
   const lines: string[] = [];
   const db = new DatabaseSync(`${folder}/${DATABASE}`, { readOnly: true });
@@ -228,7 +228,9 @@ function seen(folder: string): string[] {
   return lines;
 }
 
-/** Brings the log into the database, `most` operations at once, with all that a Worker does between, and Workers that end. */
+/**
+ * Replays the log, at most `most` operations at once, with a Worker's housekeeping and restarts in between.
+ */
 function applyAgain(
   folder: string,
   { last, most, random }: { readonly last: number; readonly most: number; readonly random: Random },
@@ -263,7 +265,7 @@ for (let seed = 3; seed < 3 + SEEDS; seed++) {
       const client = new Client(store, random);
       for (let step = 0; step < STEPS; step++) {
         await client.step();
-        // It looks at the index to know what there is, so each is a transaction of its own.
+        // The client chooses by the index, so each operation is a transaction of its own.
         await store.caughtUp();
       }
       const { last } = store.log;

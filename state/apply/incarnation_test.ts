@@ -17,7 +17,7 @@ function copy(from: string, to: string): void {
   }
 }
 
-/** Opens the volume, makes a directory, and says under which name of the store that was. */
+/** Opens the volume, makes a directory, and returns the incarnation that did so. */
 async function incarnationOf(folder: string, name: string): Promise<unknown> {
   const store = await VolumeStore.open(folder);
   const { incarnation } = store.status();
@@ -39,12 +39,12 @@ Deno.test("a copied volume starts as a new incarnation, and a moved one does not
     copy(home, copied);
     const other = await incarnationOf(copied, "c");
     assert.notEqual(other, first);
-    // Both go on, each under its own name.
+    // Both continue, each as its own incarnation.
     assert.equal(await incarnationOf(copied, "d"), other);
     assert.equal(await incarnationOf(home, "c"), first);
     Deno.renameSync(home, moved);
     assert.equal(await incarnationOf(moved, "e"), first);
-    // A backup that takes the place of what there was.
+    // A backup is restored over the database.
     Deno.renameSync(join(moved, DATABASE), join(moved, "kept"));
     Deno.copyFileSync(join(moved, "kept"), join(moved, DATABASE));
     Deno.removeSync(join(moved, "kept"));
@@ -70,7 +70,7 @@ Deno.test("a volume that lost WAL frames starts as a new incarnation, since peer
     const killed = join(folder, "killed");
     copy(home, killed);
     await store.close();
-    // In the place of the first, so that it is no copy.
+    // Overwrite in place, so that the volume does not count as a copy.
     const wal = Deno.readFileSync(join(killed, `${DATABASE}-wal`));
     wal[5000] ^= 1;
     Deno.writeFileSync(join(home, `${DATABASE}-wal`), wal);

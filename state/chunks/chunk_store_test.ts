@@ -480,7 +480,7 @@ function runs(random: Random, count: number): Uint8Array {
   return bytes;
 }
 
-/** A place for a change: most often at a border of pieces, or as far from it as a hole is long. */
+/** A position for a change: usually at a boundary between pieces, or one hole's length from it. */
 function somewhere(random: Random, content: Content, size: number): number {
   if (random.chance(0.2)) return random.below(size);
   const borders = [0];

@@ -61,7 +61,7 @@ Deno.test("collecting a pack keeps its live chunks, and frees the rest", () => {
     const after = packs.list().reduce((sum, pack) => sum + packs.bytes(pack), 0);
     assert.ok(after < before * 0.9 && after >= wanted, `${before}, then ${after}; live are ${wanted}`);
     check(reader, live);
-    // Who had the old packs open reads on; who had forgotten them finds the new places.
+    // A reader with the old packs open reads on. After forgetting them it finds the new places.
     check(lasting, live);
     for (const pack of [1, 2, 3, 4]) lasting.packs.forget(pack);
     for (const [i, content] of open.entries()) {

@@ -44,7 +44,7 @@ Deno.test("chunks are within their bounds, and near the average", () => {
 
 Deno.test("cut points match a byte-by-byte reference of the hash", () => {
   const bytes = randomBytes(2 << 20, seeded(3));
-  // Bit k of the hash is of the last k + 1 bytes, so that it can be computed anew at each place.
+  // Bit k of the hash depends only on the last k + 1 bytes, so it can be recomputed at each position.
   const isCut = (end: number, from: number) => {
     const length = end - from;
     if (length <= CHUNK_MIN) return false;
@@ -99,7 +99,7 @@ Deno.test("the pieces do not depend on how the bytes are split into writes", () 
       fc.array(fc.integer({ min: 1, max: 600_000 }), { minLength: 1, maxLength: 5 }),
       (bytes, parts) => {
         assert.deepEqual(pieces(bytes, parts), pieces(bytes));
-        // Holes apart: written as zeros, or said to be.
+        // Holes may be written as zeros or declared with `zeros`.
         const cutter: number[] = [];
         const said = new Cutter(gear, {
           data: ({ length }) => cutter.push(length),

@@ -1,11 +1,11 @@
-/** Lists that somebody wrote who means harm: each has the bytes that its id says, and they are no content. */
+/** Maliciously crafted lists: each matches its id, but they describe no sensible content. */
 import assert from "node:assert/strict";
 import { chunkStore, randomBytes } from "./fixture.ts";
 import { type ChunkStore, type Descriptor, recut } from "./mod.ts";
 
 const ENTRIES = 4096;
 
-/** A list that says `count` times that so many bytes are in what has this id. */
+/** A list with `count` equal entries. */
 function list(store: ChunkStore, length: number, id: Uint8Array, count = 1): Uint8Array {
   const bytes = new Uint8Array(count * 40);
   const view = new DataView(bytes.buffer);
@@ -16,7 +16,7 @@ function list(store: ChunkStore, length: number, id: Uint8Array, count = 1): Uin
   return store.put(bytes);
 }
 
-/** 2^48 bytes of which each is in the same chunk, by four lists. */
+/** A content of 2^48 bytes that repeats one chunk through four lists. */
 function endless(store: ChunkStore): Descriptor {
   let id = store.put(new Uint8Array([7]));
   for (let depth = 0; depth < 4; depth++) id = list(store, ENTRIES ** depth, id, ENTRIES);

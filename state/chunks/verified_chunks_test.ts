@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { VerifiedChunks } from "./mod.ts";
 
 Deno.test("VerifiedChunks keeps a few colliding chunks, and evicts the oldest of many", () => {
-  // So few slots that all of these meet.
+  // With so few slots, all of these collide.
   const checked = new VerifiedChunks(2);
   const places = Array.from({ length: 5 }, (_, i) => ({ pack: 1, offset: i * 1000, length: 10, keyId: 0 }));
   for (const place of places.slice(0, 4)) checked.add(place);

@@ -63,7 +63,7 @@ Deno.test("Collector.thin: every time leads to a complete tree, however often hi
   }
 });
 
-/** Whole numbers below `n`, the same for the same seed. */
+/** A seeded generator of whole numbers below `n`. */
 function numbers(seed: number): (n: number) => number {
   let state = seed;
   return (n) => {

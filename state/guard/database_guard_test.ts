@@ -234,7 +234,7 @@ Deno.test("a guard torn by a power loss during a checkpoint is not damage, and t
       act();
       bringOver(guard, db);
       const after = Deno.readFileSync(`${folder}/${GUARD}`);
-      // The head is written once the rest is durable. Each other sector was written or not.
+      // The header is written after the rest is durable. Each other sector may or may not have been written.
       for (let of = 0; of < 5; of++) {
         const left = after.slice();
         left.set(before.subarray(0, 4096));

@@ -3,7 +3,7 @@ import { realDisk } from "../disk/mod.ts";
 import { contents } from "./fixture.ts";
 import { Log } from "./mod.ts";
 
-/** Appends for ever, and says after each record that it is there. */
+/** Appends for ever, and acknowledges each record. */
 const WRITER = `
   import { realDisk } from ${JSON.stringify(import.meta.resolve("../disk/mod.ts"))};
   import { Log } from ${JSON.stringify(import.meta.resolve("./mod.ts"))};

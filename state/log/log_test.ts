@@ -76,7 +76,7 @@ Deno.test("concurrent callers share one sync, which covers everything appended b
     assert.equal(syncs, 2);
     await log.sync();
     assert.equal(syncs, 2, "nothing new, so nothing to wait for");
-    // Asked in the very moment in which one ends and those who wait start the next.
+    // Sync at the very moment when one sync ends and its waiters start the next.
     const first = log.append(1, payloadOf(51, 10)) && log.sync();
     fill(log, 1);
     const second = log.sync();
@@ -152,7 +152,7 @@ Deno.test("unneeded segments are dropped oldest first, and the log opens without
   assert.deepEqual(told.damage.map(({ first, last }) => [first, last]), [[61, again.first - 1]]);
   told.close();
 
-  // What was applied is ahead of the log: its numbers are not given again.
+  // The database is ahead of the log, and its numbers are not reused.
   const ahead = new Log(disk, "log", { after: 200 });
   assert.equal(ahead.last, 200);
   assert.equal(disk.list("log").length, 1);
@@ -196,7 +196,7 @@ Deno.test("a reader does not cache a half-written record", () => {
   file.pwrite(header, offset - 17);
   assert.deepEqual([...reader.records(3, { to: 3 })].map(({ number }) => number), [3]);
   fill(log, 5);
-  // Two at once do not take each other's place.
+  // Two nested readers do not disturb each other's position.
   const found = [];
   for (const { number } of reader.records(4, { to: 6 })) {
     found.push(number, ...[...reader.records(number + 1, { to: 8 })].map(({ number }) => number));

@@ -147,7 +147,7 @@ Deno.test("a payload that contains part of this log is not mistaken for records"
   fill(log, 5);
   const copy = bytesOf(disk, "log/0000000001");
   const { offset } = log.append(6, copy);
-  // The header of the record that holds the copy is torn off by power; what it held is whole.
+  // A power loss tears off the header of the record that holds the copy. Its payload stays intact.
   const file = disk.open("log/0000000001");
   file.pwrite(new Uint8Array(17), offset - 17);
   log.close();

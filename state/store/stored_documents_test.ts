@@ -4,7 +4,7 @@ import { type DocId, ROOT } from "../tree/mod.ts";
 import { openDatabase } from "./schema.ts";
 import { StoredDocuments } from "./stored_documents.ts";
 
-/** How many of so many shards of one directory are still in memory after a transaction that changed them. */
+/** How many of a directory's `count` shards are still cached after a transaction that changed them. */
 function keptOf(count: number): number {
   using db = openDatabase(":memory:");
   const documents = new StoredDocuments(db, automerge);

@@ -10,7 +10,10 @@ import { verify, wrongRows } from "./verify.ts";
 
 type Change = (db: DatabaseSync, inos: { readonly moved: number; readonly stayed: number }) => void;
 
-/** A volume with a file in each of two directories, one of which was moved there; `wrongIn` says what is wrong after somebody changed its database, with checksums that match. */
+/**
+ * A volume with a file in each of two directories, one of them moved there. `wrongIn` edits the database,
+ * with matching checksums, and returns the problems that verify finds.
+ */
 async function withChanges(act: (wrongIn: (change: Change) => string) => void): Promise<void> {
   const folder = await Deno.makeTempDir({ prefix: "lux9-verify-" });
   try {

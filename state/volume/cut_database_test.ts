@@ -16,7 +16,7 @@ function mkdir(store: VolumeStore, name: string): void {
 
 const names = (index: IndexReader) => index.list(ROOT_INO, 0, 1000).length;
 
-/** A volume that is closed, with more names than one page of its database has. */
+/** A closed volume with more names than fit one database page. */
 async function withVolume(act: (folder: string) => Promise<void> | void): Promise<void> {
   const folder = await Deno.makeTempDir({ prefix: "lux9-store-" });
   try {

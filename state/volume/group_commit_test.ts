@@ -3,7 +3,7 @@ import { until } from "../../tests/slowness.ts";
 import type { Log } from "../log/mod.ts";
 import { Gathering } from "./group_commit.ts";
 
-/** What happens after so many operations at once, until they are to be applied. */
+/** The events between a batch of operations and the request to apply them. */
 async function eventsAfter(operations: number, act: (gathering: Gathering) => unknown = () => {}) {
   const events: string[] = [];
   const log = {

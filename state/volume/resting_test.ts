@@ -8,7 +8,7 @@ import { DATABASE, DATABASE_LOG, GUARD, VolumeStore, type VolumeStoreOptions } f
 
 const ROOT_INO = 1;
 const time = { sec: 1_700_000_000, nsec: 5 };
-/** A node of its own would wait longer. */
+/** A real node waits longer. */
 const RESTING: VolumeStoreOptions = { gatherMs: 0, restMs: 20, retryMs: 100 };
 
 async function withFolder(act: (folder: string) => Promise<void>): Promise<void> {
@@ -70,7 +70,7 @@ Deno.test("a cleanly closed volume is read without a Worker, and the first chang
     assert.ok(isAtRest(store));
     assert.equal(get(store, "file"), "first");
     await store.close();
-    // What only read it left nothing that the next start would have to do.
+    // Reading alone left no work for the next start.
     store = await VolumeStore.open(folder, { onTrouble: assert.fail });
     assert.ok(isAtRest(store));
     put(store, "second", "more");
@@ -120,7 +120,7 @@ Deno.test("an idle Worker exits, and the next change starts another", async () =
       put(store, `file ${round}`, `round ${round}`);
       await store.caughtUp();
       await rests(store);
-      // All of it is in the database, which the guard knows page by page, and nothing is left in the log of either.
+      // Everything is checkpointed and recorded in the guard, and both logs are empty.
       assert.equal(Deno.statSync(`${folder}/${DATABASE_LOG}`).size, 0);
       clean(folder);
       for (let i = 0; i <= round; i++) assert.equal(get(store, `file ${i}`), `round ${i}`);
@@ -145,7 +145,7 @@ Deno.test("unsettled files and open orphans survive the exit of an idle Worker",
     store.append({ kind: "unlink", by: "me", time, parent: ROOT_INO, name: "held", ino: held, held: true });
     await store.caughtUp();
     await rests(store);
-    // The log has what is in no version yet.
+    // The unsettled write is still in the log.
     assert.notEqual(store.index.unsettledFrom(ino), undefined);
     assert.ok(store.index.node(held));
     write(store, ino, "and after", 7);
@@ -156,7 +156,7 @@ Deno.test("unsettled files and open orphans survive the exit of an idle Worker",
     await store.caughtUp();
     assert.equal(get(store, "open"), "before and after");
     await rests(store);
-    // A file without a name is for the next start to forget, so that one is not without a Worker.
+    // The next start must delete the orphan, so it needs a Worker.
     store.abandon();
     store = await VolumeStore.open(folder, { onTrouble: assert.fail });
     assert.ok(!isAtRest(store));
@@ -172,7 +172,7 @@ Deno.test("requests made while the Worker starts or exits are served, even if th
     const answered = new Map<string, string>();
     let next = 0;
     for (let closings = 0; closings < amount(2, 4); closings++) {
-      // It goes to rest whenever it can, so that changes come at every moment of it.
+      // The Worker exits whenever it can, so that changes arrive at every stage of its exit.
       const store = await VolumeStore.open(folder, { gatherMs: 0, restMs: 0, onTrouble: assert.fail });
       for (const [name, text] of answered) assert.equal(get(store, name), text);
       for (let i = 0; i < 16; i++) {
@@ -182,7 +182,7 @@ Deno.test("requests made while the Worker starts or exits are served, even if th
         if (next % 3 === 0) await store.caughtUp();
         if (next % 10 === 0) await store.snapshot(`snapshot ${next}`, "me");
         if (next % 13 === 7) await store.collect();
-        // Changes are held back meanwhile, as nothing that comes is something as well.
+        // Even an empty merge blocks local changes.
         if (next % 9 === 2) assert.deepEqual(await store.receive({ records: [], chunks: [] }), []);
         if (next % 4 === 0) await rests(store);
         else await new Promise((wake) => setTimeout(wake, (next * 7) % 40));
@@ -222,7 +222,7 @@ Deno.test("if the Worker fails to start, waiting requests fail with the reason, 
       onTrouble: (message) => troubles.push(message),
     });
     assert.ok(isAtRest(store));
-    // As if a newer lux9 had had it.
+    // As if a newer lux9 had opened the volume.
     const guard = Deno.readFileSync(`${folder}/${GUARD}`);
     const newer = guard.slice();
     for (const at of [0, 2048]) seal(newer.subarray(at, at + 40));
@@ -244,7 +244,7 @@ Deno.test("if the Worker fails to start, waiting requests fail with the reason, 
   });
 });
 
-/** A head of the guard as a later format has it, with its checksum. */
+/** Turns a guard's header into that of a later format, with a valid checksum. */
 function seal(head: Uint8Array): void {
   head[7] = "9".charCodeAt(0);
   new DataView(head.buffer, head.byteOffset).setUint32(36, crc32(head.subarray(0, 36)), true);

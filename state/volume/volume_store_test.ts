@@ -54,7 +54,7 @@ function flip(path: string, at: number): void {
   file.writeSync(byte);
 }
 
-/** Changes the database past what guards its pages. */
+/** Edits the database, bypassing the page guard. */
 function edit(folder: string, act: (db: DatabaseSync) => void): void {
   const db = new DatabaseSync(`${folder}/${DATABASE}`);
   act(db);
@@ -168,7 +168,7 @@ Deno.test("a flipped bit in the journal or in a document is found and named", as
 Deno.test("operations that were torn out of the log's end are gone, and those before them are there", async () => {
   const folder = await Deno.makeTempDir({ prefix: "lux9-store-" });
   try {
-    // A Worker that is never told of what was logged: as if the process had died before it was applied.
+    // The Worker never hears of these operations, as if the process had died before applying them.
     const store = await VolumeStore.open(folder, { gatherMs: 1e9 });
     const inos: number[] = [];
     for (let i = 0; i < 3; i++) {
@@ -187,7 +187,7 @@ Deno.test("operations that were torn out of the log's end are gone, and those be
     assert.deepEqual(get(again, inos[0]), contents(0));
     assert.deepEqual(get(again, inos[1]), contents(1));
     assert.equal(again.index.node(inos[2])!.size, 0);
-    // Numbers go on behind all that there are.
+    // Numbering continues after all existing inodes.
     assert.ok(await put(again, "next", contents(9)) > inos[2]);
     await again.close();
     assert.deepEqual(verify(folder).problems, []);
@@ -205,7 +205,8 @@ Deno.test("the WAL restarts while a volume is written, although its index is alw
       await put(store, `file ${i}`, contents(i).subarray(0, 5000));
       sizes.push(Deno.statSync(`${folder}/${DATABASE}-wal`).size);
     }
-    // It holds what came since the last checkpoint, which is a little more the larger the tree; else it would double.
+    // The WAL holds the changes since the last checkpoint, which grow slowly with the tree. Without a restart
+    // it would double.
     assert.ok(sizes[119] < 1.4 * Math.max(...sizes.slice(0, 60)), `${sizes[59]} bytes, then ${sizes[119]}`);
     await store.close();
     assert.deepEqual(verify(folder).problems, []);
@@ -236,7 +237,7 @@ Deno.test("abandoning a volume during a sync reports no trouble", async () => {
     store.log.sync = async () => {
       await sync.call(store.log);
       store.abandon();
-      // Whoever waits for the next one finds the log closed.
+      // The callers that wait for the next sync find the log closed.
       await sync.call(store.log).finally(() => setTimeout(synced.resolve, 0));
     };
     store.append({ kind: "write", by: "me", time, ino, offset: 0, bytes: new Uint8Array(9) });
@@ -254,7 +255,7 @@ Deno.test("a failed start leaves the database consistent with its guard", async 
     const killed = await VolumeStore.open(folder);
     await put(killed, "file", contents(1));
     killed.abandon();
-    // What the killed process left, in another folder, as this one still has the index open.
+    // Copy the killed process's files to another folder, because this one still has the index open.
     for (const at of ["", "/log", "/packs"]) {
       Deno.mkdirSync(left + at);
       for (const { name, isFile } of Deno.readDirSync(folder + at)) {
@@ -267,7 +268,7 @@ Deno.test("a failed start leaves the database consistent with its guard", async 
     await assert.rejects(VolumeStore.open(left), /0000000001/);
     Deno.removeSync(segment);
     Deno.renameSync(`${top}/segment`, segment);
-    // A Worker that ends takes its time to close what it has open.
+    // A terminated Worker takes a while to close its files.
     await new Promise((wake) => setTimeout(wake, 1000));
     const store = await VolumeStore.open(left, { onTrouble: assert.fail });
     assert.ok(store.index.edge(ROOT_INO, "file"));

@@ -14,11 +14,11 @@ interface Side {
   readonly exchanges: ExchangeSessions;
   readonly exclusiveWork: ExclusiveWork;
   readonly keeper: Keeper;
-  /** What was told to the main isolate, and where the database was made durable: `durable`. */
+  /** The messages to the main isolate, with `durable` for each sync of the database. */
   readonly events: string[];
 }
 
-/** A volume as its Worker has it, on its own. */
+/** The Worker's side of a volume, without a main isolate. */
 async function withSide(act: (side: Side) => Promise<void>): Promise<void> {
   const folder = await Deno.makeTempDir({ prefix: "lux9-keeper-exchanges-" });
   const events: string[] = [];
@@ -76,7 +76,7 @@ Deno.test("an exchange that ended while it waited for local changes does not beg
     exchanges.frame({ kind: "exchange", id: 1, frame: wish(SETTLES) });
     await turn();
     exchanges.end();
-    // The main isolate has not heard yet that it is over.
+    // The main isolate does not know yet that the exchange has ended.
     exchanges.frame({ kind: "exchange", id: 1, frame: { kind: FRAME.message, payload: new Uint8Array(8) } });
     await turn();
     events.length = 0;

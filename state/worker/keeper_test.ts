@@ -56,7 +56,7 @@ function flip(path: string, at: number): void {
   file.writeSync(byte);
 }
 
-/** Changes the database past what guards its pages. */
+/** Edits the database, bypassing the page guard. */
 function edit(folder: string, sql: string): void {
   const db = new DatabaseSync(`${folder}/${DATABASE}`);
   db.exec(sql);
@@ -64,7 +64,7 @@ function edit(folder: string, sql: string): void {
   Deno.removeSync(`${folder}/${GUARD}`);
 }
 
-/** The disk of a folder, which says what of it was made durable. */
+/** A disk that reports each sync. */
 function watched(folder: string, onSynced: (path: string) => void): Disk {
   const real = realDisk(folder);
   return new Proxy(real, {
@@ -88,7 +88,7 @@ Deno.test("what a killed process left of the database is durable before the log 
     const store = await VolumeStore.open(folder);
     create(store, "file");
     await store.caughtUp();
-    // Its rows are in the database's own log, and that one is in the kernel.
+    // The rows are only in the WAL, and the WAL is not synced.
     store.abandon();
     assert.ok(Deno.statSync(`${folder}/${DATABASE}-wal`).size > 0);
     const synced: string[] = [];
@@ -115,7 +115,7 @@ Deno.test("what a start settles is durable before anything comes after it, as no
     using guard = new DatabaseGuard(realDisk(folder));
     using keeper = new Keeper(disk, folder, OPTIONS, guard);
     assert.deepEqual(keeper.recover(2), []);
-    // Or a snapshot that is taken now would be without it, when power is lost and the log is applied again.
+    // Otherwise a new snapshot would lack the writes when the log is replayed after a power loss.
     const db = new DatabaseSync(`${left}/${DATABASE}`);
     assert.deepEqual(db.prepare("SELECT * FROM unsettled").all(), []);
     db.close();
@@ -141,7 +141,7 @@ Deno.test("going back leads to the same snapshot when the database lost what the
     await store.restore("five", [], "before", "me");
     assert.equal(store.index.node(ino)!.size, 104);
     store.abandon();
-    // None of the commits reached the disk. What took ten transactions is one when the log is applied again.
+    // None of the commits reached the disk. The replay applies ten transactions as one.
     const left = `${folder}/left`;
     takeBack(folder, left, durable);
     store = await VolumeStore.open(left, { onTrouble: assert.fail });
@@ -276,7 +276,7 @@ Deno.test("what is written over a damaged content stays in the log, and all else
     troubles.length = 0;
     store = await VolumeStore.open(folder, { onTrouble });
     assert.match(troubles.join(), /The data written to file \d+ stays in the log/);
-    // The bytes are there until they are a version.
+    // The bytes stay in the log until they are settled.
     store.readLogged(place.segment, place.position, new Uint8Array(10));
     assert.equal(store.index.node(ino)!.size, 200_000);
     write(store, ino, 0, 200_000);
@@ -385,7 +385,7 @@ Deno.test("a damaged document is made anew from the journal, and damaged rows of
       store = await VolumeStore.open(folder, { onTrouble: (message) => troubles.push(message) });
       store.append({ kind: "unlink", by: "me", time, ino, parent: ROOT_INO, name: "file", held: false });
       create(store, "other");
-      // It is tried again by itself.
+      // The Worker retries by itself.
       for (let tries = 0; tries < 600 && store.index.edge(ROOT_INO, "other") === undefined; tries++) {
         await new Promise((wake) => setTimeout(wake, 100));
       }

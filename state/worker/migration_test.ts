@@ -8,7 +8,10 @@ import { verify } from "./mod.ts";
 
 const ROOT_INO = 1;
 
-/** A volume as a version of before the records of today wrote it: `docs/` with `notes.md` of two versions and `moved`, a symlink, a snapshot of the first. */
+/**
+ * A volume of format 3: `docs/` with `notes.md` in two versions and `moved`, a symlink, and a snapshot of the
+ * first version.
+ */
 async function withOldVolume(act: (folder: string) => Promise<void>): Promise<void> {
   const folder = await Deno.makeTempDir({ prefix: "lux9-store-" });
   try {
@@ -81,7 +84,7 @@ Deno.test("verify tells a damaged older volume from an intact one", async () => 
 
 Deno.test("migration is atomic: one that was killed starts again", async () => {
   await withOldVolume(async (folder) => {
-    // As after a kill between the new tables and the documents that are to be written anew.
+    // As after a kill between migrating the tables and rewriting the documents.
     openDatabase(`${folder}/${DATABASE}`).close();
     Deno.removeSync(`${folder}/${GUARD}`);
     const store = await VolumeStore.open(folder);

@@ -24,12 +24,12 @@ Deno.test("a replica's statements are limited to a few incarnations, and timed b
     const known = copies.map(({ keeper, index }, i) => {
       for (const { publicKey } of [member, honest]) keeper.copy.letIn(publicKey);
       using store = keeper.copy.store({ name: "", heals: false, take: () => Promise.resolve([]) });
-      // The same are left, in whatever order they come.
+      // The same statements are kept, whatever their order.
       for (const each of [other, ...i === 0 ? said : said.toReversed(), late]) store.learn(each);
       const times = store.statements().slice(1).map(({ time }) => time);
       index.renew();
       const [, ...seen] = index.copies(now, 0).map(({ seen }) => Date.parse(seen) / 1000);
-      // The first release took only the time since which a copy has to have been heard of.
+      // The first release took only the cut-off time.
       assert.ok(index.copies(0).every(({ seen, isLeftOut }) => Date.parse(seen) > 0 && !isLeftOut));
       assert.ok(seen.length >= left.length && seen.every((sec) => sec < now + DAY), `${seen}`);
       return times.sort((a, b) => a - b);

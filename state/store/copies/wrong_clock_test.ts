@@ -9,7 +9,7 @@ const DAY = 24 * HOUR;
 const YEAR = 365 * DAY;
 const START = Date.parse("2027-01-01T00:00:00Z") / 1000;
 
-/** A volume with a record an hour while it is in use, by whatever clock. */
+/** A volume with one record per hour of use, by any clock. */
 class Used {
   readonly db = openDatabase(":memory:");
   readonly #moments = new RecordTimes(this.db);
@@ -20,7 +20,7 @@ class Used {
     return this;
   }
 
-  /** The last record that is shown for a time, as it was asked for at another. */
+  /** The record that time `sec` leads to when the clock shows `nowSec`. */
   shown(sec: number, nowSec: number): number | undefined {
     return new PastReader(this.db).recordAt(sec, nowSec)?.seq;
   }
@@ -61,7 +61,7 @@ Deno.test("a slow clock ages nothing, and a fast one delays expiry for as long a
   const used = new Used().write(START, 30 * 24).write(0, 5);
   assert.ok(mayBeBehind(used.db, 5 * HOUR));
   assert.equal(recordsByAge(used.db, 5 * HOUR)(1), 0);
-  // Then it is right again, and what was written in between is as old as what came next.
+  // The clock is corrected. The records written meanwhile count as old as the next one.
   const end = START + 30 * DAY;
   used.write(end, 5);
   assert.equal(recordsByAge(used.db, end + 5 * HOUR)(2), 28 * 24 + 6);

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { mock } from "node:test";
 import { OpenWrites } from "./open_writes.ts";
 
-/** A log of which only the numbers count, and a clock that the test moves. */
+/** A fake log that only counts operations, and a clock that the test advances. */
 class Volume implements Disposable {
   last = 0;
   isFollowed = true;
