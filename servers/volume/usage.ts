@@ -14,7 +14,7 @@ export interface Amount {
 export interface Limiter {
   /** Throws EDQUOT if the user's files may not grow by `forUser`, or the volume by `forVolume`. */
   admit(user: Principal, forUser: Amount, forVolume: Amount): void;
-  /** What df shows to a user. */
+  /** Adjusts the figures that df shows to a user. */
   statfs(disk: StatFs, user: Principal): StatFs;
 }
 

@@ -2,47 +2,56 @@ import { Errno, type NineError } from "../../9p/mod.ts";
 import type { Log } from "../log/mod.ts";
 import type { IndexReader } from "../store/mod.ts";
 
-/** With more operations, or bytes of log, that are not applied, changes wait. Each is some 500 bytes of memory. */
+/**
+ * Backpressure: changes wait above this many unapplied operations or bytes of log. An operation takes about
+ * 500 bytes of memory.
+ */
 const BEHIND_MAX = 50_000;
-/** They go on once it is this part of that: on a slow machine clients do not wait half a minute for a reply. */
+/**
+ * Changes resume at this fraction of the limit, so that clients on a slow machine do not wait half a minute
+ * for a reply.
+ */
 const RESUME_PART = 0.95;
 const BEHIND_BYTES_MAX = 1024 ** 3;
 
 export interface FollowingOptions {
   readonly log: Log;
-  /** As it was at the last renewal. */
+  /** The index as of its last renewal. */
   index(): IndexReader;
-  /** Makes durable what is in the log, and has it applied, at least up to that operation. */
+  /** Syncs the log, and has it applied at least up to this operation. */
   flush(number: number): Promise<void>;
-  /** With more operations that the index does not have, changes wait; 50,000. */
+  /** Changes wait above this many unapplied operations. The default is 50,000. */
   readonly behindMax: number | undefined;
-  /** Told of each trouble, once. */
+  /** Called once for each problem. */
   onTrouble(message: string): void;
 }
 
-/** How far the index follows the log, which the Worker brings it up to, who waits for it, and why it does not get further. */
+/**
+ * Tracks how far the Worker has applied the log to the index, who waits for that, and any error that blocks
+ * it.
+ */
 export class Following {
   readonly #options: FollowingOptions;
   #whenApplied: (() => void)[] = [];
   #stuck: NineError | undefined;
-  /** Why there is none as long as it could not be started. */
+  /** The error from the last attempt to start the Worker, until one succeeds. */
   #unstarted: NineError | undefined;
 
   constructor(options: FollowingOptions) {
     this.#options = options;
   }
 
-  /** What keeps it, as a full disk. */
+  /** The error that blocks applying, such as a full disk. */
   get stuck(): NineError | undefined {
     return this.#stuck;
   }
 
-  /** What is asked of a Worker that is no more would wait in the log for the next start. */
+  /** Throws if no Worker can run: a request would otherwise wait in the log until the next start. */
   checkAlive(): void {
     if (this.#unstarted !== undefined) throw this.#unstarted;
   }
 
-  /** What changes have to wait for, where the index is too far behind; throws where it cannot follow. */
+  /** A promise that changes must wait for if the index is too far behind. Throws if it cannot catch up. */
   behind(): Promise<void> | undefined {
     const { log, behindMax = BEHIND_MAX } = this.#options;
     // Files can be removed while the Worker waits for room.
@@ -51,13 +60,13 @@ export class Following {
     const isBehind = log.last - applied > behindMax;
     const isLong = log.bytes > BEHIND_BYTES_MAX && applied < log.last;
     if (!isBehind && !isLong) return undefined;
-    // Where the index cannot follow, as on a full disk, what comes on top is refused.
+    // If the index cannot catch up, as on a full disk, refuse further changes.
     if (this.#stuck !== undefined) throw this.#stuck;
-    // Few operations may have many bytes. Once all are applied, waiting makes the log no shorter.
+    // A few operations may be large. Once all are applied, more waiting does not shorten the log.
     return this.caughtUp(isBehind ? log.last - Math.floor(behindMax * RESUME_PART) : log.last);
   }
 
-  /** Resolves when the index has everything up to that operation. */
+  /** Resolves when the index has every operation up to `number`. */
   async caughtUp(number: number): Promise<void> {
     const { index, flush } = this.#options;
     if (index().applied < number) await flush(number);
@@ -67,17 +76,17 @@ export class Following {
     }
   }
 
-  /** The Worker was started. */
+  /** Call when the Worker has started. */
   started(): void {
     this.#unstarted = this.#stuck = undefined;
   }
 
-  /** It could not be, which is tried again. */
+  /** Call when the Worker failed to start. It is retried. */
   unstarted(error: NineError): void {
     this.#unstarted = error;
   }
 
-  /** It applied something: what kept it does so no more. */
+  /** Call when the Worker has applied something, which clears the error. */
   unstuck(): void {
     this.#stuck = undefined;
   }
@@ -88,7 +97,7 @@ export class Following {
     this.wake();
   }
 
-  /** Whoever waits looks again. */
+  /** Wakes all waiters, which check the index again. */
   wake(): void {
     const waiting = this.#whenApplied;
     this.#whenApplied = [];

@@ -12,7 +12,7 @@ import { wholeAt } from "./clean_close.ts";
 
 const OWNED = { uid: "owner", gid: "owner" };
 
-/** A volume that is locked, and whose index has everything that its log has. */
+/** A locked volume whose index has caught up with its log. */
 export interface Opened {
   readonly log: Log;
   /** Files that could not be settled. */
@@ -25,8 +25,9 @@ export interface Opened {
 }
 
 /**
- * Opens a volume, or makes one in an empty folder. What the log has and the index has not is applied first. One that was
- * closed whole is there at once, without a Worker. Gives what `use` makes of it; where anything throws, all is let go.
+ * Opens a volume, or creates one in an empty folder. Replays the unapplied log first; a cleanly closed volume
+ * opens at once, without a Worker. Returns the result of `use`. If anything throws, everything is closed
+ * again.
  */
 export async function openVolume<T>(
   folder: string,
@@ -84,13 +85,13 @@ async function openLocked<T>(
     const { left, waiting } = await recover(state, log, options);
     for (const [ino, bytes] of waiting) space.waiting.set(ino, bytes);
     if (log.last < applied) {
-      // The end of what was applied is gone from the log: numbers go on where the index is.
+      // The log has lost its last applied records. Continue numbering after those in the index.
       log.close();
       log = new Log(disk, LOG, { after: applied, segmentBytes });
     }
     return use({ log, left, lock, state, space, needless });
   } catch (thrown) {
-    // One that is only ended closes the database as it is, and SQLite brings pages over that the guard does not know.
+    // Close the Worker properly. If it were only terminated, SQLite would checkpoint without the guard.
     if (opened !== undefined) {
       await state.ask({ kind: "close", last: opened.applied }, "closed").catch(() => {});
     }
@@ -100,7 +101,7 @@ async function openLocked<T>(
   }
 }
 
-/** Has the Worker bring the index up to the log; says which files could not be settled. */
+/** Has the Worker replay the log, and returns the files that could not be settled. */
 async function recover(
   state: StateWorker,
   log: Log,
@@ -112,7 +113,7 @@ async function recover(
       `The log ended within operation ${first}: ${bytes} bytes of it that were not yet durable are lost`,
     );
   }
-  // What else is damaged the Worker meets where it needs it.
+  // The Worker reports any other damage when it reads those records.
   await log.sync();
   const { damage, left, waiting } = await state.ask({ kind: "recover", last: log.last }, "recovered");
   for (const message of damage) onTrouble?.(message);

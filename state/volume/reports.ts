@@ -18,7 +18,7 @@ export interface UsageReport extends Usage {
   readonly forCopies?: number;
 }
 
-/** What a purge deletes, and what it leaves. */
+/** The preview of a purge: the data that it deletes, and the data that it leaves. */
 export interface PurgeReport {
   /** False if neither the tree nor its history has the path. */
   readonly isKnown: boolean;

@@ -4,7 +4,7 @@ import { Child, type Instance, type Run, WorkerThread } from "../../supervisor/m
 import type { FromWorker, KeeperOptions, Rights, ToWorker } from "./messages.ts";
 import { type Limited, WorkerLimit } from "./worker_limit.ts";
 
-/** For all volumes of this process: some 320 MB. */
+/** The limit for all volumes of this process. Eight Workers take about 320 MB. */
 const limit = new WorkerLimit(8, 3000);
 
 type Answer<Kind extends FromWorker["kind"]> = Extract<FromWorker, { kind: Kind }>;

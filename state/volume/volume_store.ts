@@ -42,21 +42,24 @@ import { statusOf } from "./status.ts";
 const DAY_SEC = 24 * 3600;
 
 /**
- * The main isolate's side of a volume: it appends to the log and reads the index, the log and the packs, all at once; the
- * Worker follows.
+ * The main isolate's side of a volume. It appends to the log, and reads the index, the log and the packs, all
+ * synchronously. The Worker applies the log in the background.
  */
 export class VolumeStore {
   onRenewed: (() => void) | undefined;
-  /** Told after `onRenewed`, when this copy may have other records than before. */
+  /** Called after `onRenewed`, when this replica may have new records. */
   onRecords: (() => void) | undefined;
-  /** Asked to begin exchanges with copies that are there, before contents are asked for that somebody reads. Resolves when they have begun. */
+  /**
+   * Called before contents are fetched on demand, to start exchanges with the reachable peers. Resolves once
+   * they have begun.
+   */
   onWanted: (() => Promise<void>) | undefined;
   onSnapshot: (() => void) | undefined;
   onRestored: ((changed?: ReadonlySet<number>) => void) | undefined;
   onLost: ((ino: number, number: number, reason: string) => void) | undefined;
-  /** Told when the volume is about to be closed: the index is not to be read any more. */
+  /** Called before the volume closes. The index must not be read afterwards. */
   onClosing: (() => void) | undefined;
-  /** Told that contents are damaged that somebody reads: other copies may have them. */
+  /** Called when a read finds damaged contents, which other replicas may be able to supply. */
   onDamaged: (() => void) | undefined;
   heldFiles: (() => number[]) | undefined;
   /** Counts the files whose changes are in no record yet, and the bytes written to them. */
@@ -81,9 +84,9 @@ export class VolumeStore {
   readonly #exchanges: ExchangePorts;
   readonly #onDemand: OnDemand;
   #index: IndexReader | undefined;
-  /** The index was opened in a way that allows no writer. */
+  /** Whether the index is open as immutable, which allows no writer. */
   #isFrozen = false;
-  /** As the index has it; undefined until somebody asks. */
+  /** Caches `hasAbsent` until the next renewal. */
   #hasAbsent: boolean | undefined;
   #retention: Retention;
   #nextIno: number;
@@ -190,7 +193,7 @@ export class VolumeStore {
         this.#resting.watch();
       },
       stayed: () => {
-        // Somebody else may be reading an older state, as verify: it is tried again later.
+        // Another process, such as verify, may be reading an older state. Try again later.
         this.#resting.worked();
         this.#resting.watch();
       },
@@ -220,14 +223,14 @@ export class VolumeStore {
   }
 
   /**
-   * Opens a volume, or makes one in an empty folder. What the log has and the index has not is applied first. One that was
-   * closed whole is there at once, without a Worker.
+   * Opens a volume, or creates one in an empty folder. Replays the unapplied log first; a cleanly closed
+   * volume opens at once, without a Worker.
    */
   static open(folder: string, options: VolumeStoreOptions = {}): Promise<VolumeStore> {
     return openVolume(folder, options, (opened) => new VolumeStore(folder, opened, options));
   }
 
-  /** As it was at the last renewal. */
+  /** The index as of its last renewal. */
   get index(): IndexReader {
     if (this.#index !== undefined) return this.#index;
     const frozen = this.state.worker === undefined ? frozenIndex(this.folder) : undefined;
@@ -262,22 +265,25 @@ export class VolumeStore {
     return this.contents.open(decodeDescriptor(content));
   }
 
-  /** Whether there are contents of which something is not here. */
+  /** Whether any chunk is absent. */
   get hasAbsent(): boolean {
     return this.#hasAbsent ??= this.index.chunks.hasAbsent;
   }
 
-  /** Whether something is not here of what these bytes of a content need; `withLists`: or of its lists. */
+  /**
+   * Whether a chunk that these bytes of a content need is absent. With `withLists`, any of the content's
+   * lists counts too.
+   */
   lacks(content: Uint8Array, start: number, end: number, withLists = false): boolean {
     try {
       return !this.contents.lacking(decodeDescriptor(content), start, end, withLists).next().done;
     } catch {
-      // What is damaged is here.
+      // Damaged chunks do not count as absent.
       return false;
     }
   }
 
-  /** Has other copies asked for that. ENOSPC where it could not be stored. */
+  /** Fetches those chunks from other replicas. Throws ENOSPC if there is no room for them. */
   async fetch(
     content: Uint8Array,
     start: number,
@@ -303,7 +309,7 @@ export class VolumeStore {
   }
 
   paused(): Promise<void> | undefined {
-    // Reads go on where the Worker cannot, as on a full disk.
+    // Reads continue even if the Worker is stuck, as on a full disk.
     return this.#following.stuck ? undefined : this.#gate.closing?.done.promise;
   }
 
@@ -312,7 +318,7 @@ export class VolumeStore {
     return this.index.nodeNames(this.state.options.rights);
   }
 
-  /** Resolves when the index has everything up to that operation, by default the last. */
+  /** Resolves when the index has every operation up to `number`, by default the last. */
   caughtUp(number: number = this.log.last): Promise<void> {
     return this.#following.caughtUp(number);
   }
@@ -320,7 +326,7 @@ export class VolumeStore {
   lag(): Promise<void> | undefined {
     const { last } = this.log;
     if (this.index.applied >= last) return undefined;
-    // What keeps the index from following is told elsewhere, and what it has is still to be read.
+    // The error is reported elsewhere, and the index is still readable as it is.
     return this.#following.caughtUp(last).catch(() => {});
   }
 
@@ -333,7 +339,7 @@ export class VolumeStore {
     return this.#space.isFull || this.#following.stuck?.errno === Errno.ENOSPC;
   }
 
-  /** Lets go of history that is not kept, and of contents that nothing shows any more. */
+  /** Collects garbage: expired history, and unreferenced contents. */
   collect(): Promise<void> {
     return this.#collecting.collect();
   }
@@ -343,73 +349,75 @@ export class VolumeStore {
     return this.#collecting.purge(path);
   }
 
-  /** What a path takes on the disk, or what a purge of it would do. */
+  /** Reports a path's disk usage, or the effect of purging it. */
   async report<About extends keyof Reports>(about: About, path: readonly string[]): Promise<Reports[About]> {
-    // A purge must not be asked about less than it then deletes.
+    // The preview of a purge must not show less than the purge then deletes.
     const isBehind = about === "purge" && !await this.#collecting.catchUp();
     await this.lag();
     this.#following.checkAlive();
     return { ...await this.#questions.ask(about, path), ...isBehind && { isBehind } };
   }
 
-  /** From now on history has these bounds. */
+  /** Sets the bounds on history. */
   retain(bounds: Bounds): void {
     this.#retention = retentionOf(bounds);
     this.#collecting.changed();
   }
 
-  /** Makes room for a small file, as `lux9.yaml` with new bounds, on a disk without a free block. */
+  /** Makes room for a small file, such as `lux9.yaml` with new bounds, on a disk without a free block. */
   makeRoom(): void {
     this.#space.makeRoom("applying");
   }
 
-  /** Throws ENOSPC if so many bytes in other files of the volume's folder would take from the reserve. */
+  /**
+   * Throws ENOSPC if writing this many bytes to other files of the volume's folder would use up the reserve.
+   */
   admitBeside(bytes: number): void {
     this.#space.admitBeside(bytes);
   }
 
-  /** Names the tree as it is now. EEXIST where the name is taken; it is there when this resolves. */
+  /** Creates a snapshot, and resolves once it exists. Throws EEXIST if the name is taken. */
   snapshot(name: string, by: Principal): Promise<void> {
     return this.#snapshots.add(name, by);
   }
 
-  /** ENOENT where there is none of that name. */
+  /** Removes a snapshot. Throws ENOENT if it does not exist. */
   unsnapshot(name: string, by: Principal): Promise<void> {
     return this.#snapshots.remove(name, by);
   }
 
   /**
-   * What is at a path, names from the root on, becomes as it was in a snapshot, in one change: who reads sees all of it or
-   * nothing, also after a crash, and changes wait until it is there. How the volume was before is snapshot `before`.
+   * Restores a path (names from the root on) from a snapshot. It is atomic for readers and across a crash,
+   * and other changes wait for it. The previous state is saved as the snapshot `before`.
    */
   restore(snapshot: string, path: readonly string[], before: string, by: Principal): Promise<void> {
     return this.#snapshots.restore(snapshot, path, before, by);
   }
 
-  /** From now on these may write; all copies that were let in where it is undefined. What is here stays. */
+  /** Sets who may write; undefined allows every admitted replica. Records that are already here stay. */
   allow(rights: Rights | undefined): void {
     this.state.options.rights = rights;
     markReader(this.folder, rights?.isReader === true);
     if (this.state.worker !== undefined) this.state.say({ kind: "rights", rights });
   }
 
-  /** Whether other copies are there that wait for what changes here: then changes wait less for each other. */
+  /** Set while peers are waiting for changes, which shortens group commits. */
   set isHurried(isHurried: boolean) {
     this.#gathering.isHurried = isHurried;
     this.openWrites.schedule();
   }
 
-  /** An exchange with another copy, to be carried to it and back. */
+  /** Begins an exchange with another replica. The caller provides the transport. */
   exchange(): Promise<ExchangePort> {
     return this.#exchanges.begin();
   }
 
-  /** Takes in what others changed. Says what of it was refused, and why. */
+  /** Merges changes from other replicas, and returns the reason for each record that was refused. */
   receive(news: News): Promise<readonly string[]> {
     return this.#receiving.receive(news);
   }
 
-  /** How the volume is, in words and numbers. */
+  /** The volume's status report. */
   status(): Record<string, unknown> {
     const { folder, index, log } = this;
     return statusOf({
@@ -424,23 +432,24 @@ export class VolumeStore {
     });
   }
 
-  /** Ends as a killed process would: nothing more is applied, and nothing is synced. */
+  /** Stops like a killed process: nothing more is applied or synced. */
   abandon(): void {
     this.#end();
     void this.state.terminate();
     this.#onDemand.fail(new NineError("EBADF", `The volume in ${this.folder} was closed`));
-    // The index stays open: a Worker that ends closes the database, and must not be the last, who would put it in order.
+    // The index stays open. Otherwise the terminated Worker's connection would be the last, and SQLite would
+    // checkpoint.
     this.contents.close();
     this.log.close();
     this.lock.close();
   }
 
-  /** Applies what is logged and lets everything go. */
+  /** Applies the logged operations, and closes the volume. */
   async close(): Promise<void> {
     this.#end();
     await this.log.sync();
     await this.state.settled();
-    // A Worker that could not be started leaves it to the next start.
+    // If the Worker cannot start, the operations are applied at the next start of the node.
     if (!this.state.isRunning && this.log.last > this.index.applied) {
       this.state.say({ kind: "logged", last: this.log.last });
       await this.state.settled();
@@ -472,7 +481,7 @@ export class VolumeStore {
     this.#resting.close();
   }
 
-  /** Nobody gets any more what he asked the Worker for. */
+  /** Fails all pending requests to the Worker. */
   #failAll(error: NineError): void {
     this.#collecting.fail(error);
     this.#shrinking.fail(error);
@@ -482,7 +491,7 @@ export class VolumeStore {
     this.#exchanges.clear();
   }
 
-  /** Whether the Worker has something to do, or is about to have. */
+  /** Whether the Worker has work to do, or soon will. */
   #isBusy(): boolean {
     return this.log.last > this.index.applied || this.#gate.closing !== undefined ||
       this.#collecting.running !== undefined || this.#shrinking.isRunning || this.#questions.isAny ||
@@ -490,7 +499,7 @@ export class VolumeStore {
       this.#exchanges.isAnySoon;
   }
 
-  /** The index may have what no operation of this side did, and `onRestored` did not tell yet which files that are. */
+  /** Whether the index may contain merged changes that `onRestored` has not reported yet. */
   get isAhead(): boolean {
     return this.#receiving.isAhead;
   }
@@ -537,7 +546,7 @@ export class VolumeStore {
     } else if (message.kind === "shrunk") {
       this.#shrinking.done();
     } else if (message.kind === "failed") {
-      // Only collecting did not work; what is logged is applied as before.
+      // Only the collection failed. Applying continues.
       this.options.onTrouble?.(message.message);
       this.#collecting.fail(new NineError(message.errno, message.message));
       this.#shrinking.fail(new NineError(message.errno, message.message));
@@ -549,7 +558,7 @@ export class VolumeStore {
     } else if (message.kind === "holds") {
       this.#receiving.hold();
     } else if (message.kind === "received") {
-      // All that clients did was applied, and seen here, before changes were held back.
+      // Every local change was applied, and visible here, before changes were blocked.
       const { missedFrom } = this.#receiving;
       const from = missedFrom ?? this.index.seq;
       this.#renew();
@@ -577,7 +586,7 @@ export class VolumeStore {
       this.#exchanges.get(message.id)?.took(message.bytes);
     } else if (message.kind === "exchangeEnded") {
       this.#exchanges.get(message.id)?.end();
-      // What was damaged may be somewhere else now.
+      // Damaged chunks may have been fetched again, to a new place.
       this.#renew();
       this.contents.forgetPlaces();
       this.#exchanges.remove(message.id);
@@ -593,7 +602,7 @@ export class VolumeStore {
     }
   }
 
-  /** A Worker that was started again does not know of the files that waited before. */
+  /** A restarted Worker does not know which files were already waiting for room. */
   #noteWaiting(now: Waiting): void {
     const { waiting } = this.#space;
     for (const [ino, bytes] of now) waiting.set(ino, bytes);
@@ -636,8 +645,9 @@ export class VolumeStore {
   }
 
   /**
-   * The Worker has closed its descriptor of the database, and with it have gone the locks that SQLite has in this process:
-   * they are taken anew. What was read of the index is out of memory by that, too.
+   * Closes the index, so that its next use reopens it. When the Worker closes its descriptor of the database,
+   * this process loses all of SQLite's POSIX locks, and must take them again. This also frees the index's
+   * cache.
    */
   #reopen(): void {
     this.#index?.[Symbol.dispose]();
@@ -650,7 +660,7 @@ function retentionOf({ bytesMax, ...days }: Bounds = {}): Retention {
   return { ...RETENTION, ...days, ...typeof bytesMax === "number" && { bytesMax } };
 }
 
-/** The even number at or above which none was given out: this node makes even ones. */
+/** Rounds up to an even number. The main isolate assigns even numbers, and the Worker odd ones. */
 function even(last: number): number {
   return last + last % 2;
 }

@@ -11,7 +11,7 @@ import { removeRejoin } from "../copies/mod.ts";
 import { errorMessage } from "./error_message.ts";
 import type { FromWorker, Together, ToWorker } from "../volume/mod.ts";
 
-/** Deno's types here are those of a window. */
+/** Deno types `self` as a window here. */
 const scope = self as unknown as {
   onmessage: ((event: MessageEvent<ToWorker>) => void) | null;
   postMessage(message: FromWorker, transfer?: Transferable[]): void;
@@ -21,10 +21,10 @@ const scope = self as unknown as {
 const RETRY_MS = 500;
 
 let volume: Extract<ToWorker, { kind: "open" }>;
-/** It lives as long as the Worker. */
+/** Lives as long as the Worker. */
 let guard: DatabaseGuard;
 let checks: PageChecks;
-/** Documents and the rows of their tree are looked through when the database is opened again. */
+/** Set to check and repair the documents and tree rows when the database is next opened. */
 let isMendDue = false;
 /** Undefined after a failure. */
 let keeper: Keeper | undefined;
@@ -32,7 +32,7 @@ let keeper: Keeper | undefined;
 let logged = 0;
 let together: Together[] = [];
 let isApplying = false;
-/** What was found to be damaged and was not told yet. */
+/** Damage that was found and not reported yet. */
 let damage: string[] = [];
 let whenRenewed: (() => void) | undefined;
 let isClosing = false;
@@ -42,18 +42,18 @@ const exchanges = keeperExchanges({
   folder: () => volume.folder,
   exclusiveWork,
   post: (message) => {
-    // Nobody here looks at a message again once it is made, so it is given away rather than copied.
+    // The Worker never reads a frame again, so its buffer is transferred instead of copied.
     const payload = message.kind === "exchange" ? message.frame.payload : undefined;
     const isWhole = payload?.byteLength === payload?.buffer.byteLength;
     scope.postMessage(message, payload && isWhole ? [payload.buffer as ArrayBuffer] : []);
   },
 });
-/** Who asked for collecting waits until all is in order. */
+/** Set while the main isolate waits for a collection and the tidying after it. */
 let isCollecting = false;
 /** Whether the last collection freed all that it found unused. */
 let isFreed = false;
 let isShrinkDue = false;
-/** It ends once there is nothing to do; and whether all was brought over since that was said. */
+/** Whether the Worker is to exit when idle, and whether it has checkpointed since that request. */
 let isResting = false;
 let isBroughtOver = false;
 
@@ -94,7 +94,7 @@ function take(message: ToWorker): void {
     case "recover":
       logged = Math.max(logged, message.last);
       damage = keeper!.recover(message.last);
-      // Nobody has looked at anything yet.
+      // No client has seen any state yet, so discard the changes instead of reporting them.
       keeper!.takeChanged();
       keeper!.conflicts.changes();
       scope.postMessage({ kind: "recovered", damage, left: keeper!.left(), waiting: keeper!.waiting() });
@@ -108,9 +108,9 @@ function take(message: ToWorker): void {
     case "renewed":
       return resume();
     case "collect":
-      // Also while applying does not work: it may be what makes room.
+      // Collect even while applying fails: it may make the room that applying needs.
       scope.postMessage({ kind: "moved", ...ready().collect(message.retention, message.purged) });
-      // Disks forget while a node runs, too.
+      // Disks also corrupt data while a node runs.
       return checks.again();
     case "question":
       return answer(message);
@@ -120,7 +120,7 @@ function take(message: ToWorker): void {
     case "dropped":
       return keeper?.forgetDropped();
     case "forgotten":
-      // Those that a new copy is made of are found the next time.
+      // A running clone still reads the packs, so they wait for the next collection.
       isFreed = !exchanges.needsPacks && ready().removePacks(message.packs);
       isCollecting = true;
       return applySome();
@@ -151,7 +151,7 @@ function take(message: ToWorker): void {
       return applySome();
     case "unheld":
       exclusiveWork.unheld(message);
-      // As on a full disk, it may be so for some time.
+      // The cause, such as a full disk, may last a while.
       return void setTimeout(() => exclusiveWork.ask(), RETRY_MS);
     case "rest":
       isResting = true;
@@ -164,7 +164,7 @@ function take(message: ToWorker): void {
   }
 }
 
-/** A question changes nothing, so its failure is the asker's alone. */
+/** A query changes nothing, so its failure concerns only the caller. */
 function answer(question: Extract<ToWorker, { kind: "question" }>): void {
   try {
     scope.postMessage({ kind: "answer", id: question.id, report: ready().report(question) });
@@ -190,7 +190,7 @@ function takeIn(current: Keeper): void {
   setTimeout(goOn, 0);
 }
 
-/** One transaction a turn, so that messages come between. */
+/** Runs one transaction per turn of the event loop, so that messages are handled in between. */
 function applySome(): void {
   if (isApplying) return;
   if (keeper && keeper.applied >= logged) {
@@ -213,7 +213,7 @@ function applySome(): void {
   }
 }
 
-/** Nothing waits to be applied: history is made shorter, one transaction a turn as well. */
+/** With nothing left to apply, compacts the documents and the journal, also one transaction per turn. */
 function tidySome(current: Keeper): void {
   isApplying = true;
   try {
@@ -232,7 +232,7 @@ function tidySome(current: Keeper): void {
   }
 }
 
-/** The main isolate reads the newest state, which the database has without its own log. */
+/** Truncates the WAL. By now the main isolate reads the newest state, which is fully checkpointed. */
 function emptyWal(): void {
   try {
     ready().empty();
@@ -244,9 +244,9 @@ function emptyWal(): void {
   }
 }
 
-/** Ends, with the database whole, while the main isolate goes on reading it. */
+/** Exits with the database fully checkpointed, while the main isolate keeps reading it. */
 function rest(current: Keeper): void {
-  // Whoever checks pages comes back, and so does what is to be taken in or told.
+  // The page check and exclusive jobs both lead back here when they finish.
   if (!guard.isChecked || !exclusiveWork.isIdle) return;
   isApplying = true;
   if (!isBroughtOver) {
@@ -268,10 +268,10 @@ function stay(): void {
   scope.postMessage({ kind: "awake" });
 }
 
-/** Says so, and tries again with what is stored. */
+/** Reports the failure, and retries from the stored state. */
 function fail(thrown: unknown): void {
   scope.postMessage({ kind: "stuck", ...errorMessage(thrown) });
-  // What could be let go has gone: on a full disk that may be what makes room.
+  // Report the collection as done: on a full disk, the space that it freed may let the retry succeed.
   if (isCollecting) scope.postMessage({ kind: "collected", isFreed });
   isCollecting = isShrinkDue = false;
   if (isResting) stay();
@@ -282,9 +282,11 @@ function fail(thrown: unknown): void {
   else setTimeout(goOn, RETRY_MS);
 }
 
-/** What failed may have left it with what is not so; another finds the same damage again. */
+/**
+ * Discards the Keeper, whose caches may be wrong after a failure. The next one finds the same damage again.
+ */
 function letGo(): void {
-  // What they know of this copy may not be so any more.
+  // The exchanges' view of this replica may be stale.
   exchanges.end();
   const failed = keeper;
   keeper = undefined;
@@ -292,7 +294,7 @@ function letGo(): void {
   failed?.[Symbol.dispose]();
 }
 
-/** It is called by a timer, where what is thrown would end the Worker. */
+/** Runs from a timer, where an exception would end the Worker. */
 function goOn(): void {
   isApplying = false;
   try {
@@ -302,7 +304,9 @@ function goOn(): void {
   }
 }
 
-/** Goes on once the main isolate looks at what is there now. While the node ends, it looks at nothing. */
+/**
+ * Calls `next` once the main isolate has renewed its view. While the volume closes, it has no view to renew.
+ */
 function applied(next: () => void): void {
   tellApplied(keeper!, true);
   if (isClosing) next();
@@ -328,7 +332,7 @@ function checkpoint(of: Keeper, next = goOn): void {
   }
 }
 
-/** One that remembers nothing of what failed. */
+/** The current Keeper, or a new one after a failure. */
 function ready(): Keeper {
   if (keeper !== undefined) return keeper;
   const fresh = open();
@@ -342,7 +346,7 @@ function ready(): Keeper {
   return keeper = fresh;
 }
 
-/** What cannot be mended is met again by what needs it; all else goes on. */
+/** Damage beyond repair fails only the operations that touch it. */
 function mendTree(of: Keeper): void {
   isMendDue = false;
   try {
@@ -356,12 +360,15 @@ function open(): Keeper {
   return new Keeper(realDisk(volume.folder), volume.folder, volume, guard);
 }
 
-/** What failed may have met a page that was damaged since it was checked, and then documents and rows as well. */
+/**
+ * A page that was damaged since its check may have caused the failure, and documents and rows may be damaged
+ * too.
+ */
 function mend(thrown: unknown): void {
   if (checks.mend(thrown)) isMendDue = true;
 }
 
-/** Whatever is wrong, it ends; the log has what the database has not. */
+/** Exits even after a failure. The log has every operation that the database lacks. */
 function end(): void {
   let needless = 0;
   try {

@@ -16,15 +16,15 @@ export interface ReceivingOptions {
   readonly gate: Gate;
   readonly openWrites: OpenWrites;
   index(): IndexReader;
-  /** Gives the number of the operation. */
+  /** Logs an operation, and returns its number. */
   append(operation: Operation): number;
-  /** Makes versions of what was written. */
+  /** Settles all written files. */
   settle(): void;
-  /** Files that somebody has open. */
+  /** The files that clients have open. */
   heldFiles(): number[];
 }
 
-/** What others changed, as the Worker takes it in: changes of this side wait meanwhile. */
+/** The main isolate's part in merging other replicas' changes. Local changes wait while the Worker merges. */
 export class Receiving {
   readonly #options: ReceivingOptions;
   #receiving: PromiseWithResolvers<readonly string[]> | undefined;
@@ -43,7 +43,7 @@ export class Receiving {
     return this.#receiving !== undefined;
   }
 
-  /** The index may have what no operation of this side did, and which files that are was not told yet. */
+  /** Whether the index may contain merged changes whose files the Worker has not reported yet. */
   get isAhead(): boolean {
     return this.#aheadFrom !== undefined;
   }
@@ -71,7 +71,7 @@ export class Receiving {
     this.#holds--;
   }
 
-  /** Says what of it was refused, and why. */
+  /** Merges the changes, and returns the reason for each record that was refused. */
   async receive(news: News): Promise<readonly string[]> {
     while (this.#receiving !== undefined) await this.#receiving.promise.catch(() => {});
     this.#options.following.checkAlive();
@@ -88,7 +88,7 @@ export class Receiving {
     this.#receiving?.reject(error);
   }
 
-  /** Changes wait from now or soon on, until the Worker says what is other. */
+  /** Blocks local changes, now or soon, until the Worker reports the changed files. */
   hold(): void {
     this.#aheadFrom ??= this.#options.index().seq;
     this.#holds++;
@@ -101,7 +101,7 @@ export class Receiving {
     if (this.#isClosed) return;
     gate.close();
     try {
-      // Of what is written and in no version the documents know nothing.
+      // The documents do not know unsettled writes.
       settle();
       const last = append({ kind: "receive", by: "", time: now() });
       const uses = openWrites.files?.uses();
