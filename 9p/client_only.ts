@@ -1,6 +1,6 @@
 /** The part of mod.ts that a short command needs: the client, without the server, copying, or any `node:` module. */
 export { formatAddress, parseAddress } from "./address.ts";
-export { mapConcurrently } from "./client/copy/slots.ts";
+export { mapConcurrently } from "../lib/slots.ts";
 export { RemoteFile } from "./client/file.ts";
 export { namesOf, pathOf } from "./client/path.ts";
 export { pieces } from "./client/reading.ts";

@@ -10,7 +10,7 @@ import type { Reader } from "../wire/reader.ts";
 import { Aborts } from "./aborts.ts";
 import { FidNumbers } from "./fid_numbers.ts";
 import { Frames, type FrameSink } from "./frames.ts";
-import { orAborted } from "./or_aborted.ts";
+import { orAborted } from "../../lib/or_aborted.ts";
 import { FLUSH_TAG, type Owed, PING_TAG, type ReplyOf, Requests, type Waiting } from "./requests.ts";
 
 /** What is asked for where nothing else is said, bytes: large enough that a bulk read costs little more than the copy. */

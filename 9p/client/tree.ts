@@ -1,6 +1,6 @@
 import { Errno, errnoOf, NineError } from "../../os/mod.ts";
 import { type Address, parseAddress } from "../address.ts";
-import { concatenate } from "../concatenate.ts";
+import { concatenate } from "../../lib/concatenate.ts";
 import { dial } from "../net.ts";
 import { NONUNAME } from "../principal.ts";
 import { O, S } from "../qid.ts";

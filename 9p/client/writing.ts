@@ -1,4 +1,4 @@
-import { ioBuffer } from "../wire/io_buffer.ts";
+import { ioBuffer } from "../../lib/io_buffer.ts";
 import type { RemoteFile } from "./file.ts";
 import { requestsAhead } from "./reading.ts";
 

@@ -1,4 +1,7 @@
-import type { Timestamp } from "./file_server.ts";
+interface Timestamp {
+  readonly sec: number;
+  readonly nsec: number;
+}
 
 /** The two differ by so much where the machine slept, or its clock was set, ms. */
 const STEP_MS = 100;
