@@ -98,7 +98,7 @@ async function checkedUser(name: string, home: string): Promise<string | undefin
   if (name === "none" || principals.user(uid) === name) return name;
   throw new NineError(
     "EINVAL",
-    `There is no user ${name}: add "users: {${name}: {uid: 2001}}" to ${home}/lux9.yaml and restart the node, or leave out --user`,
+    `There is no user ${name}: add "users: {${name}: {uid: 2001}}" to ${home}/lux9.yaml and run lux9 apply, or leave out --user`,
   );
 }
 
