@@ -1,5 +1,6 @@
-import { mapConcurrently, namesOf, pathOf, Qt, type Tree } from "../9p/client_only.ts";
+import { namesOf, pathOf, Qt, type Tree } from "../9p/client_only.ts";
 import type { RemoteEntry } from "../9p/mod.ts";
+import { mapConcurrently } from "../lib/slots.ts";
 import { Errno, errnoOf } from "../os/mod.ts";
 
 /** Files of one directory that are removed at a time. */

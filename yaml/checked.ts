@@ -1,7 +1,7 @@
 import { type Document, isMap, isNode, LineCounter, type Node, parseDocument, type Tags } from "yaml";
 import type { z } from "zod";
-import { NineError } from "../9p/mod.ts";
 import { complaintsOf } from "./complaints.ts";
+import { NineError } from "../os/mod.ts";
 import { issueText } from "./issue_text.ts";
 import { yamlText } from "./text.ts";
 

@@ -1,8 +1,8 @@
 import { statSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
-import { Errno, errnoOf, reasonOf } from "../../9p/mod.ts";
 import { Subscribers } from "../../os/mod.ts";
 import { keepLeaseEnd, type LeaseEnd } from "../../mesh/home/mod.ts";
+import { Errno, errnoOf, reasonOf } from "../../os/mod.ts";
 import { homeOf } from "../home.ts";
 import { warn } from "../output.ts";
 import type { Where } from "../reach.ts";

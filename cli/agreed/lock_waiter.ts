@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from "node:timers/promises";
-import { reasonOf } from "../../9p/mod.ts";
 import type { LeaseStatus } from "../../mesh/agreed/mod.ts";
+import { reasonOf } from "../../os/mod.ts";
 import { visible, warn } from "../output.ts";
 import type { Where } from "../reach.ts";
 import { progress } from "../terminal/mod.ts";

@@ -1,6 +1,6 @@
 import { type Command, Option } from "commander";
-import { reasonOf } from "../../9p/mod.ts";
 import { plural, print, printJsonLine, visible, warn } from "../output.ts";
+import { reasonOf } from "../../os/mod.ts";
 import { Exit } from "../exit.ts";
 import { type Where, withWhere } from "../reach.ts";
 import { type Carried, carry } from "../sync/carry.ts";

@@ -1,6 +1,7 @@
 import { resolve } from "node:path";
-import { concatenate, Errno, errnoOf, NineError, O, pieces, reasonOf, type Tree } from "../../9p/mod.ts";
+import { Errno, errnoOf, NineError, O, pieces, reasonOf, type Tree } from "../../9p/mod.ts";
 import { type Answer, answerWithoutNode, CONFIG_BYTES_MAX, parseRequest } from "../../node/config/mod.ts";
+import { concatenate } from "../../lib/concatenate.ts";
 import { withUserFolder } from "../../node/users/mod.ts";
 import { quoteWord } from "../../servers/ctl/mod.ts";
 import { Exit } from "../exit.ts";

@@ -1,4 +1,4 @@
-import { NineError } from "../../9p/mod.ts";
+import { NineError } from "../../os/mod.ts";
 
 /** A file that one writes while another one reads it from the start on. */
 export class GrowingFile {

@@ -1,7 +1,7 @@
-import { NineError } from "../../9p/mod.ts";
 import { GALLERY, galleryFolder, type GalleryName } from "../../translators/gallery/mod.ts";
 import { join } from "node:path";
 import { modulesFolder } from "../../node/home/mod.ts";
+import { NineError } from "../../os/mod.ts";
 import { type ModuleFiles, readModuleFiles, WASM } from "./module_files.ts";
 
 /**

@@ -1,7 +1,7 @@
 import { createHash } from "node:crypto";
 import { join } from "node:path";
-import { NineError } from "../../9p/mod.ts";
 import type { RunRequest, RunResult, Stdin, WasmEngine } from "../../translators/engine/mod.ts";
+import { NineError } from "../../os/mod.ts";
 import { runLimits } from "../../translators/manifest/mod.ts";
 import { argvOf, type Stage } from "../../translators/pipeline/mod.ts";
 import { GrowingFile } from "./growing_file.ts";

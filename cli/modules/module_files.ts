@@ -1,7 +1,7 @@
 import { createHash } from "node:crypto";
 import { basename, dirname, join, resolve } from "node:path";
-import { NineError } from "../../9p/mod.ts";
 import { MODULE_BYTES_MAX } from "../../translators/library/mod.ts";
+import { NineError } from "../../os/mod.ts";
 import { defaultManifest, type Manifest, NAME, parseManifest } from "../../translators/manifest/mod.ts";
 import { yamlText } from "../../yaml/mod.ts";
 

@@ -1,4 +1,4 @@
-import { NineError, reasonOf } from "../../9p/mod.ts";
+import { NineError, reasonOf } from "../../os/mod.ts";
 
 /** What a module brings and what it wants, as far as its sections say. */
 export interface WasmShape {

@@ -1,4 +1,4 @@
-import { reasonOf } from "../../9p/mod.ts";
+import { reasonOf } from "../../os/mod.ts";
 import { findProgram } from "../programs.ts";
 
 export function findFusermount(): string | undefined {

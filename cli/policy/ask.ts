@@ -1,6 +1,7 @@
 import { basename } from "node:path";
-import { concatenate, Errno, errnoOf, NineError, O, phraseOf, pieces } from "../../9p/mod.ts";
+import { Errno, errnoOf, NineError, O, phraseOf, pieces } from "../../9p/mod.ts";
 import type { Draft } from "../../node/mod.ts";
+import { concatenate } from "../../lib/concatenate.ts";
 import { yamlText } from "../../yaml/mod.ts";
 import { Exit } from "../exit.ts";
 import { onPath } from "../on_path.ts";

@@ -1,6 +1,6 @@
-import { reasonOf } from "../../9p/mod.ts";
 import { Exit } from "../exit.ts";
 import { checkVolumeName } from "../../node/home/mod.ts";
+import { reasonOf } from "../../os/mod.ts";
 
 /** Exit code 2 where somebody wrote what cannot be a volume's name. */
 export function checkWrittenName(name: string): void {

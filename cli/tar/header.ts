@@ -1,5 +1,5 @@
-import { NineError } from "../../9p/mod.ts";
 import { BLOCK } from "./entry.ts";
+import { NineError } from "../../os/mod.ts";
 import { paxText } from "./pax.ts";
 
 /** What one header block says. */

@@ -1,6 +1,6 @@
 /** Maps of sparse members, in the four formats of GNU tar's manual, "Storing Sparse Files". bsdtar writes PAX 1.0. */
-import { NineError } from "../../9p/mod.ts";
 import type { Extent, Sparse } from "./entry.ts";
+import { NineError } from "../../os/mod.ts";
 import { numberOf } from "./header.ts";
 
 const EXTENTS_MAX = 1_000_000;

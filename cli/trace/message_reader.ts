@@ -1,4 +1,5 @@
-import { concatenate, HEADER_BYTES } from "../../9p/mod.ts";
+import { HEADER_BYTES } from "../../9p/mod.ts";
+import { concatenate } from "../../lib/concatenate.ts";
 import { FrameReader } from "../../lib/frame_reader.ts";
 
 /** No server agrees to more, 8 MiB and the header; what claims to be larger is no 9P. */

@@ -1,6 +1,6 @@
 import { OpenAPIHono } from "@hono/zod-openapi";
-import { NineError } from "../../9p/mod.ts";
 import { type FaceEnv, type FaceNode, HttpError, readBody, withErrors } from "../http/mod.ts";
+import { NineError } from "../../os/mod.ts";
 import { ROUTES } from "./routes.ts";
 import type { Api } from "./schemas.ts";
 

@@ -1,5 +1,5 @@
 import { type OpenAPIHono, z } from "@hono/zod-openapi";
-import { reasonOf } from "../../9p/mod.ts";
+import { reasonOf } from "../../os/mod.ts";
 import { checkedPath, type FaceEnv } from "../http/mod.ts";
 
 export type Api = OpenAPIHono<FaceEnv>;

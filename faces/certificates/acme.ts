@@ -3,8 +3,8 @@ import { Buffer } from "node:buffer";
 import { createHash, createPublicKey, sign } from "node:crypto";
 import { isIPv4 } from "node:net";
 import { setTimeout as sleep } from "node:timers/promises";
-import { NineError } from "../../9p/mod.ts";
 import { backOffMs } from "../../os/mod.ts";
+import { NineError } from "../../os/mod.ts";
 import { type CertifiedKey, newKey, signingRequest } from "./x509.ts";
 
 export interface AcmeOrder {

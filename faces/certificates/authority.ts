@@ -1,6 +1,6 @@
 import { X509Certificate } from "node:crypto";
 import { isIPv4 } from "node:net";
-import { NineError } from "../../9p/mod.ts";
+import { NineError } from "../../os/mod.ts";
 import { type CertifiedKey, newKey, rootCertificate, serverCertificate } from "./x509.ts";
 
 export interface Authority extends CertifiedKey {

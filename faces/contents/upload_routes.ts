@@ -1,5 +1,4 @@
 import type { Hono, HonoRequest } from "hono";
-import { NineError } from "../../9p/mod.ts";
 import {
   bodyOf,
   checkedPath,
@@ -9,6 +8,7 @@ import {
   type FaceNode,
   HttpError,
 } from "../http/mod.ts";
+import { NineError } from "../../os/mod.ts";
 import { type Progress, Uploads } from "./uploads.ts";
 
 export const UPLOADS_PATH = "/api/v1/uploads";

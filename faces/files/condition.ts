@@ -1,4 +1,4 @@
-import { NineError } from "../../9p/mod.ts";
+import { NineError } from "../../os/mod.ts";
 import type { FileInfo } from "./info.ts";
 
 /** What must hold of a file for a change to be made (RFC 9110, 13.1). `*` matches any file that exists. */

@@ -1,5 +1,6 @@
-import { mapConcurrently, Qt, type Tree } from "../../9p/mod.ts";
+import { Qt, type Tree } from "../../9p/mod.ts";
 import { childPath } from "./info.ts";
+import { mapConcurrently } from "../../lib/slots.ts";
 import { unless } from "./unless.ts";
 
 const FILES_AT_ONCE = 8;

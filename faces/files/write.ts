@@ -1,6 +1,5 @@
 import {
   checkNewName,
-  concatenate,
   Errno,
   errnoOf,
   namesOf,
@@ -13,6 +12,7 @@ import {
   writeAll,
 } from "../../9p/mod.ts";
 import { copyAttributes, timestampOf } from "./attributes.ts";
+import { concatenate } from "../../lib/concatenate.ts";
 import { checkCondition, type Condition, inTurn } from "./condition.ts";
 import { type FileInfo, find, stat } from "./info.ts";
 import { checkRegular } from "./open_file.ts";

@@ -1,13 +1,6 @@
-import {
-  type Attr,
-  type Call,
-  type FileServer,
-  type Invalidation,
-  S,
-  Slots,
-  WATCHED_XATTR,
-} from "../../9p/mod.ts";
+import { type Attr, type Call, type FileServer, type Invalidation, S, WATCHED_XATTR } from "../../9p/mod.ts";
 import { type Dentry, type Inode, type Inodes, isSameFile } from "./inodes.ts";
+import { Slots } from "../../lib/slots.ts";
 import type { Device } from "./kernel/device.ts";
 import { UNINTERRUPTED } from "./kernel/request.ts";
 

@@ -1,5 +1,6 @@
-import { type Attr, canWrite, evictOldest, type FileServer, NineError, S, type U64 } from "../../9p/mod.ts";
+import { type Attr, canWrite, type FileServer, NineError, S, type U64 } from "../../9p/mod.ts";
 import { Fuse } from "./kernel/abi.ts";
+import { evictOldest } from "../../lib/evict_oldest.ts";
 import type { OpenFile } from "./open_file.ts";
 
 /** Files that keep their fid. Others are walked to again when they are needed. */

@@ -7,9 +7,9 @@ import {
   LockTable,
   LockType,
   NineError,
-  orAborted,
 } from "../../9p/mod.ts";
 import type { Inode } from "./inodes.ts";
+import { orAborted } from "../../lib/or_aborted.ts";
 import { UNINTERRUPTED } from "./kernel/request.ts";
 import type { OpenFile } from "./open_file.ts";
 

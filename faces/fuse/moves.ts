@@ -6,11 +6,11 @@ import {
   type Entry,
   type Invalidation,
   O,
-  orAborted,
   Qt,
   type U64,
 } from "../../9p/mod.ts";
 import { type FileSystem, isGone } from "./file_system.ts";
+import { orAborted } from "../../lib/or_aborted.ts";
 import type { Dentry, Inode } from "./inodes.ts";
 import { UNINTERRUPTED } from "./kernel/request.ts";
 

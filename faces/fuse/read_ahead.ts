@@ -1,4 +1,5 @@
-import { type Call, orAborted } from "../../9p/mod.ts";
+import type { Call } from "../../9p/mod.ts";
+import { orAborted } from "../../lib/or_aborted.ts";
 import type { Inode } from "./inodes.ts";
 
 /** Where a read has taken less, ms, the kernel's reading ahead is enough, and faster: its bytes stay in the processor's cache. */

@@ -1,4 +1,4 @@
-import { concatenate } from "../../9p/mod.ts";
+import { concatenate } from "../../lib/concatenate.ts";
 import { HttpError } from "./errors.ts";
 
 /** How long a client may keep the node waiting. */

@@ -1,5 +1,5 @@
-import { Errno, errnoOf } from "../../9p/mod.ts";
 import type { Grant } from "../access/mod.ts";
+import { Errno, errnoOf } from "../../os/mod.ts";
 import type { Condition, Files, PartJournal } from "../files/mod.ts";
 
 /** An unfinished file in the tree. */

@@ -1,4 +1,4 @@
-import { NineError } from "../../9p/mod.ts";
+import { NineError } from "../../os/mod.ts";
 
 /** PATH_MAX of Linux. */
 const PATH_LENGTH_MAX = 4096;

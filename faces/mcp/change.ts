@@ -1,6 +1,5 @@
 /** An agent's changes. Each is in the journal before it is made; what could not be undone is refused. */
 import { posix } from "node:path";
-import { Errno, errnoOf, NineError } from "../../9p/mod.ts";
 import {
   type Condition,
   ConditionFailed,
@@ -10,6 +9,7 @@ import {
   isUserAttribute,
   readAttributes,
 } from "../files/mod.ts";
+import { Errno, errnoOf, NineError } from "../../os/mod.ts";
 import type { Backup, Journal, Session, State } from "./journal.ts";
 
 /** Of a file that an agent changes. */

@@ -3,8 +3,10 @@
  * client begins with `initialize`. From 2026-07-28 on, each request names its revision and client in `_meta`.
  */
 import { z } from "zod";
-import { errnoName, errnoOf, NineError, orAborted, reasonOf, type Scope, Slots } from "../../9p/mod.ts";
+import { errnoName, errnoOf, NineError, reasonOf, type Scope } from "../../9p/mod.ts";
 import type { Files } from "../files/mod.ts";
+import { orAborted } from "../../lib/or_aborted.ts";
+import { Slots } from "../../lib/slots.ts";
 import { explained } from "../http/mod.ts";
 import type { Agent } from "./change.ts";
 import { READING_TOOLS } from "./reading_tools.ts";

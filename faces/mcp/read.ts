@@ -1,6 +1,7 @@
 /** The tool `read`: a picture, a page of text, or bytes. */
-import { concatenate, NineError, O, type RemoteFile } from "../../9p/mod.ts";
+import { NineError, O, type RemoteFile } from "../../9p/mod.ts";
 import type { Files } from "../files/mod.ts";
+import { concatenate } from "../../lib/concatenate.ts";
 import { characterStart, decode, formOf, HEAD_BYTES } from "./text.ts";
 import { type Content, json } from "./tool.ts";
 

@@ -1,6 +1,7 @@
 /** The transport stdio: one message a line. A process is one session. */
-import { concatenate, Slots } from "../../9p/mod.ts";
 import type { Agent } from "./change.ts";
+import { concatenate } from "../../lib/concatenate.ts";
+import { Slots } from "../../lib/slots.ts";
 import { Outline } from "./outline.ts";
 import {
   answer,

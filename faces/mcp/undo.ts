@@ -1,6 +1,6 @@
 /** Takes back a session's changes, and nobody else's. */
-import { Errno, errnoOf, reasonOf } from "../../9p/mod.ts";
 import { ConditionFailed } from "../files/mod.ts";
+import { Errno, errnoOf, reasonOf } from "../../os/mod.ts";
 import { type Agent, type Found, inspect, journaled, unchanged } from "./change.ts";
 import { type Change, type Journal, newSession, type Session, type State } from "./journal.ts";
 

@@ -1,7 +1,8 @@
 /** The tools that change files. */
 import { z } from "zod";
-import { concatenate, NineError } from "../../9p/mod.ts";
 import { type Found, removeFile, writeFile } from "./change.ts";
+import { concatenate } from "../../lib/concatenate.ts";
+import { NineError } from "../../os/mod.ts";
 import { canEncode, encode, placesOf, replaced, textOf } from "./text.ts";
 import { json, type Tool, tool, TreePath } from "./tool.ts";
 

@@ -1,5 +1,5 @@
 import { Buffer } from "node:buffer";
-import { NineError } from "../../9p/mod.ts";
+import { NineError } from "../../os/mod.ts";
 import type { FileInfo, Files } from "../files/mod.ts";
 
 /** A name that differs. The side that lacks it is absent. */

@@ -1,5 +1,5 @@
-import { NineError, reasonOf } from "../../9p/mod.ts";
 import { historyOf } from "../client/history/mod.ts";
+import { NineError, reasonOf } from "../../os/mod.ts";
 import type { FileInfo, Files } from "../files/mod.ts";
 import { compare, isSameVersion } from "./compare.ts";
 

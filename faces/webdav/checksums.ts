@@ -1,8 +1,8 @@
 /** ownCloud's checksums, which rclone and sync apps compare. */
 import { createHash } from "node:crypto";
 import { DatabaseSync } from "node:sqlite";
-import { Slots } from "../../9p/mod.ts";
 import type { Files, OpenFile } from "../files/mod.ts";
+import { Slots } from "../../lib/slots.ts";
 import { HttpError } from "../http/mod.ts";
 
 export const OWNCLOUD = "http://owncloud.org/ns";

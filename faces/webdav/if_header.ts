@@ -1,5 +1,5 @@
 /** The `If` header, RFC 4918 section 10.4. It holds if one of its lists does; a list holds if all its conditions do. */
-import { NineError } from "../../9p/mod.ts";
+import { NineError } from "../../os/mod.ts";
 
 export interface Condition {
   readonly not: boolean;

@@ -1,6 +1,6 @@
 /** Reads and writes the XML of WebDAV. A document has no DTD, so it has no entities beyond XML's own five. */
 import { SaxesParser } from "saxes";
-import { NineError, reasonOf } from "../../9p/mod.ts";
+import { NineError, reasonOf } from "../../os/mod.ts";
 
 export const DAV = "DAV:";
 export const XML_NAMESPACE = "http://www.w3.org/XML/1998/namespace";

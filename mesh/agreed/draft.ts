@@ -1,5 +1,5 @@
 import { Buffer } from "node:buffer";
-import { NineError } from "../../9p/mod.ts";
+import { NineError } from "../../os/mod.ts";
 import { type File, FILE_BYTES_MAX } from "../ledger/mod.ts";
 
 /** The text of a file that is open for writing. It becomes one change at close or fsync, so other nodes never see a part. */

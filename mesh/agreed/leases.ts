@@ -1,6 +1,6 @@
 /** The requests about locks and claims that take more than one change. */
-import { Errno, errnoOf, NineError } from "../../9p/mod.ts";
 import { CLAIMS_MAX, isClaim, type Lease, type Ledger, type Unnamed } from "../ledger/mod.ts";
+import { Errno, errnoOf, NineError } from "../../os/mod.ts";
 import { type Agreement, check } from "./agreement.ts";
 
 /** Under the first rules, locks and claims share one table. A node then leaves this much of it to locks. */

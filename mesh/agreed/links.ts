@@ -1,7 +1,8 @@
 import { Buffer } from "node:buffer";
 import { setTimeout as sleep } from "node:timers/promises";
-import { errnoOf, NineError, reasonOf, turns } from "../../9p/mod.ts";
 import { type Message, type Output, parseMessage } from "../replica/mod.ts";
+import { turns } from "../../lib/turns.ts";
+import { errnoOf, NineError, reasonOf } from "../../os/mod.ts";
 import type { RunningMesh } from "../membership/mod.ts";
 import type { Agreement } from "./agreement.ts";
 

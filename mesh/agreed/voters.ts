@@ -1,5 +1,5 @@
-import { NineError } from "../../9p/mod.ts";
 import { quorumOf, toleranceOf } from "../finality/mod.ts";
+import { NineError } from "../../os/mod.ts";
 import type { Signer } from "../member/mod.ts";
 import type { KeptMembership } from "../membership/mod.ts";
 import { type Agreement, type Final, needOfReset } from "./agreement.ts";

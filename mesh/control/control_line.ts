@@ -1,4 +1,4 @@
-import { NineError } from "../../9p/mod.ts";
+import { NineError } from "../../os/mod.ts";
 import { splitWords } from "../../servers/ctl/mod.ts";
 
 /** A line of `/mesh/ctl`, taken apart: `share notes with=beta,gamma read-only`. */

@@ -1,5 +1,5 @@
-import { NineError } from "../../9p/mod.ts";
 import type { VolumeStore } from "../../state/volume/mod.ts";
+import { NineError } from "../../os/mod.ts";
 import type { ContentsChoice } from "../../state/worker/mod.ts";
 import { ExchangeDriver } from "./exchange_driver.ts";
 

@@ -1,5 +1,5 @@
-import { NineError } from "../../9p/mod.ts";
 import type { CopyPeer, Met } from "./met_peers.ts";
+import { NineError } from "../../os/mod.ts";
 import type { Outcome, Part } from "./wire/peer_connection.ts";
 import type { PeerOpen } from "./wire/peer_frames.ts";
 

@@ -1,5 +1,5 @@
-import type { ErrnoName } from "../../9p/mod.ts";
 import type { Crypto } from "../dag/mod.ts";
+import type { ErrnoName } from "../../os/mod.ts";
 import type { Voter } from "../finality/mod.ts";
 import type { Role } from "../member/mod.ts";
 import { difference, EMPTY, get, hashOf, itemsOf, set, type Trie } from "./trie.ts";

@@ -1,5 +1,5 @@
-import { NineError } from "../../9p/mod.ts";
 import type { Entry, History } from "./history.ts";
+import { NineError } from "../../os/mod.ts";
 import { isSignedBy, joinStatement, volumeKeyStatement } from "./key.ts";
 import type { Body, Key, Operation, OperationId, Role } from "./types.ts";
 

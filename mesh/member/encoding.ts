@@ -1,8 +1,9 @@
 import { Buffer } from "node:buffer";
 import { createHash } from "node:crypto";
 import { z } from "zod";
-import { concatenate, NineError } from "../../9p/mod.ts";
 import { SIGNATURE_BYTES } from "../../signing/mod.ts";
+import { concatenate } from "../../lib/concatenate.ts";
+import { NineError } from "../../os/mod.ts";
 import { check, hex, KEY, NAME, OPERATION_ID, pack, SIGNATURE, TIME, unpack } from "./fields.ts";
 import { isSignedBy, type Signer } from "./key.ts";
 import type { Body, Operation, OperationId } from "./types.ts";

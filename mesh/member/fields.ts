@@ -1,7 +1,7 @@
 import { Buffer } from "node:buffer";
 import { decode, encode } from "cborg";
 import { z } from "zod";
-import { NineError, reasonOf } from "../../9p/mod.ts";
+import { NineError, reasonOf } from "../../os/mod.ts";
 
 const HEX = /^(?:[0-9a-f]{2})*$/;
 

@@ -1,5 +1,5 @@
-import { reasonOf } from "../../9p/mod.ts";
 import { namedBy } from "./basis.ts";
+import { reasonOf } from "../../os/mod.ts";
 import { idOf, readOperation } from "./encoding.ts";
 import type { History } from "./history.ts";
 import type { Scattered } from "./scattered.ts";

@@ -1,7 +1,7 @@
 import { createHash } from "node:crypto";
 import { z } from "zod";
-import { NineError } from "../../9p/mod.ts";
 import { KEY, NAME, OPERATION_ID, pack, SIGNATURE, unpack } from "./fields.ts";
+import { NineError } from "../../os/mod.ts";
 import type { InvitationLine } from "./invitation_line.ts";
 import { isSignedBy, joinStatement, type Signer, signerOf } from "./key.ts";
 import type { Admit, Invite, Key, Membership } from "./types.ts";

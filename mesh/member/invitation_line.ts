@@ -1,7 +1,8 @@
 import { createHash } from "node:crypto";
 import { z } from "zod";
-import { concatenate, NineError, reasonOf } from "../../9p/mod.ts";
 import { fromDigits, toDigits } from "./base32.ts";
+import { concatenate } from "../../lib/concatenate.ts";
+import { NineError, reasonOf } from "../../os/mod.ts";
 import { bytes, KEY, OPERATION_ID, pack, TIME, unpack } from "./fields.ts";
 import type { Key, OperationId } from "./types.ts";
 

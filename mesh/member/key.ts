@@ -1,6 +1,6 @@
 import { Buffer } from "node:buffer";
-import { NineError, reasonOf } from "../../9p/mod.ts";
 import { KEY_BYTES, newSecret, pemOf, secretInPem, signingKey, verifySignature } from "../../signing/mod.ts";
+import { NineError, reasonOf } from "../../os/mod.ts";
 import type { Key, OperationId } from "./types.ts";
 
 /** Whoever holds the secret half of a key. */

@@ -1,6 +1,6 @@
 import { z } from "zod";
-import { NineError } from "../../9p/mod.ts";
 import { bytes, hex, pack, unpack } from "./fields.ts";
+import { NineError } from "../../os/mod.ts";
 import { type History, SHORT_BYTES, shortOf } from "./history.ts";
 import { differing, DIGEST_BYTES, GROUPS, IDS_MAX, type Range, SortedIds } from "./sorted_ids.ts";
 import { Intake } from "./intake.ts";

@@ -1,6 +1,6 @@
 import { Buffer } from "node:buffer";
-import { NineError } from "../../9p/mod.ts";
 import { Bases, namedBy, neededRole, ROLES } from "./basis.ts";
+import { NineError } from "../../os/mod.ts";
 import { Decisions } from "./decisions.ts";
 import { idOf, readOperation, SEEN_MAX, signOperation } from "./encoding.ts";
 import { OperationSync, type Received } from "./operation_sync.ts";

@@ -1,6 +1,6 @@
 import { createHash } from "node:crypto";
-import { NineError } from "../../9p/mod.ts";
 import { fromDigits, toDigits } from "./base32.ts";
+import { NineError } from "../../os/mod.ts";
 import { type Signer, signerOf } from "./key.ts";
 
 /** Crockford's: without I, L, O and U, which look like others (https://www.crockford.com/base32.html). */

@@ -1,5 +1,5 @@
-import { NineError } from "../../9p/mod.ts";
 import { agreedJournal, startJournal } from "../home/mod.ts";
+import { NineError } from "../../os/mod.ts";
 import { type Key, NAME } from "../member/mod.ts";
 import { KeptMembership } from "./kept_membership.ts";
 import { MeshFolder } from "./mesh_folder.ts";

@@ -1,5 +1,5 @@
-import { Errno, errnoOf, NineError, reasonOf } from "../../9p/mod.ts";
 import { admit, type InvitationLine, joinRequest } from "../member/mod.ts";
+import { Errno, errnoOf, NineError, reasonOf } from "../../os/mod.ts";
 import type { Net, PeerStream } from "../net/mod.ts";
 import { REFUSAL, tellWhyRefused } from "./refusal.ts";
 import { FrameStream } from "./frame_stream.ts";

@@ -1,5 +1,5 @@
-import { NineError, reasonOf } from "../../9p/mod.ts";
 import { Subscribers } from "../../os/mod.ts";
+import { NineError, reasonOf } from "../../os/mod.ts";
 import {
   type Body,
   type Key,

@@ -1,6 +1,7 @@
 import type { Duplex } from "../../9p/mod.ts";
-import { NineError, reasonOf, TimeBudget } from "../../9p/mod.ts";
+import { NineError, reasonOf } from "../../9p/mod.ts";
 import type { Key, Operation } from "../member/mod.ts";
+import { TimeBudget } from "../../lib/time_budget.ts";
 import { type Frame, FrameStream } from "./frame_stream.ts";
 import type { KeptMembership } from "./kept_membership.ts";
 import { type About, aboutSchema, MEMBER, MEMBER_PROTOCOL, MESSAGE_BYTES_MAX } from "./member_protocol.ts";

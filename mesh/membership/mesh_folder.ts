@@ -2,8 +2,8 @@ import { Buffer } from "node:buffer";
 import { createHash } from "node:crypto";
 import { existsSync } from "node:fs";
 import { join } from "node:path";
-import { errnoOf, NineError, reasonOf } from "../../9p/mod.ts";
 import { newSecretKey, type Operation } from "../member/mod.ts";
+import { errnoOf, NineError, reasonOf } from "../../os/mod.ts";
 import { type Disk, realDisk } from "../../state/disk/mod.ts";
 import { type LocalSettings, NO_SETTINGS, parseSettings } from "./local_settings.ts";
 

@@ -1,5 +1,5 @@
-import { NineError, reasonOf } from "../../9p/mod.ts";
 import { type MemberStream, type Refusal, splice } from "../tls/mod.ts";
+import { NineError, reasonOf } from "../../os/mod.ts";
 import type { CallBacks } from "./call_back.ts";
 import type { Detours } from "./detours.ts";
 import { type AnyKind, isKind } from "./kinds.ts";

@@ -1,6 +1,6 @@
 import { randomBytes } from "node:crypto";
-import { NineError } from "../../9p/mod.ts";
 import type { MemberStream } from "../tls/mod.ts";
+import { NineError } from "../../os/mod.ts";
 import type { HeldLink } from "./held_link.ts";
 import type { Key } from "./types.ts";
 

@@ -1,5 +1,6 @@
-import { escapeText, NineError, orAborted, reasonOf } from "../../9p/mod.ts";
+import { escapeText, NineError, reasonOf } from "../../9p/mod.ts";
 import { type PortStream, RelayWorker } from "../relay/mod.ts";
+import { orAborted } from "../../lib/or_aborted.ts";
 import { answer, type MemberStream, readKind, type Refusal, requestKind, writeAll } from "../tls/mod.ts";
 import type { Pair } from "./pair.ts";
 import type { Key, NetReport } from "./types.ts";

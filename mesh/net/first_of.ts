@@ -1,4 +1,4 @@
-import { Errno, NineError } from "../../9p/mod.ts";
+import { Errno, NineError } from "../../os/mod.ts";
 
 /**
  * Tries all of them, each some time after the one before it or at once when that has failed, and returns what the first one

@@ -1,5 +1,5 @@
-import { Errno, errnoOf, reasonOf } from "../../9p/mod.ts";
 import type { MemberStream } from "../tls/mod.ts";
+import { Errno, errnoOf, reasonOf } from "../../os/mod.ts";
 import type { About } from "./held_frames.ts";
 import { HeldLink } from "./held_link.ts";
 import { redialMs } from "./redial.ts";

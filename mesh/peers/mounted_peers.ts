@@ -1,5 +1,5 @@
-import { reasonOf } from "../../9p/mod.ts";
 import type { Key, Member } from "../member/mod.ts";
+import { reasonOf } from "../../os/mod.ts";
 import type { PeerStream } from "../net/mod.ts";
 import type { Exports } from "../exports/mod.ts";
 import type { MeshPart, RunningMesh } from "../membership/mod.ts";

@@ -1,6 +1,6 @@
 /** The Worker's entry: it does what the main isolate asks for, one libp2p node for the life of the Worker. */
-import { reasonOf } from "../../9p/mod.ts";
 import { surviveAbandonedPromises } from "../../os/mod.ts";
+import { reasonOf } from "../../os/mod.ts";
 import { supervised } from "../../supervisor/mod.ts";
 import { Libp2pNode } from "./libp2p_node.ts";
 import type { FromWorker, ToWorker } from "./messages.ts";

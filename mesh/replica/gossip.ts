@@ -1,5 +1,5 @@
-import { NineError } from "../../9p/mod.ts";
 import { backOffMs } from "../../os/mod.ts";
+import { NineError } from "../../os/mod.ts";
 import { type Block, blockFault, type Ref, refOf } from "../dag/mod.ts";
 import { isSignedVote, maySign, type Vote, votesOf } from "../finality/mod.ts";
 import { payloadOf } from "../ledger/mod.ts";

@@ -1,6 +1,6 @@
 import { z } from "zod";
-import { NineError, reasonOf } from "../../9p/mod.ts";
 import { PAYLOAD_LENGTH_MAX } from "../dag/mod.ts";
+import { NineError, reasonOf } from "../../os/mod.ts";
 import { VOTERS_MAX } from "../finality/mod.ts";
 import { CHECKPOINT, COUNT, HASH, HEADER, Ledger, REF, SIGNATURE, SUPPORT, VOTE } from "../ledger/mod.ts";
 

@@ -1,5 +1,5 @@
-import { NineError } from "../../9p/mod.ts";
 import { RULE_SET, type Support, supportText } from "../ledger/mod.ts";
+import { NineError } from "../../os/mod.ts";
 import type { Entry, Host } from "./types.ts";
 
 /** A version that says nothing about rule sets knows the first. */

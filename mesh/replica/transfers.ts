@@ -1,5 +1,5 @@
-import { NineError } from "../../9p/mod.ts";
 import { isCertificate } from "../finality/mod.ts";
+import { NineError } from "../../os/mod.ts";
 import { Ledger, type Row } from "../ledger/mod.ts";
 import { ITEMS_MAX, type Of, PART_LENGTH } from "./messages.ts";
 import { advanced, proofAfter, type Sealed } from "./sealed.ts";

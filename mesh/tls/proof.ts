@@ -1,6 +1,6 @@
 import { Buffer } from "node:buffer";
-import type { ErrnoName } from "../../9p/mod.ts";
 import { isSignedBy } from "../member/mod.ts";
+import type { ErrnoName } from "../../os/mod.ts";
 import type { Identity } from "./identity.ts";
 import type { Key } from "../member/mod.ts";
 

@@ -1,5 +1,5 @@
-import { Errno, errnoOf, NineError, reasonOf } from "../../9p/mod.ts";
 import { backOffMs } from "../../os/mod.ts";
+import { Errno, errnoOf, NineError, reasonOf } from "../../os/mod.ts";
 import { accessTo, type Member, type OperationId, type SharedVolume } from "../member/mod.ts";
 import type { CloneProgress, ContentsChoice } from "../../state/worker/mod.ts";
 import { firstCopy, isWordFinal, within } from "../copies/mod.ts";

@@ -1,5 +1,5 @@
-import { reasonOf } from "../../9p/mod.ts";
 import { backOffMs } from "../../os/mod.ts";
+import { reasonOf } from "../../os/mod.ts";
 import type { OperationId } from "../member/mod.ts";
 import { secretIn } from "../../state/identity/mod.ts";
 import type { VolumeStore } from "../../state/volume/mod.ts";

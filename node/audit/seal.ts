@@ -1,4 +1,4 @@
-import { concatenate } from "../../9p/mod.ts";
+import { concatenate } from "../../lib/concatenate.ts";
 
 /** The line that ends a batch of records. `hash` is the SHA-256 of `"BATCH PREVIOUS\n"` and the batch's lines. */
 export interface Seal {

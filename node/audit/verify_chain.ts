@@ -1,4 +1,5 @@
-import { concatenate, NineError } from "../../9p/mod.ts";
+import { concatenate } from "../../lib/concatenate.ts";
+import { NineError } from "../../os/mod.ts";
 import { BATCH_BYTES_MAX, parseSeal, type Seal, sealOf } from "./seal.ts";
 
 export interface Verified {

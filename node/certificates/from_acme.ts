@@ -1,7 +1,6 @@
 import { createHash } from "node:crypto";
 import { getCACertificates } from "node:tls";
 import { z } from "zod";
-import { Errno, errnoOf, NineError, reasonOf } from "../../9p/mod.ts";
 import {
   AcmeError,
   type CertifiedKey,
@@ -9,7 +8,7 @@ import {
   orderCertificate,
   renewalMs,
 } from "../../faces/certificates/mod.ts";
-import { backOffMs } from "../../os/mod.ts";
+import { backOffMs, Errno, errnoOf, NineError, reasonOf } from "../../os/mod.ts";
 import type { HttpTls } from "../config/mod.ts";
 import { keep, kept } from "./kept.ts";
 

@@ -1,5 +1,5 @@
-import { NineError, reasonOf } from "../../9p/mod.ts";
 import { type Authority, newAuthority } from "../../faces/certificates/mod.ts";
+import { NineError, reasonOf } from "../../os/mod.ts";
 import { replaceFile } from "../home/mod.ts";
 
 /** The authority in a home's `httpFolder`, if it has one. */

@@ -1,6 +1,6 @@
 import { join } from "node:path";
-import { errnoOf, NineError, reasonOf } from "../../9p/mod.ts";
 import { yamlText } from "../../yaml/mod.ts";
+import { errnoOf, NineError, reasonOf } from "../../os/mod.ts";
 import { type Config, parseConfig } from "./config.ts";
 
 /**

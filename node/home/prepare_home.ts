@@ -1,5 +1,5 @@
-import { errnoOf, NineError, reasonOf } from "../../9p/mod.ts";
 import { dirname } from "node:path";
+import { errnoOf, NineError, reasonOf } from "../../os/mod.ts";
 import { socketOf } from "./folder.ts";
 
 /** sockaddr_un has room for this many bytes. */

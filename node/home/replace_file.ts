@@ -1,5 +1,5 @@
 import { basename, dirname, join } from "node:path";
-import { errnoOf, NineError, reasonOf } from "../../9p/mod.ts";
+import { errnoOf, NineError, reasonOf } from "../../os/mod.ts";
 
 /** Gives a file of the home new contents, durably, and wholly or not at all. One call at a time for a path. */
 export async function replaceFile(path: string, bytes: Uint8Array): Promise<void> {

@@ -1,5 +1,5 @@
-import { NineError } from "../../9p/mod.ts";
 import { socketOf } from "./folder.ts";
+import { NineError } from "../../os/mod.ts";
 import { holderText, type HomeLock, lockHome } from "./lock.ts";
 
 /** Who has a home: nobody, and now it is held for whoever asked; a node; or another command, as a sync without a node. */

@@ -1,6 +1,6 @@
-import { Errno, errnoOf, NineError } from "../../9p/mod.ts";
 import { existsSync } from "node:fs";
 import { join } from "node:path";
+import { Errno, errnoOf, NineError } from "../../os/mod.ts";
 
 export const VOLUME_NAME = /^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$/;
 export const VOLUME_NAME_PROBLEM =

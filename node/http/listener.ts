@@ -1,6 +1,5 @@
-import { Errno, errnoOf, NineError, reasonOf } from "../../9p/mod.ts";
 import { type Gate, logFault, PATIENCE_MS, type Site } from "../../faces/http/mod.ts";
-import { backOffMs } from "../../os/mod.ts";
+import { backOffMs, Errno, errnoOf, NineError, reasonOf } from "../../os/mod.ts";
 import type { CertificateSource } from "../certificates/mod.ts";
 import type { HttpListen } from "../config/mod.ts";
 import { Connections, tuneListener } from "./connections.ts";

@@ -1,5 +1,6 @@
 import { z } from "zod";
-import { concatenate, escapeJson, NineError, reasonOf } from "../../9p/mod.ts";
+import { escapeJson, NineError, reasonOf } from "../../9p/mod.ts";
+import { concatenate } from "../../lib/concatenate.ts";
 import type { Adviser } from "./adviser.ts";
 
 const BYTES_MAX = 4 * 1024 * 1024;

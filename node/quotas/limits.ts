@@ -1,7 +1,7 @@
 import { existsSync } from "node:fs";
 import { z } from "zod";
-import { NineError } from "../../9p/mod.ts";
 import { checkedYaml } from "../../yaml/mod.ts";
+import { NineError } from "../../os/mod.ts";
 import { replaceFile } from "../home/mod.ts";
 
 export const UNITS = ["bytes", "files"] as const;

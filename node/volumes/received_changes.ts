@@ -1,5 +1,6 @@
-import { type Principal, Slice } from "../../9p/mod.ts";
+import type { Principal } from "../../9p/mod.ts";
 import type { ChangeEvent } from "../../namespace/mod.ts";
+import { Slice } from "../../lib/turns.ts";
 import type { Difference, Span } from "../../state/store/mod.ts";
 import type { VolumeStore } from "../../state/volume/mod.ts";
 

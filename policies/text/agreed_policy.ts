@@ -1,5 +1,5 @@
-import { reasonOf } from "../../9p/mod.ts";
 import { Policy } from "../mod.ts";
+import { reasonOf } from "../../os/mod.ts";
 import { failedExpectations } from "./expectations.ts";
 import { parsePolicy, type PolicyFile } from "./policy_file.ts";
 import { standIn } from "./surroundings.ts";

@@ -1,6 +1,6 @@
 import { z } from "zod";
-import { NineError } from "../../9p/mod.ts";
 import { checkedYaml } from "../../yaml/mod.ts";
+import { NineError } from "../../os/mod.ts";
 import { type Action, ACTIONS, type Rule, splitPath } from "../mod.ts";
 
 export const POLICY_BYTES_MAX = 256 * 1024;

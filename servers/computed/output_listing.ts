@@ -1,20 +1,19 @@
 import {
-  ageMs,
   type Attr,
   type Call,
   type Entry,
   Errno,
   errnoOf,
   type FileServer,
-  isRacy,
   type Later,
   type Qid,
   S,
-  Slice,
   SplicedListing,
   then,
   type U64,
 } from "../../9p/mod.ts";
+import { Slice } from "../../lib/turns.ts";
+import { ageMs, isRacy } from "../../lib/clock_grain.ts";
 import { outputName } from "./recipe_name.ts";
 
 type Server = FileServer<object, unknown>;

@@ -1,5 +1,6 @@
-import { evictOldest, pathOfText, type Qid, qidType, S } from "../../9p/mod.ts";
+import { pathOfText, type Qid, qidType, S } from "../../9p/mod.ts";
 import type { Device } from "./device.ts";
+import { evictOldest } from "../../lib/evict_oldest.ts";
 import { readDevice } from "./device.ts";
 import { readFlags } from "./flags.ts";
 import { stat } from "./libc/statx.ts";

@@ -1,6 +1,6 @@
-import { type Call, Errno, NineError } from "../../9p/mod.ts";
+import type { Call } from "../../9p/mod.ts";
 import { c, errno, POLLHUP } from "../../os/libc/mod.ts";
-import { backOffMs } from "../../os/mod.ts";
+import { backOffMs, Errno, NineError } from "../../os/mod.ts";
 import type { Handle } from "./handle.ts";
 
 /**

@@ -1,4 +1,5 @@
-import { concatenate, escapeJson, type Later, NineError, type User } from "../../9p/mod.ts";
+import { escapeJson, type Later, NineError, type User } from "../../9p/mod.ts";
+import { concatenate } from "../../lib/concatenate.ts";
 
 const utf8 = new TextEncoder();
 

@@ -12,12 +12,12 @@ import {
   formatAddress,
   isLost,
   NineError,
-  orAborted,
   patienceMs,
   reasonOf,
   type RemoteFile,
   Tree,
 } from "../../9p/mod.ts";
+import { orAborted } from "../../lib/or_aborted.ts";
 import { Pulse } from "./pulse.ts";
 
 /** One life of the connection. Fids belong to one and die with it. */

@@ -8,7 +8,6 @@ import {
   type LockRequest,
   NineError,
   O,
-  orAborted,
   OTHERS_CHANGE_XATTR,
   type OthersChange,
   Qt,
@@ -19,6 +18,7 @@ import {
   withLock,
 } from "../../9p/mod.ts";
 import { appendsHere, type Handle } from "./handle.ts";
+import { orAborted } from "../../lib/or_aborted.ts";
 import type { Life, Link } from "./link.ts";
 import { nowhere, type Reach, SAME } from "./reach.ts";
 

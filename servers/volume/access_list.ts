@@ -1,4 +1,4 @@
-import { NineError } from "../../9p/mod.ts";
+import { NineError } from "../../os/mod.ts";
 
 const ACCESS = "system.posix_acl_access";
 /** `u32 version` and entries of `u16 tag, u16 permissions, u32 id`, as Linux's posix_acl_xattr.h has it. */

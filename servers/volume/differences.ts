@@ -8,9 +8,9 @@ import {
   plainAttr,
   Qt,
   S,
-  Slice,
 } from "../../9p/mod.ts";
 import { differences } from "../../state/store/mod.ts";
+import { Slice } from "../../lib/turns.ts";
 import type { VolumeStore } from "./store.ts";
 
 /** The name of the differences in the directory of snapshots. No snapshot's name begins with `@`. */

@@ -1,4 +1,4 @@
-import { evictOldest } from "../../9p/mod.ts";
+import { evictOldest } from "../../lib/evict_oldest.ts";
 import type { Inode } from "./inode.ts";
 
 /**

@@ -1,5 +1,5 @@
-import { NineError } from "../../9p/mod.ts";
 import type { Named } from "../../state/store/mod.ts";
+import { NineError } from "../../os/mod.ts";
 import { type Inode, ROOT_INO } from "./inode.ts";
 import type { Place } from "./place.ts";
 import type { Tree } from "./tree.ts";

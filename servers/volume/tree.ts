@@ -1,5 +1,6 @@
-import { NineError, type Principal, type Timestamp, wallTime } from "../../9p/mod.ts";
+import { NineError, type Principal, type Timestamp } from "../../9p/mod.ts";
 import type { Operation } from "../../state/operation/mod.ts";
+import { wallTime } from "../../lib/wall_clock.ts";
 import { Inode, ROOT_INO } from "./inode.ts";
 import { OpenFiles } from "./open_files.ts";
 import { type Place, Places } from "./place.ts";

@@ -1,5 +1,6 @@
-import { type Principal, S, Slice, type StatFs, type User } from "../../9p/mod.ts";
+import { type Principal, S, type StatFs, type User } from "../../9p/mod.ts";
 import type { Operation } from "../../state/operation/mod.ts";
+import { Slice } from "../../lib/turns.ts";
 import type { NodeRow } from "../../state/store/mod.ts";
 import { type Inode, ROOT_INO } from "./inode.ts";
 import type { Tree } from "./tree.ts";

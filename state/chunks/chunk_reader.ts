@@ -1,5 +1,5 @@
-import { Errno, errnoOf, NineError, reasonOf } from "../../9p/mod.ts";
 import { VerifiedChunks } from "./verified_chunks.ts";
+import { Errno, errnoOf, NineError, reasonOf } from "../../os/mod.ts";
 import { chunkIds, chunkSum, hex, type IdOf, isSameId } from "./chunk_id.ts";
 import type { ChunkIndex, ChunkPlace } from "./chunk_index.ts";
 import { CHUNK_MAX } from "./cut.ts";

@@ -1,4 +1,4 @@
-import { NineError } from "../../9p/mod.ts";
+import { NineError } from "../../os/mod.ts";
 import { ID_BYTES } from "./chunk_id.ts";
 
 /**

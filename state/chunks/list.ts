@@ -1,5 +1,5 @@
-import { NineError } from "../../9p/mod.ts";
 import { ID_BYTES } from "./chunk_id.ts";
+import { NineError } from "../../os/mod.ts";
 import { DEPTH_MAX, type Descriptor, EMPTY } from "./descriptor.ts";
 
 /**

@@ -1,4 +1,4 @@
-import { NineError, reasonOf } from "../../9p/mod.ts";
+import { NineError, reasonOf } from "../../os/mod.ts";
 import type { Disk, DiskFile, DiskMapping } from "../disk/mod.ts";
 
 /** A new pack begins when the current one would exceed this size. */

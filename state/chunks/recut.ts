@@ -1,5 +1,5 @@
-import { NineError } from "../../9p/mod.ts";
 import { ID_BYTES } from "./chunk_id.ts";
+import { NineError } from "../../os/mod.ts";
 import { Cutter } from "./cutter.ts";
 import type { Descriptor } from "./descriptor.ts";
 import { ListBuilder } from "./list.ts";

@@ -1,5 +1,5 @@
-import { NineError } from "../../9p/mod.ts";
 import { type IdOf, isSameId, packName, Packs } from "../chunks/mod.ts";
+import { NineError } from "../../os/mod.ts";
 import { type Disk, type DiskFile, diskFull, RoomBudget } from "../disk/mod.ts";
 import { PACKS } from "../guard/mod.ts";
 import type { PackPlace } from "../copies/mod.ts";

@@ -1,5 +1,5 @@
-import { NineError } from "../../9p/mod.ts";
 import type { Reached } from "./contents_check.ts";
+import { NineError } from "../../os/mod.ts";
 import type { FoundWrong, FromCheck, ToCheck } from "./rows_check_worker.ts";
 import { wrongRows } from "../verify/mod.ts";
 

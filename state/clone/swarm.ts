@@ -1,5 +1,5 @@
-import { NineError } from "../../9p/mod.ts";
 import { type IdOf, isSameId } from "../chunks/mod.ts";
+import { NineError } from "../../os/mod.ts";
 import { Peer } from "../sync/mod.ts";
 import type { ClonedChunk } from "./cloned_packs.ts";
 

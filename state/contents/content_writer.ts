@@ -1,4 +1,3 @@
-import { Errno, errnoOf, NineError } from "../../9p/mod.ts";
 import {
   appendToTail,
   CHUNK_MIN,
@@ -16,6 +15,7 @@ import {
   recut,
   splitTail,
 } from "../chunks/mod.ts";
+import { Errno, errnoOf, NineError } from "../../os/mod.ts";
 import { type Disk, diskFull, RoomBudget } from "../disk/mod.ts";
 import type { LogReader } from "../log/mod.ts";
 import { Extents, type ExtentSource } from "../operation/mod.ts";

@@ -1,5 +1,5 @@
-import { Errno, errnoOf } from "../../9p/mod.ts";
 import { mergeText } from "../text/mod.ts";
+import { Errno, errnoOf } from "../../os/mod.ts";
 import { type Content, MERGE_BYTES_MAX, type MergeRequest } from "../tree/mod.ts";
 
 type Stored = Pick<Content, "size" | "descriptor">;

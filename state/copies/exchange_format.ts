@@ -1,4 +1,4 @@
-import { NineError } from "../../9p/mod.ts";
+import { NineError } from "../../os/mod.ts";
 import type { Head } from "./state_messages.ts";
 
 /**

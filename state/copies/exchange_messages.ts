@@ -1,6 +1,6 @@
 import { z } from "zod";
-import { NineError } from "../../9p/mod.ts";
 import type { Ending, Summary } from "../sync/mod.ts";
+import { NineError } from "../../os/mod.ts";
 import type { Conflict } from "../documents/mod.ts";
 
 /**

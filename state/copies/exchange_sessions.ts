@@ -1,6 +1,6 @@
 import { Buffer } from "node:buffer";
-import { NineError, reasonOf } from "../../9p/mod.ts";
 import type { SignedRecord } from "../record/mod.ts";
+import { NineError, reasonOf } from "../../os/mod.ts";
 import {
   type Demand,
   Demands,

@@ -1,8 +1,8 @@
 import { rmSync } from "node:fs";
 import { join } from "node:path";
 import type { DatabaseSync, StatementSync } from "node:sqlite";
-import { NineError } from "../../9p/mod.ts";
 import type { CopyKey } from "../record/mod.ts";
+import { NineError } from "../../os/mod.ts";
 import { type Journal, openDatabase, RowsReader, run } from "../store/mod.ts";
 import {
   contentsIn,

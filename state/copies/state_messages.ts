@@ -1,5 +1,5 @@
 import { z } from "zod";
-import { NineError } from "../../9p/mod.ts";
+import { NineError } from "../../os/mod.ts";
 
 /**
  * The messages of a clone or state transfer. Each is `kind[1] …`.

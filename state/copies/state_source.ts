@@ -1,6 +1,6 @@
 import { DatabaseSync } from "node:sqlite";
-import { NineError } from "../../9p/mod.ts";
 import { Packs } from "../chunks/mod.ts";
+import { NineError } from "../../os/mod.ts";
 import { realDisk } from "../disk/mod.ts";
 import { DATABASE, PACKS } from "../guard/mod.ts";
 import { packRows } from "../store/mod.ts";

@@ -1,7 +1,7 @@
 import { mkdirSync, readdirSync, renameSync, statSync, unlinkSync } from "node:fs";
 import { dirname, join } from "node:path";
-import { Errno, errnoOf, NineError, reasonOf } from "../../9p/mod.ts";
 import { c, errno, failure, interrupted, MAP_SHARED, OPEN, PROT_READ, SEEK_END } from "../../os/libc/mod.ts";
+import { Errno, errnoOf, NineError, reasonOf } from "../../os/mod.ts";
 import { fileClosed, fileOpened, killPoint } from "../../supervisor/mod.ts";
 import type { Disk, DiskFile, DiskMapping, DiskStat, OpenOptions } from "./disk.ts";
 import { type Room, roomAt } from "./room.ts";

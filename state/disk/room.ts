@@ -1,6 +1,6 @@
 import { statfsSync } from "node:fs";
 import { basename, isAbsolute } from "node:path";
-import { NineError } from "../../9p/mod.ts";
+import { NineError } from "../../os/mod.ts";
 
 /** The reserve is this many bytes, or this fraction of a small disk. */
 const RESERVE_BYTES = 64 * 1024 * 1024;

@@ -1,6 +1,6 @@
 import type { DatabaseSync } from "node:sqlite";
-import { NineError } from "../../9p/mod.ts";
 import { automerge } from "../automerge/mod.ts";
+import { NineError } from "../../os/mod.ts";
 import {
   type AuthorState,
   clockMax,

@@ -1,6 +1,6 @@
 import { crc32 } from "node:zlib";
-import { NineError } from "../../9p/mod.ts";
 import type { Disk, DiskFile } from "../disk/mod.ts";
+import { NineError } from "../../os/mod.ts";
 import { DATABASE, DATABASE_LOG, GUARD, PACKS } from "./layout.ts";
 import { readWal } from "./database_wal.ts";
 

@@ -12,8 +12,8 @@ import {
   writeSync,
 } from "node:fs";
 import { dirname } from "node:path";
-import { Errno, errnoOf, NineError, reasonOf } from "../../9p/mod.ts";
 import { realDisk } from "../disk/mod.ts";
+import { Errno, errnoOf, NineError, reasonOf } from "../../os/mod.ts";
 import { fileIdentity } from "../guard/mod.ts";
 import { KEY_BYTES, newCopyKey } from "../record/mod.ts";
 

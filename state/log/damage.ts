@@ -1,4 +1,4 @@
-import { NineError } from "../../9p/mod.ts";
+import { NineError } from "../../os/mod.ts";
 import { segmentName } from "./segment.ts";
 
 /** A range of records that were durable and are now corrupt. */

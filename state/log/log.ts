@@ -1,5 +1,6 @@
-import { concatenate, NineError, reasonOf } from "../../9p/mod.ts";
 import type { Disk } from "../disk/mod.ts";
+import { concatenate } from "../../lib/concatenate.ts";
+import { NineError, reasonOf } from "../../os/mod.ts";
 import type { LogDamage } from "./damage.ts";
 import { LogReader, type LogRecord } from "./log_reader.ts";
 import { PAYLOAD_MAX, RECORD_HEADER, seal } from "./record.ts";

@@ -1,5 +1,5 @@
-import { Errno, NineError } from "../../9p/mod.ts";
 import type { Disk, DiskFile } from "../disk/mod.ts";
+import { Errno, NineError } from "../../os/mod.ts";
 import { damageError, type LogDamage } from "./damage.ts";
 import { repairBitFlip } from "./repair_bit_flip.ts";
 import { lengthAt, RECORD_HEADER } from "./record.ts";

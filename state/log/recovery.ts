@@ -1,5 +1,5 @@
-import { NineError } from "../../9p/mod.ts";
 import type { Disk, DiskFile } from "../disk/mod.ts";
+import { NineError } from "../../os/mod.ts";
 import type { LogDamage } from "./damage.ts";
 import { Scan } from "./scan.ts";
 import {

@@ -1,6 +1,6 @@
 import { crc32 } from "node:zlib";
-import { NineError } from "../../9p/mod.ts";
 import type { Disk, DiskFile } from "../disk/mod.ts";
+import { NineError } from "../../os/mod.ts";
 import { get32, get64, put32, put64 } from "./record.ts";
 
 /**

@@ -1,4 +1,4 @@
-import { NineError } from "../../9p/mod.ts";
+import { NineError } from "../../os/mod.ts";
 import { edgeSum } from "./node_row.ts";
 
 /** A name in a directory. */

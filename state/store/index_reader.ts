@@ -1,5 +1,5 @@
-import { NineError } from "../../9p/mod.ts";
 import { DatabaseSync, type StatementSync } from "node:sqlite";
+import { NineError } from "../../os/mod.ts";
 import { ChangeReader } from "./change_reader.ts";
 import { ChunkRows } from "./chunk_rows.ts";
 import { type MeshNames, nodeNames } from "./copies/node_names.ts";

@@ -1,5 +1,4 @@
 import type { DatabaseSync, StatementSync } from "node:sqlite";
-import { NineError } from "../../9p/mod.ts";
 import {
   Authors,
   type AuthorState,
@@ -16,6 +15,7 @@ import {
   unpackSeen,
   verifySignature,
 } from "../record/mod.ts";
+import { NineError } from "../../os/mod.ts";
 import { type Author, authorBytes, authorOf, type Changes, type DocId } from "../tree/mod.ts";
 import { type Moment, momentSum, RecordTimes } from "./record_times.ts";
 import { statementsOf } from "./statements.ts";

@@ -1,6 +1,6 @@
 import type { DatabaseSync } from "node:sqlite";
 import { Buffer } from "node:buffer";
-import { NineError } from "../../9p/mod.ts";
+import { NineError } from "../../os/mod.ts";
 
 /**
  * The rows of a database as a byte stream, table by table:

@@ -1,5 +1,5 @@
-import { NineError } from "../../9p/mod.ts";
 import { DatabaseSync } from "node:sqlite";
+import { NineError } from "../../os/mod.ts";
 import { RecordTimes } from "./record_times.ts";
 
 /**

@@ -1,5 +1,4 @@
 import type { DatabaseSync, StatementSync } from "node:sqlite";
-import { reasonOf } from "../../9p/mod.ts";
 import {
   type EdgeRow,
   type NodeId,
@@ -9,6 +8,7 @@ import {
   type Version,
   versionId,
 } from "../tree/mod.ts";
+import { reasonOf } from "../../os/mod.ts";
 import {
   packTreeEdge,
   packTreeNode,

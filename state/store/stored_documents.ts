@@ -1,7 +1,6 @@
 import { randomBytes } from "node:crypto";
 import type { DatabaseSync, StatementSync } from "node:sqlite";
 import { crc32 } from "node:zlib";
-import { NineError, reasonOf } from "../../9p/mod.ts";
 import {
   authorOf,
   directoryOf,
@@ -15,6 +14,7 @@ import {
   type TreeDocument,
   unpackPuts,
 } from "../tree/mod.ts";
+import { NineError, reasonOf } from "../../os/mod.ts";
 import { checkJournal, type Entry } from "./journal.ts";
 import { statementsOf } from "./statements.ts";
 

@@ -1,6 +1,6 @@
 import { crc32 } from "node:zlib";
-import { NineError } from "../../9p/mod.ts";
 import { Packer, Unpacker } from "../operation/mod.ts";
+import { NineError } from "../../os/mod.ts";
 import type {
   Attributes,
   Author,

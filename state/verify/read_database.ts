@@ -2,8 +2,8 @@ import { existsSync, statSync } from "node:fs";
 import { resolve } from "node:path";
 import { DatabaseSync } from "node:sqlite";
 import { pathToFileURL } from "node:url";
-import { NineError } from "../../9p/mod.ts";
 import { readingDisk } from "../disk/mod.ts";
+import { NineError } from "../../os/mod.ts";
 import { DATABASE, DATABASE_LOG, readWal } from "../guard/mod.ts";
 
 /** SQLite's WAL index, shared by all connections to the database. */

@@ -1,5 +1,5 @@
 import { join } from "node:path";
-import { NineError } from "../../9p/mod.ts";
+import { NineError } from "../../os/mod.ts";
 
 /**
  * Locks a volume for one node, whichever home it is in. The kernel releases the lock when the process exits.

@@ -1,5 +1,5 @@
-import { NineError } from "../../9p/mod.ts";
 import type { FromWorker } from "./messages.ts";
+import { NineError } from "../../os/mod.ts";
 import type { Reports } from "./reports.ts";
 import type { StateWorker } from "./state_worker.ts";
 

@@ -1,4 +1,4 @@
-import { Errno, errnoOf, reasonOf } from "../../9p/mod.ts";
+import { Errno, errnoOf, reasonOf } from "../../os/mod.ts";
 
 /** SQLite's result codes for a WAL, or a WAL index, that did not fit on the disk. */
 const SQLITE_FULL = 13;

@@ -1,5 +1,5 @@
-import { NineError } from "../../9p/mod.ts";
 import type { HeldFiles } from "../store/mod.ts";
+import { NineError } from "../../os/mod.ts";
 import type { Refused } from "../sync/mod.ts";
 import type { FromWorker, News, ToWorker } from "../volume/mod.ts";
 import type { Keeper } from "./keeper.ts";

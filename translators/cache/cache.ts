@@ -1,7 +1,7 @@
 import { renameSync } from "node:fs";
 import { join } from "node:path";
-import type { NineError } from "../../9p/mod.ts";
 import { Result } from "./result.ts";
+import type { NineError } from "../../os/mod.ts";
 import { aboutOf, isWhole, readResult, removeFile } from "./result_file.ts";
 import { RoomBeside } from "./room_beside.ts";
 import { type Share, Shares } from "./shares.ts";

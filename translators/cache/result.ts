@@ -1,6 +1,6 @@
 import { closeSync, openSync, readSync } from "node:fs";
-import { NineError } from "../../9p/mod.ts";
 import { Subscribers } from "../../os/mod.ts";
+import { NineError } from "../../os/mod.ts";
 import type { About } from "./trailer.ts";
 
 /** The output of a run that ended well: a value, which never changes. */

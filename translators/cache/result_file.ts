@@ -1,8 +1,9 @@
 import { createHash } from "node:crypto";
 import { closeSync, fstatSync, openSync, readSync } from "node:fs";
 import { dirname } from "node:path";
-import { concatenate, Slice } from "../../9p/mod.ts";
 import type { Result } from "./result.ts";
+import { concatenate } from "../../lib/concatenate.ts";
+import { Slice } from "../../lib/turns.ts";
 import { type About, decodeTrailer, encodeTrailer, TRAILER_BYTES_MAX } from "./trailer.ts";
 
 /** Read and hashed at once. */

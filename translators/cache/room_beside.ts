@@ -1,4 +1,4 @@
-import { NineError } from "../../9p/mod.ts";
+import { NineError } from "../../os/mod.ts";
 
 /**
  * The disk that the cache takes beside what it keeps: outputs that are being written, results that are not kept, and files

@@ -1,5 +1,5 @@
-import type { NineError } from "../../9p/mod.ts";
 import { removeFile } from "./result_file.ts";
+import type { NineError } from "../../os/mod.ts";
 import type { RoomBeside } from "./room_beside.ts";
 
 /** The file that a run writes a long output to. It takes room until the output is kept, or its last reader has gone. */

@@ -1,5 +1,6 @@
-import { NineError, Slice } from "../../9p/mod.ts";
 import type { Evaluation } from "./evaluation.ts";
+import { Slice } from "../../lib/turns.ts";
+import { NineError } from "../../os/mod.ts";
 import type { Pins } from "./stored_input.ts";
 
 /** Of one file made from another, and so on. */

@@ -6,11 +6,11 @@ import {
   type Later,
   NineError,
   reasonOf,
-  Slice,
   then,
   type User,
 } from "../../9p/mod.ts";
 import { type About, notesOf, Result, type ResultCache, sealOf, type Spool } from "../cache/mod.ts";
+import { Slice } from "../../lib/turns.ts";
 import type { FailureReason, Preopen, RunResult } from "../engine/mod.ts";
 import type { Library, Module } from "../library/mod.ts";
 import { runLimits } from "../manifest/mod.ts";

@@ -1,5 +1,5 @@
-import { NineError } from "../../9p/mod.ts";
 import type { About, Result } from "../cache/mod.ts";
+import { NineError } from "../../os/mod.ts";
 import { type Input, UNWANTED } from "./input.ts";
 import { versionOf } from "./key.ts";
 import type { SharedRun } from "./shared_run.ts";

@@ -1,5 +1,7 @@
 import { createHash } from "node:crypto";
-import { ioBuffer, type Later, turns } from "../../9p/mod.ts";
+import type { Later } from "../../9p/mod.ts";
+import { ioBuffer } from "../../lib/io_buffer.ts";
+import { turns } from "../../lib/turns.ts";
 
 /** Bytes that are read and hashed in one turn: 0.2 ms. */
 export const PIECE_BYTES = 256 * 1024;

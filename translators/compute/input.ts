@@ -1,6 +1,8 @@
 import { createHash } from "node:crypto";
-import { concatenate, type Later, NineError, Slice, then } from "../../9p/mod.ts";
+import { type Later, NineError, then } from "../../9p/mod.ts";
 import type { Result } from "../cache/mod.ts";
+import { concatenate } from "../../lib/concatenate.ts";
+import { Slice } from "../../lib/turns.ts";
 import { versionOf } from "./key.ts";
 
 /** One input of a pipeline, pinned: whoever opened it may read it, and its bytes are those of `hash`. */

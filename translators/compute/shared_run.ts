@@ -1,6 +1,6 @@
 import { closeSync, openSync, readSync } from "node:fs";
-import { Errno, errnoOf } from "../../9p/mod.ts";
 import type { Result, Spool } from "../cache/mod.ts";
+import { Errno, errnoOf } from "../../os/mod.ts";
 import { Askers } from "./askers.ts";
 import { UNWANTED } from "./input.ts";
 

@@ -1,22 +1,20 @@
 import { createHash, type Hash } from "node:crypto";
 import {
-  ageMs,
   type Attr,
   type Call,
-  evictOldest,
   type FileServer,
-  GRAIN_MS,
-  ioBuffer,
-  isRacy,
   type Later,
   NineError,
   O,
   Qt,
   S,
   then,
-  turns,
 } from "../../9p/mod.ts";
 import { type HashJobs, PIECE_BYTES } from "./hash_jobs.ts";
+import { ageMs, GRAIN_MS, isRacy } from "../../lib/clock_grain.ts";
+import { evictOldest } from "../../lib/evict_oldest.ts";
+import { ioBuffer } from "../../lib/io_buffer.ts";
+import { turns } from "../../lib/turns.ts";
 import { type Input, SHORT_BYTES } from "./input.ts";
 import { orElse } from "./later.ts";
 

@@ -1,7 +1,7 @@
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
-import { reasonOf } from "../../9p/mod.ts";
 import { NO_INSPECTOR } from "../../os/mod.ts";
+import { reasonOf } from "../../os/mod.ts";
 import { type CompileAnswer, type CompileOrder, COMPILING } from "./compile_process.ts";
 import { FairQueue } from "./fair_queue.ts";
 import { failure } from "./failure.ts";

@@ -2,7 +2,7 @@
  * The memory that the main isolate shares with one Worker: words to wake and to stop it, and the place for answers to
  * its calls. The Worker asks by a message and sleeps on `WAKE`; the main isolate never waits.
  */
-import { Errno, errnoOf, NineError, reasonOf } from "../../9p/mod.ts";
+import { Errno, errnoOf, NineError, reasonOf } from "../../os/mod.ts";
 
 /** Raised for whatever the Worker sleeps for. */
 const WAKE = 0;

@@ -2,8 +2,8 @@
  * The isolate that owns the engines. It checks the library, tests it, makes the engines that all Workers share, and then
  * does nothing but move their epochs on: whatever becomes of the others, guests are interrupted in time.
  */
-import { errnoOf, reasonOf } from "../../9p/mod.ts";
 import { Clockwork } from "./clockwork.ts";
+import { errnoOf, reasonOf } from "../../os/mod.ts";
 import { checkLibrary, type Native, newEngine, openLibrary, selfTest } from "../wasmtime/mod.ts";
 import type { Engines, FromKeeper, KeeperStart } from "./messages.ts";
 

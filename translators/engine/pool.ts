@@ -1,5 +1,5 @@
-import { NineError, reasonOf } from "../../9p/mod.ts";
 import { callersOf } from "./callers.ts";
+import { NineError, reasonOf } from "../../os/mod.ts";
 import type { Clockwork } from "./clockwork.ts";
 import { ANSWER_BYTES_MAX, ControlDesk, newControl } from "./control.ts";
 import { FairQueue, type QueueBounds } from "./fair_queue.ts";

@@ -1,4 +1,5 @@
-import type { Call, FileServer, NineError } from "../../9p/mod.ts";
+import type { Call, FileServer } from "../../9p/mod.ts";
+import type { NineError } from "../../os/mod.ts";
 import type { Subscribers } from "../../os/mod.ts";
 
 /** What to run, with what, and how much of everything it may use. */

@@ -1,3 +1,4 @@
+import { reasonOf } from "../../os/mod.ts";
 import { type Input, RunClock, WasiExit, WasiProcess } from "../wasi/mod.ts";
 import { ChaCha20, type Preopen } from "../wasi/mod.ts";
 import { type Answer, ControlLine } from "./control.ts";
@@ -15,7 +16,6 @@ import type { FromWorker, HostAsk, Outcome, RunOrder } from "./messages.ts";
 import { Output, Tail } from "./output.ts";
 import { GUEST_CALL, type NodeCard, RemoteFiles } from "./remote_files.ts";
 import { RunStop } from "./stop.ts";
-import { reasonOf } from "../../9p/mod.ts";
 
 const START = new TextEncoder().encode("_start");
 const MEMORY = new TextEncoder().encode("memory");

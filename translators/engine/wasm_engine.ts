@@ -1,5 +1,5 @@
-import { errnoOf, NineError, reasonOf } from "../../9p/mod.ts";
 import { callersOf } from "./callers.ts";
+import { errnoOf, NineError, reasonOf } from "../../os/mod.ts";
 import { Clockwork, CLOCKWORK_BYTES } from "./clockwork.ts";
 import { CompileFailure } from "./compiler.ts";
 import { failedResult, failure, resultOf } from "./failure.ts";

@@ -1,6 +1,6 @@
 /** The isolate of a pool's Worker: runs what it is told to, one thing after the other. */
-import { reasonOf } from "../../9p/mod.ts";
 import { openLibrary } from "../wasmtime/mod.ts";
+import { reasonOf } from "../../os/mod.ts";
 import type { FromWorker, Outcome, ToWorker } from "./messages.ts";
 import { Runner } from "./runner.ts";
 

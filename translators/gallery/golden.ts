@@ -23,7 +23,7 @@ import { createHash } from "node:crypto";
 import { isAbsolute, join, normalize } from "node:path";
 import { LineCounter, parseDocument } from "yaml";
 import { z } from "zod";
-import { NineError, reasonOf } from "../../9p/mod.ts";
+import { NineError, reasonOf } from "../../os/mod.ts";
 
 export interface Case {
   readonly name: string;

@@ -1,6 +1,6 @@
 import { z } from "zod";
-import { NineError } from "../../9p/mod.ts";
 import { replaceFileSync } from "../../os/mod.ts";
+import { NineError } from "../../os/mod.ts";
 import type { Capability } from "../manifest/mod.ts";
 
 const schema = z.record(

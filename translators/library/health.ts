@@ -1,4 +1,4 @@
-import { NineError } from "../../9p/mod.ts";
+import { NineError } from "../../os/mod.ts";
 import { backOffMs } from "../../os/mod.ts";
 
 /** How many faults in a row keep a module out. */

@@ -1,7 +1,8 @@
 import { createHash } from "node:crypto";
 import { join } from "node:path";
-import { errnoOf, isRacy, type Later, NineError, reasonOf } from "../../9p/mod.ts";
+import { errnoOf, type Later, NineError, reasonOf } from "../../9p/mod.ts";
 import { type Capability, defaultManifest, type Manifest, NAME, parseManifest } from "../manifest/mod.ts";
+import { isRacy } from "../../lib/clock_grain.ts";
 import type { Grants } from "./grants.ts";
 import { Health } from "./health.ts";
 import type { Module } from "./module.ts";

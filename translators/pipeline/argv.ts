@@ -1,5 +1,5 @@
-import { NineError } from "../../9p/mod.ts";
 import type { Manifest, Parameter } from "../manifest/mod.ts";
+import { NineError } from "../../os/mod.ts";
 import type { Stage } from "./pipeline.ts";
 
 /**

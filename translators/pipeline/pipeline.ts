@@ -1,5 +1,5 @@
-import { Errno, errnoOf, NineError, reasonOf } from "../../9p/mod.ts";
 import { NAME } from "../manifest/mod.ts";
+import { Errno, errnoOf, NineError, reasonOf } from "../../os/mod.ts";
 import { split } from "./split.ts";
 
 /** One module of a pipeline with the arguments as they were written: `n=10`, or a bare value. */

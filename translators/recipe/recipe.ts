@@ -1,6 +1,6 @@
 import { z } from "zod";
-import { NineError } from "../../9p/mod.ts";
 import { checkedYaml } from "../../yaml/mod.ts";
+import { NineError } from "../../os/mod.ts";
 import { parsePipeline, type Stage, STAGES_MAX } from "../pipeline/mod.ts";
 
 /** The longest text of a recipe. It is parsed on the main isolate, where what is wrong with it takes 0.1 s. */

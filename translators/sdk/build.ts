@@ -1,7 +1,7 @@
 import { userInfo } from "node:os";
 import { isAbsolute, join, normalize } from "node:path";
 import { z } from "zod";
-import { NineError, reasonOf } from "../../9p/mod.ts";
+import { NineError, reasonOf } from "../../os/mod.ts";
 
 /** How a translator's folder becomes a module: its `build.json`. */
 export type Recipe = z.infer<typeof schema>;

@@ -1,4 +1,4 @@
-import { reasonOf } from "../../9p/mod.ts";
+import { reasonOf } from "../../os/mod.ts";
 import { type LanguageName, LANGUAGES, type Tool } from "./languages.ts";
 
 export interface ToolFound {

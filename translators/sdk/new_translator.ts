@@ -1,6 +1,6 @@
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
-import { NineError } from "../../9p/mod.ts";
+import { NineError } from "../../os/mod.ts";
 import { type LanguageName, LANGUAGES } from "./languages.ts";
 
 const TEMPLATES = fileURLToPath(new URL("templates/", import.meta.url));

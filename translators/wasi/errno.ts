@@ -1,5 +1,5 @@
 /** The errors of preview 1, their numbers, and what stands for what. They are not Linux's numbers. */
-import { errnoName, errnoOf } from "../../9p/mod.ts";
+import { errnoName, errnoOf } from "../../os/mod.ts";
 import { WasiStop } from "./stop.ts";
 
 /** `errno` of the witx document. */

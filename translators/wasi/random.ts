@@ -1,5 +1,5 @@
 /** Randomness that is the same in every run with the same seed: ChaCha20 (RFC 8439) as a stream. */
-import { NineError } from "../../9p/mod.ts";
+import { NineError } from "../../os/mod.ts";
 
 const BLOCK_BYTES = 64;
 export const SEED_BYTES = 32;

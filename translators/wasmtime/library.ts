@@ -1,5 +1,5 @@
 import { createHash } from "node:crypto";
-import { NineError } from "../../9p/mod.ts";
+import { NineError } from "../../os/mod.ts";
 import { type Library, SYMBOLS } from "./symbols.ts";
 
 export const WASMTIME_VERSION = "50.0.1";

@@ -1,5 +1,5 @@
-import { NineError, reasonOf } from "../../9p/mod.ts";
 import { enter, type Left } from "./enter.ts";
+import { NineError, reasonOf } from "../../os/mod.ts";
 import { WASMTIME_HOW, WASMTIME_VERSION } from "./library.ts";
 import { compileModule, moduleOf, refuse, serializeModule } from "./module.ts";
 import { Owned } from "./owned.ts";

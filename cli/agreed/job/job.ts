@@ -1,7 +1,6 @@
 import { Buffer } from "node:buffer";
-import { errnoName, NineError } from "../../../9p/mod.ts";
 import { AF_UNIX, c, SIG_DFL, SIG_IGN, SOCK_STREAM } from "../../../os/libc/mod.ts";
-import { NO_INSPECTOR } from "../../../os/mod.ts";
+import { errnoName, NineError, NO_INSPECTOR } from "../../../os/mod.ts";
 import { note, visible, warn } from "../../output.ts";
 import { isForeground, progress } from "../../terminal/mod.ts";
 import { callerOf, hasSignal, lastArguments } from "./caller.ts";

@@ -1,6 +1,7 @@
 import type { Command } from "commander";
-import { mapConcurrently, Qt, type Tree } from "../../../9p/client_only.ts";
+import { Qt, type Tree } from "../../../9p/client_only.ts";
 import type { RemoteAttr, RemoteEntry } from "../../../9p/mod.ts";
+import { mapConcurrently } from "../../../lib/slots.ts";
 import { reasonOf } from "../../../os/mod.ts";
 import { Exit } from "../../exit.ts";
 import { shortSize } from "../../text/file_size.ts";

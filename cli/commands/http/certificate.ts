@@ -1,8 +1,8 @@
 import type { Command } from "commander";
-import { NineError } from "../../../9p/mod.ts";
 import { fingerprintOf, issue } from "../../../faces/certificates/mod.ts";
 import { authorityIn } from "../../../node/certificates/mod.ts";
 import { httpFolder } from "../../../node/home/mod.ts";
+import { NineError } from "../../../os/mod.ts";
 import { homeOf } from "../../home.ts";
 import { print } from "../../output.ts";
 

@@ -1,6 +1,6 @@
 import type { Command } from "commander";
-import { Errno, errnoOf } from "../../../9p/mod.ts";
 import type { Difference } from "../../../state/store/mod.ts";
+import { Errno, errnoOf } from "../../../os/mod.ts";
 import { print, printJson, visible } from "../../output.ts";
 import { reach, type Where, withWhere } from "../../reach.ts";
 import { volumeOf } from "../../../faces/client/control/mod.ts";

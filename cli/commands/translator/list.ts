@@ -1,7 +1,8 @@
 import type { Command } from "commander";
-import { mapConcurrently, reasonOf, type Tree } from "../../../9p/mod.ts";
+import { reasonOf, type Tree } from "../../../9p/mod.ts";
 import { GALLERY, galleryFolder } from "../../../translators/gallery/mod.ts";
 import { modulesOf, type Origin, type Status, statusOf } from "../../../faces/client/modules/mod.ts";
+import { mapConcurrently } from "../../../lib/slots.ts";
 import { readModuleFiles } from "../../modules/module_files.ts";
 import { print, printJson, table, visible } from "../../output.ts";
 import { reach, type Where, withWhere } from "../../reach.ts";

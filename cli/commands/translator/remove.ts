@@ -1,6 +1,6 @@
 import type { Command } from "commander";
-import { reasonOf } from "../../../9p/mod.ts";
 import { Exit } from "../../exit.ts";
+import { reasonOf } from "../../../os/mod.ts";
 import { uninstall } from "../../modules/installed.ts";
 import { print, warn } from "../../output.ts";
 import { reach, type Where, withWhere } from "../../reach.ts";

@@ -1,7 +1,7 @@
 import { type Command, Option } from "commander";
 import { existsSync } from "node:fs";
-import { Errno, errnoOf, NineError, reasonOf } from "../../../9p/mod.ts";
 import { Exit } from "../../exit.ts";
+import { Errno, errnoOf, NineError, reasonOf } from "../../../os/mod.ts";
 import { homeOf } from "../../home.ts";
 import { keyFileOf, prepareHome, volumeFolder } from "../../../node/home/mod.ts";
 import { plural, print, printJson, shellWord, visible } from "../../output.ts";

@@ -1,6 +1,6 @@
 import type { Command } from "commander";
-import { reasonOf } from "../../../9p/mod.ts";
 import { checkSnapshot, order, volumeOf } from "../../../faces/client/control/mod.ts";
+import { reasonOf } from "../../../os/mod.ts";
 import { Exit } from "../../exit.ts";
 import { machinePrincipals } from "../../../node/users/mod.ts";
 import { note, visible, warn, writeOutput } from "../../output.ts";

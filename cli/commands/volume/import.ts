@@ -1,6 +1,6 @@
 import type { Command } from "commander";
-import { NineError, reasonOf } from "../../../9p/mod.ts";
 import { order, volumesOf } from "../../../faces/client/control/mod.ts";
+import { NineError, reasonOf } from "../../../os/mod.ts";
 import { inputIdentity } from "../../copy/standard_streams.ts";
 import { Exit } from "../../exit.ts";
 import { machinePrincipals } from "../../../node/users/mod.ts";

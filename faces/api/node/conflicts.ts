@@ -1,6 +1,6 @@
 import { createRoute, z } from "@hono/zod-openapi";
-import { NineError } from "../../../9p/mod.ts";
 import { lostName } from "../../../state/entries/mod.ts";
+import { NineError } from "../../../os/mod.ts";
 import { checkCondition, type Files } from "../../files/mod.ts";
 import type { Caller } from "../../http/mod.ts";
 import { type Api, ERRORS, json, jsonBody, TreePath } from "../schemas.ts";

@@ -1,6 +1,6 @@
 import { createRoute, z } from "@hono/zod-openapi";
-import { NineError, reasonOf } from "../../../9p/mod.ts";
 import { type Api, ERRORS } from "../schemas.ts";
+import { NineError, reasonOf } from "../../../os/mod.ts";
 import { EventJournal, type Numbered } from "./event_journal.ts";
 
 const UNSENT_BYTES_MAX = 256 * 1024;

@@ -1,5 +1,5 @@
-import { NineError } from "../../../9p/mod.ts";
 import { FRAME } from "../../../state/volume/mod.ts";
+import { NineError } from "../../../os/mod.ts";
 import type { Conflict, Told } from "../../../state/worker/mod.ts";
 import { type End, wordOf } from "./end.ts";
 

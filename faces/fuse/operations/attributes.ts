@@ -2,12 +2,12 @@ import {
   type Attr,
   bytesOfName,
   type Change,
-  concatenate,
   NineError,
   type Principals,
   type StatFs,
 } from "../../../9p/mod.ts";
 import type { FileSystem, Operations } from "../file_system.ts";
+import { concatenate } from "../../../lib/concatenate.ts";
 import type { Inode } from "../inodes.ts";
 import { abi, Fattr, Fuse } from "../kernel/abi.ts";
 import type { Reply, Request } from "../kernel/request.ts";

@@ -6,13 +6,13 @@ import {
   errnoOf,
   NineError,
   O,
-  orAborted,
   reasonOf,
   S,
   seekXattr,
   type Whence,
 } from "../../../9p/mod.ts";
 import { Buffers } from "../buffers.ts";
+import { orAborted } from "../../../lib/or_aborted.ts";
 import { isMadeUp, isStream } from "../cache.ts";
 import { type FileSystem, isGone, type Operations, stale } from "../file_system.ts";
 import { type Inode, isSameFile } from "../inodes.ts";

@@ -1,7 +1,7 @@
 /** PROPFIND, RFC 4918 section 9.1. */
 import { posix } from "node:path";
-import { Errno, errnoOf } from "../../../9p/mod.ts";
 import type { FileInfo, Files } from "../../files/mod.ts";
+import { Errno, errnoOf } from "../../../os/mod.ts";
 import { HttpError } from "../../http/mod.ts";
 import { DavError, href, propstat, xmlAnswer } from "../answers.ts";
 import { CHECKSUMS_KEY, OWNCLOUD } from "../checksums.ts";

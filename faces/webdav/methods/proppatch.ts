@@ -1,6 +1,6 @@
 /** PROPPATCH, RFC 4918 section 9.2: all instructions are carried out in their order, or none. */
-import { Errno, errnoOf } from "../../../9p/mod.ts";
 import type { FileInfo } from "../../files/mod.ts";
+import { Errno, errnoOf } from "../../../os/mod.ts";
 import { HttpError } from "../../http/mod.ts";
 import { href, type PropertyStatus, propstat, xmlAnswer } from "../answers.ts";
 import { CHECKSUMS_KEY } from "../checksums.ts";

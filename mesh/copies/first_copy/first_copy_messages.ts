@@ -1,4 +1,4 @@
-import type { ErrnoName } from "../../../9p/mod.ts";
+import type { ErrnoName } from "../../../os/mod.ts";
 import type { Cloned, CloneProgress, ContentsChoice } from "../../../state/worker/mod.ts";
 
 /** What the main isolate says to the Worker that makes a first copy. */

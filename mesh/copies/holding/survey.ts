@@ -1,5 +1,5 @@
-import { NineError } from "../../../9p/mod.ts";
 import type { VolumeStore } from "../../../state/volume/mod.ts";
+import { NineError } from "../../../os/mod.ts";
 import type { MetPeers } from "../met_peers.ts";
 import type { Holding } from "../wire/peer_frames.ts";
 import { within } from "../within.ts";

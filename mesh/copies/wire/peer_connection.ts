@@ -1,5 +1,6 @@
-import { Errno, errnoOf, NineError, reasonOf, TimeBudget } from "../../../9p/mod.ts";
 import type { VolumeStore } from "../../../state/volume/mod.ts";
+import { TimeBudget } from "../../../lib/time_budget.ts";
+import { Errno, errnoOf, NineError, reasonOf } from "../../../os/mod.ts";
 import type { Told, Wish } from "../../../state/worker/mod.ts";
 import { HoldingQuestions } from "../holding/holding_questions.ts";
 import { ExchangeDriver } from "../exchange_driver.ts";

@@ -1,5 +1,5 @@
 import { z } from "zod";
-import { NineError } from "../../../9p/mod.ts";
+import { NineError } from "../../../os/mod.ts";
 
 /**
  * What the copies of a volume on two nodes say to each other over one stream: frames `length[4] kind[1] channel[4]`, little-endian, and `length` bytes. A channel is one exchange, or one transfer;

@@ -1,5 +1,5 @@
 import { Buffer } from "node:buffer";
-import { NineError } from "../../../9p/mod.ts";
+import { NineError } from "../../../os/mod.ts";
 import type { FromWorker, ToWorker } from "../messages.ts";
 
 /** Fetches are aligned blocks of this size, small enough to cross a slow link before the timeout. */

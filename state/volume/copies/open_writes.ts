@@ -1,4 +1,4 @@
-import { NineError } from "../../../9p/mod.ts";
+import { NineError } from "../../../os/mod.ts";
 import type { FileUse } from "../../store/mod.ts";
 
 /** Most programs close a file right after fsync(2), and the close makes the version. */
