@@ -1,5 +1,5 @@
 import { escapeJson, escapeLines, escapeText } from "../9p/client_only.ts";
-import { progress, styledError } from "./terminal/mod.ts";
+import { progress, styledError, widthOf } from "./terminal/mod.ts";
 
 const utf8 = new TextEncoder();
 const LINES_AT_ONCE = 1000;
@@ -8,7 +8,7 @@ export const SIGPIPE_EXIT = 141;
 
 /** Writes a line to the standard output, whole. */
 export function print(line: string): void {
-  // Whoever reads from a pipe, as `less`, may have the terminal from now on.
+  // The reader of a pipe, such as `less`, may take over the terminal.
   if (Deno.stdout.isTerminal()) progress.giveWay();
   else progress.end();
   writeOutput(utf8.encode(`${line}\n`));
@@ -21,7 +21,7 @@ export function printLines(lines: readonly string[]): void {
   }
 }
 
-/** Writes what a file holds. When more comes is up to the file, so no progress is shown from then on. */
+/** Writes file contents. The file may keep its reader waiting, so the progress line ends. */
 export function printBytes(bytes: Uint8Array): void {
   progress.end();
   writeOutput(bytes);
@@ -67,11 +67,16 @@ export function visible(text: string): string {
 
 /** Rows as columns, two blanks apart; `right` names the columns that hold numbers. */
 export function table(rows: readonly (readonly string[])[], right: readonly number[] = []): string[] {
+  // No padding follows the last column, which often holds names: it need not be measured.
+  const last = rows.reduce((most, row) => Math.max(most, row.length), 0) - 1;
+  const measured = rows.map((row) => row.map((cell, i) => i < last || right.includes(i) ? widthOf(cell) : 0));
   const widths: number[] = [];
-  for (const row of rows) row.forEach((cell, i) => widths[i] = Math.max(widths[i] ?? 0, cell.length));
-  return rows.map((row) =>
-    row.map((cell, i) => right.includes(i) ? cell.padStart(widths[i]) : cell.padEnd(widths[i])).join("  ")
-      .trimEnd()
+  for (const row of measured) row.forEach((width, i) => widths[i] = Math.max(widths[i] ?? 0, width));
+  return rows.map((row, at) =>
+    row.map((cell, i) => {
+      const padding = " ".repeat(widths[i] - measured[at][i]);
+      return right.includes(i) ? padding + cell : cell + padding;
+    }).join("  ").trimEnd()
   );
 }
 

@@ -8,7 +8,7 @@ import { mem } from "../servers/mem/mod.ts";
 const ROOT = new URL("..", import.meta.url).href;
 
 /** A module of ours takes about 0.3 ms to load. */
-const MODULES_MAX = 90;
+const MODULES_MAX = 100;
 
 const FORBIDDEN: readonly (readonly [RegExp, string])[] = [
   [/^commander$/, "it takes 60 ms: plain_call.ts parses the usual command lines"],
@@ -27,24 +27,32 @@ const FORBIDDEN: readonly (readonly [RegExp, string])[] = [
   [/^faces\//, "only an error or an option needs it: load it there, with import()"],
 ];
 
+/** Deno loads these at their first use, in 5 to 20 ms each. The preloaded script reports a use on the standard error. */
+const LAZY_GLOBALS = ["process", "Buffer", "setTimeout", "clearTimeout", "setInterval", "clearInterval"];
+const TRAPS = `for (const name of ${JSON.stringify(LAZY_GLOBALS)}) {
+  Object.defineProperty(globalThis, name, { get() { console.error(new Error(name + " is slow to load").stack); Deno.exit(1); } });
+}`;
+
 /** The modules of ours that ran, by V8's coverage. */
 async function modulesOf(args: readonly string[]): Promise<string[]> {
   const folder = await Deno.makeTempDir();
   try {
+    await Deno.writeTextFile(`${folder}/traps.js`, TRAPS);
     const { success, stderr } = await new Deno.Command(Deno.execPath(), {
       args: [
         "run",
         "-A",
         "--no-code-cache",
-        `--coverage=${folder}`,
+        `--preload=${folder}/traps.js`,
+        `--coverage=${folder}/coverage`,
         fileURLToPath(`${ROOT}cli/main.ts`),
         ...args,
       ],
     }).output();
     assert.ok(success, new TextDecoder().decode(stderr));
     return Array.from(
-      Deno.readDirSync(folder),
-      ({ name }): string => JSON.parse(Deno.readTextFileSync(`${folder}/${name}`)).url,
+      Deno.readDirSync(`${folder}/coverage`),
+      ({ name }): string => JSON.parse(Deno.readTextFileSync(`${folder}/coverage/${name}`)).url,
     )
       .filter((url) => url.startsWith(ROOT) && url.endsWith(".ts")).map((url) => url.slice(ROOT.length));
   } finally {

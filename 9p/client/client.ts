@@ -272,7 +272,7 @@ export class Client implements AsyncDisposable {
       await Promise.race([done, late]);
     } finally {
       this.#aborts.delete(signal, abort);
-      clearTimeout(timer);
+      if (timer !== undefined) clearTimeout(timer);
     }
   }
 
@@ -325,7 +325,8 @@ export class Client implements AsyncDisposable {
 
   /** Nothing more comes of the request, or of its Tflush. */
   #paid(waiting: Waiting): void {
-    clearTimeout(waiting.cancelled?.timer);
+    // Deno loads its timers at their first use, which would cost every command 10 ms.
+    if (waiting.cancelled) clearTimeout(waiting.cancelled.timer);
     if (!waiting.owed) return;
     this.#owed.delete(waiting.owed);
     waiting.owed.resolve();
