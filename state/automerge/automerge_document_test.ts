@@ -6,7 +6,9 @@ import { automerge } from "./mod.ts";
 
 const ID = "doc" as DocId;
 const ACTOR = "aa";
-/** With some that JavaScript's objects treat specially: all keys at once pass through one. */
+/**
+ * Includes keys that JavaScript objects treat specially, since bulk reads and writes pass through an object.
+ */
 const KEYS = ["__proto__", "length", "7", ...Array.from({ length: 24 }, (_, i) => `k${i}`)] as Key[];
 
 const texts = (values: readonly Uint8Array[]) => values.map((value) => value.join()).sort();

@@ -4,7 +4,7 @@ import { carry } from "../simulated/carry_exchange.ts";
 import { noise, Volume } from "../simulated/volume_client.ts";
 import { receiveClone, verify } from "../worker/mod.ts";
 
-/** Every so many bytes of what a copy has of contents, and near the end, one is another than it was; twice, and it is as before. */
+/** Corrupts bytes at intervals throughout each pack, and near its end. A second call undoes it. */
 function flip(folder: string): void {
   for (const { name } of Deno.readDirSync(`${folder}/packs`)) {
     const path = `${folder}/packs/${name}`;
@@ -45,7 +45,7 @@ Deno.test("contents that no replica has are absent, not damaged, and arrive from
         );
       }
     }
-    // Collecting goes on, and so does writing.
+    // Collection and writes still work.
     {
       await using b = await Volume.open(`${folder}/b`);
       await b.store.collect();

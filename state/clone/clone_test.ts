@@ -18,7 +18,7 @@ async function withFolder(act: (folder: string) => Promise<void>): Promise<void>
   }
 }
 
-/** For tests that name places in the first pack: a spool would become another. */
+/** For tests that use offsets in the first pack: a spool would become a second pack. */
 const ONE_PACK = { spoolAfterBytes: Infinity };
 
 async function made(folder: string, options = {}): Promise<Volume> {
@@ -126,7 +126,7 @@ Deno.test("a clone that is interrupted anywhere leaves no volume, and the next a
 Deno.test("a stopped clone resumes with the received contents that are sound", async () => {
   await withFolder(async (folder) => {
     await using source = await made(`${folder}/a`, ONE_PACK);
-    // How many bytes of contents come in a try that is cut after so many messages with some.
+    // Runs an attempt that is cut after this many pack messages, and returns the content bytes received.
     const attempt = async (messages: number): Promise<number> => {
       const plain = await source.source();
       let bytes = 0;
@@ -148,13 +148,13 @@ Deno.test("a stopped clone resumes with the received contents that are sound", a
     assert.ok(await attempt(2) > 1_900_000);
     const pack = `${folder}/.b.cloning/packs/000001`;
     assert.ok(Deno.statSync(pack).size > 1_800_000);
-    // Power was lost, and what was not durable yet is gone.
+    // Simulate a power loss that drops the unsynced tail.
     const bytes = Deno.readFileSync(pack);
     Deno.writeFileSync(pack, bytes.fill(0, 1_500_000));
     Deno.writeFileSync(`${folder}/.b.cloning/packs/000007`, bytes);
     const second = await attempt(1);
     assert.ok(second > 900_000 && second < 1_000_000, `${second} bytes`);
-    // The other copy may move its chunks meanwhile, so that some are in another pack than they came in.
+    // The source may move chunks to other packs between attempts.
     await source.put("folder/large", "short");
     await source.put("other", noise(300_000, 5));
     await source.store.collect();
@@ -247,7 +247,8 @@ Deno.test("unsound data from a source creates no volume", async () => {
       (message) => message[0] === STATE.pack ? stateMessage(STATE.end) : message,
       /did not arrive/,
     );
-    // A name is changed in the index alone, a key is taken for a secret, and a name of a file becomes a path.
+    // Corrupt a name in the index alone, send a meta key that was not requested, and turn a file name into a
+    // path.
     await wrong(text("folder", "folded"), /is damaged/);
     await wrong(text("lastIno", "secrets"), /"secrets", which was not requested/);
     await wrong((message) => {

@@ -5,7 +5,7 @@ import { type ClonedChunk, ClonedPacks } from "./cloned_packs.ts";
 
 const PACKS = 300;
 
-/** The same disk, which tells how many of its files were open at once. */
+/** Wraps a disk, and counts the most files that were open at once. */
 function counting(disk: Disk): Disk & { readonly most: number } {
   const counted = { most: 0 };
   let now = 0;
@@ -37,7 +37,7 @@ Deno.test("resuming a clone opens only a few of its packs at once", async () => 
         const bytes = new Uint8Array(8).fill(pack);
         packs.put({ pack, offset: 0, bytes });
         chunks.push({ id: idOf(bytes), pack, offset: 0, length: bytes.byteLength });
-        // As they come, a while lies between two.
+        // Real packs arrive with pauses between them.
         if (pack % 16 === 0) await new Promise((next) => setTimeout(next, 20));
       }
       await packs.finish();

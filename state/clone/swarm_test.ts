@@ -8,7 +8,7 @@ const CONTENTS = Array.from({ length: 5000 }, (_, i) => new TextEncoder().encode
 const CHUNKS = CONTENTS.map((bytes, offset) => ({ id: idOf(bytes), pack: 1, offset, length: bytes.length }));
 const NUMBERS = new Map(CHUNKS.map(({ id }, i) => [String(id), i]));
 
-/** A copy that answers so many chunks in each tick. */
+/** A replica that answers `rate` chunks in each tick. */
 class Copy implements Holder {
   readonly owed: Uint8Array[] = [];
   refused: string | undefined;
@@ -25,7 +25,7 @@ class Copy implements Holder {
   }
 }
 
-/** The ticks until all chunks have come, right and in order. */
+/** The ticks until all chunks have arrived, correct and in order. */
 function ticksWith(...copies: Copy[]): number {
   const came: Uint8Array[] = [];
   const swarm = new Swarm(CHUNKS, copies, idOf, (_, bytes) => came.push(bytes));

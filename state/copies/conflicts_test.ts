@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { type Copy, meet, plain, World } from "../simulated/copies.ts";
 
-/** Two copies that begin alike, work apart and meet. */
+/** Two replicas start equal, work concurrently and sync. */
 async function apart(
   before: (copy: Copy) => void,
   one: (copy: Copy) => void,
@@ -84,7 +84,7 @@ Deno.test("moves that would form a cycle: one is reverted, and nothing is lost",
     (copy) => copy.mv("e", "d/e"),
     ["e/", "e/d/", "e/d/f = x", "e/g = y"],
     ([a, b]) => {
-      // The one that was reverted goes where it was to go, once the other is out of its way.
+      // The displaced directory completes its move once the cycle is gone.
       a.mv("e/d", "d");
       assert.deepEqual(a.tree(), ["d/", "d/e/", "d/e/g = y", "d/f = x"]);
       assert.deepEqual(meet([a, b]), a.tree());
@@ -120,7 +120,7 @@ Deno.test("mkdir / mkdir: one directory with both contents, which keeps its numb
     "d/g = g",
   ], ([a, b]) => {
     assert.deepEqual([a, b].map((copy) => copy.at("d")), numbers);
-    // What is done in it, to it and with it is done to both.
+    // Operations on the merged directory affect both originals.
     a.write("d/h", "h");
     a.rm("d/f");
     a.rm("d/g");
@@ -265,7 +265,7 @@ for (
       assert.equal(a.at(path), ino);
       meet([a, b]);
       for (const copy of [a, b]) assert.equal(copy.read(path), content);
-      // Nothing hangs on the other one any more.
+      // The file no longer depends on the winner.
       b.rm("f");
       b.check();
       assert.equal(b.read(path), content);
@@ -328,7 +328,7 @@ Deno.test("when the winner of a name goes, the loser keeps its conflict name", (
     assert.deepEqual(meet([a, b]), ["f = mine"]);
   }));
 
-/** The conflicts of a copy without what tells of them which, each with what it lost against. */
+/** A replica's conflicts without author and hash, each with the path that it lost against. */
 const listed = (copy: Copy, conflicts = copy.keeper.conflicts.withNamed()) =>
   conflicts.map(({ path, of, lost, size }) =>
     [...plain([path]), of, lost, copy.read(path)].join(" ") +
@@ -357,7 +357,7 @@ for (
         assert.deepEqual(listed(a), [lost]);
         act(a);
         assert.deepEqual(listed(a), [lost]);
-        // An exchange asks for no more than the tree's rows tell.
+        // An exchange lists only the conflicts in the tree's rows.
         assert.deepEqual(a.keeper.conflicts.all().length, isNamed ? 0 : 1);
         meet([a, b]);
         assert.deepEqual(listed(b), [lost]);
@@ -504,7 +504,7 @@ Deno.test("a file that is saved from a merged folder changes the time of that fo
     }
   }, (copy) => copy.write("f", "old")));
 
-/** What is done to a conflict file, and which path has which text afterwards. */
+/** Operations on a conflict file. Each returns a path and the text that it must have afterwards. */
 const USES: Record<string, (copy: Copy, path: string) => readonly [string, string]> = {
   moved(copy, path) {
     copy.mv(path, "kept");

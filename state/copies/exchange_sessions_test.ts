@@ -13,7 +13,7 @@ Deno.test("any number of conflicts is reported, in frames within the reader's li
     posted.push(message);
     if (message.kind === "exchangeEnded") ended.resolve();
   };
-  // Nothing else is asked of the copy.
+  // Listing conflicts needs no other option.
   const exchanges = new ExchangeSessions(
     { conflicts: () => conflicts, post } as unknown as ExchangeSessionsOptions,
   );

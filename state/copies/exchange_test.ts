@@ -37,7 +37,7 @@ const noise = (length: number, seed: number) =>
   Uint8Array.from({ length }, (_, i) => Math.imul(i + seed * 7919, 0x9e3779b1) >>> 24);
 const names = (store: VolumeStore) => store.index.list(ROOT_INO, 0, 1000).map(({ name }) => name).sort();
 
-/** Two copies, the second made of the first. */
+/** Two replicas, the second a copy of the first. */
 async function withCopies(
   act: (a: VolumeStore, b: VolumeStore, folders: string[]) => Promise<void>,
   gatherMs = 1,
@@ -69,7 +69,7 @@ async function withCopies(
 
 Deno.test("an exchange includes every acknowledged write, however far the index lags", async () => {
   await withCopies(async (a, b) => {
-    // As git does: the one name is never there when it is done.
+    // As git does: the lock file's name is gone by the end.
     const ino = put(a, "index.lock", noise(1000, 2));
     const words = { parent: ROOT_INO, name: "index.lock", toParent: ROOT_INO, toName: "index", held: false };
     a.append({ kind: "rename", by: "me", time: now(), ino, eid: a.nextEid(), ...words });
@@ -130,7 +130,7 @@ Deno.test("a dry run reports the amounts and transfers nothing", async () => {
     put(a, "new", noise(10, 1));
     await a.caughtUp();
     const { a: told } = await carry(await a.exchange(), await b.exchange(), { wish: { isDry: true } });
-    // What comes is the record by which the copied folder has a key of its own.
+    // The record to receive is the one that admits the copied folder's new key.
     assert.ok("dry" in told && told.dry.toSend === 1 && told.dry.toReceive === 1, JSON.stringify(told));
     assert.equal(get(b, "new"), undefined);
   });

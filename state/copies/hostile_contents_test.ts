@@ -1,4 +1,4 @@
-/** Contents as a member of the volume names them who is not honest, with all that is stored. */
+/** Invalid contents that a faulty member refers to, tested on replicas with real storage. */
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { DatabaseSync } from "node:sqlite";
@@ -18,7 +18,7 @@ interface Named {
   readonly descriptor: Uint8Array;
 }
 
-/** What the liar wrote and the other has not got, with each content another one. */
+/** The faulty replica's records that `to` lacks, with every content replaced by `content`. */
 function forged(liar: Copy, to: Copy, content: Named): SignedRecord[] {
   liar.keeper.share();
   const key = copyKey(meta(liar, "secret"));
@@ -43,7 +43,10 @@ function meta(copy: Copy, key: string): Uint8Array {
   return db.prepare("SELECT value FROM meta WHERE key = ?").get(key)!.value as Uint8Array;
 }
 
-/** An honest copy takes that in, and goes on: it is sound, lets go of what is not used any more, and heals. Gives what was refused. */
+/**
+ * An honest replica receives the forged records, and must still verify, collect and heal. Returns the reasons
+ * for refusals.
+ */
 async function meetsLiar(
   named: Named | ((idOf: IdOf) => Named),
   chunks: (idOf: IdOf) => readonly Uint8Array[] = () => [],
@@ -66,7 +69,7 @@ async function meetsLiar(
     reasons = refused.map(({ reason }) => reason);
     honest.keeper.collect({ everything: 0, hourly: 0, daily: 0 });
     void [...honest.keeper.copy.store({ name: "", heals: true, take: () => Promise.resolve([]) }).lacking()];
-    // What is not refused is not readable, and that is all.
+    // An accepted forgery is unreadable, and does no other harm.
     honest.write("mine", "still here");
     assert.equal(honest.read("mine"), "still here");
     then(honest);
@@ -93,7 +96,7 @@ for (
   });
 }
 
-/** A list that says 4,096 times that so many bytes are in what has this id. */
+/** A list with 4,096 entries, each claiming `length` bytes under this id. */
 function list(length: number, id: Uint8Array): Uint8Array {
   const bytes = new Uint8Array(4096 * 40);
   const view = new DataView(bytes.buffer);
@@ -113,7 +116,7 @@ Deno.test("a chunk that is falsely named as a list blocks neither its record nor
   assert.deepEqual(await meetsLiar(content, () => [chunk], true), []);
 });
 
-/** Those of a content of 2^48 bytes. */
+/** The lists of a content of 2^48 bytes. */
 function endlessLists(idOf: IdOf): Uint8Array[] {
   const found: Uint8Array[] = [];
   let id = ID;

@@ -6,7 +6,7 @@ import { Volume } from "../simulated/volume_client.ts";
 
 const nowSec = () => Math.floor(Date.now() / 1000);
 
-/** What is seen of two closed volumes without opening them. */
+/** Whether two closed volumes are known to be equal, without opening them. */
 function isOne(a: string, b: string, sec = nowSec()): boolean | undefined {
   const [own, other] = [knownAtRest(a), knownAtRest(b)];
   return own && other && haveNothingToTell(own, other, sec);
@@ -30,7 +30,7 @@ Deno.test("two closed replicas are recognised as equal without opening them, and
     copyFolder(a, b);
     assert.equal(isOne(a, b), undefined, "the copied folder has no name of its own yet");
     await meet(a, b);
-    // Each has told that it has what the other one has.
+    // Each has acknowledged the other's records.
     await meet(a, b);
     assert.equal(isOne(a, b), true);
     assert.equal(isOne(a, b, nowSec() + 25 * 3600), false, "after a day they tell it again");
@@ -44,7 +44,7 @@ Deno.test("two closed replicas are recognised as equal without opening them, and
     await meet(a, b);
     assert.equal(isOne(a, b), true);
     {
-      // It dies with a change in its log.
+      // The replica crashes with an unapplied change in its log.
       const volume = await Volume.open(a);
       volume.store.append({
         ...{ kind: "snapshot", by: "me", time: { sec: nowSec(), nsec: 0 }, name: "unapplied" },

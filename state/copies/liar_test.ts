@@ -1,4 +1,4 @@
-/** What a member of the volume says who is not honest, to a copy with all that is stored. */
+/** Messages from a faulty member to a replica with real storage. */
 import assert from "node:assert/strict";
 import { DatabaseSync } from "node:sqlite";
 import { copyKey, hashOf, newCopyKey, packRecord, type SignedRecord } from "../record/mod.ts";
@@ -11,7 +11,7 @@ import { Volume } from "../simulated/volume_client.ts";
 type Hello = Message & { kind: "hello" };
 type Said = Parameters<typeof packMessage>[0];
 
-/** Answers what the copy says, and gives what came of it. */
+/** Answers the replica's messages, and returns its final report. */
 async function speak(
   volume: Volume,
   answer: (heard: Message) => readonly Said[],
@@ -34,7 +34,7 @@ async function speak(
         try {
           await exchange.write(packFrame({ kind: FRAME.message, payload: packMessage(message) }));
         } catch {
-          // The copy has ended it.
+          // The replica has ended the exchange.
         }
       }
     }

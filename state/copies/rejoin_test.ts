@@ -18,7 +18,7 @@ async function withFolder(act: (folder: string) => Promise<void>): Promise<void>
   }
 }
 
-/** Two copies meet as often as it takes, and say what they did in between. */
+/** Syncs two replicas as often as needed, and returns the steps that they took. */
 async function meet(a: Volume, b: Volume): Promise<string[]> {
   const steps: string[] = [];
   for (let round = 0; round < 10; round++) {
@@ -45,7 +45,7 @@ async function rejoin(a: Volume, b: Volume): Promise<void> {
   assert.ok("stated" in told, JSON.stringify(told));
 }
 
-/** As a backup of the whole disk puts it back, or a copy of it: whoever opens it does not see that it is one. */
+/** Hides that a folder is a copy, as a block-level copy or a restored disk image would. */
 function asOriginal(folder: string): void {
   const db = new DatabaseSync(`${folder}/${DATABASE}`);
   db.prepare("UPDATE meta SET value = ? WHERE key = 'place'").run(fileIdentity(`${folder}/${DATABASE}`));
@@ -64,7 +64,7 @@ async function begun(folder: string): Promise<void> {
   await volume.put("notes.md", "one\n\ntwo\n\nthree\n");
 }
 
-/** What each side does by itself. */
+/** Makes one side's independent changes. */
 async function change(volume: Volume, who: string): Promise<void> {
   await volume.mkdir(`of ${who}`);
   await volume.put(`of ${who}/file`, `written by ${who}`);
@@ -97,7 +97,7 @@ function check(volume: Volume, whose: readonly string[]): void {
   if (whose.length > 1) assert.ok(lines.includes("notes.md = one a\n\ntwo\n\nthree b\n"), lines);
 }
 
-Deno.test("a home that was copied is a copy with a key of its own, and the two meet", async () => {
+Deno.test("a copied home gets a key of its own, and syncs with the original", async () => {
   await withFolder(async (folder) => {
     const folders = [`${folder}/a`, `${folder}/b`];
     await begun(folders[0]);
@@ -119,7 +119,7 @@ Deno.test("a home that was copied is a copy with a key of its own, and the two m
   });
 });
 
-Deno.test("a copied home that does not know that it is one gives way when it meets the other: nothing is lost on either side", async () => {
+Deno.test("an undetected copy of a home yields its branch when it meets the original, and nothing is lost", async () => {
   for (let round = 0; round < 3; round++) {
     await withFolder(async (folder) => {
       const folders = [`${folder}/a`, `${folder}/b`];
@@ -138,7 +138,7 @@ Deno.test("a copied home that does not know that it is one gives way when it mee
         const steps = await meet(a, b);
         assert.equal(steps.length, 1, steps.join());
         check(a, ["a", "b"]);
-        // What was is as it was.
+        // The snapshots are unchanged.
         for (const [i, volume] of [a, b].entries()) {
           const { seq } = volume.store.index.past.snapshot(`of ${"ab"[i]}`)!;
           assert.deepEqual(volume.tree(seq), before[i]);
@@ -153,7 +153,7 @@ Deno.test("a copied home that does not know that it is one gives way when it mee
   }
 });
 
-Deno.test("a restored backup goes on under another name, and what it wrote before and had forgotten comes back", async () => {
+Deno.test("a restored backup takes a new author, and gets its lost writes back", async () => {
   await withFolder(async (folder) => {
     const [a, b, backup] = ["a", "b", "backup"].map((name) => `${folder}/${name}`);
     await begun(a);
@@ -177,7 +177,7 @@ Deno.test("a restored backup goes on under another name, and what it wrote befor
       await using restored = await Volume.open(a);
       await using other = await Volume.open(b);
       const before = restored.store.status().incarnation;
-      // Without anything new of its own, and then with it.
+      // First without new writes of its own, and then with some.
       const [step] = await meet(restored, other);
       assert.match(step, /"older".* again -/);
       assert.notEqual(restored.store.status().incarnation, before);
@@ -190,7 +190,7 @@ Deno.test("a restored backup goes on under another name, and what it wrote befor
   });
 });
 
-Deno.test("a restored backup that was written to before it met anybody loses nothing, and no third copy does", async () => {
+Deno.test("a restored backup that is written to before its first exchange loses nothing, nor does a third replica", async () => {
   await withFolder(async (folder) => {
     const [a, b, c, backup] = ["a", "b", "c", "backup"].map((name) => `${folder}/${name}`);
     await begun(a);
@@ -214,7 +214,7 @@ Deno.test("a restored backup that was written to before it met anybody loses not
       await using third = await Volume.open(c);
       await change(restored, "restored");
       await restored.rm("gone");
-      // The third has seen the one side, the second the other one.
+      // The third replica has seen one branch, and the second the other.
       await meet(restored, third);
       await third.put("of restored/file", "written by restored and changed by c");
       await third.put("of c", "after restored");
@@ -237,7 +237,10 @@ Deno.test("a restored backup that was written to before it met anybody loses not
   });
 });
 
-/** A journal that has let go of nearly all records after a moment, whoever lacks them and said nothing in this second. */
+/**
+ * Options that prune nearly all records after a moment, without waiting for a replica that was silent in this
+ * second.
+ */
 const SHORT = { journal: { records: 4, bytes: 1_000_000 }, copies: { days: 0 } };
 
 async function shortened(volume: Volume): Promise<void> {
@@ -248,7 +251,7 @@ async function shortened(volume: Volume): Promise<void> {
   await volume.rm("filler 1");
 }
 
-Deno.test("a copy that comes back after records are gone takes the other one's state, and loses nothing of its own", async () => {
+Deno.test("a replica that returns after records were pruned merges the peer's state, and loses no write", async () => {
   await withFolder(async (folder) => {
     const folders = [`${folder}/a`, `${folder}/b`];
     await begun(folders[0]);
@@ -266,7 +269,7 @@ Deno.test("a copy that comes back after records are gone takes the other one's s
       const steps = await meet(a, b);
       assert.match(steps[0], /"gone"/);
       check(a, ["a", "b"]);
-      // What was is as it was, on the copy that came back as well.
+      // The snapshots are unchanged, on the returning replica too.
       const { past } = b.store.index;
       assert.deepEqual(b.tree(past.snapshot("of b")!.seq), before);
       const name = past.snapshots().find(({ name }) => name.startsWith("before-rejoin-"))!.name;
@@ -279,7 +282,7 @@ Deno.test("a copy that comes back after records are gone takes the other one's s
   });
 });
 
-Deno.test("copies that have both let go of what the other one lacks take each other's state", async () => {
+Deno.test("replicas that each pruned records which the other lacks merge each other's state", async () => {
   await withFolder(async (folder) => {
     const folders = [`${folder}/a`, `${folder}/b`];
     await begun(folders[0]);
@@ -300,7 +303,7 @@ Deno.test("copies that have both let go of what the other one lacks take each ot
   });
 });
 
-Deno.test("a rejoin that is cut off anywhere leaves the copy as it was, and the next one goes through", async () => {
+Deno.test("a rejoin that is cut anywhere leaves the replica unchanged, and the next one succeeds", async () => {
   await withFolder(async (folder) => {
     const folders = [`${folder}/a`, `${folder}/b`];
     await begun(folders[0]);
@@ -332,7 +335,7 @@ Deno.test("a rejoin that is cut off anywhere leaves the copy as it was, and the 
   });
 });
 
-Deno.test("what a copied home wrote to files and folders that are gone without a trace elsewhere brings them back", async () => {
+Deno.test("a copied home's writes revive files and folders that were trimmed elsewhere", async () => {
   await withFolder(async (folder) => {
     const [a, b, c] = ["a", "b", "c"].map((name) => `${folder}/${name}`);
     {
@@ -370,7 +373,7 @@ Deno.test("what a copied home wrote to files and folders that are gone without a
   });
 });
 
-Deno.test("a copy that is killed while it gives way, or takes the other one's state, is the old one or the new one", async () => {
+Deno.test("a replica that is killed while it yields a branch or merges a state has the old or the new state", async () => {
   await withFolder(async (folder) => {
     const [from, gone] = [`${folder}/from`, `${folder}/gone`];
     await begun(from);
@@ -384,12 +387,12 @@ Deno.test("a copy that is killed while it gives way, or takes the other one's st
     }
     copyFolder(from, gone);
     {
-      // What it lacks is gone as well.
+      // The records that the other replica lacks are pruned too.
       await using a = await Volume.open(from, SHORT);
       await shortened(a);
     }
     const seen = new Set<string>();
-    // Killed at once nothing has been given up yet; later it depends on the machine what has.
+    // An immediate kill comes before any yielding. For later ones, it depends on the machine's speed.
     for (const afterMs of [undefined, 5, 15, 80]) {
       const folders = ["a", "b"].map((name) => `${folder}/${name} ${afterMs}`);
       copyFolder(`${folder}/fork`, folders[0]);
@@ -430,7 +433,7 @@ Deno.test("a copy that is killed while it gives way, or takes the other one's st
         for (const end of ends) end.close();
         await carried;
         assert.deepEqual(verify(folders[0]).problems, []);
-        // As if it had been in the middle of it.
+        // As if it had been killed during a rejoin.
         Deno.writeTextFileSync(`${folders[0]}/rejoin.sqlite`, "part of another copy's state");
         await using again = await Volume.open(folders[0], SHORT);
         assert.ok(!existsSync(`${folders[0]}/rejoin.sqlite`), "what is of no use any more goes");

@@ -34,7 +34,7 @@ Deno.test("whyRefused: a peer may introduce few authors of its own key, more of 
   assert.equal(why(64, key, "b"), undefined);
   assert.match(why(1024, key, "b")!, /the limit is 1024/);
   assert.equal(why(1024, other, "b"), undefined, "another key is not concerned");
-  // Of those that are here the next records come.
+  // Further records of known authors are still accepted.
   assert.equal(whyRefused(first(7, key), having(1024), rights, "a"), undefined);
 });
 

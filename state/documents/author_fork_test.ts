@@ -6,7 +6,7 @@ import { authorOf } from "../tree/mod.ts";
 import { DATABASE } from "../volume/mod.ts";
 import { type Copy, World } from "../simulated/copies.ts";
 
-/** When each copy was let in, by its key. */
+/** When the replica with this key was admitted. */
 function since(copy: Copy, key: Uint8Array): number {
   using db = new DatabaseSync(`${copy.folder}/${DATABASE}`, { readOnly: true });
   return Number(db.prepare("SELECT since FROM copy WHERE key = ?").get(key)!.since);

@@ -10,7 +10,7 @@ import { amount } from "../../tests/amount.ts";
 const ROOT_INO = 1;
 const FOLDERS = 8;
 const ROUNDS = amount(40, 80);
-/** So short a time ago that all history since is kept. */
+/** Recent enough that all history is kept. */
 const time = { sec: Math.floor(Date.now() / 1000), nsec: 5 };
 const utf8 = new TextEncoder();
 
@@ -50,7 +50,7 @@ async function work(folder: string, options: VolumeStoreOptions): Promise<Volume
     }
     if (round === ROUNDS / 2) await store.snapshot("half", "me");
   }
-  // One is gone, with all that was in it.
+  // One folder is removed with its contents.
   const [gone] = folders;
   store.append({ kind: "unlink", by: "me", time, parent: gone, name: "file", ino: files[0], held: false });
   store.append({
@@ -66,7 +66,7 @@ async function work(folder: string, options: VolumeStoreOptions): Promise<Volume
   return store;
 }
 
-/** All that can be seen: the tree, the tree as it was, and the versions of every file. */
+/** Everything visible: the tree, its past states, and the versions of every file. */
 function seen(index: IndexReader): unknown[] {
   const { past } = index;
   const below = (ino: number, seq: number): unknown[] =>
@@ -87,7 +87,7 @@ function seenIn(folder: string): unknown[] {
   return seen(index);
 }
 
-/** Numbers of what is stored. */
+/** Runs a query that returns one number. */
 function stored(folder: string, sql: string): number {
   const db = new DatabaseSync(`${folder}/${DATABASE}`, { readOnly: true });
   try {
@@ -116,8 +116,8 @@ Deno.test("collection re-roots documents that are mostly history, without any vi
     ].map((sql) => stored(folder, sql));
     await store.collect();
     assert.deepEqual(seen(store.index), before);
-    // What is left is the root with its folders, which has not enough history itself, and in each folder the file: its
-    // name, its contents, and the time of the folder.
+    // The root and its folders remain, as it has too little history to be re-rooted. Each folder keeps its
+    // file's name and contents, and its own time.
     assert.ok(
       stored(folder, "SELECT sum(operations) FROM extent") < 5 * FOLDERS,
       `${stored(folder, "SELECT sum(operations) FROM extent")} after ${operations}`,
@@ -125,7 +125,7 @@ Deno.test("collection re-roots documents that are mostly history, without any vi
     assert.equal(stored(folder, "SELECT count(*) FROM tree_node"), 2 + 2 * (FOLDERS - 1), `of ${nodes}`);
     assert.equal(stored(folder, "SELECT count(*) FROM extent"), FOLDERS, "the folder that is gone has none");
     assert.equal(stored(folder, "SELECT count(*) FROM extent WHERE root > 1"), FOLDERS - 1);
-    // It goes on as before, here and after a start.
+    // The volume keeps working, now and after a restart.
     store.append({
       ...{ kind: "create", by: "me", time, ino: store.nextIno(), parent: ROOT_INO, eid: store.nextEid() },
       ...{ name: "new", mode: S.IFREG | 0o644, uid: "me", gid: "us", flags: 0, rdev: 0, target: "" },
@@ -196,7 +196,7 @@ Deno.test("a kill at any point of compaction leaves everything intact and consis
         for await (const text of child.stdout.pipeThrough(new TextDecoderStream())) {
           steps += text.split("\n").length - 1;
           if (steps <= round) continue;
-          // Now it is somewhere in the next step.
+          // Kill it somewhere in the next step.
           await new Promise((wake) => setTimeout(wake, Math.random() * 8));
           child.kill("SIGKILL");
           break;

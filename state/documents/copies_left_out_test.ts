@@ -8,7 +8,7 @@ import { ReplicaProgress } from "./replica_progress.ts";
 const DAY = 24 * 3600;
 const START = Date.parse("2027-01-01T12:00:00Z") / 1000;
 
-Deno.test("a clock that is years ahead for some days leaves no copy out, and one that is right does after half a year", () => {
+Deno.test("a clock that is years ahead for some days drops no replica, and a correct one does after half a year", () => {
   const db = openDatabase(":memory:");
   const [own, other] = [1, 2].map((byte) => copyKey(new Uint8Array(32).fill(byte)));
   const [author, theirs] = [1, 2].map((byte) => authorOf(new Uint8Array(8).fill(byte)));
@@ -17,7 +17,7 @@ Deno.test("a clock that is years ahead for some days leaves no copy out, and one
   for (let seq = 1; seq <= 9; seq++) {
     journal.append(seq, START, [new Map()], seq === 1 ? [other.publicKey] : []);
   }
-  // By a clock that is wrong as well.
+  // The statement's own time is wrong too.
   const said = sign({ author: theirs, numbers: new Map([[author, 3]]), time: 5 }, other);
   copies.putStatement({
     ...{ author: authorBytes(theirs), slot: 0, bytes: packStatement(said), key: other.publicKey },
@@ -35,7 +35,7 @@ Deno.test("a clock that is years ahead for some days leaves no copy out, and one
     assert.equal(passed(ahead).records, 3, `day ${day}`);
     moments.add(10 + day, ahead);
   }
-  // As many days of use are no accident.
+  // After this many days of use, the clock is believed.
   assert.deepEqual(passed(START + 4006 * DAY), { records: 9, dead: 3 });
   db.close();
 });

@@ -9,7 +9,7 @@ const author = authorOf(new Uint8Array(8));
 const time = { sec: 1_700_000_000, nsec: 0 };
 const common = { uid: "me", gid: "us", atime: time, mtime: time, ctime: time, target: "", rdev: 0 };
 
-/** Directory `depth` of a tree in which each has the next in it. */
+/** The directory at `depth` in a chain of nested directories. */
 function directory(depth: number): NodeId {
   return depth === 0 ? ROOT : nodeId(author, depth * 2);
 }

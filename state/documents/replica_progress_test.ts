@@ -9,10 +9,10 @@ import { Volume } from "../simulated/volume_client.ts";
 import { receiveClone, verify } from "../worker/mod.ts";
 
 const JOURNAL = { records: 20, bytes: 1 << 20 };
-/** Whoever said nothing in this second was away for long. */
+/** A replica that was silent in this second counts as long absent. */
 const SHORT = { copies: { days: 0 } };
 
-/** Copies of one volume, each with a key of its own; the first has let in the others. All are sound in the end. */
+/** Replicas of one volume, each with its own key, admitted by the first. All are verified at the end. */
 async function withCopies(
   count: number,
   options: VolumeStoreOptions,
@@ -53,13 +53,13 @@ function stored({ folder }: Volume, sql: string): number {
 }
 
 const records = (copy: Volume) => stored(copy, "SELECT count(*) FROM journal");
-/** Of which something is in a document. */
+/** The number of nodes that have entries in a document. */
 const nodes = (copy: Volume) => stored(copy, "SELECT count(*) FROM tree_node");
 const copiesOf = (copy: Volume) =>
   copy.store.status().copies as { name?: string; behind?: number; isLeftOut?: boolean }[];
 const wait = (ms: number) => new Promise((wake) => setTimeout(wake, ms));
 
-/** The first of them, started anew. */
+/** Restarts the first replica. */
 async function reopened(copies: Volume[], options: VolumeStoreOptions): Promise<Volume> {
   await copies[0][Symbol.asyncDispose]();
   return copies[0] = await Volume.open(copies[0].folder, options);
@@ -69,7 +69,7 @@ async function write(copy: Volume, count: number): Promise<void> {
   for (let i = 0; i < count; i++) await copy.put("f", `version ${i}`);
 }
 
-/** A directory whose names all go. */
+/** Creates and removes many names in one directory. */
 async function churn(copy: Volume): Promise<void> {
   for (let i = 0; i < 90; i++) await copy.put(`d/${i}`, "x");
   for (let i = 0; i < 90; i++) await copy.rm(`d/${i}`);
@@ -84,7 +84,7 @@ Deno.test("records are pruned once every registered replica has them, and not be
     await a.store.collect();
     assert.ok(records(a) >= 40, `${records(a)}: the third copy has not got them`);
     assert.deepEqual(copiesOf(a).filter(({ behind }) => behind! >= 40).length, 1);
-    // What the third one has comes by the second.
+    // The third replica's statement arrives through the second.
     await meet(b, c);
     await meet(b, c);
     await meet(a, b);
@@ -147,7 +147,7 @@ Deno.test("stable tombstones are trimmed on one replica and through it on the ot
     await a.store.collect();
     assert.ok(nodes(a) >= 90, `${nodes(a)} nodes: the other copy may write to them`);
     await meet(a, b);
-    // That it was looked at is remembered.
+    // The pending trim survives a restart.
     const again = await reopened(copies, {});
     await again.put("g", "x");
     for (let i = 0; i < 100 && nodes(again) >= 90; i++) await wait(100);
@@ -259,7 +259,7 @@ Deno.test("more dependencies than fit in one record are spread over several", as
     const seen = seenIn(a.folder);
     assert.deepEqual(seen.slice(-4), [SEEN_MAX, SEEN_MAX, 10_000 - 2 * SEEN_MAX, 0]);
     await meet(a, b);
-    // What is written over is what was written: its place in the chain is told right.
+    // Later writes replace earlier ones without a conflict, so their dependencies are right.
     await b.put("f", "three");
     await meet(a, b);
     await a.put("f", "four");
@@ -269,7 +269,7 @@ Deno.test("more dependencies than fit in one record are spread over several", as
   });
 });
 
-/** Authors of whom both copies have a record that has gone from their journals. */
+/** Adds authors that each have one record, already pruned from the journal. */
 function addAuthors(folder: string, count: number): void {
   const db = new DatabaseSync(`${folder}/${DATABASE}`);
   const add = db.prepare("INSERT INTO author(author, key, number, hash, seen) VALUES(?, ?, 1, ?, ?)");
@@ -281,11 +281,11 @@ function addAuthors(folder: string, count: number): void {
   }
   db.exec("COMMIT");
   db.close();
-  // It knows of pages that this program wrote.
+  // The guard would report the pages written here as damage.
   Deno.removeSync(`${folder}/${GUARD}`);
 }
 
-/** Of each record how many authors it tells of. */
+/** The number of dependencies in each record. */
 function seenIn(folder: string): number[] {
   const db = new DatabaseSync(`${folder}/${DATABASE}`, { readOnly: true });
   try {

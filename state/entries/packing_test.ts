@@ -49,7 +49,7 @@ const made: Edge = {
 };
 
 fc.configureGlobal({ seed: 1 });
-/** Records as literals make them. */
+/** Generate objects with the ordinary prototype, as literals have. */
 const PLAIN = { noNullPrototype: true } as const;
 const authors = fc.uint8Array({ minLength: 8, maxLength: 8 }).map(authorOf);
 const stamps = fc.record({

@@ -15,7 +15,7 @@ Deno.test("a home has one key, which only its owner reads, and a copy of the hom
     assert.notDeepEqual(other, secret);
     assert.deepEqual(secretIn(copied), other);
     assert.deepEqual(secretIn(file), secret);
-    // Nobody would know it again.
+    // A truncated key is useless, and is replaced.
     truncateSync(file, 31);
     assert.notDeepEqual(secretIn(file), secret);
     assert.ok(readFileSync(file).byteLength > 32);

@@ -7,7 +7,7 @@ Deno.test("replicas that write, crash and sync converge, and lose nothing", asyn
   for (const seed of seeds(5, 20)) await simulateMany(seed, 1);
 });
 
-/** Schedules that failed once, made short. */
+/** Schedules that once failed, shrunk. */
 const FAILED: readonly (readonly [string, readonly number[], number?])[] = [
   [
     "a copy works in a directory that is one with another and was removed elsewhere",
@@ -43,7 +43,7 @@ Deno.test("copies give a directory one time where a conflict file leaves it righ
   await simulate({ copies: 2, steps, edits: true });
 });
 
-/** What is not done, what becomes of that, and the schedule from which on it is looked for. */
+/** The safety measure left out, its consequence, and the seed at which the search starts. */
 const NEGLECTED: readonly (readonly [Neglect, string, number?])[] = [
   ["log", "operations are applied before they are durable in the log"],
   ["database", "records are offered and acknowledged before the database is durable"],

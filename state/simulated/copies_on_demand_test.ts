@@ -1,4 +1,4 @@
-/** Copies with contents on demand, in what random schedules seldom come to: `copies_apart_test.ts` runs those. */
+/** On-demand cases that the random schedules of `copies_apart_test.ts` seldom reach. */
 import assert from "node:assert/strict";
 import { randomFrom } from "../tree/simulation.ts";
 import { World } from "./world.ts";
@@ -25,7 +25,7 @@ Deno.test("a write over freshly fetched contents survives a power loss, since th
       assert.ok(await reads.of(1, randomFrom(5)).bring(copy.row("b"), 6, 12));
       copy.append("b", "and on\n");
       await copy.sync();
-      // It looks itself whether all that was logged became versions.
+      // The restart itself checks that all logged writes became versions.
       world.copies[1] = await copy.restart(lossSeed);
       assert.equal(world.copies[1].read("b"), "begun\nand on\n");
     });
@@ -53,7 +53,7 @@ Deno.test("contents fetched for a cancelled read are entered once the replica be
   await withCopies(2, [1], async ({ copies: [whole, copy], meetings }) => {
     whole.write("e", "later\n");
     await whole.catchUp();
-    // So that nothing else is left to say.
+    // Sync twice, so that no records or statements are left to exchange.
     for (let round = 0; round < 2; round++) await meetings.quiet([1, 0]);
     const [id] = copy.lacking(copy.row("e"));
     assert.ok(copy.keeper.copy.demandStore.putChunk(id, whole.keeper.copy.demandStore.chunk(id)!));

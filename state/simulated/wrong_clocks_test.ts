@@ -19,7 +19,7 @@ Deno.test("replicas keep syncing when one's clock is years ahead or in 1970, and
       const [a, b, c] = world.copies;
       a.wiring.clock.skewSec = skewSec;
       await write(a, "wrong", "by a wrong clock");
-      // One with a right clock goes on after that.
+      // A replica with a correct clock writes after that.
       await world.meetings.quiet([0, 1]);
       await write(b, "wrong", "by a right one");
       await world.meetings.quiet([1, 2]);

@@ -75,7 +75,8 @@ Deno.test("trimming does not lose a write that is concurrent with a removal", as
   c.tree.write("f", "new");
   c.flush();
   await meet(a, b);
-  // The third learns of the removal from the second, which learns that it did, and then the first hears just that.
+  // The third replica receives the removal from the second, which gets its statement. The first then receives
+  // only that statement.
   await meet(b, c);
   await meet(b, c);
   let isHeard = false;

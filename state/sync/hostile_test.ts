@@ -23,7 +23,7 @@ const kinds = (sessions: readonly Session[]) => sessions.map(({ ending }) => end
 const DONE = ["done", "done"];
 const KEYS = [1, 2, 3, 7].map((number) => keyOf(number).publicKey);
 
-/** Two honest copies with a file, and a member of the volume who is not honest. */
+/** Two honest replicas with a file, and a faulty member of the volume. */
 async function members<T extends Copy>(make: (number: number) => T | Copy = (number) => new Copy(number)) {
   const a = Copy.first(1);
   a.tree.write("f", "x");
@@ -36,7 +36,7 @@ async function members<T extends Copy>(make: (number: number) => T | Copy = (num
   return { a, b, liar };
 }
 
-/** Honest copies go on as if nothing had been, and have the same tree. */
+/** Checks that the honest replicas keep working and converge. */
 async function goOn(a: Copy, b: Copy): Promise<void> {
   const name = `still ${a.journal.length}`;
   a.tree.write(name, "here");
@@ -52,7 +52,7 @@ async function goOn(a: Copy, b: Copy): Promise<void> {
   assertEquals(vector(a), vector(b));
 }
 
-/** A record of the liar is refused by both honest copies, for that reason, and nothing that comes after it is taken. */
+/** Checks that both honest replicas refuse a forged record for this reason, and every record after it. */
 async function refused(forge: (liar: Copy, a: Copy) => SignedRecord | Partial<Record>, reason: RegExp) {
   const { a, b, liar } = await members();
   liar.tree.mkdir("before");
@@ -94,7 +94,7 @@ Deno.test("a record without a signature is refused", async () => {
 Deno.test("a record in another's name is refused", async () => {
   const { a, b, liar } = await members();
   const { number, hash } = a.authors().get(a.self.author) as { number: number; hash: Uint8Array };
-  // Not known to the first copy itself, and told to the second as if the first had written it.
+  // A record that the first replica never wrote, sent to the second in its name.
   const { author } = a.self;
   const seen: Record["seen"] = [];
   const forged = liar.signed({ author, number: number + 1, previous: hash, seen, key: undefined });
@@ -261,7 +261,7 @@ Deno.test("an author that sends two replicas different records is reported when 
       assertEquals([author, whose, number, isExact], [liar.self.author, "other", 41, true]);
       lower.push(ending.lower);
     }
-    // Whose tree stays, both say the same.
+    // Both sides agree on which branch stays.
     assertEquals(lower.sort(), ["mine", "theirs"]);
   }
   assertEquals([a.tree.tree(), b.tree.tree()], before);
@@ -459,12 +459,12 @@ Deno.test("a flooding peer is stopped before it uses up memory", async () => {
     [{ kind: "probe", author: a.self.author, samples: [] }, {}],
   ];
   for (const [message, hello] of floods) {
-    // Who floods does not listen.
+    // A flooding peer does not read replies.
     const { session, count } = await speakTo(a, liar, { ...hello, isDeaf: true }, Array(1000).fill(message));
     assert(session.ending !== undefined, message.kind);
     assert(count < 20, `${count} messages of ${message.kind}`);
   }
-  // So many authors that nobody knows are not refused one by one.
+  // This many unknown authors are not refused one by one.
   const authors = Array.from(
     { length: 1000 },
     (_, i) => authorOf(new Uint8Array([1, 2, 3, 4, 5, 6, i >> 8, i & 255])),
@@ -564,19 +564,19 @@ Deno.test("random messages of any length are refused", async () => {
 });
 
 interface Words {
-  /** Authors that the liar says to have something else of than it has. */
+  /** Heads that the faulty replica claims in place of its real ones. */
   readonly claimed?: Hello["vector"];
   readonly protocol?: number;
   readonly volume?: Uint8Array;
-  /** It knows all that the honest one knows, and says so. */
+  /** The faulty replica claims to know everything that the honest one does. */
   readonly isEqual?: boolean;
-  /** It never hears what is said to it. */
+  /** The faulty replica never reads replies. */
   readonly isDeaf?: boolean;
-  /** The honest one's storage takes its time. */
+  /** The honest replica's storage is slow. */
   readonly isHeld?: boolean;
 }
 
-/** Says hello to an honest copy, and then these messages as long as it listens. `count`: how many it took. */
+/** Sends an honest replica a hello, and then these messages while it listens. `count` is how many it took. */
 async function speakTo(
   honest: Copy,
   liar: Copy,
@@ -609,7 +609,7 @@ async function speakTo(
   return { session, answers, count };
 }
 
-/** A copy that has the lists of all contents still to come: what is sent to it waits. */
+/** A replica that waits for a missing chunk, so that the records sent to it pile up. */
 class Held extends Copy {
   constructor(readonly honest: Copy) {
     super(honest.number);

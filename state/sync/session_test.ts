@@ -52,7 +52,7 @@ Deno.test("the traffic between equal replicas does not grow with the tree", asyn
     bytes.push(sessions[0].summary.sent.bytes + sessions[1].summary.sent.bytes);
   }
   assert(bytes[0] < 400, `${bytes}`);
-  // A number has another digit.
+  // A larger number may take more bytes.
   assert(bytes[1] <= bytes[0] + 4, `${bytes}`);
 });
 
@@ -66,7 +66,7 @@ Deno.test("a session that is cut after any message resumes in the next, without 
     assertEquals(b.tree.tree(), a.tree.tree());
     const took = b.authors().get(a.self.author)?.number;
     assertEquals(took, 4);
-    // What was on its way and not applied comes again: at most a window.
+    // Records that were in flight but not applied are sent again: at most a window.
     assert(first[1].summary.received.records + second[1].summary.received.records <= 4 + 2);
     if (first[0].ending?.kind === "done" && first[1].ending?.kind === "done") return assert(cutAfter > 10);
   }
@@ -78,7 +78,7 @@ Deno.test("at most one window of records is in flight", async () => {
   a.flush();
   let [open, most] = [0, 0];
   const carry = (underWay: Uint8Array[], message: Uint8Array) => {
-    // A message of records begins with 3, one that acknowledges them with 4.
+    // A message of records begins with 3, and an acknowledgement with 4.
     if (message[0] === 3) open += message.length;
     if (message[0] === 4) open = 0;
     most = Math.max(most, open);
@@ -97,7 +97,7 @@ Deno.test("a third replica receives the first one's records through the second",
   b.flush();
   assertEquals(kinds(await meet(c, b)), DONE);
   assertEquals(c.tree.tree(), b.tree.tree());
-  // And who has what: the first one's own words among them.
+  // Statements are forwarded too, including the first replica's own.
   assertEquals(c.statements().map(({ author }) => author).sort(), [a, b, c].map(({ self }) => self.author));
 });
 
@@ -114,7 +114,7 @@ Deno.test("contents with chunks that the peer lost are reported, and arrive late
   assertEquals(b.absent.size, 1);
   assertEquals(kinds(await meet(b, c)), DONE);
   assertEquals(b.absent.size, 0);
-  // What a copy had and lost comes back as well.
+  // A chunk that a replica had and lost is restored too.
   a.absent.set("2" + "0".repeat(32), { id: new TextEncoder().encode(lost?.[0]), depth: 0, size: 8 });
   assertEquals(kinds(await meet(a, b)), DONE);
   assert(a.chunked.chunks.has(lost?.[0] as string));
@@ -212,7 +212,7 @@ Deno.test("both sides learn that one lacks records which the other has pruned", 
   assertEquals(first.ending, { ...gone, whose: "theirs" });
   assertEquals(second.ending, { ...gone, whose: "mine" });
   assertEquals(c.tree.tree(), []);
-  // Whoever has it goes on.
+  // A replica that has the pruned record syncs as usual.
   b.tree.mkdir("more");
   b.flush();
   assertEquals(kinds(await meet(a, b)), DONE);

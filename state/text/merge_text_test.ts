@@ -71,7 +71,7 @@ Deno.test("mergeText finishes quickly on two complete rewrites of 64 KiB", () =>
 
 const line = fc.constantFrom("a\n", "b\n", "\n", "}\n", "c\r\n", "d\n", "e\n", "f\n");
 const ending = fc.constantFrom("", "end");
-/** A text, and others that were made from it by few edits. */
+/** A base text, and sides that differ from it by a few edits. */
 const made = fc.tuple(
   fc.array(line, { minLength: 4, maxLength: 16 }),
   ending,

@@ -2,7 +2,7 @@ import { deepStrictEqual as assertEquals } from "node:assert/strict";
 import { conflictName, versionId } from "../entries/mod.ts";
 import { Copy, linesOf } from "./_fixture.ts";
 
-/** Two copies that start alike, work apart, and meet. */
+/** Two replicas start equal, work concurrently and sync. */
 function meet(
   before: (copy: Copy) => void,
   one: (copy: Copy) => void,
@@ -97,7 +97,7 @@ Deno.test("rmdir / create inside: the directory is revived", () => {
   assertEquals(tree, ["d/", "d/f = x"]);
 });
 
-/** Two copies with a conflict on `f`: `yours` won, `mine` is beside it. */
+/** Two replicas with a conflict on `f`: `yours` won, and `mine` is the conflict file. */
 function inConflict(): [Copy, Copy, string] {
   const [, a, b] = meet(
     (copy) => copy.write("f", "old"),
@@ -171,7 +171,7 @@ Deno.test("a write keeps a version that it did not build on as a conflict file",
   const b = new Copy(2);
   b.pull(a);
   b.write("f", "yours");
-  // The file was open here while the other copy's change came in.
+  // The file was open here while the other replica's change arrived.
   a.pull(b);
   a.writer.content(node, a.content("mine", false), base && [versionId(base)]);
   a.commit();

@@ -28,7 +28,7 @@ import { seeds } from "../../tests/seeds.ts";
 const time = { sec: 1_700_000_000, nsec: 0 };
 const liar = authorOf(new Uint8Array(8).fill(99));
 
-/** A copy whose documents are written to by hand. */
+/** A faulty replica, which writes arbitrary entries. */
 class Liar extends Copy {
   constructor(honest: Copy, number = 99) {
     super(number);
@@ -49,7 +49,10 @@ class Liar extends Copy {
   }
 }
 
-/** What liars made reaches two honest copies in different order; both must show the same, and what the documents say. Returns what they set aside. */
+/**
+ * Delivers forged records to two honest replicas in different orders. Both must show the same tree, and match
+ * their documents. Returns the entries that they ignored.
+ */
 function deceive(
   lie: (liar: Liar, honest: Copy) => Liar[] | void,
 ): { tree: string[]; problems: string[]; copy: Copy } {
@@ -69,7 +72,7 @@ function deceive(
   assertEquals(tree, linesOf(indexTree(b.index), true));
   assertEquals(tree, linesOf(a.shown(), true));
   assertEquals(tree, linesOf(b.shown(), true));
-  // Work goes on.
+  // The replicas keep working.
   a.write("still", "z");
   a.mkdir("works");
   a.mv("still", "works/here");
@@ -164,7 +167,7 @@ Deno.test("edges that call a file a directory, or whose node has no attributes, 
     liar.edge(ROOT, nodeId(liar.author, 5), "ghost");
     liar.edge(ROOT, nodeId(liar.author, 6), "ghosts", { directory: true });
   });
-  // The liar wrote over the file's only edge, and what it put there is set aside.
+  // The faulty replica overwrote the file's only edge with an invalid one.
   assertEquals(tree, AFTER.filter((line) => !line.startsWith("f ")));
 });
 
@@ -202,7 +205,7 @@ Deno.test("a file that already has a future conflict name is shown next to the c
   b.mv("c", "g");
   const c = new Copy(3);
   c.pull(b);
-  // On a copy that never saw the conflict, somebody takes its name.
+  // A replica that never saw the conflict creates a file with the conflict name.
   const d = new Copy(4);
   d.pull(Copy.first(1));
   d.write(conflict, "squatter");

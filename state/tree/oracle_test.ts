@@ -6,9 +6,10 @@ import { indexTree } from "./index_tree.ts";
 import { randomFrom } from "./simulation.ts";
 
 /**
- * Loro's movable tree is an implementation of Kleppmann's moves that has nothing in common with this one: it orders all moves by time and skips those that make a cycle.
- * With one move on each side between two meetings both must show the same, cycles too: the later of the two moves is not done. After a cycle they go apart: here the
- * skipped move is done once a further one makes room for it, and there it is forgotten.
+ * Loro's movable tree is an independent implementation of Kleppmann's move operation: it orders all moves by
+ * time and skips those that make a cycle. With one move on each side between two syncs, both trees must
+ * agree, even on cycles, where the later move is skipped. After a cycle they diverge: our tree applies the
+ * skipped move once a further move makes room for it, and Loro forgets it.
  * https://martin.kleppmann.com/papers/move-op.pdf
  */
 class Twins {
@@ -41,7 +42,7 @@ Deno.test("moves of directories come out as in Loro's movable tree", () => {
     const b = new Twins(new Copy(2), 2);
     b.pull(a);
     for (let round = 0; round < 12 && a.copy.index.displaced().length === 0; round++) {
-      // Each side moves one of its own, into whatever is not below it.
+      // Each side moves one of its own directories, into any that is not below it.
       for (const [side, twins] of [a, b].entries()) {
         move(twins, nodes, 1 + side + 2 * random(DIRECTORIES / 2), random(nodes.length));
       }
@@ -68,7 +69,7 @@ function pathOf(parents: readonly number[], i: number): string {
   return i === 0 ? "" : `${pathOf(parents, parents[i])}/${i - 1}`;
 }
 
-/** Of each directory, the number of the one that it is in; of the root 0. */
+/** The index of each directory's parent; 0 for the root. */
 function parents({ copy }: Twins, nodes: [NodeId, TreeID][]): number[] {
   const { directories } = indexTree(copy.index);
   const at = new Map(nodes.map(([id], i) => [id, i]));

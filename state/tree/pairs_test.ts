@@ -1,7 +1,10 @@
 import { deepStrictEqual as assertEquals } from "node:assert/strict";
 import { Copy, linesOf } from "./_fixture.ts";
 
-/** What can be done to one name. Before it, there are a file `n` that says `old`, a file `other`, and an empty directory `d`. */
+/**
+ * Operations on one file. The tree starts with a file `n` that contains `old`, a file `other`, and an empty
+ * directory `d`.
+ */
 const TO_A_FILE: Record<string, (copy: Copy) => void> = {
   "write n": (copy) => void copy.write("n", "new"),
   "rm n": (copy) => copy.rm("n"),
@@ -25,7 +28,10 @@ const TO_A_FILE: Record<string, (copy: Copy) => void> = {
   },
 };
 
-/** Before it, there are a directory `n` with a file `f`, and an empty directory `d`. */
+/**
+ * Operations on one directory. The tree starts with a directory `n` with a file `f`, and an empty directory
+ * `d`.
+ */
 const TO_A_DIRECTORY: Record<string, (copy: Copy) => void> = {
   "rm -r n": (copy) => {
     copy.rm("n/f");
@@ -44,7 +50,7 @@ const TO_A_DIRECTORY: Record<string, (copy: Copy) => void> = {
   "chmod n": (copy) => copy.chmod("n", 0o700),
 };
 
-/** What is there after two copies met of which one did the first and the other the second: `one | two: names`. */
+/** The expected tree after each pair of concurrent operations: `one | two: names`. */
 const FILES = `
 write n | write n: d/, n = new, other = other
 write n | rm n: d/, n = new, other = other

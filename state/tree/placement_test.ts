@@ -27,7 +27,7 @@ Deno.test("placeFor goes down where documents are full, by the name alone", () =
     assertEquals(parseDocId(doc), doc);
     assertEquals(directoryOf(doc), ROOT);
   }
-  // Everything is full: then the last level takes all.
+  // If every level is full, the last one takes the name.
   assertEquals(placeFor(ROOT, "a", () => KEYS_MAX).length, ROOT.length + 7);
   for (const bad of ["", "x", ROOT + ".", ROOT + ".g", ROOT + ".1234567", ROOT + ".a.b", "../" + ROOT]) {
     assertEquals(parseDocId(bad), undefined, bad);

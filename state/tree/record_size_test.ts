@@ -5,7 +5,7 @@ Deno.test("a record keeps its size limit when each put is in a different documen
   const copy = Copy.first();
   const time = copy.now();
   const attributes = { mode: 0o644, uid: "a", gid: "a", atime: time, mtime: time, ctime: time, target: "" };
-  // The directories are not here, so that there is nothing to show and this takes a moment.
+  // The parents do not exist, so nothing is shown and this is fast.
   for (let i = 0; i < 10_500; i++) {
     const at = { node: copy.newNode(), parent: copy.newNode(), name: "f" };
     copy.writer.create(at, { ...attributes, kind: "file", rdev: 0 });

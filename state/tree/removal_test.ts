@@ -1,7 +1,7 @@
 import { deepStrictEqual as assertEquals } from "node:assert/strict";
 import { Copy, linesOf } from "./_fixture.ts";
 
-/** Copies that start alike: the last of them wins where all else is equal. */
+/** Replicas that start equal. The last one wins ties. */
 function copies(count: number, before: (copy: Copy) => void): Copy[] {
   const first = Copy.first(1);
   before(first);
@@ -10,7 +10,7 @@ function copies(count: number, before: (copy: Copy) => void): Copy[] {
   return [first, ...others];
 }
 
-/** Everybody hears of everything, and shows one tree. */
+/** Gives every replica all records, and checks that they show the same tree. */
 function meet(copies: readonly Copy[]): string[] {
   for (const to of copies) for (const from of copies) if (to !== from) to.pull(from);
   for (const copy of copies) {
@@ -63,7 +63,7 @@ Deno.test("a move beats a concurrent removal, even after earlier moves", () => {
   assertEquals(meet([a, b]), ["d/", "e/", "g = x"]);
 });
 
-/** One removed the file `f` while the other wrote to it: it is back. */
+/** Two replicas with a revived file: one removed `f` while the other wrote to it. */
 function revived(): Copy[] {
   const [a, b] = copies(2, (copy) => copy.write("f", "old"));
   a.rm("f");
@@ -121,7 +121,7 @@ Deno.test("a write that was left to another name survives that name's concurrent
   b.rm("l");
   assertEquals(b.tree(), ["f = left to f"]);
   assertEquals(meet([a, b, c]), ["l = left to f"]);
-  // Who removes the last name has removed the file, whatever was seen when others went.
+  // Removing the last name removes the file, whatever the earlier removers had seen.
   c.rm("l");
   assertEquals(meet([a, b, c]), []);
 });
@@ -194,7 +194,7 @@ Deno.test("trimming revives nothing, in whatever order the documents are trimmed
     for (const copy of all) copy.trim(all.filter((other) => other !== copy));
     assertEquals(meet(all), ["d/", "d/x = x", "e/"]);
   }
-  // Once the contents have gone nothing is left of it anywhere.
+  // Once the contents are trimmed, no entry of the file is left.
   const keys = [...a.documents.all()].flatMap((document) => document.keys());
   assertEquals(keys.filter((key) => key.includes(node)), []);
 });

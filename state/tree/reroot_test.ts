@@ -42,7 +42,7 @@ Deno.test("trimming leaves nothing of what was moved and then removed", () => {
   copy.rm("a");
   copy.rm("b");
   const before = lines(copy);
-  // An edge that says that something is gone stays while older ones would say otherwise.
+  // A tombstone stays until older edges are trimmed, so this takes several passes.
   for (let pass = 0; pass < 3; pass++) copy.trim([]);
   assertEquals(lines(copy), before);
   assertEquals(linesOf(copy.shown(), true), before);

@@ -3,11 +3,13 @@ import { seeds } from "../../tests/seeds.ts";
 import { Copy, linesOf } from "./_fixture.ts";
 import { randomFrom } from "./simulation.ts";
 
-/** Few names, so that most of what happens looks like a part of a save. */
+/** Few names, so that most operations look like part of a save. */
 const PATHS = ["f", "f~", "g", "d/f", "d/f~", "e/f"];
 const STEPS = 14;
 
-/** Does the same to a copy and to a plain map of names, and compares them after each step. */
+/**
+ * Applies the same operations to a replica and to a plain map of names, and compares them after each step.
+ */
 function run(seed: number): void {
   const random = randomFrom(seed);
   const copy = Copy.first(1);

@@ -4,7 +4,7 @@ import { Copy, linesOf } from "./_fixture.ts";
 const OLD = "one\ntwo\nthree\n";
 const NEW = "one\ntwo\nTHREE\n";
 
-/** How programs save a file `f` in the root: by other files, which only take its name. */
+/** The ways in which programs save a file by renaming another over it. */
 const SAVES: Record<string, (copy: Copy, text: string) => void> = {
   "sed -i": (copy, text) => {
     copy.write("sedAbC", text);
@@ -27,7 +27,7 @@ const SAVES: Record<string, (copy: Copy, text: string) => void> = {
   },
 };
 
-/** Copies that start with `f.md` and a folder `d`, of which the others see what the first one does step by step, or only in the end. */
+/** Replicas that start with `f.md` and a folder `d`. */
 function copies(count: number): Copy[] {
   const first = Copy.first(1);
   first.mkdir("d");
@@ -76,7 +76,7 @@ for (const [how, save] of Object.entries(SAVES)) {
   Deno.test(`a file that is saved twice as by ${how}, with syncs in between, stays one file`, () => {
     const [a, b, c] = copies(3);
     const { node } = a.at("f.md");
-    // A sync that goes on meanwhile tells of each step.
+    // A running sync delivers each step separately.
     const commit = a.commit.bind(a);
     a.commit = () => {
       const batch = commit();

@@ -14,7 +14,7 @@ import {
 
 const TEXT = "some words that take a few chunks and lists, so that they come one after the other";
 
-/** A copy to which contents come when they are read, unless a merge may need them. */
+/** A replica that fetches contents when they are read, unless a merge may need them. */
 class OnDemandCopy extends Copy implements DemandStore {
   isOnDemand = true;
 
@@ -26,7 +26,7 @@ class OnDemandCopy extends Copy implements DemandStore {
     return this.isOnDemand ? [] : super.lacking();
   }
 
-  /** All of it, whatever is demanded: chunks here have some bytes. */
+  /** The whole content, whatever the range: chunks here have only a few bytes. */
   *lackingOf({ descriptor }: Pick<Demand, "descriptor">): Generator<Piece> {
     for (const piece of this.absent.values()) {
       if (nameOf(descriptor).endsWith(nameOf(piece.id))) yield* this.#below(piece);
@@ -54,7 +54,7 @@ async function fixture(): Promise<[Copy, OnDemandCopy]> {
   return [a, b];
 }
 
-/** Says to each other what two sides have to say, until both are silent; how many messages that took. */
+/** Relays messages between two peers until both are silent, and returns their number. */
 function talk(one: ReturnType<Demands["meet"]>, other: ReturnType<Demands["meet"]>): number {
   for (let count = 0;; count++) {
     const [there, back] = [one.next(), other.next()];
@@ -75,7 +75,7 @@ Deno.test("a session defers contents that no merge needs, until the replica beco
   const { content } = [...b.tree.index.nodes()].find(({ content }) => content?.size === TEXT.length)!;
   assertEquals(b.chunked.read(content!), undefined);
   assertEquals(b.tree.read("g.md"), "a\n");
-  // Both write the text, and merge it alike.
+  // Both edit the text, and merge it to the same result.
   b.tree.write("g.md", "a\nb\n", true);
   b.flush();
   a.tree.write("g.md", "0\na\n", true);
