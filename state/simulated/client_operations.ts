@@ -3,7 +3,7 @@ import type { NodeRow } from "../store/mod.ts";
 import { type Random, randomFrom } from "../tree/simulation.ts";
 import { edit } from "./client_edits.ts";
 import { isRegular } from "./copies.ts";
-import type { PoweredCopy } from "./power_loss_copy.ts";
+import type { PowerLossCopy } from "./power_loss_copy.ts";
 import { freshName, restore, snapshot } from "./client_snapshots.ts";
 import type { Doing } from "./written_words.ts";
 
@@ -15,7 +15,7 @@ const SNAPSHOTS_MAX = 4;
 const LARGE_MAX = 200_000;
 
 export interface Shell {
-  readonly copy: PoweredCopy;
+  readonly copy: PowerLossCopy;
   readonly random: Random;
   /**
    * Paths that later operations of the same transaction must avoid, since the index does not show their
@@ -261,7 +261,7 @@ export async function operate(shell: Shell): Promise<string | undefined> {
 }
 
 /** A file that is open for writing, has no name, and has all its contents here. */
-function strandedOf(copy: PoweredCopy): NodeRow | undefined {
+function strandedOf(copy: PowerLossCopy): NodeRow | undefined {
   return [...copy.uses.keys()].flatMap((ino) => copy.index.node(ino) ?? [])
     .find((row) => row.nlink === 0 && copy.lacking(row).length === 0);
 }

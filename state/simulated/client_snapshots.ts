@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { checkRestorable } from "../volume/restorable.ts";
 import { isRegular, named } from "./copies.ts";
-import type { PoweredCopy } from "./power_loss_copy.ts";
+import type { PowerLossCopy } from "./power_loss_copy.ts";
 import type { Shell } from "./client_operations.ts";
 
 export function freshName(snapshots: readonly { readonly name: string }[]): string {
@@ -10,7 +10,7 @@ export function freshName(snapshots: readonly { readonly name: string }[]): stri
   return `s${number}`;
 }
 
-export async function snapshot(copy: PoweredCopy, name: string): Promise<string> {
+export async function snapshot(copy: PowerLossCopy, name: string): Promise<string> {
   copy.settleAll();
   copy.log("snapshot", { name });
   await copy.catchUp();

@@ -6,7 +6,7 @@ import type { NodeRow } from "../store/mod.ts";
 import { randomFrom } from "../tree/simulation.ts";
 import type { World } from "./world.ts";
 import { isRegular, named } from "./copies.ts";
-import type { PoweredCopy } from "./power_loss_copy.ts";
+import type { PowerLossCopy } from "./power_loss_copy.ts";
 
 /** Syncs all replicas without faults, and checks that they converged. */
 export async function settle(world: World): Promise<void> {
@@ -104,7 +104,7 @@ async function bringAll(world: World): Promise<void> {
  * Everything that replicas must agree on. Contents that were restored while absent are compared by
  * descriptor, since their bytes may be on only some replicas, or none.
  */
-function dumpOf({ reads, isOnDemand }: World, copy: PoweredCopy): string[] {
+function dumpOf({ reads, isOnDemand }: World, copy: PowerLossCopy): string[] {
   if (!isOnDemand) return copy.dump();
   const lines = copy.entries().map(({ path, row }, i) => [path, row, i] as const);
   const tree = copy.tree();
@@ -122,7 +122,7 @@ function short(line: string): string {
 }
 
 /** Checks that absent contents fail with EIO, and that all others are readable. */
-function checkAbsent(copy: PoweredCopy): void {
+function checkAbsent(copy: PowerLossCopy): void {
   if (!copy.index.chunks.hasAbsent) return;
   copy.check();
   for (const row of filesOf(copy)) {
@@ -132,11 +132,11 @@ function checkAbsent(copy: PoweredCopy): void {
   }
 }
 
-function filesOf(copy: PoweredCopy): NodeRow[] {
+function filesOf(copy: PowerLossCopy): NodeRow[] {
   return copy.entries().map(({ row }) => row).filter(isRegular);
 }
 
-function vectorOf(copy: PoweredCopy): string[] {
+function vectorOf(copy: PowerLossCopy): string[] {
   return Array.from(
     copy.store().authors().entries(),
     ([author, { number, hash }]) => `${author} ${number} ${Buffer.from(hash).toString("hex")}`,
@@ -144,7 +144,7 @@ function vectorOf(copy: PoweredCopy): string[] {
 }
 
 /** Checks that each directory is in one place and that every name is valid. */
-function checkShape(copy: PoweredCopy): void {
+function checkShape(copy: PowerLossCopy): void {
   const places = new Map<number, string>();
   for (const { path, row: { ino, mode } } of copy.entries()) {
     assert.doesNotMatch(path, /conflict[^/]*conflict|\.fn$|restoring/);

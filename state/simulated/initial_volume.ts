@@ -5,8 +5,8 @@ import { DatabaseGuard } from "../guard/mod.ts";
 import { DATABASE, GUARD, LOG, PACKS } from "../volume/mod.ts";
 import { noteContents } from "../clone/absent_contents.ts";
 import { CHOICE } from "../copies/replica_keeper.ts";
-import { type Neglect, PoweredCopy, type Wiring } from "./power_loss_copy.ts";
-import { PoweredDisk } from "./power_loss_disk.ts";
+import { type Neglect, PowerLossCopy, type Wiring } from "./power_loss_copy.ts";
+import { PowerLossDisk } from "./power_loss_disk.ts";
 import { SteppingClock } from "./stepping_clock.ts";
 
 /** The volume that all schedules begin with. */
@@ -35,7 +35,7 @@ async function makeTemplates(): Promise<Templates> {
   try {
     const simulated = new SimulatedDisk();
     const wiring = { clock: new SteppingClock(), folder, number: 9, draws: 0 };
-    const copy = await PoweredCopy.open(wiring, new PoweredDisk(folder, simulated));
+    const copy = await PowerLossCopy.open(wiring, new PowerLossDisk(folder, simulated));
     copy.mkdir("a");
     copy.write("b", "begun\n");
     copy.write("d.md", "begun\n");
@@ -87,7 +87,7 @@ export function copyTo(
   folder: string,
   number: number,
   neglects?: Neglect,
-): Promise<PoweredCopy> {
+): Promise<PowerLossCopy> {
   Deno.mkdirSync(folder);
   Deno.writeFileSync(join(folder, DATABASE), database);
   const disk = new SimulatedDisk({ seed: number });
@@ -102,7 +102,7 @@ export function copyTo(
   clock.step(1000);
   clock.skewSec = [0, 0, -300, 2000, 7][number];
   const wiring: Wiring = { clock, folder, number, draws: 0, neglects };
-  return PoweredCopy.open(wiring, new PoweredDisk(folder, disk, neglects));
+  return PowerLossCopy.open(wiring, new PowerLossDisk(folder, disk, neglects));
 }
 
 /** A tmpfs if there is one. A real disk would add nothing, since losses are simulated. */

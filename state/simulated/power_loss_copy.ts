@@ -9,7 +9,7 @@ import { Demands, type Head, type Refused, type Stored, type SyncStore, type Unm
 import { type Author, authorBytes } from "../tree/mod.ts";
 import { DATABASE, LOG } from "../volume/mod.ts";
 import { Copy, type Parts } from "./copies.ts";
-import type { Negligence, PoweredDisk } from "./power_loss_disk.ts";
+import type { Negligence, PowerLossDisk } from "./power_loss_disk.ts";
 import type { SteppingClock } from "./stepping_clock.ts";
 import { DatabaseGuard } from "../guard/mod.ts";
 import type { ContentsChoice } from "../copies/exchange_messages.ts";
@@ -25,8 +25,8 @@ const RETAIN_NOTHING = { everything: 0, hourly: 0, daily: 0 };
 /** A safety measure to leave out, to check that the simulation notices. */
 export type Neglect = Negligence | "chunks" | "shared" | "needed";
 
-interface PoweredParts extends Parts {
-  readonly disk: PoweredDisk;
+interface PowerLossParts extends Parts {
+  readonly disk: PowerLossDisk;
 }
 
 export interface Wiring {
@@ -43,8 +43,8 @@ export interface Wiring {
  * A replica with real storage, driven as the state Worker and the main isolate would, that can lose power at
  * any moment.
  */
-export class PoweredCopy extends Copy {
-  readonly disk: PoweredDisk;
+export class PowerLossCopy extends Copy {
+  readonly disk: PowerLossDisk;
   readonly #log: Log;
   readonly wiring: Wiring;
   /** Files with writes that are not versions yet. */
@@ -57,7 +57,7 @@ export class PoweredCopy extends Copy {
   #isAbandoned = false;
   #turn: Promise<unknown> = Promise.resolve();
 
-  private constructor(wiring: Wiring, parts: PoweredParts, promised: Map<Author, Head>) {
+  private constructor(wiring: Wiring, parts: PowerLossParts, promised: Map<Author, Head>) {
     super(wiring.clock, wiring.folder, parts);
     this.wiring = wiring;
     this.disk = parts.disk;
@@ -69,12 +69,12 @@ export class PoweredCopy extends Copy {
 
   static async open(
     wiring: Wiring,
-    disk: PoweredDisk,
+    disk: PowerLossDisk,
     promised = new Map<Author, Head>(),
-  ): Promise<PoweredCopy> {
+  ): Promise<PowerLossCopy> {
     const parts = await openParts(wiring, disk);
     try {
-      return new PoweredCopy(wiring, parts, promised);
+      return new PowerLossCopy(wiring, parts, promised);
     } catch (thrown) {
       closeAll(parts);
       throw thrown;
@@ -94,18 +94,18 @@ export class PoweredCopy extends Copy {
    * Crashes and reopens the replica. With `lossSeed`, unsynced data may be lost. It crashes again during
    * recovery if that takes more than `callsLeft` writing calls.
    */
-  async restart(lossSeed?: number, callsLeft = Infinity): Promise<PoweredCopy> {
+  async restart(lossSeed?: number, callsLeft = Infinity): Promise<PowerLossCopy> {
     const [last, synced] = [this.last, this.synced];
     this.abandon();
     let disk = this.disk.turnOn(lossSeed);
     disk.callsLeft = callsLeft;
-    let next: PoweredCopy;
+    let next: PowerLossCopy;
     try {
-      next = await PoweredCopy.open(this.wiring, disk, this.promised);
+      next = await PowerLossCopy.open(this.wiring, disk, this.promised);
     } catch (thrown) {
       if (!disk.isOff) throw thrown;
       disk = disk.turnOn(lossSeed);
-      next = await PoweredCopy.open(this.wiring, disk, this.promised);
+      next = await PowerLossCopy.open(this.wiring, disk, this.promised);
     }
     disk.callsLeft = Infinity;
     next.#checkKept(last, lossSeed === undefined ? last : synced);
@@ -242,7 +242,7 @@ export class PoweredCopy extends Copy {
   }
 }
 
-async function openParts(wiring: Wiring, disk: PoweredDisk): Promise<PoweredParts> {
+async function openParts(wiring: Wiring, disk: PowerLossDisk): Promise<PowerLossParts> {
   const { folder, clock, number, neglects } = wiring;
   const guard = new DatabaseGuard(disk);
   let keeper: Keeper | undefined;
@@ -269,7 +269,7 @@ async function openParts(wiring: Wiring, disk: PoweredDisk): Promise<PoweredPart
   }
 }
 
-function openLog(wiring: Wiring, disk: PoweredDisk, after: number): Log {
+function openLog(wiring: Wiring, disk: PowerLossDisk, after: number): Log {
   const salt = () => Math.imul(++wiring.draws, 0x9e3779b1);
   return new Log(disk, LOG, { after, segmentBytes: SEGMENT_BYTES, salt });
 }

@@ -23,7 +23,7 @@ export type Negligence = "database" | "packs" | "log";
  * others; everything else is simulated. SQLite itself syncs the database whenever it writes to it, at a
  * checkpoint. Each unsynced page of the WAL may or may not survive.
  */
-export class PoweredDisk implements Disk {
+export class PowerLossDisk implements Disk {
   readonly #folder: string;
   readonly #real: Disk;
   readonly #simulated: SimulatedDisk;
@@ -60,7 +60,7 @@ export class PoweredDisk implements Disk {
    * The disk after a restart, for which the database must be closed. Without a seed nothing is lost, as after
    * a killed process. With one, unsynced data may be lost.
    */
-  turnOn(lossSeed?: number): PoweredDisk {
+  turnOn(lossSeed?: number): PowerLossDisk {
     const { database, wal } = this.#left!;
     const found = lossSeed === undefined ? wal : wal && this.#afterLoss(wal, seeded(lossSeed));
     // Write in place: with a new inode, the volume would look like a copy.
@@ -74,7 +74,7 @@ export class PoweredDisk implements Disk {
     }
     if (found) this.#write(DATABASE_LOG, found);
     const simulated = lossSeed === undefined ? this.#simulated : this.#simulated.powerLoss(lossSeed);
-    const next = new PoweredDisk(this.#folder, simulated, this.#neglects);
+    const next = new PowerLossDisk(this.#folder, simulated, this.#neglects);
     if (lossSeed === undefined) next.#wal = this.#wal;
     return next;
   }
@@ -85,7 +85,7 @@ export class PoweredDisk implements Disk {
     const neglected = path === DATABASE_LOG ? "database" : path.slice(0, path.indexOf("/"));
     const isNeglected = neglected === this.#neglects;
     const synced = path === DATABASE_LOG && !isNeglected ? () => this.#keepWal(file) : () => {};
-    return new PoweredFile(this, file, synced, isNeglected);
+    return new PowerLossFile(this, file, synced, isNeglected);
   }
 
   list(folder: string): string[] {
@@ -179,13 +179,13 @@ export class PoweredDisk implements Disk {
   }
 }
 
-class PoweredFile implements DiskFile {
-  readonly #disk: PoweredDisk;
+class PowerLossFile implements DiskFile {
+  readonly #disk: PowerLossDisk;
   readonly #file: DiskFile;
   readonly #synced: () => void;
   readonly #isNeglected: boolean;
 
-  constructor(disk: PoweredDisk, file: DiskFile, synced: () => void, isNeglected: boolean) {
+  constructor(disk: PowerLossDisk, file: DiskFile, synced: () => void, isNeglected: boolean) {
     this.#disk = disk;
     this.#file = file;
     this.#synced = synced;

@@ -5,7 +5,7 @@ import { Malformed } from "../tree/mod.ts";
 import type { Random } from "../tree/simulation.ts";
 import { carry, type Log } from "./sessions.ts";
 import { named } from "./copies.ts";
-import type { PoweredCopy } from "./power_loss_copy.ts";
+import type { PowerLossCopy } from "./power_loss_copy.ts";
 import type { Contents } from "./client_operations.ts";
 
 /** A byte range that a reader waits for. */
@@ -33,9 +33,9 @@ interface End {
   mayHaveNews: boolean;
 }
 
-export interface ReadsOptions {
+export interface ReadsOnDemandOptions {
   /** The current replicas. A restart replaces an element. */
-  readonly copies: readonly PoweredCopy[];
+  readonly copies: readonly PowerLossCopy[];
   readonly log: Log;
   readonly isOnDemand: boolean;
   /** The replicas that this one can reach. */
@@ -46,8 +46,8 @@ export interface ReadsOptions {
 const AROUND_BYTES = 1024 * 1024;
 
 /** Simulates fetching contents when a client reads or writes them. */
-export class Reads {
-  readonly #options: ReadsOptions;
+export class ReadsOnDemand {
+  readonly #options: ReadsOnDemandOptions;
   /**
    * Contents that were restored on a replica that lacked them. Every other replica may have collected them.
    */
@@ -56,7 +56,7 @@ export class Reads {
   readonly #links = new Set<Link>();
   #last = 0;
 
-  constructor(options: ReadsOptions) {
+  constructor(options: ReadsOnDemandOptions) {
     this.#options = options;
   }
 
@@ -165,7 +165,7 @@ export class Reads {
   }
 
   /** Checks that a demand failed only because no peer had one of its chunks. */
-  #checkNowhere(others: readonly number[], needed: readonly Part[], copy: PoweredCopy): void {
+  #checkNowhere(others: readonly number[], needed: readonly Part[], copy: PowerLossCopy): void {
     const { copies } = this.#options;
     const lacking = needed.flatMap(({ row, start, end, withLists }) =>
       copy.lacking(row, start, end, withLists)
@@ -177,7 +177,7 @@ export class Reads {
 }
 
 function link(
-  copies: readonly [PoweredCopy, PoweredCopy],
+  copies: readonly [PowerLossCopy, PowerLossCopy],
   numbers: readonly [number, number],
   random: Random,
 ): Link {
@@ -193,7 +193,7 @@ function link(
 }
 
 /** The possible next events on a connection. */
-function waysOf(link: Link, copies: readonly PoweredCopy[], random: Random): (() => void)[] {
+function waysOf(link: Link, copies: readonly PowerLossCopy[], random: Random): (() => void)[] {
   return link.ends.flatMap((end, i) => {
     const ways: (() => void)[] = [];
     const { peer, underWay } = end;
@@ -220,7 +220,7 @@ function waysOf(link: Link, copies: readonly PoweredCopy[], random: Random): (()
   });
 }
 
-function leave(link: Link, copies: readonly PoweredCopy[]): void {
+function leave(link: Link, copies: readonly PowerLossCopy[]): void {
   if (!link.isOpen) return;
   link.isOpen = false;
   for (const { number, peer } of link.ends) {

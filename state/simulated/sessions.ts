@@ -6,7 +6,7 @@ import { unpackMessage } from "../sync/protocol/messages.ts";
 import type { Author } from "../tree/mod.ts";
 import { type Random, randomFrom } from "../tree/simulation.ts";
 import type { ContentsChoice } from "../copies/exchange_messages.ts";
-import type { PoweredCopy } from "./power_loss_copy.ts";
+import type { PowerLossCopy } from "./power_loss_copy.ts";
 
 export type Log = (line: string) => void;
 
@@ -33,20 +33,20 @@ export interface Side {
   readonly records: { readonly author: Author; readonly head: Head }[];
 }
 
-export interface MeetingsOptions {
+export interface SessionsOptions {
   /** The current replicas. A restart replaces an element. */
-  readonly copies: readonly PoweredCopy[];
+  readonly copies: readonly PowerLossCopy[];
   readonly log: Log;
   /** Does client work on a replica during a session. */
   work(number: number, random: Random): Promise<void>;
 }
 
 /** Runs sessions between replicas, and notes the records that each replica promises to keep. */
-export class Meetings {
-  readonly #options: MeetingsOptions;
+export class Sessions {
+  readonly #options: SessionsOptions;
   readonly #heard: { readonly to: number; readonly messages: readonly Uint8Array[] }[] = [];
 
-  constructor(options: MeetingsOptions) {
+  constructor(options: SessionsOptions) {
     this.#options = options;
   }
 

@@ -1,14 +1,14 @@
 import { join } from "node:path";
 import { type Random, randomFrom } from "../tree/simulation.ts";
 import type { SessionLimits } from "../sync/mod.ts";
-import { type Log, Meetings } from "./sessions.ts";
-import { type Part, Reads } from "./reads_on_demand.ts";
+import { type Log, Sessions } from "./sessions.ts";
+import { type Part, ReadsOnDemand } from "./reads_on_demand.ts";
 import { copyTo, fastest, templates } from "./initial_volume.ts";
 import type { ContentsChoice } from "../copies/exchange_messages.ts";
-import type { Neglect, PoweredCopy } from "./power_loss_copy.ts";
+import type { Neglect, PowerLossCopy } from "./power_loss_copy.ts";
 import { wrongBy } from "./stepping_clock.ts";
 import { operate } from "./client_operations.ts";
-import { Words } from "./written_words.ts";
+import { WrittenWords } from "./written_words.ts";
 
 /** Small limits, so that a session needs several windows, batches and messages. */
 const LIMITS: Partial<SessionLimits>[] = [
@@ -27,10 +27,10 @@ export interface WorldOptions {
 
 /** The replicas of one volume, and the random steps that happen to them. */
 export class World {
-  readonly copies: PoweredCopy[] = [];
-  readonly words = new Words();
-  readonly meetings: Meetings;
-  readonly reads: Reads;
+  readonly copies: PowerLossCopy[] = [];
+  readonly words = new WrittenWords();
+  readonly meetings: Sessions;
+  readonly reads: ReadsOnDemand;
   readonly log: Log;
   /** Whether the schedule has on-demand replicas. Which ones they are may change. */
   readonly isOnDemand: boolean;
@@ -47,7 +47,7 @@ export class World {
     this.isOnDemand = onDemand.length > 0;
     this.#groups = Array(count).fill(0);
     const { copies, isOnDemand } = this;
-    this.meetings = new Meetings({
+    this.meetings = new Sessions({
       ...{ copies, log },
       work: (number, random) => {
         const what = this.isOnDemand ? random(5) : 0;
@@ -58,7 +58,10 @@ export class World {
           : this.#keepHouse(number, random);
       },
     });
-    this.reads = new Reads({ ...{ copies, log, isOnDemand }, around: (number) => this.#around(number) });
+    this.reads = new ReadsOnDemand({
+      ...{ copies, log, isOnDemand },
+      around: (number) => this.#around(number),
+    });
   }
 
   static async open(options: WorldOptions): Promise<World> {

@@ -12,7 +12,7 @@ export interface Done {
 /**
  * Detects lost writes: every write is a unique word, which must survive unless a client saw and removed it.
  */
-export class Words {
+export class WrittenWords {
   readonly #done: Done[] = [];
   readonly #made = new Map<string, Done>();
   readonly #taken = new Map<string, Done[]>();
@@ -76,9 +76,9 @@ export class Words {
 /** An action in progress, which notes the words that it writes and removes. */
 export class Doing {
   readonly #done: Done;
-  readonly #words: Words;
+  readonly #words: WrittenWords;
 
-  constructor(done: Done, words: Words) {
+  constructor(done: Done, words: WrittenWords) {
     this.#done = done;
     this.#words = words;
   }

@@ -1,13 +1,13 @@
 import assert from "node:assert/strict";
 import { RETENTION } from "../volume/mod.ts";
 import { settle } from "./convergence.ts";
-import type { PoweredCopy } from "./power_loss_copy.ts";
+import type { PowerLossCopy } from "./power_loss_copy.ts";
 import { World } from "./world.ts";
 
 const YEAR_SEC = 365 * 86_400;
 const log = () => {};
 
-async function write(copy: PoweredCopy, path: string, text: string): Promise<void> {
+async function write(copy: PowerLossCopy, path: string, text: string): Promise<void> {
   copy.write(path, text);
   await copy.catchUp();
 }
