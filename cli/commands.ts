@@ -11,13 +11,15 @@ export interface CommandRow {
 /** The commands under the headings of `lux9 --help`: name, summary, and the module that exports `define`. */
 const GROUPS: Readonly<Record<string, readonly (readonly [string, string, string])[]>> = {
   "Start here": [
-    ["up", "run a node in the foreground", "./commands/node/up_usage.ts"],
+    ["up", "run a node", "./commands/node/up_usage.ts"],
     ["status", "show the state of the node", "./commands/node/status.ts"],
     ["mount", "mount the node's tree on a folder", "./commands/mount.ts"],
     ["mesh", "found and manage a mesh of nodes", "./commands/mesh.ts"],
     ["translator", "write, test and install translators", "./commands/translator.ts"],
   ],
   "Node": [
+    ["down", "stop the node cleanly", "./commands/node/down.ts"],
+    ["ps", "list services and Workers, and why they last died", "./commands/node/ps.ts"],
     ["serve", "add a folder of this machine to the tree", "./commands/node/serve.ts"],
     ["plan", "show what a configuration would change", "./commands/node/plan.ts"],
     ["apply", "change the configuration while the node runs", "./commands/node/apply.ts"],

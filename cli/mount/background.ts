@@ -1,9 +1,7 @@
-import { fileURLToPath } from "node:url";
 import { type Address, formatAddress } from "../../9p/mod.ts";
 import { Exit } from "../exit.ts";
+import { LAUNCHER } from "../launcher.ts";
 import type { MountOptions } from "./options.ts";
-
-const LAUNCHER = fileURLToPath(new URL("../../lux9", import.meta.url));
 
 /** The command that makes this mount, whatever the defaults are. */
 export function fuseCommand(address: Address, folder: string, options: MountOptions): string[] {

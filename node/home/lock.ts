@@ -29,11 +29,17 @@ export function lockHome(home: string, advice: string): HomeLock | undefined {
 export function holderText(home: string): string {
   const pid = Deno.readTextFileSync(pathOf(home)).trim();
   if (pid === "") return "";
-  return hasOpen(pid, pathOf(home)) ? ` (process ${pid})` : " (in another container)";
+  return isHeldBy(home, Number(pid)) ? ` (process ${pid})` : " (in another container)";
 }
 
-function hasOpen(pid: string, path: string): boolean {
-  const { dev, ino } = Deno.statSync(path);
+/** The process that the lock file names, if it has that file open. */
+export function holderOf(home: string): number | undefined {
+  const pid = Number(Deno.readTextFileSync(pathOf(home)));
+  return isHeldBy(home, pid) ? pid : undefined;
+}
+
+export function isHeldBy(home: string, pid: number): boolean {
+  const { dev, ino } = Deno.statSync(pathOf(home));
   try {
     return [...Deno.readDirSync(`/proc/${pid}/fd`)].some(({ name }) => {
       try {

@@ -4,6 +4,7 @@
  * @module
  */
 export { auditFolder, httpFolder, isInMesh, modulesFolder, socketOf } from "./folder.ts";
+export { holderOf, isHeldBy } from "./lock.ts";
 export { prepareHome, prepareSocketFolder } from "./prepare_home.ts";
 export { replaceFile, syncFile } from "./replace_file.ts";
 export { takeHome, type Taken } from "./take_home.ts";

@@ -5,6 +5,7 @@ import type { Report, Start } from "./messages.ts";
 export interface RunningHttp {
   /** One for each listener. */
   readonly urls: readonly string[];
+  readonly ports: readonly number[];
   /** Why listeners lack a certificate or cannot renew it. */
   troubles(): readonly string[];
   stop(): Promise<void>;
@@ -57,7 +58,12 @@ export async function startHttp(start: Start, onRested?: () => void): Promise<Ru
   try {
     const urls = await listening.promise;
     child.list("http");
-    return { urls, troubles: () => troubles, stop: () => child.close() };
+    return {
+      urls,
+      ports: listens.map(({ port }) => port),
+      troubles: () => troubles,
+      stop: () => child.close(),
+    };
   } catch (thrown) {
     await child.close();
     throw thrown;

@@ -9,6 +9,7 @@ import { mesh } from "./mesh.ts";
 import { mounts } from "./mounts.ts";
 import { namespaceControl } from "./namespace_control.ts";
 import { policyFiles } from "./policy_files.ts";
+import { proc } from "./proc.ts";
 import { quota } from "./quota.ts";
 import { remoteChanges } from "./remote_changes.ts";
 import { status } from "./status.ts";
@@ -29,6 +30,7 @@ export const SERVICES = [
   mounts,
   policyFiles,
   quota,
+  proc,
   configuration,
   mesh,
   remoteChanges,

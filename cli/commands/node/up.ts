@@ -14,6 +14,7 @@ export interface UpOptions {
   readonly listen?: readonly string[];
   readonly http?: readonly string[];
   readonly demo?: boolean;
+  readonly detach?: boolean;
   readonly mount?: string;
   readonly inProcess?: boolean;
   readonly allowOther?: boolean;
@@ -22,12 +23,13 @@ export interface UpOptions {
   readonly name?: string;
 }
 
+const loadDetach = (): Promise<typeof import("./detach.ts")> => import(import.meta.resolve("./detach.ts"));
 const loadMount = (): Promise<typeof import("../../mount/with_node.ts")> =>
   import(import.meta.resolve("../../mount/with_node.ts"));
 const loadInPlace = (): Promise<typeof import("../../in_place/mod.ts")> =>
   import(import.meta.resolve("../../in_place/mod.ts"));
 
-/** Runs a node in the foreground until SIGINT or SIGTERM. */
+/** Runs a node until SIGINT or SIGTERM. */
 export async function up(options: UpOptions): Promise<void> {
   const { inProcess, allowOther } = options;
   if ((inProcess || allowOther) && options.mount === undefined) {
@@ -36,6 +38,7 @@ export async function up(options: UpOptions): Promise<void> {
   returnLargeBuffers();
   const home = homeOf(options.home);
   prepareHome(home);
+  const detached = options.detach ? await (await loadDetach()).detach(home) : undefined;
   const mount = options.mount === undefined
     ? undefined
     : await (await loadMount()).nodeMount(options.mount, { home, inProcess, allowOther });
@@ -71,7 +74,8 @@ export async function up(options: UpOptions): Promise<void> {
     if (stopping === undefined) await mount?.mount(node);
     if (stopping === undefined) await (placing = inPlace("mountPlacements", home));
     progress.end();
-    console.log(welcome(home, node, mount?.folder));
+    console.log(welcome(home, node, mount?.folder, detached?.log));
+    detached?.ready();
   } catch (thrown) {
     // A stop that is under way makes these steps fail.
     if (stopping === undefined) {
@@ -109,7 +113,12 @@ async function joinMesh(home: string, invitation: string, name: string | undefin
 }
 
 /** What to try next. */
-function welcome(home: string, { addresses, urls, data }: RunningNode, mounted: string | undefined): string {
+function welcome(
+  home: string,
+  { addresses, urls, data }: RunningNode,
+  mounted: string | undefined,
+  log?: string,
+): string {
   const own = home === homeOf(undefined) ? "" : ` --home ${shellWord(home)}`;
   const tcp = addresses.slice(1).map((address) => `  ${address}`);
   return [
@@ -117,24 +126,24 @@ function welcome(home: string, { addresses, urls, data }: RunningNode, mounted: 
     ...[...addresses, ...urls].map((address) => `  ${address}`),
     "",
     ...(urls.length > 0 ? [`Open it in a browser: lux9 open${own}`, ""] : []),
-    ...(mounted === undefined ? howToMount(home, own) : [`It is mounted on ${mounted}`]),
+    ...(mounted === undefined ? howToMount(home, own, log !== undefined) : [`It is mounted on ${mounted}`]),
     "",
     "Without mounting:",
     `  lux9 ls${own} /`,
     `  lux9 put${own} FILE /data/`,
     `  lux9 tail${own} /log/events`,
     "",
-    `${whereFilesAre(data)}Stop with ^C.`,
+    `${whereFilesAre(data)}Stop with ${log ? `lux9 down${own}. Its log is ${log}` : "^C."}`,
     ...(tcp.length > 0
       ? []
       : ["For other machines and guests, add --listen 'tcp!127.0.0.1!5640,users=none'"]),
   ].join("\n");
 }
 
-function howToMount(home: string, own: string): string[] {
+function howToMount(home: string, own: string, isDetached: boolean): string[] {
   const point = suggestedMountPoint(neededWith(home));
   return [
-    "Mount it, in another terminal:",
+    isDetached ? "Mount it:" : "Mount it, in another terminal:",
     `  mkdir -p ${point} && lux9 mount${own} ${point}`,
     `or next time: lux9 up${own} --mount ${point}`,
   ];

@@ -15,6 +15,7 @@ export function define(command: Command): void {
       collect,
       [],
     )
+    .option("-d, --detach", "return when the node is ready, and leave it running until lux9 down")
     .option("--mount <dir>", "mount the tree on this folder while the node runs")
     .option("--in-process", "serve that mount in the node: faster, but it ends if the node crashes")
     .option("--allow-other", "let other users into that mount, as far as permission bits allow")
@@ -27,6 +28,7 @@ export function define(command: Command): void {
 Examples:
   lux9 up
   lux9 up --demo
+  lux9 up --detach                                     its log is lux9.log in the home
   lux9 up --mount ~/tree
   lux9 up --http 127.0.0.1:8090                        then: lux9 open
   lux9 up --join lux9aeakx…

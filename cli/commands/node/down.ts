@@ -1,0 +1,85 @@
+import type { Command } from "commander";
+import { existsSync } from "node:fs";
+import { holderOf, isHeldBy, socketOf, takeHome } from "../../../node/home/mod.ts";
+import { Exit } from "../../exit.ts";
+import { homeOf } from "../../home.ts";
+import { print } from "../../output.ts";
+import { reach } from "../../reach.ts";
+
+const POLL_MS = 20;
+
+export function define(command: Command): void {
+  command
+    .option("--home <dir>", "the node's home (default: $XDG_DATA_HOME/lux9, else ~/.local/share/lux9)")
+    .addHelpText(
+      "after",
+      "\nIt returns when all data is on disk and the process has ended. If no node runs, it says so and succeeds.\n\n" +
+        "Examples:\n  lux9 down\n  lux9 down && lux9 up --detach",
+    )
+    .action(down);
+}
+
+async function down(options: { home?: string }): Promise<void> {
+  const home = homeOf(options.home);
+  // A node that holds the home and does not answer is starting or stopping.
+  while (existsSync(`${home}/lock`)) {
+    const taken = await takeHome(home, "run lux9 down as the user of the node");
+    if (taken.by === "node") return await stop(home);
+    if (taken.by === "nobody") taken.lock.release();
+    if (taken.by === "nobody" || !argumentsOf(holderOf(home)).includes("up")) break;
+    await pause();
+  }
+  print(`No node runs in ${home}`);
+}
+
+async function stop(home: string): Promise<void> {
+  // On a full disk the lock file is empty.
+  const pid = holderOf(home) ?? await reportedPid(home);
+  if (!isHeldBy(home, pid)) {
+    throw new Exit("failed", `The node of ${home} runs in another container: run lux9 down there`);
+  }
+  // The socket opens a moment before the node handles signals.
+  while (isAlive(pid) && !handlesSigterm(pid)) await pause();
+  Deno.kill(pid, "SIGTERM");
+  while (isAlive(pid)) await pause();
+  if (existsSync(socketOf(home)) && holderOf(home) === undefined) {
+    throw new Exit(
+      "failed",
+      `The node (process ${pid}) ended without closing: its next start recovers from the log`,
+    );
+  }
+  print(`Stopped the node (process ${pid})`);
+}
+
+async function reportedPid(home: string): Promise<number> {
+  await using tree = await reach({ home });
+  return JSON.parse(new TextDecoder().decode(await tree.readFile("/status.json"))).pid;
+}
+
+/** The first thread becomes a zombie before the others have exited, and the last one closes the files. */
+function isAlive(pid: number): boolean {
+  const status = procFile(pid, "status");
+  return status !== "" && !(/^State:\s+[ZX]/m.test(status) && /^Threads:\s+1$/m.test(status));
+}
+
+/** SigCgt is a mask in which bit 0 is signal 1: proc_pid_status(5). */
+function handlesSigterm(pid: number): boolean {
+  const mask = /^SigCgt:\s+\w+(\w{4})$/m.exec(procFile(pid, "status"))?.[1] ?? "ffff";
+  return (parseInt(mask, 16) & 1 << 14) !== 0;
+}
+
+function argumentsOf(pid: number | undefined): string[] {
+  return pid === undefined ? [] : procFile(pid, "cmdline").split("\0");
+}
+
+function procFile(pid: number, name: string): string {
+  try {
+    return Deno.readTextFileSync(`/proc/${pid}/${name}`);
+  } catch {
+    return "";
+  }
+}
+
+function pause(): Promise<void> {
+  return new Promise((wake) => setTimeout(wake, POLL_MS));
+}

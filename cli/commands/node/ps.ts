@@ -1,0 +1,45 @@
+import type { Command } from "commander";
+import type { ProcStatus } from "../../../node/proc/mod.ts";
+import { print, printBytes, table, visible } from "../../output.ts";
+import { reach, type Where, withWhere } from "../../reach.ts";
+import { momentText } from "../../text/field_text.ts";
+import { bytesText } from "../../text/file_size.ts";
+import { Errno, errnoOf, NineError } from "../../../os/mod.ts";
+
+export function define(command: Command): void {
+  withWhere(command)
+    .option("--json", "as JSON")
+    .addHelpText(
+      "after",
+      `
+Examples:
+  lux9 ps
+  lux9 ps --json | jq '.[] | select(.restarts > 0)'
+  echo restart | lux9 put - /proc/http/ctl      also: kill, stop, start
+
+MEMORY is the resident size of the node's process, and the JavaScript heap of a Worker in it.`,
+    )
+    .action(ps);
+}
+
+async function ps({ json, ...where }: Where & { json?: boolean }): Promise<void> {
+  await using tree = await reach(where);
+  const bytes = await tree.readFile("/proc.json").catch((thrown) => {
+    if (errnoOf(thrown) !== Errno.ENOENT) throw thrown;
+    throw new NineError("ENOENT", "This server has no /proc.json: it is an older node, or a part of a tree");
+  });
+  if (json) return printBytes(bytes);
+  const rows = (JSON.parse(new TextDecoder().decode(bytes)) as ProcStatus[]).map((row) => {
+    const { name, kind, state, restarts, lastReason, diedAt } = row;
+    const memory = row.rssBytes ?? row.heapBytes;
+    const reason = lastReason === undefined ? "" : `${lastReason} (${momentText(diedAt!)})`;
+    return [name, kind, state, memory === undefined ? "-" : bytesText(memory), restarts, reason].map((cell) =>
+      visible(String(cell))
+    );
+  });
+  for (
+    const line of table([["NAME", "KIND", "STATE", "MEMORY", "RESTARTS", "LAST REASON"], ...rows], [3, 4])
+  ) {
+    print(line);
+  }
+}

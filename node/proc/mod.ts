@@ -1,0 +1,7 @@
+/**
+ * The files of `/proc`, which show and command the node's services and supervised children.
+ *
+ * @module
+ */
+export { procFiles, procJson } from "./proc_files.ts";
+export type { ProcStatus } from "./proc_status.ts";

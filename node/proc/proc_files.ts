@@ -1,0 +1,84 @@
+import { type Call, escapeText, type FileServer, NineError } from "../../9p/mod.ts";
+import { ctl, type CtlFile, type CtlOptions, type CtlTree } from "../../servers/ctl/mod.ts";
+import { children, COMMANDS } from "../../supervisor/mod.ts";
+import type { AuditLog } from "../audit/mod.ts";
+import { fixedTree } from "../fixed_tree.ts";
+import { jsonText, statusText } from "../status_text.ts";
+import { procNames, procStatus, type Services } from "./proc_status.ts";
+
+interface ProcOptions {
+  readonly services: Services;
+  readonly owned: CtlOptions;
+  readonly audit: AuditLog;
+}
+
+/** `/proc/NAME/{status,status.json}`, and for a supervised child also `ctl` and `log`. */
+export function procFiles({ services, owned, audit }: ProcOptions): FileServer<object> {
+  function folder(name: string): CtlTree {
+    const status = async () => ({ ...await procStatus(services, name) });
+    const described = {
+      status: readable(() => status().then(statusText)),
+      "status.json": readable(() => status().then(jsonText)),
+    };
+    const child = children.get(name);
+    if (child === undefined) return described;
+    return {
+      ...described,
+      log: readable(() => child.log.map(({ time, text }) => `${time} ${escapeText(text)}\n`).join("")),
+      ctl: {
+        ...readable(() => ""),
+        mode: 0o600,
+        command(line, call) {
+          checkOwner(call);
+          const command = COMMANDS.find((word) => word === line.trim());
+          if (command === undefined) {
+            throw new NineError("EINVAL", `${JSON.stringify(line)}: write one of ${COMMANDS.join(", ")}`);
+          }
+          // A file that was opened before its volume was removed or its listeners changed.
+          if (children.get(name) !== child) {
+            throw new NineError("ESTALE", `${name} is gone: open its ctl again`);
+          }
+          if (command === "kill" && child.instance === undefined) {
+            throw new NineError(
+              "EINVAL",
+              `${name} is ${child.state.phase.name}, so there is nothing to kill`,
+            );
+          }
+          const path = `/proc/${name}/ctl`;
+          audit.record({ user: call.user.name, action: command, path, effect: "allow", rule: "owner" });
+          child.send(command);
+          return child.stopped();
+        },
+      },
+    };
+  }
+
+  const files = ctl(() => Object.fromEntries(procNames(services).map((name) => [name, folder(name)])), owned);
+  return fixedTree(
+    files as FileServer<object>,
+    "/proc has a folder for each service and Worker: write a command to ctl in it",
+  );
+}
+
+/** The statuses of all, as a JSON array. */
+export async function procJson({ services }: ProcOptions, call: Call): Promise<string> {
+  checkOwner(call);
+  return jsonText(await Promise.all(procNames(services).map((name) => procStatus(services, name))));
+}
+
+function readable(text: () => string | Promise<string>): CtlFile {
+  return {
+    mode: 0o400,
+    text(call) {
+      checkOwner(call);
+      return text();
+    },
+  };
+}
+
+/** Reasons may quote any file's name, and a command affects all users. */
+function checkOwner({ user }: Call): void {
+  if (user.standing !== "owner" || user.scopes !== undefined) {
+    throw new NineError("EACCES", "Only the node's owner may use /proc, and not by a token with scopes");
+  }
+}

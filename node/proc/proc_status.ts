@@ -1,0 +1,51 @@
+import { children } from "../../supervisor/mod.ts";
+
+export interface Services {
+  states(): { readonly name: string; readonly state: string }[];
+}
+
+/** `/proc/NAME/status.json`, and a row of `lux9 ps`. */
+export interface ProcStatus {
+  readonly name: string;
+  readonly kind: "node" | "service" | "worker" | "process";
+  /** Services and Workers run in the node's process. Null while no instance exists. */
+  readonly pid: number | null;
+  readonly state: string;
+  readonly restarts: number;
+  /** Of a process. */
+  readonly rssBytes?: number;
+  /** Of a Worker, unless it is too busy to answer. Services share the main isolate, so they have no figure. */
+  readonly heapBytes?: number;
+  readonly lastReason?: string;
+  readonly diedAt?: string;
+  readonly trouble?: string;
+}
+
+/** The process, its children, then its services. A service and its Worker share a name and a row. */
+export function procNames(services: Services): string[] {
+  return [...new Set(["node", ...[...children.keys()].sort(), ...services.states().map(({ name }) => name)])];
+}
+
+export async function procStatus(services: Services, name: string): Promise<ProcStatus> {
+  const { pid } = Deno;
+  if (name === "node") {
+    return { name, kind: name, pid, state: "running", restarts: 0, rssBytes: Deno.memoryUsage().rss };
+  }
+  const child = children.get(name);
+  if (child === undefined) {
+    const state = services.states().find((service) => service.name === name)?.state ?? "stopped";
+    return { name, kind: "service", pid, state, restarts: 0 };
+  }
+  const memory = child.state.phase.name === "running" ? await child.instance?.memory?.() : undefined;
+  const { state: { phase, restarts, death }, instance, diedAt, trouble } = child;
+  return {
+    name,
+    kind: instance?.pid === undefined ? "worker" : "process",
+    pid: instance ? instance.pid ?? pid : null,
+    state: phase.name,
+    restarts,
+    ...memory,
+    ...death && { lastReason: death.reason, diedAt },
+    ...trouble && { trouble },
+  };
+}

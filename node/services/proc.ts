@@ -1,0 +1,29 @@
+import { children } from "../../supervisor/mod.ts";
+import { mountOnDemand } from "./mount_on_demand.ts";
+import { mounts } from "./mounts.ts";
+import { declareService } from "./service.ts";
+
+const load = (): Promise<typeof import("../proc/mod.ts")> => import(import.meta.resolve("../proc/mod.ts"));
+
+/** `/proc`: the node's services and supervised Workers. `/proc.json` has all of them, also where lux9.yaml takes `/proc`. */
+export const proc = declareService({
+  name: "proc",
+  needs: { mounts },
+  paths: { proc: { kind: "control" }, "proc.json": { kind: "control" } },
+  async start(node) {
+    await mountOnDemand(node, "proc", 0o500, async () => (await load()).procFiles(node));
+    return {
+      files: {
+        "proc.json": {
+          mode: 0o400,
+          isListed: false,
+          text: async (call) => (await load()).procJson(node, call),
+        },
+      },
+      status() {
+        const troubles = [...children].flatMap(([name, { trouble }]) => trouble ? `${name} ${trouble}` : []);
+        return troubles.length > 0 ? { workerTrouble: `${troubles.join("; ")}: see lux9 ps` } : {};
+      },
+    };
+  },
+});
