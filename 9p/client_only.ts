@@ -5,7 +5,7 @@ export { RemoteFile } from "./client/file.ts";
 export { namesOf, pathOf } from "./client/path.ts";
 export { pieces } from "./client/reading.ts";
 export { Tree } from "./client/tree.ts";
-export { escapeJson, escapeLines, escapeText } from "./escape.ts";
+export { escapeJson, escapeLines, escapeText } from "../lib/escape.ts";
 export { isSameFile } from "./identity.ts";
 export { pathOfBytes } from "./name_bytes.ts";
 export { NONUNAME, Principals } from "./principal.ts";

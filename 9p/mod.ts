@@ -8,7 +8,7 @@ export { errnoOfPhrase, phraseOf } from "./phrases.ts";
 export { Errno, type ErrnoName, errnoName } from "../os/mod.ts";
 export { errnoOf, NineError, reasonOf, withoutStack } from "../os/mod.ts";
 export { bytesOfName, bytesOfPath, nameOfBytes, pathOfBytes } from "./name_bytes.ts";
-export { escapeJson, escapeLines, escapeText } from "./escape.ts";
+export { escapeJson, escapeLines, escapeText } from "../lib/escape.ts";
 export {
   formatIdentity,
   type Identity,

@@ -1,5 +1,5 @@
 import { NineError, withoutStack } from "../../os/mod.ts";
-import { escapeJson } from "../escape.ts";
+import { escapeJson } from "../../lib/escape.ts";
 import { errnoOfPhrase, phraseOf } from "../phrases.ts";
 import { Principals } from "../principal.ts";
 import type { Duplex } from "../server/connection.ts";
