@@ -1,12 +1,12 @@
 /** The part of mod.ts that a short command needs: the client, without the server, copying, or any `node:` module. */
 export { formatAddress, parseAddress } from "./address.ts";
-export { mapConcurrently } from "../lib/slots.ts";
 export { RemoteFile } from "./client/file.ts";
 export { namesOf, pathOf } from "./client/path.ts";
 export { pieces } from "./client/reading.ts";
 export { Tree } from "./client/tree.ts";
-export { escapeJson, escapeLines, escapeText } from "../lib/escape.ts";
 export { isSameFile } from "./identity.ts";
 export { pathOfBytes } from "./name_bytes.ts";
 export { NONUNAME, Principals } from "./principal.ts";
 export { O, Qt, S } from "./qid.ts";
+export { mapConcurrently } from "../lib/slots.ts";
+export { escapeJson, escapeLines, escapeText } from "../lib/escape.ts";

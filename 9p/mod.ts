@@ -3,12 +3,10 @@
  *
  * @module
  */
-export { concatenate } from "../lib/concatenate.ts";
 export { errnoOfPhrase, phraseOf } from "./phrases.ts";
 export { Errno, type ErrnoName, errnoName } from "../os/mod.ts";
 export { errnoOf, NineError, reasonOf, withoutStack } from "../os/mod.ts";
 export { bytesOfName, bytesOfPath, nameOfBytes, pathOfBytes } from "./name_bytes.ts";
-export { escapeJson, escapeLines, escapeText } from "../lib/escape.ts";
 export {
   formatIdentity,
   type Identity,
@@ -60,13 +58,8 @@ export type {
   Timestamp,
   User,
 } from "./server/file_server.ts";
-export { ageMs, GRAIN_MS, isRacy } from "../lib/clock_grain.ts";
-export { wallTime } from "../lib/wall_clock.ts";
-export { endpointOf, isAtEndpoint } from "../os/libc/mod.ts";
 export type { Lent } from "./server/lent.ts";
 export { plainAttr, plainStatfs, primaryGroup } from "./server/file_server.ts";
-export { evictOldest } from "../lib/evict_oldest.ts";
-export { TimeBudget } from "../lib/time_budget.ts";
 export { then } from "./then.ts";
 export { Connection, type Duplex } from "./server/connection.ts";
 export { Engine, type EngineOptions, type ErrorReport } from "./server/engine.ts";
@@ -74,15 +67,13 @@ export type { Listener } from "./server/listener.ts";
 export { SplicedListing } from "./server/spliced_listing.ts";
 export { type DirectSession, directSession } from "./server/direct/mod.ts";
 export { Service } from "./server/service.ts";
-export { nap } from "../lib/nap.ts";
-export { Slice, turns } from "../lib/turns.ts";
 export { checkName, checkNewName } from "./server/dialects/names.ts";
 export { major, makedev, minor, qidType } from "./server/modes.ts";
 export { type Address, formatAddress, parseAddress, PORT_9P } from "./address.ts";
 export { type Codec, codecOf, HEADER_BYTES, typeName } from "./wire/codec.ts";
 export { type Dialect, DIALECTS } from "./wire/field.ts";
-export { ioBuffer } from "../lib/io_buffer.ts";
 export type { Message, MessageName } from "./wire/messages.ts";
 export { Reader } from "./wire/reader.ts";
 export * from "./client/mod.ts";
 export { Descriptor } from "./server/eager/descriptor.ts";
+export * from "./released_helpers.ts";

@@ -1,4 +1,4 @@
-import { escapeJson, escapeLines, escapeText } from "../9p/client_only.ts";
+import { escapeJson, escapeLines, escapeText } from "../lib/escape.ts";
 import { progress, styledError, widthOf } from "./terminal/mod.ts";
 
 const utf8 = new TextEncoder();

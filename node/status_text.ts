@@ -1,4 +1,4 @@
-import { escapeJson, escapeText } from "../9p/mod.ts";
+import { escapeJson, escapeText } from "../lib/escape.ts";
 import { quoteWord } from "../servers/ctl/mod.ts";
 
 /** One line for each value, `KEY VALUE`. */

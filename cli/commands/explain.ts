@@ -1,6 +1,6 @@
 import type { Command } from "commander";
-import { escapeLines } from "../../9p/mod.ts";
 import { Exit } from "../exit.ts";
+import { escapeLines } from "../../lib/escape.ts";
 import { type Explanation, explanationOf } from "../text/explanation.ts";
 import { locate } from "../mount/mounted_paths.ts";
 import { print, printJson, table, visible } from "../output.ts";

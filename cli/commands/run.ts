@@ -1,6 +1,7 @@
 import type { Command } from "commander";
-import { escapeLines, NineError, reasonOf } from "../../9p/mod.ts";
 import type { Stdin } from "../../translators/engine/mod.ts";
+import { escapeLines } from "../../lib/escape.ts";
+import { NineError, reasonOf } from "../../os/mod.ts";
 import { millisecondsOf } from "../../translators/manifest/mod.ts";
 import { parsePipeline, withCommaHint } from "../../translators/pipeline/mod.ts";
 import { checkOutputOf } from "../copy/standard_streams.ts";

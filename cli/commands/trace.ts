@@ -1,6 +1,7 @@
 import type { Command } from "commander";
-import { type Address, escapeJson, formatAddress, parseAddress, reasonOf } from "../../9p/mod.ts";
+import { type Address, formatAddress, parseAddress, reasonOf } from "../../9p/mod.ts";
 import { Exit } from "../exit.ts";
+import { escapeJson } from "../../lib/escape.ts";
 import { temporaryFolder } from "../folders.ts";
 import { print, table, visible } from "../output.ts";
 import { progress } from "../terminal/mod.ts";

@@ -1,6 +1,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
-import { escapeText, Qt, type Tree } from "../../9p/mod.ts";
+import { Qt, type Tree } from "../../9p/mod.ts";
 import { meshStatusOf } from "../mesh/order_mesh.ts";
+import { escapeText } from "../../lib/escape.ts";
 import { buildProgram } from "../program.ts";
 import { reach } from "../reach.ts";
 import { volumeOf, volumesOf } from "../../faces/client/control/mod.ts";

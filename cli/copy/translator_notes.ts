@@ -1,5 +1,6 @@
-import { escapeLines, S, type Tree } from "../../9p/client_only.ts";
+import { S, type Tree } from "../../9p/client_only.ts";
 import { NOTES_XATTR } from "../../servers/computed/xattrs.ts";
+import { escapeLines } from "../../lib/escape.ts";
 import { note } from "../output.ts";
 
 /** Prints what the translators of a computed file wrote to standard error. A known `mode` saves a request. */

@@ -1,5 +1,5 @@
 import { parseDocument } from "yaml";
-import { Errno, errnoName, errnoOf, escapeLines, NineError, reasonOf, type Tree } from "../../9p/mod.ts";
+import { Errno, errnoName, errnoOf, NineError, reasonOf, type Tree } from "../../9p/mod.ts";
 import { parseManifest } from "../../translators/manifest/mod.ts";
 import {
   BUILT_IN,
@@ -10,6 +10,7 @@ import {
   TRANSLATORS,
 } from "../../faces/client/modules/mod.ts";
 import { readErrors } from "../../faces/client/control/mod.ts";
+import { escapeLines } from "../../lib/escape.ts";
 import { removeTree } from "../tree_paths.ts";
 import { MANIFEST, type ModuleFiles, WASM } from "./module_files.ts";
 import { wasmShape } from "./wasm_shape.ts";

@@ -1,6 +1,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
-import { escapeLines, reasonOf } from "../../9p/mod.ts";
 import { FuseSession, mountDevice, type MountPoint, type SessionOptions } from "../../faces/fuse/mod.ts";
+import { escapeLines } from "../../lib/escape.ts";
+import { reasonOf } from "../../os/mod.ts";
 import { unmount } from "./unmount.ts";
 import { Exit } from "../exit.ts";
 import { mountedAt } from "./mounts.ts";

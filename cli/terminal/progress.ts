@@ -1,4 +1,4 @@
-import { escapeText } from "../../9p/client_only.ts";
+import { escapeText } from "../../lib/escape.ts";
 
 /** What a command writes its line of progress to. */
 export interface ProgressTerminal {

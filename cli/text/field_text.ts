@@ -1,5 +1,5 @@
-import { escapeJson } from "../../9p/client_only.ts";
 import { timeText } from "./file_text.ts";
+import { escapeJson } from "../../lib/escape.ts";
 import { visible } from "../output.ts";
 import { bytesText } from "./file_size.ts";
 

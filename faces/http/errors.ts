@@ -1,12 +1,5 @@
-import {
-  type ErrnoName,
-  errnoName,
-  errnoOf,
-  escapeJson,
-  escapeLines,
-  NineError,
-  reasonOf,
-} from "../../9p/mod.ts";
+import { type ErrnoName, errnoName, errnoOf, NineError, reasonOf } from "../../9p/mod.ts";
+import { escapeJson, escapeLines } from "../../lib/escape.ts";
 import { ConditionFailed } from "../files/mod.ts";
 
 /** An error whose status does not follow from its errno. */

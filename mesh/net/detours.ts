@@ -1,6 +1,7 @@
-import { escapeText, NineError, reasonOf } from "../../9p/mod.ts";
 import { type PortStream, RelayWorker } from "../relay/mod.ts";
+import { escapeText } from "../../lib/escape.ts";
 import { orAborted } from "../../lib/or_aborted.ts";
+import { NineError, reasonOf } from "../../os/mod.ts";
 import { answer, type MemberStream, readKind, type Refusal, requestKind, writeAll } from "../tls/mod.ts";
 import type { Pair } from "./pair.ts";
 import type { Key, NetReport } from "./types.ts";

@@ -1,6 +1,7 @@
 import { randomBytes } from "node:crypto";
-import { type ErrnoName, escapeText, formatAddress, NineError, reasonOf } from "../../9p/mod.ts";
+import { type ErrnoName, formatAddress, NineError, reasonOf } from "../../9p/mod.ts";
 import type { Identity } from "./identity.ts";
+import { escapeText } from "../../lib/escape.ts";
 import type { Lobby } from "./lobby.ts";
 import {
   answer,

@@ -1,7 +1,8 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
-import { type Call, escapeLines, type FileServer, type Later, NineError } from "../../9p/mod.ts";
+import { type Call, type FileServer, type Later, NineError } from "../../9p/mod.ts";
 import { outputName } from "../../servers/computed/mod.ts";
+import { escapeLines } from "../../lib/escape.ts";
 import { FileStamp } from "../../servers/host/mod.ts";
 import { quoteWord, splitWords } from "../../servers/ctl/mod.ts";
 import { diskFull, roomAt, RoomBudget } from "../../state/disk/mod.ts";

@@ -1,5 +1,5 @@
-import { escapeText } from "../../9p/mod.ts";
 import type { Change } from "./configuration.ts";
+import { escapeText } from "../../lib/escape.ts";
 import type { Generation, Generations } from "./generations.ts";
 
 export type ListedGeneration = Generation & { readonly isCurrent: boolean; readonly isOnTrial: boolean };

@@ -1,6 +1,7 @@
 import { z } from "zod";
-import { escapeJson, NineError, reasonOf } from "../../9p/mod.ts";
 import { concatenate } from "../../lib/concatenate.ts";
+import { escapeJson } from "../../lib/escape.ts";
+import { NineError, reasonOf } from "../../os/mod.ts";
 import type { Adviser } from "./adviser.ts";
 
 const BYTES_MAX = 4 * 1024 * 1024;

@@ -1,4 +1,5 @@
-import { escapeJson, type Later, NineError, type User } from "../../9p/mod.ts";
+import { type Later, NineError, type User } from "../../9p/mod.ts";
+import { escapeJson } from "../../lib/escape.ts";
 import { concatenate } from "../../lib/concatenate.ts";
 
 const utf8 = new TextEncoder();

@@ -1,15 +1,6 @@
-import {
-  type Call,
-  escapeJson,
-  type FileServer,
-  NineError,
-  O,
-  pathOfText,
-  plainAttr,
-  Qt,
-  S,
-} from "../../9p/mod.ts";
+import { type Call, type FileServer, NineError, O, pathOfText, plainAttr, Qt, S } from "../../9p/mod.ts";
 import { differences } from "../../state/store/mod.ts";
+import { escapeJson } from "../../lib/escape.ts";
 import { Slice } from "../../lib/turns.ts";
 import type { VolumeStore } from "./store.ts";
 

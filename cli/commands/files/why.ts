@@ -1,7 +1,8 @@
 import type { Command } from "commander";
-import { escapeText, type Tree } from "../../../9p/mod.ts";
+import type { Tree } from "../../../9p/mod.ts";
 import { Exit } from "../../exit.ts";
 import { type LoggedError, readErrors } from "../../../faces/client/control/mod.ts";
+import { escapeText } from "../../../lib/escape.ts";
 import { explanationOf } from "../../text/explanation.ts";
 import { locate } from "../../mount/mounted_paths.ts";
 import { print, printJson, visible } from "../../output.ts";

@@ -1,6 +1,6 @@
 import type { Command } from "commander";
-import { escapeText } from "../../../9p/mod.ts";
 import type { Difference, Explanation, Report } from "../../../node/mod.ts";
+import { escapeText } from "../../../lib/escape.ts";
 import { Exit } from "../../exit.ts";
 import { plural, print, printJson, table } from "../../output.ts";
 import { type Where, withWhere } from "../../reach.ts";

@@ -1,5 +1,6 @@
-import { escapeJson, NineError, type RemoteFile } from "../../../9p/mod.ts";
+import { NineError, type RemoteFile } from "../../../9p/mod.ts";
 import { isPartName } from "../../files/mod.ts";
+import { escapeJson } from "../../../lib/escape.ts";
 import type { Caller } from "../../http/mod.ts";
 
 export interface Numbered {

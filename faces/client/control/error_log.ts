@@ -1,4 +1,5 @@
-import { Errno, errnoName, errnoOf, escapeLines, NineError, type Tree } from "../../../9p/mod.ts";
+import { Errno, errnoName, errnoOf, NineError, type Tree } from "../../../9p/mod.ts";
+import { escapeLines } from "../../../lib/escape.ts";
 
 /** A line of `/log/errors`. */
 export interface LoggedError {
