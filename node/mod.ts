@@ -10,3 +10,4 @@ export type { MemberStatus, MeshStatus, VolumeStatus } from "./mesh/mod.ts";
 export type { Difference, Draft, Explanation, Report } from "./policies/mod.ts";
 export { SERVICE_KEYS } from "./services/list.ts";
 export { buildTree, type Tree, type TreeOptions } from "./tree.ts";
+export type { ProcStatus } from "./proc/mod.ts";

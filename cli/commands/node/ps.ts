@@ -1,5 +1,5 @@
 import type { Command } from "commander";
-import type { ProcStatus } from "../../../node/proc/mod.ts";
+import type { ProcStatus } from "../../../node/mod.ts";
 import { print, printBytes, table, visible } from "../../output.ts";
 import { reach, type Where, withWhere } from "../../reach.ts";
 import { momentText } from "../../text/field_text.ts";
