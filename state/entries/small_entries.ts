@@ -2,7 +2,13 @@ import { Malformed, Packer, type Time, Unpacker } from "./bytes.ts";
 import { creatorOf, type NodeId } from "./id.ts";
 import type { Stamp } from "./stamp.ts";
 
-/** An extended attribute, or without a value its tombstone. The last writer wins. */
+/**
+ * An extended attribute, or without a value its tombstone. The last writer wins:
+ *
+ *     A: sets user.x to 1
+ *     B: sets user.x to 2 (with the higher stamp)
+ *     Both show: user.x = 2
+ */
 export interface Xattr {
   readonly stamp: Stamp;
   /** At most 64 KiB. */

@@ -64,6 +64,18 @@ export type Merger = (
  * Applies the merge rules for contents and removals. For a directory, `position` is its effective edge after
  * cycles are broken.
  *
+ * Contents belong to the node and not to a name, so a write follows a concurrent move:
+ *
+ *     A: mv f g
+ *     B: writes "new" to f
+ *     Both show: g = "new"
+ *
+ * A removal affects only its own name, so a concurrent hard link keeps the file:
+ *
+ *     A: ln f g
+ *     B: rm f
+ *     Both show: g
+ *
  * A removal deletes only the versions that the remover had seen, so a concurrent write revives the file:
  *
  *     A: rm f
