@@ -37,6 +37,8 @@ export interface MeshStatus {
   readonly forward?: number;
   readonly members: readonly MemberStatus[];
   readonly volumes: readonly VolumeStatus[];
+  /** Subscriptions of lux9.yaml that cannot be fulfilled yet; absent if there are none. */
+  readonly waiting?: readonly { readonly volume: string; readonly reason: string }[];
   /** Absent until the mesh uses `/agreed`. */
   readonly agreed?: VotersStatus;
 }

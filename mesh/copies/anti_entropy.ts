@@ -24,8 +24,8 @@ export interface AntiEntropyOptions {
   mayLetIn?(peer: CopyPeer, volumeKey: string): boolean;
   /** Whether that peer's word counts for all, as the sharer's and those of admins do. A state that came from another one is held against what it has. Every peer's does if not given. */
   confirms?(peer: CopyPeer): boolean;
-  /** What is sent to each peer at most; as fast as it goes if not given. */
-  readonly bytesPerSecond?: number;
+  /** The current limit for sending to each peer, if there is one. */
+  readonly bytesPerSecond?: () => number | undefined;
   /** An exchange in which nothing moves for so long is started again, over a new connection; 60 s. */
   readonly stallMs?: number;
   /** Told of what goes wrong with a peer, once. */

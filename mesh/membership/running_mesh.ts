@@ -71,7 +71,10 @@ export class RunningMesh {
   readonly #abouts = new Map<Key, About>();
   readonly #redial: Redial;
   readonly #parts: MeshPart[] = [];
+  #config: MeshConfig;
   #net: Net | undefined;
+  /** The network is opened and closed by one caller at a time. */
+  #netTurn: Promise<unknown> = Promise.resolve();
   #asking: ReturnType<typeof setInterval> | undefined;
   readonly #askedMs = new Map<Key, number>();
   #settings: LocalSettings;
@@ -85,6 +88,7 @@ export class RunningMesh {
     this.#options = options;
     const { kept } = options;
     this.kept = kept;
+    this.#config = options.config ?? {};
     this.#settings = options.folder.settings();
     if (kept.trouble !== undefined) options.onTrouble("mesh", kept.trouble);
     this.#talks = new MemberTalks({
@@ -116,7 +120,7 @@ export class RunningMesh {
 
   /** What shared volumes may send to each member. */
   get bytesPerSecond(): number | undefined {
-    return this.#options.config?.bytesPerSecond;
+    return this.#config.bytesPerSecond;
   }
 
   get isPaused(): boolean {
@@ -140,7 +144,7 @@ export class RunningMesh {
     if (failure !== undefined) {
       return `${failure}. The node keeps trying; mesh.listen in lux9.yaml sets another address`;
     }
-    if (this.addresses.length > 0 || this.#options.config?.listen?.length === 0) return undefined;
+    if (this.addresses.length > 0 || this.#config.listen?.length === 0) return undefined;
     return "This machine has no address that other nodes could connect to: connect it to a network";
   }
 
@@ -186,9 +190,17 @@ export class RunningMesh {
   }
 
   /** Listens and calls the members, unless this node is paused. */
-  async start(): Promise<void> {
-    if (!this.isPaused) await this.#open(this.kept.membership.id);
-    this.#renew();
+  start(): Promise<void> {
+    return this.#reopen();
+  }
+
+  /** A new bandwidth limit applies to the open connections. Any other change closes them and dials again. */
+  async configure(config: MeshConfig = {}): Promise<void> {
+    const [before, after] = [this.#config, config].map((
+      { listen, announce, relay = true, discover = true },
+    ) => JSON.stringify([listen, announce, relay, discover]));
+    this.#config = config;
+    if (before !== after) await this.#reopen();
   }
 
   /** Joins by an invitation. Throws why that is not to be; the node is in no mesh then. */
@@ -202,9 +214,7 @@ export class RunningMesh {
   async pause(isPaused: boolean): Promise<void> {
     if (isPaused === this.isPaused) return;
     this.settings = { ...this.#settings, isPaused };
-    if (isPaused) await this.#closeNet();
-    else await this.start();
-    this.#renew();
+    await this.#reopen();
   }
 
   /** Opens a stream to a member. Throws EHOSTUNREACH while it is away. */
@@ -240,17 +250,32 @@ export class RunningMesh {
     await this.kept.close();
   }
 
+  /** Closes the network, and opens it with the current configuration unless the mesh is paused. */
+  #reopen(): Promise<void> {
+    const done = this.#netTurn.then(async () => {
+      if (this.#net !== undefined) {
+        await this.#closeNet();
+        this.#renew();
+      }
+      if (!this.isPaused && !this.#isClosed) await this.#open(this.kept.membership.id);
+      this.#renew();
+    });
+    this.#netTurn = done.catch(() => {});
+    return done;
+  }
+
   async #open(mesh: string): Promise<void> {
-    const { config, onTrouble } = this.#options;
+    const { onTrouble } = this.#options;
+    const config = this.#config;
     const net = await startNet({
       secret: this.kept.secret,
       mesh,
-      listen: config?.listen,
+      listen: config.listen,
       // Others know the port of the last time.
-      port: this.#settings.port ?? (config?.listen ? undefined : MESH_PORT),
-      announce: config?.announce,
-      relay: config?.relay,
-      mdns: config?.discover,
+      port: this.#settings.port ?? (config.listen ? undefined : MESH_PORT),
+      announce: config.announce,
+      relay: config.relay,
+      mdns: config.discover,
       onStream: (stream) => this.#take(stream),
       onPeer: (peer) => this.#moved(peer),
       onReport: ({ message, key }) => onTrouble(key === undefined ? "mesh" : this.nameOf(key), message),

@@ -46,7 +46,7 @@ export class MeshVolume {
     this.store = store;
     const { key, name } = mesh.kept.self!;
     this.#equal = new AntiEntropy({
-      ...{ store, self: { key, name }, bytesPerSecond: mesh.bytesPerSecond },
+      ...{ store, self: { key, name }, bytesPerSecond: () => mesh.bytesPerSecond },
       mayLetIn: (peer, volumeKey) => mesh.kept.membership.volumeKeys.get(volumeKey) === peer.key,
       confirms: ({ key }) => {
         const { membership } = mesh.kept;

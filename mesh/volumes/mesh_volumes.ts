@@ -23,18 +23,6 @@ import type { VolumeHost } from "./volume_host.ts";
 const OPENING_MS = 5000;
 const LOOK_MS = 100;
 
-/** A shared volume of which this node is to have a replica. */
-export interface Subscription {
-  /** Its name in the mesh. */
-  readonly volume: string;
-  /** Its name here, if that differs. */
-  readonly as?: string;
-  readonly at?: string;
-  readonly contents?: ContentsChoice;
-  /** The new name of a local volume that is in the way. */
-  readonly merge?: string;
-}
-
 export interface MeshVolumesOptions {
   readonly mesh: RunningMesh;
   readonly host: VolumeHost;
@@ -44,6 +32,10 @@ export interface MeshVolumesOptions {
 
 /** The volumes that the mesh shares, and those of them that have a copy here or are to have one. */
 export class MeshVolumes implements MeshPart {
+  readonly declared = new DeclaredSubscriptions({
+    shareOf: (volume) => this.#named(volume).id,
+    fulfil: (subscription) => this.#fulfil(subscription),
+  });
   readonly #options: MeshVolumesOptions;
   readonly #mesh: RunningMesh;
   readonly #host: VolumeHost;
@@ -85,8 +77,8 @@ export class MeshVolumes implements MeshPart {
     this.#mesh.kept.write({ kind: "unshare", share: this.#named(name).id });
   }
 
-  /** There will be a copy here: it is on its way when this returns. */
-  async subscribe(subscription: Subscription, by?: Call): Promise<void> {
+  /** Starts the first copy, and does not wait for it. `merge` is the new name of a local volume that is in the way. */
+  async subscribe(subscription: Subscription & { merge?: string }, by?: Call): Promise<void> {
     const shared = this.#named(subscription.volume);
     const own = this.#mesh.settings.copies[shared.id];
     if (own !== undefined) {
@@ -121,6 +113,11 @@ export class MeshVolumes implements MeshPart {
 
   /** Makes the copy whole or on demand. On demand frees its contents; with `if-kept`, only if nothing is lost by that. EBUSY otherwise. */
   async choose(name: string, contents: ContentsChoice, { ifKept }: { ifKept: boolean }): Promise<void> {
+    await this.#choose(name, contents, ifKept ? "if-kept" : true);
+    await this.#host.redeclare(name, contents);
+  }
+
+  async #choose(name: string, contents: ContentsChoice, evicts: boolean | "if-kept"): Promise<void> {
     const { id } = this.#named(name);
     const own = this.#mesh.settings.copies[id];
     if (own === undefined) throw new NineError("ENOENT", `This node has no copy of ${name}`);
@@ -133,8 +130,8 @@ export class MeshVolumes implements MeshPart {
     if (copy === undefined) {
       throw new NineError("EAGAIN", `The copy of ${name} is not open: see lux9 mesh status`);
     }
-    const choose = () => copy.choose(contents, contents === "on-demand");
-    if (contents === "whole" || !ifKept) await choose();
+    const choose = () => copy.choose(contents, contents === "on-demand" && evicts !== false);
+    if (contents === "whole" || evicts !== "if-kept") await choose();
     else if (!await copy.ifKeptElsewhere(choose)) {
       throw new NineError("EBUSY", `No other node is known to have all of ${name}`);
     }
@@ -146,10 +143,14 @@ export class MeshVolumes implements MeshPart {
     const { id } = this.#named(name);
     const own = this.#mesh.settings.copies[id];
     if (own === undefined) throw new NineError("ENOENT", `This node has no copy of ${name}`);
-    if (!how.drop) return this.#letGo(id);
+    if (!how.drop) {
+      this.#letGo(id);
+      return await this.#host.redeclare(name, undefined);
+    }
     const drop = async () => {
       this.#letGo(id);
       await this.#host.drop(own.name, by);
+      await this.#host.redeclare(name, undefined);
     };
     // A first copy that is still on its way has nothing of its own.
     if (!how.ifKept || !this.#host.has(own.name)) return await drop();
@@ -181,6 +182,7 @@ export class MeshVolumes implements MeshPart {
     }
     for (const copy of this.#open.values()) copy.renew();
     this.#countTaken();
+    this.declared.retry();
   }
 
   met(): void {
@@ -222,6 +224,7 @@ export class MeshVolumes implements MeshPart {
 
   close(): void {
     this.#isClosed = true;
+    this.declared.set([]);
     for (const id of [...this.#open.keys(), ...this.#pending.keys()]) this.#close(id);
   }
 
@@ -248,8 +251,21 @@ export class MeshVolumes implements MeshPart {
   removed(name: string): void {
     for (const [id, own] of this.#volumesHere) {
       // Another one of that name may make room for a copy that is on its way.
-      if (own.name === name && this.#open.has(id)) this.#letGo(id);
+      if (own.name !== name || !this.#open.has(id)) continue;
+      const shared = this.#mesh.kept.membership.volumes.get(id);
+      this.#letGo(id);
+      if (shared === undefined) continue;
+      this.#host.redeclare(shared.name, undefined)
+        .catch((thrown) => this.#options.onTrouble("mesh", reasonOf(thrown)));
     }
+  }
+
+  /** A declaration never frees contents. Its `as` and `at` count only for a new replica. */
+  async #fulfil(subscription: Subscription): Promise<void> {
+    const { volume, contents } = subscription;
+    const own = this.#mesh.settings.copies[this.#named(volume).id];
+    if (own === undefined) await this.subscribe(subscription);
+    else if (contents !== undefined && contents !== own.contents) await this.#choose(volume, contents, false);
   }
 
   /** The copy is on its own from now on. */
@@ -310,6 +326,8 @@ export class MeshVolumes implements MeshPart {
   }
 
   #want(id: OperationId, wanted: Wanted): void {
+    // The node may have left the mesh while a declared subscription was being prepared.
+    if (this.#isClosed) return;
     const { settings } = this.#mesh;
     this.#mesh.settings = { ...settings, copies: { ...settings.copies, [id]: wanted } };
     this.changed();
@@ -333,6 +351,7 @@ export class MeshVolumes implements MeshPart {
         this.#open.set(id, copy);
         this.#pending.delete(id);
         copy.renew();
+        this.declared.retry();
       },
     });
     this.#pending.set(id, coming);

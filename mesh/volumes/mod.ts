@@ -4,6 +4,6 @@
  *
  * @module
  */
-export { MeshVolumes, type Subscription } from "./mesh_volumes.ts";
+export { MeshVolumes } from "./mesh_volumes.ts";
 export type { CopyStatus, VolumeStatus } from "./status.ts";
 export type { VolumeHost } from "./volume_host.ts";

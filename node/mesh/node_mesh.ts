@@ -30,7 +30,7 @@ import { MountedPeers, type PeerHost } from "../../mesh/peers/mod.ts";
 import { MeshVolumes } from "../../mesh/volumes/mod.ts";
 import { ctl } from "../../servers/ctl/mod.ts";
 import { Feed } from "../../servers/log/mod.ts";
-import { allowedIn, changeConfig, type Config, deniedIn } from "../config/mod.ts";
+import { allowedIn, type Config, type Configuration, deniedIn } from "../config/mod.ts";
 import { isInMesh } from "../home/mod.ts";
 import type { NodePolicies } from "../policies/node_policies.ts";
 import { type MountedVolumes, volumeHost } from "./volume_host.ts";
@@ -39,6 +39,7 @@ import { type MountedVolumes, volumeHost } from "./volume_host.ts";
 export interface MeshHost extends PeerHost {
   readonly home: string;
   readonly config: Config;
+  readonly configuration: Configuration;
   readonly policies: NodePolicies;
   status(): Record<string, unknown>;
 }
@@ -106,10 +107,16 @@ export class NodeMesh {
         return await (await this.#parts.agreed.load()).resetVoters(signerOf(line), by.signal);
       case "allow":
       case "deny":
-        return this.#export(mesh, line);
+        return await this.#export(mesh, line);
       default:
         return await runCommand(line, mesh, volumes, by);
     }
+  }
+
+  /** Applies the keys `mesh` and `subscriptions`. Subscribing goes on in the background. */
+  async configure(config: Config): Promise<void> {
+    this.#volumes?.declared.set(config.subscriptions ?? []);
+    await this.#mesh?.configure(config.mesh);
   }
 
   async close(): Promise<void> {
@@ -174,6 +181,7 @@ export class NodeMesh {
       meshFiles({
         status: async () => ({
           ...meshStatus(mesh, await volumes.status()),
+          ...volumes.declared.waiting.length > 0 && { waiting: volumes.declared.waiting },
           ...agreed.loaded?.links && { agreed: agreed.loaded.voters },
         }),
         voters: async () => (await agreed.load()).voters,
@@ -193,6 +201,8 @@ export class NodeMesh {
     this.#volumes = volumes;
     mesh.use(volumes);
     mesh.use(new MountedPeers(this.#node, mesh, exports, onTrouble));
+    // The configuration may have changed while the node was joining.
+    await this.configure(this.#node.config);
   }
 
   /** Takes `/mesh` out of the tree, if it is there. */
@@ -210,7 +220,7 @@ export class NodeMesh {
     this.#node.policies.setMesh({ roles: new Map(), shared: [] });
   }
 
-  #export(mesh: RunningMesh, line: ControlLine): void {
+  async #export(mesh: RunningMesh, line: ControlLine): Promise<void> {
     const [node, path] = [line.at(0), line.at(1)];
     if (line.verb === "allow") mesh.kept.named(node);
     if (!path.startsWith("/")) {
@@ -219,17 +229,17 @@ export class NodeMesh {
         `${JSON.stringify(path)} is no path of this node's tree: write it as /data`,
       );
     }
-    const config = changeConfig(
-      this.#node.home,
+    const outcome = await this.#node.configuration.edit(
+      `mesh ${line.verb} ${node} ${path}`,
       (text) =>
         line.verb === "deny"
           ? deniedIn(text, node, path)
           : allowedIn(text, node, path, { write: line.has("write"), compute: line.has("compute") }),
     );
-    if (config === undefined) {
+    if (outcome === undefined && line.verb === "deny") {
       throw new NineError("ENOENT", `${node} is not allowed anything at ${path}: see "export" in lux9.yaml`);
     }
-    this.#parts.exports.set(config.export ?? []);
+    this.#parts.exports.set(this.#node.config.export ?? []);
   }
 
   #trouble(about: string, thrown: unknown): void {

@@ -1,6 +1,14 @@
 import type { Call } from "../../9p/mod.ts";
 import type { VolumeHost } from "../../mesh/volumes/mod.ts";
-import { changeConfig, mountedIn, unmountedIn } from "../config/mod.ts";
+import {
+  type Config,
+  type Configuration,
+  contentsIn,
+  mountedIn,
+  undeclaredIn,
+  unmountedIn,
+  unsubscribedIn,
+} from "../config/mod.ts";
 import { checkVolumeName, keyFileOf, volumeFolder } from "../home/mod.ts";
 import type { NodePolicies } from "../policies/node_policies.ts";
 import type { Volumes } from "../volumes/volumes.ts";
@@ -18,9 +26,10 @@ const DATA = "/data";
 
 /** The node's volumes, mounts and policies, as the mesh uses them. */
 export function volumeHost(
-  { home, call, policies }: { home: string; call: Call; policies: NodePolicies },
+  node: { home: string; call: Call; policies: NodePolicies; config: Config; configuration: Configuration },
   service: MountedVolumes,
 ): VolumeHost {
+  const { home, call, policies } = node;
   const { volumes } = service;
   return {
     keyFile: keyFileOf(home),
@@ -36,16 +45,26 @@ export function volumeHost(
     placesOf: (name) => service.placesOf(name),
     makeRoom: (name, to, by = call) => service.makeRoom(name, to, by),
     async mount(name, at) {
-      if (service.placesOf(name).length === 0) {
+      const isMounted = () => service.placesOf(name).length > 0;
+      if (!isMounted() && at !== undefined && at !== DATA) {
         // The line in lux9.yaml keeps the mount point across restarts.
-        if (at !== undefined && at !== DATA) changeConfig(home, (text) => mountedIn(text, name, at));
-        await service.mount(name, at ?? `/vol/${name}`);
+        await node.configuration.edit(`subscribe ${name}`, (text) => mountedIn(text, name, at));
       }
+      if (!isMounted()) await service.mount(name, at ?? `/vol/${name}`);
       await service.showPast(name);
     },
     async drop(name, by) {
       await service.drop(name, by);
-      changeConfig(home, (text) => unmountedIn(text, name));
+      await node.configuration.edit(`unsubscribe --drop ${name}`, (text) => {
+        const unmounted = unmountedIn(text, name) ?? text;
+        return undeclaredIn(unmounted, name) ?? unmounted;
+      });
+    },
+    async redeclare(volume, contents) {
+      if (!node.config.subscriptions?.some((one) => one.volume === volume)) return;
+      await (contents === undefined
+        ? node.configuration.edit(`unsubscribe ${volume}`, (text) => unsubscribedIn(text, volume))
+        : node.configuration.edit(`contents ${volume}`, (text) => contentsIn(text, volume, contents)));
     },
     maySync: (node, name) => policies.maySync(node, name),
     setMesh: (facts) => policies.setMesh(facts),

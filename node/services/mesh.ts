@@ -1,4 +1,4 @@
-import { KEYS } from "../config/mod.ts";
+import { type Change, type Config, KEYS } from "../config/mod.ts";
 import { isInMesh } from "../home/mod.ts";
 import { loadMesh } from "../load_mesh.ts";
 import type { NodeMesh } from "../mesh/mod.ts";
@@ -15,7 +15,7 @@ export const mesh = declareService({
   name: "mesh",
   needs: { volumes, log, exported, agreed, mounts, policyFiles },
   paths: { mesh: { kind: "blocking" }, dag: { kind: "blocking" }, n: { kind: "blocking" } },
-  keys: { mesh: KEYS.mesh },
+  keys: { mesh: KEYS.mesh, subscriptions: KEYS.subscriptions },
   async start(node, { volumes, log, exported: { exports }, agreed }) {
     let loaded: Promise<NodeMesh> | undefined;
     const load = () =>
@@ -27,9 +27,41 @@ export const mesh = declareService({
         mesh: async (line, by) => await (await load()).command(line.replace(/^\s*mesh\s*/, ""), by),
       },
       usage: "mesh init MESH NODE RECOVERY-KEY or mesh join INVITATION NODE",
+      verify: (next) => [
+        ...meshChanges(node.config, next, isInMesh(node.home)),
+        ...subscriptionChanges(node.config, next, isInMesh(node.home)),
+      ],
+      async apply(config) {
+        await (await loaded?.catch(() => undefined))?.configure(config);
+      },
       async stop() {
         await (await loaded?.catch(() => undefined))?.close();
       },
     };
   },
 });
+
+function meshChanges({ mesh: now = {} }: Config, { mesh: next = {} }: Config, isInMesh: boolean): Change[] {
+  return (Object.keys({ ...now, ...next }) as (keyof typeof now)[]).flatMap((name): Change[] => {
+    const [before, after] = [now, next].map((settings) => JSON.stringify(settings[name]));
+    if (before === after) return [];
+    const text = after === undefined ? `set ${name} to its default` : `set ${name} to ${after}`;
+    const effect = isInMesh && name !== "bytesPerSecond" ? "; other nodes connect again" : "";
+    return [{ key: "mesh", action: "change", text: text + effect }];
+  });
+}
+
+function subscriptionChanges(now: Config, next: Config, isInMesh: boolean): Change[] {
+  const key = "subscriptions";
+  const [before, after] = [now, next].map((config) => new Map(config[key]?.map((one) => [one.volume, one])));
+  const removed = [...before.keys()].filter((volume) => !after.has(volume)).map((volume): Change => (
+    { key, action: "remove", text: `stop declaring ${volume}; a copy stays until lux9 unsubscribe ${volume}` }
+  ));
+  return removed.concat([...after.values()].flatMap((one): Change[] => {
+    const { volume, ...options } = one;
+    if (JSON.stringify(before.get(volume)) === JSON.stringify(one)) return [];
+    const text = [`subscribe to ${volume}`, ...Object.entries(options).map((option) => option.join(" "))];
+    if (!isInMesh) text.push("once this node is in a mesh");
+    return [{ key, action: before.has(volume) ? "change" : "add", text: text.join(", ") }];
+  }));
+}

@@ -26,7 +26,9 @@ async function status({ json, ...where }: Options): Promise<void> {
   });
 }
 
-function statusLines({ mesh, node, role, state, members, volumes, agreed }: MeshStatus): string[] {
+function statusLines(
+  { mesh, node, role, state, members, volumes, waiting = [], agreed }: MeshStatus,
+): string[] {
   const others = members.filter(({ way }) => way !== "self");
   const note = state === "paused"
     ? " (paused: lux9 mesh resume connects again)"
@@ -44,6 +46,7 @@ function statusLines({ mesh, node, role, state, members, volumes, agreed }: Mesh
     ...volumes.length === 0
       ? ["No shared volumes: lux9 share VOLUME shares one"]
       : table(volumes.map(volumeRow)),
+    ...waiting.map(({ volume, reason }) => visible(`Waiting to subscribe to ${volume}: ${reason}`)),
     ...agreed ? ["", visible(`/agreed: ${agreedText(agreed)}`)] : [],
     ...agreed?.warning ? [visible(agreed.warning)] : [],
   ];

@@ -15,11 +15,11 @@ export class PeerLink {
   readonly #stream: Duplex;
   #writing: Promise<void> = Promise.resolve();
   #isClosed = false;
-  readonly #bytesPerSecond: number;
+  readonly #bytesPerSecond: () => number | undefined;
   /** Until then nothing is written, so that it is no more. */
   #pacedMs = 0;
 
-  constructor(stream: Duplex, bytesPerSecond = Infinity) {
+  constructor(stream: Duplex, bytesPerSecond: () => number | undefined = () => undefined) {
     this.#stream = stream;
     this.#bytesPerSecond = bytesPerSecond;
   }
@@ -79,7 +79,7 @@ export class PeerLink {
 
   async #write(bytes: Uint8Array): Promise<void> {
     if (this.#isClosed) throw new NineError("EPIPE", "The connection to the peer is closed");
-    const most = this.#bytesPerSecond < Infinity ? PACED_BYTES : bytes.byteLength;
+    const most = this.#bytesPerSecond() !== undefined ? PACED_BYTES : bytes.byteLength;
     for (let done = 0; done < bytes.byteLength;) {
       const count = await this.#writeSome(bytes.subarray(done, done + most));
       done += count;
@@ -98,9 +98,10 @@ export class PeerLink {
 
   /** Short messages between two others need not wait: they count with the next long one. */
   async #pace(bytes: number): Promise<void> {
-    if (this.#bytesPerSecond === Infinity) return;
+    const bytesPerSecond = this.#bytesPerSecond();
+    if (bytesPerSecond === undefined) return;
     const nowMs = performance.now();
-    this.#pacedMs = Math.max(this.#pacedMs, nowMs) + bytes / this.#bytesPerSecond * 1000;
+    this.#pacedMs = Math.max(this.#pacedMs, nowMs) + bytes / bytesPerSecond * 1000;
     if (this.#pacedMs > nowMs + 20) await new Promise((done) => setTimeout(done, this.#pacedMs - nowMs));
   }
 }
