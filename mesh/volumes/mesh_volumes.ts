@@ -15,6 +15,7 @@ import { copyKey } from "../../state/record/mod.ts";
 import type { ContentsChoice } from "../../state/worker/mod.ts";
 import { chooseContents, takenWork, workOf } from "../copies/mod.ts";
 import type { MeshPart, RunningMesh } from "../membership/mod.ts";
+import { DeclaredSubscriptions, type Subscription } from "./declared_subscriptions.ts";
 import { isCopyHere, PendingVolume, type Wanted } from "./pending_volume.ts";
 import { MeshVolume } from "./mesh_volume.ts";
 import type { CopyStatus, VolumeStatus } from "./status.ts";

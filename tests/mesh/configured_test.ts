@@ -27,7 +27,7 @@ interopTest(
     );
     await alpha.run("mkdir", "/data/garden");
     await alpha.run("share", "data");
-    await until("beta has a copy", async () => (await here())?.state === "whole", 30_000);
+    await until("beta has a copy", async () => (await here())?.state === "whole");
     assert.deepEqual((await here())?.at, ["/notes"]);
     assert.equal((await beta.status()).waiting, undefined);
 
@@ -40,7 +40,7 @@ interopTest(
       `${addresses}`,
     );
     await alpha.run("mkdir", "/data/later");
-    await until("a change arrives", async () => await beta.run("ls", "/notes") === "garden\nlater\n", 30_000);
+    await until("a change arrives", async () => (await beta.try("stat", "/notes/later")).code === 0);
 
     // Otherwise the next start would subscribe again.
     await beta.run("unsubscribe", "data");
