@@ -34,19 +34,27 @@ export function arrivalsOfState(
   return (dot) => within(own)(dot) ? undefined : within(other);
 }
 
-/** Whether two files' contents are concurrent writes that meet on this replica for the first time. */
+/**
+ * Whether the contents of a database and its journal are concurrent writes that meet on this replica for the
+ * first time. A journal that a conflict version has revived always counts: that version may be of any age.
+ *
+ *     A: keeps an early version of B's db-wal as a conflict file
+ *     B: writes on, checkpoints db, removes db-wal
+ *     Both show: B's db, and the early version as db-wal
+ */
 export function areConcurrent(
   { tree, documents }: { readonly tree: TreeIndex; readonly documents: Documents },
   arrivals: Arrivals,
   nodes: readonly [NodeId, NodeId],
 ): boolean {
   const [a, b] = nodes.map((node) => dotOfContent(tree, documents, node));
-  if (a === undefined || b === undefined || a.author === b.author) return false;
+  if (b === "loser") return true;
+  if (a === undefined || a === "loser" || b === undefined || a.author === b.author) return false;
   const hasSeen = (dot: Dot, other: Dot) => arrivals(dot)?.(other) ?? arrivals(other) === undefined;
   return !hasSeen(a, b) && !hasSeen(b, a);
 }
 
-function dotOfContent(tree: TreeIndex, documents: Documents, node: NodeId): Dot | undefined {
+function dotOfContent(tree: TreeIndex, documents: Documents, node: NodeId): Dot | "loser" | undefined {
   const { home, content } = tree.node(node) ?? {};
   if (home === undefined || content === undefined) return undefined;
   for (const value of documents.get(home)?.get(keyOf(node, "c")) ?? []) {
@@ -58,5 +66,5 @@ function dotOfContent(tree: TreeIndex, documents: Documents, node: NodeId): Dot 
       if (!(thrown instanceof Malformed)) throw thrown;
     }
   }
-  return undefined;
+  return "loser";
 }

@@ -9,14 +9,14 @@ import { lostName } from "../tree/mod.ts";
 import { type Random, randomFrom } from "../tree/simulation.ts";
 import { type Copy, meet, World } from "./copies.ts";
 
-const DATABASE = "SQLite format 3\0..\x02\x02";
+export const DATABASE = "SQLite format 3\0..\x02\x02";
 const LOG = "\x37\x7f\x06w";
 const SUFFIXES = ["", "-wal", "-shm"];
 const ROUNDS_MAX = 8;
 const utf8 = new TextEncoder();
 
 /** A program that has `db` open, and the file server's part in that. */
-class Connection {
+export class Connection {
   readonly #copy: Copy;
   readonly #inos: readonly number[];
 
@@ -95,7 +95,7 @@ function commitsOf(database: string, log: string): string {
 }
 
 /** The commits of each database that a copy shows. */
-function databasesOf(copy: Copy): string[] {
+export function databasesOf(copy: Copy): string[] {
   return copy.entries().filter(({ path }) => (lostName(path) ?? path) === "db").map(({ path }) =>
     commitsOf(copy.read(path), copy.find(`${path}-wal`) ? copy.read(`${path}-wal`) : "")
   );
@@ -120,9 +120,13 @@ function run(copies: readonly Copy[], random: Random, log: (line: string) => voi
       log(`${number} opens`);
       connections.set(copy, new Connection(copy, word));
     } else if (act < 7) {
-      log(`${number} commits ${word}`);
-      connection.commit(word);
-      committed.push(word);
+      // Bursts let the copies win conflicts in turn.
+      for (let left = 1 + random(4); left > 0; left--) {
+        const each = `${step}0${left},`;
+        log(`${number} commits ${each}`);
+        connection.commit(each);
+        committed.push(each);
+      }
     } else if (act < 8) {
       log(`${number} checkpoints`);
       connection.checkpoint(word);

@@ -1,5 +1,29 @@
+import assert from "node:assert/strict";
 import { amount } from "../../tests/amount.ts";
-import { simulateDatabases } from "./databases_random.ts";
+import { meet, World } from "./copies.ts";
+import { Connection, DATABASE, databasesOf, simulateDatabases } from "./databases_random.ts";
 
 Deno.test("an SQLite database that is used on several copies at random keeps every commit, and never has another one's log", () =>
   simulateDatabases(1, amount(4, 20)));
+
+Deno.test("an old version of a log, which another copy kept as a conflict file, does not return beside the closed database", () =>
+  World.with(2, ([a, b]) => {
+    const commit = (connection: Connection, ...words: string[]) =>
+      words.forEach((word) => connection.commit(`${word},`));
+    const onA = new Connection(a, "1,");
+    commit(onA, "a1");
+    b.receive(a);
+    const onB = new Connection(b, "2,");
+    commit(onB, "b1");
+    commit(onA, "a2", "a3", "a4");
+    a.receive(b);
+    commit(onA, "a5");
+    commit(onB, "b2", "b3", "b4", "b5", "b6", "b7", "b8");
+    a.receive(b);
+    onB.close(false);
+    b.receive(a);
+    databasesOf(b);
+    onA.close(false);
+    meet([a, b]);
+    assert.deepEqual(databasesOf(a), ["a1,b1,b2,b3,b4,b5,b6,b7,b8,", "a1,a2,a3,a4,a5,"]);
+  }, (copy) => void copy.write("db", DATABASE)));
