@@ -1,5 +1,5 @@
-import { reasonOf } from "../../9p/mod.ts";
 import type { OperationId } from "../member/mod.ts";
+import { reasonOf } from "../../os/mod.ts";
 import type { ContentsChoice } from "../../state/worker/mod.ts";
 
 /** A shared volume of which this node is to have a replica. */

@@ -1,4 +1,4 @@
-import { errnoOf, NineError, reasonOf } from "../../9p/mod.ts";
+import { errnoOf, NineError, reasonOf } from "../../os/mod.ts";
 import { join } from "node:path";
 
 /** Holds a home for one process. The kernel lets go of it when the process ends, however it ends. */

@@ -1,5 +1,5 @@
-import { NineError } from "../../9p/mod.ts";
 import { Child, type Instance, type Run, WorkerThread } from "../../supervisor/mod.ts";
+import { NineError } from "../../os/mod.ts";
 import type { Report, Start } from "./messages.ts";
 
 export interface RunningHttp {

@@ -1,5 +1,6 @@
-import { type Call, escapeText, type FileServer, NineError } from "../../9p/mod.ts";
+import { type Call, type FileServer, NineError } from "../../9p/mod.ts";
 import { ctl, type CtlFile, type CtlOptions, type CtlTree } from "../../servers/ctl/mod.ts";
+import { escapeText } from "../../lib/escape.ts";
 import { children, COMMANDS } from "../../supervisor/mod.ts";
 import type { AuditLog } from "../audit/mod.ts";
 import { fixedTree } from "../fixed_tree.ts";

@@ -1,5 +1,4 @@
 import { join } from "node:path";
-import { NineError } from "../../9p/mod.ts";
 import {
   type Disk,
   type DiskFile,
@@ -9,6 +8,7 @@ import {
   seeded,
   type SimulatedDisk,
 } from "../disk/mod.ts";
+import { NineError } from "../../os/mod.ts";
 import { DATABASE, DATABASE_LOG } from "../volume/mod.ts";
 
 const PAGE = 4096;

@@ -1,7 +1,7 @@
 import { existsSync } from "node:fs";
-import { reasonOf } from "../../../9p/mod.ts";
 import { isInMesh, prepareHome } from "../../../node/home/mod.ts";
 import { returnLargeBuffers, returnMemory, type RunningNode, startNode } from "../../../node/mod.ts";
+import { reasonOf } from "../../../os/mod.ts";
 import { Exit } from "../../exit.ts";
 import { homeOf, inPlaceFolder } from "../../home.ts";
 import { neededWith, suggestedMountPoint } from "../../mount/mount_point.ts";
