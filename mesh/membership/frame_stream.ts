@@ -1,4 +1,5 @@
 import { type Duplex, NineError } from "../../9p/mod.ts";
+import { FrameReader } from "../../lib/frame_reader.ts";
 
 /** `length[4] kind[1]` and `length` bytes. */
 const HEAD_BYTES = 5;
@@ -39,31 +40,23 @@ export class FrameStream {
   }
 
   async *#frames(): AsyncGenerator<Frame> {
-    let held = new Uint8Array(0);
+    const reader = new FrameReader<Frame>({
+      headBytes: HEAD_BYTES,
+      payloadBytes: (head) => {
+        const length = head.getUint32(0, true);
+        if (length <= this.#payloadBytesMax) return length;
+        throw new NineError("EPROTO", `A message of ${length} bytes; the limit is ${this.#payloadBytesMax}`);
+      },
+      frame: (head, payload) => ({ kind: head.getUint8(4), payload }),
+    });
     const buffer = new Uint8Array(READ_BYTES);
     while (!this.#isClosed) {
       const count = await this.#read(buffer);
-      if (count === null) return;
-      const joined = new Uint8Array(held.byteLength + count);
-      joined.set(held);
-      joined.set(buffer.subarray(0, count), held.byteLength);
-      held = joined;
-      let at = 0;
-      while (!this.#isClosed) {
-        if (held.byteLength - at < HEAD_BYTES) break;
-        const length = new DataView(held.buffer, at).getUint32(0, true);
-        if (length > this.#payloadBytesMax) {
-          throw new NineError(
-            "EPROTO",
-            `A message of ${length} bytes; the limit is ${this.#payloadBytesMax}`,
-          );
-        }
-        const end = at + HEAD_BYTES + length;
-        if (held.byteLength < end) break;
-        yield { kind: held[at + 4], payload: held.slice(at + HEAD_BYTES, end) };
-        at = end;
+      if (count === null || this.#isClosed) return;
+      for (const frame of reader.add(buffer.subarray(0, count))) {
+        yield frame;
+        if (this.#isClosed) return;
       }
-      held = held.slice(at);
     }
   }
 

@@ -1,4 +1,5 @@
 import { z } from "zod";
+import type { FrameFormat } from "../../../lib/frame_reader.ts";
 import { NineError } from "../../../os/mod.ts";
 
 /**
@@ -166,61 +167,20 @@ export function parseJson<T>(schema: z.ZodType<T>, { kind, payload }: PeerFrame)
   }
 }
 
-/** Puts frames together from bytes as they come. What is in a long one can be read to where it belongs. */
-export class PeerFrameReader {
-  readonly #head = new Uint8Array(HEAD_BYTES);
-  #headBytes = 0;
-  /** Of the frame whose head came. */
-  #payload: Uint8Array | undefined;
-  #payloadBytes = 0;
-
-  /** Where the next bytes belong, if they are of a frame's payload: whoever reads them to there says `filled`. */
-  get room(): Uint8Array | undefined {
-    return this.#payload?.subarray(this.#payloadBytes);
-  }
-
-  /** So many bytes are in `room`. The frame, if it is whole with them; its payload has a buffer of its own. */
-  filled(bytes: number): PeerFrame | undefined {
-    const payload = this.#payload!;
-    this.#payloadBytes += bytes;
-    if (this.#payloadBytes < payload.byteLength) return undefined;
-    this.#payload = undefined;
-    this.#headBytes = this.#payloadBytes = 0;
-    return { kind: this.#head[4], channel: new DataView(this.#head.buffer).getUint32(5, true), payload };
-  }
-
-  /** The frames that are whole with these bytes. EINVAL for what is none. */
-  *add(bytes: Uint8Array): Generator<PeerFrame> {
-    for (let at = 0; at < bytes.byteLength;) {
-      let count = 0;
-      if (this.#payload === undefined) {
-        const head = bytes.subarray(at, at + HEAD_BYTES - this.#headBytes);
-        this.#head.set(head, this.#headBytes);
-        this.#headBytes += head.byteLength;
-        at += head.byteLength;
-        if (this.#headBytes < HEAD_BYTES) return;
-        this.#payload = new Uint8Array(this.#length());
-      } else {
-        const piece = bytes.subarray(at, at + this.room!.byteLength);
-        this.room!.set(piece);
-        count = piece.byteLength;
-        at += count;
-      }
-      const frame = this.filled(count);
-      if (frame !== undefined) yield frame;
-    }
-  }
-
-  #length(): number {
-    const [length, kind] = [new DataView(this.#head.buffer).getUint32(0, true), this.#head[4]];
+/** Throws EINVAL for an unknown kind or too long a payload. */
+export const PEER_FRAMES: FrameFormat<PeerFrame> = {
+  headBytes: HEAD_BYTES,
+  payloadBytes(head) {
+    const [length, kind] = [head.getUint32(0, true), head.getUint8(4)];
     const max = kind === PEER.message ? PEER_FRAME_BYTES_MAX : JSON_BYTES_MAX;
     if (kind >= PEER.hello && kind <= PEER.answer && length <= max) return length;
     throw new NineError(
       "EINVAL",
       `A frame of ${length} bytes of kind ${kind} arrived; the limit is ${max} bytes of kinds 1 to ${PEER.answer}`,
     );
-  }
-}
+  },
+  frame: (head, payload) => ({ kind: head.getUint8(4), channel: head.getUint32(5, true), payload }),
+};
 
 /**
  * Frees a payload that has a buffer of its own and that nobody looks at again. Left to the garbage collector, a transfer

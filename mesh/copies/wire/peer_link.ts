@@ -1,5 +1,6 @@
 import { type Duplex, NineError } from "../../../9p/mod.ts";
-import { jsonPayload, packHead, packPeerFrame, type PeerFrame, PeerFrameReader } from "./peer_frames.ts";
+import { FrameReader } from "../../../lib/frame_reader.ts";
+import { jsonPayload, packHead, packPeerFrame, PEER_FRAMES, type PeerFrame } from "./peer_frames.ts";
 
 const READ_BYTES = 256 * 1024;
 /** Whoever takes nothing of what is written to it for so long is let go. */
@@ -30,7 +31,7 @@ export class PeerLink {
 
   /** The frames that come, until the stream ends or is closed here. EINVAL for what is none. Whoever takes them slowly lets the peer wait. */
   async *frames(): AsyncGenerator<PeerFrame> {
-    const reader = new PeerFrameReader();
+    const reader = new FrameReader(PEER_FRAMES);
     const buffer = new Uint8Array(READ_BYTES);
     for (;;) {
       let count: number | null;

@@ -1,3 +1,4 @@
+import { FrameReader as AnyFrameReader } from "../../../lib/frame_reader.ts";
 import { NineError } from "../../../os/mod.ts";
 
 /** The kinds of frame in an exchange. */
@@ -27,46 +28,21 @@ export function packFrame({ kind, payload }: Frame): Uint8Array {
   return bytes;
 }
 
-/** Reassembles frames from a byte stream. */
-export class FrameReader {
-  #parts: Uint8Array[] = [];
-  #bytes = 0;
-
-  /** Yields the frames that these bytes complete. Throws EINVAL for a malformed frame. */
-  *add(bytes: Uint8Array): Generator<Frame> {
-    this.#parts.push(bytes);
-    this.#bytes += bytes.byteLength;
-    while (this.#bytes >= HEAD_BYTES) {
-      const head = this.#peek(HEAD_BYTES);
-      const length = new DataView(head.buffer, head.byteOffset).getUint32(0, true);
-      if (length > FRAME_BYTES_MAX || head[4] !== FRAME.message && head[4] !== FRAME.word) {
+/** Assembles the frames of an exchange. Throws EINVAL for an unknown kind or too long a payload. */
+export class FrameReader extends AnyFrameReader<Frame> {
+  constructor() {
+    super({
+      headBytes: HEAD_BYTES,
+      payloadBytes(head) {
+        const [length, kind] = [head.getUint32(0, true), head.getUint8(4)];
+        if (length <= FRAME_BYTES_MAX && (kind === FRAME.message || kind === FRAME.word)) return length;
         throw new NineError(
           "EINVAL",
-          `A frame of ${length} bytes of kind ${
-            head[4]
-          } came; the limit is ${FRAME_BYTES_MAX} bytes of kinds 1 and 2`,
+          `A frame of ${length} bytes of kind ${kind} came; the limit is ${FRAME_BYTES_MAX} bytes of kinds 1 and 2`,
         );
-      }
-      if (this.#bytes < HEAD_BYTES + length) return;
-      const whole = this.#peek(HEAD_BYTES + length);
-      this.#parts = [this.#parts[0].subarray(HEAD_BYTES + length)];
-      this.#bytes -= HEAD_BYTES + length;
-      yield { kind: whole[4], payload: whole.subarray(HEAD_BYTES, HEAD_BYTES + length) };
-    }
-  }
-
-  /** Makes at least the first `count` bytes contiguous, and returns them. */
-  #peek(count: number): Uint8Array {
-    if (this.#parts[0].byteLength < count) {
-      const whole = new Uint8Array(this.#bytes);
-      let at = 0;
-      for (const part of this.#parts) {
-        whole.set(part, at);
-        at += part.byteLength;
-      }
-      this.#parts = [whole];
-    }
-    return this.#parts[0];
+      },
+      frame: (head, payload) => ({ kind: head.getUint8(4), payload }),
+    });
   }
 }
 
