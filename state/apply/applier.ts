@@ -4,7 +4,7 @@ import type { Create, Link, Operation, Rename, Restore, SetAttributes, Unlink } 
 import type { IndexWriter, NodeRow } from "../store/mod.ts";
 import type { DocumentKeeper } from "../documents/mod.ts";
 import type { Span } from "../volume/mod.ts";
-import type { Unsettled } from "./unversioned_writes.ts";
+import type { UnsettledWrites } from "./unsettled_writes.ts";
 
 const NAME_BYTES_MAX = 255;
 const MONTH_SEC = 30 * 24 * 3600;
@@ -19,7 +19,7 @@ export interface Place {
 
 export interface ApplierOptions {
   readonly index: IndexWriter;
-  readonly unsettled: Unsettled;
+  readonly unsettled: UnsettledWrites;
   readonly documents: DocumentKeeper;
   /** Builds a file's new content from its last version and the writes since then, in order. */
   readonly contents: (base: NodeRow, spans: readonly Span[]) => { content: Uint8Array | null; size: number };

@@ -16,7 +16,7 @@ import { ConflictFiles, DocumentKeeper, keepOpenFiles, nodeOf, reconcile } from 
 import type { ContentWriter } from "../contents/mod.ts";
 import { restore } from "./restore.ts";
 import { databasesAmong } from "./sqlite_database.ts";
-import type { Unsettled } from "./unversioned_writes.ts";
+import type { UnsettledWrites } from "./unsettled_writes.ts";
 
 const DAY_SEC = 24 * 3600;
 
@@ -25,7 +25,7 @@ export interface IncarnationOptions extends Pick<KeeperOptions, "journal" | "mer
   readonly index: IndexWriter;
   readonly contents: ContentWriter;
   readonly copies: ReplicaRows;
-  readonly unsettled: Unsettled;
+  readonly unsettled: UnsettledWrites;
   /** Seconds since 1970. */
   nowSec(): number;
   /** The rights in a volume that a mesh shares. A read-only replica writes no records of its own. */

@@ -6,7 +6,7 @@ import { decode, type Operation, RECORD_TYPES } from "../operation/mod.ts";
 import type { IndexWriter } from "../store/mod.ts";
 import type { LostWrite, Together } from "../volume/mod.ts";
 import type { Applier, Place } from "./applier.ts";
-import type { Unsettled } from "./unversioned_writes.ts";
+import type { UnsettledWrites } from "./unsettled_writes.ts";
 
 /** The most operations, and bytes of payload, in one transaction. */
 const OPERATIONS_MAX = 5000;
@@ -15,7 +15,7 @@ const BYTES_MAX = 64 * 1024 * 1024;
 const RECORD_SEC_MAX = 1;
 
 /** The result of applying one transaction's worth of the log. */
-export interface AppliedSome {
+export interface AppliedBatch {
   /** The number of the last applied operation. */
   readonly applied: number;
   readonly operations: number;
@@ -35,10 +35,10 @@ export interface AppliedSome {
 export class LoggedOperations {
   readonly #log: LogReader;
   readonly #index: IndexWriter;
-  readonly #unsettled: Unsettled;
+  readonly #unsettled: UnsettledWrites;
   #lost: LostWrite[] = [];
 
-  constructor(log: LogReader, index: IndexWriter, unsettled: Unsettled) {
+  constructor(log: LogReader, index: IndexWriter, unsettled: UnsettledWrites) {
     this.#log = log;
     this.#index = index;
     this.#unsettled = unsettled;
@@ -54,7 +54,7 @@ export class LoggedOperations {
     last: number,
     damage: string[],
     together: readonly Together[],
-  ): AppliedSome {
+  ): AppliedBatch {
     let [applied, operations, bytes] = [from - 1, 0, 0];
     let since: number | undefined;
     let time: number | undefined;
@@ -64,8 +64,8 @@ export class LoggedOperations {
     const mayEnd = () => !together.some(({ from, to }) => applied > from && applied < to);
     const onDamage = (found: LogDamage) => {
       const { first, last } = found;
-      const told = this.#takeDamaged(found);
-      damage.push(told ?? `Operations ${first} to ${last} are damaged in the log and were skipped`);
+      const outcome = this.#takeDamaged(found);
+      damage.push(outcome ?? `Operations ${first} to ${last} are damaged in the log and were skipped`);
       if (!found.isMended) applied = Math.max(applied, last);
     };
     for (const record of this.#log.records(from, { to: last, onDamage, mends: true })) {
@@ -105,9 +105,9 @@ export class LoggedOperations {
     const from = Math.min(...unsettled.values());
     const onDamage = (found: LogDamage) => {
       const { first, last } = found;
-      const told = this.#takeDamaged(found, unsettled);
+      const outcome = this.#takeDamaged(found, unsettled);
       damage.push(
-        told ?? `Operations ${first} to ${last} are damaged in the log: the data that they wrote is lost`,
+        outcome ?? `Operations ${first} to ${last} are damaged in the log: the data that they wrote is lost`,
       );
     };
     for (const record of this.#log.records(from, { to: applied, onDamage, mends: true })) {

@@ -5,6 +5,6 @@
  */
 export { Checkpoints } from "./checkpoints.ts";
 export { Incarnation } from "./incarnation.ts";
-export { type AppliedSome, LoggedOperations } from "./logged_operations.ts";
+export { type AppliedBatch, LoggedOperations } from "./logged_operations.ts";
 export { Transactions } from "./transactions.ts";
-export { Unsettled } from "./unversioned_writes.ts";
+export { UnsettledWrites } from "./unsettled_writes.ts";

@@ -6,7 +6,7 @@ export interface Closing {
 }
 
 /** While the gate is closed, every change to the volume waits. */
-export class Gate {
+export class ChangeGate {
   #closing: Closing | undefined;
 
   /** The reason why the gate is closed, or undefined while it is open. */

@@ -14,7 +14,7 @@ const DATABASE_BYTES_MAX = 16 * 1024 * 1024;
  * migration or new incarnation is due. If the log ends there too, the volume opens without a Worker.
  * Undefined for a large database, and for any other volume, whose problems the Worker then reports.
  */
-export function wholeAt(disk: Disk, folder: string): number | undefined {
+export function appliedAtCleanClose(disk: Disk, folder: string): number | undefined {
   const path = `${folder}/${DATABASE}`;
   try {
     // Without room the Worker cannot start, so it cannot check a large database either.

@@ -16,7 +16,7 @@ const BURST_MS_MAX = 2000;
 /** The delay before a failed sync is retried. */
 const RETRY_MS = 500;
 
-export interface GatheringOptions {
+export interface GroupCommitOptions {
   readonly log: Log;
   /** How long an operation waits for others to join its batch. The default is 50 ms. */
   readonly gatherMs: number | undefined;
@@ -26,8 +26,8 @@ export interface GatheringOptions {
 }
 
 /** Group commit: collects logged operations into batches, which are synced and applied together. */
-export class Gathering {
-  readonly #options: GatheringOptions;
+export class GroupCommit {
+  readonly #options: GroupCommitOptions;
   #timer: ReturnType<typeof setTimeout> | undefined;
   #isClosed = false;
   /** Set while peers are waiting for changes. */
@@ -36,13 +36,13 @@ export class Gathering {
   #lastMs = 0;
   #flushedMs = 0;
   /** The last operation of the previous batch. */
-  #gathered: number;
+  #lastBatchEnd: number;
   /** The start of the current burst. */
   #burstMs: number | undefined;
 
-  constructor(options: GatheringOptions) {
+  constructor(options: GroupCommitOptions) {
     this.#options = options;
-    this.#gathered = options.log.last;
+    this.#lastBatchEnd = options.log.last;
   }
 
   /** Call after appending an operation. */
@@ -53,7 +53,7 @@ export class Gathering {
     this.#beganMs = this.#lastMs;
     this.#timer = this.isHurried
       ? setTimeout(() => this.#whenQuiet(), Math.min(QUIET_MS, gatherMs))
-      : setTimeout(() => this.#whenGathered(), gatherMs);
+      : setTimeout(() => this.#endBatch(), gatherMs);
   }
 
   /** Waits for a pause, because saving one file takes several operations in quick succession. */
@@ -71,11 +71,11 @@ export class Gathering {
    * Defers applying during a burst: it costs more than the operations did, and would slow the program that
    * makes them.
    */
-  #whenGathered(): void {
+  #endBatch(): void {
     const { log } = this.#options;
     const nowMs = performance.now();
-    const isBurst = !this.isHurried && log.last - this.#gathered >= BURST_OPERATIONS;
-    this.#gathered = log.last;
+    const isBurst = !this.isHurried && log.last - this.#lastBatchEnd >= BURST_OPERATIONS;
+    this.#lastBatchEnd = log.last;
     this.#burstMs = isBurst ? this.#burstMs ?? nowMs : undefined;
     void this.#sync(!isBurst || nowMs - this.#burstMs! > BURST_MS_MAX);
   }
@@ -103,7 +103,7 @@ export class Gathering {
     // Operations that were appended during the sync have no timer yet.
     const isLeft = log.synced < log.last || !applies;
     clearTimeout(this.#timer);
-    this.#timer = isLeft ? setTimeout(() => this.#whenGathered(), nextMs) : undefined;
+    this.#timer = isLeft ? setTimeout(() => this.#endBatch(), nextMs) : undefined;
   }
 
   close(): void {

@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { until } from "../../tests/slowness.ts";
 import type { Log } from "../log/mod.ts";
-import { Gathering } from "./group_commit.ts";
+import { GroupCommit } from "./group_commit.ts";
 
 /** The events between a batch of operations and the request to apply them. */
-async function eventsAfter(operations: number, act: (gathering: Gathering) => unknown = () => {}) {
+async function eventsAfter(operations: number, act: (groupCommit: GroupCommit) => unknown = () => {}) {
   const events: string[] = [];
   const log = {
     last: 0,
@@ -15,17 +15,17 @@ async function eventsAfter(operations: number, act: (gathering: Gathering) => un
       return Promise.resolve();
     },
   };
-  const gathering = new Gathering({
+  const groupCommit = new GroupCommit({
     log: log as unknown as Log,
     gatherMs: 1,
     onSynced: (last) => events.push(`apply ${last}`),
     onTrouble: assert.ifError,
   });
   log.last = operations;
-  gathering.begin();
-  await act(gathering);
+  groupCommit.begin();
+  await act(groupCommit);
   await until("they are to be applied", () => events.includes(`apply ${operations}`));
-  gathering.close();
+  groupCommit.close();
   return events;
 }
 
@@ -36,6 +36,6 @@ Deno.test("a few operations are applied once they are durable, and a burst when 
 
 Deno.test("a burst is applied at once if peers or callers wait for it", async () => {
   const atOnce = ["gathered", "apply 500"];
-  assert.deepEqual(await eventsAfter(500, (gathering) => gathering.isHurried = true), atOnce);
-  assert.deepEqual(await eventsAfter(500, (gathering) => gathering.flush()), atOnce);
+  assert.deepEqual(await eventsAfter(500, (groupCommit) => groupCommit.isHurried = true), atOnce);
+  assert.deepEqual(await eventsAfter(500, (groupCommit) => groupCommit.flush()), atOnce);
 });

@@ -5,7 +5,7 @@ const REST_MS = 30_000;
 /** The shortest interval between two checks for idleness. */
 const BUSY_MS = 10;
 
-export interface RestWatchOptions {
+export interface IdleWatchOptions {
   readonly state: StateWorker;
   /** Idle time in milliseconds before the Worker exits. The default is 30 s; Infinity means never. */
   readonly restMs: number | undefined;
@@ -14,14 +14,14 @@ export interface RestWatchOptions {
 }
 
 /** Tells the Worker to exit once it has been idle for long enough. */
-export class RestWatch {
-  readonly #options: RestWatchOptions;
+export class IdleWatch {
+  readonly #options: IdleWatchOptions;
   #timer: ReturnType<typeof setTimeout> | undefined;
   /** The time at which the Worker became idle. */
   #idleMs = performance.now();
   #isClosed = false;
 
-  constructor(options: RestWatchOptions) {
+  constructor(options: IdleWatchOptions) {
     this.#options = options;
     const { state, restMs, isBusy } = options;
     state.idleSinceMs = () =>

@@ -14,7 +14,7 @@ const BEHIND_MAX = 50_000;
 const RESUME_PART = 0.95;
 const BEHIND_BYTES_MAX = 1024 ** 3;
 
-export interface FollowingOptions {
+export interface IndexProgressOptions {
   readonly log: Log;
   /** The index as of its last renewal. */
   index(): IndexReader;
@@ -30,14 +30,14 @@ export interface FollowingOptions {
  * Tracks how far the Worker has applied the log to the index, who waits for that, and any error that blocks
  * it.
  */
-export class Following {
-  readonly #options: FollowingOptions;
+export class IndexProgress {
+  readonly #options: IndexProgressOptions;
   #whenApplied: (() => void)[] = [];
   #stuck: NineError | undefined;
   /** The error from the last attempt to start the Worker, until one succeeds. */
   #unstarted: NineError | undefined;
 
-  constructor(options: FollowingOptions) {
+  constructor(options: IndexProgressOptions) {
     this.#options = options;
   }
 

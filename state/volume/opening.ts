@@ -3,12 +3,12 @@ import { type Disk, diskFull, realDisk } from "../disk/mod.ts";
 import { LOG } from "../guard/mod.ts";
 import { Log } from "../log/mod.ts";
 import { lockFolder } from "./folder_lock.ts";
-import { Space } from "./space/free_space.ts";
+import { FreeSpace } from "./space/free_space.ts";
 import type { LeftFile, Waiting } from "./messages.ts";
 import type { VolumeStoreOptions } from "./options.ts";
 import { rightsAt } from "./reader_mark.ts";
 import { StateWorker } from "./state_worker.ts";
-import { wholeAt } from "./clean_close.ts";
+import { appliedAtCleanClose } from "./clean_close.ts";
 
 const OWNED = { uid: "owner", gid: "owner" };
 
@@ -19,7 +19,7 @@ export interface Opened {
   readonly left: readonly LeftFile[];
   readonly lock: Deno.FsFile;
   readonly state: StateWorker;
-  readonly space: Space;
+  readonly space: FreeSpace;
   /** Operations up to this number are durable in the database. */
   readonly needless: number;
 }
@@ -37,7 +37,7 @@ export async function openVolume<T>(
   const disk = realDisk(folder);
   const lock = lockFolder(folder);
   try {
-    const space = new Space(folder);
+    const space = new FreeSpace(folder);
     for (;;) {
       try {
         return await openLocked({ disk, folder, lock, space }, options, use);
@@ -74,7 +74,7 @@ async function openLocked<T>(
   let log: Log | undefined;
   let opened: Awaited<ReturnType<StateWorker["open"]>> | undefined;
   try {
-    const whole = wholeAt(disk, folder);
+    const whole = appliedAtCleanClose(disk, folder);
     if (whole !== undefined) log = new Log(disk, LOG, { after: whole, segmentBytes });
     if (log !== undefined && log.last === whole && log.torn === undefined && log.damage.length === 0) {
       return use({ log, left: [], lock, state, space, needless: whole });

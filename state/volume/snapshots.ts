@@ -1,8 +1,8 @@
 import { NineError, type Principal, type Timestamp } from "../../9p/mod.ts";
 import type { Operation } from "../operation/mod.ts";
 import type { IndexReader } from "../store/mod.ts";
-import type { Following } from "./index_progress.ts";
-import type { Gate } from "./change_gate.ts";
+import type { IndexProgress } from "./index_progress.ts";
+import type { ChangeGate } from "./change_gate.ts";
 import { now } from "./now.ts";
 import { checkRestorable } from "./restorable.ts";
 
@@ -11,8 +11,8 @@ const HELD_MAX = 1_000_000;
 
 /** The parts of the store that snapshots need. */
 export interface SnapshotsOptions {
-  readonly following: Following;
-  readonly gate: Gate;
+  readonly progress: IndexProgress;
+  readonly gate: ChangeGate;
   index(): IndexReader;
   /** Logs an operation, and returns its number. */
   append(operation: Operation): number;
@@ -37,26 +37,26 @@ export class Snapshots {
   }
 
   async add(name: string, by: Principal): Promise<void> {
-    const { index, following, caughtUp } = this.#options;
+    const { index, progress, caughtUp } = this.#options;
     await caughtUp();
-    following.checkAlive();
+    progress.checkAlive();
     if (index().past.snapshot(name)) throw new NineError("EEXIST", `The snapshot ${name} already exists`);
     await caughtUp(this.#name(name, by, now()));
   }
 
   async remove(name: string, by: Principal): Promise<void> {
-    const { index, gate, following, append, caughtUp } = this.#options;
+    const { index, gate, progress, append, caughtUp } = this.#options;
     await caughtUp();
     // A running restore may be using this snapshot.
     while (gate.closing !== undefined) await gate.closing.done.promise;
     if (!index().past.snapshot(name)) throw new NineError("ENOENT", `There is no snapshot ${name}`);
-    following.checkAlive();
+    progress.checkAlive();
     await caughtUp(append({ kind: "unsnapshot", name, by, time: now() }));
   }
 
   /** `name` is a snapshot's name, or a time. */
   async restore(name: string, path: readonly string[], before: string, by: Principal): Promise<void> {
-    const { index, gate, following, append, caughtUp, collecting, heldFiles } = this.#options;
+    const { index, gate, progress, append, caughtUp, collecting, heldFiles } = this.#options;
     // One restore at a time, and none during a garbage collection, which could delete the history that it
     // needs.
     while (gate.closing !== undefined) await gate.closing.done.promise;
@@ -64,7 +64,7 @@ export class Snapshots {
     try {
       await collecting();
       await caughtUp();
-      following.checkAlive();
+      progress.checkAlive();
       const { past } = index();
       const seq = past.recordNamed(name);
       if (seq === undefined) {

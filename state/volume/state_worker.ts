@@ -47,7 +47,7 @@ export class StateWorker implements Limited {
   #thread: WorkerThread<ToWorker, FromWorker> | undefined;
   #isResting = false;
   /** Messages for the next Worker, in order. */
-  #unheard: ToWorker[] = [];
+  #undelivered: ToWorker[] = [];
   /** Messages that a successor must hear again: how far the log is, which operations belong together, and an open hold. */
   #lasting: ToWorker[] = [];
   #asked: (PromiseWithResolvers<FromWorker> & { readonly kind: FromWorker["kind"] }) | undefined;
@@ -107,8 +107,8 @@ export class StateWorker implements Limited {
     // A resting Worker either hears this and stays, or has exited before.
     if (this.isRunning || this.#isResting) this.#thread!.post(message);
     if (this.isRunning) return;
-    if (kind === "logged") this.#unheard = this.#unheard.filter((old) => old.kind !== kind);
-    this.#unheard.push(message);
+    if (kind === "logged") this.#undelivered = this.#undelivered.filter((old) => old.kind !== kind);
+    this.#undelivered.push(message);
     this.#child.send("need");
   }
 
@@ -179,12 +179,12 @@ export class StateWorker implements Limited {
       if (message.kind === this.#asked?.kind) this.#asked.resolve(message);
       else if (message.kind === "failed") this.#asked?.reject(new NineError(message.errno, message.message));
     } else if (message.kind === "opened") {
-      for (const unheard of this.#unheard.splice(0)) this.#thread!.post(unheard);
+      for (const unheard of this.#undelivered.splice(0)) this.#thread!.post(unheard);
       this.#listener.woke(message.damage);
     } else if (message.kind === "rested") {
       this.#thread!.kill();
     } else if (message.kind === "awake") {
-      this.#unheard = [];
+      this.#undelivered = [];
       this.#isResting = false;
       this.#notify();
       this.#listener.stayed();
@@ -205,7 +205,7 @@ export class StateWorker implements Limited {
     } else if (reason === undefined) {
       this.#listener.rested();
     } else {
-      this.#unheard = [...this.#lasting];
+      this.#undelivered = [...this.#lasting];
       if (failure === undefined) {
         this.#listener.died(new NineError("EIO", `The state Worker ended (${reason}): try again`));
       }
@@ -213,11 +213,11 @@ export class StateWorker implements Limited {
       if (isFailing) this.#fail(failure?.errno ?? "EIO", reason);
     }
     run.exited(reason);
-    if (this.#unheard.length > 0) this.#child.send("need");
+    if (this.#undelivered.length > 0) this.#child.send("need");
   }
 
   #fail(errno: number | "EIO", reason: string): void {
-    this.#unheard = [...this.#lasting];
+    this.#undelivered = [...this.#lasting];
     this.#listener?.failed(
       new NineError(errno, `The volume accepts no changes until its Worker starts: ${reason}`),
     );

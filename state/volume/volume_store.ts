@@ -5,12 +5,12 @@ import { DATABASE, PACKS } from "../guard/mod.ts";
 import type { Log } from "../log/mod.ts";
 import type { Operation } from "../operation/mod.ts";
 import { IndexReader, isPartName } from "../store/mod.ts";
-import { Collecting } from "./space/collecting.ts";
+import { CollectionScheduler } from "./space/collection_scheduler.ts";
 import type { ExchangePort } from "./copies/exchange_port.ts";
 import { frozenIndex, lacksRoomToRead } from "./space/frozen_index.ts";
-import { Following } from "./index_progress.ts";
-import { Gate } from "./change_gate.ts";
-import { Gathering } from "./group_commit.ts";
+import { IndexProgress } from "./index_progress.ts";
+import { ChangeGate } from "./change_gate.ts";
+import { GroupCommit } from "./group_commit.ts";
 import {
   COPY_DAYS,
   type FromWorker,
@@ -30,12 +30,12 @@ import type { Bounds, VolumeStoreOptions } from "./options.ts";
 import { Questions } from "./questions.ts";
 import type { Reports } from "./reports.ts";
 import { markReader } from "./reader_mark.ts";
-import { Receiving } from "./copies/receiving.ts";
-import { RestWatch } from "./idle_watch.ts";
+import { IncomingChanges } from "./copies/incoming_changes.ts";
+import { IdleWatch } from "./idle_watch.ts";
 import { Snapshots } from "./snapshots.ts";
-import type { Space } from "./space/free_space.ts";
+import type { FreeSpace } from "./space/free_space.ts";
 import { type Logged, LogWriter } from "./space/log_writer.ts";
-import { Shrinking } from "./space/shrinking.ts";
+import { LogShrinker } from "./space/log_shrinker.ts";
 import type { StateWorker } from "./state_worker.ts";
 import { statusOf } from "./status.ts";
 
@@ -70,17 +70,17 @@ export class VolumeStore {
   readonly lock: Deno.FsFile;
   readonly state: StateWorker;
   readonly openWrites: OpenWrites;
-  readonly #space: Space;
+  readonly #space: FreeSpace;
   readonly #writer: LogWriter;
-  readonly #shrinking: Shrinking;
-  readonly #following: Following;
-  readonly #gathering: Gathering;
-  readonly #resting: RestWatch;
-  readonly #gate = new Gate();
+  readonly #shrinker: LogShrinker;
+  readonly #progress: IndexProgress;
+  readonly #groupCommit: GroupCommit;
+  readonly #idleWatch: IdleWatch;
+  readonly #gate = new ChangeGate();
   readonly #snapshots: Snapshots;
-  readonly #collecting: Collecting;
+  readonly #collections: CollectionScheduler;
   readonly #questions: Questions;
-  readonly #receiving: Receiving;
+  readonly #incoming: IncomingChanges;
   readonly #exchanges: ExchangePorts;
   readonly #onDemand: OnDemand;
   #index: IndexReader | undefined;
@@ -110,27 +110,27 @@ export class VolumeStore {
     this.#writer = new LogWriter(log, space, options.spoolAfterBytes);
     const openWrites = this.openWrites = new OpenWrites({
       last: () => log.last,
-      isFollowed: () => this.#gathering.isHurried || this.#exchanges.isAnySoon,
+      isFollowed: () => this.#groupCommit.isHurried || this.#exchanges.isAnySoon,
       onReleased: (from, to) => state.say({ kind: "together", from, to }),
     });
-    this.#following = new Following({
+    this.#progress = new IndexProgress({
       log,
       index: () => this.index,
       flush: (number) => {
         openWrites.need(number);
-        return this.#gathering.flush();
+        return this.#groupCommit.flush();
       },
       behindMax: options.behindMax,
       onTrouble: (message) => options.onTrouble?.(message),
     });
-    this.#gathering = new Gathering({
+    this.#groupCommit = new GroupCommit({
       log,
       gatherMs: options.gatherMs,
       onSynced: (last) => state.say({ kind: "logged", last: openWrites.applicable(last) }),
-      onTrouble: (error) => this.#following.trouble(error),
+      onTrouble: (error) => this.#progress.trouble(error),
     });
-    this.#resting = new RestWatch({ state, restMs: options.restMs, isBusy: () => this.#isBusy() });
-    this.#exchanges = new ExchangePorts(state, log, this.#following, openWrites);
+    this.#idleWatch = new IdleWatch({ state, restMs: options.restMs, isBusy: () => this.#isBusy() });
+    this.#exchanges = new ExchangePorts(state, log, this.#progress, openWrites);
     this.#onDemand = new OnDemand({
       say: (message) => state.say(message),
       isCarried: () => this.#exchanges.isAny,
@@ -138,7 +138,7 @@ export class VolumeStore {
       waitMs: options.waitMs,
     });
     const parts = {
-      ...{ log, state, following: this.#following, gate: this.#gate, openWrites },
+      ...{ log, state, progress: this.#progress, gate: this.#gate, openWrites },
       index: () => this.index,
       append: (operation: Operation) => this.append(operation).number,
       caughtUp: (number?: number) => this.caughtUp(number),
@@ -147,19 +147,19 @@ export class VolumeStore {
     };
     this.#snapshots = new Snapshots({
       ...parts,
-      collecting: () => this.#collecting.running,
+      collecting: () => this.#collections.running,
       checkRoom() {
         if (space.waiting.size > 0) throw diskFull(folder);
       },
     });
-    this.#shrinking = new Shrinking({
+    this.#shrinker = new LogShrinker({
       ...{ ...parts, space },
       begin: () => state.say({ kind: "shrink" }),
       dropped: () => state.isRunning && state.say({ kind: "dropped" }),
     });
-    this.#shrinking.applied(needless);
-    if (!state.isRunning) void this.#shrinking.dropAll();
-    this.#receiving = new Receiving(parts);
+    this.#shrinker.applied(needless);
+    if (!state.isRunning) void this.#shrinker.dropAll();
+    this.#incoming = new IncomingChanges(parts);
     const { index } = this;
     this.#nextIno = even(Number(index.lastIno()));
     this.#nextEid = even(Number(index.lastEid()));
@@ -186,40 +186,40 @@ export class VolumeStore {
         if (this.#isFrozen) throw diskFull(folder);
       },
       woke: (damage) => {
-        this.#following.started();
+        this.#progress.started();
         for (const reason of damage) options.onTrouble?.(reason);
         if (this.#isSuccessorDue) this.#succeeded();
-        this.#resting.worked();
-        this.#resting.watch();
+        this.#idleWatch.worked();
+        this.#idleWatch.watch();
       },
       stayed: () => {
         // Another process, such as verify, may be reading an older state. Try again later.
-        this.#resting.worked();
-        this.#resting.watch();
+        this.#idleWatch.worked();
+        this.#idleWatch.watch();
       },
       rested: () => {
         this.#reopen();
-        void this.#shrinking.dropAll();
+        void this.#shrinker.dropAll();
         options.onRested?.();
       },
       failed: (error) => {
         if (error.errno === Errno.ENOSPC) space.release("applying");
-        this.#following.unstarted(error);
+        this.#progress.unstarted(error);
         this.#failAll(error);
         this.#onDemand.fail(error);
-        this.#following.trouble(error);
+        this.#progress.trouble(error);
         this.#onClosed?.();
       },
       died: (error) => this.#died(error),
     });
-    this.#collecting = new Collecting({
+    this.#collections = new CollectionScheduler({
       ...{ ...parts, space },
       endSegment: () => log.endSegment(),
-      shrink: (settles) => this.#shrinking.shrink(settles),
+      shrink: (settles) => this.#shrinker.shrink(settles),
       begin: (purged) => state.say({ kind: "collect", retention: this.#retention, purged }),
       isBoundedBySize: () => this.#retention.bytesMax !== undefined,
     });
-    this.#resting.watch();
+    this.#idleWatch.watch();
   }
 
   /**
@@ -251,9 +251,9 @@ export class VolumeStore {
       throw new NineError("EROFS", "This copy is for reading: its member may not change the volume");
     }
     const logged = this.#writer.append(operation);
-    this.#gathering.begin();
-    this.#collecting.changed();
-    if (operation.kind === "unlink" && isPartName(operation.name)) this.#collecting.partRemoved();
+    this.#groupCommit.begin();
+    this.#collections.changed();
+    if (operation.kind === "unlink" && isPartName(operation.name)) this.#collections.partRemoved();
     return logged;
   }
 
@@ -302,15 +302,15 @@ export class VolumeStore {
 
   behind(): Promise<void> | undefined {
     const { closing } = this.#gate;
-    if (closing === undefined) return this.#following.behind() ?? this.#shrinking.relief();
-    const { stuck } = this.#following;
+    if (closing === undefined) return this.#progress.behind() ?? this.#shrinker.relief();
+    const { stuck } = this.#progress;
     if (stuck !== undefined) throw stuck;
     return closing.done.promise;
   }
 
   paused(): Promise<void> | undefined {
     // Reads continue even if the Worker is stuck, as on a full disk.
-    return this.#following.stuck ? undefined : this.#gate.closing?.done.promise;
+    return this.#progress.stuck ? undefined : this.#gate.closing?.done.promise;
   }
 
   /** The name of the node behind each author of versions. */
@@ -320,14 +320,14 @@ export class VolumeStore {
 
   /** Resolves when the index has every operation up to `number`, by default the last. */
   caughtUp(number: number = this.log.last): Promise<void> {
-    return this.#following.caughtUp(number);
+    return this.#progress.caughtUp(number);
   }
 
   lag(): Promise<void> | undefined {
     const { last } = this.log;
     if (this.index.applied >= last) return undefined;
     // The error is reported elsewhere, and the index is still readable as it is.
-    return this.#following.caughtUp(last).catch(() => {});
+    return this.#progress.caughtUp(last).catch(() => {});
   }
 
   space(): { bytes: number; free: number } {
@@ -336,32 +336,32 @@ export class VolumeStore {
 
   /** Whether the volume refuses new data for lack of room, or keeps writes in its log for that reason. */
   get isFull(): boolean {
-    return this.#space.isFull || this.#following.stuck?.errno === Errno.ENOSPC;
+    return this.#space.isFull || this.#progress.stuck?.errno === Errno.ENOSPC;
   }
 
   /** Collects garbage: expired history, and unreferenced contents. */
   collect(): Promise<void> {
-    return this.#collecting.collect();
+    return this.#collections.collect();
   }
 
   /** Deletes the old versions of all files that are or were at or below a path, and erases their bytes. */
   purge(path: readonly string[]): Promise<void> {
-    return this.#collecting.purge(path);
+    return this.#collections.purge(path);
   }
 
   /** Reports a path's disk usage, or the effect of purging it. */
   async report<About extends keyof Reports>(about: About, path: readonly string[]): Promise<Reports[About]> {
     // The preview of a purge must not show less than the purge then deletes.
-    const isBehind = about === "purge" && !await this.#collecting.catchUp();
+    const isBehind = about === "purge" && !await this.#collections.catchUp();
     await this.lag();
-    this.#following.checkAlive();
+    this.#progress.checkAlive();
     return { ...await this.#questions.ask(about, path), ...isBehind && { isBehind } };
   }
 
   /** Sets the bounds on history. */
   retain(bounds: Bounds): void {
     this.#retention = retentionOf(bounds);
-    this.#collecting.changed();
+    this.#collections.changed();
   }
 
   /** Makes room for a small file, such as `lux9.yaml` with new bounds, on a disk without a free block. */
@@ -403,7 +403,7 @@ export class VolumeStore {
 
   /** Set while peers are waiting for changes, which shortens group commits. */
   set isHurried(isHurried: boolean) {
-    this.#gathering.isHurried = isHurried;
+    this.#groupCommit.isHurried = isHurried;
     this.openWrites.schedule();
   }
 
@@ -414,7 +414,7 @@ export class VolumeStore {
 
   /** Merges changes from other replicas, and returns the reason for each record that was refused. */
   receive(news: News): Promise<readonly string[]> {
-    return this.#receiving.receive(news);
+    return this.#incoming.receive(news);
   }
 
   /** The volume's status report. */
@@ -425,7 +425,7 @@ export class VolumeStore {
       nowSec: now().sec,
       copyRetentionSec: (this.options.copies?.days ?? COPY_DAYS) * DAY_SEC,
       isAtRest: this.state.worker === undefined,
-      trouble: this.#following.stuck?.message,
+      trouble: this.#progress.stuck?.message,
       isFull: this.isFull,
       waitingBytes: this.#space.waiting.values().reduce((sum, bytes) => sum + bytes, 0),
       retention: this.#retention,
@@ -461,7 +461,7 @@ export class VolumeStore {
       this.state.say({ kind: "close", last: this.log.last });
       await closed;
     }
-    await this.#shrinking.dropAll();
+    await this.#shrinker.dropAll();
     const closedError = new NineError("EBADF", `The volume in ${this.folder} was closed`);
     this.#failAll(closedError);
     this.#onDemand.fail(closedError);
@@ -473,20 +473,20 @@ export class VolumeStore {
 
   #end(): void {
     this.onClosing?.();
-    this.#receiving.close();
-    this.#collecting.close();
-    this.#shrinking.close();
-    this.#gathering.close();
+    this.#incoming.close();
+    this.#collections.close();
+    this.#shrinker.close();
+    this.#groupCommit.close();
     this.openWrites.close();
-    this.#resting.close();
+    this.#idleWatch.close();
   }
 
   /** Fails all pending requests to the Worker. */
   #failAll(error: NineError): void {
-    this.#collecting.fail(error);
-    this.#shrinking.fail(error);
+    this.#collections.fail(error);
+    this.#shrinker.fail(error);
     this.#questions.fail(error);
-    this.#receiving.fail(error);
+    this.#incoming.fail(error);
     this.#exchanges.fail(error);
     this.#exchanges.clear();
   }
@@ -494,14 +494,14 @@ export class VolumeStore {
   /** Whether the Worker has work to do, or soon will. */
   #isBusy(): boolean {
     return this.log.last > this.index.applied || this.#gate.closing !== undefined ||
-      this.#collecting.running !== undefined || this.#shrinking.isRunning || this.#questions.isAny ||
-      this.#receiving.isReceiving ||
+      this.#collections.running !== undefined || this.#shrinker.isRunning || this.#questions.isAny ||
+      this.#incoming.isReceiving ||
       this.#exchanges.isAnySoon;
   }
 
   /** Whether the index may contain merged changes that `onRestored` has not reported yet. */
   get isAhead(): boolean {
-    return this.#receiving.isAhead;
+    return this.#incoming.isAhead;
   }
 
   /** For listeners, where an exception from an unreadable index would end the node. False if there was one. */
@@ -513,7 +513,7 @@ export class VolumeStore {
       this.options.onTrouble?.(`Read ${DATABASE}: ${reasonOf(thrown)}`);
       // Waiters open the index again, and get the error if it lasts.
       this.#reopen();
-      this.#following.wake();
+      this.#progress.wake();
       return false;
     }
   }
@@ -525,41 +525,41 @@ export class VolumeStore {
     if (this.#onClosed !== undefined) {
       if (message.kind === "failed") this.options.onTrouble?.(message.message);
       if (message.kind === "closed") {
-        this.#shrinking.applied(message.needless);
+        this.#shrinker.applied(message.needless);
         this.#onClosed();
       }
       return;
     }
     if (message.kind === "moved") {
-      this.#collecting.moved(message.isMore);
+      this.#collections.moved(message.isMore);
       for (const problem of message.problems) this.options.onTrouble?.(problem);
       this.#renew();
       for (const pack of message.packs) this.contents.forgetPack(pack);
       this.state.say({ kind: "forgotten", packs: message.packs });
     } else if (message.kind === "collected") {
-      this.#collecting.done(message.isFreed);
-      this.#resting.worked();
-      this.#resting.watch();
+      this.#collections.done(message.isFreed);
+      this.#idleWatch.worked();
+      this.#idleWatch.watch();
     } else if (message.kind === "answer") {
       this.#questions.took(message);
-      this.#resting.worked();
+      this.#idleWatch.worked();
     } else if (message.kind === "shrunk") {
-      this.#shrinking.done();
+      this.#shrinker.done();
     } else if (message.kind === "failed") {
       // Only the collection failed. Applying continues.
       this.options.onTrouble?.(message.message);
-      this.#collecting.fail(new NineError(message.errno, message.message));
-      this.#shrinking.fail(new NineError(message.errno, message.message));
+      this.#collections.fail(new NineError(message.errno, message.message));
+      this.#shrinker.fail(new NineError(message.errno, message.message));
     } else if (message.kind === "stuck") {
       const error = new NineError(message.errno, message.message);
       if (error.errno === Errno.ENOSPC) this.#space.release("applying");
-      this.#following.trouble(error);
-      this.#shrinking.fail(error);
+      this.#progress.trouble(error);
+      this.#shrinker.fail(error);
     } else if (message.kind === "holds") {
-      this.#receiving.hold();
+      this.#incoming.hold();
     } else if (message.kind === "received") {
       // Every local change was applied, and visible here, before changes were blocked.
-      const { missedFrom } = this.#receiving;
+      const { missedFrom } = this.#incoming;
       const from = missedFrom ?? this.index.seq;
       this.#renew();
       const missed = missedFrom === undefined
@@ -567,13 +567,13 @@ export class VolumeStore {
         : [...this.index.changes.files({ from, to: this.index.seq })].flat();
       const changed = new Set([...message.changed, ...missed]);
       this.onRestored?.(changed);
-      this.#receiving.told();
+      this.#incoming.reported();
       this.#gate.open();
       if (changed.size > 0) this.options.onReceived?.({ from, to: this.index.seq });
     } else if (message.kind === "taken") {
-      this.#receiving.took(message.refused);
+      this.#incoming.took(message.refused);
     } else if (message.kind === "untaken") {
-      this.#receiving.fail(new NineError(message.errno, message.message));
+      this.#incoming.fail(new NineError(message.errno, message.message));
     } else if (message.kind === "conflicts") {
       for (const { path, of } of message.came) this.options.onConflict?.("conflict", path, of);
       for (const { path, of } of message.went) this.options.onConflict?.("resolved", path, of);
@@ -591,14 +591,14 @@ export class VolumeStore {
       this.contents.forgetPlaces();
       this.#exchanges.remove(message.id);
     } else if (message.kind === "applied") {
-      this.#following.unstuck();
+      this.#progress.unstuck();
       for (const { ino, number, reason } of message.lost) this.onLost?.(ino, number, reason);
       this.#renew();
-      this.#resting.worked();
+      this.#idleWatch.worked();
       this.#noteWaiting(message.waiting);
-      this.#shrinking.applied(message.needless, message.pinned);
+      this.#shrinker.applied(message.needless, message.pinned);
       if (message.waits) this.state.say({ kind: "renewed" });
-      this.#following.wake();
+      this.#progress.wake();
     }
   }
 
@@ -627,21 +627,21 @@ export class VolumeStore {
     if (this.#onClosed !== undefined) return this.#onClosed();
     this.#readingIndex(() => {
       // Only other copies make the Worker change files by itself.
-      if (this.index.authors().length > 1 || this.isAhead) this.#receiving.missed();
+      if (this.index.authors().length > 1 || this.isAhead) this.#incoming.missed();
       this.#reopen();
       this.#isSuccessorDue = true;
       this.#renew();
       this.contents.forgetPlaces();
     });
-    this.#following.wake();
+    this.#progress.wake();
   }
 
   /** The successor has made durable what the dead Worker committed, so clients may build on it. */
   #succeeded(): void {
     this.#isSuccessorDue = false;
     this.#readingIndex(() => this.#renew());
-    this.#receiving.resume();
-    this.#following.wake();
+    this.#incoming.resume();
+    this.#progress.wake();
   }
 
   /**

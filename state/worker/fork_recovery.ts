@@ -18,12 +18,12 @@ export function recoveryAfter(
 ): ((last: number, held: ReadonlySet<number>) => void) | undefined {
   const isSelf = keeper.author === self;
   if (ending.kind === "older" && ending.whose === "mine") {
-    return isSelf && keeper.numberOf(self) < ending.number ? () => keeper.beAnother() : undefined;
+    return isSelf && keeper.numberOf(self) < ending.number ? () => keeper.becomeNewAuthor() : undefined;
   }
   if (ending.kind !== "fork" || !ending.isExact) return undefined;
   const { author, number, lower, isProven } = ending;
   // This replica has written nothing since the fork, so a new incarnation is enough.
-  if (author === self && isSelf && keeper.numberOf(self) < number) return () => keeper.beAnother();
+  if (author === self && isSelf && keeper.numberOf(self) < number) return () => keeper.becomeNewAuthor();
   // Yield only to a proven fork: anyone can make up a hash.
   if (!isProven || lower !== "theirs" || !keeper.hasRecord(author, number)) return undefined;
   return (last, held) => keeper.yieldBranch(author, number, last, held);

@@ -19,12 +19,12 @@ import type {
 import { type ClockAndRandom, MACHINE, startNewIncarnation } from "../identity/mod.ts";
 import { type ConflictFiles, migrateFromFormat3, yieldBranch } from "../documents/mod.ts";
 import {
-  type AppliedSome,
+  type AppliedBatch,
   Checkpoints,
   Incarnation,
   LoggedOperations,
   Transactions,
-  Unsettled,
+  UnsettledWrites,
 } from "../apply/mod.ts";
 import { Collector, FreePages } from "../collect/mod.ts";
 import { ContentWriter, FetchedChunks } from "../contents/mod.ts";
@@ -32,7 +32,7 @@ import { Eviction, ReplicaKeeper } from "../copies/mod.ts";
 import { addRoot, nameVolume, ROOT_INO } from "./new_volume.ts";
 
 /** Nodes per transaction when migrating an older volume. */
-const SHOWN_AT_ONCE = 1000;
+const RECONCILED_AT_ONCE = 1000;
 /** A key of `meta`, set until the migration from format 5 is complete. */
 const IS_OF_FORMAT_5 = "isOfFormat5";
 /** The approximate growth of the WAL per step of tidying. */
@@ -49,7 +49,7 @@ export class Keeper implements Disposable {
   readonly #index: IndexWriter;
   readonly #log: LogReader;
   readonly #logged: LoggedOperations;
-  readonly #unsettled = new Unsettled();
+  readonly #unsettled = new UnsettledWrites();
   readonly #chunks: ChunkRowsWriter;
   readonly #contents: ContentWriter;
   readonly #transactions: Transactions;
@@ -173,8 +173,8 @@ export class Keeper implements Disposable {
       applied: () => this.applied,
     });
     this.makeDurable();
-    if (isOld) this.#showAll();
-    if (this.#index.meta(IS_OF_FORMAT_5) !== undefined) this.#bringFromFormat5();
+    if (isOld) this.#reconcileAll();
+    if (this.#index.meta(IS_OF_FORMAT_5) !== undefined) this.#migrateFromFormat5();
     try {
       this.#checkpoints.copyWal();
       // The folder may have been copied, so its current texts must stay available as merge bases.
@@ -308,7 +308,7 @@ export class Keeper implements Disposable {
   }
 
   /** Continues as a new author, because peers have records of the current one that this replica lacks. */
-  beAnother(): void {
+  becomeNewAuthor(): void {
     this.#within(() => {
       this.#index.setMeta("incarnation", this.#surroundings.randomBytes(8));
       this.#renew();
@@ -462,7 +462,7 @@ export class Keeper implements Disposable {
    * Checkpoints and truncates the WAL, so that the database file is complete even while it is being read.
    * False if a reader still uses an older state.
    */
-  empty(): boolean {
+  truncateWal(): boolean {
     this.checkpoint();
     return this.#checkpoints.isComplete && this.#checkpoints.truncateWal();
   }
@@ -491,7 +491,7 @@ export class Keeper implements Disposable {
   }
 
   /** Runs local operations as one transaction and one journal record. */
-  #transaction(act: () => Pick<AppliedSome, "applied"> & Partial<AppliedSome>): void {
+  #transaction(act: () => Pick<AppliedBatch, "applied"> & Partial<AppliedBatch>): void {
     this.#within(() => {
       const { applied, sec = this.#surroundings.nowSec() } = act();
       const updates = this.#incarnation.documents.commit(this.#index.seq, sec);
@@ -517,7 +517,7 @@ export class Keeper implements Disposable {
     }
   }
 
-  #bringFromFormat5(): void {
+  #migrateFromFormat5(): void {
     const { documents } = this.#incarnation;
     this.#transaction(() => {
       documents.keepMerged();
@@ -535,14 +535,14 @@ export class Keeper implements Disposable {
    * Reconciles every node: older formats did not keep some times in the index equal to those in the
    * documents.
    */
-  #showAll(): void {
+  #reconcileAll(): void {
     const { tree } = this.#incarnation.documents;
-    for (let nodes = tree.after("", SHOWN_AT_ONCE); nodes.length > 0;) {
+    for (let nodes = tree.after("", RECONCILED_AT_ONCE); nodes.length > 0;) {
       this.#within(() => {
         this.#reconcile(new Set(nodes), this.applied, () => true);
         return this.applied;
       });
-      nodes = tree.after(nodes[nodes.length - 1], SHOWN_AT_ONCE);
+      nodes = tree.after(nodes[nodes.length - 1], RECONCILED_AT_ONCE);
     }
   }
 }

@@ -83,7 +83,7 @@ function watched(folder: string, onSynced: (path: string) => void): Disk {
   });
 }
 
-Deno.test("what a killed process left of the database is durable before the log is told to lose it", async () => {
+Deno.test("a killed process's commits are synced before the log drops their operations", async () => {
   await withFolder(async (folder) => {
     const store = await VolumeStore.open(folder);
     create(store, "file");
@@ -100,7 +100,7 @@ Deno.test("what a killed process left of the database is durable before the log 
   });
 });
 
-Deno.test("what a start settles is durable before anything comes after it, as no operation of the log says so", async () => {
+Deno.test("settling at start is synced before later operations, since the log does not record it", async () => {
   await withFolder(async (folder) => {
     const store = await VolumeStore.open(folder);
     write(store, create(store, "file"), 0, 5000);
@@ -122,7 +122,7 @@ Deno.test("what a start settles is durable before anything comes after it, as no
   });
 });
 
-Deno.test("going back leads to the same snapshot when the database lost what the log has", async () => {
+Deno.test("replaying a restore finds the same snapshot after the database lost its commits", async () => {
   await withFolder(async (folder) => {
     await (await VolumeStore.open(folder)).close();
     const durable = durableOf(folder);
@@ -152,7 +152,7 @@ Deno.test("going back leads to the same snapshot when the database lost what the
   });
 });
 
-Deno.test("what going back made is durable before operations name it, as its numbers are none of the log", async () => {
+Deno.test("a restore is durable before operations refer to the files that it numbered", async () => {
   await withFolder(async (folder) => {
     await (await VolumeStore.open(folder)).close();
     const durable = durableOf(folder);
@@ -184,7 +184,7 @@ Deno.test("what going back made is durable before operations name it, as its num
   });
 });
 
-Deno.test("a snapshot that is being gone back to goes when that is done", async () => {
+Deno.test("removing a snapshot waits for a restore from it", async () => {
   await withFolder(async (folder) => {
     const store = await VolumeStore.open(folder, { onTrouble: assert.fail });
     const ino = create(store, "file");
@@ -200,7 +200,7 @@ Deno.test("a snapshot that is being gone back to goes when that is done", async 
   });
 });
 
-Deno.test("a database that cannot be made durable is not said to be, and is closed again", async () => {
+Deno.test("a database that cannot be synced is not reported as durable, and is closed again", async () => {
   await withFolder(async (folder) => {
     await (await VolumeStore.open(folder)).close();
     const failing = watched(folder, (path) => {
@@ -229,7 +229,7 @@ Deno.test("a database that cannot be made durable is not said to be, and is clos
   });
 });
 
-Deno.test("what is found to be damaged in the log while the node runs is told", async () => {
+Deno.test("damage in the log that is found while the node runs is reported", async () => {
   await withFolder(async (folder) => {
     const troubles: string[] = [];
     const onTrouble = (message: string) => troubles.push(message);
@@ -250,7 +250,7 @@ Deno.test("what is found to be damaged in the log while the node runs is told", 
   });
 });
 
-Deno.test("what is written over a damaged content stays in the log, and all else goes on", async () => {
+Deno.test("writes over a damaged content stay in the log, and other operations are applied", async () => {
   await withFolder(async (folder) => {
     let store = await VolumeStore.open(folder);
     const ino = create(store, "file");
@@ -290,7 +290,7 @@ Deno.test("what is written over a damaged content stays in the log, and all else
   });
 });
 
-Deno.test("going back to a snapshot does not wait for what is written over a damaged content", async () => {
+Deno.test("a restore does not wait for writes over a damaged content", async () => {
   await withFolder(async (folder) => {
     let store = await VolumeStore.open(folder);
     const ino = create(store, "file");
@@ -308,7 +308,7 @@ Deno.test("going back to a snapshot does not wait for what is written over a dam
   });
 });
 
-Deno.test("a version that grows by a hole is made without a look at the hole, and is what it would be made at once", async () => {
+Deno.test("extending a version by a hole does not read the hole, and gives the canonical form", async () => {
   await withFolder(async (folder) => {
     const store = await VolumeStore.open(folder);
     const size = 2 ** 50;
@@ -397,7 +397,7 @@ Deno.test("a damaged document is made anew from the journal, and damaged rows of
   }
 });
 
-Deno.test("a name that is given anew where what took it away is lost leads to the new file, and the old one has another", async () => {
+Deno.test("if the removal of a reused name is lost, the name leads to the new file and the old file is renamed", async () => {
   await withFolder(async (folder) => {
     const told: string[] = [];
     const store = await VolumeStore.open(folder, { onTrouble: (message) => told.push(message) });
@@ -412,7 +412,7 @@ Deno.test("a name that is given anew where what took it away is lost leads to th
   });
 });
 
-Deno.test("collecting that fails stops nothing else", async () => {
+Deno.test("a failed collection stops nothing else", async () => {
   await withFolder(async (folder) => {
     const troubles: string[] = [];
     const store = await VolumeStore.open(folder, { onTrouble: (message) => troubles.push(message) });
@@ -455,7 +455,7 @@ Deno.test("a file that is settled and written to again is read from the second w
   });
 });
 
-Deno.test("changes wait where the log has too many bytes, however few operations these are", async () => {
+Deno.test("changes wait if the log has too many bytes, however few its operations", async () => {
   await withFolder(async (folder) => {
     const store = await VolumeStore.open(folder, { gatherMs: 1e9 });
     Object.defineProperty(store.log, "bytes", { get: () => 2 ** 31 });

@@ -56,14 +56,14 @@ export class PageChecks {
   }
 
   /** Continues checking a large database in the background. */
-  goOn(): void {
+  continueLater(): void {
     setTimeout(() => this.#checkPart(), CHECK_PAUSE_MS);
   }
 
   /** Checks all pages again in the background. */
   again(): void {
     this.#options.guard.restartCheck();
-    this.goOn();
+    this.continueLater();
   }
 
   /**
@@ -85,7 +85,7 @@ export class PageChecks {
     if (guard.isChecked || isClosing()) return;
     this.#check(CHECK_PART_MS);
     if (guard.isChecked) return onChecked();
-    this.goOn();
+    this.continueLater();
   }
 
   #check(millisecondsMax: number): void {

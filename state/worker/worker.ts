@@ -36,9 +36,12 @@ let isApplying = false;
 let damage: string[] = [];
 let whenRenewed: (() => void) | undefined;
 let isClosing = false;
-const exclusiveWork = new ExclusiveWork({ post: (message) => scope.postMessage(message), onFailed: letGo });
+const exclusiveWork = new ExclusiveWork({
+  post: (message) => scope.postMessage(message),
+  onFailed: discardKeeper,
+});
 const exchanges = keeperExchanges({
-  keeper: ready,
+  keeper: currentKeeper,
   folder: () => volume.folder,
   exclusiveWork,
   post: (message) => {
@@ -55,7 +58,7 @@ let isFreed = false;
 let isShrinkDue = false;
 /** Whether the Worker is to exit when idle, and whether it has checkpointed since that request. */
 let isResting = false;
-let isBroughtOver = false;
+let isCheckpointed = false;
 
 supervised();
 
@@ -64,7 +67,7 @@ scope.onmessage = ({ data }) => {
     take(data);
   } catch (thrown) {
     scope.postMessage({ kind: "failed", ...errorMessage(thrown) });
-    letGo();
+    discardKeeper();
     if (isClosing) end();
   }
 };
@@ -85,9 +88,9 @@ function take(message: ToWorker): void {
       });
       damage.push(...checks.open());
       removeRejoin(volume.folder);
-      keeper = message.isWaking ? ready() : open();
+      keeper = message.isWaking ? currentKeeper() : open();
       logged = keeper.applied;
-      checks.goOn();
+      checks.continueLater();
       scope.postMessage({ kind: "opened", needless: keeper.needless, applied: logged, damage });
       damage = [];
       return;
@@ -109,7 +112,7 @@ function take(message: ToWorker): void {
       return resume();
     case "collect":
       // Collect even while applying fails: it may make the room that applying needs.
-      scope.postMessage({ kind: "moved", ...ready().collect(message.retention, message.purged) });
+      scope.postMessage({ kind: "moved", ...currentKeeper().collect(message.retention, message.purged) });
       // Disks also corrupt data while a node runs.
       return checks.again();
     case "question":
@@ -121,7 +124,7 @@ function take(message: ToWorker): void {
       return keeper?.forgetDropped();
     case "forgotten":
       // A running clone still reads the packs, so they wait for the next collection.
-      isFreed = !exchanges.needsPacks && ready().removePacks(message.packs);
+      isFreed = !exchanges.needsPacks && currentKeeper().removePacks(message.packs);
       isCollecting = true;
       return applySome();
     case "rights":
@@ -167,7 +170,7 @@ function take(message: ToWorker): void {
 /** A query changes nothing, so its failure concerns only the caller. */
 function answer(question: Extract<ToWorker, { kind: "question" }>): void {
   try {
-    scope.postMessage({ kind: "answer", id: question.id, report: ready().report(question) });
+    scope.postMessage({ kind: "answer", id: question.id, report: currentKeeper().report(question) });
   } catch (thrown) {
     scope.postMessage({ kind: "answer", id: question.id, error: errorMessage(thrown) });
   }
@@ -179,7 +182,7 @@ function resume(): void {
   next?.();
 }
 
-function takeIn(current: Keeper): void {
+function runExclusive(current: Keeper): void {
   isApplying = true;
   try {
     exclusiveWork.take(current);
@@ -187,27 +190,27 @@ function takeIn(current: Keeper): void {
     mend(thrown);
   }
   exclusiveWork.ask();
-  setTimeout(goOn, 0);
+  setTimeout(continueWork, 0);
 }
 
 /** Runs one transaction per turn of the event loop, so that messages are handled in between. */
 function applySome(): void {
   if (isApplying) return;
   if (keeper && keeper.applied >= logged) {
-    return isClosing ? end() : exclusiveWork.isHeld ? takeIn(keeper) : tidySome(keeper);
+    return isClosing ? end() : exclusiveWork.isHeld ? runExclusive(keeper) : tidySome(keeper);
   }
   isApplying = true;
   try {
-    const current = ready();
+    const current = currentKeeper();
     current.apply(logged, damage, together);
     const done = current.applied;
     together = together.filter(({ to }) => to > done);
     exclusiveWork.noteChanged(current);
     exclusiveWork.ask();
     current.tidy(false);
-    if (current.isCheckpointDue) return applied(() => checkpoint(ready()));
-    tellApplied(current, false);
-    setTimeout(goOn, 0);
+    if (current.isCheckpointDue) return afterRenewal(() => checkpoint(currentKeeper()));
+    postApplied(current, false);
+    setTimeout(continueWork, 0);
   } catch (thrown) {
     fail(thrown);
   }
@@ -217,10 +220,10 @@ function applySome(): void {
 function tidySome(current: Keeper): void {
   isApplying = true;
   try {
-    if (isShrinkDue) return applied(() => checkpoint(ready(), emptyWal));
+    if (isShrinkDue) return afterRenewal(() => checkpoint(currentKeeper(), emptyWal));
     if (current.tidy(true)) {
-      if (current.isCheckpointDue) applied(() => checkpoint(ready()));
-      else setTimeout(goOn, 0);
+      if (current.isCheckpointDue) afterRenewal(() => checkpoint(currentKeeper()));
+      else setTimeout(continueWork, 0);
       return;
     }
     isApplying = false;
@@ -235,10 +238,10 @@ function tidySome(current: Keeper): void {
 /** Truncates the WAL. By now the main isolate reads the newest state, which is fully checkpointed. */
 function emptyWal(): void {
   try {
-    ready().empty();
+    currentKeeper().truncateWal();
     isShrinkDue = false;
     scope.postMessage({ kind: "shrunk" });
-    goOn();
+    continueWork();
   } catch (thrown) {
     fail(thrown);
   }
@@ -249,11 +252,11 @@ function rest(current: Keeper): void {
   // The page check and exclusive jobs both lead back here when they finish.
   if (!guard.isChecked || !exclusiveWork.isIdle) return;
   isApplying = true;
-  if (!isBroughtOver) {
-    isBroughtOver = true;
-    return applied(() => checkpoint(ready()));
+  if (!isCheckpointed) {
+    isCheckpointed = true;
+    return afterRenewal(() => checkpoint(currentKeeper()));
   }
-  if (!current.empty()) {
+  if (!current.truncateWal()) {
     isApplying = false;
     return stay();
   }
@@ -264,7 +267,7 @@ function rest(current: Keeper): void {
 }
 
 function stay(): void {
-  isResting = isBroughtOver = false;
+  isResting = isCheckpointed = false;
   scope.postMessage({ kind: "awake" });
 }
 
@@ -275,17 +278,17 @@ function fail(thrown: unknown): void {
   if (isCollecting) scope.postMessage({ kind: "collected", isFreed });
   isCollecting = isShrinkDue = false;
   if (isResting) stay();
-  letGo();
+  discardKeeper();
   mend(thrown);
   isApplying = true;
   if (isClosing) end();
-  else setTimeout(goOn, RETRY_MS);
+  else setTimeout(continueWork, RETRY_MS);
 }
 
 /**
  * Discards the Keeper, whose caches may be wrong after a failure. The next one finds the same damage again.
  */
-function letGo(): void {
+function discardKeeper(): void {
   // The exchanges' view of this replica may be stale.
   exchanges.end();
   const failed = keeper;
@@ -295,7 +298,7 @@ function letGo(): void {
 }
 
 /** Runs from a timer, where an exception would end the Worker. */
-function goOn(): void {
+function continueWork(): void {
   isApplying = false;
   try {
     applySome();
@@ -307,23 +310,23 @@ function goOn(): void {
 /**
  * Calls `next` once the main isolate has renewed its view. While the volume closes, it has no view to renew.
  */
-function applied(next: () => void): void {
-  tellApplied(keeper!, true);
+function afterRenewal(next: () => void): void {
+  postApplied(keeper!, true);
   if (isClosing) next();
   else whenRenewed = next;
 }
 
-function tellApplied(of: Keeper, waits: boolean): void {
+function postApplied(of: Keeper, waits: boolean): void {
   const { needless, pinned } = of;
   const [lost, waiting] = [of.takeLost(), of.waiting()];
   scope.postMessage({ kind: "applied", needless, pinned, waits, damage, lost, waiting });
   damage = [];
 }
 
-function checkpoint(of: Keeper, next = goOn): void {
+function checkpoint(of: Keeper, next = continueWork): void {
   try {
     of.checkpoint();
-    applied(() => {
+    afterRenewal(() => {
       keeper?.forgetDropped();
       next();
     });
@@ -333,7 +336,7 @@ function checkpoint(of: Keeper, next = goOn): void {
 }
 
 /** The current Keeper, or a new one after a failure. */
-function ready(): Keeper {
+function currentKeeper(): Keeper {
   if (keeper !== undefined) return keeper;
   const fresh = open();
   try {

@@ -1,7 +1,7 @@
 import { NineError } from "../../../9p/mod.ts";
 import type { Log } from "../../log/mod.ts";
 import { ExchangePort } from "./exchange_port.ts";
-import type { Following } from "../index_progress.ts";
+import type { IndexProgress } from "../index_progress.ts";
 import type { OpenWrites } from "./open_writes.ts";
 import type { StateWorker } from "../state_worker.ts";
 
@@ -9,17 +9,17 @@ import type { StateWorker } from "../state_worker.ts";
 export class ExchangePorts {
   readonly #state: StateWorker;
   readonly #log: Log;
-  readonly #following: Following;
+  readonly #progress: IndexProgress;
   readonly #writes: OpenWrites;
   readonly #open = new Map<number, ExchangePort>();
   #last = 0;
   /** The number of exchanges that wait for the Worker before they begin. */
   #beginning = 0;
 
-  constructor(state: StateWorker, log: Log, following: Following, writes: OpenWrites) {
+  constructor(state: StateWorker, log: Log, progress: IndexProgress, writes: OpenWrites) {
     this.#state = state;
     this.#log = log;
-    this.#following = following;
+    this.#progress = progress;
     this.#writes = writes;
   }
 
@@ -34,7 +34,7 @@ export class ExchangePorts {
   }
 
   async begin(): Promise<ExchangePort> {
-    this.#following.checkAlive();
+    this.#progress.checkAlive();
     // This starts the Worker if it has exited. It does not exit while an exchange is open.
     const id = ++this.#last;
     this.#beginning++;
@@ -43,10 +43,10 @@ export class ExchangePorts {
       await this.#state.settled();
       // An exchange must include every change that was acknowledged before it: a part of them may be a state
       // that no client ever saw. If the index cannot catch up, as on a full disk, still exchange what it has.
-      await this.#following.caughtUp(this.#writes.beforeExchange()).catch(() => {});
-      this.#following.checkAlive();
+      await this.#progress.caughtUp(this.#writes.beforeExchange()).catch(() => {});
+      this.#progress.checkAlive();
       if (!this.#state.isRunning) {
-        throw this.#following.stuck ?? new NineError("EAGAIN", "The state Worker does not run");
+        throw this.#progress.stuck ?? new NineError("EAGAIN", "The state Worker does not run");
       }
     } finally {
       this.#beginning--;

@@ -20,7 +20,7 @@ const OWED_OF_RESERVE = 1 / 16;
  * Decides which operations the disk has room for. An operation in the log still needs room in packs and in the database,
  * so the log owes the disk that much until it is shrunk.
  */
-export class Space {
+export class FreeSpace {
   readonly #ballast: Ballast;
   #room: Room;
   #askedMs = -Infinity;

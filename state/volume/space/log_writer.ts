@@ -2,7 +2,7 @@ import { Errno, errnoOf } from "../../../9p/mod.ts";
 import { diskFull } from "../../disk/mod.ts";
 import type { Log } from "../../log/mod.ts";
 import { encode, type Operation, type Write } from "../../operation/mod.ts";
-import type { Space } from "./free_space.ts";
+import type { FreeSpace } from "./free_space.ts";
 
 /** An operation's place in the log. */
 export interface Logged {
@@ -21,12 +21,12 @@ const SPOOLED_BYTES_MIN = 128 * 1024;
 /** Puts operations in the log, if the disk has room for them. The bytes of large files go to spools, one for each version. */
 export class LogWriter {
   readonly #log: Log;
-  readonly #space: Space;
+  readonly #space: FreeSpace;
   readonly #spoolAfterBytes: number;
   /** For each file: how many bytes were written since its last version, and where the last write ended. */
   readonly #written = new Map<number, { bytes: number; end: number }>();
 
-  constructor(log: Log, space: Space, spoolAfterBytes = SPOOL_AFTER_BYTES) {
+  constructor(log: Log, space: FreeSpace, spoolAfterBytes = SPOOL_AFTER_BYTES) {
     this.#log = log;
     this.#space = space;
     this.#spoolAfterBytes = spoolAfterBytes;

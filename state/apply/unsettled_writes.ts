@@ -19,7 +19,7 @@ export interface FileWrites {
  * Tracks the unsettled files: those with writes that are only in the log. The index stores the number of each
  * file's first such write. The log is kept from there on, and replayed from there at the next start.
  */
-export class Unsettled {
+export class UnsettledWrites {
   readonly #files = new Map<number, FileWrites>();
   /** The files for which settling failed. */
   readonly #left = new Set<number>();

@@ -1,7 +1,7 @@
 import type { NineError } from "../../../9p/mod.ts";
 import type { Log } from "../../log/mod.ts";
-import type { Space } from "./free_space.ts";
-import type { Following } from "../index_progress.ts";
+import type { FreeSpace } from "./free_space.ts";
+import type { IndexProgress } from "../index_progress.ts";
 
 /** The logs shrink after this long without a change, if they have grown by GROWN_BYTES. */
 const QUIET_MS = 2000;
@@ -11,10 +11,10 @@ const RESUME_MS = 1000;
 /** A shorter log is not worth a new segment when a volume opens, rests or closes. */
 const KEPT_BYTES = 256 * 1024;
 
-export interface ShrinkingOptions {
+export interface LogShrinkerOptions {
   readonly log: Log;
-  readonly space: Space;
-  readonly following: Following;
+  readonly space: FreeSpace;
+  readonly progress: IndexProgress;
   /** Settles all written files. */
   settle(): void;
   /** Asks the Worker to checkpoint the database and truncate its WAL. */
@@ -27,8 +27,8 @@ export interface ShrinkingOptions {
  * Frees the space of the operation log and of SQLite's WAL, when the volume is quiet or the disk is nearly
  * full.
  */
-export class Shrinking {
-  readonly #options: ShrinkingOptions;
+export class LogShrinker {
+  readonly #options: LogShrinkerOptions;
   #running: Promise<void> | undefined;
   #done: PromiseWithResolvers<void> | undefined;
   #timer: ReturnType<typeof setTimeout> | undefined;
@@ -39,7 +39,7 @@ export class Shrinking {
   #leftBytes = 0;
   #isClosed = false;
 
-  constructor(options: ShrinkingOptions) {
+  constructor(options: LogShrinkerOptions) {
     this.#options = options;
   }
 
@@ -52,8 +52,8 @@ export class Shrinking {
    * must always work.
    */
   relief(): Promise<void> | undefined {
-    const { space, following } = this.#options;
-    if (!space.isTight || following.stuck !== undefined) return undefined;
+    const { space, progress } = this.#options;
+    if (!space.isTight || progress.stuck !== undefined) return undefined;
     return (this.#running ?? this.shrink(true)).catch(() => {});
   }
 
@@ -95,13 +95,13 @@ export class Shrinking {
   }
 
   async #shrink(settles: boolean, before: Promise<void> | undefined): Promise<void> {
-    const { log, space, following, settle, begin, dropped } = this.#options;
+    const { log, space, progress, settle, begin, dropped } = this.#options;
     if (before !== undefined) await before.catch(() => {});
     const { owed } = space;
     try {
       if (settles) settle();
-      await following.caughtUp(log.last);
-      following.checkAlive();
+      await progress.caughtUp(log.last);
+      progress.checkAlive();
       if (this.#isClosed) return;
       this.#done = Promise.withResolvers();
       begin();

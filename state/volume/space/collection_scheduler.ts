@@ -1,7 +1,7 @@
 import { NineError } from "../../../9p/mod.ts";
-import type { Following } from "../index_progress.ts";
-import type { Gate } from "../change_gate.ts";
-import type { Space } from "./free_space.ts";
+import type { IndexProgress } from "../index_progress.ts";
+import type { ChangeGate } from "../change_gate.ts";
+import type { FreeSpace } from "./free_space.ts";
 
 /** The interval between periodic collections. */
 const COLLECT_MS = 6 * 3600 * 1000;
@@ -17,10 +17,10 @@ const TRIES_MAX = 6;
 const PAUSE_MS = 700;
 const ROUNDS_MAX = 1000;
 
-export interface CollectingOptions {
-  readonly following: Following;
-  readonly gate: Gate;
-  readonly space: Space;
+export interface CollectionSchedulerOptions {
+  readonly progress: IndexProgress;
+  readonly gate: ChangeGate;
+  readonly space: FreeSpace;
   /** Resolves when the index has everything that the log has, and the logs have shrunk. */
   shrink(settles: boolean): Promise<void>;
   /** Begins a new log segment, so that all earlier ones can be dropped while clients write. */
@@ -33,8 +33,8 @@ export interface CollectingOptions {
 /**
  * Schedules garbage collection of expired history and unreferenced contents: periodically, and on request.
  */
-export class Collecting {
-  readonly #options: CollectingOptions;
+export class CollectionScheduler {
+  readonly #options: CollectionSchedulerOptions;
   readonly #timer: ReturnType<typeof setInterval>;
   #afterChange: ReturnType<typeof setTimeout> | undefined;
   #afterPart: ReturnType<typeof setTimeout> | undefined;
@@ -44,9 +44,9 @@ export class Collecting {
   #tookMs = 0;
   #isClosed = false;
 
-  constructor(options: CollectingOptions) {
+  constructor(options: CollectionSchedulerOptions) {
     this.#options = options;
-    this.#timer = setInterval(() => this.#unasked(), COLLECT_MS);
+    this.#timer = setInterval(() => this.#runScheduled(), COLLECT_MS);
     if (typeof this.#timer === "number") Deno.unrefTimer(this.#timer);
   }
 
@@ -88,7 +88,7 @@ export class Collecting {
     if (this.#afterChange !== undefined || this.#isClosed || !this.#options.isBoundedBySize()) return;
     this.#afterChange = setTimeout(() => {
       this.#afterChange = undefined;
-      this.#unasked();
+      this.#runScheduled();
     }, Math.max(AFTER_CHANGE_MS, this.#tookMs / TIME_PART_MAX));
     if (typeof this.#afterChange === "number") Deno.unrefTimer(this.#afterChange);
   }
@@ -120,7 +120,7 @@ export class Collecting {
     clearTimeout(this.#afterPart);
   }
 
-  #unasked(): void {
+  #runScheduled(): void {
     // Failures are already reported through `onTrouble`.
     if (this.#running === undefined) this.#run(false, undefined).catch(() => {});
     else this.changed();
@@ -147,8 +147,8 @@ export class Collecting {
   }
 
   async #once(purged: readonly string[] | undefined): Promise<boolean> {
-    const { following, space, shrink, begin } = this.#options;
-    following.checkAlive();
+    const { progress, space, shrink, begin } = this.#options;
+    progress.checkAlive();
     if (this.#isClosed) throw new NineError("EBADF", "The volume was closed");
     space.makeRoom("freeing");
     const beganMs = performance.now();

@@ -2,18 +2,18 @@ import { errnoOf, type NineError, reasonOf } from "../../../9p/mod.ts";
 import type { Log } from "../../log/mod.ts";
 import type { Operation } from "../../operation/mod.ts";
 import type { IndexReader } from "../../store/mod.ts";
-import type { Following } from "../index_progress.ts";
-import type { Gate } from "../change_gate.ts";
+import type { IndexProgress } from "../index_progress.ts";
+import type { ChangeGate } from "../change_gate.ts";
 import type { News } from "../messages.ts";
 import { now } from "../now.ts";
 import type { OpenWrites } from "./open_writes.ts";
 import type { StateWorker } from "../state_worker.ts";
 
-export interface ReceivingOptions {
+export interface IncomingChangesOptions {
   readonly log: Log;
   readonly state: StateWorker;
-  readonly following: Following;
-  readonly gate: Gate;
+  readonly progress: IndexProgress;
+  readonly gate: ChangeGate;
   readonly openWrites: OpenWrites;
   index(): IndexReader;
   /** Logs an operation, and returns its number. */
@@ -25,8 +25,8 @@ export interface ReceivingOptions {
 }
 
 /** The main isolate's part in merging other replicas' changes. Local changes wait while the Worker merges. */
-export class Receiving {
-  readonly #options: ReceivingOptions;
+export class IncomingChanges {
+  readonly #options: IncomingChangesOptions;
   #receiving: PromiseWithResolvers<readonly string[]> | undefined;
   #isClosed = false;
   /** The last record that was shown when the index began to be ahead. */
@@ -35,7 +35,7 @@ export class Receiving {
   /** Holds that were asked for and have not ended. */
   #holds = 0;
 
-  constructor(options: ReceivingOptions) {
+  constructor(options: IncomingChangesOptions) {
     this.#options = options;
   }
 
@@ -65,7 +65,7 @@ export class Receiving {
   }
 
   /** The changed files were reported, which ends a hold. */
-  told(): void {
+  reported(): void {
     this.#aheadFrom = undefined;
     this.#isMissed = false;
     this.#holds--;
@@ -74,7 +74,7 @@ export class Receiving {
   /** Merges the changes, and returns the reason for each record that was refused. */
   async receive(news: News): Promise<readonly string[]> {
     while (this.#receiving !== undefined) await this.#receiving.promise.catch(() => {});
-    this.#options.following.checkAlive();
+    this.#options.progress.checkAlive();
     const receiving = this.#receiving = Promise.withResolvers<readonly string[]>();
     this.#options.state.say({ kind: "receive", news });
     return await receiving.promise.finally(() => this.#receiving = undefined);
