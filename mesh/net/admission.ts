@@ -72,7 +72,7 @@ export class Admission {
     // Dropped a moment ago.
     if (!streams) return stream.close();
     streams.add(stream);
-    stream.onClose = () => streams.delete(stream);
+    stream.closed.subscribe(() => streams.delete(stream));
   }
 
   /** A member that cannot dial this node asks for a stream: it is opened from here, and is that member's all the same. */
@@ -108,9 +108,9 @@ export class Admission {
   #holdJoining(stream: MemberStream): void {
     this.#joins.add(stream);
     const late = setTimeout(() => stream.close(), JOIN_MS);
-    stream.onClose = () => {
+    stream.closed.subscribe(() => {
       clearTimeout(late);
       this.#joins.delete(stream);
-    };
+    });
   }
 }

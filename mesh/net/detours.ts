@@ -149,11 +149,9 @@ export class Detours {
   async #openCarrier(relay: Key): Promise<Carrier> {
     this.#resting.set(relay, performance.now() + REST_MS);
     const stream = await this.options.openCarrier(relay);
-    const { onClose } = stream;
-    stream.onClose = () => {
-      onClose?.();
+    stream.closed.subscribe(() => {
       this.#carriers.delete(relay);
-    };
+    });
     const worker = this.#running();
     if (!worker.carry(relay, true, stream)) {
       throw new NineError("EHOSTUNREACH", "The relay Worker does not run");

@@ -193,10 +193,10 @@ export class Pair {
     if (this.#spares.size >= SPARES_MAX) return link.close("There is a better link");
     this.#spares.add(link);
     const timer = setTimeout(() => link.close("There is a better link"), this.options.beatMs);
-    link.stream.onClose = () => {
+    link.stream.closed.subscribe(() => {
       clearTimeout(timer);
       this.#spares.delete(link);
-    };
+    });
   }
 
   #doubtStreams(): void {

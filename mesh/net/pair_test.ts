@@ -1,6 +1,7 @@
 /** How two members keep at it: links that end, hang or come twice. */
 import assert from "node:assert/strict";
 import { parseAddress } from "../../9p/mod.ts";
+import { Subscribers } from "../../os/mod.ts";
 import { assertTook, until } from "../../tests/slowness.ts";
 import { newSecretKey } from "../member/mod.ts";
 import type { MemberStream } from "../tls/mod.ts";
@@ -85,14 +86,14 @@ function silent(isRelayed: boolean): MemberStream {
     isRelayed,
     isClosed: false,
     heardAt: performance.now(),
-    onClose: undefined,
+    closed: new Subscribers(),
     read: () => ended.promise,
     write: (bytes: Uint8Array) => Promise.resolve(bytes.length),
     close() {
       if (this.isClosed) return;
       this.isClosed = true;
       ended.resolve(null);
-      this.onClose?.();
+      this.closed.emit();
     },
   };
   return stream;

@@ -1,11 +1,12 @@
 import { type Duplex, NineError } from "../../9p/mod.ts";
+import { Subscribers } from "../../os/mod.ts";
 import { WINDOW_BYTES } from "./messages.ts";
 
 /** The main isolate's end of a stream whose other end is in the Worker. */
 export class PortStream implements Duplex {
   readonly isRelayed = true;
   heardAt = performance.now();
-  onClose: (() => void) | undefined;
+  readonly closed = new Subscribers();
   readonly #ended = Promise.withResolvers<void>();
   readonly #chunks: Uint8Array[] = [];
   #unconsumed = 0;
@@ -64,7 +65,7 @@ export class PortStream implements Duplex {
     this.port.postMessage(null);
     this.port.close();
     this.#wake();
-    this.onClose?.();
+    this.closed.emit();
     this.#ended.resolve();
   }
 

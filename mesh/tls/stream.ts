@@ -1,4 +1,5 @@
 import type { Duplex } from "../../9p/mod.ts";
+import type { Subscribers } from "../../os/mod.ts";
 
 /** A stream to a proven key, whichever way it takes. */
 export interface MemberStream extends Duplex {
@@ -8,6 +9,6 @@ export interface MemberStream extends Duplex {
   readonly isClosed: boolean;
   /** When a byte last came, by performance.now(). */
   readonly heardAt: number;
-  /** Called once when it is closed, by whichever end. */
-  onClose: (() => void) | undefined;
+  /** Emitted once, when either end has closed the stream. */
+  readonly closed: Subscribers;
 }

@@ -1,4 +1,5 @@
 import { type Duplex, NineError, reasonOf } from "../../9p/mod.ts";
+import { Subscribers } from "../../os/mod.ts";
 import { hangUp } from "./sockets.ts";
 import type { MemberStream } from "./stream.ts";
 
@@ -9,7 +10,7 @@ export class TlsStream implements MemberStream {
   #isClosed = false;
   #isEstablished = false;
   readonly #ends: readonly [Deno.Addr, Deno.Addr];
-  onClose: (() => void) | undefined;
+  readonly closed = new Subscribers();
 
   /** `address` is the other end's, `tcp!host!port`. */
   constructor(readonly conn: Deno.TlsConn, readonly address: string) {
@@ -55,7 +56,7 @@ export class TlsStream implements MemberStream {
       this.conn.close();
     } catch { /* The runtime was faster. */ }
     if (!this.#isEstablished) hangUp(...this.#ends);
-    this.onClose?.();
+    this.closed.emit();
   }
 }
 
