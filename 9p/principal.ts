@@ -10,12 +10,17 @@ export const NONUNAME = 0xffffffff;
  * `gid:N`, so that every number survives a round trip; a principal without a number shows as nobody (65534).
  */
 export class Principals {
-  readonly #users: NameTable;
-  readonly #groups: NameTable;
+  #users: NameTable;
+  #groups: NameTable;
 
   constructor(users: Iterable<[Principal, number]> = [], groups: Iterable<[Principal, number]> = []) {
     this.#users = new NameTable("uid:", users);
     this.#groups = new NameTable("gid:", groups);
+  }
+
+  /** From now on it has the names and numbers of `other`. */
+  replaceBy(other: Principals): void {
+    [this.#users, this.#groups] = [other.#users, other.#groups];
   }
 
   uid(user: Principal): number {

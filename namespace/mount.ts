@@ -72,6 +72,15 @@ export class Mount {
     return this.source.server;
   }
 
+  /** Whether `other`, which may be of another namespace, shows the same tree in the same way. */
+  equals(other: Mount): boolean {
+    const { server, bound } = this;
+    return server === other.server && this.label === other.label && this.create === other.create &&
+      this.point.path === other.point.path &&
+      (bound && other.bound ? bound.equals(other.bound) : bound === other.bound) &&
+      (this.root === other.root || server.qid(this.root).path === server.qid(other.root).path);
+  }
+
   /** The one node for a place of the server. */
   node(inner: object): Node {
     let node = this.#nodes.get(inner);

@@ -131,6 +131,60 @@ export class Namespace {
     this.#tell("unmount", point, at, call);
   }
 
+  /** A namespace with the same mounts, in which changes can be prepared unseen. Call `clear` when it is done with. */
+  draft(call: Call): Namespace {
+    const draft = new Namespace(this.#tree.owner, undefined, this.name);
+    draft.merge(draft, this, call);
+    return draft;
+  }
+
+  /**
+   * A three-way merge, in one step: each path whose mounts differ between the drafts `before` and `after` gets those of
+   * `after`. A mount that is there already stays the same object, so its open files notice nothing.
+   */
+  merge(before: Namespace, after: Namespace, call: Call): void {
+    const adopted = new Map<Mount, Mount>();
+    const adopt = (mount: Mount): Mount => {
+      const { server, root, label, create, isExportable, bound } = mount;
+      const point = this.#tree.root.descend(namesOf(mount.point.path));
+      const source = this.#sources.get(server) ?? mount.source;
+      source.isExclusive &&= mount.source.isExclusive;
+      const own = adopted.get(mount) ?? point.members.find((one) => one.equals(mount)) ??
+        new Mount(source, root, point, label, create, isExportable, bound && adopt(bound));
+      adopted.set(mount, own);
+      return own;
+    };
+    const changed: Point[] = [];
+    const gone: Mount[] = [];
+    for (const path of new Set([...before.mounts(), ...after.mounts()].map(({ path }) => path))) {
+      const [old, wanted, present] = [before, after, this].map((one) =>
+        one.#tree.pointAt(path)?.members ?? []
+      );
+      if (areEqual(old, wanted) || areEqual(present, wanted)) continue;
+      const point = this.#tree.root.descend(namesOf(path));
+      point.members = wanted.map(adopt);
+      point.underlying = undefined;
+      for (const { source, server, root } of point.members) {
+        this.#sources.set(server, source);
+        server.hold?.(root);
+      }
+      gone.push(...present);
+      changed.push(point);
+    }
+    for (const point of changed) if (this.#tree.pointAt(point.path) === point) point.prune();
+    this.#letGo(gone);
+    for (const point of changed) {
+      this.#tell(point.members.length > 0 ? "mount" : "unmount", point, point.path, call);
+    }
+  }
+
+  /** Ends a draft: the servers may forget the directories that it mounted. */
+  clear(): void {
+    for (const point of this.#tree.root.mounted()) {
+      for (const { server, root } of point.members.splice(0)) server.drop?.(root);
+    }
+  }
+
   /** What is mounted where, in the order of looking up. */
   mounts(): { path: string; members: { label: string; create: boolean }[] }[] {
     return [...this.#tree.root.mounted()].map((point) => ({
@@ -302,4 +356,8 @@ export class Namespace {
       return undefined;
     }
   }
+}
+
+function areEqual(some: readonly Mount[], others: readonly Mount[]): boolean {
+  return some.length === others.length && some.every((mount, i) => mount.equals(others[i]));
 }

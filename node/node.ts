@@ -1,10 +1,11 @@
 import { type DirectSession, directSession, type Principals } from "../9p/mod.ts";
 import { startingConfig } from "./config/mod.ts";
 import { prepareHome, takeHome } from "./home/mod.ts";
+import type { DataPlace } from "./mounts/mod.ts";
 import { http } from "./services/http.ts";
 import { SERVICE_KEYS } from "./services/list.ts";
 import { listeners } from "./services/listeners.ts";
-import { type DataPlace, mounts } from "./services/mounts.ts";
+import { mounts } from "./services/mounts.ts";
 import type { Launch } from "./services/service.ts";
 import { buildTree, type TreeOptions } from "./tree.ts";
 import { loadUsers } from "./users/mod.ts";

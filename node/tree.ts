@@ -4,13 +4,14 @@ import { ctl, type CtlFile, splitWords } from "../servers/ctl/mod.ts";
 import { AuditLog } from "./audit/mod.ts";
 import { Configuration } from "./config/mod.ts";
 import { auditFolder } from "./home/mod.ts";
+import { FileServers, TopPaths } from "./mounts/mod.ts";
 import { NodePolicies } from "./policies/node_policies.ts";
 import { configuration as configurationService } from "./services/configuration.ts";
-import { FileServers } from "./services/file_servers.ts";
 import { SERVICES } from "./services/list.ts";
 import { listeners } from "./services/listeners.ts";
-import { RunningServices } from "./services/running_services.ts";
+import { pathsOf, RunningServices } from "./services/running_services.ts";
 import type { Server, ServiceContext } from "./services/service.ts";
+import { ChangingUsers, type Users } from "./users/mod.ts";
 
 export interface Tree {
   /** What clients see. */
@@ -25,22 +26,21 @@ export interface Tree {
 }
 
 export type TreeOptions =
-  & Pick<
-    ServiceContext,
-    "home" | "config" | "users" | "launch" | "onRested" | "restMs"
-  >
-  & Partial<Pick<ServiceContext, "status">>;
+  & Pick<ServiceContext, "home" | "config" | "launch" | "onRested" | "restMs">
+  & { readonly users: Users };
 
 /** Puts the tree of a node together from its services. */
 export async function buildTree(options: TreeOptions): Promise<Tree> {
-  const { owner } = options.users;
+  const users = new ChangingUsers(options.users);
+  const { owner } = users;
   const owned = { uid: owner.name, gid: [...owner.groups][0] ?? owner.name };
   const call: Call = { user: owner, signal: new AbortController().signal };
-  const servers = new FileServers(options.users);
+  const servers = new FileServers(users);
   const audit = new AuditLog(auditFolder(options.home), options.config.audit);
   const namespace = new Namespace(owned, (server) => servers.close(server), nameOf(options.home), audit);
-  const policies = new NodePolicies(namespace, audit, owner);
   const services = new RunningServices(SERVICES, options.config, namespace.server as Server);
+  const paths = new TopPaths(pathsOf(services.declarations));
+  const policies = new NodePolicies(namespace, audit, owner, (name) => paths.isControl(name));
   const configuration = new Configuration(options.home, {
     keys: services.keys,
     verify: (next) => services.verify(next),
@@ -51,7 +51,7 @@ export async function buildTree(options: TreeOptions): Promise<Tree> {
   const started = { version: options.launch?.version, pid: Deno.pid, startedAt: new Date().toISOString() };
   const context: ServiceContext = {
     ...options,
-    ...{ owned, call, namespace, servers, policies, audit, services, configuration },
+    ...{ users, paths, owned, call, namespace, servers, policies, audit, services, configuration },
     get config() {
       return services.config;
     },

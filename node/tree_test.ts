@@ -15,7 +15,7 @@ Deno.test("a volume that does not open is told of, and all else is served", asyn
     }
     const users = loadUsers({ users: {}, groups: {} });
     const config = parseConfig("mounts:\n  - { at: /listed, volume: listed }\n");
-    const tree = await buildTree({ home, config, users, status: () => ({}) });
+    const tree = await buildTree({ home, config, users });
     try {
       const call: Call = { user: users.owner, signal: new AbortController().signal };
       const { server } = tree;
@@ -50,7 +50,7 @@ Deno.test("everything in a node's tree has a time", async () => {
     const config = parseConfig(
       "mounts:\n  - { at: /deep/in/it, mem: {} }\n  - { at: /vol/other, mem: {} }\n",
     );
-    const tree = await buildTree({ home, config, users, status: () => ({}) });
+    const tree = await buildTree({ home, config, users });
     const call: Call = { user: users.owner, signal: new AbortController().signal };
     const { server } = tree;
     const seen: string[] = [];

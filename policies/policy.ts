@@ -6,6 +6,9 @@ import type { Roles, Rule } from "./rule.ts";
 const POSITIONS_MAX = 10_000;
 const STEPS_MAX = 50_000;
 
+/** The control paths by which a text for `/agreed/policies` is judged. Never change them: all releases must judge alike. */
+const AGREED_CONTROL = ["agreed", "dag", "log", "mesh", "policies", "quota", "sync", "translators"];
+
 /** Rules compiled to an automaton over the names of a path. Its states are built when a path first reaches them. */
 export class Policy {
   readonly #trie: Branch;
@@ -15,7 +18,12 @@ export class Policy {
   #stepped: Position[] = [];
   #last: { readonly dir: Position; readonly name: string; readonly position: Position } | undefined;
 
-  constructor(readonly rules: readonly Rule[], readonly roles: Roles = new Map()) {
+  /** A node passes the control paths that its services declare. */
+  constructor(
+    readonly rules: readonly Rule[],
+    readonly roles: Roles = new Map(),
+    readonly isControl: (top: string) => boolean = (top) => AGREED_CONTROL.includes(top),
+  ) {
     this.#trie = globTrie(rules);
     this.#root = this.#position([this.#trie], Zone.ROOT);
   }
@@ -52,7 +60,7 @@ export class Policy {
     }
     const isOther = entered.length === 0 && from.zone !== Zone.ROOT;
     if (isOther && from.other) return from.other;
-    const zone = from.zone === Zone.ROOT ? zoneOf(name) : from.zone;
+    const zone = from.zone === Zone.ROOT ? zoneOf(name, this.isControl) : from.zone;
     const to = this.#position([...from.branches.filter(({ stays }) => stays), ...entered], zone);
     if (isOther) from.other = to;
     from.next.set(name, to);

@@ -15,12 +15,9 @@ import {
 /** Parts of the tree in which an allow means less and less. A file with several paths is in the highest of their zones. */
 export const Zone = { FILES: 0, ROOT: 1, PEERS: 2, CONTROL: 3, CTL: 4 } as const;
 
-/** Whoever passed over the permission bits of these would be the owner. */
-const CONTROL = new Set(["agreed", "dag", "log", "mesh", "policies", "quota", "sync", "translators"]);
-
-/** The zone below a name at the top of the tree. */
-export function zoneOf(top: string): number {
-  return top === "ctl" ? Zone.CTL : top === "n" ? Zone.PEERS : CONTROL.has(top) ? Zone.CONTROL : Zone.FILES;
+/** The zone below a name at the top of the tree. To override the permission bits of a control path is to be the owner. */
+export function zoneOf(top: string, isControl: (top: string) => boolean): number {
+  return top === "ctl" ? Zone.CTL : top === "n" ? Zone.PEERS : isControl(top) ? Zone.CONTROL : Zone.FILES;
 }
 
 /** What the rules say of one subject and one file. */

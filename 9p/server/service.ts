@@ -23,7 +23,12 @@ export interface ServiceOptions {
 /** A tree that is served on sockets. */
 export class Service {
   readonly connections = new Set<Connection>();
-  readonly #sockets: { socket: Deno.Listener; address: Address }[] = [];
+  readonly #sockets: {
+    socket: Deno.Listener;
+    address: Address;
+    listener: Listener;
+    accepting: Promise<void>;
+  }[] = [];
 
   readonly #attention: Attention | undefined;
 
@@ -38,12 +43,26 @@ export class Service {
   listen(wanted: Address, who: Omit<Listener, "address">): Address {
     const socket = openSocket(wanted);
     const address = wanted.net === "tcp" ? { ...wanted, port: (socket.addr as Deno.NetAddr).port } : wanted;
-    this.#sockets.push({ socket, address });
     const listener: Listener = { ...who, address: formatAddress(address) };
-    accept(socket, (conn) => {
+    const accepting = accept(socket, (conn) => {
       this.serve(this.#attention?.wrap(conn) ?? conn, listener);
     }, (thrown) => this.engine.reportQuiet(thrown));
+    this.#sockets.push({ socket, address, listener, accepting });
     return address;
+  }
+
+  /** Closes the listener that `listen` returned this for. Its clients are closed once their requests are answered. */
+  async unlisten(address: Address): Promise<void> {
+    const at = this.#sockets.findIndex((one) => one.address === address);
+    if (at === -1) return;
+    const [{ socket, listener, accepting }] = this.#sockets.splice(at, 1);
+    socket.close();
+    // The port is free only when the pending accept has ended.
+    await accepting;
+    if (address.net === "unix") removeIfLeft(address.path);
+    const clients = [...this.connections].filter(({ session }) => session.listener === listener);
+    // Not awaited: one of those requests may be the one that has asked for this.
+    void drained(clients).then(() => clients.forEach((client) => client.close()));
   }
 
   /** Serves a client that has come another way, until it goes. */
@@ -56,7 +75,7 @@ export class Service {
   /** Takes no more clients, finishes what is under way, closes the others, and removes its unix sockets. */
   async stop(): Promise<void> {
     for (const { socket } of this.#sockets) socket.close();
-    await this.#drained();
+    await drained(this.connections);
     const closed = Promise.all([...this.connections].map((connection) => connection.stop()));
     let timer: ReturnType<typeof setTimeout> | undefined;
     await Promise.race([closed, new Promise((late) => timer = setTimeout(late, CLOSE_MS))]);
@@ -64,13 +83,13 @@ export class Service {
     for (const { address } of this.#sockets) if (address.net === "unix") removeIfLeft(address.path);
     this.#sockets.length = 0;
   }
+}
 
-  /** Until no request is under way, though not for ever: a blocked read has no end. */
-  async #drained(): Promise<void> {
-    const until = performance.now() + DRAIN_MS;
-    while (performance.now() < until && [...this.connections].some((connection) => connection.isBusy)) {
-      await new Promise((wake) => setTimeout(wake, 10));
-    }
+/** Until no request is under way, though not for ever: a blocked read has no end. */
+async function drained(connections: Iterable<Connection>): Promise<void> {
+  const until = performance.now() + DRAIN_MS;
+  while (performance.now() < until && [...connections].some((connection) => connection.isBusy)) {
+    await new Promise((wake) => setTimeout(wake, 10));
   }
 }
 

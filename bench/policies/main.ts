@@ -87,7 +87,9 @@ for (const [setup, { config = "", files = {} }] of Object.entries(SETUPS)) {
   const build: typeof buildTree = setup === "before"
     ? (await import(resolve(before!, "node/mod.ts"))).buildTree
     : buildTree;
-  const tree = await build({ home, users, config: parseConfig(MOUNTS + config), status: () => ({}) });
+  // Older checkouts need `status`.
+  const options = { home, users, config: parseConfig(MOUNTS + config), status: () => ({}) };
+  const tree = await build(options);
   stack.defer(() => tree.close());
   const server = tree.server as Server;
   const root = await server.attach("", CALLS.owner);

@@ -5,7 +5,7 @@ import type { SyncState } from "../../state/store/mod.ts";
 import type { VolumeStore } from "../../state/volume/mod.ts";
 import { Exit } from "../exit.ts";
 import { checkHome, homeOf } from "../home.ts";
-import { readConfig, retentionOf } from "../../node/config/mod.ts";
+import { type Config, KEYS, readConfig, retentionOf } from "../../node/config/mod.ts";
 import { keyFileOf, socketOf, takeHome, volumeFolder, volumesIn } from "../../node/home/mod.ts";
 import { reach, type Where } from "../reach.ts";
 import { volumesOf } from "../../faces/client/control/mod.ts";
@@ -112,7 +112,7 @@ async function homeSide(home: string, signal: AbortSignal, advice?: string): Pro
   const stores = new Map<string, Promise<VolumeStore>>();
   const open = async (volume: string) => {
     const { VolumeStore } = await import("../../state/volume/mod.ts");
-    const config = readConfig(home);
+    const config = await checkedConfig(home);
     const [{ copies, merge }, retention] = [config, retentionOf(config, volume)];
     const folder = volumeFolder(home, volume);
     if (!existsSync(folder)) throw new NineError("ENOENT", `${home} has no volume ${volume}`);
@@ -147,4 +147,16 @@ async function homeSide(home: string, signal: AbortSignal, advice?: string): Pro
       lock.release();
     },
   };
+}
+
+/** A misspelt `retention` must not pass, so the services are loaded if the file has a key that only they may know. */
+async function checkedConfig(home: string): Promise<Config> {
+  try {
+    return readConfig(home, KEYS);
+  } catch {
+    const { SERVICE_KEYS }: typeof import("../../node/mod.ts") = await import(
+      import.meta.resolve("../../node/mod.ts")
+    );
+    return readConfig(home, SERVICE_KEYS);
+  }
 }

@@ -32,7 +32,7 @@ async function node(...exports: Partial<ExportConfig>[]): Promise<Node> {
   const home = await Deno.makeTempDir({ prefix: "lux9-exports-" });
   stack.defer(() => Deno.remove(home, { recursive: true }));
   const users = loadUsers({ users: {}, groups: {} });
-  const tree = await buildTree({ home, users, config: parseConfig(CONFIG), status: () => ({}) });
+  const tree = await buildTree({ home, users, config: parseConfig(CONFIG) });
   stack.defer(() => tree.close());
   const all = (some: Partial<ExportConfig>[]): ExportConfig[] =>
     some.map((one) => ({ path: "/data", to: ["beta"], write: false, compute: false, ...one }));

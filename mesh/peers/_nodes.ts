@@ -4,7 +4,7 @@ import { type Call, type FileServer, Tree, type User } from "../../9p/mod.ts";
 import { Namespace } from "../../namespace/mod.ts";
 import { parseConfig } from "../../node/config/mod.ts";
 import { Exports } from "../exports/exports.ts";
-import { FileServers } from "../../node/services/file_servers.ts";
+import { FileServers } from "../../node/mounts/file_servers.ts";
 import { buildTree } from "../../node/tree.ts";
 import { loadUsers } from "../../node/users/mod.ts";
 import { type PeerTrees, peerTrees } from "./peer_trees.ts";
@@ -20,7 +20,7 @@ export async function alpha(): Promise<Served> {
   const config = parseConfig(
     "mounts: [{at: /data, mem: {}}]\nexport: [{path: /data, to: [beta], write: true}]",
   );
-  const tree = await buildTree({ home, config, users, status: () => ({}) });
+  const tree = await buildTree({ home, config, users });
   const beta = new Exports(config.export!).user("beta");
   const service = await served(tree.server, { principals: users.principals }, () => beta);
   return {

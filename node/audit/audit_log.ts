@@ -1,5 +1,6 @@
 import { errnoName, errnoOf, escapeJson, reasonOf } from "../../9p/mod.ts";
 import type { AuditEntry, Auditor } from "../../namespace/mod.ts";
+import { Subscribers } from "../../os/mod.ts";
 import type { StoredLog } from "../../servers/log/mod.ts";
 import { auditFiles, ChainFiles, type Rotation } from "./chain_files.ts";
 
@@ -19,9 +20,8 @@ const REFUSALS_MAX = 100;
 
 /** Gathers records in memory, and appends them to the chain in batches. No request waits for it. */
 export class AuditLog implements Auditor {
-  readonly recordsOwner: boolean;
-  /** Called when writing begins to fail. */
-  onTrouble: (code: string, reason: string) => void = () => {};
+  /** Writing has begun to fail. */
+  readonly troubled = new Subscribers<[code: string, reason: string]>();
   #waiting = "";
   #lost = 0;
   readonly #refusals = new Map<string, number>();
@@ -31,8 +31,10 @@ export class AuditLog implements Auditor {
   #chain: ChainFiles | undefined;
   #second = { sinceMs: -Infinity, text: "" };
 
-  constructor(readonly folder: string, readonly options: AuditOptions = {}) {
-    this.recordsOwner = options.owner ?? true;
+  constructor(readonly folder: string, public options: AuditOptions = {}) {}
+
+  get recordsOwner(): boolean {
+    return this.options.owner ?? true;
   }
 
   record({ user, action, path, from, effect, rule }: AuditEntry): void {
@@ -88,6 +90,7 @@ export class AuditLog implements Auditor {
   async #write(): Promise<void> {
     try {
       const chain = this.#chain ??= await ChainFiles.open(this.folder, this.options);
+      chain.rotation = this.options;
       const [waiting, lost, { unsealedBytes }] = [this.#waiting, this.#lost, chain];
       const text = (unsealedBytes > 0 ? this.#note({ lostBytes: unsealedBytes }) : "") + waiting +
         (lost > 0 ? this.#note({ lostRecords: lost }) : "");
@@ -103,7 +106,7 @@ export class AuditLog implements Auditor {
 
   #failed(thrown: unknown): void {
     if (this.#state !== "failing") {
-      this.onTrouble(
+      this.troubled.emit(
         errnoName(errnoOf(thrown)),
         `The audit log cannot be written, and waits in memory: ${reasonOf(thrown)}`,
       );

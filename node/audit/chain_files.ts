@@ -9,6 +9,9 @@ import { NO_SEAL, parseSeal, type Seal, SEAL_START, sealOf } from "./seal.ts";
 /** The log may use this part of the disk's reserve, so that it records the removals on a full disk. */
 const RESERVE_PART = 1 / 16;
 
+/** How many files are kept by default. */
+export const AUDIT_FILES = 8;
+
 export interface Rotation {
   /** A file of so many bytes is followed by a new one; 16 MiB. */
   readonly fileBytes?: number;
@@ -32,7 +35,7 @@ export class ChainFiles {
   /** Bytes behind the last seal that were found at the start, as a crash leaves them. They are cut off. */
   unsealedBytes = 0;
 
-  private constructor(readonly folder: string, readonly rotation: Rotation) {}
+  private constructor(readonly folder: string, public rotation: Rotation) {}
 
   static async open(folder: string, rotation: Rotation): Promise<ChainFiles> {
     const chain = new ChainFiles(folder, rotation);
@@ -88,7 +91,7 @@ export class ChainFiles {
 
   async #rotate(): Promise<void> {
     await this.sync();
-    for (const path of auditFiles(this.folder).slice(0, 1 - (this.rotation.files ?? 8))) {
+    for (const path of auditFiles(this.folder).slice(0, 1 - (this.rotation.files ?? AUDIT_FILES))) {
       await Deno.remove(path);
     }
     this.#number++;

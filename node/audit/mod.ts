@@ -6,3 +6,4 @@
 export { AuditLog } from "./audit_log.ts";
 export { auditFiles } from "./chain_files.ts";
 export { type Verified, verifyChain } from "./verify_chain.ts";
+export { AUDIT_FILES } from "./chain_files.ts";

@@ -32,6 +32,8 @@ export interface ComputedFilesOptions {
   /** Where a volume is mounted. */
   placesOf(volume: string): string[];
   readonly checkRules: CheckRules;
+  /** The names at the top of the tree that neither recipes nor compute paths nor grants lead to. */
+  readonly closed: ReadonlySet<string>;
 }
 
 export interface ComputedFiles {
@@ -54,17 +56,12 @@ export interface ComputedFiles {
   close(): Promise<void>;
 }
 
-/**
- * Names at the top of the tree that neither recipes nor compute paths nor grants lead to: compute paths, other nodes, and
- * what waits or commands.
- */
-const BEYOND = new Set(["x", "n", "log", "ctl", "sync", "mesh", "dag"]);
 /** What stands in a module's folder beside its own files. */
 const BESIDE = ["status", "status.json", "stats", "stats.json", "log"] as const;
 
 /** What a node shows of computing. What computes is loaded when somebody first looks at a computed file. */
 export function computedFiles(
-  { home, owned, tree, root, isUnion, modules, builtIn, placesOf, checkRules }: ComputedFilesOptions,
+  { home, owned, tree, root, isUnion, modules, builtIn, placesOf, checkRules, closed }: ComputedFilesOptions,
 ): ComputedFiles {
   const folder = modulesFolder(home);
   let loading: Promise<Computing> | undefined;
@@ -75,14 +72,14 @@ export function computedFiles(
       import.meta.resolve("./computing.ts")
     );
     const outputOf = (node: object) => (withRecipes.outputOf(node) as LaterOutput | undefined)?.output;
-    const granted = storedFilesOnly(inputsByRules(tree, checkRules), root(), BEYOND);
+    const granted = storedFilesOnly(inputsByRules(tree, checkRules), root(), closed);
     return loaded = new Computing({
       home,
       modules: folder,
       files: inputsByRules(withRecipes.server, checkRules),
       granted,
       root: root(),
-      beyond: BEYOND,
+      beyond: closed,
       outputOf,
       inputPath: (recipe, path) => pathInSnapshot(recipe, path, placesOf),
     });
@@ -169,7 +166,7 @@ export function computedFiles(
         new LaterOutput(({ outputs }) => outputs.ofPipeline(outputs.pipeline(pipeline), target, `/x${path}`)),
       pipe: async (pipeline, call) => (await computing()).pipes.open(pipeline, call),
       isBeyond: (target) =>
-        withRecipes.server.parent(target) === root() && BEYOND.has(withRecipes.server.name(target)),
+        withRecipes.server.parent(target) === root() && closed.has(withRecipes.server.name(target)),
     }),
     targetOf(node) {
       const target = pathTarget(node);

@@ -60,15 +60,9 @@ const mount = z.union([
   z.strictObject({ ...where, bind: path }),
 ], { error: "must have at, and one of volume (maybe with durable: clunk), host, mem, import or bind" });
 
-/** Names at the top of the tree that command the node, wait, or show what others export. */
-const NOT_EXPORTED = /^\/(ctl|log|mesh|n|ns|status|sync|translators|volumes|x)(\.json|\.query)?(\/|$)/;
-
 const exported = z.strictObject({
   path: path.refine((text) => !/\/\.{0,2}\//.test(`${text}/`) || text === "/", {
     error: "must have no empty names, . and .., and no slash at its end",
-  }).refine((text) => !NOT_EXPORTED.test(text), {
-    error: (issue) =>
-      `${issue.input} is not for other nodes: export files, with compute: true to have translators run on them`,
   }),
   to: z.array(z.string().regex(VOLUME_NAME, `a node's name ${VOLUME_NAME_PROBLEM}`)).min(
     1,
@@ -124,6 +118,15 @@ export const KEYS = {
   groups: z.record(name, id).default({}),
 };
 
+/** The schema of `export` that refuses paths at or below these top-level names. */
+export function exportsOutside(names: readonly string[]): z.ZodType {
+  const outside = exported.shape.path.refine((text) => !names.includes(text.split("/")[1]), {
+    error: (issue) =>
+      `${issue.input} is not for other nodes: export files, with compute: true to have translators run on them`,
+  });
+  return z.array(exported.extend({ path: outside })).max(1000).optional();
+}
+
 /** Top-level keys with their schemas. */
 export type ConfigKeys = z.ZodRawShape;
 /** The home's `lux9.yaml`. */
@@ -169,10 +172,15 @@ export function textOf(config: Config): string {
 }
 
 /** The error `thrown`, with the file, line and column of the value at `path`, as `["listen", 0]`. */
-export function refusal(config: Config, path: readonly PropertyKey[], thrown: unknown): NineError {
+export function refusal(
+  config: Config,
+  path: readonly PropertyKey[],
+  thrown: unknown,
+  about?: string,
+): NineError {
   return new NineError(
     errnoOf(thrown),
-    `${sources.get(config)?.place(path) ?? "lux9.yaml"}: ${reasonOf(thrown)}`,
+    `${sources.get(config)?.place(path) ?? "lux9.yaml"}: ${about ? `${about}: ` : ""}${reasonOf(thrown)}`,
   );
 }
 

@@ -40,9 +40,6 @@ Deno.test("parseConfig: an export names a path of files and the nodes that see i
   for (const path of ["/data/", "//data", "/data/../secret", "/."]) {
     assert.match(problem(`export: [{path: ${path}, to: [beta]}]`), /^lux9\.yaml:1:17: .*must have no/, path);
   }
-  for (const path of ["/ctl", "/n/gamma", "/x", "/status.json"]) {
-    assert.match(problem(`export: [{path: ${path}, to: [beta]}]`), /is not for other nodes/, path);
-  }
   assert.equal(parseConfig("export: [{path: /, to: [beta]}, {path: /notes, to: [b]}]").export?.length, 2);
 });
 

@@ -9,6 +9,7 @@ export {
   type ConfigKeys,
   type ConfigWith,
   type ExportConfig,
+  exportsOutside,
   KEYS,
   type MeshConfig,
   type MountConfig,

@@ -1,4 +1,5 @@
 import {
+  type Call,
   type CopySide,
   Errno,
   errnoOf,
@@ -32,9 +33,10 @@ import {
 } from "../../policies/text/mod.ts";
 import { recipeName } from "../../servers/computed/mod.ts";
 import type { Exports } from "../../mesh/exports/mod.ts";
-import type { ServiceContext } from "../services/service.ts";
+import type { Namespace } from "../../namespace/mod.ts";
+import type { Users, UsersConfig } from "../users/mod.ts";
 import { linkedPaths, resolveLinks } from "./links.ts";
-import type { PolicyFiles } from "./node_policies.ts";
+import type { NodePolicies, PolicyFiles } from "./node_policies.ts";
 
 /** A text that would replace the policy file of its name. */
 export interface Draft {
@@ -59,6 +61,14 @@ export interface Report {
   readonly warnings: readonly string[];
 }
 
+interface JudgedNode {
+  readonly config: UsersConfig;
+  readonly users: Users;
+  readonly namespace: Namespace;
+  readonly policies: NodePolicies;
+  readonly call: Call;
+}
+
 /** How long a server is given to say whether the paths of rules exist, ms. */
 const LOOK_MS = 1000;
 
@@ -69,7 +79,7 @@ export class Adviser {
     aliases: (names) => this.node.namespace.aliases.ofPath(names),
   };
 
-  constructor(readonly node: ServiceContext, readonly exports: Exports) {}
+  constructor(readonly node: JudgedNode, readonly exports: Exports) {}
 
   async explain(typed: { who: string; may: string; path: string }): Promise<Explanation> {
     const { policy } = this.node.policies;

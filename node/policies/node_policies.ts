@@ -1,5 +1,6 @@
 import { NineError, type User } from "../../9p/mod.ts";
 import { type Auditor, namesOf, type Namespace } from "../../namespace/mod.ts";
+import { Subscribers } from "../../os/mod.ts";
 import { may, Policy, type Roles, type Rule, type Subject } from "../../policies/mod.ts";
 import type { PolicyFile } from "../../policies/text/mod.ts";
 import { volumeStore } from "./origins.ts";
@@ -18,19 +19,26 @@ export interface MeshFacts {
 export class NodePolicies {
   /** Called when other files are in force. */
   onChanged: () => void = () => {};
-  /** Called with the rules of a file that is new or changed. */
-  onWritten: (rules: readonly Rule[]) => Promise<void> | void = () => {};
-  /** Called for a refusal that no request reports. */
-  onRefused: (user: string, path: string, reason: string) => void = () => {};
+  /** The rules of a file that is new or changed. The write waits for the listeners. */
+  readonly written = new Subscribers<[rules: readonly Rule[]]>();
+  /** A refusal that no request reports. */
+  readonly refused = new Subscribers<[user: string, path: string, reason: string]>();
   #local: PolicyFiles = new Map();
   #agreed: PolicyFiles = new Map();
   #mesh: MeshFacts = { roles: new Map(), shared: [] };
-  #policy = new Policy([]);
+  #policy: Policy;
   #agreeing: Promise<unknown> = Promise.resolve();
   /** Members call again and again: each refusal of a sync is reported once for a policy. */
   readonly #refusedSyncs = new Set<string>();
 
-  constructor(readonly namespace: Namespace, readonly auditor: Auditor, readonly owner: User) {}
+  constructor(
+    readonly namespace: Namespace,
+    readonly auditor: Auditor,
+    readonly owner: User,
+    readonly isControl: (top: string) => boolean,
+  ) {
+    this.#policy = this.compile(this.#local);
+  }
 
   get policy(): Policy {
     return this.#policy;
@@ -49,12 +57,12 @@ export class NodePolicies {
   compile(local: PolicyFiles, agreed: PolicyFiles = this.#agreed): Policy {
     const rulesOf = (files: PolicyFiles) =>
       [...files.keys()].sort().flatMap((name) => files.get(name)!.rules);
-    return new Policy([...rulesOf(local), ...rulesOf(agreed)], this.#mesh.roles);
+    return new Policy([...rulesOf(local), ...rulesOf(agreed)], this.#mesh.roles, this.isControl);
   }
 
   setLocal(files: PolicyFiles): void {
     this.#local = files;
-    this.#enforce();
+    this.renew();
     this.onChanged();
   }
 
@@ -70,10 +78,12 @@ export class NodePolicies {
           [name, text],
         ) => [name, parsePolicy(`/agreed/policies/${name}`, text, true)]),
       );
-      this.#enforce();
+      this.renew();
       this.onChanged();
       for (const [name, { rules }] of this.#agreed) {
-        if (JSON.stringify(rules) !== JSON.stringify(before.get(name)?.rules)) await this.onWritten(rules);
+        if (JSON.stringify(rules) !== JSON.stringify(before.get(name)?.rules)) {
+          await this.written.emitAndWait(rules);
+        }
       }
     });
     this.#agreeing = done.catch(() => {});
@@ -84,7 +94,7 @@ export class NodePolicies {
     const before = this.#mesh.roles;
     this.#mesh = { roles: new Map(roles), shared };
     if (roles.size !== before.size || [...roles].some(([node, role]) => before.get(node) !== role)) {
-      this.#enforce();
+      this.renew();
     }
   }
 
@@ -103,7 +113,7 @@ export class NodePolicies {
     const { effect, rule } = may(peer, "sync", () => path, this.#policy.at(paths));
     if (effect === "deny" && !this.#refusedSyncs.has(`${node} ${volume}`)) {
       this.#refusedSyncs.add(`${node} ${volume}`);
-      this.onRefused(peer.name, path, this.#refusal(peer, "sync", path, rule).message);
+      this.refused.emit(peer.name, path, this.#refusal(peer, "sync", path, rule).message);
     }
     return effect !== "deny";
   }
@@ -134,7 +144,8 @@ export class NodePolicies {
     return new NineError("EACCES", `${name} may not ${action} ${path}: ${rule}`);
   }
 
-  #enforce(): void {
+  /** Compiles the files anew, and so forgets every cached verdict. */
+  renew(): void {
     this.#policy = this.compile(this.#local);
     this.#refusedSyncs.clear();
     this.namespace.enforce(this.#policy);

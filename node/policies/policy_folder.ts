@@ -12,7 +12,7 @@ import {
 } from "../../9p/mod.ts";
 import { isPolicyName, POLICY_BYTES_MAX } from "../../policies/text/mod.ts";
 import { mem } from "../../servers/mem/mod.ts";
-import type { Server, ServiceContext } from "../services/service.ts";
+import type { Auditor } from "../../namespace/mod.ts";
 import { Query } from "./query.ts";
 import type { StoredPolicies } from "./stored_policies.ts";
 
@@ -28,9 +28,9 @@ const FOLDER_BYTES_MAX = 32 * 1024 * 1024;
  */
 export function policyFolder(
   stored: StoredPolicies,
-  { owned, call, audit }: ServiceContext,
+  { owned, call, audit }: { owned: { uid: string; gid: string }; call: Call; audit: Auditor },
   warn: (path: string, reason: string) => void,
-): Server {
+): FileServer<object> {
   // A tree in memory answers at once.
   const files = mem({ ...owned, mode: 0o700, bytesMax: FOLDER_BYTES_MAX }) as Required<FileServer<object>>;
   const root = files.attach("", call);

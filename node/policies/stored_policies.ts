@@ -37,7 +37,7 @@ export class StoredPolicies {
     this.texts.set(name, text);
     if (from !== undefined) await this.#delete(from);
     this.policies.setLocal(files);
-    await this.policies.onWritten(file.rules);
+    await this.policies.written.emitAndWait(file.rules);
   }
 
   async remove(name: string): Promise<void> {

@@ -1,13 +1,22 @@
-import { type Call, NineError, plainStatfs } from "../../9p/mod.ts";
-import { ctl, type CtlFile, type CtlTree } from "../../servers/ctl/mod.ts";
-import { quotaIn } from "../config/mod.ts";
-import type { Server, ServiceContext } from "../services/service.ts";
+import { type Call, type FileServer, NineError, plainStatfs } from "../../9p/mod.ts";
+import type { Auditor } from "../../namespace/mod.ts";
+import { ctl, type CtlFile, type CtlOptions, type CtlTree } from "../../servers/ctl/mod.ts";
+import { type Config, type Configuration, quotaIn } from "../config/mod.ts";
 import { jsonText } from "../status_text.ts";
+import type { Users } from "../users/mod.ts";
 import { type Kind, parseLimit, type Unit, UNITS } from "./limits.ts";
 import type { Quotas } from "./quotas.ts";
 
+interface QuotaNode {
+  readonly config: Config;
+  readonly configuration: Configuration;
+  readonly users: Users;
+  readonly owned: CtlOptions;
+  readonly audit: Auditor;
+}
+
 /** `/quota/{volumes,users}/NAME/{bytes,files}`: reading tells use and limit, the owner writes the limit. */
-export function quotaFiles(quotas: Quotas, node: ServiceContext): Server {
+export function quotaFiles(quotas: Quotas, node: QuotaNode): FileServer<object> {
   const { users, owned, audit } = node;
   /** The machine's other users are listed once somebody has walked to them. */
   const walked = new Set<string>();
@@ -55,7 +64,7 @@ export function quotaFiles(quotas: Quotas, node: ServiceContext): Server {
   const files = ctl({
     volumes: () => folders("volumes", quotas.volumes.served()),
     users: () => folders("users", listed()),
-  }, owned) as Server;
+  }, owned) as FileServer<object>;
 
   const { principals } = users;
   const isUser = (name: string) => name === "none" || principals.user(principals.uid(name)) === name;

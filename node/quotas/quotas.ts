@@ -27,7 +27,7 @@ export class Quotas {
   /** Resolves when the limits in the file and the declared ones hold. */
   static async open(file: string, volumes: Volumes, declared: Declared): Promise<Quotas> {
     const quotas = new Quotas(file, volumes, declared);
-    volumes.onOpened = (name, usage) => quotas.#isLimited(name) ? quotas.#enforce(name, usage) : undefined;
+    volumes.opening.subscribe((name, usage) => quotas.#isLimited(name) && quotas.#enforce(name, usage));
     await quotas.#enforceAll();
     return quotas;
   }

@@ -1,15 +1,16 @@
-import { type Call, NineError, reasonOf } from "../../9p/mod.ts";
-import { ctl, type CtlFile, splitWords } from "../../servers/ctl/mod.ts";
+import { type Call, type FileServer, NineError, reasonOf } from "../../9p/mod.ts";
+import type { Auditor } from "../../namespace/mod.ts";
+import { ctl, type CtlFile, type CtlOptions, splitWords } from "../../servers/ctl/mod.ts";
 import { yamlText } from "../../yaml/mod.ts";
 import {
   answerRequest,
   changeLines,
+  type Configuration,
   generationLines,
   listGenerations,
   parseRequest,
   type Request,
 } from "../config/mod.ts";
-import type { Server, ServiceContext } from "../services/service.ts";
 import { jsonText, statusText } from "../status_text.ts";
 
 const LINE_BYTES_MAX = 16_384;
@@ -27,7 +28,9 @@ interface Pending {
  * `/configuration`, for the owner only. `ctl` takes a line, and then the `bytes=COUNT` that it announces, in any number of
  * writes. The last write does the work. Reading the same open file gives the answer as JSON, or the reason of a failure.
  */
-export function configurationFiles({ configuration, owned, audit }: ServiceContext): Server {
+export function configurationFiles(
+  { configuration, owned, audit }: { configuration: Configuration; owned: CtlOptions; audit: Auditor },
+): FileServer<object> {
   const file = (text: () => string | Promise<string>): CtlFile => ({ mode: 0o400, text });
   function twins<T>(name: string, value: () => T | Promise<T>, text: (value: T) => string) {
     return {
@@ -125,5 +128,5 @@ export function configurationFiles({ configuration, owned, audit }: ServiceConte
       return count;
     },
   };
-  return server as Server;
+  return server as FileServer<object>;
 }

@@ -15,7 +15,7 @@ import { agreedJournal, isJournalUsed } from "../../mesh/home/mod.ts";
 import { isInMesh } from "../home/mod.ts";
 import type { RunningMesh } from "../../mesh/membership/mod.ts";
 import { log } from "./log.ts";
-import { declareService, DESCRIPTION, type Server, type Service, type ServiceContext } from "./service.ts";
+import { declareService, type Server, type Service, type ServiceContext } from "./service.ts";
 
 const PATH = "/agreed";
 /** The same trouble is logged once in this time, ms. */
@@ -35,9 +35,9 @@ export interface AgreedService extends Service {
 export const agreed = declareService({
   name: "agreed",
   needs: { log },
-  paths: { agreed: DESCRIPTION },
+  paths: { agreed: { kind: "control", openTo: ["translators"] } },
   async start(node, { log }): Promise<AgreedService> {
-    const { home, config, namespace, owned, call, audit, policies } = node;
+    const { home, paths, namespace, owned, call, audit, policies } = node;
     let mesh: RunningMesh | undefined;
     let loading: Promise<NodeAgreed> | undefined;
     let loaded: NodeAgreed | undefined;
@@ -88,11 +88,9 @@ export const agreed = declareService({
 
     const load = () => loading ?? open();
     if (!isInMesh(home)) await enter(undefined);
-    if (!config.mounts.some(({ at }) => `${at}/`.startsWith(`${PATH}/`))) {
-      await namespace.mount(lazyServer(async () => (await load()).server, node), PATH, call, {
-        label: "agreed",
-      });
-    }
+    const server = lazyServer(async () => (await load()).server, node);
+    paths.defaults.set("agreed", server);
+    await namespace.mount(server, PATH, call, { label: "agreed" });
     return {
       get loaded() {
         return loaded;

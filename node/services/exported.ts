@@ -1,5 +1,8 @@
-import { KEYS } from "../config/mod.ts";
+import { NineError } from "../../9p/mod.ts";
+import { KEYS, refusal } from "../config/mod.ts";
 import { exportedTree, Exports } from "../../mesh/exports/mod.ts";
+import { isBelow } from "../mounts/mod.ts";
+import { listChanges } from "./changes.ts";
 import { declareService, type Service } from "./service.ts";
 import { translators } from "./translators.ts";
 
@@ -13,10 +16,30 @@ export const exported = declareService({
   name: "exports",
   needs: { translators },
   keys: { export: KEYS.export },
-  start({ config, namespace, users }, { translators: { computed } }): ExportService {
+  start({ config, namespace, users, paths }, { translators: { computed } }): ExportService {
     type Node = Parameters<typeof namespace.path>[0];
+    const exports = new Exports(config.export ?? []);
     return {
-      exports: new Exports(config.export ?? []),
+      exports,
+      verify(next) {
+        const { export: rules = [], mounts } = next;
+        // A file that a release accepted with such a rule still starts: the rule has no effect.
+        for (const [i, { path }] of rules.entries()) {
+          const name = path.split("/")[1];
+          const declared = paths.declared.get(name);
+          if (!declared || declared.openTo?.includes("peers") || mounts.some((one) => isBelow(one, name))) {
+            continue;
+          }
+          if (paths.taken.includes(name) || exports.all.some((rule) => rule.path === path)) continue;
+          throw refusal(
+            next,
+            ["export", i, "path"],
+            new NineError("EINVAL", `${path} is not for other nodes`),
+          );
+        }
+        return listChanges("export", grantsOf(exports.all), grantsOf(rules), ["allow", "no longer allow"]);
+      },
+      apply: (config) => exports.set(config.export ?? []),
       tree: exportedTree(computed.server, {
         stored: computed.stored,
         isComputed: computed.isComputed,
@@ -29,3 +52,9 @@ export const exported = declareService({
     };
   },
 });
+
+function grantsOf(rules: Exports["all"]): string[] {
+  return rules.flatMap(({ path, to, write, compute }) =>
+    to.map((node) => `${node} to read${write ? ", write" : ""}${compute ? ", compute" : ""} ${path}`)
+  );
+}

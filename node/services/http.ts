@@ -1,44 +1,84 @@
-import { KEYS, parseHttpListen } from "../config/mod.ts";
+import { NineError, reasonOf } from "../../9p/mod.ts";
+import { type Config, type HttpListen, KEYS, parseHttpListen, refusal } from "../config/mod.ts";
 import { httpFolder, socketOf } from "../home/mod.ts";
 import { type RunningHttp, startHttp } from "../http/mod.ts";
+import { listChanges } from "./changes.ts";
 import { listeners } from "./listeners.ts";
 import { declareService } from "./service.ts";
+import { users } from "./users.ts";
 
-/** Serves the faces where `http` in lux9.yaml and `--http` say. Their Worker is a client of the home's own socket. */
+/**
+ * Serves the faces where `http` in lux9.yaml and `--http` say. Their Worker is a client of the home's own socket. A change of
+ * its listeners or of the users replaces the Worker.
+ */
 export const http = declareService({
   name: "http",
-  needs: { listeners },
+  needs: { listeners, users },
   keys: { http: KEYS.http },
-  async start({ home, config, launch, onRested }) {
-    const wanted = launch && launch.onlySocket === undefined
-      ? [...config.http ?? [], ...launch.http ?? []]
-      : [];
-    const listens = wanted.map(parseHttpListen);
-    if (listens.some(({ tls }) => tls.by === "acme")) {
-      // The first use of TLS settles whom the whole process trusts, and a mesh must trust no authority. ACME brings its own roots.
-      const { trustNoAuthority }: typeof import("../../mesh/tls/mod.ts") = await import(
-        import.meta.resolve("../../mesh/tls/mod.ts")
-      );
-      trustNoAuthority();
-    }
+  async start({ home, config, launch, onRested }, needs) {
     let running: RunningHttp | undefined;
-    if (listens.length > 0) {
+    let served = { texts: [] as string[], users: needs.users.running() };
+    const wanted = ({ http = [] }: Config) =>
+      launch && launch.onlySocket === undefined ? [...http, ...launch.http ?? []] : [];
+    const changes = (next: Config) =>
+      listChanges("http", served.texts, wanted(next), ["serve", "stop serving"]);
+
+    async function apply(config: Config): Promise<void> {
+      const known = needs.users.running();
+      if (changes(config).length === 0 && served.users === known) return;
+      // A listener that stays keeps the port that it got for port 0.
+      const ports = served.texts.map((text, i) => ({ text, port: running!.ports[i] }));
+      const listens = wanted(config).map((text) => {
+        const at = ports.findIndex((one) => one.text === text);
+        return { ...parseHttpListen(text), ...at !== -1 && { port: ports.splice(at, 1)[0].port } };
+      });
+      await running?.stop();
+      [running, served] = [undefined, { texts: [], users: known }];
+      if (listens.length === 0) return;
+      if (listens.some(({ tls }) => tls.by === "acme")) {
+        // The first use of TLS settles whom the whole process trusts, and a mesh must trust no authority. ACME brings its own roots.
+        const { trustNoAuthority }: typeof import("../../mesh/tls/mod.ts") = await import(
+          import.meta.resolve("../../mesh/tls/mod.ts")
+        );
+        trustNoAuthority();
+      }
       running = await startHttp({
-        listens,
-        home,
-        socket: socketOf(home),
-        folder: httpFolder(home),
-        version: launch!.version,
-        users: { users: config.users, groups: config.groups },
+        ...{ listens, home, socket: socketOf(home), folder: httpFolder(home), version: launch!.version },
+        users: { users: known.users, groups: known.groups },
       }, onRested);
+      served.texts = wanted(config);
     }
+
+    await apply(config);
     return {
       urls: () => running?.urls ?? [],
       status: () => ({
         ...running && { http: running.urls },
         ...running?.troubles().length && { httpTrouble: running.troubles().join("; ") },
       }),
+      verify(next) {
+        for (const [i, text] of wanted(next).entries()) {
+          try {
+            if (!served.texts.includes(text)) probe(parseHttpListen(text), running?.ports ?? []);
+          } catch (thrown) {
+            throw refusal(next, ["http", i], thrown, text);
+          }
+        }
+        return changes(next);
+      },
+      apply,
       stop: () => running?.stop(),
     };
   },
 });
+
+/** Throws the common reasons why a listener would not open, before the running Worker is stopped for it. */
+function probe({ hostname, port, tls }: HttpListen, ownPorts: readonly number[]): void {
+  if (tls.by === "files") { for (const file of [tls.cert, tls.key]) Deno.openSync(file).close(); }
+  try {
+    if (!ownPorts.includes(port)) Deno.listen({ hostname, port }).close();
+  } catch (thrown) {
+    if (!(thrown instanceof Deno.errors.AddrInUse)) throw new NineError("EACCES", reasonOf(thrown));
+    throw new NineError("EBUSY", "the port is in use: stop the program that has it, or choose another port");
+  }
+}

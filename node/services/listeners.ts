@@ -1,8 +1,9 @@
-import { directSession, Engine, formatAddress, Service } from "../../9p/mod.ts";
-import { formatListen, KEYS, type Listen, parseListen } from "../config/mod.ts";
+import { type Address, directSession, Engine, formatAddress, Service } from "../../9p/mod.ts";
+import { type Config, formatListen, KEYS, type Listen, parseListen, refusal } from "../config/mod.ts";
 import { fillDemo } from "../demo.ts";
 import { prepareSocketFolder, socketOf } from "../home/mod.ts";
 import { delegatedUser } from "../users/mod.ts";
+import { listChanges, runAll, without } from "./changes.ts";
 import { declareService } from "./service.ts";
 
 /** Serves the tree by 9P: on the home's own socket, and where `listen` in lux9.yaml and `--listen` say. */
@@ -19,37 +20,92 @@ export const listeners = declareService({
       await using session = directSession(engine, users.owner);
       demoFiles = await fillDemo(session.server, call);
     }
-    const others = launch && launch.onlySocket === undefined ? [...config.listen, ...launch.listen] : [];
-    const listens = launch ? [ownSocket(home, launch.onlySocket), ...others.map(parseListen)] : [];
     const service = new Service(engine);
-    let addresses: string[];
-    try {
-      addresses = listens.map(({ address, users: believes, strict }) =>
-        formatAddress(service.listen(address, {
-          strict,
-          identify: (uname, nUname) =>
-            believes === "owner" && delegatedUser(uname, users) || users.identify(believes, uname, nUname),
-        }))
+    /** Each with the address that it got, which differs for port 0. */
+    let open: { readonly listen: Listen; readonly address: Address }[] = [];
+    const own = launch ? [ownSocket(home, launch.onlySocket)] : [];
+    const wanted = ({ listen }: Config): Listen[] =>
+      launch && launch.onlySocket === undefined
+        ? [...own, ...[...listen, ...launch.listen].map(parseListen)]
+        : own;
+    const running = () => open.map(({ listen }) => formatListen(listen));
+
+    function start({ address, users: believes, strict }: Listen): Address {
+      return service.listen(address, {
+        strict,
+        identify: (uname, nUname) =>
+          believes === "owner" && delegatedUser(uname, users) || users.identify(believes, uname, nUname),
+      });
+    }
+
+    async function apply(config: Config): Promise<void> {
+      const listens = wanted(config);
+      const leaving = open;
+      const kept = listens.map((listen) => {
+        const at = leaving.findIndex((one) => formatListen(one.listen) === formatListen(listen));
+        return at === -1 ? undefined : leaving.splice(at, 1)[0];
+      });
+      // Closed first: the same address may come back with other options.
+      for (const { address } of leaving) await service.unlisten(address);
+      open = [];
+      await runAll(
+        listens.map((listen, i) => () => open.push(kept[i] ?? { listen, address: start(listen) })),
       );
-    } catch (thrown) {
+    }
+
+    await apply(config).catch(async (thrown) => {
       await service.stop();
       throw thrown;
-    }
+    });
     return {
       engine,
       demoFiles,
-      addresses: () => addresses,
+      addresses: () => open.map(({ address }) => formatAddress(address)),
       serve: (duplex, who) => service.serve(duplex, who),
       status: () => ({
-        listen: listens.map(formatListen),
+        listen: running(),
         connections: service.connections.size,
         fids: engine.fids,
         bytesInFlight: engine.budget.used,
       }),
+      async verify(next) {
+        const listens = wanted(next);
+        const changes = listChanges("listen", running(), listens.map(formatListen), [
+          "listen on",
+          "stop listening on",
+        ]);
+        const leaving = without(running(), listens.map(formatListen)).map((text) =>
+          endpointOf(parseListen(text))
+        );
+        const probes: Address[] = [];
+        try {
+          for (const text of without(listens.map(formatListen), running())) {
+            const listen = parseListen(text);
+            try {
+              if (!leaving.includes(endpointOf(listen))) probes.push(start({ ...listen, users: "none" }));
+            } catch (thrown) {
+              throw refusal(
+                next,
+                ["listen", listens.map(formatListen).lastIndexOf(text) - own.length],
+                thrown,
+              );
+            }
+          }
+        } finally {
+          await Promise.all(probes.map((address) => service.unlisten(address)));
+        }
+        return changes;
+      },
+      apply,
       stop: () => service.stop(),
     };
   },
 });
+
+/** Two listeners with the same result may exclude each other. */
+function endpointOf({ address }: Listen): string | number {
+  return address.net === "tcp" ? address.port : formatAddress(address);
+}
 
 function ownSocket(home: string, path = socketOf(home)): Listen {
   prepareSocketFolder(home);

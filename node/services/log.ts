@@ -1,33 +1,36 @@
 import { Errno, errnoName, NineError } from "../../9p/mod.ts";
 import type { ChangeEvent, View } from "../../namespace/mod.ts";
+import { Subscribers } from "../../os/mod.ts";
 import { eventInScopes } from "../../policies/mod.ts";
 import { type Log, log as logServer } from "../../servers/log/mod.ts";
+import { AUDIT_FILES } from "../audit/mod.ts";
 import { KEYS } from "../config/mod.ts";
 import { Reasons } from "../error_reasons.ts";
+import { valueChanges } from "./changes.ts";
 import { declareService, type Server, type Service } from "./service.ts";
 
 export interface LogService extends Service, Pick<Log, "event" | "error"> {
-  /** From now on `listener` is called after each change, as long as somebody reads events. */
-  follow(listener: (event: ChangeEvent, view: View) => void): void;
-  /** `listener` is told when somebody here begins to read events, and when nobody does any more. */
-  onWatched(listener: (isWatched: boolean) => void): void;
+  /** Each change of a file, as long as somebody reads events. */
+  readonly changed: Subscribers<[event: ChangeEvent, view: View]>;
+  /** A client of this node has begun to read events, or the last one has stopped. */
+  readonly watched: Subscribers<[isWatched: boolean]>;
 }
 
 /** `/log`: changes as they are made, and why requests failed. */
 export const log = declareService({
   name: "log",
-  paths: { log: { kind: "blocking" } },
+  paths: { log: { kind: "blocking", isReserved: true } },
   keys: { audit: KEYS.audit },
   async start({ namespace, owned, call, audit }): Promise<LogService> {
-    const followers: ((event: ChangeEvent, view: View) => void)[] = [];
-    const watching: ((isWatched: boolean) => void)[] = [];
+    const changed: LogService["changed"] = new Subscribers();
+    const watched: LogService["watched"] = new Subscribers();
     let unlisten: (() => void) | undefined;
 
     function tell(event: ChangeEvent, view: View): void {
       // Exchanges change no file by what is written to them.
       if (event.path.startsWith("/sync/")) return;
       logs.event(event, view);
-      for (const follow of followers) follow(event, view);
+      changed.emit(event, view);
     }
 
     const logs = logServer({
@@ -39,9 +42,7 @@ export const log = declareService({
         unlisten?.();
         unlisten = isWatched ? namespace.events.listen(tell) : undefined;
       },
-      onWatchedHere(isWatched) {
-        for (const listener of watching) listener(isWatched);
-      },
+      onWatchedHere: (isWatched) => watched.emit(isWatched),
     });
 
     const reasons = new Reasons();
@@ -55,15 +56,24 @@ export const log = declareService({
       },
     };
 
-    audit.onTrouble = (code, reason) =>
-      logs.error({ user: owned.uid, request: "audit", path: "/log/audit", code, reason });
+    audit.troubled.subscribe((code, reason) =>
+      logs.error({ user: owned.uid, request: "audit", path: "/log/audit", code, reason })
+    );
 
     await namespace.mount(server, "/log", call, { label: "log", isExportable: true });
     return {
       event: logs.event,
       error: logs.error,
-      follow: (listener) => void followers.push(listener),
-      onWatched: (listener) => void watching.push(listener),
+      changed,
+      watched,
+      verify({ audit: next = {} }) {
+        const isFewer = (next.files ?? AUDIT_FILES) < (audit.options.files ?? AUDIT_FILES);
+        const loss = isFewer
+          ? { irreversible: "the oldest files of the audit log go at its next rotation" }
+          : {};
+        return valueChanges("audit", audit.options, next, loss);
+      },
+      apply: (config) => void (audit.options = config.audit ?? {}),
       onError(report) {
         const { user, request, path, errno, reason } = report;
         // That a file lacks an attribute is an answer: Linux asks before each write, and would push out all else.

@@ -9,8 +9,13 @@ const USAGE = "bind [-abc] OLD NEW, import [-abc] ADDRESS NEW [ANAME] or unmount
 /** `/ns`: what is mounted where; and the lines of `/ctl` that change it. */
 export const namespaceControl = declareService({
   name: "namespace",
-  paths: { ns: DESCRIPTION, "ns.json": DESCRIPTION },
-  start({ namespace, servers }) {
+  paths: { ctl: { kind: "control", isReserved: true }, ns: DESCRIPTION, "ns.json": DESCRIPTION },
+  start({ namespace, servers, paths }) {
+    function declared(path: string) {
+      const { kind, openTo = [] } = paths.of(path.slice(1)) ?? {};
+      return kind && { kind, openTo };
+    }
+
     async function change(line: string, by: Call): Promise<void> {
       const [command, ...words] = splitWords(line);
       const flags = words.filter((word) => /^-[abc]+$/.test(word)).join("");
@@ -31,7 +36,9 @@ export const namespaceControl = declareService({
     return {
       files: {
         ns: { text: () => nsText(namespace) },
-        "ns.json": { text: () => jsonText(namespace.mounts()) },
+        "ns.json": {
+          text: () => jsonText(namespace.mounts().map((one) => ({ ...one, ...declared(one.path) }))),
+        },
       },
       commands: { bind: change, import: change, unmount: change },
       usage: USAGE,

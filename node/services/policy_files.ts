@@ -13,7 +13,7 @@ const WARNINGS_MAX = 20;
 export const policyFiles = declareService({
   name: "policies",
   needs: { log, exported, mounts },
-  paths: { policies: { kind: "control" } },
+  paths: { policies: { kind: "control", openTo: ["translators"] } },
   async start(node, { log, exported: { exports } }) {
     const { home, policies, owned } = node;
     // Not `policies`: lux9.yaml may serve a folder of that name in the home.
@@ -27,15 +27,16 @@ export const policyFiles = declareService({
         policyFolder(new StoredPolicies(folder, policies, new Adviser(node, exports)), node, warn)
       );
 
-    policies.onRefused = (user, path, reason) =>
-      log.error({ user, request: "sync", path, code: "EACCES", reason });
-    policies.onWritten = async (rules) => {
+    policies.refused.subscribe((user, path, reason) =>
+      log.error({ user, request: "sync", path, code: "EACCES", reason })
+    );
+    policies.written.subscribe(async (rules) => {
       const { Adviser } = await import("../policies/mod.ts");
       const warnings = await new Adviser(node, exports).warnings(rules, policies.policy);
       const more = warnings.splice(WARNINGS_MAX).length;
       if (more > 0) warnings.push(`${more} more: lux9 policy test lists them`);
       for (const warning of warnings) warn(rules[0].place.replace(/:\d+:\d+$/, ""), warning);
-    };
+    });
 
     if (existsSync(folder)) await load();
     await mountOnDemand(node, "policies", 0o700, load);

@@ -11,7 +11,7 @@ import { volumes } from "./volumes.ts";
 export const quota = declareService({
   name: "quota",
   needs: { volumes, mounts },
-  paths: { quota: { kind: "control" } },
+  paths: { quota: { kind: "control", openTo: ["translators"] } },
   keys: { quotas: declaredLimits },
   async start(node, { volumes: { volumes } }) {
     const file = join(node.home, "quotas.json");

@@ -9,12 +9,12 @@ export const remoteChanges = declareService({
   start({ namespace, servers, owned, call }, { log }) {
     let followed: FollowedChanges | undefined;
 
-    log.onWatched((isWatched) => {
+    log.watched.subscribe((isWatched) => {
       followed?.close();
       followed = isWatched ? new FollowedChanges(namespace, owned.uid, call) : undefined;
       followed?.renew(servers.remotes);
     });
-    servers.onRemotes = () => followed?.renew(servers.remotes);
+    servers.remotesChanged.subscribe(() => followed?.renew(servers.remotes));
     return { stop: () => followed?.close() };
   },
 });

@@ -1,6 +1,15 @@
 import type { Duplex, ErrorReport, Listener } from "../../9p/mod.ts";
-import { type Config, type ConfigKeys, KEYS } from "../config/mod.ts";
-import type { Change, Declaration, Service, ServiceContext, Services, ServiceState } from "./service.ts";
+import { type Config, type ConfigKeys, exportsOutside, KEYS } from "../config/mod.ts";
+import { runAll } from "./changes.ts";
+import type {
+  Change,
+  Declaration,
+  Service,
+  ServiceContext,
+  Services,
+  ServiceState,
+  TopPath,
+} from "./service.ts";
 
 /** Starts services in the order of their needs, changes their configuration, and stops them in reverse. */
 export class RunningServices implements Services {
@@ -11,7 +20,7 @@ export class RunningServices implements Services {
 
   constructor(declarations: readonly object[], public config: Config, public tree: Services["tree"]) {
     this.declarations = inOrderOfNeeds(declarations as Declaration[]);
-    this.keys = Object.assign({}, KEYS, ...this.declarations.map(({ keys }) => keys));
+    this.keys = keysOf(this.declarations);
   }
 
   /** Those that have started, in that order. */
@@ -52,7 +61,7 @@ export class RunningServices implements Services {
 
   async apply(config: Config): Promise<void> {
     this.config = config;
-    for (const service of this.all) await service.apply?.(config);
+    await runAll(this.all.map((service) => () => service.apply?.(config)));
   }
 
   serve(duplex: Duplex, who: Listener): void {
@@ -66,18 +75,26 @@ export class RunningServices implements Services {
   }
 
   /** A service that fails to stop does not keep the others from writing their data. */
-  async stop(): Promise<void> {
-    const failures: unknown[] = [];
-    for (const [declaration, service] of [...this.#running].toReversed()) {
-      this.#states.set(declaration, "stopped");
-      try {
-        await service.stop?.();
-      } catch (thrown) {
-        failures.push(thrown);
-      }
-    }
-    if (failures.length > 0) throw failures[0];
+  stop(): Promise<void> {
+    return runAll(
+      [...this.#running].toReversed().map(([declaration, service]) => () => {
+        this.#states.set(declaration, "stopped");
+        return service.stop?.();
+      }),
+    );
   }
+}
+
+/** The schema of `lux9.yaml` for these services. */
+export function keysOf(declarations: readonly Pick<Declaration, "keys" | "paths">[]): ConfigKeys {
+  const reserved = [...pathsOf(declarations)].flatMap(([name, { isReserved }]) => isReserved ? [name] : []);
+  return Object.assign({}, KEYS, ...declarations.map(({ keys }) => keys), {
+    export: exportsOutside(reserved),
+  });
+}
+
+export function pathsOf(declarations: readonly Pick<Declaration, "paths">[]): Map<string, TopPath> {
+  return new Map(declarations.flatMap(({ paths }) => Object.entries(paths ?? {})));
 }
 
 /** Needs are the declarations themselves, which must exist first, so they cannot form a cycle. */

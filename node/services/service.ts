@@ -3,9 +3,9 @@ import type { Namespace } from "../../namespace/mod.ts";
 import type { CtlFile } from "../../servers/ctl/mod.ts";
 import type { AuditLog } from "../audit/mod.ts";
 import type { Change, Config, ConfigKeys, Configuration, ConfigWith } from "../config/mod.ts";
+import type { FileServers, TopPath, TopPaths } from "../mounts/mod.ts";
 import type { NodePolicies } from "../policies/node_policies.ts";
-import type { Users } from "../users/mod.ts";
-import type { FileServers } from "./file_servers.ts";
+import type { ChangingUsers } from "../users/mod.ts";
 
 export type Server = FileServer<object>;
 
@@ -38,18 +38,8 @@ export function declareService<Running, Needs extends Declarations, Keys extends
   return declaration;
 }
 
-export interface TopPath {
-  /**
-   * `stored`: ordinary files. `control`: files that describe or command the node, so no policy overrides their permission
-   * bits. `blocking`: control files, or trees, in which a read may wait without end.
-   */
-  readonly kind: "stored" | "control" | "blocking";
-  /** A path is closed to both unless it names them. */
-  readonly openTo?: readonly ("peers" | "translators")[];
-}
-
-/** Control files that only tell how things are, so that a translator may read them. */
-export const DESCRIPTION: TopPath = { kind: "control", openTo: ["translators"] };
+/** Control files of the first releases that only tell how things are, so that a translator may read them. */
+export const DESCRIPTION: TopPath = { kind: "control", openTo: ["translators"], isReserved: true };
 
 /** A running service. Leave out what it does not have. */
 export interface Service<Keys = ConfigKeys> {
@@ -78,7 +68,7 @@ export interface Service<Keys = ConfigKeys> {
   stop?(): Later<void>;
 }
 
-export type { Change };
+export type { Change, TopPath };
 
 export interface ServiceState {
   readonly name: string;
@@ -96,7 +86,7 @@ export interface Services {
   states(): ServiceState[];
   /** The changes of all services, or the first refusal. */
   verify(next: Config): Promise<Change[]>;
-  /** Applies in the order of starting, and stops at the first failure. To go back, apply the earlier configuration. */
+  /** Applies to all in the order of starting, and then throws the first failure. To go back, apply the earlier configuration. */
   apply(config: Config): Promise<void>;
   onError(report: ErrorReport): void;
 }
@@ -124,7 +114,8 @@ export interface ServiceContext<Keys = ConfigKeys> {
   /** Absent for a tree that is served on no socket. */
   readonly launch?: Launch;
   readonly services: Services;
-  readonly users: Users;
+  readonly paths: TopPaths;
+  readonly users: ChangingUsers;
   /** Who owns the files that a node makes itself. */
   readonly owned: { readonly uid: Principal; readonly gid: Principal };
   /** A request of the node's owner. */

@@ -6,7 +6,7 @@ import { volumes } from "./volumes.ts";
 export const sync = declareService({
   name: "sync",
   needs: { volumes },
-  paths: { sync: { kind: "blocking" } },
+  paths: { sync: { kind: "blocking", isReserved: true } },
   async start({ namespace, owned, call }, { volumes: { volumes } }) {
     const exchanges = exchangeServer({
       names: () => volumes.served(),

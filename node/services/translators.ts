@@ -10,8 +10,8 @@ import { volumes } from "./volumes.ts";
 export const translators = declareService({
   name: "translators",
   needs: { volumes, log },
-  paths: { translators: DESCRIPTION, x: { kind: "blocking" } },
-  async start({ home, namespace, owned, call, servers }, { volumes: { placesOf }, log }) {
+  paths: { translators: DESCRIPTION, x: { kind: "blocking", isReserved: true } },
+  async start({ home, namespace, owned, call, servers, paths }, { volumes: { placesOf }, log }) {
     const modules = modulesFolder(home);
     Deno.mkdirSync(modules, { recursive: true, mode: 0o755 });
     const root = await namespace.walkPath("/", call);
@@ -26,8 +26,9 @@ export const translators = declareService({
       checkRules: (node, ...rest) =>
         namespace.checkRules(node as Parameters<typeof namespace.checkRules>[0], ...rest),
       placesOf,
+      closed: paths.closedToTranslators,
     });
-    log.follow((event, view) => {
+    log.changed.subscribe((event, view) => {
       for (const path of computed.staleBy(event.path)) {
         const stale = { event: "stale", path, from: event.path, user: event.user };
         // Whoever sees a folder's changes sees those of what is computed in it.

@@ -1,22 +1,18 @@
 import { type Call, Errno, errnoName, errnoOf, NineError, reasonOf } from "../../9p/mod.ts";
-import type { MountOptions } from "../../namespace/mod.ts";
-import { changeConfig, KEYS, localIn, retentionIn, retentionOf } from "../config/mod.ts";
+import type { MountOptions, Namespace } from "../../namespace/mod.ts";
+import { KEYS, localIn, retentionIn, retentionOf, undeclaredIn } from "../config/mod.ts";
+import type { VolumeMounts } from "../mounts/mod.ts";
 import { snapshotsOrigin, volumeOrigin } from "../policies/origins.ts";
 import { answerQuery, VOLUME_USAGE, volumeLines } from "../volumes/control_lines.ts";
 import { changeAt, receivedChanges } from "../volumes/received_changes.ts";
+import { haveSameSettings, localGlobsOf, settingChanges } from "../volumes/settings.ts";
 import { Volumes } from "../volumes/volumes.ts";
+import { runAll, valueChanges } from "./changes.ts";
 import { log } from "./log.ts";
 import { declareService, DESCRIPTION, type Server, type Service } from "./service.ts";
 import { jsonText, statusText } from "../status_text.ts";
 
-export interface VolumeService extends Service {
-  readonly volumes: Volumes;
-  /** Where a volume is mounted. */
-  placesOf(name: string): string[];
-  /** Mounts a volume. One that does not open is told of in the log: all else on the node is served. */
-  mount(name: string, at: string, more?: Omit<MountOptions, "label">): Promise<void>;
-  /** Mounts the snapshots of a volume at `/snap/NAME`, unless they are. */
-  showPast(name: string): Promise<void>;
+export interface VolumeService extends Service, VolumeMounts {
   /** Removes a volume with its history, wherever it is mounted. */
   drop(name: string, by: Call): Promise<void>;
   /**
@@ -30,7 +26,11 @@ export interface VolumeService extends Service {
 export const volumes = declareService({
   name: "volumes",
   needs: { log },
-  paths: { volumes: DESCRIPTION, "volumes.json": DESCRIPTION, "volumes.query": { kind: "control" } },
+  paths: {
+    volumes: DESCRIPTION,
+    "volumes.json": DESCRIPTION,
+    "volumes.query": { kind: "control", isReserved: true },
+  },
   keys: {
     retention: KEYS.retention,
     volumes: KEYS.volumes,
@@ -38,27 +38,23 @@ export const volumes = declareService({
     merge: KEYS.merge,
     local: KEYS.local,
   },
-  start({ home, config, users, namespace, owned, call, onRested, restMs }, { log }): VolumeService {
+  start(node, { log }): VolumeService {
+    const { home, users, namespace, owned, call, configuration, onRested, restMs } = node;
     /** What other copies changed is told in the order in which it came. */
     let telling = Promise.resolve();
-    let { local, volumes: ownBounds } = config;
-    const retention = (name: string) =>
-      retentionOf({ retention: config.retention, volumes: ownBounds }, name);
-    const localGlobs = (name: string) =>
-      local?.flatMap((one) => one.volume === name ? one.folders : []) ?? [];
+    let running = node.config;
     const volumes = new Volumes({
       home,
       owned,
-      retention,
-      copies: config.copies,
-      merge: config.merge,
-      localGlobs,
+      retention: (name) => retentionOf(running, name),
+      copies: running.copies,
+      merge: running.merge,
+      localGlobs: (name) => localGlobsOf(running, name),
       principals: users.principals,
-      durableAtClunk: new Set(
-        config.mounts.flatMap((mount) =>
-          "volume" in mount && mount.durable === "clunk" ? [mount.volume] : []
+      isDurableAtClunk: (name) =>
+        running.mounts.some((mount) =>
+          "volume" in mount && mount.volume === name && mount.durable === "clunk"
         ),
-      ),
       onTrouble: (name, reason) => trouble(name, "EIO", reason),
       onConflict(name, event, path, of) {
         for (const place of placesOf(name)) {
@@ -85,17 +81,18 @@ export const volumes = declareService({
       log.error({ user: owned.uid, request: `volume ${name}`, code, reason });
     }
 
-    function placesOf(name: string): string[] {
-      return placesOfLabel(volumeLabel(name));
+    function placesOf(name: string, into = namespace): string[] {
+      return placesOfLabel(volumeLabel(name), into);
     }
 
-    function placesOfLabel(wanted: string): string[] {
-      return namespace.mounts().flatMap(({ path, members }) =>
-        members.some(({ label }) => label === wanted) ? [path] : []
-      );
-    }
-
-    async function mount(name: string, at: string, more: Omit<MountOptions, "label"> = {}): Promise<void> {
+    async function mount(
+      name: string,
+      at: string,
+      more: Omit<MountOptions, "label"> = {},
+      into = namespace,
+    ): Promise<void> {
+      // A command that has edited lux9.yaml finds the volume mounted by that.
+      if (into === namespace && placesOf(name).includes(at)) return;
       let server: Server;
       try {
         server = await volumes.server(name);
@@ -106,7 +103,7 @@ export const volumes = declareService({
         volumes.defer(name);
         server = await volumes.server(name);
       }
-      await namespace.mount(server, at, call, {
+      await into.mount(server, at, call, {
         ...more,
         origin: volumeOrigin(name),
         label: volumeLabel(name),
@@ -115,10 +112,10 @@ export const volumes = declareService({
       });
     }
 
-    async function showPast(name: string): Promise<void> {
-      if (placesOfLabel(pastLabel(name)).length > 0) return;
+    async function showPast(name: string, into = namespace): Promise<void> {
+      if (placesOfLabel(pastLabel(name), into).length > 0) return;
       const past = { label: pastLabel(name), isExportable: true, origin: snapshotsOrigin(name, volumes) };
-      await namespace.mount(await volumes.past(name), `/snap/${name}`, call, past);
+      await into.mount(await volumes.past(name), `/snap/${name}`, call, past);
     }
 
     async function mountAtVol(name: string, server: Server, by: Call): Promise<void> {
@@ -138,7 +135,9 @@ export const volumes = declareService({
 
     function hide(name: string, by: Call): void {
       for (const at of placesOf(name)) namespace.unmount(at, by, volumeLabel(name));
-      if (placesOfLabel(pastLabel(name)).length > 0) namespace.unmount(`/snap/${name}`, by, pastLabel(name));
+      if (placesOfLabel(pastLabel(name), namespace).length > 0) {
+        namespace.unmount(`/snap/${name}`, by, pastLabel(name));
+      }
     }
 
     async function makeRoom(name: string, to: string | undefined, by: Call): Promise<string[]> {
@@ -177,16 +176,23 @@ export const volumes = declareService({
         if (placesOf(name).length === 0) await mountAtVol(name, await volumes.server(name), by);
       },
       hide: (name, by) => namespace.unmount(`/snap/${name}`, by, pastLabel(name)),
+      async removed(name) {
+        // Else the next start would create it again.
+        if (!running.volumes?.some(({ volume }) => volume === name)) return;
+        await configuration.edit(`volume rm ${name}`, (text) => undeclaredIn(text, name));
+      },
       async changeLocal(name, change) {
-        local = changeConfig(home, (text) => localIn(text, name, change(localGlobs(name))))?.local;
-        await volumes.renewLocal(name);
+        const edit = (text: string) =>
+          localIn(text, name, change(localGlobsOf(configuration.parse(text), name)));
+        await configuration.edit(`volume local ${name}`, edit);
       },
       async changeRetention(name, change) {
-        const store = await volumes.store(name);
-        const own = change(retentionOf({ volumes: ownBounds }, name));
-        store.makeRoom();
-        ownBounds = changeConfig(home, (text) => retentionIn(text, name, own))?.volumes;
-        store.retain(retention(name));
+        (await volumes.store(name)).makeRoom();
+        const own = (text: string) => retentionOf({ volumes: configuration.parse(text).volumes }, name);
+        await configuration.edit(
+          `volume retention ${name}`,
+          (text) => retentionIn(text, name, change(own(text))),
+        );
       },
       restored: (path, by) => namespace.restored(path, by),
     });
@@ -223,10 +229,27 @@ export const volumes = declareService({
       },
       commands: { volume: command, snapshot: command },
       usage: VOLUME_USAGE,
+      verify: async (next) => [
+        ...await settingChanges(running, next, [...new Set([...volumes.names(), ...volumes.served()])]),
+        ...valueChanges("copies", volumes.options.copies, next.copies, { needsRestart: true }),
+        ...valueChanges("merge", volumes.options.merge, next.merge, { needsRestart: true }),
+      ],
+      async apply(config) {
+        const before = running;
+        running = config;
+        const differing = volumes.opened().filter((name) => !haveSameSettings(before, config, name));
+        await runAll(differing.map((name) => () => volumes.renew(name)));
+      },
       stop: () => volumes.close(),
     };
   },
 });
+
+function placesOfLabel(wanted: string, namespace: Namespace): string[] {
+  return namespace.mounts().flatMap(({ path, members }) =>
+    members.some(({ label }) => label === wanted) ? [path] : []
+  );
+}
 
 /** How `/ns` names a volume, and the snapshots of one. */
 const volumeLabel = (name: string) => `volume:${name}`;

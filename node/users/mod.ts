@@ -3,6 +3,7 @@
  *
  * @module
  */
+export { ChangingUsers } from "./changing_users.ts";
 export { delegatedUname, delegatedUser } from "./delegation.ts";
 export { processClaim, type ProcessUser, processUser } from "./process_user.ts";
 export { userFolder, withUserFolder } from "./user_folder.ts";

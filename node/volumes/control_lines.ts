@@ -20,6 +20,8 @@ export interface VolumeLinesOptions {
   serve(name: string, by: Call): Promise<void>;
   /** Takes away the past of a volume that is mounted nowhere. */
   hide(name: string, by: Call): void;
+  /** Takes a volume that is gone out of `lux9.yaml`. */
+  removed(name: string): Promise<void>;
   /** Changes the globs of a volume's local folders, also in `lux9.yaml`. */
   changeLocal(name: string, change: (globs: readonly string[]) => string[]): Promise<void>;
   /** Changes the bounds that a volume's history has of its own, also in `lux9.yaml`. */
@@ -48,6 +50,7 @@ export function volumeLines(options: VolumeLinesOptions): (line: string, by: Cal
       throw new NineError("EBUSY", `The volume ${name} is busy, mounted ${at}: unmount it first`);
     }
     await volumes.remove(name, () => options.hide(name, by));
+    await options.removed(name);
   }
 
   return async (line, by) => {

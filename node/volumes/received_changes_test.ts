@@ -19,7 +19,7 @@ Deno.test("/log/events tells what another copy changed like a change made here, 
     }
     copyFolder(`${home}/volumes/notes`, `${home}/other`);
     const users = loadUsers({ users: {}, groups: {} });
-    const tree = await buildTree({ home, config: parseConfig(""), users, status: () => ({}) });
+    const tree = await buildTree({ home, config: parseConfig(""), users });
     const other = await Volume.open(`${home}/other`);
     try {
       await other.put("folder/written", "again");

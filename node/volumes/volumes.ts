@@ -1,4 +1,5 @@
 import { type FileServer, NineError, plainAttr, Principals, reasonOf, S } from "../../9p/mod.ts";
+import { Subscribers } from "../../os/mod.ts";
 import type { Usage } from "../../servers/volume/mod.ts";
 import type { Span } from "../../state/store/mod.ts";
 import type { VolumeStore } from "../../state/volume/mod.ts";
@@ -33,8 +34,8 @@ export interface VolumesOptions {
   readonly localGlobs?: (volume: string) => readonly string[];
   /** The machine's users, who own the files in those folders. */
   readonly principals?: Principals;
-  /** Those in which what was written is durable when the file is closed. */
-  readonly durableAtClunk?: ReadonlySet<string>;
+  /** Whether closing a file makes what was written durable. */
+  readonly isDurableAtClunk?: (volume: string) => boolean;
   readonly onTrouble: (volume: string, message: string) => void;
   readonly onConflict?: (volume: string, what: "conflict" | "resolved", path: string, of: string) => void;
   /** Told when other copies changed something in a volume, as `VolumeStoreOptions` has it. */
@@ -68,8 +69,8 @@ interface Open extends Served {
 export class Volumes {
   /** Called before a volume goes, or gets another name: nobody may use its store after that. */
   onGoing: (name: string) => void = () => {};
-  /** Called when a volume was opened. It is served when that has resolved. */
-  onOpened: (name: string, usage: Usage) => Promise<void> | void = () => {};
+  /** A volume has opened. It is served when the listeners have finished. */
+  readonly opening = new Subscribers<[name: string, usage: Usage]>();
   readonly #open = new Map<string, Promise<Open>>();
   /** Those that are opened when they are first used. */
   readonly #deferred = new Map<string, Served>();
@@ -150,10 +151,12 @@ export class Volumes {
     return open?.local.annexes.isEmpty === false;
   }
 
-  /** Reads `localGlobs` again. */
-  async renewLocal(name: string): Promise<void> {
-    const open = await this.#open.get(name);
-    if (open !== undefined) open.local.rule = await this.#localRule(name);
+  /** Reads the options of a volume again, if it is open. */
+  async renew(name: string): Promise<void> {
+    const open = await this.#open.get(name)?.catch(() => undefined);
+    if (open === undefined) return;
+    open.store.retain(this.options.retention?.(name) ?? {});
+    open.local.rule = await this.#localRule(name);
   }
 
   /** Whether an open volume refuses new data for lack of room. */
@@ -274,7 +277,7 @@ export class Volumes {
   }
 
   async #start(name: string): Promise<Open> {
-    const { owned, retention, copies, merge, onTrouble, onRested, restMs, durableAtClunk } = this.options;
+    const { owned, retention, copies, merge, onTrouble, onRested, restMs, isDurableAtClunk } = this.options;
     // A node without volumes does without all that they need, some 15 MB of memory.
     const { VolumeStore } = await import("../../state/volume/mod.ts");
     const { presentPaths, snapshots, Usage, volume, withDifferences } = await import(
@@ -295,7 +298,13 @@ export class Volumes {
       restMs,
     });
     const usage = new Usage();
-    const shared = volume(store, { name, usage, durable: durableAtClunk?.has(name) ? "clunk" : undefined });
+    const shared = volume(store, {
+      name,
+      usage,
+      get durable() {
+        return isDurableAtClunk?.(name) ? "clunk" : undefined;
+      },
+    });
     const { principals = new Principals() } = this.options;
     const annexes = await Annexes.open(store, shared, principals).catch(async (thrown) => {
       await store.close();
@@ -304,7 +313,7 @@ export class Volumes {
     const local = { annexes, rule };
     this.#presentPaths.set(name, presentPaths(store));
     this.#stores.set(name, store);
-    await this.onOpened(name, usage);
+    await this.opening.emitAndWait(name, usage);
     return {
       store,
       usage,

@@ -183,8 +183,8 @@ export class Tree {
     return {
       qid,
       mode: stat.mode,
-      uid: this.#user(stat.uid),
-      gid: this.#group(stat.gid),
+      uid: this.principals.user(stat.uid),
+      gid: this.principals.group(stat.gid),
       nlink: stat.nlink,
       rdev: stat.rdev,
       size: stat.size,
@@ -199,27 +199,6 @@ export class Tree {
       btimeSec: stat.btimeSec,
       btimeNsec: stat.btimeNsec,
     };
-  }
-
-  // Most files of a folder have the same owner and group.
-  #lastUid = -1;
-  #lastUser = "";
-  #user(uid: number): Principal {
-    if (uid !== this.#lastUid) {
-      this.#lastUid = uid;
-      this.#lastUser = this.principals.user(uid);
-    }
-    return this.#lastUser;
-  }
-
-  #lastGid = -1;
-  #lastGroup = "";
-  #group(gid: number): Principal {
-    if (gid !== this.#lastGid) {
-      this.#lastGid = gid;
-      this.#lastGroup = this.principals.group(gid);
-    }
-    return this.#lastGroup;
   }
 
   stopWatching(): void {

@@ -42,7 +42,7 @@ const XATTRS_BYTES_MAX = 256 * 1024;
 /** A complete read-write tree in memory: the reference for what every other server should do. */
 export function mem(options: MemOptions = {}): FileServer<Place, Handle> {
   const clock = options.clock ?? wallTime;
-  const space = new Space(options.bytesMax ?? 1024 ** 3);
+  const space = new Space(options);
   let lastPath = 0;
   /** With the root. As on tmpfs, each hard link counts. */
   let nameCount = 1;
@@ -270,8 +270,10 @@ export function mem(options: MemOptions = {}): FileServer<Place, Handle> {
 
     statfs: (): StatFs => {
       const blocks = Math.floor(space.bytesMax / 4096);
-      const free = Math.floor((space.bytesMax - space.bytesUsed) / 4096);
-      const ffree = Math.floor((space.bytesMax - space.bytesUsed) / (INODE_BYTES + bytesOfName("")));
+      // The limit may have been lowered below what the files take.
+      const bytesFree = Math.max(0, space.bytesMax - space.bytesUsed);
+      const free = Math.floor(bytesFree / 4096);
+      const ffree = Math.floor(bytesFree / (INODE_BYTES + bytesOfName("")));
       return { ...plainStatfs(), blocks, bfree: free, bavail: free, files: nameCount + ffree, ffree };
     },
 

@@ -9,7 +9,11 @@ const ATTRIBUTE_BYTES = 256;
 export class Space {
   bytesUsed = 0;
 
-  constructor(readonly bytesMax: number) {}
+  constructor(readonly limit: { readonly bytesMax?: number }) {}
+
+  get bytesMax(): number {
+    return this.limit.bytesMax ?? 1024 ** 3;
+  }
 
   /** Takes the bytes, or gives them back where they are negative; ENOSPC takes nothing. */
   take(bytes: number): void {

@@ -138,7 +138,7 @@ Deno.test("the audit log leaves the reserve alone, and writes what waited when t
   const { reserve } = roomAt(disk.folder);
   disk.fill(reserve);
   const audit = new AuditLog(`${disk.folder}/audit`);
-  const trouble = new Promise((resolve) => audit.onTrouble = resolve);
+  const trouble = new Promise((resolve) => audit.troubled.once(resolve));
   for (let i = 0; i < 5000; i++) {
     audit.record({ user: "ann", action: "write", path: `/${i}`, effect: "allow", rule: "r" });
   }

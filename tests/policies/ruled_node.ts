@@ -32,7 +32,7 @@ export async function ruledNode(
   const config = parseConfig(USERS + yaml);
   const users = loadUsers(config);
   const tree = stack.adopt(
-    await buildTree({ home, users, config, status: () => ({}) }),
+    await buildTree({ home, users, config }),
     (tree) => tree.close(),
   );
   const peer = new Exports(config.export!).user("beta");

@@ -30,7 +30,7 @@ export async function serveHere(
   const home = await makeHome();
   await makeDataFolder(home);
   const users = loadUsers({ users: {}, groups: {} });
-  const tree = await buildTree({ home, config: parseConfig(config), users, status: () => ({}) });
+  const tree = await buildTree({ home, config: parseConfig(config), users });
   const engine = new Engine(wrap(tree.server as FileServer), {
     ...options,
     principals: users.principals,

@@ -1,17 +1,18 @@
-import { formatAddress, parseAddress, type Watch } from "../../9p/mod.ts";
+import { type FileServer, formatAddress, parseAddress, type Watch } from "../../9p/mod.ts";
+import { Subscribers } from "../../os/mod.ts";
 import { host, OwnMounts } from "../../servers/host/mod.ts";
 import type { Remote } from "../../servers/remote/mod.ts";
 import { processClaim, type Users } from "../users/mod.ts";
 import { dialImport } from "./dial_import.ts";
-import type { Server } from "./service.ts";
+
+type Server = FileServer<object>;
 
 /** File servers that hold something, such as descriptors or a connection, until they are closed. */
 export class FileServers {
   readonly #closing = new Map<Server, () => void | Promise<void>>();
   /** The trees of other nodes, by what messages call them. */
   readonly remotes = new Map<Server, string>();
-  /** Told when there is one more, or one fewer. */
-  onRemotes: () => void = () => {};
+  readonly remotesChanged = new Subscribers();
 
   /** Where the node's own tree is mounted in folders that it serves. */
   readonly ownMounts = new OwnMounts();
@@ -43,13 +44,13 @@ export class FileServers {
   own({ server, address, close }: Remote): Server {
     this.#closing.set(server as Server, close);
     this.remotes.set(server as Server, address);
-    this.onRemotes();
+    this.remotesChanged.emit();
     return server as Server;
   }
 
   /** Writes what is not written yet, and lets the server go. Does nothing for one that it does not own. */
   async close(server: Server): Promise<void> {
-    if (this.remotes.delete(server)) this.onRemotes();
+    if (this.remotes.delete(server)) this.remotesChanged.emit();
     await this.#closing.get(server)?.();
     this.#closing.delete(server);
   }

@@ -1,0 +1,9 @@
+/**
+ * What is mounted in a node's tree: the mounts of `lux9.yaml`, their file servers, and the top-level paths of services.
+ *
+ * @module
+ */
+export { isBelow } from "./entries.ts";
+export { FileServers } from "./file_servers.ts";
+export { type DataPlace, mountDefault, MountPlan, type VolumeMounts } from "./mount_plan.ts";
+export { type TopPath, TopPaths } from "./top_paths.ts";

@@ -1,0 +1,250 @@
+import { existsSync } from "node:fs";
+import { join, resolve } from "node:path";
+import type { Call, FileServer } from "../../9p/mod.ts";
+import type { MountOptions, Namespace } from "../../namespace/mod.ts";
+import { mem } from "../../servers/mem/mod.ts";
+import { type Change, type Config, type MountConfig, refusal } from "../config/mod.ts";
+import { folderOrigin } from "../policies/origins.ts";
+import { withUserFolder } from "../users/mod.ts";
+import type { Volumes } from "../volumes/volumes.ts";
+import { entriesOf, type Entry, entryChanges, isBelow } from "./entries.ts";
+import type { FileServers } from "./file_servers.ts";
+import type { TopPaths } from "./top_paths.ts";
+
+/** What `/data` is unless `lux9.yaml` says so: a volume, or the folder `data` of an older home. */
+export type DataPlace = { readonly volume: string } | { readonly folder: string };
+
+/** Mounts volumes in the node's namespace, or `into` a draft of it. */
+export interface VolumeMounts {
+  readonly volumes: Volumes;
+  /** Where a volume is mounted. */
+  placesOf(name: string, into?: Namespace): string[];
+  /** Mounts a volume. One that does not open is reported in the log: all else on the node is served. */
+  mount(name: string, at: string, more?: Omit<MountOptions, "label">, into?: Namespace): Promise<void>;
+  /** Mounts the snapshots of a volume at `/snap/NAME`, unless they are. */
+  showPast(name: string, into?: Namespace): Promise<void>;
+}
+
+interface Surroundings {
+  readonly home: string;
+  readonly owned: { readonly uid: string; readonly gid: string };
+  readonly call: Call;
+  readonly namespace: Namespace;
+  readonly servers: FileServers;
+  readonly paths: TopPaths;
+}
+
+interface Opened {
+  readonly server: FileServer<object>;
+  readonly options: MountOptions;
+  /** Of a tree in memory, which reads its limit from here. */
+  readonly limit?: { bytesMax?: number };
+}
+
+const DATA = "data";
+
+/**
+ * The mounts that a configuration asks for. Each configuration is mounted from scratch in a draft of the namespace, and only
+ * the paths that differ from the last draft change in the real one. So a change gives the same tree as a fresh start, and
+ * leaves the other mounts, their open files and the binds made through `/ctl` alone.
+ */
+export class MountPlan {
+  readonly #node: Surroundings;
+  readonly #stored: VolumeMounts;
+  /** The mounts of the services that started earlier. */
+  readonly #base: Namespace;
+  #planned: Namespace;
+  /** The entries that were mounted without an error. */
+  #running: readonly Entry[] = [];
+  readonly #opened = new Map<string, Opened>();
+
+  constructor(node: Surroundings, stored: VolumeMounts) {
+    this.#node = node;
+    this.#stored = stored;
+    this.#base = node.namespace.draft(node.call);
+    this.#planned = this.#base.draft(node.call);
+  }
+
+  dataPlace({ mounts }: Config): DataPlace | undefined {
+    if (mounts.some(({ at, order }) => at === "/data" && order === "replace")) return undefined;
+    const folder = join(this.#node.home, DATA);
+    return existsSync(folder) ? { folder } : { volume: DATA };
+  }
+
+  isCurrent(config: Config): boolean {
+    return entryChanges(this.#running, entriesOf(config.mounts)).size + this.#missing(config).length === 0;
+  }
+
+  /** Tries the mounts in a draft, without creating a volume. */
+  async verify(next: Config): Promise<Change[]> {
+    if (this.isCurrent(next)) return [];
+    const changes = entryChanges(this.#running, entriesOf(next.mounts));
+    const { draft, failures } = await this.#draft(next, true);
+    for (const { id, text } of this.#running) {
+      const { server, limit } = this.#opened.get(id) ?? {};
+      if (!limit || draft.uses(server!)) continue;
+      const change = changes.get(id) ?? { key: "mounts", action: "remove", text: `cover ${text}` };
+      changes.set(id, { ...change, irreversible: "its files are lost" });
+    }
+    draft.clear();
+    await this.#closeUnused();
+    if (failures.length > 0) throw failures[0];
+    const mounted = next.mounts.flatMap((mount) => "volume" in mount ? [mount.volume] : []);
+    return [
+      ...this.#missing(next, mounted).map((name): Change => ({
+        key: "volumes",
+        action: "add",
+        text: `create the volume ${name}`,
+      })),
+      ...changes.values(),
+    ];
+  }
+
+  /** Mounts all that it can, and then throws the first failure. */
+  async apply(config: Config): Promise<void> {
+    // /x shows the real tree, so a bind from there finds the new mounts only in a second round.
+    if (config.mounts.some(isComputed)) await this.#merge(config);
+    const failures = await this.#merge(config);
+    if (failures.length > 0) throw failures[0];
+  }
+
+  async #merge(config: Config): Promise<unknown[]> {
+    const { namespace, call, paths } = this.#node;
+    const { draft, mounted, failures } = await this.#draft(config, false);
+    // Services that started later have added theirs since the last draft.
+    await this.#mountDefaults(this.#planned);
+    await this.#mountDefaults(draft);
+    namespace.merge(this.#planned, draft, call);
+    this.#planned.clear();
+    [this.#planned, this.#running] = [draft, mounted];
+    const isTaken = (name: string) =>
+      paths.defaults.has(name)
+        ? !draft.uses(paths.defaults.get(name)!)
+        : config.mounts.some((one) => isBelow(one, name));
+    paths.setTaken(
+      [...paths.declared].flatMap(([name, { isReserved }]) => !isReserved && isTaken(name) ? [name] : []),
+    );
+    await this.#closeUnused();
+    return failures;
+  }
+
+  async #draft(config: Config, isTrial: boolean) {
+    const { call, paths, home } = this.#node;
+    const stored = this.#stored;
+    const { volumes } = stored;
+    const draft = this.#base.draft(call);
+    const mount = (id: string, one: MountConfig) => this.#mount(draft, id, one, isTrial);
+    const mountVolume = (volume: string, at: string) =>
+      mount("", { at, order: "replace", volume, place: home });
+    // A default that is mounted already can be bound, and still yields its name.
+    for (const [name, server] of paths.defaults) {
+      if (draft.uses(server) && config.mounts.some((one) => isBelow(one, name))) {
+        draft.unmount(`/${name}`, call);
+      }
+    }
+    await this.#closeUnused();
+
+    const data = this.dataPlace(config);
+    if (data && "volume" in data) {
+      // A node that nobody asks for files is ready sooner without them, and takes less memory.
+      if (!isTrial && !volumes.served().includes(DATA)) volumes.defer(DATA);
+      await mountVolume(DATA, "/data");
+      if (volumes.served().includes(DATA)) await stored.showPast(DATA, draft);
+    } else {
+      if (!isTrial && !volumes.names().includes(DATA)) volumes.undefer(DATA);
+      if (data) await mount(DATA, { at: "/data", order: "replace", host: data.folder, place: home });
+    }
+    for (const name of [...volumes.names(), ...this.#missing(config)].sort()) {
+      if (config.mounts.some((one) => "volume" in one && one.volume === name)) continue;
+      if (stored.placesOf(name, draft).length === 0) await mountVolume(name, `/vol/${name}`);
+    }
+
+    const mounted: Entry[] = [];
+    const failures: unknown[] = [];
+    for (const [i, entry] of entriesOf(config.mounts).entries()) {
+      try {
+        await mount(entry.id, entry.mount);
+        mounted.push(entry);
+      } catch (thrown) {
+        if (isTrial && isComputed(entry.mount)) continue;
+        failures.push(refusal(config, ["mounts", i], thrown, `the mount at ${entry.mount.at}`));
+      }
+    }
+    for (const name of isTrial ? [] : volumes.served()) await stored.showPast(name, draft);
+    return { draft, mounted, failures };
+  }
+
+  async #mount(draft: Namespace, id: string, mount: MountConfig, isTrial: boolean): Promise<void> {
+    const { call, owned } = this.#node;
+    const { at, order, create } = mount;
+    if ("bind" in mount) return await draft.bind(mount.bind, at, call, { order, create, label: mount.bind });
+    if ("volume" in mount) {
+      return isTrial && !this.#exists(mount.volume)
+        ? await draft.mount(mem(owned) as FileServer<object>, at, call, { order, create, label: "new" })
+        : await this.#stored.mount(mount.volume, at, { order, create }, draft);
+    }
+    const opened = this.#opened.get(id) ?? await this.#open(mount);
+    this.#opened.set(id, opened);
+    if ("mem" in mount && !isTrial) opened.limit!.bytesMax = mount.mem.bytesMax;
+    await draft.mount(opened.server, at, call, { ...opened.options, order, create });
+  }
+
+  async #open(mount: Exclude<MountConfig, { bind: string } | { volume: string }>): Promise<Opened> {
+    const { home, owned, servers } = this.#node;
+    if ("host" in mount) {
+      const folder = resolve(home, withUserFolder(mount.host));
+      const server = servers.host(folder);
+      const { watch } = server;
+      return { server, options: { label: folder, isExportable: true, origin: folderOrigin(folder), watch } };
+    }
+    if ("mem" in mount) {
+      const limit = { ...owned, ...mount.mem };
+      const options = { label: "mem", isExportable: true, isExclusive: true };
+      return { server: mem(limit) as FileServer<object>, options, limit };
+    }
+    const server = await servers.remote(withUserFolder(mount.import), mount.aname);
+    return { server, options: { label: mount.import } };
+  }
+
+  async #mountDefaults(draft: Namespace): Promise<void> {
+    const { paths, call } = this.#node;
+    for (const [name, server] of paths.defaults) await mountDefault(draft, name, server, call);
+  }
+
+  async #closeUnused(): Promise<void> {
+    const { namespace, servers } = this.#node;
+    for (const [id, { server }] of this.#opened) {
+      if (namespace.uses(server)) continue;
+      this.#opened.delete(id);
+      await servers.close(server);
+    }
+  }
+
+  #exists(volume: string): boolean {
+    const { volumes } = this.#stored;
+    return volumes.served().includes(volume) || volumes.names().includes(volume);
+  }
+
+  /** The volumes that the configuration declares, or that are among `more`, and that the home lacks. */
+  #missing({ volumes = [] }: Config, more: readonly string[] = []): string[] {
+    return [...new Set([...volumes.map(({ volume }) => volume), ...more])].filter((name) =>
+      !this.#exists(name)
+    );
+  }
+}
+
+/** Mounts a service's server at `/NAME` and returns true, unless something has that name. */
+export async function mountDefault(
+  namespace: Namespace,
+  name: string,
+  server: FileServer<object>,
+  call: Call,
+): Promise<boolean> {
+  if (await namespace.walkPath(`/${name}`, call).then(() => true, () => false)) return false;
+  await namespace.mount(server, `/${name}`, call, { label: name });
+  return true;
+}
+
+function isComputed(mount: MountConfig): boolean {
+  return "bind" in mount && mount.bind.startsWith("/x/");
+}
