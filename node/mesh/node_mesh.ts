@@ -175,8 +175,8 @@ export class NodeMesh {
     mesh.use({ changed: () => agreed.loaded?.membershipChanged() });
     const onTrouble = (about: string, reason: string) => this.#trouble(about, new NineError("EIO", reason));
     const volumes = new MeshVolumes({ mesh, host: volumeHost(this.#node, this.#parts.volumes), onTrouble });
-    policies.onChanged = () => volumes.changed();
-    this.#parts.volumes.volumes.onGoing = (name) => volumes.removed(name);
+    mesh.use({ close: policies.changed.subscribe(() => volumes.changed()) });
+    mesh.use({ close: this.#parts.volumes.volumes.leaving.subscribe((name) => volumes.removed(name)) });
     const files = ctl(
       meshFiles({
         status: async () => ({
@@ -239,7 +239,6 @@ export class NodeMesh {
     if (outcome === undefined && line.verb === "deny") {
       throw new NineError("ENOENT", `${node} is not allowed anything at ${path}: see "export" in lux9.yaml`);
     }
-    this.#parts.exports.set(this.#node.config.export ?? []);
   }
 
   #trouble(about: string, thrown: unknown): void {

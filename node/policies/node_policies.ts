@@ -17,8 +17,8 @@ export interface MeshFacts {
 
 /** The rules that are in force on a node: those of `/policies`, and the final ones of `/agreed/policies`. */
 export class NodePolicies {
-  /** Called when other files are in force. */
-  onChanged: () => void = () => {};
+  /** Other files are in force. */
+  readonly changed = new Subscribers();
   /** The rules of a file that is new or changed. The write waits for the listeners. */
   readonly written = new Subscribers<[rules: readonly Rule[]]>();
   /** A refusal that no request reports. */
@@ -63,7 +63,7 @@ export class NodePolicies {
   setLocal(files: PolicyFiles): void {
     this.#local = files;
     this.renew();
-    this.onChanged();
+    this.changed.emit();
   }
 
   /** Puts all final texts of `/agreed/policies` in force, by name. EINVAL, with nothing changed, if one is not valid. */
@@ -79,7 +79,7 @@ export class NodePolicies {
         ) => [name, parsePolicy(`/agreed/policies/${name}`, text, true)]),
       );
       this.renew();
-      this.onChanged();
+      this.changed.emit();
       for (const [name, { rules }] of this.#agreed) {
         if (JSON.stringify(rules) !== JSON.stringify(before.get(name)?.rules)) {
           await this.written.emitAndWait(rules);

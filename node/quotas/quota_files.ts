@@ -1,7 +1,8 @@
-import { type Call, type FileServer, NineError, plainStatfs } from "../../9p/mod.ts";
+import { type Call, type FileServer, NineError } from "../../9p/mod.ts";
 import type { Auditor } from "../../namespace/mod.ts";
 import { ctl, type CtlFile, type CtlOptions, type CtlTree } from "../../servers/ctl/mod.ts";
 import { type Config, type Configuration, quotaIn } from "../config/mod.ts";
+import { fixedTree } from "../fixed_tree.ts";
 import { jsonText } from "../status_text.ts";
 import type { Users } from "../users/mod.ts";
 import { type Kind, parseLimit, type Unit, UNITS } from "./limits.ts";
@@ -68,23 +69,12 @@ export function quotaFiles(quotas: Quotas, node: QuotaNode): FileServer<object> 
 
   const { principals } = users;
   const isUser = (name: string) => name === "none" || principals.user(principals.uid(name)) === name;
-  const fixed = (): never => {
-    throw new NineError(
-      "EROFS",
-      "/quota has a folder for each volume and user: write a limit to bytes or files in it",
-    );
-  };
-  const noAttributes = (): never => {
-    throw new NineError("EOPNOTSUPP", "The files of /quota have no extended attributes");
-  };
 
   return {
-    ...files,
-    ...{ create: fixed, make: fixed, remove: fixed, rename: fixed, link: fixed },
-    ...{ setxattr: noAttributes, listxattr: () => [], statfs: plainStatfs },
-    readlink() {
-      throw new NineError("EINVAL", "Not a symbolic link");
-    },
+    ...fixedTree(
+      files,
+      "/quota has a folder for each volume and user: write a limit to bytes or files in it",
+    ),
     walk(dir, name, call) {
       const mayAdd = call.user.standing === "owner" || !name.startsWith("uid:");
       if (files.name(dir) === "users" && mayAdd && isUser(name)) walked.add(name);

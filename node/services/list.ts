@@ -1,4 +1,4 @@
-import { type ConfigKeys, KEYS } from "../config/mod.ts";
+import type { ConfigKeys } from "../config/mod.ts";
 import { agreed } from "./agreed.ts";
 import { configuration } from "./configuration.ts";
 import { exported } from "./exported.ts";
@@ -12,13 +12,16 @@ import { policyFiles } from "./policy_files.ts";
 import { proc } from "./proc.ts";
 import { quota } from "./quota.ts";
 import { remoteChanges } from "./remote_changes.ts";
+import { keysOf } from "./running_services.ts";
 import { status } from "./status.ts";
 import { sync } from "./sync.ts";
 import { translators } from "./translators.ts";
+import { users } from "./users.ts";
 import { volumes } from "./volumes.ts";
 
 /** The services of a node. Each starts after those that it needs, and otherwise in this order. */
 export const SERVICES = [
+  users,
   namespaceControl,
   log,
   status,
@@ -40,4 +43,4 @@ export const SERVICES = [
 ];
 
 /** The schema of `lux9.yaml`, for `parseConfig`. */
-export const SERVICE_KEYS: ConfigKeys = Object.assign({}, KEYS, ...SERVICES.map(({ keys }) => keys));
+export const SERVICE_KEYS: ConfigKeys = keysOf(SERVICES);

@@ -14,7 +14,7 @@ import { volumes } from "./volumes.ts";
 export const mesh = declareService({
   name: "mesh",
   needs: { volumes, log, exported, agreed, mounts, policyFiles },
-  paths: { mesh: { kind: "blocking" }, n: { kind: "blocking" } },
+  paths: { mesh: { kind: "blocking", isReserved: true }, n: { kind: "blocking", isReserved: true } },
   keys: { mesh: KEYS.mesh, subscriptions: KEYS.subscriptions },
   async start(node, { volumes, log, exported: { exports }, agreed }) {
     let loaded: Promise<NodeMesh> | undefined;

@@ -67,8 +67,8 @@ interface Open extends Served {
 
 /** The volumes of a home, in its folder `volumes`. Each is opened once, when it is first asked for or, if deferred, used. */
 export class Volumes {
-  /** Called before a volume goes, or gets another name: nobody may use its store after that. */
-  onGoing: (name: string) => void = () => {};
+  /** A volume is about to be removed or renamed: nobody may use its store after that. */
+  readonly leaving = new Subscribers<[name: string]>();
   /** A volume has opened. It is served when the listeners have finished. */
   readonly opening = new Subscribers<[name: string, usage: Usage]>();
   readonly #open = new Map<string, Promise<Open>>();
@@ -249,7 +249,7 @@ export class Volumes {
   async #close(name: string, hide?: () => void): Promise<void> {
     await this.store(name);
     const open = await this.#opened(name);
-    this.onGoing(name);
+    this.leaving.emit(name);
     this.#presentPaths.delete(name);
     this.#stores.delete(name);
     this.#open.delete(name);
