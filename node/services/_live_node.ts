@@ -1,12 +1,25 @@
 import { Tree as Client } from "../../9p/mod.ts";
-import { type Change, parseConfig } from "../config/mod.ts";
+import { type Change, type Config, parseConfig } from "../config/mod.ts";
 import { prepareHome, socketOf } from "../home/mod.ts";
-import { buildTree } from "../tree.ts";
+import { buildTree, type Tree } from "../tree.ts";
 import { loadUsers } from "../users/mod.ts";
 import { SERVICE_KEYS } from "./list.ts";
 
+export interface LiveNode extends AsyncDisposable {
+  readonly home: string;
+  readonly tree: Tree;
+  readonly client: Client;
+  read(path: string): Promise<string>;
+  write(path: string, text: string): Promise<unknown>;
+  json(path: string): Promise<ReturnType<typeof JSON.parse>>;
+  parse(yaml: string): Config;
+  plan(yaml: string): Promise<Change[]>;
+  /** Returns the plan's sentences. */
+  apply(yaml: string): Promise<string[]>;
+}
+
 /** A node in this process, with a client of its owner. Its home has the folders a, b and c, each with the file `name`. */
-export async function liveNode(yaml = "") {
+export async function liveNode(yaml = ""): Promise<LiveNode> {
   await using stack = new AsyncDisposableStack();
   const home = await Deno.makeTempDir({ prefix: "lux9-live-" });
   stack.defer(() => Deno.remove(home, { recursive: true }));
@@ -34,7 +47,6 @@ export async function liveNode(yaml = "") {
     ...{ home, tree, client, read, plan, parse },
     write: (path: string, text: string) => client.writeFile(path, new TextEncoder().encode(text)),
     json: async (path: string) => JSON.parse(await read(path)),
-    /** Returns the plan's sentences. */
     async apply(text: string): Promise<string[]> {
       const changes = await plan(text);
       await tree.services.apply(parse(text));

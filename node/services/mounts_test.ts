@@ -1,13 +1,13 @@
 import assert from "node:assert/strict";
 import { existsSync } from "node:fs";
 import { O } from "../../9p/mod.ts";
-import { liveNode } from "./_live_node.ts";
+import { type LiveNode, liveNode } from "./_live_node.ts";
 
 const NAMES = ["name", "only-a", "only-b"];
 const mounts = (...entries: string[]) => `mounts:\n${entries.map((entry) => `  - {${entry}}\n`).join("")}`;
 
 /** The mount table, and what a client finds through it. */
-async function view({ json, read, home }: Awaited<ReturnType<typeof liveNode>>): Promise<string[]> {
+async function view({ json, read, home }: LiveNode): Promise<string[]> {
   const lines = [];
   for (const one of await json("/ns.json")) {
     const names = /^\/(agreed|data$|policies$|proc|quota|configuration|snap)/.test(one.path) ? [] : NAMES;

@@ -1,12 +1,4 @@
-import {
-  type Attr,
-  Errno,
-  NineError,
-  pathOfBytes,
-  type Principal,
-  type Principals,
-  type Qid,
-} from "../../9p/mod.ts";
+import { type Attr, Errno, NineError, pathOfBytes, type Principals, type Qid } from "../../9p/mod.ts";
 import { resolve } from "node:path";
 import { AT, c, errno, failure, OPEN, PATH_MAX } from "../../os/libc/mod.ts";
 import { Descriptors, descriptorsMax, openErrno, stale } from "./descriptors.ts";
