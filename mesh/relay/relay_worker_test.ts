@@ -6,6 +6,7 @@ import { assertBytes } from "../../tests/assert_bytes.ts";
 import { assertTook, until } from "../../tests/slowness.ts";
 import { newSecretKey, signerOf } from "../member/mod.ts";
 import { WINDOW_BYTES } from "./messages.ts";
+import { children } from "../../supervisor/mod.ts";
 import { PortStream, RelayWorker } from "./mod.ts";
 
 /** Two ends of a stream, which stands for a connection between two members. */
@@ -26,7 +27,7 @@ function member(): Member {
   const worker = new RelayWorker({
     secret,
     onStream: (key, stream) => incoming.push({ key, stream }),
-    onFail: (reason) => assert.fail(reason),
+    onFail: (reason) => assert.equal(reason, "killed on request"),
   });
   return { key: signerOf(secret).key, worker, incoming, [Symbol.dispose]: () => worker.close() };
 }
@@ -83,6 +84,19 @@ Deno.test("RelayWorker: two members reach each other through a third one, and kn
   // Several relays at once.
   join(b, a);
   await Promise.all([a.worker.reserve(relay.key), b.worker.reserve(relay.key), b.worker.reserve(a.key)]);
+
+  // A killed Worker takes its streams with it, and its successor relays again.
+  const child = children.get("relay")!;
+  child.send("kill");
+  await child.stopped();
+  await until("the streams have ended", () => relay.worker.carried === 0);
+  join(a, relay);
+  join(b, relay);
+  await b.worker.reserve(relay.key);
+  (await a.worker.connect(relay.key, b.key)).close();
+  relay.worker.rest();
+  await until("it rests", () => child.state.phase.name === "resting");
+  assert.equal(child.state.restarts, 1);
 });
 
 Deno.test("RelayWorker: a slow reader loses nothing", async (t) => {

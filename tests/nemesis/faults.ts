@@ -5,6 +5,7 @@ import type { Machine } from "./machine.ts";
 
 const FAULTS = {
   kill: 3,
+  killWorker: 4,
   stop: 1,
   start: 6,
   fill: 3,
@@ -36,6 +37,7 @@ export class Faults {
     const words = this.#command(machine);
     const acts: Record<FaultKind, () => Promise<string | void>> = {
       kill: () => machine.stop("SIGKILL"),
+      killWorker: () => machine.killWorker(),
       stop: () => machine.stop("SIGTERM"),
       start: () => this.startAll().then(() => "and all others"),
       fill: () => machine.fillDisk(leftBytes).then(() => `but for ${leftBytes} bytes`),

@@ -3,6 +3,7 @@ import { spawn } from "node:child_process";
 import { statfsSync } from "node:fs";
 import { createInterface } from "node:readline";
 import { fileURLToPath } from "node:url";
+import { errnoName, errnoOf, Tree as NodeTree } from "../../9p/mod.ts";
 import { Qt } from "../../9p/qid.ts";
 import { mountedAt } from "../../cli/mount/mounts.ts";
 import type { Client } from "../conformance/client.ts";
@@ -85,6 +86,17 @@ export class Machine implements AsyncDisposable {
     if (!await within(STOP_MS, this.node.stop(signal).then(() => true))) {
       throw new Error(`${this.name} does not end after ${signal}`);
     }
+  }
+
+  /** Kills the volume's Worker wherever it is, if one runs. */
+  async killWorker(): Promise<string> {
+    if (!this.isUp) return "is down";
+    await using tree = await NodeTree.dial(this.node.node.socket);
+    return await tree.writeFile("/proc/state-data/ctl", "kill").then(() => "", (thrown) => {
+      // The volume is not open, or its Worker rests or backs off.
+      if (!["ENOENT", "EINVAL"].includes(errnoName(errnoOf(thrown)))) throw thrown;
+      return "has none";
+    });
   }
 
   async start(): Promise<void> {
