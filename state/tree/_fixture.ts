@@ -21,8 +21,8 @@ import { mergeText } from "../text/mod.ts";
 import { type ShownNode, type ShownTree, shownTree } from "./shown_tree.ts";
 import { indexTree } from "./index_tree.ts";
 import type { Merger, MergeRequest } from "./node_state.ts";
-import type { Changes } from "./open_batch.ts";
-import { type Batch, TreeWriter } from "./writer.ts";
+import type { Changes } from "./writing/open_batch.ts";
+import { type Batch, TreeWriter } from "./writing/writer.ts";
 
 const utf8 = new TextEncoder();
 /** The streaming check takes as long as everything else, so only every fifth call runs it. */

@@ -4,8 +4,8 @@
  * or network.
  *
  * The merge rules are in `node_state.ts` (contents and removals), `name_conflicts.ts`, `cycles.ts` and
- * `save_writer.ts`. In their examples, replicas A and B start from the same tree, act concurrently and then
- * exchange records. B wins ties.
+ * `writing/save_writer.ts`. In their examples, replicas A and B start from the same tree, act concurrently
+ * and then exchange records. B wins ties.
  *
  * @module
  */
@@ -79,8 +79,8 @@ export {
 } from "../entries/mod.ts";
 export { indexTree } from "./index_tree.ts";
 export { edgeKeyOf, MemoryIndex } from "./memory_index.ts";
-export type { At } from "./node_writer.ts";
-export type { Changes } from "./open_batch.ts";
+export type { At } from "./writing/node_writer.ts";
+export type { Changes } from "./writing/open_batch.ts";
 export type { EdgeKey, EdgeRow, NodeRow, RowChanges, TreeIndex } from "./rows.ts";
 export { matcher } from "./globs.ts";
 export { MERGE_DEFAULT, MergeRules } from "./merge_rules.ts";
@@ -88,4 +88,10 @@ export { isMergeable, MERGE_BYTES_MAX, mergeableText } from "./mergeable.ts";
 export { type ShownNode, type ShownTree, shownTree } from "./shown_tree.ts";
 export type { Merger, MergeRequest } from "./node_state.ts";
 export { type Updated, View } from "./view.ts";
-export { type Batch, type Incoming, type Received, TreeWriter, type WriterOptions } from "./writer.ts";
+export {
+  type Batch,
+  type Incoming,
+  type Received,
+  TreeWriter,
+  type WriterOptions,
+} from "./writing/writer.ts";

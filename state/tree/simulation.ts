@@ -231,7 +231,7 @@ function edited(before: string, token: string, random: Random): string {
   return lines.join("");
 }
 
-/** Saves a file as programs do: in place, or by one of the renames in `save_writer.ts`. */
+/** Saves a file as programs do: in place, or by one of the renames in `writing/save_writer.ts`. */
 function save(
   copy: Copy,
   path: string,

@@ -18,9 +18,9 @@ import {
   type VersionId,
   versionId,
   versionsByRemoval,
-} from "../entries/mod.ts";
+} from "../../entries/mod.ts";
 import type { KeyWriter } from "./key_writer.ts";
-import type { NodeRow } from "./rows.ts";
+import type { NodeRow } from "../rows.ts";
 
 /** A name in the shown tree: the node, with the shown directory and name under which it was found. */
 export interface At {

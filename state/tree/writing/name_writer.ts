@@ -22,11 +22,11 @@ import {
   type VersionId,
   versionId,
   versionsByRemoval,
-} from "../entries/mod.ts";
-import { represents } from "./name_conflicts.ts";
+} from "../../entries/mod.ts";
+import { represents } from "../name_conflicts.ts";
 import type { KeyWriter } from "./key_writer.ts";
 import type { At, NodeWriter } from "./node_writer.ts";
-import type { EdgeRow } from "./rows.ts";
+import type { EdgeRow } from "../rows.ts";
 
 /** The target name of a save by rename, and the saved contents. */
 interface SavedAs extends Pick<At, "parent" | "name"> {

@@ -23,11 +23,11 @@ import {
   unpackEntryLocations,
   type Version,
   versionId,
-} from "../entries/mod.ts";
+} from "../../entries/mod.ts";
 import { type Changes, OpenBatch } from "./open_batch.ts";
-import type { TreeIndex } from "./rows.ts";
-import type { Merger } from "./node_state.ts";
-import { type Updated, View } from "./view.ts";
+import type { TreeIndex } from "../rows.ts";
+import type { Merger } from "../node_state.ts";
+import { type Updated, View } from "../view.ts";
 
 /** A node's state within the open batch. */
 export interface BatchNode {

@@ -6,7 +6,7 @@ import {
   type NodeId,
   packPuts,
   packValue,
-} from "../entries/mod.ts";
+} from "../../entries/mod.ts";
 
 /** The puts of each changed document, packed by `packPuts`. */
 export type Changes = ReadonlyMap<DocId, Uint8Array>;

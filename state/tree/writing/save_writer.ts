@@ -1,8 +1,8 @@
-import { type Candidate, creatorOf, type NodeId, type Time } from "../entries/mod.ts";
+import { type Candidate, creatorOf, type NodeId, type Time } from "../../entries/mod.ts";
 import type { KeyWriter } from "./key_writer.ts";
 import type { NameWriter } from "./name_writer.ts";
 import type { At, NodeWriter } from "./node_writer.ts";
-import type { EdgeRow, NodeRow } from "./rows.ts";
+import type { EdgeRow, NodeRow } from "../rows.ts";
 
 type Name = Pick<At, "parent" | "name">;
 

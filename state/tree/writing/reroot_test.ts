@@ -1,7 +1,7 @@
 import { deepStrictEqual as assertEquals, ok as assert } from "node:assert/strict";
-import { Copy, linesOf } from "./_fixture.ts";
-import { indexTree } from "./index_tree.ts";
-import { workApart } from "./simulation.ts";
+import { Copy, linesOf } from "../_fixture.ts";
+import { indexTree } from "../index_tree.ts";
+import { workApart } from "../simulation.ts";
 
 const lines = (copy: Copy) => linesOf(indexTree(copy.index), true);
 const sizeOf = (copy: Copy) =>

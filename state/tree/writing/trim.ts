@@ -28,9 +28,9 @@ import {
   unpackEntryLocations,
   unpackXattr,
   versionId,
-} from "../entries/mod.ts";
-import type { EdgeRow, TreeIndex } from "./rows.ts";
-import { compareTouches } from "./node_state.ts";
+} from "../../entries/mod.ts";
+import type { EdgeRow, TreeIndex } from "../rows.ts";
+import { compareTouches } from "../node_state.ts";
 
 /** One write of a trim: it gives a key a single payload, or deletes the key. */
 export interface Trimmed {

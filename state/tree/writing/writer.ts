@@ -12,14 +12,14 @@ import {
   type Time,
   unpackValue,
   type VersionId,
-} from "../entries/mod.ts";
+} from "../../entries/mod.ts";
 import { KeyWriter, type KeyWriterOptions } from "./key_writer.ts";
 import { NameWriter } from "./name_writer.ts";
 import { type At, NodeWriter } from "./node_writer.ts";
 import type { Changes } from "./open_batch.ts";
 import { type SaveOptions, SaveWriter } from "./save_writer.ts";
 import { trimmed } from "./trim.ts";
-import type { Updated } from "./view.ts";
+import type { Updated } from "../view.ts";
 
 export interface WriterOptions extends KeyWriterOptions {
   /** Returns an unused id. */
