@@ -46,7 +46,7 @@ class RealDisk implements Disk {
       return readdirSync(this.path(folder)).sort();
     } catch (thrown) {
       if (errnoOf(thrown) === Errno.ENOENT) return [];
-      throw told(thrown, `List ${this.path(folder)}`);
+      throw withContext(thrown, `List ${this.path(folder)}`);
     }
   }
 
@@ -296,10 +296,10 @@ function attempt<T>(call: () => T, tried: () => string): T {
   try {
     return call();
   } catch (thrown) {
-    throw told(thrown, tried());
+    throw withContext(thrown, tried());
   }
 }
 
-function told(thrown: unknown, tried: string): NineError {
+function withContext(thrown: unknown, tried: string): NineError {
   return new NineError(errnoOf(thrown), `${tried}: ${reasonOf(thrown)}`);
 }
