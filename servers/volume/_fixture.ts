@@ -113,7 +113,6 @@ export function numbers(seed: number): (n: number) => number {
   };
 }
 
-/** All directories and files. */
 export function places(server: Server, root: Place): Place[] {
   const found = [root];
   for (const dir of found) {

@@ -5,7 +5,6 @@ import { call, file, now, type Place, places, put, rewrite, type Server } from "
 type Below = (n: number) => number;
 type Handle = ReturnType<Server["open"]> extends infer H ? Awaited<H> : never;
 
-/** A file that is open, for reading, writing or both. */
 export interface Opened {
   readonly place: Place;
   readonly handle: Handle;
@@ -55,7 +54,6 @@ export class RandomClient {
     return { place, offset, text, written: server.write(place, handle, offset, bytes(text), call) };
   }
 
-  /** Closes and drops everything. */
   end(): void {
     while (this.opened.length > 0) this.#close();
     while (this.held.length > 0) this.server.drop(this.held.shift()!);

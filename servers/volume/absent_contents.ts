@@ -9,13 +9,11 @@ const TRIES_MAX = 3;
 /** A change re-cuts the contents around it, and hardly ever farther than this. */
 const AROUND_BYTES = 1024 * 1024;
 
-/** A part of contents that could not be read. */
 export interface FailedRead {
   /** The settled version, whose chunks may be absent. */
   content(): Uint8Array | null | undefined;
   readonly offset: number;
   readonly count: number;
-  /** Retries the read. */
   read(into: Uint8Array): number;
 }
 

@@ -64,7 +64,6 @@ export class Contents {
     this.#extents.cut(size);
   }
 
-  /** Whether enough was written to make a version. */
   get isVersionDue(): boolean {
     return this.#bytesSince > VERSION_BYTES || this.#changesSince > VERSION_CHANGES;
   }

@@ -14,7 +14,6 @@ class Step<N> {
   constructor(readonly parent: Step<N> | N, readonly name: string, readonly depth: number) {}
 }
 
-/** The lines of an open file. */
 class Lines {
   constructor(readonly bytes: Uint8Array) {}
 }

@@ -20,7 +20,6 @@ const ROWS_MAX = 1500;
 /** The most files, latest first, that are followed for one path. */
 const FILES_MAX = 1000;
 
-/** A version of a file's contents. */
 export interface FileVersion {
   /** The version's number. Later versions have higher ones. */
   readonly version: number;

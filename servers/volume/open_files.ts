@@ -12,7 +12,6 @@ import type { Inode } from "./inode.ts";
 import type { Place } from "./place.ts";
 import type { Tree } from "./tree.ts";
 
-/** The relevant properties of an open descriptor. */
 interface Descriptor {
   readonly append: boolean;
   readonly writes: boolean;
@@ -48,7 +47,6 @@ interface Name {
 export class OpenFiles {
   readonly #tree: Tree;
   readonly #open = new Map<Inode, Open>();
-  /** Files that have been stranded. */
   readonly #replaced = new WeakSet<Inode>();
 
   constructor(tree: Tree) {

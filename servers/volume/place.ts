@@ -47,7 +47,6 @@ export class Place {
   }
 }
 
-/** Whether `place` is `top` or below it. */
 export function isWithin(place: Place, top: Place): boolean {
   for (let at = place;; at = at.parent) {
     if (at === top) return true;

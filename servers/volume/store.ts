@@ -11,7 +11,6 @@ export interface Logged {
   readonly position: number;
 }
 
-/** Settled contents, open for reading. */
 export interface StoredContent {
   /** Fills `into`, and returns the number of bytes read. */
   read(offset: number, into: Uint8Array): number;
@@ -79,7 +78,6 @@ export interface VolumeStore {
   readLogged(segment: number, position: number, into: Uint8Array): void;
   /** Opens settled contents by their descriptor from the index. */
   openContent(content: Uint8Array): StoredContent;
-  /** Whether any chunk is absent. */
   readonly hasAbsent: boolean;
   /**
    * Whether a chunk that these bytes need is absent. With `withLists`, any of the content's chunk lists
@@ -120,7 +118,6 @@ export interface VolumeStore {
   readonly isAhead: boolean;
   /** Called when the data of a write cannot be read from the log. */
   onLost: ((ino: number, number: number, reason: string) => void) | undefined;
-  /** Returns the files that clients hold. */
   heldFiles: (() => number[]) | undefined;
   /** Counts the files whose changes are in no record yet, and the bytes written to them. */
   unrecorded: (() => { files: number; bytes: number }) | undefined;

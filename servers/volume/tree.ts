@@ -21,7 +21,6 @@ export interface VolumeOptions {
    * kept from there on. The default is 256 MiB.
    */
   readonly heldBytesMax?: number;
-  /** Counts bytes and files, for quotas. */
   readonly usage?: Usage;
 }
 
@@ -67,7 +66,6 @@ export class Tree {
   /** The files with writes for which no `settle` is logged yet, oldest first. Their places are pinned. */
   readonly #written = new Map<Inode, Written>();
   readonly #heldBytesMax: number;
-  /** The approximate number of bytes logged so far. */
   #loggedBytes = 0;
   /** The index in `#pending` of the first entry that is still pending. */
   #pendingFrom = 0;

@@ -11,7 +11,6 @@ export interface Amount {
   files: number;
 }
 
-/** The limits of a volume and its users. */
 export interface Limiter {
   /** Throws EDQUOT if the user's files may not grow by `forUser`, or the volume by `forVolume`. */
   admit(user: Principal, forUser: Amount, forVolume: Amount): void;

@@ -33,7 +33,6 @@ export interface Handle {
   readonly writes: boolean;
   /** O_SYNC or O_DSYNC: each write is answered once it is durable. */
   readonly syncs: boolean;
-  /** Whether the file was changed through this handle. */
   changed: boolean;
   /** The quota of the file's old contents, if it was truncated at open. */
   reserved?: Disposable;

@@ -24,7 +24,6 @@ export interface AppliedBatch {
   readonly sec: number | undefined;
   /** The segment of the last operation, if there was one. */
   readonly segment: number | undefined;
-  /** Whether one of the operations was a restore. */
   readonly isRestored: boolean;
 }
 

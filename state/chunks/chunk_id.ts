@@ -1,7 +1,6 @@
 import { createHash } from "node:crypto";
 import { crc32 } from "node:zlib";
 
-/** Bytes of a chunk's id. */
 export const ID_BYTES = 32;
 /** The block size of SHA-256. */
 const BLOCK = 64;

@@ -1,6 +1,4 @@
-/** Where a chunk is. */
 export interface ChunkPlace {
-  /** Number of the pack. */
   readonly pack: number;
   /** The offset of the chunk's first byte in the pack. */
   readonly offset: number;
@@ -26,7 +24,6 @@ export interface ChunkIndex {
   add(id: Uint8Array, place: ChunkPlace): void;
 }
 
-/** A chunk and where it is. */
 export interface PlacedChunk extends ChunkPlace {
   readonly id: Uint8Array;
 }

@@ -154,7 +154,6 @@ export class ChunkReader {
     }
   }
 
-  /** Closes all mappings and pack files. */
   close(): void {
     this.windows.close();
     this.packs.close();
@@ -261,7 +260,6 @@ interface Run {
   readonly unchecked: { id: Uint8Array; place: ChunkPlace; at: number }[];
 }
 
-/** One content, open for reading. */
 export class Content {
   readonly descriptor: Descriptor;
   readonly #reader: ChunkReader;

@@ -56,7 +56,6 @@ function cutAll(cut: typeof cutPoint): void {
   for (let from = 0; from < SIZE;) from = cut(gear, bytes, from, SIZE);
 }
 
-/** The same cuts, with the loop unrolled. */
 function cutByFour(gear: GearTable, bytes: Uint8Array, from: number, to: number): number {
   const middle = Math.min(to, from + CHUNK_AVERAGE);
   const end = Math.min(to, from + CHUNK_MAX);

@@ -112,7 +112,6 @@ export class Cutter {
   }
 }
 
-/** Where the zeros that start at `at` end. */
 function zerosEnd(bytes: Uint8Array, at: number): number {
   while (at < bytes.length && bytes[at] === 0 && (bytes.byteOffset + at & 3) !== 0) at++;
   if (at < bytes.length && bytes[at] === 0) {
@@ -139,7 +138,6 @@ function nextZeros(bytes: Uint8Array, from: number): number {
   return zerosStart(bytes, bytes.length);
 }
 
-/** Where the zeros that end at `end` start. */
 function zerosStart(bytes: Uint8Array, end: number): number {
   while (end > 0 && bytes[end - 1] === 0) end--;
   return end;

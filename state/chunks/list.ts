@@ -114,7 +114,6 @@ export class ListBuilder {
     this.#put = put;
   }
 
-  /** How many bytes of content there are so far. */
   get size(): number {
     return this.#size;
   }

@@ -5,7 +5,6 @@ import type { Disk, DiskFile, DiskMapping } from "../disk/mod.ts";
 export const PACK_BYTES = 256 << 20;
 /** Offsets in a pack have 30 bits. */
 const ADOPTED_BYTES_MAX = 512 << 20;
-/** The most packs that are open at once. */
 const OPEN_MAX = 64;
 
 /** A pack's file name, such as `000001`. */
@@ -46,7 +45,6 @@ export class Packs {
     return this.file(pack).map?.(offset, length);
   }
 
-  /** The numbers of all packs, in order. */
   list(): number[] {
     return this.disk.list(this.folder).filter((name) => /^\d{6,9}$/.test(name)).map(Number).sort((a, b) =>
       a - b

@@ -16,7 +16,6 @@ const STEP = 131072;
 const PIECES_MAX = 2 ** 23;
 const PIECES_FIRST = 256;
 
-/** The bytes of a content after a change. */
 export interface ChangedContent {
   readonly size: number;
   /** Fills `into` from `offset` on, which is within `size`. */
@@ -172,7 +171,6 @@ function grown<Numbers extends Float64Array | Uint8Array>(from: Numbers, to: Num
   return to;
 }
 
-/** The piece that holds the byte at `offset`. */
 function pieceAt(starts: Float64Array, offset: number): number {
   let low = 0;
   let high = starts.length - 2;

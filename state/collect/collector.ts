@@ -174,7 +174,6 @@ export class Collector {
     });
   }
 
-  /** Takes failed uploads out of history. */
   dropParts(): void {
     this.#fetched.flush();
     this.#transaction(() => {

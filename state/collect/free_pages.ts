@@ -17,7 +17,6 @@ export class FreePages {
     this.#guard = guard;
   }
 
-  /** Call after a garbage collection. */
   collected(): void {
     this.#isDue = true;
   }

@@ -148,7 +148,6 @@ export class ContentWriter {
     this.store.packs.backTo(mark);
   }
 
-  /** Makes the written chunks durable. */
   sync(): void {
     if (this.#wroteChunks) this.store.packs.syncBlocking();
     this.#wroteChunks = false;

@@ -1,8 +1,6 @@
-/** A seeded pseudo-random generator. */
 export interface Random {
   /** A whole number from 0 up to, not including, `end`. */
   below(end: number): number;
-  /** True with the given probability. */
   chance(probability: number): boolean;
 }
 

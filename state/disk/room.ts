@@ -23,7 +23,6 @@ export interface Room {
   readonly free: number;
 }
 
-/** The room on the file system that holds a folder. */
 export function roomAt(folder: string): Room {
   const { bsize, blocks, bavail } = statfsSync(folder);
   // A tmpfs without a limit reports no blocks at all.

@@ -155,7 +155,6 @@ export class DatabaseGuard implements Disposable {
     this.#next = Infinity;
   }
 
-  /** Restarts the check at the first page. */
   restartCheck(): void {
     this.#next = 0;
   }
@@ -485,7 +484,6 @@ function hasAny(pages: ReadonlySet<number>, first: number): boolean {
   return false;
 }
 
-/** All pages of a group XORed. */
 function xorOf(group: Uint8Array): Uint8Array {
   const words = new Uint32Array(group.buffer, group.byteOffset, GROUP * PAGE_SIZE / 4);
   const parity = new Uint32Array(PAGE_SIZE / 4);

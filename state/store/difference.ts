@@ -13,7 +13,6 @@ export type Difference =
 export type Aspect = "kind" | "contents" | "target" | "mode" | "owner" | "time" | "attributes";
 
 const ROOT_INO = 1;
-/** The most names that a comparison may have. */
 const NAMES_MAX = 1_000_000;
 const DEPTH_MAX = 10_000;
 

@@ -1,7 +1,6 @@
 import { NineError } from "../../os/mod.ts";
 import { edgeSum } from "./node_row.ts";
 
-/** A name in a directory. */
 export interface EdgeRow {
   readonly eid: number;
   readonly name: string;

@@ -73,7 +73,6 @@ export class IndexReader implements Disposable {
     this.applied = Number(this.meta("applied") ?? 0);
   }
 
-  /** The name of the node behind each author. */
   nodeNames(mesh: MeshNames | undefined): Map<string, string> {
     return nodeNames(this.#db, mesh);
   }

@@ -116,7 +116,6 @@ export class IndexWriter {
     return ids;
   }
 
-  /** Assigns another node id to a file. */
   setId(ino: number, id: string): void {
     const held = this.#hold(ino);
     if (held.row === undefined) return;
@@ -183,12 +182,10 @@ export class IndexWriter {
     >;
   }
 
-  /** All names of the file. */
   namesOf(ino: number): (EdgeFound & { readonly parent: number })[] {
     return this.#sql.namesOf.all(ino) as unknown as (EdgeFound & { readonly parent: number })[];
   }
 
-  /** The files in a directory. */
   inside(parent: number): number[] {
     return (this.#sql.inside.all(parent) as { ino: number }[]).map(({ ino }) => ino);
   }
@@ -233,7 +230,6 @@ export class IndexWriter {
     this.#sql.removeSnapshot.run(name);
   }
 
-  /** The contents of all files. */
   *contents(): Generator<Uint8Array> {
     for (const { ino, data } of this.#sql.nodes.iterate() as Iterable<{ ino: number; data: Uint8Array }>) {
       const { content } = unpackNode(ino, data);

@@ -257,7 +257,7 @@ export class Journal {
     return (this.#sql.lastOf.get(doc) as { id: number | null }).id ?? 0;
   }
 
-  /** Whether it has grown beyond its bounds. */
+  /** Whether the journal has outgrown its bounds. */
   get isLong(): boolean {
     return this.#records > this.bounds.records || this.#bytes > this.bounds.bytes;
   }

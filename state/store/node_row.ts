@@ -2,7 +2,6 @@ import { crc32 } from "node:zlib";
 import { NineError, type Principal, type Timestamp } from "../../9p/mod.ts";
 import { Packer, Unpacker } from "../operation/mod.ts";
 
-/** A file's row in the index. */
 export interface NodeRow {
   readonly ino: number;
   /** `S` type bits and permission bits. */
@@ -117,7 +116,6 @@ export function edgeSum(eid: number, parent: number, name: string, ino: number):
   return crc32(packer.begin().integer(eid).integer(parent).integer(ino).text(name).packed());
 }
 
-/** A checksum of an attribute. */
 export function xattrSum(ino: number, name: string, value: Uint8Array): number {
   return crc32(packer.begin().integer(ino).text(name).bytes(value).packed());
 }

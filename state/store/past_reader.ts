@@ -142,7 +142,6 @@ export class PastReader {
     });
   }
 
-  /** Names and values of a file's attributes. */
   xattrs(ino: number, seq: number): Map<string, Uint8Array> {
     const rows = this.#sql.xattrs.all(ino, seq, ino, seq, seq) as { name: string; value: Uint8Array }[];
     return new Map(rows.map(({ name, value }) => [name, value]));

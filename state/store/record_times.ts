@@ -19,7 +19,6 @@ export function checkMoment({ seq, time, sum }: Moment): void {
   throw new NineError("EIO", `The time of record ${seq} of the journal does not match its checksum`);
 }
 
-/** Writes the time of each record. */
 export class RecordTimes {
   readonly #add: StatementSync;
 

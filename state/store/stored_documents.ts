@@ -242,7 +242,6 @@ export class StoredDocuments implements Documents {
     return mended;
   }
 
-  /** The ids of all documents. */
   ids(): DocId[] {
     return (this.#sql.ids.all() as { doc: DocId }[]).map(({ doc }) => doc);
   }

@@ -45,7 +45,6 @@ export class DocumentsCheck {
     readonly db: DatabaseSync,
     readonly bytesOf: (content: Stored) => Uint8Array,
     readonly problem: (text: string) => void,
-    /** Called for each file. */
     readonly onFile: () => void,
   ) {
     this.#sql = statementsOf(db, SQL);
@@ -186,7 +185,6 @@ export class DocumentsCheck {
   }
 }
 
-/** A node of the tree, and its file. */
 interface Found {
   readonly node: NodeId;
   readonly row: NodeRow | undefined;

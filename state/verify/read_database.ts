@@ -15,7 +15,6 @@ const LOG_HEAD_BYTES = 32;
  */
 const UNREADABLE: readonly unknown[] = [8, 14, 15];
 
-/** A database that is open for reading only. */
 export interface DatabaseRead extends Disposable {
   readonly db: DatabaseSync;
   /** Whether the database was written meanwhile, so that reads may have mixed old and new pages. */

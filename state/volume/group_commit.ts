@@ -80,7 +80,6 @@ export class GroupCommit {
     void this.#sync(!isBurst || nowMs - this.#burstMs! > BURST_MS_MAX);
   }
 
-  /** Syncs and applies at once. */
   flush(): Promise<void> {
     return this.#sync(true);
   }

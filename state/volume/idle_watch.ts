@@ -9,7 +9,6 @@ export interface IdleWatchOptions {
   readonly state: StateWorker;
   /** Idle time in milliseconds before the Worker exits. The default is 30 s; Infinity means never. */
   readonly restMs: number | undefined;
-  /** Whether the Worker has work to do. */
   isBusy(): boolean;
 }
 

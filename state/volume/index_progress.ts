@@ -76,7 +76,6 @@ export class IndexProgress {
     }
   }
 
-  /** Call when the Worker has started. */
   started(): void {
     this.#unstarted = this.#stuck = undefined;
   }

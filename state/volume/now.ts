@@ -1,6 +1,5 @@
 import type { Timestamp } from "../../9p/mod.ts";
 
-/** The current time, for stamping operations. */
 export function now(): Timestamp {
   const ms = Date.now();
   const sec = Math.floor(ms / 1000);

@@ -9,7 +9,6 @@ import { checkRestorable } from "./restorable.ts";
 /** The most open files that a restore operation can list. */
 const HELD_MAX = 1_000_000;
 
-/** The parts of the store that snapshots need. */
 export interface SnapshotsOptions {
   readonly progress: IndexProgress;
   readonly gate: ChangeGate;
@@ -24,11 +23,9 @@ export interface SnapshotsOptions {
   settle(): void;
   /** Throws ENOSPC while writes wait in the log for room: a snapshot would lack them. */
   checkRoom(): void;
-  /** The files that clients have open. */
   heldFiles(): number[];
 }
 
-/** Creates, removes and restores snapshots. */
 export class Snapshots {
   readonly #options: SnapshotsOptions;
 

@@ -21,7 +21,6 @@ export interface StatusOptions {
   readonly retention: Retention;
 }
 
-/** A volume's status report. */
 export function statusOf(options: StatusOptions): Record<string, unknown> {
   const { folder, index, log, nowSec, copyRetentionSec, isAtRest, trouble, isFull } = options;
   const { waitingBytes, retention } = options;

@@ -9,7 +9,6 @@ import { recoveryAfter } from "./fork_recovery.ts";
 export interface KeeperExchangesOptions {
   /** The current Keeper. It is replaced after a failure. */
   keeper(): Keeper;
-  /** The volume's folder. */
   folder(): string;
   /** Runs every job that changes the volume, or that must include all local changes. */
   readonly exclusiveWork: ExclusiveWork;

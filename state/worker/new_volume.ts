@@ -23,7 +23,6 @@ export function nameVolume(
   run(db, "COMMIT");
 }
 
-/** Creates the root directory of a new volume. */
 export function addRoot(index: IndexWriter, documents: DocumentKeeper, { uid, gid }: Owned): void {
   index.begin();
   const now = timestamp(Date.now());

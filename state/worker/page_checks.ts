@@ -18,11 +18,9 @@ const MEND_MS = 60_000;
 
 export interface PageChecksOptions {
   readonly guard: DatabaseGuard;
-  /** The volume's folder. */
   readonly folder: string;
   /** Called with the damage that was found, repaired or not. */
   onFound(damage: readonly string[]): void;
-  /** Called when all pages are checked. */
   onChecked(): void;
   /** Whether the volume is closing, which stops the check. */
   isClosing(): boolean;

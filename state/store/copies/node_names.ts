@@ -9,7 +9,6 @@ const KEY_DIGITS = 16;
 export interface MeshNames {
   /** Maps each replica's key to its member's key. */
   readonly members: ReadonlyMap<string, string>;
-  /** The name of each member. */
   readonly names?: ReadonlyMap<string, string>;
 }
 

@@ -28,7 +28,6 @@ export interface StatementRow {
   readonly numbers: Uint8Array;
 }
 
-/** The database's rows about other replicas. */
 export class ReplicaRows {
   readonly #sql: Record<keyof typeof SQL, StatementSync>;
 
@@ -58,7 +57,6 @@ export class ReplicaRows {
     this.#sql.letInNow.run(nowSec, nowSec);
   }
 
-  /** Deletes the statements of one incarnation. */
   removeStatements(author: Uint8Array): void {
     this.#sql.removeStatements.run(author);
   }

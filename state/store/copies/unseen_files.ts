@@ -3,7 +3,6 @@ import { unpackSeen } from "../../record/mod.ts";
 import { authorOf } from "../../tree/mod.ts";
 import { type NodeHead, unpackHead } from "../node_row.ts";
 
-/** Index rows scanned per page. */
 const PAGE_ROWS = 5000;
 
 /**

@@ -1,7 +1,6 @@
 import { FrameReader as AnyFrameReader } from "../../../lib/frame_reader.ts";
 import { NineError } from "../../../os/mod.ts";
 
-/** The kinds of frame in an exchange. */
 export const FRAME = {
   /** A message between the two replicas. */
   message: 1,

@@ -23,7 +23,6 @@ export class ExchangePorts {
     this.#writes = writes;
   }
 
-  /** Whether any exchange is open. */
   get isAny(): boolean {
     return this.#open.size > 0;
   }
@@ -66,7 +65,6 @@ export class ExchangePorts {
     return this.#open.get(id);
   }
 
-  /** Returns whether the exchange was open. */
   remove(id: number): boolean {
     return this.#open.delete(id);
   }

@@ -20,7 +20,6 @@ export interface IncomingChangesOptions {
   append(operation: Operation): number;
   /** Settles all written files. */
   settle(): void;
-  /** The files that clients have open. */
   heldFiles(): number[];
 }
 

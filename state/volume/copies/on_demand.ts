@@ -17,7 +17,6 @@ interface Waiting {
 }
 
 export interface Wanted {
-  /** The content's descriptor. */
   readonly descriptor: Uint8Array;
   readonly size: number;
   /** The range of bytes that is needed. */
@@ -76,7 +75,6 @@ export class OnDemand {
     this.#end(id, unmet && new NineError("EIO", reason));
   }
 
-  /** Fails all pending fetches. */
   fail(error: NineError): void {
     for (const id of [...this.#waiting.keys()]) this.#end(id, error);
   }

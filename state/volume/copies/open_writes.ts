@@ -16,7 +16,6 @@ const UNSYNCED_MS = 30_000;
 const TRANSACTION_MS = 1000;
 const POLL_MS = 5;
 
-/** The file server's knowledge of its open files. */
 export interface OpenFiles {
   /** Logs a version of each file. */
   settle(inos: readonly number[]): void;

@@ -3,7 +3,6 @@ import type { IndexProgress } from "../index_progress.ts";
 import type { ChangeGate } from "../change_gate.ts";
 import type { FreeSpace } from "./free_space.ts";
 
-/** The interval between periodic collections. */
 const COLLECT_MS = 6 * 3600 * 1000;
 /**
  * History with a size bound is collected this long after a change, but for at most TIME_PART_MAX of the time.
@@ -50,7 +49,6 @@ export class CollectionScheduler {
     if (typeof this.#timer === "number") Deno.unrefTimer(this.#timer);
   }
 
-  /** The running collection, if any. */
   get running(): Promise<void> | undefined {
     return this.#running;
   }

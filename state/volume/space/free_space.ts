@@ -24,7 +24,6 @@ export class FreeSpace {
   readonly #ballast: Ballast;
   #room: Room;
   #askedMs = -Infinity;
-  /** Bytes admitted since the last query. */
   #taken = 0;
   /** After a refusal: how many bytes must be free before the volume grows again. */
   #wanted = 0;
