@@ -8,6 +8,7 @@ import { checkPinned, pinned, ROOT } from "./pins.ts";
 /** Tests of code that calls libc or wasmtime. Those with deadlines or other users cannot pass in this emulation. */
 const TESTS = [
   "9p/server/eager/descriptor_test.ts",
+  "os/libc/libc_test.ts",
   "servers/host/data_test.ts",
   "servers/host/listing_test.ts",
   "servers/host/names_test.ts",
