@@ -2,8 +2,8 @@ import { Buffer } from "node:buffer";
 import { existsSync, readdirSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
 import { concatenate } from "../../9p/mod.ts";
+import { syncFile } from "../../os/mod.ts";
 import { diskFull, roomAt } from "../../state/disk/mod.ts";
-import { syncFile } from "../home/mod.ts";
 import { NO_SEAL, parseSeal, type Seal, SEAL_START, sealOf } from "./seal.ts";
 
 /** The log may use this part of the disk's reserve, so that it records the removals on a full disk. */

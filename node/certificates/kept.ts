@@ -1,6 +1,5 @@
 import { type Authority, newAuthority } from "../../faces/certificates/mod.ts";
-import { NineError, reasonOf } from "../../os/mod.ts";
-import { replaceFile } from "../home/mod.ts";
+import { NineError, reasonOf, replaceFile } from "../../os/mod.ts";
 
 /** The authority in a home's `httpFolder`, if it has one. */
 export function authorityIn(folder: string): Promise<Authority | undefined> {
@@ -22,6 +21,6 @@ export async function kept<T>(file: string): Promise<T | undefined> {
 }
 
 export async function keep<T>(file: string, value: T): Promise<T> {
-  await replaceFile(file, new TextEncoder().encode(JSON.stringify(value)));
+  await replaceFile(file, JSON.stringify(value));
   return value;
 }

@@ -6,7 +6,6 @@
 export { auditFolder, httpFolder, isInMesh, modulesFolder, socketOf } from "./folder.ts";
 export { holderOf, isHeldBy } from "./lock.ts";
 export { prepareHome, prepareSocketFolder } from "./prepare_home.ts";
-export { replaceFile, syncFile } from "./replace_file.ts";
 export { takeHome, type Taken } from "./take_home.ts";
 export {
   checkVolumeName,

@@ -1,8 +1,7 @@
 import { existsSync } from "node:fs";
 import { z } from "zod";
 import { checkedYaml } from "../../yaml/mod.ts";
-import { NineError } from "../../os/mod.ts";
-import { replaceFile } from "../home/mod.ts";
+import { NineError, replaceFile } from "../../os/mod.ts";
 
 export const UNITS = ["bytes", "files"] as const;
 export type Unit = typeof UNITS[number];
@@ -32,7 +31,7 @@ export function writeLimits(file: string, { volumes, users }: Limits): Promise<v
     null,
     2,
   );
-  return replaceFile(file, new TextEncoder().encode(`${text}\n`));
+  return replaceFile(file, `${text}\n`);
 }
 
 /** A limit as it is typed; undefined for `none`. As in coreutils, `G` and `GiB` are powers of 1024, `GB` of 1000. EINVAL. */
