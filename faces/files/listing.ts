@@ -1,5 +1,4 @@
 import {
-  mapConcurrently,
   NineError,
   O,
   Qt,
@@ -10,6 +9,7 @@ import {
   type U64,
 } from "../../9p/mod.ts";
 import { childPath, describe, type FileInfo, stat } from "./info.ts";
+import { mapConcurrently } from "../../lib/slots.ts";
 import { isPartName } from "./part.ts";
 import { unless } from "./unless.ts";
 

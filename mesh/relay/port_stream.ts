@@ -1,5 +1,6 @@
-import { type Duplex, NineError } from "../../9p/mod.ts";
+import type { Duplex } from "../../9p/mod.ts";
 import { Subscribers } from "../../os/mod.ts";
+import { NineError } from "../../os/mod.ts";
 import { WINDOW_BYTES } from "./messages.ts";
 
 /** The main isolate's end of a stream whose other end is in the Worker. */

@@ -1,5 +1,6 @@
-import { type Duplex, NineError, reasonOf } from "../../9p/mod.ts";
+import type { Duplex } from "../../9p/mod.ts";
 import { Subscribers } from "../../os/mod.ts";
+import { NineError, reasonOf } from "../../os/mod.ts";
 import { hangUp } from "./sockets.ts";
 import type { MemberStream } from "./stream.ts";
 

@@ -1,6 +1,6 @@
-import { errnoName, errnoOf, escapeJson, reasonOf } from "../../9p/mod.ts";
 import type { AuditEntry, Auditor } from "../../namespace/mod.ts";
-import { Subscribers } from "../../os/mod.ts";
+import { escapeJson } from "../../lib/escape.ts";
+import { errnoName, errnoOf, reasonOf, Subscribers } from "../../os/mod.ts";
 import type { StoredLog } from "../../servers/log/mod.ts";
 import { auditFiles, ChainFiles, type Rotation } from "./chain_files.ts";
 

@@ -1,8 +1,8 @@
 import { Buffer } from "node:buffer";
 import { existsSync, readdirSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
-import { concatenate } from "../../9p/mod.ts";
 import { syncFile } from "../../os/mod.ts";
+import { concatenate } from "../../lib/concatenate.ts";
 import { diskFull, roomAt } from "../../state/disk/mod.ts";
 import { NO_SEAL, parseSeal, type Seal, SEAL_START, sealOf } from "./seal.ts";
 

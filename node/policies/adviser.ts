@@ -6,9 +6,7 @@ import {
   type FileServer,
   NOBODY,
   NONUNAME,
-  orAborted,
   serverSide,
-  Slice,
 } from "../../9p/mod.ts";
 import {
   type Decision,
@@ -19,6 +17,8 @@ import {
   stemOf,
   type Subject,
 } from "../../policies/mod.ts";
+import { orAborted } from "../../lib/or_aborted.ts";
+import { Slice } from "../../lib/turns.ts";
 import {
   agreedFailures,
   decide,

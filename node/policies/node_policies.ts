@@ -1,6 +1,6 @@
-import { NineError, type User } from "../../9p/mod.ts";
+import type { User } from "../../9p/mod.ts";
 import { type Auditor, namesOf, type Namespace } from "../../namespace/mod.ts";
-import { Subscribers } from "../../os/mod.ts";
+import { NineError, Subscribers } from "../../os/mod.ts";
 import { may, Policy, type Roles, type Rule, type Subject } from "../../policies/mod.ts";
 import type { PolicyFile } from "../../policies/text/mod.ts";
 import { volumeStore } from "./origins.ts";

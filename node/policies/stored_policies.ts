@@ -1,8 +1,8 @@
 import { existsSync, readdirSync } from "node:fs";
 import { rm } from "node:fs/promises";
 import { join } from "node:path";
-import { errnoOf, NineError, reasonOf } from "../../9p/mod.ts";
 import { replaceFile, syncFile } from "../../os/mod.ts";
+import { errnoOf, NineError, reasonOf } from "../../os/mod.ts";
 import { isPolicyName, parsePolicy } from "../../policies/text/mod.ts";
 import type { Adviser } from "./adviser.ts";
 import type { NodePolicies, PolicyFiles } from "./node_policies.ts";

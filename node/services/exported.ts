@@ -1,6 +1,6 @@
-import { NineError } from "../../9p/mod.ts";
 import { KEYS, refusal } from "../config/mod.ts";
 import { exportedTree, Exports } from "../../mesh/exports/mod.ts";
+import { NineError } from "../../os/mod.ts";
 import { isBelow } from "../mounts/mod.ts";
 import { listChanges } from "./changes.ts";
 import { declareService, type Service } from "./service.ts";

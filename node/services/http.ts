@@ -1,5 +1,5 @@
-import { NineError, reasonOf } from "../../9p/mod.ts";
 import { type Config, type HttpListen, KEYS, parseHttpListen, refusal } from "../config/mod.ts";
+import { NineError, reasonOf } from "../../os/mod.ts";
 import { httpFolder, socketOf } from "../home/mod.ts";
 import { type RunningHttp, startHttp } from "../http/mod.ts";
 import { listChanges } from "./changes.ts";

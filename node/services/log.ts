@@ -1,6 +1,5 @@
-import { Errno, errnoName, NineError } from "../../9p/mod.ts";
 import type { ChangeEvent, View } from "../../namespace/mod.ts";
-import { Subscribers } from "../../os/mod.ts";
+import { Errno, errnoName, NineError, Subscribers } from "../../os/mod.ts";
 import { eventInScopes } from "../../policies/mod.ts";
 import { type Log, log as logServer } from "../../servers/log/mod.ts";
 import { AUDIT_FILES } from "../audit/mod.ts";

@@ -1,5 +1,5 @@
-import { NineError } from "../../9p/mod.ts";
 import { KEYS, refusal } from "../config/mod.ts";
+import { NineError } from "../../os/mod.ts";
 import { isInMesh } from "../home/mod.ts";
 import { isBelow, MountPlan } from "../mounts/mod.ts";
 import { agreed } from "./agreed.ts";

@@ -1,5 +1,6 @@
-import { type Call, escapeText, NineError } from "../../9p/mod.ts";
+import { type Call, NineError } from "../../9p/mod.ts";
 import type { Namespace, Order } from "../../namespace/mod.ts";
+import { escapeText } from "../../lib/escape.ts";
 import { quoteWord, splitWords } from "../../servers/ctl/mod.ts";
 import { declareService, DESCRIPTION } from "./service.ts";
 import { jsonText } from "../status_text.ts";

@@ -13,9 +13,9 @@ import {
   S,
   type StatFs,
   type Timestamp,
-  wallTime,
 } from "../../9p/mod.ts";
 import { Inode } from "./inode.ts";
+import { wallTime } from "../../lib/wall_clock.ts";
 import { isWithin, Place } from "./place.ts";
 import { bytesOfAttribute, bytesOfName, bytesOfText, INODE_BYTES, Space } from "./space.ts";
 

@@ -1,4 +1,4 @@
-import { NineError } from "../../9p/mod.ts";
+import { NineError } from "../../os/mod.ts";
 
 /** What a file takes before it holds anything, a name of it, and an attribute, bytes: about what V8 was measured to. */
 export const INODE_BYTES = 640;

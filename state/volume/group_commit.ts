@@ -1,4 +1,4 @@
-import { NineError } from "../../9p/mod.ts";
+import { NineError } from "../../os/mod.ts";
 import type { Log } from "../log/mod.ts";
 
 const GATHER_MS = 50;

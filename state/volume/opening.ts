@@ -1,5 +1,5 @@
-import { Errno, errnoOf } from "../../9p/mod.ts";
 import { type Disk, diskFull, realDisk } from "../disk/mod.ts";
+import { Errno, errnoOf } from "../../os/mod.ts";
 import { LOG } from "../guard/mod.ts";
 import { Log } from "../log/mod.ts";
 import { lockFolder } from "./folder_lock.ts";

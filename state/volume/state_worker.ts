@@ -1,6 +1,6 @@
 import { basename } from "node:path";
-import { errnoOf, NineError, reasonOf } from "../../9p/mod.ts";
 import { Child, type Instance, type Run, WorkerThread } from "../../supervisor/mod.ts";
+import { errnoOf, NineError, reasonOf } from "../../os/mod.ts";
 import type { FromWorker, KeeperOptions, Rights, ToWorker } from "./messages.ts";
 import { type Limited, WorkerLimit } from "./worker_limit.ts";
 

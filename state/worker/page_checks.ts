@@ -1,5 +1,5 @@
-import { Errno, reasonOf } from "../../9p/mod.ts";
 import type { DatabaseGuard } from "../guard/mod.ts";
+import { Errno, reasonOf } from "../../os/mod.ts";
 import { errorMessage } from "./error_message.ts";
 import { wrongRows } from "../verify/mod.ts";
 

@@ -1,5 +1,5 @@
-import { NineError } from "../../../9p/mod.ts";
 import type { Log } from "../../log/mod.ts";
+import { NineError } from "../../../os/mod.ts";
 import { ExchangePort } from "./exchange_port.ts";
 import type { IndexProgress } from "../index_progress.ts";
 import type { OpenWrites } from "./open_writes.ts";

@@ -1,5 +1,5 @@
-import { NineError } from "../../../9p/mod.ts";
 import type { IndexProgress } from "../index_progress.ts";
+import { NineError } from "../../../os/mod.ts";
 import type { ChangeGate } from "../change_gate.ts";
 import type { FreeSpace } from "./free_space.ts";
 

@@ -1,5 +1,5 @@
-import type { NineError } from "../../../9p/mod.ts";
 import type { Log } from "../../log/mod.ts";
+import type { NineError } from "../../../os/mod.ts";
 import type { FreeSpace } from "./free_space.ts";
 import type { IndexProgress } from "../index_progress.ts";
 

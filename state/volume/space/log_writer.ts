@@ -1,5 +1,5 @@
-import { Errno, errnoOf } from "../../../9p/mod.ts";
 import { diskFull } from "../../disk/mod.ts";
+import { Errno, errnoOf } from "../../../os/mod.ts";
 import type { Log } from "../../log/mod.ts";
 import { encode, type Operation, type Write } from "../../operation/mod.ts";
 import type { FreeSpace } from "./free_space.ts";
