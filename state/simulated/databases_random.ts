@@ -1,8 +1,9 @@
 /**
- * Programs that use one SQLite database in WAL mode on several copies at random, with connections that stay open across exchanges.
- * Run by the test beside this, and by hand with `deno run -A FILE FIRST COUNT`.
+ * Programs that use one SQLite database in WAL mode on several replicas at random, with connections that stay
+ * open across exchanges. Run by `databases_random_test.ts`, or by hand with `deno run -A FILE FIRST COUNT`.
  *
- * A database is its header and its commits. A log names the commits of the database that it belongs to, and then its own.
+ * In this model, a database is its header and its commits. A WAL lists the commits of the database that it
+ * belongs to, and then its own.
  */
 import assert from "node:assert/strict";
 import { lostName } from "../tree/mod.ts";
@@ -15,7 +16,7 @@ const SUFFIXES = ["", "-wal", "-shm"];
 const ROUNDS_MAX = 8;
 const utf8 = new TextEncoder();
 
-/** A program that has `db` open, and the file server's part in that. */
+/** Models a program that has `db` open, and what the file server does for it. */
 export class Connection {
   readonly #copy: Copy;
   readonly #inos: readonly number[];
@@ -45,7 +46,10 @@ export class Connection {
     });
   }
 
-  /** SQLite leaves a database as it is whose name leads to another file. So does a program that is killed. */
+  /**
+   * SQLite does not checkpoint or clean up a database whose name now leads to another file. Nor does a killed
+   * program.
+   */
   close(isKilled: boolean): void {
     const copy = this.#copy;
     if (!isKilled && copy.find("db") === this.#inos[0]) {
@@ -58,7 +62,10 @@ export class Connection {
     copy.uses.clear();
   }
 
-  /** Its files belong together, and another program that opens the name gets all of them or none. */
+  /**
+   * Checks that the connection's files belong together, and that opening their names gives all of them or
+   * none.
+   */
   check(): void {
     commitsOf(this.#read(0), this.#read(1));
     const isShown = this.#inos.map((ino, i) => this.#copy.find(`db${SUFFIXES[i]}`) === ino);
@@ -85,7 +92,7 @@ export class Connection {
   }
 }
 
-/** Throws where the log is that of another database. */
+/** Throws if the WAL belongs to another database. */
 function commitsOf(database: string, log: string): string {
   const commits = database.slice(DATABASE.length);
   if (log === "") return commits;
@@ -94,7 +101,7 @@ function commitsOf(database: string, log: string): string {
   return commits + own;
 }
 
-/** The commits of each database that a copy shows. */
+/** The commits of each database that a replica shows. */
 export function databasesOf(copy: Copy): string[] {
   return copy.entries().filter(({ path }) => (lostName(path) ?? path) === "db").map(({ path }) =>
     commitsOf(copy.read(path), copy.find(`${path}-wal`) ? copy.read(`${path}-wal`) : "")
@@ -147,7 +154,7 @@ function run(copies: readonly Copy[], random: Random, log: (line: string) => voi
   assert.ok(copies[0].find("db"), "No database has the name");
 }
 
-/** Runs schedules, and says of the first that fails which it was and what led there. */
+/** Runs schedules. For the first that fails, reports the seed and the operations. */
 export async function simulateDatabases(first: number, count: number): Promise<void> {
   for (let seed = first; seed < first + count; seed++) {
     const script: string[] = [];
