@@ -21,7 +21,7 @@ const WHERE = ["--home", "--addr", "--aname", "-a"];
 /** The socket of a home, and the names that people give to others. */
 const SOCKET_NAME = /\/run\/9p$|^\/(var\/)?run\/|\.sock(et)?$/;
 
-/** What a letter means in a command where it is no option of its own. `undefined`: it is the default, and left out. */
+/** Short flags that stand for another option. `undefined`: the flag asks for the default, and is dropped. */
 const LETTERS: Readonly<Record<string, Readonly<Record<string, string | undefined>>>> = {
   ls: { a: "--all", h: "--human-readable" },
   cp: { a: "--archive", R: "--recursive", f: undefined },
@@ -41,7 +41,7 @@ export function commandNamed(args: readonly string[]): string | undefined {
   return first === "help" ? second : first;
 }
 
-/** `program` must have the whole of the `commandNamed`. */
+/** Rewrites the arguments for commander. `program` must have the definition of the `commandNamed`. */
 export function usualArguments(args: readonly string[], program: CommandShape): string[] {
   const words = args.slice(whereWords(args));
   if (words.length === 0) return [...args];
@@ -154,7 +154,7 @@ function hasAddressAfter(args: readonly string[], at: number, command: string): 
   }
 }
 
-/** Whether a word is what the option before it takes. */
+/** Whether a word is the value of the option before it. */
 function isValue(args: readonly string[], at: number, command: string): boolean {
   const before = args[at - 1];
   return ["--home", "--addr", "--aname", "--lines"].includes(before) || command === "tail" && before === "-n";

@@ -23,7 +23,7 @@ export interface Check {
   readonly name: string;
   readonly state: "ok" | "warn" | "fail";
   readonly found: string;
-  /** What to do; absent where all is well. */
+  /** Advice; absent if the check passed. */
   readonly advice?: string;
 }
 
@@ -215,7 +215,7 @@ async function wasmtime(): Promise<Check> {
   }
 }
 
-/** What writing translators in a language needs; nothing else does. */
+/** The compilers for writing translators. No other command needs them. */
 async function tools({ title, tools }: Language): Promise<Check> {
   const name = `translators in ${title}`;
   const found: string[] = [];

@@ -10,13 +10,13 @@ export interface OrderOptions {
   readonly create?: boolean;
 }
 
-/** `-b`, `-a` and `-c` for a control line. A new place replaces what is there unless one of the first two says else. */
+/** `-b`, `-a` and `-c` for a control line. Without `-b` or `-a`, the new mount replaces the existing one. */
 export function orderFlags({ before, after, create }: OrderOptions): string[] {
   if (before && after) throw new Exit("usage", "--before and --after exclude each other");
   return [...(before ? ["-b"] : []), ...(after ? ["-a"] : []), ...(create ? ["-c"] : [])];
 }
 
-/** Writes one line to the node's `/ctl`. What the node has against it is fetched from its log. */
+/** Writes one line to the node's `/ctl`. The reason for a refusal is fetched from the node's log. */
 export async function control(words: readonly string[], where: Where): Promise<void> {
   await using tree = await reach(where);
   await order(tree, words, CTL);

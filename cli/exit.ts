@@ -1,4 +1,4 @@
-/** What `lux9` exits with: the one place that says so, and the text of `lux9 help`. */
+/** The exit codes, and their text in `lux9 help`. */
 export const EXITS = {
   done: { code: 0, meaning: "done" },
   failed: { code: 1, meaning: "the operation failed, or a part of it" },

@@ -3,7 +3,7 @@ import { note } from "./output.ts";
 
 let isAdvised = false;
 
-/** Says once what helps against ENOSPC, unless its message does: a reply of 9P carries only the number. */
+/** Prints advice on ENOSPC once, unless the message has some. A 9P reply carries only the errno. */
 export function adviseIfFull(thrown: unknown): void {
   if (isAdvised || errnoOf(thrown) !== Errno.ENOSPC || reasonOf(thrown).includes("lux9 ")) return;
   isAdvised = true;

@@ -3,9 +3,9 @@ import { Exit } from "./exit.ts";
 import { withUserFolder } from "../node/users/mod.ts";
 import { dataFolder } from "./folders.ts";
 
-/** A home has some of these, from before its first node or from then on. */
+/** A home has at least one of these, even before its first node has run. */
 const PARTS = ["volumes", "lux9.yaml", "lock", "run", "key", "data"];
-/** In the folder of a volume, which may be called as one of these is. */
+/** Marks the folder of a volume, whose name may be one of `PARTS`. */
 const VOLUME_FILE = "index.sqlite";
 
 /** The node's home: `--home DIR`, else `$XDG_DATA_HOME/lux9`, else `~/.local/share/lux9`. */

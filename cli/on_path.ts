@@ -1,7 +1,7 @@
 import { NineError } from "../os/mod.ts";
 import { visible } from "./output.ts";
 
-/** Does something about a path, and names it in what is thrown: a server's answer does not. */
+/** Runs an action, and adds the path to its error: a server's reply does not name it. */
 export async function onPath<T>(path: string, action: () => Promise<T>): Promise<T> {
   try {
     return await action();

@@ -3,13 +3,13 @@ import { progress, styledError, widthOf } from "./terminal/mod.ts";
 
 const utf8 = new TextEncoder();
 const LINES_AT_ONCE = 1000;
-/** What a shell reports for a program that SIGPIPE ended. */
+/** The exit code that a shell reports for a program killed by SIGPIPE. */
 export const SIGPIPE_EXIT = 141;
 
 /** Writes a line to the standard output, whole. */
 export function print(line: string): void {
   // The reader of a pipe, such as `less`, may take over the terminal.
-  if (Deno.stdout.isTerminal()) progress.giveWay();
+  if (Deno.stdout.isTerminal()) progress.erase();
   else progress.end();
   writeOutput(utf8.encode(`${line}\n`));
 }
@@ -41,7 +41,7 @@ export function printJson(value: unknown): void {
   print(escapeJson(value, 2));
 }
 
-/** One of several, each on a line of its own. */
+/** Prints one value of a stream as a line of JSON. */
 export function printJsonLine(value: unknown): void {
   print(escapeJson(value));
 }
@@ -53,13 +53,13 @@ export function warn(message: string): void {
 
 /** A line beside the output, as it is. */
 export function note(line: string): void {
-  progress.giveWay();
+  progress.erase();
   console.error(line);
 }
 
 /**
- * Text of others, fit for a terminal, and so that it can be told what was escaped: `\\` is, too. But not in `\xf6`, which is
- * how names that are not UTF-8 are typed.
+ * Escapes untrusted text for a terminal. Backslashes are doubled, so that escapes are unambiguous, except in `\xf6`, the
+ * notation for names that are not UTF-8.
  */
 export function visible(text: string): string {
   return escapeText(text.replace(/\\(?!x)/g, "\\\\"));

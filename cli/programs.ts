@@ -25,7 +25,7 @@ export function isProgram(path: string): boolean {
 
 export interface Outcome {
   readonly code: number;
-  /** What it wrote to both outputs, without blanks around. */
+  /** The standard output and error, trimmed. */
   readonly text: string;
 }
 
@@ -65,7 +65,7 @@ export async function kernelHas9p(): Promise<{ readonly has: boolean; readonly w
   }
   const modprobe = findProgram("modprobe");
   if (!modprobe) return { has: false, why: "the kernel has no 9p, and modprobe is not installed" };
-  // What it would load: busybox has this, and no dry run.
+  // -D lists the modules to load. Busybox has this option, but no dry run.
   const { code } = await run(modprobe, ["-D", "9p"]);
   return code === 0
     ? { has: true, why: "the 9p module can be loaded" }

@@ -1,7 +1,7 @@
 import { pathOfBytes } from "../9p/client_only.ts";
 
 const CMDLINE = "/proc/self/cmdline";
-/** What Deno puts for bytes that are not UTF-8. */
+/** The character that Deno substitutes for bytes that are not UTF-8. */
 const REPLACED = "\ufffd";
 
 /**

@@ -34,7 +34,10 @@ export function addressOf({ addr, home }: Where): Address {
   }
 }
 
-/** The tree of the node, or exit code 3. Closing it closes the connection. Throws what `stop` is aborted with meanwhile. */
+/**
+ * Connects to the node, or exits with code 3. Closing the tree closes the connection. An abort of `stop` throws its
+ * reason.
+ */
 export async function reach(where: Where, stop?: AbortSignal): Promise<Tree> {
   const address = addressOf(where);
   try {

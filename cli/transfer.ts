@@ -7,20 +7,18 @@ import { print, visible, warn } from "./output.ts";
 import { progress } from "./terminal/mod.ts";
 import { bytesText } from "./text/file_size.ts";
 
-export { bytesText };
-
 /** The path of the standard input as a source. */
 export const INPUT_PATH = "/-";
 
-export interface CopyHabits {
+export interface CopyFlags {
   /** False with `-n`. */
   readonly clobber?: boolean;
   readonly verbose?: boolean;
 }
 
-export interface TransferOptions extends CopyHabits {
+export interface TransferOptions extends CopyFlags {
   readonly recursive?: boolean;
-  /** Everything that a file has is kept. */
+  /** Keeps permissions, times, owner and attributes. */
   readonly preserve?: boolean;
   /** Both. */
   readonly archive?: boolean;
@@ -29,7 +27,7 @@ export interface TransferOptions extends CopyHabits {
 }
 
 /** Adds `-n` and `-v`, as cp(1) and mv(1) have them. */
-export function withCopyHabits(command: Command): Command {
+export function withCopyFlags(command: Command): Command {
   return command
     .option("-n, --no-clobber", "leave existing files as they are")
     .option("-v, --verbose", "name each file when it is done");
@@ -58,7 +56,7 @@ export async function transfer(source: Place, target: Place, options: TransferOp
     const { failed } = await copyTree(source, target, {
       ...common,
       onLost: options.onLost ?? common.onLost,
-      // As cp(1): one file is new where it is copied to, a folder is the same folder.
+      // As cp(1) does, a single file keeps only its mode. A folder is copied with its times too.
       preserve: keepsAll ? "all" : recursive ? true : "mode",
       umask: Deno.umask(),
       contentsOnly: !recursive,
@@ -71,8 +69,8 @@ export async function transfer(source: Place, target: Place, options: TransferOp
   });
 }
 
-/** Moves what no rename can, likewise. */
-export async function transferAway(source: Place, target: Place): Promise<void> {
+/** Moves across file systems by copying and removing, with the same progress. */
+export async function moveByCopy(source: Place, target: Place): Promise<void> {
   await shown(async (common) => {
     if (await moveTree(source, target, common)) return;
     throw new Exit("failed", `${visible(source.path)} is kept, as it was not moved completely`);
@@ -106,7 +104,7 @@ export async function shown(
   }
 }
 
-/** Where a copy named `name` goes when its target is a directory that is there: into it. */
+/** The destination of a copy: `target/name` if the target is an existing directory, else the target. */
 export async function into(
   target: Place,
   name: string,

@@ -28,8 +28,8 @@ export function baseName(path: string): string {
 }
 
 /**
- * Removes a file, or a directory with all that is in it. Links are removed, not followed. With `onError` it goes on after what
- * cannot be removed; false where anything is left.
+ * Removes a file, or a directory with its contents. Symlinks are not followed. With `onError` it continues after failures.
+ * Returns false if anything is left.
  */
 export async function removeTree(
   tree: Tree,

@@ -1,2 +1,2 @@
-/** Of the program; the changelog says what is in it. */
+/** The version of Lux9. */
 export const VERSION = "0.1.0";

@@ -2,7 +2,7 @@ import { namesOf, pathOf } from "../9p/client_only.ts";
 import { NineError } from "../os/mod.ts";
 import type { VolumeStatus } from "../faces/client/control/mod.ts";
 
-/** A path of the tree, and the same path from the root of its volume on. */
+/** A path of the tree, and the same path relative to its volume's root. */
 export interface InVolume {
   readonly volume: VolumeStatus;
   readonly path: string;

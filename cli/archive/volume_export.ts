@@ -17,7 +17,7 @@ export interface ExportOptions {
   readonly principals: Principals;
   readonly signal: AbortSignal;
   readonly onProgress: (files: number, bytes: number, path: string) => void;
-  /** Told of what has no place in an archive. */
+  /** Called for each file that tar cannot hold. */
   readonly onLeftOut: (path: string, reason: string) => void;
 }
 
@@ -29,10 +29,10 @@ const KINDS = new Map<number, TarKind>([
   [S.IFCHR, "character"],
   [S.IFBLK, "block"],
 ]);
-/** Files with several names whose first one is remembered. */
+/** How many files with hard links are tracked, to write their later names as links. */
 const LINKED_MAX = 10_000_000;
 
-/** Writes all that is below a directory that does not change. Files and bytes that there were. */
+/** Writes a directory, which must not change meanwhile, to an archive. Returns the counts of files and bytes. */
 export async function exportTree(
   root: RemoteFile,
   writer: TarWriter,
@@ -119,7 +119,7 @@ export async function exportTree(
   return { files, bytes };
 }
 
-/** A principal that is no number has a name beyond this machine. */
+/** The user or group name for the header; empty for a principal that is only a number. */
 function nameOf(principal: Principal): string {
   return /^[ug]id:/.test(principal) ? "" : principal;
 }

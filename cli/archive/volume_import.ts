@@ -23,25 +23,25 @@ export interface ImportOptions {
   /** The archive, where it is a file. */
   readonly archive?: Identity;
   readonly onProgress: (files: number, bytes: number, path: string) => void;
-  /** Told of each member that could not be taken. */
+  /** Called for each member that could not be imported. */
   readonly onError: (path: string, thrown: unknown) => void;
 }
 
-/** Up to this size contents are held, and several files are made at a time. */
+/** Files up to this size are buffered, so that several can be created at a time. */
 const SMALL_BYTES_MAX = 64 * 1024;
 const AT_ONCE = 16;
 const NAME_BYTES_MAX = 255;
 const DEPTH_MAX = 1000;
 const TARGET_BYTES_MAX = 4095;
-/** Directories that get their times at the end; of more, the first ones get them at once. */
+/** How many directories wait until the end for their times. Beyond that, the oldest get them at once. */
 const FOLDERS_MAX = 500_000;
-/** What a principal without a number shows as. */
+/** The number shown for a principal that has none. */
 const NOBODY = 65534;
 
 /**
- * Makes the members of an archive below a directory; what has their names there gives way, but for directories. Paths
- * are walked as they are, so that no symlink leads out of the directory. A member that cannot be made is told of and
- * left out; a broken archive ends it, and what was made until then stays.
+ * Extracts an archive below a directory. Members replace existing files, but not directories. Symlinks in paths are not
+ * followed, so none leads out of the directory. A member that cannot be created is reported and skipped. A broken archive
+ * ends the import, and the files so far stay.
  */
 export async function importTree(
   root: RemoteFile,
@@ -81,7 +81,7 @@ class Importing {
         try {
           await this.#take(entry, reader);
         } catch (thrown) {
-          // Of the archive itself, or of who waits for it, nothing more can be taken.
+          // A broken archive or an abort ends the whole import.
           if (thrown instanceof Broken) throw thrown.cause;
           if (signal.aborted) throw thrown;
           this.#fail(entry.path, thrown);
@@ -102,7 +102,7 @@ class Importing {
       if (entry.kind !== "directory") throw new NineError("EINVAL", "It has no name");
       return await this.#folder("", entry);
     }
-    // What is about to change the same name, or makes what this leads to, is first.
+    // Wait for pending writes of the same name, or of a file that this member may link to.
     if (entry.kind === "file" && entry.size <= SMALL_BYTES_MAX) await this.#underWay.get(path);
     else await Promise.all(this.#underWay.values());
     if (entry.kind !== "file") {
@@ -154,7 +154,7 @@ class Importing {
     try {
       await write(file);
     } catch (thrown) {
-      // Half a file is none.
+      // Leave no partial file.
       const { dir } = await this.#at(names);
       await using parent = dir;
       await this.#remove(parent, name);
@@ -219,7 +219,7 @@ class Importing {
     await this.#folder(path, entry);
   }
 
-  /** It is for all to use as the archive says only when everything is in it. */
+  /** Creates a directory. It gets its final permissions only after its contents are in place. */
   async #folder(path: string, entry: TarEntry): Promise<void> {
     await using file = await this.#root.walk(path === "" ? [] : path.split("/"), this.#options.signal);
     await this.#xattrs(file, entry);
@@ -240,7 +240,7 @@ class Importing {
     }
   }
 
-  /** The directory that the last name is in, made where the archive does not tell of it. The caller closes it. */
+  /** Opens the parent directory, and creates it if the archive has no member for it. The caller closes it. */
   async #at(names: readonly string[]): Promise<{ dir: RemoteFile; name: string }> {
     const { signal } = this.#options;
     const name = names[names.length - 1];
@@ -264,7 +264,7 @@ class Importing {
   async #remove(dir: RemoteFile, name: string): Promise<void> {
     const file = await dir.walk([name]);
     const { archive } = this.#options;
-    // A volume's files are files of the machine by a mount of the tree only.
+    // The archive can be a file of this volume only if it is read through a mount.
     if (archive?.isRelayed && isSameFile(await file.identity(), archive)) {
       file.letGo();
       throw new NineError("EBUSY", "Left as it is: it is the archive that is read");
@@ -276,11 +276,11 @@ class Importing {
     // A symlink has no permissions of its own.
     const { mode, ...rest } = this.#change(entry);
     await file.setattr(entry.kind === "symlink" ? rest : { mode, ...rest }, this.#options.signal);
-    // After the owner, since what is given away loses its capabilities.
+    // After the owner, because chown removes a file's capabilities.
     await this.#xattrs(file, entry);
   }
 
-  /** What a volume does not keep, as access lists, is told, and the file is imported all the same. */
+  /** Attributes that a volume cannot store, such as ACLs, are reported. The file is still imported. */
   async #xattrs(file: RemoteFile, { path, xattrs }: TarEntry): Promise<void> {
     for (const [name, value] of xattrs) {
       if (name.includes("\ufffd")) {
@@ -303,7 +303,7 @@ class Importing {
     const { principals } = this.#options;
     return {
       mode,
-      // Numbers mean others on another machine, where the name is known here.
+      // Prefer the name where this machine knows it: numbers differ between machines.
       uid: uname !== "" && principals.uid(uname) !== NOBODY ? uname : principals.user(uid),
       gid: gname !== "" && principals.gid(gname) !== NOBODY ? gname : principals.group(gid),
       mtime,
@@ -317,7 +317,7 @@ class Importing {
   }
 }
 
-/** What went wrong with the archive, as opposed to with a member. */
+/** An error of the whole archive, as opposed to one member. */
 class Broken extends Error {}
 
 /** The next `length` bytes of the present member. */

@@ -63,7 +63,7 @@ async function run(pipeline: string, file: string | undefined, options: RunOptio
   const timeMs = timeOf(options.time);
   const steps = await stepsOf(pipeline, home);
   using input = await openInput(file);
-  // What is typed stands where progress would be shown.
+  // The progress line would overwrite the user's typing.
   if (file === undefined && Deno.stdin.isTerminal()) progress.end();
   const aborter = new AbortController();
   const stop = () => aborter.abort();
@@ -154,7 +154,7 @@ function stdinOf(file: Opened["file"]): Stdin {
     kind: "stream",
     async read(offset, into) {
       checkNext(offset, at);
-      // A terminal's end of file would not be one at the next read.
+      // A terminal can give more input after its end of file.
       const count = isEnded ? null : await file.read(into);
       isEnded ||= count === null;
       at += count ?? 0;
@@ -170,7 +170,7 @@ async function writeAll(
   for (let done = 0; done < bytes.byteLength;) done += await file.write(bytes.subarray(done));
 }
 
-/** What a module said, each line with its name. */
+/** Prints a module's standard error, with its name before each line. */
 function sayStderr({ step, result }: StepResult): void {
   const text = new TextDecoder().decode(result.stderr).trimEnd();
   if (text === "") return;
@@ -180,7 +180,7 @@ function sayStderr({ step, result }: StepResult): void {
 
 function failureText({ step, result }: StepResult): string {
   const { reason, error } = result.failure!;
-  // What it said is above already.
+  // Its standard error has been printed already.
   if (reason === "exit code") return `${step.module.name} ended with exit code ${result.exitCode}`;
   return reason === "unavailable" ? error.message : `${step.module.name}: ${error.message}`;
 }

@@ -6,10 +6,10 @@ import { type Where, withWhere } from "../reach.ts";
 import { type Carried, carry } from "../sync/carry.ts";
 import { conflictsOf } from "../../faces/client/conflicts/mod.ts";
 import { bothEnds } from "../sync/both_ends.ts";
-import { checkWrittenName } from "../sync/written_name.ts";
+import { checkVolumeArgument } from "../sync/written_name.ts";
 import { type Pair, pairsOf } from "../sync/pairs.ts";
 import { isSameHome, otherSide, ownSide, type Side } from "../sync/side.ts";
-import { Stands } from "../sync/stand.ts";
+import { FetchRelays } from "../sync/fetch_relays.ts";
 import { absentText, endingText, movedText, NOTHING, NOTHING_TO_SEND, progressText } from "../sync/words.ts";
 import type { ContentsChoice } from "../../state/worker/mod.ts";
 import { progress } from "../terminal/mod.ts";
@@ -25,13 +25,13 @@ interface Options extends Where {
 
 /** How long until two copies that are watched are compared again, ms. */
 const WATCH_MS = 1000;
-/** And until it is tried again to reach one that went away. */
+/** The delay before reconnecting to a lost side, ms. */
 const AGAIN_MS = 3000;
-/** What two copies do one after the other until they are one; more leads nowhere. */
+/** The most recovery steps for one pair of copies. More would not converge. */
 const STEPS_MAX = 6;
-/** Of files that were merged, and of conflicts, each. */
+/** The most lines printed for merged files, and again for conflicts. */
 const LINES_MAX = 50;
-/** Of the name of a side. */
+/** The longest name of a side. */
 const NAME_LENGTH_MAX = 80;
 
 export function define(command: Command): void {
@@ -74,7 +74,7 @@ async function sync(other: string, options: Options): Promise<void> {
       throw new Exit("usage", `--dry-run and --${which} exclude each other`);
     }
   }
-  for (const name of options.volume) checkWrittenName(name);
+  for (const name of options.volume) checkVolumeArgument(name);
   if (isSameHome(options, other)) {
     throw new Exit("usage", `${other} is the home itself: name another home or node to exchange with`);
   }
@@ -88,10 +88,10 @@ async function sync(other: string, options: Options): Promise<void> {
       try {
         return await bringTogether(other, options, aborter.signal, onDone);
       } catch (thrown) {
-        // Whatever came of what was under way.
+        // After ^C, report the interruption instead of the error that it caused.
         aborter.signal.throwIfAborted();
         if (!options.watch || !begun) throw thrown;
-        // As a node that is started anew, or a machine that slept.
+        // The node may have restarted, or the machine slept.
         const reason = reasonOf(thrown);
         if (reason !== said) warn(`${visible(reason)}: retrying until ^C`);
         said = reason;
@@ -103,7 +103,10 @@ async function sync(other: string, options: Options): Promise<void> {
   }
 }
 
-/** Opens both sides, and exchanges their volumes: once, or with `watch` as long as both are there. `onDone` is told after each time. */
+/**
+ * Opens both sides and syncs their volumes: once, or with `watch` until a side is lost. `onDone` is called after each
+ * round.
+ */
 async function bringTogether(
   other: string,
   options: Options,
@@ -112,12 +115,12 @@ async function bringTogether(
 ): Promise<void> {
   await using mine = await ownSide(options, signal);
   await using theirs = await otherSide(other, signal);
-  await using stands = new Stands(mine, theirs);
+  await using relays = new FetchRelays(mine, theirs);
   const pairs = await shared(mine, theirs, options.volume);
   let failed = false;
   for (let isFirst = true;; isFirst = false) {
     for (const pair of pairs) {
-      if (options.watch) stands.open(pair);
+      if (options.watch) relays.open(pair);
       const isDone = await one(pair, mine, theirs, options, signal, isFirst).catch((thrown) => {
         // The other volumes go on without one that cannot be opened.
         if (options.watch || signal.aborted) throw thrown;
@@ -141,7 +144,7 @@ async function shared(mine: Side, theirs: Side, wanted: readonly string[]): Prom
   return pairsOf({ here, there }, wanted);
 }
 
-/** Whether all that there was was exchanged. */
+/** Syncs one pair of copies. Returns whether the exchange was complete. */
 async function one(
   pair: Pair,
   mine: Side,
@@ -200,7 +203,7 @@ async function one(
       : "";
     warn(`${visible(volume)}: ${visible(endingText(ended) + other)}`);
   }
-  // What was to be healed is not.
+  // Healing has failed if contents are still missing.
   if (heal && summary.absent > 0) return false;
   return ended?.kind === "done" && summary.refused.length + summary.refusedByPeer.length === 0;
 }
@@ -217,7 +220,10 @@ function hasFailed(volume: string, reason: string, { json }: Pick<Options, "json
   return false;
 }
 
-/** Whether two copies that nobody has open are found to be one without opening them, which takes most of the time of an exchange of nothing. */
+/**
+ * Whether two closed copies are known to be equal. This saves opening them, which is most of the time of an empty
+ * exchange.
+ */
 async function isOne({ here, there }: Pair, mine: Side, theirs: Side): Promise<boolean> {
   const own = await mine.known(here);
   const other = own && await theirs.known(there);
@@ -227,8 +233,8 @@ async function isOne({ here, there }: Pair, mine: Side, theirs: Side): Promise<b
 }
 
 /**
- * An exchange, and what it leads to where two copies cannot go on as they are: under another name, or after one of them has taken the state of the other, joined with its
- * own.
+ * Runs an exchange, and the recovery steps that it calls for: a copy continues as a new incarnation, or merges the other's
+ * state into its own.
  */
 async function carriedThrough(
   pair: Pair,
@@ -237,7 +243,7 @@ async function carriedThrough(
   { dryRun, heal, watch, contents }: Pick<Options, "dryRun" | "heal" | "watch" | "contents">,
   signal: AbortSignal,
 ): Promise<Carried> {
-  // Who watches would have a version each second of a file that is written all the time.
+  // With --watch, settling would make a version each second of a file that is written continuously.
   const common = { isDry: dryRun ?? false, settles: !dryRun && !watch, heals: heal ?? false };
   const [own, other] = [{ ...common, contents, name: nameOf(mine) }, { ...common, name: nameOf(theirs) }];
   for (let steps = 0;; steps++) {
@@ -252,7 +258,7 @@ async function carriedThrough(
       told === undefined || !("ended" in told) || told.ended?.kind === "done" && told.next === undefined
     );
     if (isDone || steps >= STEPS_MAX) return carried;
-    // Most exchanges do without all that comes with it.
+    // Loaded here, as most exchanges need no recovery.
     const { nextStep } = await import("../../state/worker/mod.ts");
     const step = nextStep(carried.own, carried.other);
     if (step === undefined) return carried;
@@ -292,7 +298,7 @@ async function exchanged(
   }
 }
 
-/** What a side is called to the other one, as long as that may be. */
+/** A side's name for its peer, cut to the longest allowed length. */
 function nameOf({ name }: Side): string {
   return name.slice(-NAME_LENGTH_MAX);
 }

@@ -10,7 +10,7 @@ import { defineRevoke } from "./translator/revoke.ts";
 import { defineSchema } from "./translator/schema.ts";
 import { defineTest } from "./translator/test.ts";
 
-/** In the order in which somebody who writes one comes to them. */
+/** In the order in which a translator's author needs them. */
 const COMMANDS: readonly (readonly [string, string, (command: Command) => void])[] = [
   ["new", "make a folder with the source of a new translator", defineNew],
   ["build", "build the module of a folder", defineBuild],

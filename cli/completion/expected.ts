@@ -5,7 +5,7 @@ import type { Where } from "../reach.ts";
 /** Names that only the node knows. */
 export type Kind = "paths" | "volumes" | "shares" | "snapshots" | "nodes";
 
-/** What may stand at the cursor. */
+/** The candidates for the word at the cursor. */
 export interface Expected {
   /** Commands, options or choices. A tab and a description may follow each. */
   readonly words?: readonly string[];
@@ -20,7 +20,7 @@ export interface Context {
   readonly operands: readonly string[];
 }
 
-/** By `COMMAND NAME`, where NAME is what help calls an argument, or an option's flag. The first match counts. */
+/** Keyed by `COMMAND NAME`, where NAME is an argument's name in the help, or an option's flag. The first match counts. */
 const VALUES: readonly (readonly [RegExp, Expected])[] = [
   [/^mount --with$/, { words: ["fuse", "9pfuse", "v9fs"] }],
   [/^share volume$/, { kind: "volumes", files: true }],

@@ -2,10 +2,10 @@ import { type CopySide, type FileServer, type Place, S, serverSide, type Source 
 import { loadUsers } from "../../node/users/mod.ts";
 import { host } from "../../servers/host/mod.ts";
 
-/** A copy needs no file again, and what is remembered is work for the garbage collector. */
+/** Kept small: a copy visits each file once, and cached entries only burden the garbage collector. */
 const PLACES_MAX = 256;
 
-/** The files of this machine as one end of a copy, with all that the file server of host folders can keep of them. */
+/** The files of this machine as one side of a copy, with all attributes that the host server supports. */
 export function machineSide(): CopySide & Disposable {
   const { principals, owner } = loadUsers({ users: {}, groups: {} });
   const server = host("/", { principals, placesMax: PLACES_MAX });
@@ -16,14 +16,14 @@ export function machineSide(): CopySide & Disposable {
   return Object.assign(side, { [Symbol.dispose]: () => server[Symbol.dispose]() });
 }
 
-/** What a copy takes from a path of this machine. Without `isTree` a link stands for the file that it leads to. */
+/** The source of a copy at a path of this machine. Without `isTree`, symlinks are followed. */
 export async function machineSource(machine: CopySide, path: string, isTree: boolean): Promise<Place> {
   // A pipe, as `<(command)` gives it, has no path that it could be found by again.
   const isPipe = !isTree && !await machine.stat(path, true) && (await Deno.stat(path)).isFifo;
   return { side: isPipe ? streamSide(machine, () => Deno.open(path)) : machine, path };
 }
 
-/** Bytes that come from nowhere in particular, under any path. */
+/** A stream as the source of a copy, under any path. */
 export function streamSide(
   machine: CopySide,
   open: () => Promise<Source & Disposable>,

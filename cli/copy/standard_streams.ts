@@ -18,8 +18,8 @@ export async function inputSide(machine: CopySide): Promise<CopySide> {
 }
 
 /**
- * EINVAL where the standard output goes on behind the end of this very file, as by `>> FILE`: what is printed would be read
- * again, without end. Whether it is another one for sure.
+ * Throws EINVAL if the standard output appends to this file (`>> FILE`), which would never end. Returns whether the output
+ * is certainly another file.
  */
 export async function checkOutput(file: RemoteFile): Promise<boolean> {
   const { isFile, size } = await Deno.stat(OUTPUT);

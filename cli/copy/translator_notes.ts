@@ -4,7 +4,7 @@ import { escapeLines } from "../../lib/escape.ts";
 import { note } from "../output.ts";
 
 /** Prints what the translators of a computed file wrote to standard error. A known `mode` saves a request. */
-export async function sayNotes(tree: Tree, path: string, mode?: number): Promise<void> {
+export async function printNotes(tree: Tree, path: string, mode?: number): Promise<void> {
   if (tree.client.dialect !== "9P2000.L") return;
   try {
     mode ??= (await tree.stat(path, { follow: true })).mode;

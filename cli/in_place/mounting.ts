@@ -29,7 +29,7 @@ export async function mountPlacements(home: string): Promise<void> {
   }
 }
 
-/** What to do about a folder that is not mounted. */
+/** Advice for a folder that is not mounted. */
 export function adviceFor(placement: Placement): string {
   const { folder, subscribed } = placement;
   const command = subscribed === undefined
@@ -53,7 +53,7 @@ export async function unmountPlacements(home: string): Promise<void> {
   }
 }
 
-/** Does not look into the folder: a node that did would wait for itself. */
+/** Reads only the mount table: a node that accessed its own mount would deadlock. */
 export function isMounted(home: string, { folder }: Placement): boolean {
   const mounted = mountedAt(folder);
   // The home may have been named through a symlink.
@@ -61,7 +61,7 @@ export function isMounted(home: string, { folder }: Placement): boolean {
   return mounted?.type === "fuse.lux9" && sources.includes(mounted.source);
 }
 
-/** Does all that follows the rename, as far as it is not done. Never mounts over files. */
+/** Completes the remaining steps after the rename. Never mounts over files. */
 export async function mountPlacement(tree: Tree, home: string, placement: Placement): Promise<void> {
   const { folder, name, stage } = placement;
   if (stage !== "placed") writePlacement(home, { ...placement, stage: "placed" });

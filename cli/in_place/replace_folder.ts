@@ -80,8 +80,8 @@ export async function replaceFolder(tree: Tree, replacement: Replacement): Promi
 }
 
 /**
- * Throws what keeps the volume `name` from taking the place of a plain folder. Makes a folder that is not there, and opens the closed
- * mount point that a lost home has left. Returns whether the folder is empty, so that nothing has to be set aside.
+ * Throws unless the volume `name` can replace the plain folder. Creates a missing folder, and reopens a mount point left
+ * by a lost home. Returns whether the folder is empty, so that nothing has to be set aside.
  */
 export function checkAdoptable(home: string, folder: string, name: string): boolean {
   const other = readPlacements(home).find((one) => one.name === name && one.folder !== folder);

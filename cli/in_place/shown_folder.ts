@@ -19,8 +19,8 @@ export function placementOf(home: string | undefined, volume: string | undefined
 }
 
 /**
- * Unmounts a folder while `act` renames or replaces its volume, and mounts it again whatever comes of that. It then shows the volume
- * whose id `act` returns; else the same one as before, whatever that is called now.
+ * Unmounts a folder while `act` renames or replaces its volume, and remounts it even after an error. The folder then shows
+ * the volume whose id `act` returned, else the previous volume under its current name.
  */
 export async function whileUnmounted(
   tree: Tree,

@@ -1,4 +1,4 @@
-/** Brings the files that a node has of its own into a shared volume: `lux9 subscribe --merge` and `--in-place`. */
+/** Merges a node's own files into a shared volume: `lux9 subscribe --merge` and `--in-place`. */
 import { type Place, remoteSide, type Tree } from "../../9p/mod.ts";
 import { volumeOf, volumesOf } from "../../faces/client/control/mod.ts";
 import { adoptFolder, pathOfVolume, placementOf, whileUnmounted } from "./mod.ts";
@@ -6,10 +6,10 @@ import { plural, print, visible, warn } from "../output.ts";
 import { mergeInto } from "../mesh/merge_volumes.ts";
 import { meshStatusOf, orderMesh } from "../mesh/order_mesh.ts";
 
-/** The ending of a volume that made room, and of a file that differs from the shared one. */
+/** The suffix of a volume that was renamed for the shared one, and of a file that differs from the shared one. */
 export const BEFORE = "before";
 
-/** Puts the files of the volume with the id `own` into the volume `name`. A folder that showed the one shows the other from then on. */
+/** Merges the volume with the id `own` into the volume `name`. A folder that showed the first now shows the second. */
 export async function takeUpVolume(
   tree: Tree,
   home: string | undefined,
@@ -18,7 +18,7 @@ export async function takeUpVolume(
 ): Promise<void> {
   const merge = async () => {
     const before = (await volumesOf(tree)).find(({ volume }) => volume === own);
-    // One that was never written to was removed to make room.
+    // An empty volume was removed instead of renamed.
     if (before !== undefined) {
       const path = await pathOfVolume(tree, before.name);
       await addFiles(

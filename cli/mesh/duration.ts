@@ -3,7 +3,7 @@ import { InvalidArgumentError } from "commander";
 const SECONDS = { s: 1, m: 60, h: 3600, d: 86_400, w: 604_800 } as const;
 const SECONDS_MAX = 366 * SECONDS.d;
 
-/** Seconds of `30m`, `12h`, `7d`. For commander: what is wrong is the usage. */
+/** Parses `30m`, `12h` or `7d` into seconds, for commander. Bad text is a usage error. */
 export function secondsOf(text: string): number {
   const [, count, unit] = /^(\d{1,6})([smhdw])$/.exec(text) ?? [];
   const seconds = Number(count) * SECONDS[unit as keyof typeof SECONDS];

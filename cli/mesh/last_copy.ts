@@ -5,7 +5,7 @@ import { visible, warn } from "../output.ts";
 import { meshStatusOf, orderMesh } from "./order_mesh.ts";
 import { amountText, shortfalls } from "./volume_row.ts";
 
-/** Orders something that removes the contents of a shared volume here, unless they may be the last ones. Exit code 2 then. */
+/** Sends a command that removes the local contents of a shared volume. Exit code 2 if they may be the last copy. */
 export async function orderIfKept(
   tree: Tree,
   volume: string,
@@ -32,7 +32,7 @@ export async function orderIfKept(
   }
 }
 
-/** For a copy that is on its own from now on, and so fetches nothing. `shared` is its status from before. */
+/** Warns of contents that a detached copy lacks and can no longer fetch. `shared` is its status before detaching. */
 export function warnOfMissing(shared: VolumeStatus | undefined, remedy: string): void {
   const missing = shared?.here?.missing;
   if (!missing?.files) return;

@@ -6,9 +6,9 @@ import { progress } from "../terminal/mod.ts";
 import { shown } from "../transfer.ts";
 
 export interface Merged {
-  /** Files that are in the other directory now, too. */
+  /** The number of files added to the target. */
   readonly added: number;
-  /** Where a file stands that has other contents than the one of its name. */
+  /** The paths of files that were put beside a different file of the same name. */
   readonly beside: readonly string[];
 }
 
@@ -122,7 +122,7 @@ async function repositoryAt(target: Place, ownNames: ReadonlySet<string>): Promi
   return { path: below(target, "").path, packedRefs };
 }
 
-/** What `source` would do to the repository as the new file or folder `target`. */
+/** How adding `source` as `target` would affect the git repository. */
 async function effectOn(
   { path, packedRefs }: Repository,
   source: Place,

@@ -2,7 +2,7 @@ import { recoverySigner } from "../../mesh/member/mod.ts";
 import { Exit } from "../exit.ts";
 import { progress } from "../terminal/mod.ts";
 
-/** The words for `/mesh/ctl` that have the key on paper sign, as somebody types it. Nothing unless that is wanted. */
+/** Asks for the recovery key, and returns the words for `/mesh/ctl` that sign with it. Empty if it is not wanted. */
 export async function recoveryWords(isWanted: boolean | undefined): Promise<string[]> {
   if (!isWanted) return [];
   progress.end();
@@ -10,7 +10,7 @@ export async function recoveryWords(isWanted: boolean | undefined): Promise<stri
     ? prompt("Recovery key:")
     : await new Response(Deno.stdin.readable).text();
   if (!typed?.trim()) throw new Exit("usage", "No recovery key was typed");
-  // What is mistyped is said here, and sent nowhere.
+  // A mistyped key is reported here, and never sent.
   recoverySigner(typed);
   return [`recovery=${typed.replace(/\s+/g, "")}`];
 }

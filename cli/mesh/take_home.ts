@@ -3,8 +3,8 @@ import { homeOf } from "../home.ts";
 import type { Where } from "../reach.ts";
 
 /**
- * Does something with the home that the options name: by the node that runs on it, or by itself while none does and nobody else
- * has it. A home that is not there yet is made.
+ * Acts on the home that the options name: through its node if one runs, else directly while holding its lock. Creates a
+ * missing home.
  */
 export async function withHome<T>(
   where: Where,

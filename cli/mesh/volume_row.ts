@@ -30,12 +30,12 @@ function hereText(here: Here): string {
   return `${at.join(" ")} ${[...how, ...notes].join(", ")}${why}`;
 }
 
-/** All that keeps a copy from being equal to the others. */
+/** The reasons why a copy is not equal to the others. */
 export function shortfalls(here: Here): string[] {
   const { copies, unsent, missing, complete = [] } = here;
   const connected = copies.filter(({ state }) => state !== "away");
   const isKept = connected.some(({ node }) => complete.includes(node));
-  // Which nodes have all is judged by the files that this node knows of.
+  // A peer counts as complete if it has the files that this node knows of.
   const isBehind = connected.some(({ behind = 0, unsent }) => behind < 0 || unsent?.files);
   return [
     ...copies.length === 0 ? ["no other node has a copy"] : [],

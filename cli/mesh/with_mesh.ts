@@ -14,7 +14,7 @@ import { meshStatusOf, readMesh } from "./order_mesh.ts";
 const MEET_MS = 3000;
 const LOOK_MS = 50;
 
-/** Does something with the mesh of a node. Where none runs on a home that is in a mesh, one runs for this long. */
+/** Acts on the mesh of a node. If the home is in a mesh and no node runs, starts one for the duration. */
 export async function withMesh<T>(where: Where, act: (tree: Tree) => Promise<T>): Promise<T> {
   await using stack = new AsyncDisposableStack();
   const tree = await reach(where).then((tree) => stack.use(tree), async (thrown) => {
@@ -40,7 +40,7 @@ async function startTemporary(home: string, stack: AsyncDisposableStack): Promis
     await Tree.dial({ net: "unix", path }, { ...processClaim(), principals: machinePrincipals() }),
   );
   stack.defer(async () => {
-    // Whoever answers has heard what the command changed. After `leave` there is nobody to ask.
+    // A peer that answers has received the change. After `leave` there are no peers to ask.
     await pingAll(tree).catch(() => {});
     note("The node ran only for this command. Others reach it while lux9 up runs");
   });

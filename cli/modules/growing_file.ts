@@ -1,6 +1,6 @@
 import { NineError } from "../../os/mod.ts";
 
-/** A file that one writes while another one reads it from the start on. */
+/** A file that one pipeline stage writes while the next reads it. */
 export class GrowingFile {
   #file: Deno.FsFile | undefined;
   #written = 0;
@@ -15,7 +15,7 @@ export class GrowingFile {
 
   /** The file has at least so many bytes now. */
   grew(bytes: number): void {
-    // Opened at once: a writer that fails removes its file, and what it had written so far is still read.
+    // Opened at once: a failing writer removes its file, and the output so far must stay readable.
     this.#file ??= Deno.openSync(this.path);
     this.#written = Math.max(this.#written, bytes);
     this.#wake();
@@ -26,7 +26,7 @@ export class GrowingFile {
     this.#wake();
   }
 
-  /** What was written is still read; then comes this. */
+  /** The reader gets the bytes written so far, then this error. */
   fail(failure: NineError): void {
     this.#failure ??= failure;
     this.end();
@@ -37,7 +37,7 @@ export class GrowingFile {
     this.#waiting = Promise.withResolvers();
   }
 
-  /** Fills `into` with what comes next, waiting for at least a byte of it; 0 at the end. */
+  /** Reads the next bytes, waiting for at least one. Returns 0 at the end. */
   async read(offset: number, into: Uint8Array): Promise<number> {
     checkNext(offset, this.#read);
     while (this.#read === this.#written) {
@@ -61,7 +61,7 @@ export class GrowingFile {
   }
 }
 
-/** What comes through a pipe comes once: a run cannot begin again. */
+/** A pipe can be read only once, so a run cannot be retried. */
 export function checkNext(offset: number, expected: number): void {
   if (offset === expected) return;
   throw new NineError("ESPIPE", `The input was to be read from byte ${offset} on and is at byte ${expected}`);

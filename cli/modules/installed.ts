@@ -16,8 +16,8 @@ import { MANIFEST, type ModuleFiles, WASM } from "./module_files.ts";
 import { wasmShape } from "./wasm_shape.ts";
 
 /**
- * What is checked before anything is sent: that the engine could run the module, and that its manifest is one under the
- * name that it is to have. Gives the text to install, undefined where there is none.
+ * Checks before installing that the engine can run the module, and that its manifest is valid under the new name. Returns
+ * the manifest's text, if there is one.
  */
 export async function checkForInstall(files: ModuleFiles, name: string): Promise<string | undefined> {
   checkName(name);
@@ -31,8 +31,8 @@ export async function checkForInstall(files: ModuleFiles, name: string): Promise
 }
 
 /**
- * Puts a module that was checked into the tree. Each file is written under another name and then renamed, so that nobody
- * finds a part of one; what was installed under the name is replaced.
+ * Installs a checked module, replacing any of that name. Each file is written under a temporary name and renamed, so that
+ * no reader sees a partial file.
  */
 export async function install(
   tree: Tree,
@@ -47,14 +47,14 @@ export async function install(
     if (errnoOf(thrown) === Errno.ENOENT) throw noTranslators();
     if (errnoOf(thrown) !== Errno.EEXIST) throw await withReason(tree, folder, thrown);
   }
-  // The manifest first: without its module it is nothing, and the old module has what it asks for in either case.
+  // The manifest first: without a module it has no effect.
   if (manifest !== undefined) await put(tree, `${folder}/${MANIFEST}`, new TextEncoder().encode(manifest));
   await put(tree, `${folder}/${WASM}`, bytes);
   if (manifest === undefined) await removeIfThere(tree, `${folder}/${MANIFEST}`);
 }
 
 async function put(tree: Tree, path: string, bytes: Uint8Array): Promise<void> {
-  // No name of a module's own file, and none that two installers share.
+  // The name differs from every file of a module, and between concurrent installers.
   const temporary = `${path}.${crypto.randomUUID().slice(0, 8)}.tmp`;
   try {
     await tree.writeFile(temporary, bytes, 0o644);
@@ -65,7 +65,7 @@ async function put(tree: Tree, path: string, bytes: Uint8Array): Promise<void> {
   }
 }
 
-/** Removes an installed module with all that is in its folder; whether a built-in one takes its place. */
+/** Removes an installed module and its folder. Returns whether a built-in module takes its place. */
 export async function uninstall(tree: Tree, name: string): Promise<boolean> {
   checkName(name);
   const folder = `${TRANSLATORS}/${name}`;
@@ -77,7 +77,7 @@ export async function uninstall(tree: Tree, name: string): Promise<boolean> {
     );
   }
   try {
-    // It first: what the node shows beside it goes with it.
+    // The module first: the files that the node generates beside it disappear with it.
     await tree.remove(`${folder}/${WASM}`);
     await removeTree(tree, folder);
   } catch (thrown) {
@@ -94,7 +94,7 @@ async function removeIfThere(tree: Tree, path: string): Promise<void> {
   }
 }
 
-/** What the node has against it, where it tells; the errno's own words where not. */
+/** The node's reason for refusing, if it gives one; else the errno's text. */
 async function withReason(tree: Tree, path: string, thrown: unknown): Promise<NineError> {
   const code = errnoName(errnoOf(thrown));
   const errors = await readErrors(tree).catch(() => []);

@@ -36,7 +36,7 @@ export function requestOf(
     module: { hash: module.hash, path: module.path },
     args: [module.name, ...argv],
     limits: { ...runLimits(module.manifest.limits), wallMs: timeMs },
-    // Of what is known before the input is: the same module and arguments see the same randomness.
+    // The input is not known yet, so the seed depends only on the module and its arguments.
     seed: createHash("sha256").update(JSON.stringify(["lux9 run", module.hash, ...argv])).digest(),
     stdin,
     output,
@@ -48,9 +48,9 @@ export function requestOf(
 export interface PipelineOptions {
   readonly engine: WasmEngine;
   readonly stdin: Stdin;
-  /** Takes the output as it comes. What it throws ends the pipeline. */
+  /** Receives the output as it comes. An exception ends the pipeline. */
   write(bytes: Uint8Array): Promise<void>;
-  /** For what the modules write, until it is read. */
+  /** Holds the output of the modules until it is read. */
   readonly folder: string;
   readonly timeMs: number;
   readonly signal: AbortSignal;
@@ -59,13 +59,13 @@ export interface PipelineOptions {
 export interface StepResult {
   readonly step: Step;
   readonly result: RunResult;
-  /** It failed, and the step after it had enough before that. */
+  /** The step failed after the next step had stopped reading, so its failure does not count. */
   readonly isMoot: boolean;
 }
 
 /**
- * Runs all steps at once, each in a Worker of its own, which reads what the one before has written so far. Resolves with
- * what became of each; a step that ends before its input does ends those before it, as a shell's pipe would.
+ * Runs all steps at once, each in its own Worker, reading the output of the step before. Returns the result of each. A
+ * step that exits early stops the earlier ones, as in a shell's pipe.
  */
 export async function runPipeline(steps: readonly Step[], options: PipelineOptions): Promise<StepResult[]> {
   const files = steps.map((_, i) => new GrowingFile(join(options.folder, `output.${i}`)));
@@ -126,7 +126,7 @@ async function drain(file: GrowingFile, write: (bytes: Uint8Array) => Promise<vo
   }
 }
 
-/** The failure to tell of: not one that only followed from another. */
+/** The failure to report: the cause, not a consequence of it. */
 export function firstFailure(results: readonly StepResult[]): StepResult | undefined {
   const failed = results.filter(({ result, isMoot }) =>
     result.failure && result.failure.reason !== "aborted" && !isMoot

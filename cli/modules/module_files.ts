@@ -23,7 +23,10 @@ export interface ModuleFiles {
   readonly manifestText: string | undefined;
 }
 
-/** Reads a folder with `module.wasm` and maybe `manifest.yaml`, or a file. ENOENT, EFBIG, or what is wrong with it. */
+/**
+ * Reads a `.wasm` file, or a folder with `module.wasm` and an optional `manifest.yaml`. Throws ENOENT, EFBIG, or the
+ * reason why it is invalid.
+ */
 export async function readModuleFiles(path: string): Promise<ModuleFiles> {
   const isFolder = (await statOf(path))?.isDirectory;
   const wasm = isFolder ? join(path, WASM) : path;
@@ -37,7 +40,7 @@ export async function readModuleFiles(path: string): Promise<ModuleFiles> {
   }
   const bytes = await Deno.readFile(wasm);
   const hash = createHash("sha256").update(bytes).digest("hex");
-  // A manifest is of the module that has the name by which modules are installed; others are of somebody else.
+  // A manifest belongs only to `module.wasm`, not to other modules in its folder.
   const manifestText = basename(wasm) === WASM
     ? await readManifest(join(dirname(wasm), MANIFEST))
     : undefined;
@@ -47,7 +50,7 @@ export async function readModuleFiles(path: string): Promise<ModuleFiles> {
   return { name: manifest.name, path: wasm, bytes, hash, manifest, manifestText };
 }
 
-/** A name out of the file's, or its folder's; people choose another by `--name`. */
+/** The default name, from the file or its folder. `--name` overrides it. */
 function nameFrom(wasm: string): string {
   const file = basename(wasm) === WASM ? basename(dirname(resolve(wasm))) : basename(wasm, ".wasm");
   const name = file.toLowerCase().replace(/[^a-z0-9-]+/g, "-").replace(/^[^a-z]+/, "").slice(0, 32);

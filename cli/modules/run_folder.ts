@@ -1,12 +1,12 @@
 import { join } from "node:path";
 
-/** What a version that named folders after their process has left is removed at this age, ms. */
+/** Earlier versions left folders without a lock. These are removed at this age, ms. */
 const UNLOCKED_AGE_MS = 24 * 3_600_000;
 
 /**
- * A folder for this process, gone with the value. What a process that was killed has left goes as well: each holds a lock
- * on its folder, which the kernel ends with it and which also holds between containers, where its number says nothing. In
- * the home, as what is temporary elsewhere is often memory.
+ * A temporary folder for this process, removed on disposal. Folders of killed processes are removed too: each owner holds
+ * a lock, which the kernel releases at its death and which, unlike a pid, is valid across containers. The folder is in the
+ * home, because /tmp is often in memory.
  */
 export async function runFolder(home: string): Promise<{ readonly path: string } & AsyncDisposable> {
   const folder = join(home, "cache", "runs");
@@ -15,7 +15,7 @@ export async function runFolder(home: string): Promise<{ readonly path: string }
   while (true) {
     const path = await Deno.makeTempDir({ dir: folder, prefix: "run-" });
     const lock = await lockIfThere(path);
-    // Somebody who cleans up may have taken it for one that was left.
+    // Another process may have removed the folder as abandoned before it was locked.
     if (lock === undefined) continue;
     return {
       path,
@@ -30,7 +30,7 @@ export async function runFolder(home: string): Promise<{ readonly path: string }
 async function lockIfThere(path: string): Promise<Deno.FsFile | undefined> {
   try {
     const lock = await Deno.open(path);
-    // NFS locks no folders; there nobody gets the lock either to remove it.
+    // NFS cannot lock folders. No other process can then lock and remove it either.
     await lock.lock(true).catch(() => {});
     if ((await Deno.stat(path)).ino === (await lock.stat()).ino) return lock;
     lock.close();
@@ -43,7 +43,7 @@ async function removeIfLeft(path: string, isUnlocked: boolean): Promise<void> {
   try {
     using folder = await Deno.open(path);
     const { mtime } = await folder.stat();
-    // One of a time to come was made with a clock that was ahead.
+    // A time in the future comes from a clock that was ahead.
     if (isUnlocked && Math.abs(Date.now() - (mtime?.getTime() ?? 0)) < UNLOCKED_AGE_MS) return;
     if (folder.tryLockSync(true)) await Deno.remove(path, { recursive: true });
   } catch {

@@ -1,6 +1,6 @@
 import { NineError, reasonOf } from "../../os/mod.ts";
 
-/** What a module brings and what it wants, as far as its sections say. */
+/** The imports and exports in a module's sections. */
 export interface WasmShape {
   /** `wasi_snapshot_preview1.fd_read`, sorted. */
   readonly imports: readonly string[];
@@ -12,8 +12,8 @@ const MAGIC = [0x00, 0x61, 0x73, 0x6d];
 const MODULE_VERSION = 1;
 
 /**
- * The imports and exports of a WASI command. EINVAL where the engine could not run it, with what it is instead: a
- * component, a library without a start, or no WebAssembly at all. Nothing of it is run.
+ * The imports and exports of a WASI command, without running it. Throws EINVAL, naming the kind of file, for a component,
+ * a library without `_start`, or a file that is not WebAssembly.
  */
 export async function wasmShape(bytes: Uint8Array<ArrayBuffer>, what: string): Promise<WasmShape> {
   if (bytes.length < 8 || MAGIC.some((byte, i) => bytes[i] !== byte)) {

@@ -7,7 +7,7 @@ import { reach, type Where } from "../reach.ts";
 import { type MountOptions, waitMsOf } from "./options.ts";
 import { log, startMount } from "./running.ts";
 
-/** What 9P reserves for the header of a read or write, bytes. */
+/** The room that 9P reserves for the header of a read or write, bytes. */
 const IOHDRSZ = 24;
 /** How long a server may be silent before it counts as gone, ms: `--wait`, within these bounds. */
 const SILENT_MS_MIN = 4000;

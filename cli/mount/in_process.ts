@@ -27,7 +27,7 @@ export async function inProcessMount(folder: string, options: NodeMountOptions):
   };
 }
 
-/** Resolves with what ends the mount, which never throws. */
+/** Returns the function that ends the mount, which never throws. */
 async function serve(
   node: RunningNode,
   folder: string,

@@ -5,13 +5,13 @@ import { dataFolder } from "../folders.ts";
 import { homeOf, isHome } from "../home.ts";
 import { isWithin, mountedAt, realFolder } from "./mounts.ts";
 
-/** What must stay in view while a tree is mounted: where it is, and what it is to people. */
+/** A path that a mount must not hide, and its description. */
 export interface Needed {
   readonly path: string;
   readonly what: string;
 }
 
-/** What every command needs, and the home of a node: the one that `--home` names, else the user's own, if it is there. */
+/** The program's own folders, and the node's home: the one that `--home` names, else the user's if it exists. */
 export function neededWith(option: string | undefined): Needed[] {
   const packages = Deno.env.get("DENO_DIR");
   const home = option === undefined && dataFolder() === undefined ? undefined : homeOf(option);
@@ -24,7 +24,7 @@ export function neededWith(option: string | undefined): Needed[] {
   ];
 }
 
-/** What a mount on that folder would hide; undefined where that is nothing of these. */
+/** The needed path that a mount on the folder would hide, if any. */
 export function hiddenBy(folder: string, needed: readonly Needed[]): Needed | undefined {
   return needed.find(({ path }) => isWithin(realFolder(path), folder));
 }
@@ -47,7 +47,7 @@ export function suggestedMountPoint(needed: readonly Needed[], above = userFolde
   return "/mnt";
 }
 
-/** What is mounted is not looked at: its server may hang. */
+/** Does not access a mount point: its server may hang. */
 function isFree(folder: string): boolean {
   if (mountedAt(realFolder(folder))) return false;
   try {

@@ -12,8 +12,8 @@ export interface Located {
 }
 
 /**
- * Takes paths inside a mount, also relative ones, for the paths that they have in the tree. Without `--addr` and `--home`, the
- * node is the one that is mounted there. Other paths stay as they are.
+ * Translates paths inside a mount, also relative ones, into paths of the tree. Without `--addr` and `--home`, the node is
+ * the mounted one. Other paths are unchanged.
  */
 export async function locate(given: readonly string[], where: Where): Promise<Located> {
   const mounts = readMounts();

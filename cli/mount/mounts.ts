@@ -2,8 +2,8 @@ import { joinPath, resolvePath } from "../../os/mod.ts";
 import { type Mounted, readMounts } from "../../servers/host/mount_table.ts";
 
 /**
- * The folder without symlinks in its path, as the kernel lists it. What is mounted on it is not looked at: asking a
- * file system whose server is gone would hang. A path that leads nowhere stays as it is.
+ * The folder's path without symlinks, as the kernel lists it. A mount on it is not accessed, since a dead server would
+ * hang. A path that does not resolve is unchanged.
  */
 export function realFolder(folder: string): string {
   const path = resolvePath(folder);
@@ -15,7 +15,7 @@ export function realFolder(folder: string): string {
   }
 }
 
-/** What is mounted on that folder at last, undefined where it is no mount point. `folder` is a `realFolder`. */
+/** The topmost mount on the folder; undefined if it is no mount point. `folder` is a `realFolder`. */
 export function mountedAt(folder: string): Mounted | undefined {
   return readMounts().findLast((mount) => mount.path === folder);
 }

@@ -15,7 +15,7 @@ export interface MountOptions extends Where {
 
 const WAIT_SEC = 60;
 const WAIT_SEC_MAX = 7 * 24 * 3600;
-/** What mount(8) and mount.fuse3 pass on, and is theirs or cannot be changed. */
+/** Options that mount(8) and mount.fuse3 pass on, and that are ignored here. */
 const IGNORED = /^(rw|(no)?(dev|suid|auto|atime)|exec|relatime|defaults|nofail|_netdev|x-.*|)$/;
 
 /** How long programs wait for a server that is away, ms. */

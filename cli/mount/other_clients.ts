@@ -34,7 +34,7 @@ export async function mountBy(way: Way, folder: string): Promise<void> {
   }
 }
 
-/** 9pfuse where `--with` names it, else v9fs. Throws what is missing for it. */
+/** 9pfuse if `--with` names it, else v9fs. Throws if a prerequisite is missing. */
 export async function otherClient(address: Address, folder: string, options: MountOptions): Promise<Way> {
   if (options.with === "9pfuse") {
     const program = findProgram("9pfuse");

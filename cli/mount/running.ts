@@ -14,7 +14,7 @@ const STOP_MS_MAX = 30_000;
 /** A mount that this process serves. It is removed if the process dies. */
 export interface RunningMount {
   readonly session: FuseSession;
-  /** Writes what is mapped, unmounts unless somebody else has, and fails what still comes. */
+  /** Flushes mapped pages, unmounts if still mounted, and fails later requests. */
   stop(): Promise<void>;
 }
 

@@ -19,8 +19,8 @@ exec "$@"`;
 const WITH_SIGNAL = 'setpriv --pdeathsig USR1 true && exec setpriv --pdeathsig USR1 "$@"; exec "$@"';
 
 /**
- * Starts a shell that unmounts if this process dies. Returns what dismisses it. fusermount3's auto_unmount does not help root
- * without that program, nor a daemon that cannot die.
+ * Starts a shell that unmounts if this process dies, and returns the function that dismisses it. fusermount3's
+ * auto_unmount helps neither root without that program, nor a daemon that cannot die.
  */
 export function startSweeper({ id, device, path }: Mounted): () => Promise<void> {
   const unmount = Deno.uid() === 0 ? ["umount", "-f", "-l", path] : [findFusermount()!, "-u", "-z", path];

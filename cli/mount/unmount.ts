@@ -20,7 +20,7 @@ export async function unmount(
   const { code, text } = await run(program, args);
   if (code !== 0) {
     if (Deno.uid() !== 0 && !isFuse(mounted)) {
-      // Whatever umount(8) says to others, such as that there is no such file.
+      // umount(8) gives other users misleading messages, such as that there is no such file.
       const byHand = [program, ...args].map(shellWord).join(" ");
       throw new Exit(
         "failed",

@@ -1,6 +1,6 @@
 import type { End } from "../../faces/client/conflicts/mod.ts";
 
-/** Both ends of an exchange, which are opened at once, as the stores of homes take their time. Where one cannot be, none stays open. */
+/** Opens both ends of an exchange in parallel, as opening a store is slow. If one fails, the other is closed. */
 export async function bothEnds(mine: Promise<End>, theirs: Promise<End>): Promise<[End, End]> {
   const opened = await Promise.allSettled([mine, theirs]);
   const [own, other] = opened;

@@ -2,28 +2,28 @@ import { FRAME } from "../../state/volume/mod.ts";
 import type { Told, Wish } from "../../state/worker/mod.ts";
 import { type End, wordOf } from "../../faces/client/conflicts/mod.ts";
 
-/** What each of two copies told at the end of an exchange; undefined for one that ended without a word. */
+/** The final report of each copy; undefined for a copy that ended without one. */
 export interface Carried {
   readonly own: Told | undefined;
   readonly other: Told | undefined;
 }
 
 /**
- * Carries an exchange between two copies, each of which is told what is wanted of it, until both have ended, or one of them could not go on. `onTold` hears what the own one tells meanwhile. Throws what `signal` is
- * aborted with; what was acknowledged by then stays.
+ * Sends each copy its request, then relays frames between them until both have ended or one fails. `onProgress` receives the
+ * local copy's progress. An abort throws the signal's reason; acknowledged changes stay.
  */
 export async function carry(
   own: End,
   other: End,
   wishes: readonly [Partial<Wish>, Partial<Wish>],
   signal: AbortSignal,
-  onTold: (told: Told) => void = () => {},
+  onProgress: (told: Told) => void = () => {},
 ): Promise<Carried> {
   await own.write(wordOf(wishes[0]));
   await other.write(wordOf(wishes[1]));
   const told: { own?: Told; other?: Told } = {};
   const stopped = new AbortController();
-  // Of each exchange its own, as a signal keeps whoever listened to it.
+  // A signal for each exchange, because a signal retains its listeners.
   const either = AbortSignal.any([signal, stopped.signal]);
 
   async function pump(from: End, to: End, who: "own" | "other"): Promise<void> {
@@ -31,16 +31,16 @@ export async function carry(
       const frames = await from.read(either);
       if (frames.length === 0) {
         const last = told[who];
-        // The other one would wait for what never comes.
+        // Otherwise the other copy would wait forever.
         if (last === undefined || "failed" in last || "progress" in last) stopped.abort();
         return;
       }
       for (const frame of frames) {
         if (frame.kind === FRAME.word) {
           told[who] = JSON.parse(new TextDecoder().decode(frame.payload)) as Told;
-          if (who === "own") onTold(told[who]);
+          if (who === "own") onProgress(told[who]);
         } else {
-          // One that has ended hears no more, and has told why.
+          // A copy that has ended accepts no more frames, and has reported why.
           await to.write(frame).catch(() => {});
         }
       }

@@ -7,19 +7,19 @@ export interface Named {
   readonly id: string | undefined;
 }
 
-/** What two sides have, by what they are called. */
+/** The volumes and the names of both sides. */
 export interface Sides {
   readonly here: { readonly name: string; readonly volumes: readonly Named[] };
   readonly there: { readonly name: string; readonly volumes: readonly Named[] };
 }
 
-/** Two copies of one volume, which may be called another name on each side. */
+/** Two copies of one volume, whose name may differ between the sides. */
 export interface Pair {
   readonly here: string;
   readonly there: string;
 }
 
-/** The copies to bring together: those of the volumes that are `wanted`, by their names here, or all that both sides have. */
+/** The pairs to sync: the `wanted` volumes, by their local names, or all that both sides have. */
 export function pairsOf({ here, there }: Sides, wanted: readonly string[]): Pair[] {
   const found = (own: Named): Pair | undefined => {
     const copies = there.volumes.filter((other) => isCopy(own, other));

@@ -2,7 +2,7 @@ import { order, volumesOf } from "../../faces/client/control/mod.ts";
 import { takeHome } from "../../node/home/mod.ts";
 import { reach } from "../reach.ts";
 
-/** Has the node of a home serve a volume that is new in it: where it shows it. Nowhere while no node runs. */
+/** Tells the home's node to serve a new volume, and returns its mount points. Empty if no node runs. */
 export async function serveOnNode(home: string, volume: string): Promise<readonly string[]> {
   const taken = await takeHome(home);
   if (taken.by === "nobody") taken.lock.release();

@@ -17,7 +17,7 @@ export const NOTHING: Summary = {
 };
 export const NOTHING_TO_SEND = "0 records to send, 0 to receive";
 
-/** What went which way. */
+/** Describes the changes sent and received. */
 export function movedText({ sent, received }: Summary): string {
   if (sent.records + received.records + sent.chunks + received.chunks === 0) return "nothing to exchange";
   const text = ({ records, chunks, recordBytes, chunkBytes }: Summary["sent"]) =>
@@ -25,12 +25,12 @@ export function movedText({ sent, received }: Summary): string {
   return `${text(sent)} sent, ${text(received)} received`;
 }
 
-/** How far an exchange is. */
+/** Describes the progress of an exchange. */
 export function progressText(progress: Extract<Told, { progress: unknown }>["progress"]): string {
   return "bytes" in progress ? `${bytesText(progress.bytes)} of a copy's state` : movedText(progress);
 }
 
-/** What is still not here after an exchange. */
+/** Describes the contents that are still missing after an exchange. */
 export function absentText({ absent }: Summary): string {
   return `${plural(absent, "piece")} of contents ${
     absent === 1 ? "is" : "are"
@@ -38,7 +38,7 @@ export function absentText({ absent }: Summary): string {
     "sync with a copy that has them. Until then, files that need them cannot be read in full";
 }
 
-/** What a new copy lacks as the other one could not give it. */
+/** Describes the contents that a clone lacks because its source did not have them. */
 export function lackingText({ count, paths }: LackingFiles, damaged: number): string {
   const names = paths.map(visible).join(", ") + (count > paths.length ? ", …" : "");
   const why = damaged > 0 ? ` (${plural(damaged, "chunk")} arrived damaged)` : "";

@@ -13,7 +13,7 @@ export class HelpfulCommand extends Command {
     this.configureOutput({
       getOutHelpWidth: () => width(process.stdout),
       getErrHelpWidth: () => width(process.stderr),
-      // What is styled here is plain already where it has to be.
+      // `styled` already leaves out colours where they are unwanted.
       getOutHasColors: () => true,
       getErrHasColors: () => true,
       outputError: (text, write) => write(text.replace(/^error:/, styledError("red", "error:"))),
@@ -37,8 +37,8 @@ export class HelpfulCommand extends Command {
 }
 
 /**
- * Breaks lines that are too long between words. The line after such a one goes on with its paragraph; all other breaks stay,
- * and so do lines that begin with a blank, which are examples.
+ * Wraps long lines between words, and joins the next line to the same paragraph. Other line breaks stay, and so do
+ * indented lines, which are examples.
  */
 export function fitted(text: string, columns = COLUMNS_MAX): string {
   const lines: string[] = [];

@@ -1,23 +1,23 @@
 import { escapeText } from "../../lib/escape.ts";
 
-/** What a command writes its line of progress to. */
+/** The terminal that shows the progress line. */
 export interface ProgressTerminal {
   /** False where the stream is a file or a pipe. */
   isThere(): boolean;
-  /** How wide it is; undefined where nothing may be written to it now. */
+  /** Its width; undefined while it must not be written to. */
   columns(): number | undefined;
   write(text: string): void;
 }
 
-/** How long a command may print nothing before it says that it goes on, ms. */
+/** How long a command may be silent before the progress line appears, ms. */
 const SILENT_MS = 2000;
-/** How often the line is drawn anew while nothing new is told, and at most, ms. */
+/** The interval between redraws without updates, and the shortest one with updates, ms. */
 const TICK_MS = 1000;
 const DRAW_MS = 200;
 
 /**
- * The last line of a terminal, which says that a command goes on: `volume gc: 12 s`, and what the command tells of its work.
- * It comes when nothing was printed for a while, is rewritten in place, and gives way to whatever is printed.
+ * The progress line, such as `volume gc: 12 s`, with details from the command. It appears after a silence, is redrawn in
+ * place, and is erased before other output.
  */
 export class Progress {
   #command: string | undefined;
@@ -31,7 +31,7 @@ export class Progress {
 
   constructor(readonly terminal: ProgressTerminal, readonly now: () => number = () => performance.now()) {}
 
-  /** From now on `command` works. */
+  /** Starts timing `command`. */
   begin(command: string): void {
     this.end();
     // Scripts do not pay the 5 ms that loading the timers takes.
@@ -42,26 +42,26 @@ export class Progress {
     Deno.unrefTimer(Number(this.#timer));
   }
 
-  /** What there is to say of the work, as `120 files, 3.1 MB`. Cheap: it may be called for each file. */
+  /** Sets the details, such as `120 files, 3.1 MB`. Cheap enough to call for each file. */
   tell(detail: string): void {
     this.#detail = detail;
     if (this.now() - this.#drawnAt >= DRAW_MS) this.#draw();
   }
 
-  /** To be called before something else is printed. */
-  giveWay(): void {
+  /** Erases the line. Call it before other output. */
+  erase(): void {
     this.#printedAt = this.now();
     if (!this.#isDrawn) return;
     this.#isDrawn = false;
     this.terminal.write("\r\x1b[K");
   }
 
-  /** The command has ended, or what it does from now on is no work that ends: it waits for a person, or for what comes. */
+  /** Ends the progress line: the command is done, or now waits for input or events. */
   end(): void {
     if (this.#timer !== undefined) clearInterval(this.#timer);
     this.#command = undefined;
     this.#detail = "";
-    this.giveWay();
+    this.erase();
   }
 
   #draw(): void {
@@ -82,7 +82,7 @@ function timeText(seconds: number): string {
   return seconds < 60 ? `${seconds} s` : `${Math.floor(seconds / 60)} min ${seconds % 60} s`;
 }
 
-/** Of this process. What runs in the background leaves the terminal to others. */
+/** This process's progress line. A background job does not draw it. */
 export const progress = new Progress({
   isThere: () => Deno.stderr.isTerminal(),
   columns() {

@@ -34,7 +34,7 @@ Deno.test("Progress gives way to what is printed, and comes back when nothing is
   here.progress.begin("sync");
   here.clock.ms = 5000;
   here.progress.tell("a");
-  here.progress.giveWay();
+  here.progress.erase();
   assert.equal(here.written.at(-1), "\r\x1b[K");
   const { length } = here.written;
   here.clock.ms = 6000;

@@ -6,7 +6,7 @@ import { reasonOnPath } from "../../faces/client/control/mod.ts";
 import { Exit } from "../exit.ts";
 import { visible } from "../output.ts";
 
-/** As much of the node's answer as is shown; it comes from another machine, maybe. */
+/** The fields of the node's answer that are shown. The answer may come from another machine. */
 const text = z.string().max(100_000);
 const number = z.number();
 const schema = z.object({
@@ -53,7 +53,7 @@ export async function explanationOf(tree: Tree, path: string): Promise<Found> {
   try {
     await using file = await tree.walk(path, { follow: true });
     if (file.qid.type & Qt.DIR) return { computed: false, what: "a directory, not a computed file" };
-    // Of a stored file it would be an attribute that somebody has set; a computed file has it in no list.
+    // A stored file lists the attribute if a user has set it. A computed file has it unlisted.
     const isComputed = !(await listed(() => file.listxattr())).includes(EXPLAIN_XATTR);
     const bytes = isComputed ? await file.getxattr(EXPLAIN_XATTR) : undefined;
     if (bytes) return { computed: true, explanation: parse(bytes, path) };

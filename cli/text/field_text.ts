@@ -6,8 +6,8 @@ import { bytesText } from "./file_size.ts";
 const ISO_TIME = /^\d{4,}-\d\d-\d\dT[\d:.]+Z$/;
 
 /**
- * A field of a status as text. A terminal shows sizes and times for people, as `156.6 MB` and the local time; what reads a
- * pipe gets them whole, as it always did.
+ * A status field as text. A terminal gets sizes and times for people, as `156.6 MB` and local time. A pipe gets the exact
+ * values.
  */
 export function fieldText(key: string, value: unknown, isForPeople = Deno.stdout.isTerminal()): string {
   if (Array.isArray(value)) return value.map((one) => fieldText(key, one, isForPeople)).join(", ");

@@ -23,7 +23,7 @@ const COLOURS: Readonly<Record<number, Format>> = {
   [S.IFBLK]: ["bold", "yellow"],
 };
 
-/** A name, on a terminal in the colour of what it is. */
+/** A name, coloured by file type on a terminal. */
 export function nameText(name: string, mode: number): string {
   const isProgram = (mode & S.IFMT) === S.IFREG && (mode & 0o111) !== 0;
   const colour: Format | undefined = isProgram ? ["bold", "green"] : COLOURS[mode & S.IFMT];

@@ -3,14 +3,14 @@ import { Latencies } from "./latencies.ts";
 
 /** A message that passed. */
 export interface Passed {
-  /** Of whoever sent it. */
+  /** The sender. */
   readonly from: "client" | "server";
   /** The message's name, as `Twalk`. */
   readonly name: string;
   /** The printed form, with strings escaped. */
   readonly text: string;
   readonly bytes: number;
-  /** Of a reply: since its request, microseconds. */
+  /** For a reply: the time since its request, microseconds. */
   readonly us?: number;
 }
 
@@ -20,7 +20,7 @@ interface Asked {
   readonly atMs: number;
 }
 
-/** Understands what passes on one connection: which dialect was agreed, and which reply belongs to which request. */
+/** Follows one connection: its negotiated dialect, and which reply answers which request. */
 export class Follower {
   #codec: Codec = codecOf("9P2000");
   readonly #asked = new Map<number, Asked>();
@@ -63,7 +63,7 @@ export class Follower {
   }
 }
 
-/** What passed in all, by request. */
+/** The totals for each kind of request. */
 export class Summary {
   readonly byName = new Map<string, { readonly latencies: Latencies; errors: number }>();
 

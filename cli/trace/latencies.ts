@@ -14,7 +14,7 @@ export class Latencies {
     this.maxUs = Math.max(this.maxUs, us);
   }
 
-  /** What the given part (0 to 1) of the requests did not exceed, to 2 %, microseconds. */
+  /** The latency at a quantile (0 to 1), accurate to 2 %, microseconds. */
   quantileUs(part: number): number {
     let left = Math.max(1, Math.ceil(this.count * part));
     for (const [bucket, count] of [...this.#buckets].sort(([a], [b]) => a - b)) {

@@ -2,7 +2,7 @@ import { HEADER_BYTES } from "../../9p/mod.ts";
 import { concatenate } from "../../lib/concatenate.ts";
 import { FrameReader } from "../../lib/frame_reader.ts";
 
-/** No server agrees to more, 8 MiB and the header; what claims to be larger is no 9P. */
+/** The largest msize of any server: 8 MiB and the header. A larger frame is not 9P. */
 const FRAME_BYTES_MAX = 8 * 1024 * 1024 + 24;
 
 /** Assembles the 9P messages that pass in one direction. It throws once the stream is no 9P, and cannot follow it from there on. */

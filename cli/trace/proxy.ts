@@ -5,9 +5,9 @@ import { messageReader } from "./message_reader.ts";
 export interface ProxyOptions {
   readonly target: Address;
   readonly summary: Summary;
-  /** Told of each message, with the number of its connection, from 1. */
+  /** Called for each message, with the number of its connection, from 1. */
   readonly onMessage: (connection: number, passed: Passed) => void;
-  /** Told what happens to connections. */
+  /** Called with a note on a connection. */
   readonly onNote: (connection: number, text: string) => void;
 }
 

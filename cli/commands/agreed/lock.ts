@@ -70,7 +70,7 @@ async function lock(given: string | undefined, words: string[], options: Options
   {
     // A node that is not there at the start is an error: the address may be wrong.
     await using tree = await reach(options);
-    // Not for each line of a crontab.
+    // Warn people only: cron would mail the warning at every run.
     if (list && !json || Deno.stderr.isTerminal()) await warnOfSingleVoter(tree);
     if (list) {
       return await listLeases(tree, "lock/", json, ({ node, fence, ttlMs }) => [

@@ -68,7 +68,7 @@ async function once(given: string | undefined, words: string[], options: Options
   const title = list ? "" : checkedName(given);
   using job = words.length > 0 ? new Job(words) : undefined;
   await using tree = await reach(options);
-  // Not for each line of a crontab.
+  // Warn people only: cron would mail the warning at every run.
   if (list && !json || Deno.stderr.isTerminal() && !options.quiet) await warnOfSingleVoter(tree);
   if (list) return await listLeases(tree, "once/", json, (lease) => [lease.node, stateText(lease)]);
   if (job) return await claim(tree, title, job, options);
@@ -85,7 +85,7 @@ async function once(given: string | undefined, words: string[], options: Options
 async function claim(tree: Tree, title: string, job: Job, options: Options): Promise<void> {
   const { keep = secondsOf(KEEP), ttl = secondsOf(TTL), retry, quiet } = options;
   const [name, ttlMs, keepMs] = [`once/${title}`, ttl * 1000, keep * 1000];
-  // Of several who ask at once, the later ones must not repeat the rerun of the first.
+  // If several nodes ask at once, only the first may rerun the job.
   for (let mayRerun = options.rerun;; mayRerun = false) {
     const sentMs = uptimeMs();
     const { holder, lease } = await ask(tree, { kind: "take", name, ttlMs, keepMs, isRetry: retry });
@@ -100,7 +100,7 @@ async function claim(tree: Tree, title: string, job: Job, options: Options): Pro
   }
 }
 
-/** A job goes on without a quorum: nobody else starts it unasked. */
+/** Runs the job. It continues if the quorum is lost, because no other node starts it unasked. */
 async function run(job: Job, held: HeldLease, fence: number, keepMs: number): Promise<never> {
   // LUX9_LOCK and LUX9_FENCE belong together.
   const isInLock = callerOf().environment.some((entry) => entry.startsWith("LUX9_LOCK="));

@@ -2,7 +2,7 @@ import type { Command } from "commander";
 import { pieces, type Tree } from "../../../9p/client_only.ts";
 import { Errno, errnoOf, NineError, reasonOf } from "../../../os/mod.ts";
 import { checkOutput } from "../../copy/standard_streams.ts";
-import { sayNotes } from "../../copy/translator_notes.ts";
+import { printNotes } from "../../copy/translator_notes.ts";
 import { versionInstead } from "../../copy/source_path.ts";
 import { Exit } from "../../exit.ts";
 import { locate } from "../../mount/mounted_paths.ts";
@@ -43,7 +43,7 @@ async function cat(given: string[], options: Where & { final?: boolean }): Promi
     } catch (thrown) {
       failed++;
       warn(`${visible(path)}: ${reasonOf(thrown)}`);
-      // These two do not say what a translator or a recipe found wrong.
+      // These two errnos hide the error of a translator or a recipe.
       const isVague = errnoOf(thrown) === Errno.EIO || errnoOf(thrown) === Errno.EINVAL;
       const reason = isVague
         ? await (await loadControl()).reasonOnPath(tree, cleanPath(path), thrown)
@@ -60,7 +60,7 @@ async function printFinal(tree: Tree, path: string): Promise<void> {
   printBytes(Uint8Array.fromBase64(data));
 }
 
-/** A file of that name comes first, then a version of another. */
+/** Prints the file of that name, else the version that `PATH@VERSION` names. */
 async function printVersion(tree: Tree, path: string): Promise<void> {
   try {
     return await printFile(tree, path);
@@ -81,5 +81,5 @@ export async function printFile(tree: Tree, path: string): Promise<void> {
     left -= piece.byteLength;
     if (left <= 0) break;
   }
-  await sayNotes(tree, path, mode);
+  await printNotes(tree, path, mode);
 }

@@ -2,14 +2,14 @@ import type { Command } from "commander";
 import { remoteSide } from "../../../9p/mod.ts";
 import { eachSource, operandsOf } from "../../copy/each_source.ts";
 import { sourcePath } from "../../copy/source_path.ts";
-import { sayNotes } from "../../copy/translator_notes.ts";
+import { printNotes } from "../../copy/translator_notes.ts";
 import { onPath } from "../../on_path.ts";
 import { reach, type Where, withWhere } from "../../reach.ts";
-import { into, transfer, type TransferOptions, withCopyHabits } from "../../transfer.ts";
+import { into, transfer, type TransferOptions, withCopyFlags } from "../../transfer.ts";
 import { baseName, cleanPath, isDirectory } from "../../tree_paths.ts";
 
 export function define(command: Command): void {
-  withCopyHabits(withWhere(command))
+  withCopyFlags(withWhere(command))
     .usage("[options] <source...> <target>")
     .argument(
       "<path...>",
@@ -46,7 +46,7 @@ async function cp(paths: string[], options: Where & TransferOptions): Promise<vo
       const to = await into(target, baseName(source), isInto);
       const from = await onPath(source, () => sourcePath(tree, source));
       await transfer({ side, path: from }, to, options);
-      await sayNotes(tree, from);
+      await printNotes(tree, from);
     },
   });
 }

@@ -4,15 +4,15 @@ import { remoteSide, S } from "../../../9p/mod.ts";
 import { eachSource, operandsOf } from "../../copy/each_source.ts";
 import { machineSide } from "../../copy/machine_side.ts";
 import { sourcePath } from "../../copy/source_path.ts";
-import { sayNotes } from "../../copy/translator_notes.ts";
+import { printNotes } from "../../copy/translator_notes.ts";
 import { onPath } from "../../on_path.ts";
 import { reach, type Where, withWhere } from "../../reach.ts";
-import { into, transfer, type TransferOptions, withCopyHabits } from "../../transfer.ts";
+import { into, transfer, type TransferOptions, withCopyFlags } from "../../transfer.ts";
 import { baseName } from "../../tree_paths.ts";
 import { printFile } from "./cat.ts";
 
 export function define(command: Command): void {
-  withCopyHabits(withWhere(command))
+  withCopyFlags(withWhere(command))
     .usage("[options] <path...> [target]")
     .argument(
       "<path...>",
@@ -58,7 +58,7 @@ async function get(paths: string[], options: Where & TransferOptions): Promise<v
         await into(target, baseName(path), isInto),
         options,
       );
-      await sayNotes(tree, from);
+      await printNotes(tree, from);
     },
   });
 }

@@ -68,7 +68,7 @@ async function ls(paths: string[], options: Options): Promise<void> {
     failed++;
     warn(`${visible(path)}: ${reasonOf(thrown)}`);
   };
-  // The next one last, so that a directory's own come before its neighbours.
+  // Pushed in reverse, so that subdirectories are listed before siblings.
   const left = paths.toReversed();
   for (let path = left.pop(); path !== undefined; path = left.pop()) {
     try {
@@ -89,7 +89,7 @@ function isFolderBelow({ name, entry }: Listed): boolean {
   return entry !== undefined && (entry.qid.type & Qt.DIR) !== 0 && name !== "." && name !== "..";
 }
 
-/** A listing that breaks off is told of by `fail`, and shown as far as it went. */
+/** If a listing fails midway, `fail` gets the error and the entries so far are shown. */
 async function list(
   tree: Tree,
   path: string,
@@ -135,7 +135,7 @@ async function withAttributes(tree: Tree, dir: string, entries: readonly RemoteE
       const attr = entry.attr ?? await stat(name);
       return { name, path, entry, attr, ...await linkTarget(tree, path, attr) };
     } catch {
-      // It has gone since, or may not be asked about: its name is all there is.
+      // The file was removed meanwhile, or stat is denied: only its name is known.
       return { name, path, entry };
     }
   });

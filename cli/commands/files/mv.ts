@@ -5,11 +5,11 @@ import { Exit } from "../../exit.ts";
 import { onPath } from "../../on_path.ts";
 import { visible } from "../../output.ts";
 import { reach, type Where, withWhere } from "../../reach.ts";
-import { type CopyHabits, printCopied, transferAway, withCopyHabits } from "../../transfer.ts";
+import { type CopyFlags, moveByCopy, printCopied, withCopyFlags } from "../../transfer.ts";
 import { baseName, cleanPath, isDirectory } from "../../tree_paths.ts";
 
 export function define(command: Command): void {
-  withCopyHabits(withWhere(command))
+  withCopyFlags(withWhere(command))
     .usage("[options] <source...> <target>")
     .argument(
       "<path...>",
@@ -28,7 +28,7 @@ Examples:
     .action(mv);
 }
 
-async function mv(paths: string[], options: Where & CopyHabits): Promise<void> {
+async function mv(paths: string[], options: Where & CopyFlags): Promise<void> {
   const operands = operandsOf(paths);
   await using tree = await reach(options);
   await eachSource(operands, {
@@ -42,7 +42,7 @@ async function move(
   tree: Tree,
   source: string,
   target: string,
-  { clobber, verbose }: CopyHabits,
+  { clobber, verbose }: CopyFlags,
 ): Promise<void> {
   const from = cleanPath(source);
   const asked = cleanPath(target);
@@ -51,7 +51,7 @@ async function move(
   const places = [{ side, path: from }, { side, path: to }] as const;
   const areBothThere = await side.stat(from) && await side.stat(to);
   if (areBothThere && clobber === false) return;
-  // To rename(2) nothing is to be done then, and whoever moves something by two names of it expects more.
+  // rename(2) would succeed and do nothing, which the user does not expect. mv(1) refuses too.
   if (areBothThere && (await isSamePlace(...places) || await isLinkTo(...places))) {
     throw new Exit("failed", `${visible(from)} and ${visible(to)} are the same file`);
   }
@@ -59,7 +59,7 @@ async function move(
     await onPath(`${from} to ${to}`, () => tree.rename(from, to));
   } catch (thrown) {
     if (errnoOf(thrown) !== Errno.EXDEV) throw thrown;
-    await transferAway(...places);
+    await moveByCopy(...places);
   }
   if (verbose) printCopied(from, to);
 }

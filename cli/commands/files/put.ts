@@ -11,11 +11,11 @@ import { onPath } from "../../on_path.ts";
 import { nodeRemarks } from "../../policy/node_remarks.ts";
 import { reach, type Where, withWhere } from "../../reach.ts";
 import { progress } from "../../terminal/mod.ts";
-import { INPUT_PATH, into, transfer, type TransferOptions, withCopyHabits } from "../../transfer.ts";
+import { INPUT_PATH, into, transfer, type TransferOptions, withCopyFlags } from "../../transfer.ts";
 import { cleanPath, isDirectory } from "../../tree_paths.ts";
 
 export function define(command: Command): void {
-  withCopyHabits(withWhere(command))
+  withCopyFlags(withWhere(command))
     .usage("[options] <file...> <target>")
     .argument(
       "<path...>",
@@ -56,7 +56,7 @@ async function put(paths: string[], options: Where & TransferOptions & AgreedOpt
     throw new Exit("usage", "--final, --if-version and --fence are for single files, without -r and -p");
   }
   await using tree = await reach(options);
-  // What is typed stands where progress would be shown.
+  // The progress line would overwrite the user's typing.
   if (isInput && Deno.stdin.isTerminal()) progress.end();
   using machine = machineSide();
   const target = { side: remoteSide(tree), path: cleanPath(operands.target) };

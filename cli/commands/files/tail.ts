@@ -12,10 +12,10 @@ interface Options extends Where {
   follow: boolean;
 }
 
-/** How often a file that does not say when it grows is looked at, ms. */
+/** Polling interval for a file without change notifications, ms. */
 const LOOK_MS = 300;
 const PART_BYTES = 64 * 1024;
-/** What is looked through for the last lines, bytes. */
+/** How far back the last lines are searched, bytes. */
 const BACK_BYTES_MAX = 16 * 1024 * 1024;
 const NEWLINE = 10;
 
@@ -88,7 +88,7 @@ async function startOfLines(file: RemoteFile, size: number, lines: number): Prom
       at += count;
     }
     for (let at = end - 1; at >= start; at--) {
-      // The newline that ends the last line is none between lines.
+      // The final newline ends the last line, and starts no new one.
       if (buffer[at - start] === NEWLINE && at !== size - 1 && ++seen === lines) return at + 1;
     }
     end = start;

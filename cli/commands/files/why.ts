@@ -52,7 +52,7 @@ async function why(given: string, { json, ...options }: Options): Promise<void> 
   }
 }
 
-/** That a stored file stands where a recipe would make one is no error, and yet what somebody may wonder about. */
+/** Reports a stored file that hides a recipe's output. It is no error, but may surprise. */
 async function hidesRecipe(tree: Tree, path: string): Promise<string | undefined> {
   if (tree.client.dialect !== "9P2000.L") return undefined;
   const found = await explanationOf(tree, path).catch(() => undefined);
@@ -62,7 +62,7 @@ async function hidesRecipe(tree: Tree, path: string): Promise<string | undefined
 
 function isAbout({ path }: LoggedError, wanted: string): boolean {
   if (wanted === "/") return true;
-  // What keeps a node away is about its files, too.
+  // The reason why a peer is unreachable also explains errors below /n/NODE.
   if (path === wanted.replace(/^\/n\/([^/]+).*/, "/mesh/peers/$1")) return true;
   return path !== undefined && (path === wanted || path.startsWith(`${wanted}/`));
 }

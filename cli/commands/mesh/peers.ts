@@ -27,7 +27,7 @@ async function peers({ json, ...where }: Options): Promise<void> {
   });
 }
 
-/** Name, role, how it is reached, and what keeps it away. */
+/** Name, role, route, and the reason why the peer is unreachable. */
 export function peerRow({ name, role, way, address, latencyMs, since, trouble }: MemberStatus): string[] {
   const how = way === "away"
     ? since === undefined ? "away" : `away since ${momentText(since)}`

@@ -53,7 +53,7 @@ export async function up(options: UpOptions): Promise<void> {
     onRested: returnMemory,
     restMs,
   });
-  // Before anybody is told that it serves: it may be told to stop at once.
+  // Handle signals before announcing readiness: a signal may follow at once.
   const stopped = Promise.withResolvers<void>();
   let stopping: Promise<void> | undefined;
   let placing: Promise<void> | undefined;
@@ -65,7 +65,7 @@ export async function up(options: UpOptions): Promise<void> {
     await node.stop();
   };
   for (const signal of ["SIGINT", "SIGTERM"] as const) {
-    // A second signal hurries nothing: what is in flight is written and synced first.
+    // A second signal is ignored: pending writes are synced first.
     Deno.addSignalListener(signal, () => (stopping ??= stop()).then(stopped.resolve, stopped.reject));
   }
   try {
@@ -104,15 +104,15 @@ Try: lux9 cat /data/sensors/today.json, which is computed when it is read\n`;
 }
 
 async function joinMesh(home: string, invitation: string, name: string | undefined): Promise<void> {
-  // A service starts with the same words each time.
+  // A service passes --join at every start.
   if (isInMesh(home)) return;
-  // Most nodes start without.
+  // Loaded here, as most starts do not join.
   const { usualNodeName } = await import("../../mesh/node_name.ts");
   const { control } = await import("../../control.ts");
   await control(["mesh", "join", invitation.replace(/\s+/g, ""), name ?? usualNodeName()], { home });
 }
 
-/** What to try next. */
+/** Suggests the next commands to try. */
 function welcome(
   home: string,
   { addresses, urls, data }: RunningNode,
@@ -157,7 +157,7 @@ function whereFilesAre(data: RunningNode["data"]): string {
   return `Your files are in the volume ${data.volume}, which keeps older versions: see lux9 snapshot and lux9 history. `;
 }
 
-/** What the environment says; undefined where it says nothing that is a number. */
+/** The number in an environment variable; undefined if it holds none. */
 function restMsOf(said: string | undefined): number | undefined {
   return said !== undefined && /^\d{1,9}$/.test(said) ? Number(said) : undefined;
 }

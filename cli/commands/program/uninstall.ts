@@ -13,14 +13,14 @@ import { print, shellWord, table, visible } from "../../output.ts";
 import { findProgram, run } from "../../programs.ts";
 import { reach } from "../../reach.ts";
 
-/** A path, and what it is. */
+/** A path and its description. */
 type Item = readonly [path: string, what: string];
 
 const ROOT = resolve(fileURLToPath(new URL("../../..", import.meta.url)));
 /** Where `npm install -g` has put the program, if it has. */
 const NPM_PREFIX = /^(.+)\/lib\/node_modules\/lux9$/.exec(ROOT)?.[1];
 
-/** What the manual has people write into their own folder. */
+/** Files that the manual tells users to create in their home folder. */
 const BY_HAND: readonly Item[] = [
   [".config/systemd/user/lux9.service", "systemctl --user disable lux9"],
   [".config/systemd/user/lux9-mount.service", "systemctl --user disable lux9-mount"],

@@ -24,7 +24,7 @@ function version({ json }: { json?: boolean }): void {
   for (const line of table(Object.entries(versions).map(([key, value]) => [key, String(value)]))) print(line);
 }
 
-/** What translators run in; without it, everything else works. */
+/** The version of wasmtime. Only translators need it. */
 function wasmtime(): string {
   try {
     findLibrary();

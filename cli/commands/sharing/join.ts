@@ -46,7 +46,7 @@ async function join(given: string, { name = usualNodeName(), ...where }: Options
   });
 }
 
-/** Chat programs wrap it, and people copy what stands around it. */
+/** Extracts the invitation. Chat programs wrap it, and people copy the text around it. */
 export function oneLine(text: string): string {
   return text.trim().replace(/\s+/g, "");
 }

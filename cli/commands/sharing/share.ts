@@ -94,7 +94,7 @@ async function shareInPlace(folder: string, options: Options): Promise<void> {
   markShared(home, placement);
 }
 
-/** Throws what the mesh would refuse, before a folder is copied. */
+/** Checks that the mesh would accept the share, before a folder is copied. */
 async function checkTerms(tree: Tree, { with: nodes }: Options): Promise<void> {
   const { members } = await meshStatusOf(tree);
   const role = members.find(({ way }) => way === "self")?.role;

@@ -35,7 +35,7 @@ interface Options extends Where {
 const LOOK_MS = 100;
 /** After so long a reason for waiting is printed, also where there is no terminal. */
 const PATIENCE_MS = 5000;
-/** How long contents that a connected node has are waited for while none come. */
+/** How long to wait without progress for contents that a connected node has. */
 const OFFERED_MS = 60_000;
 
 export function define(command: Command): void {
@@ -172,7 +172,7 @@ async function switchContents(tree: Tree, volume: string, contents: string, { ye
   print(`All contents of ${visible(volume)} are here`);
 }
 
-/** Where it is, once it is whole. */
+/** Waits until the copy is complete, and returns its path. */
 function arrived(tree: Tree, volume: string): Promise<readonly string[]> {
   const told = new Set<string>();
   const startMs = performance.now();

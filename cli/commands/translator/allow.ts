@@ -40,7 +40,7 @@ async function allow(name: string, { yes, ...where }: Where & { yes?: boolean })
     );
   }
   if (!yes && !confirm("Grant these permissions?")) throw new Exit("failed", "Nothing was granted");
-  // With the hash: what is granted is what was shown, and nothing that came in between.
+  // The hash ensures that the grant is for the module that was shown, not for one installed meanwhile.
   await order(tree, ["allow", name, hash], TRANSLATORS_CTL);
   print("Granted");
 }

@@ -7,10 +7,10 @@ import { progress } from "../../terminal/mod.ts";
 import { bytesText } from "../../text/file_size.ts";
 
 const NEWLINE = 10;
-/** Some compilers are silent for minutes. What they do print takes turns with the line that says so. */
+/** Some compilers are silent for minutes, so their output alternates with the progress line. */
 const BESIDE_PROGRESS: BuildOptions = {
   onOutput(bytes) {
-    if (bytes.at(-1) === NEWLINE) progress.giveWay();
+    if (bytes.at(-1) === NEWLINE) progress.erase();
     else progress.end();
     Deno.stderr.writeSync(bytes);
   },

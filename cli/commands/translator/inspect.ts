@@ -18,10 +18,10 @@ interface Options extends Where {
   json?: boolean;
 }
 
-/** What is shown. Of a module that is not installed, nobody knows grants and health. */
+/** The report on a module. Grants and health are known only for an installed one. */
 interface Inspected extends Omit<Status, "grants"> {
   readonly name: string;
-  /** Of one that the node has. */
+  /** Only for an installed module. */
   readonly origin?: Origin;
   readonly grants?: Status["grants"];
   readonly stats?: Readonly<Record<string, number>>;

@@ -44,7 +44,7 @@ async function installAll(what: string[], { name, all, ...where }: Options): Pro
     throw new Exit("usage", `--name ${name} works with one module, not with ${wanted.length}`);
   }
   if (name !== undefined) asUsage(() => checkName(name));
-  // Everything is read and checked first: a list of which one is wrong installs nothing.
+  // Check all modules first, so that one bad module installs none.
   const checked = [];
   for (const one of wanted) {
     const files = await readModuleFiles(isGalleryName(one) ? galleryFolder(one) : one);
@@ -59,7 +59,7 @@ async function installAll(what: string[], { name, all, ...where }: Options): Pro
 }
 
 async function tell(tree: Tree, name: string, files: ModuleFiles): Promise<void> {
-  // As the node sees it now: this is the proof that it is in place.
+  // Read it back from the node, to prove that it is installed.
   const { version, hash, requests, grants } = await statusOf(tree, name);
   if (hash !== files.hash) {
     throw new Exit(

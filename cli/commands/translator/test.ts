@@ -59,7 +59,7 @@ async function test(dir: string, { home, json }: Options): Promise<void> {
   const where = homeOf(home);
   await using folder = await runFolder(where);
   await using engine = localEngine(where, 1);
-  // Once for all: a machine without wasmtime fails no case.
+  // Checked before the cases, so that missing wasmtime is not reported as a failed case.
   await engine.prepare(
     { hash: module.hash, path: module.path },
     module.manifest.limits.fuel !== undefined,
@@ -88,7 +88,7 @@ async function test(dir: string, { home, json }: Options): Promise<void> {
   if (failed > 0) throw new Exit("failed", "");
 }
 
-/** What it throws is told as the case's problem: a trap, or a limit. */
+/** An exception, such as a trap or an exceeded limit, is reported as the case's failure. */
 async function runCase(
   engine: WasmEngine,
   module: ModuleFiles,

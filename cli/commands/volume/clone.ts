@@ -11,7 +11,7 @@ import { carry } from "../../sync/carry.ts";
 import { isSameHome, otherSide, ownSide, type Side } from "../../sync/side.ts";
 import { serveOnNode } from "../../sync/serve.ts";
 import { lackingText } from "../../sync/words.ts";
-import { checkWrittenName } from "../../sync/written_name.ts";
+import { checkVolumeArgument } from "../../sync/written_name.ts";
 import { progress } from "../../terminal/mod.ts";
 import { bytesText } from "../../text/file_size.ts";
 
@@ -58,7 +58,7 @@ async function clone(
   name: string,
   { as = name, home: option, contents = "whole", json }: Options,
 ): Promise<void> {
-  for (const each of [name, as]) checkWrittenName(each);
+  for (const each of [name, as]) checkVolumeArgument(each);
   const home = homeOf(option);
   const folder = volumeFolder(home, as);
   if (existsSync(folder)) {
@@ -92,7 +92,7 @@ async function clone(
     isMade = true;
     await end.close();
     const isOne = isSameHome({ home }, other);
-    // It would wait for itself.
+    // Taking a home that this command already holds would deadlock.
     const isHeld = isOne && theirs.isHeld;
     const places = isHeld ? [] : await serveOnNode(home, as);
     if (contents === "on-demand") {
@@ -108,7 +108,7 @@ async function clone(
     }
     if (lacking !== undefined && lacking.count > 0) throw new Exit("failed", lackingText(lacking, damaged));
   } catch (thrown) {
-    // Whatever came of what was under way.
+    // After ^C, report the interruption instead of the error that it caused.
     aborter.signal.throwIfAborted();
     throw thrown;
   } finally {
@@ -123,7 +123,7 @@ function restText(name: string, on: string, when = ""): string {
   return `the copy is not complete. Run the command again ${when}to continue, or delete the received part with lux9 volume rm ${name}${on} --yes`;
 }
 
-/** The first exchange: what merges need is on every copy. One that is stopped is made up for by the next. */
+/** The first exchange fetches the contents that merges need on every copy. If it is stopped, the next one continues. */
 async function bringTexts(
   { as, name, mine, theirs }: { as: string; name: string; mine: Side; theirs: Side },
   signal: AbortSignal,

@@ -39,7 +39,7 @@ async function remove(name: string, { yes, ...where }: Options): Promise<void> {
   print(`Deleted the volume ${name}`);
 }
 
-/** By the node that runs on the home, or by itself while none does. */
+/** Removes the volume through the running node, or directly if none runs. */
 async function removeHere(name: string, where: Where): Promise<void> {
   const home = homeOf(where.home);
   checkHome(home);

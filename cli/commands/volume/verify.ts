@@ -29,7 +29,7 @@ Examples:
 }
 
 async function check(name: string, { home, json }: Options): Promise<void> {
-  // All other commands begin without what it takes.
+  // Loaded here, so that the other volume commands start faster.
   const { verify } = await import("../../../state/worker/mod.ts");
   const found = verify(
     volumeFolder(homeOf(home), name),

@@ -4,8 +4,8 @@ import { type End, wordOf } from "../../faces/client/conflicts/mod.ts";
 import type { Pair } from "./pairs.ts";
 import type { Side } from "./side.ts";
 
-/** Carries what is read on one of two copies and only the other one has, until either has enough of it or `signal` is aborted. */
-export async function stand(
+/** Relays on-demand fetches of contents between two copies, until either ends or `signal` is aborted. */
+export async function relayFetches(
   { here, there }: Pair,
   mine: Side,
   theirs: Side,
@@ -27,7 +27,7 @@ export async function stand(
     }
   };
   try {
-    // Whatever ends it, whoever watches begins it anew.
+    // Errors are ignored: the next round of `sync --watch` opens the relay again.
     await Promise.allSettled([pump(own, other), pump(other, own)]);
   } finally {
     await own.close();
@@ -35,17 +35,17 @@ export async function stand(
   }
 }
 
-/** The volumes of which that goes on. */
-export class Stands implements AsyncDisposable {
+/** The open fetch relays, one for each volume. */
+export class FetchRelays implements AsyncDisposable {
   readonly #open = new Map<string, Promise<void>>();
   readonly #aborter = new AbortController();
 
   constructor(readonly mine: Side, readonly theirs: Side) {}
 
-  /** Begins it where it does not go on. */
+  /** Opens the relay for a pair, unless it is open. */
   open(pair: Pair): void {
     if (this.#open.has(pair.here)) return;
-    const over = stand(pair, this.mine, this.theirs, this.#aborter.signal).catch(() => {});
+    const over = relayFetches(pair, this.mine, this.theirs, this.#aborter.signal).catch(() => {});
     this.#open.set(pair.here, over.finally(() => this.#open.delete(pair.here)));
   }
 
