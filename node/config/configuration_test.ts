@@ -2,11 +2,12 @@ import assert from "node:assert/strict";
 import { cpSync, existsSync, readdirSync } from "node:fs";
 import { NineError } from "../../os/mod.ts";
 import { type Config, KEYS } from "./config.ts";
-import { type Change, Configuration, startingConfig } from "./configuration.ts";
+import { Configuration, startingConfig } from "./configuration.ts";
 import { mountedIn } from "./edit_mounts.ts";
 import { GENERATIONS_MAX } from "./generations.ts";
 import { parseRequest } from "./requests.ts";
 import { answerWithoutNode } from "./stopped_node.ts";
+import type { Change } from "./types.ts";
 
 const HOUR_MS = 3_600_000;
 /** The services below refuse this value, and fail to apply that one. */
@@ -164,6 +165,10 @@ Deno.test("Configuration: a trial goes back at its deadline or at a restart, unl
   await node.owner.apply(file(6), HOUR_MS);
   await node.owner.confirm();
   (await node.start()).assertAt(6);
+  // A generation with the same text as its parent is no end of the way back.
+  for (const days of [7, 6]) await node.owner.apply(file(days), HOUR_MS);
+  await node.owner.confirm();
+  await node.owner.rollback();
   await node.owner.rollback();
   node.assertAt(1);
 });
@@ -193,7 +198,8 @@ Deno.test("Configuration: a command's edit outlasts a trial, and neither loses n
   assert.equal(await node.owner.edit("mount", mountNotes), undefined);
 
   node.written = "copies: [";
-  await assert.rejects(node.owner.edit("mount", mountNotes), /lux9\.yaml:1:/);
+  assert.equal(await node.owner.edit("mount", mountNotes), undefined);
+  await assert.rejects(node.owner.edit("mount", (text) => mountedIn(text, "b", "/b")), /lux9\.yaml:1:/);
   assert.match((await node.owner.plan(file(4))).warnings[0], /never applied/);
   const [warning] = (await node.owner.rollback()).warnings;
   assert.equal(Deno.readTextFileSync(/kept in (.*)/.exec(warning)![1]), "copies: [");

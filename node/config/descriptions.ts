@@ -1,6 +1,6 @@
-import type { Change } from "./configuration.ts";
 import { escapeText } from "../../lib/escape.ts";
 import type { Generation, Generations } from "./generations.ts";
+import type { Change } from "./types.ts";
 
 export type ListedGeneration = Generation & { readonly isCurrent: boolean; readonly isOnTrial: boolean };
 

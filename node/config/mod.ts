@@ -3,7 +3,6 @@
  *
  * @module
  */
-export { changeConfig } from "./change_config.ts";
 export {
   type Config,
   type ConfigKeys,
@@ -20,7 +19,7 @@ export {
   type SubscriptionConfig,
 } from "./config.ts";
 export { CONFIG_BYTES_MAX } from "./config_file.ts";
-export { type Change, Configuration, startingConfig } from "./configuration.ts";
+export { Configuration, startingConfig } from "./configuration.ts";
 export { changeLines, generationLines, type ListedGeneration, listGenerations } from "./descriptions.ts";
 export { allowedIn, deniedIn, type ExportRights } from "./edit_exports.ts";
 export { localIn } from "./edit_local.ts";
@@ -33,3 +32,4 @@ export { type HttpListen, type HttpTls, parseHttpListen } from "./http_listen.ts
 export { formatListen, type Listen, parseListen } from "./listen.ts";
 export { type Answer, answerRequest, parseRequest, type Request } from "./requests.ts";
 export { answerWithoutNode } from "./stopped_node.ts";
+export type { Change } from "./types.ts";

@@ -2,8 +2,9 @@ import { posix } from "node:path";
 import { NineError } from "../../os/mod.ts";
 import { withUserFolder } from "../users/mod.ts";
 import { CONFIG_BYTES_MAX } from "./config_file.ts";
-import type { Configuration, ConfigurationStatus, Outcome } from "./configuration.ts";
+import type { Configuration } from "./configuration.ts";
 import { withMount } from "./edit_mounts.ts";
+import type { ConfigurationStatus, Outcome } from "./types.ts";
 
 const USAGE = "plan [name=FILE bytes=COUNT], apply [try=SECONDS] [name=FILE bytes=COUNT], confirm, " +
   "rollback [GENERATION] or serve FOLDER PATH";

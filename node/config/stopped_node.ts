@@ -3,8 +3,9 @@ import { resolve } from "node:path";
 import { NineError } from "../../os/mod.ts";
 import { withUserFolder } from "../users/mod.ts";
 import { type Config, type ConfigKeys, refusal } from "./config.ts";
-import { type Change, Configuration, startingConfig } from "./configuration.ts";
+import { Configuration, startingConfig } from "./configuration.ts";
 import { type Answer, answerRequest, type Request } from "./requests.ts";
+import type { Change } from "./types.ts";
 
 /**
  * Answers a request on a home where no node runs; the caller holds its lock. It starts no service, so it also works on a

@@ -11,6 +11,7 @@ import {
   parseRequest,
   type Request,
 } from "../config/mod.ts";
+import { fixedTree } from "../fixed_tree.ts";
 import { jsonText, statusText } from "../status_text.ts";
 
 const LINE_BYTES_MAX = 16_384;
@@ -128,5 +129,8 @@ export function configurationFiles(
       return count;
     },
   };
-  return server as FileServer<object>;
+  return fixedTree(
+    server as FileServer<object>,
+    "/configuration has fixed files: change it with lux9 apply, or write to its ctl",
+  );
 }

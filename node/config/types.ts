@@ -1,0 +1,49 @@
+import type { Later } from "../../9p/mod.ts";
+import type { Config, ConfigKeys } from "./config.ts";
+
+/** One difference between a configuration and what runs. */
+export interface Change {
+  /** The top-level key of `lux9.yaml`. */
+  readonly key: string;
+  readonly action: "add" | "remove" | "change";
+  /** For `lux9 plan`, as "mount the folder /srv/photos at /photos". */
+  readonly text: string;
+  /** It takes effect at the next start, and `verify` reports it until then. */
+  readonly needsRestart?: boolean;
+  /** What is lost for good, even if the earlier configuration comes back. */
+  readonly irreversible?: string;
+}
+
+/** What a configuration is for: the services of a node, or a home where none runs. */
+export interface Configured {
+  readonly keys: ConfigKeys;
+  readonly isStopped?: boolean;
+  verify(next: Config): Later<readonly Change[]>;
+  apply(config: Config): Later<void>;
+  /** Takes a snapshot of every volume before a generation is applied. Returns its name, if there was a volume. */
+  snapshot?(): Promise<string | undefined>;
+  /** Tells of something that happened without a command, such as the end of a trial. */
+  report?(message: string): void;
+}
+
+/** A text that is to become `lux9.yaml`, and its file's name for messages. */
+export interface Candidate {
+  readonly contents: string | Uint8Array;
+  readonly name: string;
+}
+
+export interface Outcome {
+  /** The generation in force afterwards. */
+  readonly generation: number | undefined;
+  readonly changes: readonly Change[];
+  /** The name of the snapshots that were taken first. */
+  readonly snapshot?: string;
+  readonly warnings: readonly string[];
+}
+
+export interface ConfigurationStatus {
+  readonly generation: number | undefined;
+  /** Whether `lux9.yaml` has edits that are not applied. */
+  readonly isEdited: boolean;
+  readonly trial?: { readonly back: number; readonly until: string };
+}

@@ -1,0 +1,43 @@
+import { errnoName, errnoOf, Tree } from "../../9p/mod.ts";
+import { socketOf } from "../../node/home/mod.ts";
+import { processClaim } from "../../node/users/mod.ts";
+import { PLACES } from "./random_config.ts";
+
+export function dial(home: string, path = socketOf(home)): Promise<Tree> {
+  return Tree.dial({ net: "unix", path }, processClaim());
+}
+
+/** Everything that a client can see of a node's configuration, in a form that is the same for two homes. */
+export async function observe(home: string): Promise<Record<string, unknown>> {
+  await using tree = await dial(home);
+  const json = async (path: string) =>
+    JSON.parse(new TextDecoder().decode(await tree.readFile(path)).replaceAll(home, "HOME"));
+  const names = (path: string) =>
+    Array.fromAsync(tree.list(path), ({ name }) => name).then((all) => all.sort(), failure);
+  const seen: Record<string, unknown> = {};
+
+  const volumes: { name: string; at: string[]; retention: unknown; local: unknown }[] = await json(
+    "/volumes.json",
+  );
+  seen.volumes = volumes.map(({ name, at, retention, local }) => ({ name, at: at.sort(), retention, local }));
+  for (const { path, members } of await json("/ns.json")) seen[`mount ${path}`] = members;
+  for (const path of ["/", "/vol", "/snap", "/c", ...PLACES]) seen[`ls ${path}`] = await names(path);
+  const { listen, http = [] } = await json("/status.json");
+  Object.assign(seen, { listen: listen.sort(), http: http.length });
+  for (const name of ["s0", "s1"]) {
+    seen[name] = await dial(home, `${home}/${name}`).then(async (other) => {
+      await using _ = other;
+      return await other.readFile("/configuration/running.yaml").then(() => "owner", failure);
+    }, () => "closed");
+  }
+  for (const holder of [...volumes.map(({ name }) => `volumes/${name}`), "users/none"]) {
+    for (const unit of ["bytes", "files"]) {
+      seen[`quota ${holder} ${unit}`] = (await json(`/quota/${holder}/${unit}.json`)).limit;
+    }
+  }
+  return seen;
+}
+
+function failure(thrown: unknown): string {
+  return errnoName(errnoOf(thrown));
+}
