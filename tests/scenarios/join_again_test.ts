@@ -1,0 +1,26 @@
+import assert from "node:assert/strict";
+import { order } from "../../faces/client/control/mod.ts";
+import { treeOf } from "../agreed/local_node.ts";
+import { until } from "../slowness.ts";
+import { ok } from "./lux9_command.ts";
+import { TestNode } from "./node.ts";
+
+const yaml = 'mesh: {listen: ["tcp!127.0.0.1!0"], discover: false}\n';
+
+Deno.test("a node joins again at the moment when its status says that it was removed", async () => {
+  await using alpha = await TestNode.start({ yaml, data: "volume" });
+  await using beta = await TestNode.start({ yaml, data: "volume" });
+  await using tree = await treeOf(beta.home);
+  const state = async () =>
+    JSON.parse(new TextDecoder().decode(await tree.readFile("/mesh/status.json"))).state;
+  await ok("mesh", "init", "lab", "--name", "alpha", "--home", alpha.home);
+  const line = (await ok("invite", "--uses", "2", "--home", alpha.home)).trim();
+  const join = (name: string) => order(tree, ["mesh", "join", line, name], "/ctl");
+  await join("beta");
+
+  const revoked = ok("mesh", "revoke", "beta", "--home", alpha.home);
+  await until("beta knows of its removal", async () => await state() === "removed", 30_000);
+  await join("gamma");
+  await revoked;
+  assert.notEqual(await state(), "removed");
+});
