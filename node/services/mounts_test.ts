@@ -103,6 +103,7 @@ Deno.test("volumes: are created, moved and kept, and take their settings while t
   assert.deepEqual(changes.map(({ key }) => key), ["retention", "local", "copies", "merge", "mounts"]);
   assert.match(changes[0].irreversible!, /work/);
   await node.apply(yaml);
+  assert.deepEqual(await node.plan(yaml), []);
   assert.equal(await node.read("/work/file"), "kept");
   await assert.rejects(node.client.stat("/vol/work"));
   const work = async () =>

@@ -47,8 +47,7 @@ export const volumes = declareService({
       home,
       owned,
       retention: (name) => retentionOf(running, name),
-      copies: running.copies,
-      merge: running.merge,
+      settings: () => ({ copies: running.copies, merge: running.merge }),
       localGlobs: (name) => localGlobsOf(running, name),
       principals: users.principals,
       isDurableAtClunk: (name) =>
@@ -231,8 +230,8 @@ export const volumes = declareService({
       usage: VOLUME_USAGE,
       verify: async (next) => [
         ...await settingChanges(running, next, [...new Set([...volumes.names(), ...volumes.served()])]),
-        ...valueChanges("copies", volumes.options.copies, next.copies, { needsRestart: true }),
-        ...valueChanges("merge", volumes.options.merge, next.merge, { needsRestart: true }),
+        ...valueChanges("copies", running.copies, next.copies),
+        ...valueChanges("merge", running.merge, next.merge),
       ],
       async apply(config) {
         const before = running;

@@ -2,7 +2,7 @@ import { type FileServer, NineError, plainAttr, Principals, reasonOf, S } from "
 import { Subscribers } from "../../os/mod.ts";
 import type { Usage } from "../../servers/volume/mod.ts";
 import type { Span } from "../../state/store/mod.ts";
-import type { VolumeStore } from "../../state/volume/mod.ts";
+import type { VolumeStore, VolumeStoreOptions } from "../../state/volume/mod.ts";
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { diskFull, roomAt } from "../../state/disk/mod.ts";
@@ -22,14 +22,12 @@ type Server = FileServer<object>;
 
 export interface VolumesOptions {
   readonly home: string;
-  /** Who has a new volume's root directory. */
+  /** The owner of a new volume's root directory. */
   readonly owned: { readonly uid: string; readonly gid: string };
   /** The bounds of a volume's history; as the store has them where none is given. */
   readonly retention?: (volume: string) => RetentionConfig;
-  /** How long a copy is waited for that says nothing; as the store has it if not given. */
-  readonly copies?: { readonly days: number };
-  /** Globs of the files that merge as text; as the tree has them if not given. */
-  readonly merge?: readonly string[];
+  /** How long silent copies are waited for, and which files merge as text; the store's defaults if not given. */
+  readonly settings?: () => Pick<VolumeStoreOptions, "copies" | "merge">;
   /** Globs of the folders of a volume that stay on this node; none if not given. */
   readonly localGlobs?: (volume: string) => readonly string[];
   /** The machine's users, who own the files in those folders. */
@@ -38,15 +36,15 @@ export interface VolumesOptions {
   readonly isDurableAtClunk?: (volume: string) => boolean;
   readonly onTrouble: (volume: string, message: string) => void;
   readonly onConflict?: (volume: string, what: "conflict" | "resolved", path: string, of: string) => void;
-  /** Told when other copies changed something in a volume, as `VolumeStoreOptions` has it. */
+  /** Called when other copies changed something in a volume, as `VolumeStoreOptions` has it. */
   readonly onReceived?: (volume: string, store: VolumeStore, span: Span) => void;
-  /** Told when the Worker of a volume has ended, as there was nothing to do. */
+  /** Called when an idle volume's Worker has exited. */
   readonly onRested?: () => void;
-  /** After so long with nothing to do it does. As the store has it if not given. */
+  /** Idle time in milliseconds before the Worker exits; the store's default if not given. */
   readonly restMs?: number;
 }
 
-/** The index follows what was answered. Whoever asks how a volume is waits for it, but no longer than this, ms. */
+/** How long a volume's status waits for the index to catch up with the log, ms. */
 const LAG_MS = 2000;
 
 /** The roots of a volume and of its past, as servers/volume has them, which costs memory and is loaded with the first volume. */
@@ -55,7 +53,7 @@ const PAST_PATH = 1;
 
 interface Served {
   readonly server: Server;
-  /** The same as it was. */
+  /** The volume's snapshots. */
   readonly past: Server;
 }
 
@@ -72,10 +70,10 @@ export class Volumes {
   /** A volume has opened. It is served when the listeners have finished. */
   readonly opening = new Subscribers<[name: string, usage: Usage]>();
   readonly #open = new Map<string, Promise<Open>>();
-  /** Those that are opened when they are first used. */
+  /** The volumes that are opened at their first use. */
   readonly #deferred = new Map<string, Served>();
   readonly #presentPaths = new Map<string, (node: object) => (readonly string[])[]>();
-  /** Those that have finished opening. */
+  /** The volumes that have finished opening. */
   readonly #stores = new Map<string, VolumeStore>();
   #isClosed = false;
 
@@ -85,7 +83,7 @@ export class Volumes {
     return join(this.options.home, "volumes");
   }
 
-  /** Those that there are, by name. */
+  /** The volumes that exist on disk. */
   names(): string[] {
     return volumesIn(this.options.home);
   }
@@ -105,7 +103,7 @@ export class Volumes {
     return this.#presentPaths.get(name)?.(node) ?? [];
   }
 
-  /** From now on there is that volume. It is opened, and made where there is none, when it is first used. */
+  /** Serves a volume without opening it. Its first use opens it, and creates it if needed. */
   defer(name: string): void {
     const { uid, gid } = this.options.owned;
     const startedSec = Math.floor(Date.now() / 1000);
@@ -156,6 +154,7 @@ export class Volumes {
     const open = await this.#open.get(name)?.catch(() => undefined);
     if (open === undefined) return;
     open.store.retain(this.options.retention?.(name) ?? {});
+    open.store.configure(this.options.settings?.() ?? {});
     open.local.rule = await this.#localRule(name);
   }
 
@@ -204,24 +203,24 @@ export class Volumes {
     Deno.renameSync(volumeFolder(this.options.home, name), volumeFolder(this.options.home, to));
   }
 
-  /** One that was to be made when it is first used, and was not used, is not to be made any more. */
+  /** Stops serving a deferred volume that was never used. */
   undefer(name: string): void {
     if (!this.#open.has(name)) this.#deferred.delete(name);
   }
 
-  /** Those that the node has, open or not. */
+  /** The volumes that the node serves, open or deferred. */
   served(): string[] {
     return [...new Set([...this.#open.keys(), ...this.#deferred.keys()])].sort();
   }
 
-  /** Those that are open. */
+  /** The volumes that are open. */
   opened(): string[] {
     return [...this.#open.keys()].sort();
   }
 
   /** What is known of each volume that is served. */
   async status(): Promise<Record<string, unknown>[]> {
-    // Of one that does not open there is nothing to say here.
+    // A volume that does not open is left out.
     await Promise.allSettled([...this.#deferred.keys()].map((name) => this.#opened(name)));
     const all = await Promise.all(
       [...this.#open].map(async ([name, open]) => {
@@ -277,7 +276,7 @@ export class Volumes {
   }
 
   async #start(name: string): Promise<Open> {
-    const { owned, retention, copies, merge, onTrouble, onRested, restMs, isDurableAtClunk } = this.options;
+    const { owned, retention, settings, onTrouble, onRested, restMs, isDurableAtClunk } = this.options;
     // A node without volumes does without all that they need, some 15 MB of memory.
     const { VolumeStore } = await import("../../state/volume/mod.ts");
     const { presentPaths, snapshots, Usage, volume, withDifferences } = await import(
@@ -288,8 +287,7 @@ export class Volumes {
     const store: VolumeStore = await VolumeStore.open(volumeFolder(this.options.home, name), {
       owned,
       retention: retention?.(name),
-      copies,
-      merge,
+      ...settings?.(),
       keyFile: keyFileOf(this.options.home),
       onConflict: (what, path, of) => this.options.onConflict?.(name, what, path, of),
       onReceived: (span) => this.options.onReceived?.(name, store, span),

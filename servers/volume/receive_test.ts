@@ -174,3 +174,21 @@ Deno.test("receive: a conflict file that a removal moves to another folder can b
     assert.deepEqual(dump(a.server, a.root), dump(b.server, b.root));
   });
 });
+
+Deno.test("receive: merge globs that are set while the Workers run decide how later versions merge", async () => {
+  const names = ["in.md", "out.md"];
+  await withPair(({ server, root }) => {
+    for (const name of names) put(server, root, name, "1\n2\n3\n4\n5\n");
+  }, async ({ a, b, receive }) => {
+    put(a.server, a.root, "wake", "a");
+    await receive(b, a);
+    for (const { store } of [a, b]) store.configure({ merge: ["in.md"] });
+    for (const name of names) {
+      rewrite(a.server, walk(a.server, a.root, name), "a\n2\n3\n4\n5\n");
+      rewrite(b.server, walk(b.server, b.root, name), "1\n2\n3\n4\nb\n");
+    }
+    await receive(a, b);
+    assert.match(conflictOf(a), /^\/out/);
+    assert.equal(get(a.server, walk(a.server, a.root, "in.md")), "a\n2\n3\n4\nb\n");
+  });
+});

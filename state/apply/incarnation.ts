@@ -71,6 +71,10 @@ export class Incarnation {
     });
   }
 
+  configure({ merge, copyDays }: Pick<KeeperOptions, "merge" | "copyDays">): void {
+    this.documents.configure({ merge, retentionSec: (copyDays ?? COPY_DAYS) * DAY_SEC });
+  }
+
   /**
    * Updates the index rows of these nodes to match the tree. Returns the inode numbers of the files that
    * changed.

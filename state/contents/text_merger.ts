@@ -11,12 +11,12 @@ const DEPTH_MAX = 1000;
 export class TextMerger {
   readonly #index: IndexWriter;
   readonly #contents: ContentWriter;
-  readonly #rules: MergeRules;
+  rules: MergeRules;
 
   constructor(index: IndexWriter, contents: ContentWriter, rules: MergeRules) {
     this.#index = index;
     this.#contents = contents;
-    this.#rules = rules;
+    this.rules = rules;
   }
 
   isText(row: NodeRow): boolean {
@@ -32,11 +32,11 @@ export class TextMerger {
     if (size > MERGE_BYTES_MAX) return false;
     const path = names.join("/");
     // Check the name first: reading the bytes costs more.
-    if (!this.#rules.allows(path)) return false;
+    if (!this.rules.allows(path)) return false;
     if (content === null) return true;
     // An absent content cannot be inspected, so it does not count as text and is not kept as a merge base.
     return !this.#contents.lacks(content) &&
-      this.#rules.merges(path, this.#bytesOf({ size, descriptor: content }));
+      this.rules.merges(path, this.#bytesOf({ size, descriptor: content }));
   }
 
   merge(request: MergeRequest): ReturnType<Merger> {

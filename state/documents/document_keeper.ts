@@ -71,6 +71,7 @@ export class DocumentKeeper {
   readonly #operations: DocumentOperations;
   readonly #compaction: Compaction;
   readonly #texts: TextMerger;
+  readonly #progress: ReplicaProgress;
   /** The last number that the Worker allocated. These are odd, and the main isolate's are even. */
   #lastNumber: number;
   /** The writes that the last `receive` or `merge` brought. */
@@ -119,7 +120,7 @@ export class DocumentKeeper {
         writer: this.#writer,
         index,
       },
-      progress: new ReplicaProgress({
+      progress: this.#progress = new ReplicaProgress({
         ...{ copies, journal: this.#journal, author: this.#author, key: this.key, retentionSec, nowSec },
         believedSec: () => believedSec(db, nowSec()),
       }),
@@ -127,6 +128,11 @@ export class DocumentKeeper {
       isReader,
       write: (seq, sec, records) => this.#write(seq, sec, records),
     });
+  }
+
+  configure({ merge, retentionSec }: Pick<DocumentKeeperOptions, "merge" | "retentionSec">): void {
+    this.#texts.rules = new MergeRules(merge);
+    this.#progress.retain(retentionSec);
   }
 
   /** The permanent node id of a file that was created on this replica. */

@@ -33,7 +33,7 @@ export interface Passed {
 
 /** Computes from the replicas' statements which records may be pruned and which tombstones trimmed. */
 export class ReplicaProgress {
-  readonly #options: ReplicaProgressOptions;
+  #options: ReplicaProgressOptions;
   #passed: Passed | undefined;
   /** The journal's last id when `#passed` was computed. */
   #lastId = -1;
@@ -45,6 +45,11 @@ export class ReplicaProgress {
   /** Drops the cached result. Call it when a statement arrives or time has passed. */
   heard(): void {
     this.#passed = undefined;
+  }
+
+  retain(retentionSec: number): void {
+    this.#options = { ...this.#options, retentionSec };
+    this.heard();
   }
 
   get hasOthers(): boolean {

@@ -137,6 +137,8 @@ export type ToWorker =
   | { readonly kind: "forgotten"; readonly packs: readonly number[] }
   /** The rights have changed. */
   | { readonly kind: "rights"; readonly rights: Rights | undefined }
+  /** These options have changed. */
+  | { readonly kind: "settings"; readonly settings: Pick<KeeperOptions, "merge" | "copyDays"> }
   /** Merge these changes, once the main isolate has blocked local ones. */
   | { readonly kind: "receive"; readonly news: News }
   /** A frame of an exchange with another replica. The first frame begins the exchange. */

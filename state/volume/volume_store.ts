@@ -364,6 +364,13 @@ export class VolumeStore {
     this.#collections.changed();
   }
 
+  /** Sets the options `merge` and `copies`. Stored versions keep the way in which they merge. */
+  configure({ merge, copies }: Pick<VolumeStoreOptions, "merge" | "copies">): void {
+    const settings = { merge, copyDays: copies?.days };
+    Object.assign(this.state.options, settings);
+    if (this.state.worker !== undefined) this.state.say({ kind: "settings", settings });
+  }
+
   /** Makes room for a small file, such as `lux9.yaml` with new bounds, on a disk without a free block. */
   makeRoom(): void {
     this.#space.makeRoom("applying");
@@ -423,7 +430,7 @@ export class VolumeStore {
     return statusOf({
       ...{ folder, index, log },
       nowSec: now().sec,
-      copyRetentionSec: (this.options.copies?.days ?? COPY_DAYS) * DAY_SEC,
+      copyRetentionSec: (this.state.options.copyDays ?? COPY_DAYS) * DAY_SEC,
       isAtRest: this.state.worker === undefined,
       trouble: this.#progress.stuck?.message,
       isFull: this.isFull,

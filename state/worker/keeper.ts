@@ -54,7 +54,7 @@ export class Keeper implements Disposable {
   readonly #contents: ContentWriter;
   readonly #transactions: Transactions;
   #incarnation: Incarnation;
-  readonly #options: KeeperOptions;
+  #options: KeeperOptions;
   readonly #copies: ReplicaRows;
   /** This replica's exchange with its peers. */
   readonly copy: ReplicaKeeper;
@@ -288,6 +288,11 @@ export class Keeper implements Disposable {
   /** Sets who may write. */
   allow(rights: Rights | undefined): void {
     this.#rights = rights;
+  }
+
+  configure(settings: Pick<KeeperOptions, "merge" | "copyDays">): void {
+    this.#options = { ...this.#options, ...settings };
+    this.#incarnation.configure(settings);
   }
 
   /** Whether the journal has this record. */

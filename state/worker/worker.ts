@@ -130,6 +130,9 @@ function take(message: ToWorker): void {
     case "rights":
       volume = { ...volume, rights: message.rights };
       return keeper?.allow(message.rights);
+    case "settings":
+      volume = { ...volume, ...message.settings };
+      return keeper?.configure(message.settings);
     case "receive":
       return exclusiveWork.add({
         ...receiving(
