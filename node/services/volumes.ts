@@ -230,7 +230,6 @@ export const volumes = declareService({
       usage: VOLUME_USAGE,
       verify: async (next) => [
         ...await settingChanges(running, next, [...new Set([...volumes.names(), ...volumes.served()])]),
-        ...valueChanges("copies", running.copies, next.copies),
         ...valueChanges("merge", running.merge, next.merge),
       ],
       async apply(config) {

@@ -11,7 +11,7 @@ export function haveSameSettings(one: Config, other: Config, volume: string): bo
   return settings(one) === settings(other);
 }
 
-/** The changes of `retention`, `volumes` and `local`. Only the volumes that are `present` have history to lose. */
+/** The changes of `retention`, `volumes`, `local` and `copies`. Only the volumes that are `present` have history to lose. */
 export async function settingChanges(
   running: Config,
   next: Config,
@@ -61,6 +61,14 @@ export async function settingChanges(
         text: `keep ${is || "no folders"} of ${name} on this node only`,
       });
     }
+  }
+  if (running.copies?.days !== next.copies?.days) {
+    const { COPY_DAYS } = await import("../../state/volume/mod.ts");
+    const [was, is] = [running, next].map(({ copies }) => copies?.days ?? COPY_DAYS);
+    changes.push({
+      ...{ key: "copies", action: "change", text: `wait ${is} days for a silent copy` },
+      ...is < was && { irreversible: "a copy that has been silent for longer must join again" },
+    });
   }
   return changes;
 }
