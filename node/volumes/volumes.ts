@@ -1,5 +1,6 @@
-import { type FileServer, NineError, plainAttr, Principals, reasonOf, S } from "../../9p/mod.ts";
+import { type FileServer, plainAttr, Principals, S } from "../../9p/mod.ts";
 import { Subscribers } from "../../os/mod.ts";
+import { NineError, reasonOf } from "../../os/mod.ts";
 import type { Usage } from "../../servers/volume/mod.ts";
 import type { Span } from "../../state/store/mod.ts";
 import type { VolumeStore, VolumeStoreOptions } from "../../state/volume/mod.ts";

@@ -1,6 +1,6 @@
 import type { DatabaseSync } from "node:sqlite";
-import { Errno, errnoOf } from "../../9p/mod.ts";
 import { type Disk, diskFull } from "../disk/mod.ts";
+import { Errno, errnoOf } from "../../os/mod.ts";
 import { DATABASE, type DatabaseGuard, fileIdentity, LOG } from "../guard/mod.ts";
 import { LogReader } from "../log/mod.ts";
 import { ChunkRowsWriter, IndexWriter, mayBeBehind, openDatabase, ReplicaRows } from "../store/mod.ts";
