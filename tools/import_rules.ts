@@ -56,7 +56,7 @@ export const IMPORT_RULES: readonly ImportRule[] = [
   },
   {
     part: "policies/text",
-    mayImport: ["9p", "yaml", "policies"],
+    mayImport: ["yaml", "policies"],
     reason: "every node of a mesh must judge a policy's text alike, so it knows no node",
   },
   {
@@ -66,7 +66,7 @@ export const IMPORT_RULES: readonly ImportRule[] = [
   },
   {
     part: "yaml",
-    mayImport: ["9p"],
+    mayImport: [],
     reason: "reading a text by a schema knows no particular text",
   },
   {
@@ -81,7 +81,7 @@ export const IMPORT_RULES: readonly ImportRule[] = [
   },
   {
     part: "mesh/member",
-    mayImport: ["9p", "signing"],
+    mayImport: ["signing"],
     reason: "who belongs to a mesh is a function of signed operations; clock, disk and network are arguments",
   },
   {
@@ -91,7 +91,7 @@ export const IMPORT_RULES: readonly ImportRule[] = [
   },
   {
     part: "mesh/relay",
-    mayImport: ["9p", "supervisor", "os", "mesh/member", "mesh/tls"],
+    mayImport: ["9p", "supervisor", "mesh/member", "mesh/tls"],
     reason: "relaying takes streams whose ends are proven, and gives such streams",
   },
   {
@@ -101,12 +101,12 @@ export const IMPORT_RULES: readonly ImportRule[] = [
   },
   {
     part: "mesh/ledger",
-    mayImport: ["9p", "mesh/dag", "mesh/finality", "mesh/member"],
+    mayImport: ["mesh/dag", "mesh/finality", "mesh/member"],
     reason: "every node computes the same state from the same blocks; how they came is not its matter",
   },
   {
     part: "mesh/replica",
-    mayImport: ["9p", "mesh/dag", "mesh/finality", "mesh/ledger"],
+    mayImport: ["mesh/dag", "mesh/finality", "mesh/ledger"],
     reason: "the simulator runs it as a node does; clock, keys, disk and network are arguments",
   },
   {
@@ -180,22 +180,22 @@ export const IMPORT_RULES: readonly ImportRule[] = [
   },
   {
     part: "state/sync",
-    mayImport: ["9p", "state/record", "state/tree"],
+    mayImport: ["state/record", "state/tree"],
     reason: "the exchange is a state machine: storage, clock and network are arguments",
   },
   {
     part: "state/disk",
-    mayImport: ["9p", "supervisor"],
+    mayImport: ["supervisor"],
     reason: "a disk is files and their durability; what they hold is somebody else's",
   },
   {
     part: "state/log",
-    mayImport: ["9p", "state/disk"],
+    mayImport: ["state/disk"],
     reason: "the log keeps records in order and knows nothing of what they say",
   },
   {
     part: "state/chunks",
-    mayImport: ["9p", "state/disk"],
+    mayImport: ["state/disk"],
     reason: "the chunk store keeps bytes by their hash; where each is, an index that is handed to it knows",
   },
   {
@@ -210,7 +210,7 @@ export const IMPORT_RULES: readonly ImportRule[] = [
   },
   {
     part: "state/guard",
-    mayImport: ["9p", "state/disk"],
+    mayImport: ["state/disk"],
     reason: "the guard knows pages and their sums; what is in them is the database's",
   },
   {
@@ -242,7 +242,6 @@ export const IMPORT_RULES: readonly ImportRule[] = [
   {
     part: "state/contents",
     mayImport: [
-      "9p",
       "state/chunks",
       "state/disk",
       "state/log",
@@ -293,13 +292,12 @@ export const IMPORT_RULES: readonly ImportRule[] = [
   },
   {
     part: "state/identity",
-    mayImport: ["9p", "state/disk", "state/guard", "state/record", "state/store", "state/tree"],
+    mayImport: ["state/disk", "state/guard", "state/record", "state/store", "state/tree"],
     reason: "a copy has its key and its name before anything is done in it",
   },
   {
     part: "state/copies",
     mayImport: [
-      "9p",
       "state/chunks",
       "state/contents",
       "state/disk",
@@ -332,7 +330,6 @@ export const IMPORT_RULES: readonly ImportRule[] = [
   {
     part: "state/clone",
     mayImport: [
-      "9p",
       "state/chunks",
       "state/copies",
       "state/disk",
@@ -375,12 +372,12 @@ export const IMPORT_RULES: readonly ImportRule[] = [
   },
   {
     part: "translators/wasmtime",
-    mayImport: ["9p", "translators/wasi"],
+    mayImport: ["translators/wasi"],
     reason: "whoever calls native code goes through one room, which knows no limits, queues or Workers",
   },
   {
     part: "translators/engine",
-    mayImport: ["9p", "os", "translators/wasi", "translators/wasmtime"],
+    mayImport: ["9p", "translators/wasi", "translators/wasmtime"],
     reason:
       "the engine gives guests WASI and takes files from whatever serves them; node/ wires it to the tree",
   },
@@ -391,12 +388,12 @@ export const IMPORT_RULES: readonly ImportRule[] = [
   },
   {
     part: "translators/pipeline",
-    mayImport: ["9p", "translators/manifest"],
+    mayImport: ["translators/manifest"],
     reason: "a pipeline is text and what manifests say of it",
   },
   {
     part: "translators/recipe",
-    mayImport: ["9p", "yaml", "translators/pipeline"],
+    mayImport: ["yaml", "translators/pipeline"],
     reason: "a recipe is text about paths and a pipeline",
   },
   {
@@ -421,7 +418,7 @@ export const IMPORT_RULES: readonly ImportRule[] = [
   },
   {
     part: "faces/certificates",
-    mayImport: ["9p", "signing"],
+    mayImport: ["signing"],
     reason: "it makes certificates; node/certificates keeps them",
   },
   {
@@ -466,7 +463,7 @@ export const IMPORT_RULES: readonly ImportRule[] = [
   },
   {
     part: "faces/fuse",
-    mayImport: ["9p", "os"],
+    mayImport: ["9p"],
     reason: "a mount shows any file server, and starts a process of its own",
   },
   {
@@ -531,7 +528,6 @@ export const IMPORT_RULES: readonly ImportRule[] = [
     part: "cli",
     mayImport: [
       "9p",
-      "os",
       "yaml",
       "mesh/agreed",
       "mesh/home",
