@@ -89,6 +89,12 @@ function serve(configuration: Configuration, host: string, path: string): Promis
       `${JSON.stringify(path)} is not a path below the root of the tree: write it as /photos`,
     );
   }
+  if (/^\/(ctl|configuration)(\/|$)/.test(at)) {
+    throw new NineError(
+      "EEXIST",
+      `A folder at ${at} would hide the files that command the node: choose another path`,
+    );
+  }
   return configuration.edit(`serve ${host} ${at}`, (text) => {
     const there = configuration.parse(text).mounts.filter((mount) => posix.resolve(mount.at) === at);
     if (there.length === 0) return withMount(text, { at, host });

@@ -110,6 +110,7 @@ Deno.test("lux9 plan, apply, rollback and serve on a running node", async (t) =>
     ) {
       await assert.rejects(write(line), /invalid/i, line);
     }
+    await assert.rejects(write("serve /tmp /configuration"), /exists/i);
     await assert.rejects(write("apply bytes=1\nab"), /invalid/i);
     await write("apply bytes=100\nlisten: []");
     assert.equal(written(), "# nothing\n");
