@@ -52,7 +52,10 @@ export class Aliases {
     return target ? [...paths, ...this.ofNode(target as Node, below)] : paths;
   }
 
-  /** The paths of what is, or would be, at a path. No server is asked, so every member of a union counts. */
+  /**
+   * All paths of the file at this path, which need not exist. No server is asked, so every member of a union
+   * counts.
+   */
   ofPath(names: Names, followsMirrors = true): Names[] {
     let [point, depth] = [this.tree.root, 0];
     let at = point;

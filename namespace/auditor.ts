@@ -1,4 +1,4 @@
-/** Something that was done or refused. */
+/** An operation that was performed or refused. */
 export interface AuditEntry {
   readonly user: string;
   /** An action of the policies; or `rename`, `link`, or a control line. */

@@ -3,27 +3,29 @@ import type { Invalidation, Later, Principal, User, Watcher } from "../9p/mod.ts
 /** A change that was made through the node. */
 export interface ChangeEvent {
   /**
-   * `write` stands for all writes from open to close, and is told at close or after a second of writing; `restore` for all
-   * changes at and below the path by which it became what it was.
+   * `write` stands for all writes from open to close, and is emitted at close or after a second of writing;
+   * `restore` for all changes at and below the path that a restore made.
    */
   readonly event: "create" | "remove" | "rename" | "write" | "setattr" | "mount" | "unmount" | "restore";
   readonly path: string;
   /** Where a renamed file was before. */
   readonly from?: string;
   readonly user: Principal;
-  /** The node that told of it, where it was made by another one. */
+  /** The node that reported the change, if another node made it. */
   readonly via?: string;
 }
 
-/** The change as somebody may see it: all of it, a part, or nothing. To be asked before the listener returns. */
+/**
+ * Filters the change for a user, who may see all, part or none of it. Call it before the listener returns.
+ */
 export type View = (user: User) => ChangeEvent | undefined;
 
 type Listener = (event: ChangeEvent, view: View) => void;
 
-/** `origin` is the session that made the change and needs no telling. */
+/** `origin` is the session that made the change, which needs no invalidation. */
 type CacheListener = (invalidation: Invalidation, origin: object | undefined) => void;
 
-/** Tells whoever listens; costs nothing while nobody does. */
+/** Delivers change events and invalidations. Costs nothing without listeners. */
 export class Events {
   readonly #listeners = new Set<Listener>();
   readonly #caches = new Set<CacheListener>();
@@ -37,7 +39,9 @@ export class Events {
     return this.#caches.size > 0;
   }
 
-  /** For clients that cache: each change at once, also each single write. Returns what ends the listening. */
+  /**
+   * Reports every change, even a single write, at once to a caching client. Returns the unsubscribe function.
+   */
   listenForCache(listener: CacheListener): () => void {
     this.#caches.add(listener);
     return () => {
@@ -48,7 +52,7 @@ export class Events {
     };
   }
 
-  /** What passes changes by other programs on to the caches, until the last of them has gone; undefined while there are none. */
+  /** Forwards other programs' changes to the caches. Undefined while no client caches. */
   get watcher(): Watcher | undefined {
     if (this.isCached && !this.#watching) {
       const ending = new AbortController();
@@ -64,7 +68,7 @@ export class Events {
     for (const listener of this.#caches) listener(invalidation, origin);
   }
 
-  /** Returns what ends the listening. */
+  /** Returns the unsubscribe function. */
   listen(listener: Listener): () => void {
     this.#listeners.add(listener);
     return () => this.#listeners.delete(listener);

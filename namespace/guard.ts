@@ -33,27 +33,27 @@ export interface Files {
   /** The directory that has the node's name. */
   holder(node: Node): Node;
   path(node: Node, name?: string): string;
-  /** What is behind the node, each with permissions of its own. */
+  /** The node's union members, each with its own permissions. */
   members(node: Node): readonly Node[];
-  /** The member, and where it is bound from; undefined for what no other node may be allowed to see. */
+  /** The member and its bind sources; undefined if it can never be exported. */
   exportable(member: Node): readonly Node[] | undefined;
 }
 
 /**
- * What is left to check after the policies. `free`: nothing, for the owner and for other nodes. `bits`: all that Unix
- * checks. `granted`: a rule passes over the permission bits, but gives no privilege such as chown.
+ * The checks that remain after the policies. `free`: nothing, for the owner and for other nodes. `bits`: all
+ * that Unix checks. `granted`: a rule passes over the permission bits, but gives no privilege such as chown.
  */
 type Leave = "free" | "bits" | "granted";
 
 /**
- * The one place where it is asked who may do what: policies first and, where they leave it to them, permission bits.
- * Everything returns nothing or throws EACCES or EPERM; for the node's owner, at once and without a look at the file. A
- * directory of several members is not asked about: each member is, by whoever is about to do something with it.
+ * The only access check: policies first, then permission bits if the policies defer to them. A check returns
+ * or throws EACCES or EPERM; the node's owner passes without a getattr. For a union, the caller checks each
+ * member that it uses.
  */
 export class Guard {
   readonly #reported = new WeakSet<object>();
 
-  /** `auditor` is told of each refusal by a written rule. */
+  /** `auditor` records each refusal by a written rule. */
   constructor(readonly files: Files, readonly positions: Positions, readonly auditor?: Auditor) {}
 
   /** Throws where the exports or the defaults deny it. */
@@ -99,7 +99,7 @@ export class Guard {
     return decision.effect === "permissions" ? "bits" : "granted";
   }
 
-  /** One member that is exported is enough. What is bound into an export must be exported where it comes from, too. */
+  /** One exported member is enough. A bind into an export needs its source to be exported too. */
   #checkExported(node: Node, action: Action, user: User): void {
     let refusal: unknown;
     for (const member of this.files.members(node)) {
@@ -148,7 +148,7 @@ export class Guard {
     if (leave === "bits") return this.#bits(dir, Want.WRITE | Want.EXEC, call);
   }
 
-  /** Adding another name of a file to a directory: who may not write the file could do so by that name. */
+  /** Checks a new hard link. It needs write access, or the user could gain that through the new name. */
   link(node: Node, dir: Node, name: string, call: Call): Later<void> {
     if (call.user.standing === "owner") return;
     const leave = this.#leave(node, "write", call);
@@ -159,7 +159,7 @@ export class Guard {
       }));
   }
 
-  /** Making a file in a directory: as it may be made. */
+  /** Checks the creation of a file, and returns it as the user may make it. */
   create(dir: Node, name: string, what: Creation, call: Call): Later<Creation> {
     const leave = this.#leave(dir, "create", call, name);
     checkType(call.user, what);
@@ -171,7 +171,6 @@ export class Guard {
     });
   }
 
-  /** Taking a name away from its directory. */
   remove(node: Node, call: Call): Later<void> {
     if (this.#leave(node, "remove", call) !== "bits") return;
     const dir = this.files.holder(node);
@@ -183,7 +182,7 @@ export class Guard {
     });
   }
 
-  /** Moving a name to a directory, maybe in place of another file that is there. */
+  /** Checks a rename, which may replace another file. */
   rename(node: Node, dir: Node, name: string, replaced: Node | undefined, call: Call): Later<void> {
     const asksBits = this.#leave(node, "remove", call) === "bits";
     const removed = then(this.remove(node, call), () => replaced && this.remove(replaced, call));
@@ -217,7 +216,7 @@ export class Guard {
     );
   }
 
-  /** The change as it may be made. */
+  /** Checks a change of attributes, and returns it as the user may make it. */
   setattr(node: Node, change: Change, isOpenToWrite: boolean, call: Call): Later<Change> {
     if (call.user.standing === "owner") return change;
     const leave = this.#leave(node, actionOf(change), call);

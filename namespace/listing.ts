@@ -20,13 +20,13 @@ export interface Part {
   readonly handle: unknown;
 }
 
-/** Where an entry of a union stands: in which part, or among the mounted names, and behind which cookie there. */
+/** An entry's position in a union: its part (a member, or the mount points) and its cookie in that part. */
 interface Position {
   readonly part: number;
   readonly cookie: U64;
 }
 
-/** The part of the names where something is mounted. */
+/** The part that lists mount points. */
 const MOUNTED = -1;
 
 /**
@@ -41,7 +41,7 @@ export class UnionListing {
   readonly #numbers: Map<U64, number>[];
   /** Which part shows a name, since the listing last began. */
   readonly #shownBy = new Map<string, number>();
-  /** What went wrong in the listing of a member. */
+  /** The error from a member's listing. */
   #broken: { readonly thrown: unknown } | undefined;
 
   constructor(readonly point: Point, readonly parts: readonly Part[]) {
@@ -98,7 +98,7 @@ export class UnionListing {
     );
   }
 
-  /** A member whose listing breaks off hides none of the others: it is told of at the end. */
+  /** A member whose listing fails does not hide the others: its error is thrown at the end. */
   #page({ backing, handle }: Part, cookie: U64, max: number, withAttr: boolean, call: Call): Later<Entry[]> {
     const { mount, inner } = backing;
     const broken = (thrown: unknown): Entry[] => {
@@ -126,7 +126,7 @@ export class UnionListing {
   }
 }
 
-/** What a listing says of a mounted name: that of its first member, or of a plain directory. */
+/** A mount point is listed as its first member, or as a plain directory. */
 function childEntry(child: Point): Pick<Entry, "qid" | "mode"> {
   const [first] = child.backings;
   const qid = first ? first.mount.source.qid(first.mount.server.qid(first.inner)) : pointQid(child);

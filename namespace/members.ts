@@ -1,7 +1,7 @@
 import { Errno, errnoOf, type Later, then } from "../9p/mod.ts";
 import type { Node } from "./node.ts";
 
-/** Whether something may be done with a member of a directory: returns nothing, or throws EACCES. */
+/** Checks access to one member of a directory: returns, or throws EACCES. */
 export type Ask = (member: Node) => Later<void>;
 
 /** The members that `ask` lets pass, in order. Where it refuses them all: the refusal of the first. */
@@ -31,7 +31,10 @@ function passingFrom(
   );
 }
 
-/** Goes on by what came of the action, now or later. What is thrown on the way on is not caught. */
+/**
+ * Calls `succeeded` or `failed` after an action that may be asynchronous. Their own exceptions are not
+ * caught.
+ */
 export function attempt<T, R>(
   action: () => Later<T>,
   succeeded: (value: T) => Later<R>,

@@ -4,7 +4,7 @@ import { Node } from "./node.ts";
 import type { Point } from "./point.ts";
 
 const LOW = 2 ** 32;
-/** The highest bit stays as it is: where a server says by it what comes first, so it does here. */
+/** The salt keeps the highest bit, which a server may use to order its files. */
 const SALTED_HIGH = 0x0fffff;
 
 /** A file server as the namespace sees it. Everything that is bound from one server shares one source. */
@@ -15,12 +15,12 @@ export class Source {
   origin: Origin | undefined;
   readonly #saltLow: number;
   readonly #saltHigh: number;
-  /** Foreign paths that do not fit below 2^53, and what they became. */
+  /** Maps foreign paths of 2^53 and above to smaller ones. */
   readonly #large = new Map<bigint, number>();
 
   /**
-   * `salt` is what tells this source's files from another's: the same after a restart, as the path it was mounted on.
-   * Global paths stay as they are, so that a file has one qid by whatever server it is reached.
+   * `salt` distinguishes this source's files and must survive a restart, as its mount path does. Global paths
+   * stay as they are, so that a file has one qid by whatever server it is reached.
    */
   constructor(readonly server: FileServer<object>, salt: string) {
     const hash = server.hasGlobalQids ? 0 : pathOfText(salt);
@@ -29,8 +29,9 @@ export class Source {
   }
 
   /**
-   * The qid.path here for one there: unique and stable, below 2^53 (rule R44). XOR keeps the files of one source apart
-   * for certain; two sources with 52-bit salts of their own meet with a chance of files × files / 2^52.
+   * Maps the server's qid.path to the namespace's: unique and stable, below 2^53 (rule R44). XOR keeps the
+   * files of one source apart for certain; two sources with 52-bit salts of their own collide with a chance
+   * of files × files / 2^52.
    */
   path(foreign: U64): number {
     const path = typeof foreign === "number" ? foreign : this.#fold(foreign);

@@ -28,11 +28,14 @@ export interface MountOptions {
   readonly order?: Order;
   /** New names in the union are made in this member; false: never. */
   readonly create?: boolean;
-  /** How people named it, for `ns`. */
+  /** The name that `ns` shows for the source. */
   readonly label: string;
-  /** Whether other nodes may be allowed to see it: files, and neither what commands this node nor what others export. */
+  /** Whether it can be exported. False for this node's control files and for other nodes' exports. */
   readonly isExportable?: boolean;
-  /** Whether the namespace hears of every change of the server's files, so that clients may cache them until it tells. */
+  /**
+   * Whether the namespace sees every change of the server's files, so clients may cache them until
+   * invalidated.
+   */
   readonly isExclusive?: boolean;
   /** Reports changes that do not go through the server. Those that do must all come through the namespace. */
   readonly watch?: Watch;
@@ -56,9 +59,9 @@ export class Namespace {
   readonly server: FileServer<Node, Handle>;
 
   /**
-   * `owner` is who owns the directories that only lead to mounts. `onUnused` is told of each server that nothing mounts
-   * any more: who brought it can end it. `name` tells this tree from those of other nodes, the same after a restart: their
-   * files must have other qids where one node shows the other's. `auditor` is told of changes and refusals.
+   * `owner` owns the directories that only lead to mounts. `onUnused` is called when a server's last mount
+   * goes, so that its creator can close it. `name` survives a restart and salts the qids, which must differ
+   * from those of other nodes that this one mounts. `auditor` records changes and refusals.
    */
   constructor(
     owner: Owner,
@@ -97,11 +100,11 @@ export class Namespace {
     options: MountOptions,
     aname = "",
   ): Promise<void> {
-    // What is known of the server may come with its root.
+    // A server may learn its own properties only when it is attached.
     const root = await server.attach(aname, call);
     const isFirst = !this.uses(server);
     const source = this.#source(server, at);
-    // A client is not told of its own changes, and would miss them at a second place.
+    // A client gets no invalidation for its own changes, so it would miss them at a second mount.
     source.isExclusive = isFirst && (options.isExclusive ?? false);
     source.watch = isFirst ? options.watch : undefined;
     source.origin ??= options.origin;
@@ -115,7 +118,7 @@ export class Namespace {
     await this.#add(first.mount.source, first.inner, at, options, call, first.mount);
   }
 
-  /** Takes away everything that was mounted at a path, or only what goes by that label. */
+  /** Unmounts everything at a path, or only the member with that label. */
   unmount(at: string, call: Call, label?: string): void {
     const point = this.#tree.pointAt(at);
     const gone = point?.members.filter((member) => label === undefined || member.label === label) ?? [];
@@ -209,7 +212,7 @@ export class Namespace {
     return this.#sources.has(server);
   }
 
-  /** The node at an absolute path; nobody is asked whether this is allowed. */
+  /** The node at an absolute path, without access checks. */
   walkPath(path: string, call: Call): Promise<Node> {
     return this.#tree.walkPath(path, call);
   }
@@ -241,7 +244,7 @@ export class Namespace {
     return children.has(name) || backings.length !== 1 || !backings[0].mount.isExportable;
   }
 
-  /** Tells that what is at a path, and below it, became what it once was. */
+  /** Reports that the subtree at a path was restored to an earlier state. */
   async restored(path: string, call: Call): Promise<void> {
     this.#sight.forget();
     if (!this.events.isWatched) return;
@@ -251,11 +254,11 @@ export class Namespace {
     this.events.tell(change, (reader) => this.#sight.lists(dir, reader) ? change : undefined);
   }
 
-  /** Tells changes that no client of this node made, as those of another copy of a volume. */
+  /** Reports changes that no client of this node made, such as those from another replica. */
   async changed(changes: readonly ChangeEvent[], call: Call): Promise<void> {
     this.#sight.forget();
     const directories = new Map<string, Node | undefined>();
-    /** Of one that is gone as well only the owner hears. */
+    /** If the parent directory is gone too, only the owner sees the event. */
     const above = async (path: string) => {
       const name = path.slice(0, path.lastIndexOf("/")) || "/";
       if (!directories.has(name)) {
@@ -348,7 +351,7 @@ export class Namespace {
     this.events.tell(change, (reader) => this.#sight.lists(dir, reader) ? change : undefined);
   }
 
-  /** What is at a path before anything is mounted there; undefined where nothing is. */
+  /** The file at a path before anything is mounted on it, if there is one. */
   async #underlying(names: readonly string[], call: Call): Promise<Backing | undefined> {
     try {
       return this.#tree.backings(await this.walkPath("/" + names.join("/"), call))[0];

@@ -1,7 +1,7 @@
 /** Unix permission bits, path_resolution(7) and the pages it names: pure rules about one file and one user. */
 import { type Attr, type Change, type Creation, NineError, primaryGroup, S, type User } from "../9p/mod.ts";
 
-/** Bits of what is wanted. */
+/** The kinds of access, as permission bits. */
 export const Want = { READ: 4, WRITE: 2, EXEC: 1 } as const;
 
 type Owned = Pick<Attr, "mode" | "uid" | "gid">;
@@ -13,9 +13,9 @@ export function permits(file: Owned, user: User, wanted: number): boolean {
 }
 
 /**
- * A new file as `user` may make it, as Linux's inode_init_owner() has it: a setgid directory gives its own group, which is
- * left to the file server; else the group that was asked for is a wish, which those have who are in it. For a group that
- * the user is not in, no program becomes setgid.
+ * A new file as `user` may make it, as Linux's inode_init_owner() has it: a setgid directory gives its own
+ * group, which is left to the file server; otherwise the requested group applies only if the user is in it.
+ * For a group that the user is not in, no program becomes setgid.
  */
 export function checkCreation(dir: Owned, user: User, what: Creation): Creation {
   const { gid: wanted, ...rest } = what;
@@ -32,7 +32,7 @@ export function checkCreation(dir: Owned, user: User, what: Creation): Creation 
   };
 }
 
-/** mknod(2): what a device number means is the machine's affair, and so its making is the owner's alone. */
+/** mknod(2): a device number reaches the host's hardware, so only the owner may create devices. */
 export function checkType(user: User, { mode }: Creation): void {
   const type = mode & S.IFMT;
   if ((type === S.IFCHR || type === S.IFBLK) && user.standing !== "owner") {
@@ -41,8 +41,8 @@ export function checkType(user: User, { mode }: Creation): void {
 }
 
 /**
- * Another name for a file, as Linux has it with `fs.protected_hardlinks`: by who owns the file or may read and write it. Who
- * could else not touch it would keep it alive, with its setuid bit, when its owner has removed or replaced it.
+ * Checks a hard link as Linux does with `fs.protected_hardlinks`: the user must own the file or be able to
+ * read and write it. Otherwise anyone could keep a setuid file alive after its owner removed or replaced it.
  */
 export function checkLink(file: Owned, user: User): void {
   const setgid = S.ISGID | 0o010;

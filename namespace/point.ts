@@ -7,17 +7,17 @@ export class Point {
   readonly children = new Map<string, Point>();
   /** What is mounted here, in the order in which names are looked up. */
   members: Mount[] = [];
-  /** What was here before anything was mounted: shows through while nothing is, and in unions with it. */
+  /** The file that this point covers. It is visible while nothing is mounted here, and in unions with it. */
   underlying: Backing | undefined;
   /** When a name last came or went here, seconds since 1970. */
   changedSec = nowSec();
 
   #childrenMade = 0;
 
-  /** `serial` grows with each child of the parent: it says where a listing is, whatever is unmounted meanwhile. */
+  /** `serial` grows with each child of the parent. It is the listing cookie, which survives unmounts. */
   constructor(readonly name: string, readonly parent: Point | undefined, readonly serial = 0) {}
 
-  /** What is behind the name, in order; empty for a directory that only leads to others. */
+  /** The mounted trees, in lookup order; empty for a directory that only leads to mounts. */
   get backings(): readonly Backing[] {
     if (this.members.length > 0) return this.members.map((mount) => ({ mount, inner: mount.root }));
     return this.underlying ? [this.underlying] : [];

@@ -41,7 +41,7 @@ export class Positions {
     const known = this.#known(node);
     if (known) return known;
     const { mount, inner } = node;
-    // What snapshots and mirrors stand for can move while their own names stay.
+    // The file behind a snapshot or mirror node can move while the node keeps its name.
     if (!mount || (mount.source.origin?.kind ?? "store") !== "store") {
       return policy.at(this.aliases.ofNode(node));
     }

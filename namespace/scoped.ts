@@ -15,8 +15,8 @@ const VERSIONS_XATTR = /^lux9\.history(?!@0$)/;
 const ALWAYS_PASS = /^\/(log|snap)$/;
 
 /**
- * Confines each session that has scopes to them. Recipes, `/x` and modules read their inputs through this server, so
- * they reach no further than who asks.
+ * Confines each session that has scopes to them. Recipes, `/x` and modules read their inputs through this
+ * server, so they reach no further than the caller.
  */
 export function scoped(server: Server, tree: Tree, positions: Positions): Server {
   /** By the file's own path or, in a snapshot, by the path that it had in its volume. */

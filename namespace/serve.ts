@@ -24,19 +24,22 @@ import type { Point } from "./point.ts";
 import type { Sight } from "./sight.ts";
 import { namesOf, type Tree } from "./tree.ts";
 
-/** An open file or directory: what is open behind it. */
+/** An open file or directory, with the handles of its backing servers. */
 export interface Handle {
   readonly parts: readonly Part[];
   readonly writes: boolean;
   readonly union: UnionListing | undefined;
-  /** When a write was last told of, in ms; undefined while nothing was written since. */
+  /** When the first write since the last event happened, in ms; undefined if there was none. */
   dirtySince: number | undefined;
 }
 
-/** A long write is told of about this often. */
+/** Interval between the events of a long write. */
 const WRITE_EVENT_MS = 1000;
 
-/** The tree as a file server: each operation passes the guard, goes to the server behind it, and is told of. */
+/**
+ * The tree as a file server: each operation passes the guard, goes to the server behind it, and is reported
+ * as an event.
+ */
 export function serve(tree: Tree, guard: Guard, sight: Sight, events: Events): FileServer<Node, Handle> {
   /** An aname is a path, and each step of it needs what a walk needs (rule R11). */
   async function attach(aname: string, call: Call): Promise<Node> {
@@ -84,7 +87,7 @@ export function serve(tree: Tree, guard: Guard, sight: Sight, events: Events): F
   function invalidate(node: Node, name: string | undefined, call: Call, how?: Invalidation): void {
     if (!events.isCached) return;
     const { path, type } = qid(node);
-    // The client has a directory that it changed through a bind a second time, at its own place.
+    // A client also caches a bound directory at its source path, so it needs this invalidation too.
     const origin = type & Qt.DIR && tree.backing(node, undefined)?.mount.bound ? undefined : call.session;
     if (name !== undefined) return events.invalidate({ dir: path, name, ...how }, origin);
     events.invalidate({ file: path, dir: qid(tree.holder(node)).path, name: tree.name(node) }, origin);
@@ -112,7 +115,7 @@ export function serve(tree: Tree, guard: Guard, sight: Sight, events: Events): F
     events.tell(change, (user) => sight.lists(dir, user) ? change : undefined);
   }
 
-  /** To who sees one of the two directories only, a name has come or gone. */
+  /** A user who sees only one of the two directories gets a create or a remove. */
   function tellRename(from: { dir: Node; path: string }, dir: Node, name: string, call: Call): void {
     const { user } = call;
     invalidate(from.dir, from.path.slice(from.path.lastIndexOf("/") + 1), call, { isMoved: true });
@@ -139,7 +142,7 @@ export function serve(tree: Tree, guard: Guard, sight: Sight, events: Events): F
     return node as Backing;
   }
 
-  /** Opens members of a point, one after the other: all of them or none. What is open is held, whatever is unmounted. */
+  /** Opens members of a point, one after the other: all of them or none. Open members survive an unmount. */
   function openAll(point: Point, members: readonly Node[], flags: number, call: Call): Later<Handle> {
     const parts: Part[] = [];
     const from = (i: number): Later<Handle> => {
@@ -212,7 +215,7 @@ export function serve(tree: Tree, guard: Guard, sight: Sight, events: Events): F
       tell("write", node, undefined, call);
     }
   }
-  /** The node whose permissions count for what is done through an open one. */
+  /** The node whose permissions apply to operations on this handle. */
   function whatIsOpen(node: Node, handle: Handle | undefined): Node {
     const opened = handle && tree.backing(node, handle);
     return opened ? opened.mount.node(opened.inner) : node;
@@ -254,7 +257,7 @@ export function serve(tree: Tree, guard: Guard, sight: Sight, events: Events): F
               (handle) => handleOf([{ backing: node as Backing, handle }], canWrite(flags)),
             ),
         );
-      // Cutting the file is writing.
+      // Truncation counts as a write.
       if ((flags & O.TRUNC) === 0 || !events.isWatched) return opened;
       return then(opened, (handle) => {
         handle.dirtySince = performance.now();
@@ -411,7 +414,7 @@ export function serve(tree: Tree, guard: Guard, sight: Sight, events: Events): F
       return backing?.mount.server.statfs?.(backing.inner, call) ?? plainStatfs();
     },
 
-    // Like attributes of stat(2), it is for whoever finds the file.
+    // As with stat(2), any user who can reach the file may read its identity.
     getxattr: (node, name, call) =>
       name === IDENTITY_XATTR
         ? tree.identity(node, call)

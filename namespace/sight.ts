@@ -7,15 +7,15 @@ import type { Tree } from "./tree.ts";
 
 /** Directories further down are not looked at. */
 const DEPTH_MAX = 64;
-/** How long an answer holds, unless somebody changes permissions through the node meanwhile, ms. */
+/** How long an answer is cached, unless permissions change through the node. */
 const HOLDS_MS = 10;
 /** Directories whose answers are kept. */
 const KEPT_MAX = 256;
 const NEVER = new AbortController().signal;
 
 /**
- * Who may see the names in a directory, at once: who could walk to it and list it, by the guard. Where a file server does
- * not tell the permissions at once, nobody may, and it is not asked again.
+ * Decides synchronously whether a user could walk to a directory and list it. If a server's getattr is
+ * asynchronous, the answer is no, and that server is not asked again.
  */
 export class Sight {
   readonly #guard: Guard;
@@ -58,7 +58,7 @@ export class Sight {
   #decide(dir: Node, user: User): boolean {
     const call: Call = { user, signal: NEVER };
     try {
-      // Nothing here is later: files are asked by `#attr`, which throws instead.
+      // These calls are synchronous: `#attr` throws instead of returning a promise.
       passing(this.tree.members(dir), (member) => this.#guard.open(member, O.RDONLY, call));
       let node = dir;
       for (let depth = 0; depth < DEPTH_MAX; depth++) {

@@ -25,11 +25,11 @@ export interface Owner {
   readonly gid: Principal;
 }
 
-/** The points and what is behind them: how names become places of file servers, and places become paths again. */
+/** The mount table: resolves names to files of the servers, and files back to paths. */
 export class Tree {
   readonly root = new Point("/", undefined);
 
-  /** The name of what only this tree has: what it has may be there anew after a restart, under the same numbers. */
+  /** The store name for files that only this tree has. It is random, as a restart may reuse their numbers. */
   readonly #store = crypto.randomUUID();
 
   constructor(readonly owner: Owner) {}
@@ -49,7 +49,7 @@ export class Tree {
     let below = name === undefined ? "" : `/${name}`;
     if (mount) {
       const { server, root } = mount;
-      // What was moved out of the directory that is mounted here ends at the server's own root.
+      // A file that was moved out of the mounted directory stops at the server's own root.
       let above: object;
       for (let at = inner!; at !== root && (above = server.parent(at)) !== at; at = above) {
         below = `/${server.name(at)}${below}`;
@@ -69,21 +69,21 @@ export class Tree {
     return namesOf(path).reduce<Point | undefined>((at, name) => at?.children.get(name), this.root);
   }
 
-  /** What is behind a node, in the order of looking up. */
+  /** A node's backings, in lookup order. */
   backings(node: Node): readonly Backing[] {
     return node.point ? node.point.backings : [node as Backing];
   }
 
   /**
-   * The one place that the node's attributes and contents are of; undefined for a bare point. Where the node is open, that
-   * which was opened, whatever is mounted there by now.
+   * The backing that supplies the node's attributes and contents; undefined for a bare point. An open node
+   * keeps the backing that was opened, whatever is mounted there later.
    */
   backing(node: Node, handle: Handle | undefined): Backing | undefined {
     if (handle) return handle.parts[0]?.backing;
     return node.point ? node.point.backings[0] : node as Backing;
   }
 
-  /** What is behind a node as nodes of the mounts, each with permissions of its own; a bare point stands for itself. */
+  /** A node's union members, each with its own permissions. A bare point is its own member. */
   members(node: Node): readonly Node[] {
     if (!node.point) return [node];
     const { backings } = node.point;
@@ -106,7 +106,7 @@ export class Tree {
       members.find((member) => member.mount?.source === mount.source);
   }
 
-  /** The directory that has the node's name, as a member: its permissions count for what becomes of the name. */
+  /** The member directory that holds the node's name. Its permissions govern removal and renaming. */
   holder(node: Node): Node {
     const { mount, inner } = node;
     if (!mount) return this.parent(node);
@@ -114,11 +114,11 @@ export class Tree {
     return mount.node(mount.server.parent(inner!));
   }
 
-  /** A member, and where it is bound from; undefined for what no other node may be allowed to see. */
+  /** A member and its bind sources; undefined if it can never be exported. */
   exportable(member: Node): readonly Node[] | undefined {
     const { mount, inner } = member;
     if (!mount) return [member];
-    // All ways begin at the root, whatever is mounted there.
+    // Every path starts at the root, whatever is mounted there.
     if (mount.point === this.root && inner === mount.root) return [member];
     if (!mount.isExportable) return undefined;
     if (!mount.bound) return [member];
@@ -126,7 +126,7 @@ export class Tree {
     return before && [member, ...before];
   }
 
-  /** The same for what only files can do. */
+  /** Like `backing`, but throws EROFS for a bare point. */
   file(node: Node, handle: Handle | undefined): Backing {
     const backing = this.backing(node, handle);
     if (!backing) {
@@ -136,8 +136,8 @@ export class Tree {
   }
 
   /**
-   * The child of that name, or ENOENT. `ask` is asked about each member before it is looked for there; one that it
-   * refuses counts as not having the name, and is told of only where no other has it.
+   * The child of that name, or ENOENT. `ask` checks each member before the lookup. A refused member is
+   * skipped, and its error is thrown only if no other member has the name.
    */
   walk(dir: Node, name: string, call: Call, ask: Ask = NOBODY_ASKS): Later<Node> {
     if (!dir.point) return this.#walkMember(dir, name, call, ask);
@@ -145,7 +145,7 @@ export class Tree {
     const members = this.members(dir);
     if (!child) return this.#walkMembers(dir, name, members, call, ask, 0);
     if (child.members.length > 0) return then(passing(members, ask), () => child.node);
-    // A point on the way: what is there goes on showing around what is mounted below it, the same for everybody.
+    // An intermediate point keeps showing the directory that it covers, the same for every user.
     return then(
       this.ifThere(() => this.#walkMembers(dir, name, members, call, NOBODY_ASKS, 0)),
       (found) => {
@@ -156,7 +156,7 @@ export class Tree {
     );
   }
 
-  /** What the first member has that has the name. */
+  /** Looks the name up in each member in turn. */
   #walkMembers(
     dir: Node,
     name: string,
@@ -166,7 +166,7 @@ export class Tree {
     from: number,
     refusal?: unknown,
   ): Later<Node> {
-    // Where it is looked for in one place only, that one may know more.
+    // A single member's own error may be more precise.
     if (members.length === 1) return this.#walkMember(members[0], name, call, ask);
     if (from === members.length) throw refusal ?? this.#missing(dir, name);
     return attempt(
@@ -198,7 +198,7 @@ export class Tree {
     if (node.point) return node.point.parent?.node ?? node;
     const { mount, inner } = node as Backing;
     const above = mount.server.parent(inner);
-    // What was moved out of the directory that is mounted here is shown as if it were still in it.
+    // A file that was moved out of the mounted directory appears to be still in it.
     if (inner === mount.root || above === mount.root || above === inner) return mount.point.node;
     // Where something is mounted deeper in this mount, the way up may lead through a point.
     return this.#pointOf(mount, above)?.node ?? mount.node(above);
@@ -246,7 +246,7 @@ export class Tree {
     );
   }
 
-  /** What is found, or undefined for ENOENT. */
+  /** Turns ENOENT into undefined. */
   ifThere(find: () => Later<Node>): Later<Node | undefined> {
     const missing = (thrown: unknown): undefined => {
       if (errnoOf(thrown) !== Errno.ENOENT) throw thrown;

@@ -1,6 +1,6 @@
 import type { Action, Decision } from "./rule.ts";
 
-/** What another node may do at a path and below it: read, and what else is said here. */
+/** A subtree that another node may read, and its further rights there. */
 export interface Export {
   /** An absolute path without a slash at its end, but for the root's. */
   readonly path: string;
@@ -8,9 +8,9 @@ export interface Export {
   readonly compute: boolean;
 }
 
-/** What changes: each reader gets what is in directories that it may list. */
+/** Each reader gets the events of the directories that it may list. */
 const EVENTS = "/log/events";
-/** What others export is theirs to give. */
+/** Other nodes' exports are never re-exported. */
 const OTHERS = "/n";
 /** Compute paths: `/x/PIPELINE/PATH` is what a pipeline makes of the file at PATH. */
 const COMPUTE_PATH = /^\/x(?:\/[^/]+(\/.*)?)?$/;

@@ -2,7 +2,7 @@ import { type Branch, globTrie } from "./glob_trie.ts";
 import { Position, Zone, zoneOf } from "./position.ts";
 import type { Roles, Rule } from "./rule.ts";
 
-/** Beyond so many positions or steps, all are dropped and built again on demand. */
+/** Above these counts, the cached positions and steps are dropped and rebuilt on demand. */
 const POSITIONS_MAX = 10_000;
 const STEPS_MAX = 50_000;
 

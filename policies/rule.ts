@@ -13,7 +13,7 @@ export const ACTIONS = [
   "attach",
 ] as const;
 
-/** What is about to be done to a file. */
+/** An operation on a file. */
 export type Action = typeof ACTIONS[number];
 
 export interface Subject {
@@ -22,7 +22,7 @@ export interface Subject {
   /** `owner`: acts for the node's own process; `claimed`: a name that a trusted listener believes; `none`: nobody. */
   readonly standing: "owner" | "claimed" | "none";
   readonly groups?: ReadonlySet<string>;
-  /** Of another node: all that it may do. */
+  /** For another node: the exports that it may use. */
   readonly exports?: readonly Export[];
 }
 
@@ -31,7 +31,7 @@ export interface Decision {
   readonly effect: "allow" | "deny" | "permissions";
   /** The rule that decided, for people. */
   readonly rule: string;
-  /** The rule stands in a policy file. */
+  /** The rule comes from a policy file. */
   readonly isWritten?: true;
 }
 
@@ -47,7 +47,7 @@ export interface Rule {
   readonly reason?: string;
   /** `FILE:LINE:COLUMN` */
   readonly place: string;
-  /** It stands in `/agreed/policies`, and so concerns other nodes only. */
+  /** The rule is in `/agreed/policies`, and so concerns other nodes only. */
   readonly isAgreed: boolean;
 }
 

@@ -13,7 +13,7 @@ import type { Surroundings } from "./surroundings.ts";
 
 type Outcome = Decision["effect"] | "audited" | "unaudited";
 
-/** Actions that are decided otherwise for somebody at a glob. */
+/** Actions whose outcome changes for one subject at one glob. */
 export interface Difference {
   readonly who: string;
   readonly path: string;
@@ -23,7 +23,7 @@ export interface Difference {
 }
 
 /**
- * What changes from one policy to another. Each glob of either is tried with all whom its rules name, and with `known`.
+ * Compares two policies. Each glob of either is tried for every subject that its rules name, and for `known`.
  * Yields after each try, so that the caller can pause.
  */
 export function* differences(

@@ -5,7 +5,7 @@ import { type Action, ACTIONS, type Rule, splitPath } from "../mod.ts";
 
 export const POLICY_BYTES_MAX = 256 * 1024;
 
-/** Somebody who is about to do something. */
+/** A question to the policy: may this subject do this at this path? */
 export interface Request {
   readonly who: string;
   readonly may: Action;

@@ -1,7 +1,7 @@
 import { type Decision, may, type Policy, splitPath, type Subject } from "../mod.ts";
 import type { Request } from "./policy_file.ts";
 
-/** What judging a policy needs to know of a node. */
+/** The facts about a node that are needed to evaluate a policy. */
 export interface Surroundings {
   /** The subject for a word of `who`. */
   subject(who: string): Subject;
@@ -11,7 +11,7 @@ export interface Surroundings {
 
 const EVERYTHING = [{ path: "/", write: true, compute: true }];
 
-/** Somebody of whom nothing is known but this word of `who`. To a node, everything is exported. */
+/** A subject that has only this `who` name. If it is a node, everything counts as exported to it. */
 export function standIn(who: string): Subject {
   if (/^(node|role):/.test(who)) return { name: who, standing: "claimed", exports: EVERYTHING };
   const groups = new Set(who.startsWith("group:") ? [who.slice("group:".length)] : []);

@@ -2,24 +2,24 @@ import type { Qid } from "../../9p/mod.ts";
 
 type Path = Qid["path"];
 
-/** How long a program that copies a folder may take between two requests of a user's, ms. */
+/** The longest pause between two requests of a program that copies a folder. */
 const QUIET_MS = 2000;
-/** The same where that recipe is all that the user has made for so long: mostly it was one file alone, ms. */
+/** The same, if the recipe is the only file that the user has created: it was probably copied alone. */
 const ALONE_MS = 500;
-/** Longer than this no recipe waits, whatever its user does meanwhile, ms. */
+/** The longest time that an output stays hidden. */
 const WAIT_MS_MAX = 30_000;
 const RECIPES_MAX = 10_000;
 const USERS_MAX = 1000;
 
 interface Recipe {
   readonly dir: Path;
-  /** What its maker was doing then. */
+  /** The burst of writes in which it was created. */
   readonly activity: Activity;
   readonly madeMs: number;
   readonly isCopy: boolean;
 }
 
-/** What a user does without a pause. */
+/** One user's burst of writes. */
 interface Activity {
   wroteMs: number;
   /** Files and directories that were made in it. */
@@ -27,18 +27,17 @@ interface Activity {
 }
 
 /**
- * Recipes that a program is copying in, which shows by a time that it sets on a file it has just made: `cp -a` and tar
- * do. Their outputs do not show at first, since the program may have copies of them too, and `cp` goes no further where it
- * finds a file that it is about to make. They show when it has done with the folder, which it ends by setting the folder's
- * own time, and else when that user has written nothing for a moment. A recipe that somebody writes makes its output at
- * once.
+ * Recipes that are being copied in, detected when a program sets the mtime of a file that it just created, as
+ * `cp -a` and tar do. Their outputs stay hidden at first: the program may have copies of those too, and `cp`
+ * stops if a file that it wants to create exists. The outputs appear when the program sets the folder's own
+ * mtime, or when the user pauses. A recipe that is written normally shows its output at once.
  */
 export class Arriving {
   /** By the recipe's qid.path, oldest first. */
   readonly #recipes = new Map<Path, Recipe>();
-  /** Those that are copies, by the directory's. */
+  /** The copied recipes, by their directory's qid.path. */
   readonly #copies = new Map<Path, Set<Path>>();
-  /** By user, the one who began last at the end. */
+  /** By user, oldest burst first. */
   readonly #activities = new Map<string, Activity>();
 
   constructor(readonly now: () => number = () => performance.now()) {}
@@ -71,7 +70,7 @@ export class Arriving {
   wrote(user: string): void {
     const activity = this.#activities.get(user);
     if (!activity) return;
-    // What has ended does not begin again by it.
+    // A write does not revive a burst that has ended.
     if (this.#isOver(activity)) this.#activities.delete(user);
     else activity.wroteMs = this.now();
   }
@@ -81,7 +80,7 @@ export class Arriving {
     const recipe = this.#recipes.get(path);
     if (!recipe?.isCopy) return false;
     if (this.#waits(recipe)) return true;
-    // Once it shows, it goes on showing.
+    // An output that has appeared is not hidden again.
     this.#forget(path);
     return false;
   }
@@ -117,7 +116,7 @@ export class Arriving {
     if (copies?.size === 0) this.#copies.delete(recipe.dir);
   }
 
-  /** Forgets those that wait no longer, so that nothing is kept while nobody copies recipes. */
+  /** Forgets expired recipes, so that no memory is held while none are being copied. */
   #sweep(): void {
     for (const [path, recipe] of this.#recipes) {
       if (this.#waits(recipe) && this.#recipes.size < RECIPES_MAX) break;

@@ -1,7 +1,7 @@
 import type { Attr, Call, Later, Principal, Qid } from "../../9p/mod.ts";
 import { pathOfText, plainAttr, Qt, S } from "../../9p/mod.ts";
 
-/** What is known of a computed file. */
+/** A computed file's attributes. */
 export interface Look {
   /** Exact once it was evaluated for its present inputs; else 0, with version 0 (rule R20). */
   readonly size: number;
@@ -25,7 +25,7 @@ export interface Pipe extends Opened {
 
 export const STDIN_NAME = "@stdin";
 
-/** A file that is computed when it is read. Who computes it is not known here. */
+/** A file that is computed when it is read. */
 export interface Computed {
   /** Never fails, and takes no longer than a listing may. */
   look(call: Call): Later<Look>;
@@ -36,7 +36,7 @@ export interface Computed {
   notes?(call: Call): Promise<readonly string[]>;
 }
 
-/** Attributes of a computed file: it is read-only, and belongs to whom the file belongs that it comes from. */
+/** Attributes of a computed file: read-only, with the owner of its source file. */
 export function computedAttr(qid: Qid, from: Attr, look: Look): Attr {
   const mtimeSec = look.mtimeSec ?? from.mtimeSec;
   return {
@@ -47,8 +47,8 @@ export function computedAttr(qid: Qid, from: Attr, look: Look): Attr {
 }
 
 /**
- * A qid.path of its own for what comes from a file, the same as long as that file is, and below those of stored files:
- * `cp -r` takes what is in a folder by these numbers, and must come to the output before it has made the recipe's copy.
+ * A stable qid.path for a file computed from `from`, lower than those of stored files. `cp -r` copies a
+ * folder in this order, and must reach the output before it has copied the recipe.
  */
 export function computedPath(from: Qid["path"], salt: string): number {
   return pathOfText(`${salt}\0${from}`) % 2 ** 52;

@@ -40,13 +40,13 @@ interface Known {
 /** Names of recipes by directory, as of its last change. */
 const known = new Map<object, Known>();
 
-/** What the look for recipes has read of a directory, so that its listing need not read it again. */
+/** The entries read while scanning for recipes, which the listing reuses. */
 interface Scanned {
   readonly stamp: string;
   readonly entries: readonly Entry[];
 }
 
-/** Of the listings that began last. */
+/** The most recent scans. */
 const scans = new Map<object, Scanned>();
 const SCANS_MAX = 4;
 
@@ -99,7 +99,10 @@ export class OutputListing<N extends object = object> {
     );
   }
 
-  /** Names that look like a recipe's; from memory where the directory has not changed. Of a union, one part tells that. */
+  /**
+   * Names that look like recipes, cached while the directory is unchanged. A union is always scanned: its
+   * attributes cover only one member.
+   */
   #recipes(call: Call): Later<readonly string[]> {
     if (this.listed.isUnion(this.dir)) return this.#scan(call);
     return then(this.server.getattr(this.dir, this.inner, call), (attr) => {
@@ -111,7 +114,7 @@ export class OutputListing<N extends object = object> {
         if (entries.length > 0 && attr.qid.version !== 0) scans.set(this, { stamp, entries });
         if (scans.size > SCANS_MAX) scans.delete(scans.keys().next().value!);
         known.delete(this.dir);
-        // Where there are no times it is never remembered.
+        // Not cached if the directory has no version or has just changed.
         if (attr.qid.version !== 0 && !isRacy(ageMs(attr))) known.set(this.dir, { stamp, recipes });
         if (known.size > KNOWN_MAX) known.delete(known.keys().next().value!);
         return recipes;
@@ -137,7 +140,7 @@ export class OutputListing<N extends object = object> {
     return from(0);
   }
 
-  /** A listing that breaks off is told of when it is read; what was listed before counts. */
+  /** A listing error is left for the client's own read. The entries before it still count. */
   #page(cookie: U64, call: Call): Later<Entry[]> {
     const broken = (thrown: unknown): Entry[] => {
       if (errnoOf(thrown) === Errno.EINTR) throw thrown;

@@ -36,17 +36,17 @@ import { Removed } from "./removed.ts";
 type Server = FileServer<object, unknown>;
 
 const utf8 = new TextEncoder();
-/** Where outputs are, to those who ask which file one is. */
+/** The store name in the identity of outputs. */
 const STORE = crypto.randomUUID();
 
 export interface OutputsOptions {
-  /** What the recipe at a node makes. */
+  /** The output of the recipe at a node. */
   readonly make: (recipe: object) => Computed;
   /** Whether a directory is made of several, so that its attributes do not tell of all changes in it. */
   readonly isUnion: (dir: object) => boolean;
 }
 
-/** What a recipe makes: a file that is there as long as its recipe is, and no stored file has its name. */
+/** A recipe's output. It exists while the recipe does, unless a stored file has its name. */
 export class OutputNode {
   looked: Look = UNKNOWN;
 
@@ -62,10 +62,10 @@ export interface WithOutputs {
 }
 
 /**
- * A tree with what its recipes make: a wrapper of a file server, of all of whose operations only those change that have
- * to do with outputs. The recipe decides, the output has no life of its own: to remove it is no error, so that whole
- * folders can be removed, and hides it for a moment, so that tar can make a file in its place; to rename it is EXDEV,
- * upon which mv copies; to write to it is EROFS. A name that is made anew in its place is a stored file, and wins.
+ * Wraps a file server to add the outputs of its recipes. An output depends on its recipe alone. Removing it
+ * succeeds, so that whole folders can be removed, and hides it briefly, so that tar can create a file in its
+ * place. Renaming it is EXDEV, so mv copies it. Writing to it is EROFS. A stored file created with its name
+ * hides it.
  */
 export function withOutputs(inner: Server, options: OutputsOptions): WithOutputs {
   /** One for each recipe, as long as somebody refers to it. */
@@ -101,7 +101,9 @@ export function withOutputs(inner: Server, options: OutputsOptions): WithOutputs
     );
   }
 
-  /** Takes a stored file from its name. What it has hidden does not show before there was time to make another one. */
+  /**
+   * Removes or renames a stored file. An output that it hid stays hidden briefly, so the name can be reused.
+   */
   function takeAway(node: object, call: Call, act: () => Later<void>): Later<void> {
     if (inner.qid(node).type & Qt.DIR) return act();
     return then(recipeOf(inner.parent(node), inner.name(node), call), (recipe) =>
@@ -191,7 +193,7 @@ export function withOutputs(inner: Server, options: OutputsOptions): WithOutputs
     setattr(node, change, handle, call) {
       if (node instanceof OutputNode) return Object.keys(change).length > 0 ? readOnly(node) : undefined;
       const changed = inner.setattr?.(node, change, passed(handle), call);
-      // A time that comes with a length is of now: so the kernel cuts a file by 9P2000.
+      // An mtime that comes with a size means now: the kernel truncates this way over 9P2000.
       if (typeof change.mtime !== "object" || change.size !== undefined) return changed;
       return then(changed, () => arriving.dated(inner.qid(node).path));
     },
@@ -285,8 +287,8 @@ export function withOutputs(inner: Server, options: OutputsOptions): WithOutputs
 }
 
 /**
- * The explanation as an extended attribute, and which file it is; ENODATA for any other. Its contents come from other files:
- * whoever replaces one of those by them must know that the two are not independent.
+ * The explanation as an extended attribute, and which file it is; ENODATA for any other. The identity warns a
+ * program that would overwrite an input with this file that the two are not independent.
  */
 export async function explained(
   computed: Computed,

@@ -35,7 +35,7 @@ export interface PathsOptions {
   readonly root: () => object;
   /** Checks the text of a pipeline; throws ENOENT where it is none. */
   readonly check: (pipeline: string) => void;
-  /** What a pipeline makes of a file. */
+  /** The output of a pipeline for a file. */
   readonly make: (pipeline: string, target: object, path: string) => Computed;
   /** Opens a pipeline whose input the client writes. */
   readonly pipe: (pipeline: string, call: Call) => Promise<Pipe>;
@@ -54,12 +54,12 @@ interface Node {
   /** Of files. */
   readonly computed: Computed | undefined;
   readonly children: Map<string, WeakRef<Node>>;
-  /** The same as long as the place is. */
+  /** Stable while the target exists. */
   readonly qidPath: number;
-  /** As many children as make it worth looking for dead ones. */
+  /** The number of children at which dead references are swept. */
   sweepAt: number;
   looked: Look;
-  /** How many hold it: as long as somebody does, so is what it stands for in the tree. */
+  /** Reference count. The target is held while it is above 0. */
   held: number;
 }
 
@@ -120,7 +120,7 @@ export function paths(options: PathsOptions): FileServer<object, unknown> {
     );
     if (parent.children.size >= parent.sweepAt) {
       for (const [name, ref] of parent.children) if (!ref.deref()) parent.children.delete(name);
-      // Looked for again when there are twice as many, so that it costs each name little.
+      // Sweeping only after the count doubles keeps the cost per name constant.
       parent.sweepAt = Math.max(SWEEP_MIN, parent.children.size * 2);
     }
     parent.children.set(name, new WeakRef(made));

@@ -1,7 +1,7 @@
 /** `report.html.fn` makes `report.html` appear. */
 const SUFFIX = ".fn";
 
-/** The name of what a recipe makes; undefined for a name that is no recipe's. What it makes is never a recipe. */
+/** The name of a recipe's output; undefined if the name is no recipe's. An output is never a recipe. */
 export function outputName(recipe: string): string | undefined {
   if (!recipe.endsWith(SUFFIX)) return undefined;
   const output = recipe.slice(0, -SUFFIX.length);

@@ -58,7 +58,7 @@ export function besides(
   });
   const attr = (node: Beside): Attr =>
     plainAttr(qid(node), ctlMode(node.file), options.uid, options.gid, startedSec);
-  /** What a server does not do is no success. */
+  /** An operation that the server lacks must fail. */
   const refused = (): never => {
     throw new NineError("EROFS", "The file server cannot change files");
   };
@@ -66,7 +66,7 @@ export function besides(
     throw new NineError("EPERM", `${node.name} is a control file and cannot be changed`);
   };
 
-  /** Control files first; of the others those whose names they do not hide. */
+  /** Lists the control files, then the server's files that they do not hide. */
   function list(
     dir: object,
     handle: Listing,

@@ -17,7 +17,7 @@ interface Node {
   readonly path: number;
   file: CtlFile | undefined;
   children: readonly Node[];
-  /** What is in a folder that changes. */
+  /** Lists a dynamic folder. */
   files: (() => CtlTree) | undefined;
 }
 
@@ -42,7 +42,7 @@ export function ctl(tree: CtlTree | (() => CtlTree), options: CtlOptions): FileS
       node.children = Object.entries(what).map(([name, child]) => {
         const known = node.children.find((one) => one.name === name);
         if (known === undefined || isFolder(known) === isFile(child)) return grow(name, node, child);
-        // What still has its name is the same file.
+        // A file that keeps its name keeps its identity.
         become(known, child);
         return known;
       });

@@ -1,6 +1,6 @@
 import { type Call, type Later, NineError, O, READS_XATTR, S, then } from "../../9p/mod.ts";
 
-/** What a control file does. Leave out what it does not do: its permission bits follow from that. */
+/** A control file's operations. Leave out those it lacks: its permission bits follow from that. */
 export interface CtlFile {
   /** The whole text as it is at open. */
   text?(call: Call): Later<string>;
@@ -8,13 +8,18 @@ export interface CtlFile {
   command?(line: string, call: Call): Later<void>;
   /** Takes a line as a question, in place of `command`. The reads of that open file get the answer, whatever their offsets. */
   answer?(line: string, call: Call): Later<string>;
-  /** For a file that goes on for ever: what one open of it reads from. */
+  /** Opens one reader of an endless file. */
   stream?(call: Call): Stream;
   /** Permission bits; absent: 0444, 0200 or 0644 as the functions above say. */
   readonly mode?: number;
-  /** Beside another server's files: it goes with its directory, so to remove it does nothing and is no error. */
+  /**
+   * For a file beside another server's: it vanishes with its directory, so removing it succeeds and does
+   * nothing.
+   */
   readonly goesAlong?: boolean;
-  /** False for one that blocks whoever reads it: programs that read all that they find are to end. Not for one beside others. */
+  /**
+   * False for a file whose reads block, so that `grep -r` ends. Not supported beside another server's files.
+   */
   readonly isListed?: boolean;
 }
 
@@ -27,7 +32,7 @@ export interface Stream {
 
 /** An open control file. */
 export interface CtlHandle {
-  /** What reads are answered from: made at open, or the rest of the last answer. */
+  /** The data for reads: the text at open, or the rest of the last answer. */
   bytes: Uint8Array;
   readonly stream: Stream | undefined;
   readonly isAnswer?: boolean;

@@ -19,7 +19,7 @@ interface Changed {
 }
 
 /**
- * Changes attributes, all or none. What cannot be undone, cutting the file, comes after everything that may be refused;
+ * Changes attributes, all or none. Truncation cannot be undone, so it comes after every step that may fail;
  * the owner comes before the mode, because chown(2) takes setuid and setgid away.
  */
 export function setattr(tree: Tree, place: Place, change: Change, handle: Handle | undefined): void {
@@ -54,7 +54,8 @@ export function setattr(tree: Tree, place: Place, change: Change, handle: Handle
       });
       tree.look(place, open);
     }
-    // With a given time, which needs the same right and moves ctime as well, the mode that it has needs no call.
+    // Skips chmod to the same mode if an explicit mtime is set too, which needs the same right and also moves
+    // ctime.
     const hasMode = change.mode === (stat.mode & 0o7777) && change.mode <= 0o777 &&
       typeof change.mtime === "object";
     if (change.mode !== undefined && !hasMode) {
@@ -82,7 +83,7 @@ export function setattr(tree: Tree, place: Place, change: Change, handle: Handle
     if (change.size !== undefined) {
       cut(tree, place, change.size, handle);
       inode.changed();
-      // Cutting set the time of modification, and may have taken setuid and setgid away.
+      // Truncation set the mtime, and may have cleared setuid and setgid.
       if (setsTimes) utimens(tree, file, change.atime, change.mtime, path);
       if (change.mode !== undefined && (change.mode & (S.ISUID | S.ISGID)) !== 0) {
         chmod(tree, file, change.mode & 0o7777, path);
@@ -93,7 +94,7 @@ export function setattr(tree: Tree, place: Place, change: Change, handle: Handle
       try {
         step();
       } catch {
-        // What was refused is what the client must hear of, and the other steps can still be undone.
+        // The client must get the original error, and the other steps can still be undone.
       }
     }
     throw error;

@@ -111,7 +111,7 @@ function endow(tree: Tree, made: Made, what: Creation, wantedGid: number | undef
   const changesOwner = uid !== hasUid || gid !== hasGid;
   if (changesOwner) {
     const result = c.fchownat(fd, EMPTY, uid, gid, AT.EMPTY_PATH);
-    // A group that the owner's process is not in is a wish: over a mount every client names one.
+    // Every mount client names a group, so the owner's request for one that the process is not in is ignored.
     if (result < 0 && (uid !== hasUid || !isOwner || errno() !== Errno.EPERM)) {
       throw failure(errno(), `Change the owner of ${path()} to ${what.uid} (user ${uid}, group ${gid})`);
     }
@@ -138,7 +138,7 @@ function groupOf(tree: Tree, what: Creation, call: Call): number | undefined {
   return undefined;
 }
 
-/** Makes the new file known, which `stat` shows. */
+/** Registers the new file, which `stat` holds. */
 function settle(tree: Tree, dir: Place, dirfd: number, name: string, flags: number): Place {
   const before = dir.children?.get(name);
   if (before !== undefined) tree.places.detach(before);
@@ -146,7 +146,7 @@ function settle(tree: Tree, dir: Place, dirfd: number, name: string, flags: numb
   return tree.places.add(dir, name, tree.inodes.intern(dirfd, component(name), flags));
 }
 
-/** Takes a new file back that could not be made whole, unless its name has become another file's. */
+/** Removes a half-created file, unless another file has taken its name. */
 function retract(dirfd: number, name: string, fd: number): void {
   if (!statFd(fd)) return;
   const { inoLow, inoHigh, dev, mode } = stat;

@@ -19,7 +19,7 @@ export function read(
     throw new NineError("EISDIR", `${tree.pathOf(place)} is a directory; list it`);
   }
   if (into.length === 0) return 0;
-  // Who came first is served first.
+  // Reads are served in arrival order.
   if (handle.reads === undefined || handle.reads.isEmpty) {
     const size = readOnce(tree, place, handle, offset, into as Uint8Array<ArrayBuffer>);
     if (size !== undefined) return size;
@@ -37,7 +37,7 @@ export function read(
   }, call);
 }
 
-/** What comes for reads that have waited, one at a time: while they wait they hold no memory. A pipe holds as much. */
+/** One buffer, the size of a pipe's, for all reads that waited, so that they hold no memory while waiting. */
 const waited = new Uint8Array(64 * 1024);
 
 /** Writes what the file takes: all, or less where it is full. */
@@ -150,7 +150,10 @@ function writeOnce(
   }
 }
 
-/** What the kernel does at a write by a user who is not privileged; the node's process may well be. */
+/**
+ * Clears setuid and setgid, as the kernel does when an unprivileged user writes. The node's process may be
+ * privileged.
+ */
 function clearSetid(tree: Tree, place: Place, handle: Handle): void {
   handle.clearSetid = false;
   if (!statFd(handle.fd) || c.fchmod(handle.fd, stat.mode & 0o7777 & ~(S.ISUID | S.ISGID)) < 0) {

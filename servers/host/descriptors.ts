@@ -12,7 +12,7 @@ const TRUST_MS = 1000;
 const IDLE_MS = 4000;
 const SWEEP_MS = 1000;
 
-/** What is served, as far as finding places needs it: a Tree. */
+/** The part of `Tree` that is needed to find places. */
 interface Served {
   readonly folder: string;
   isCovered(): boolean;
@@ -75,7 +75,7 @@ export class Descriptors {
     return ready >= 0 ? ready : this.#find(place);
   }
 
-  /** The place's name is about to go through us: its descriptor stays open until `release`. */
+  /** Keeps the descriptor open until `release`, because this server is about to unlink the place. */
   pin(place: Place, closesApart: boolean): void {
     this.#cached.delete(place);
     this.#pinned.set(place, closesApart);
@@ -91,7 +91,7 @@ export class Descriptors {
     this.#pinned.delete(place);
   }
 
-  /** openat(2); if there are no descriptors left, once more after closing what can be found again. */
+  /** openat(2); if there are no descriptors left, once more after closing cached ones. */
   openat(dirfd: number, name: Uint8Array<ArrayBuffer>, flags: number, mode: number): number {
     for (let relieved = false;;) {
       const fd = c.openat(dirfd, name, flags | OPEN.CLOEXEC, mode);
@@ -160,7 +160,7 @@ export class Descriptors {
     this.#use(at, now);
     for (let next = below.pop(); next !== undefined; next = below.pop()) {
       const usedNext = next.usedIn;
-      // Before there is too much: what is closed then must not be what was just opened.
+      // Marked as used first, so that an eviction does not close the descriptor that was just opened.
       this.#use(next, now);
       this.#step(at.fd, next, now);
       // From here on only `next` is needed, unless the operation had `at` before: a path may be longer than the cache.
@@ -263,7 +263,7 @@ export function openErrno(): number {
   return errnoOfOpen;
 }
 
-/** What a place answers whose name no longer leads to its file. */
+/** The error for a place whose name no longer leads to its file. */
 export function stale(place: Place): NineError {
   return new NineError(
     "ESTALE",

@@ -1,6 +1,6 @@
 import { c, OPEN, OVERLAYFS_SUPER_MAGIC } from "../../os/libc/mod.ts";
 
-/** What holds for a whole mounted filesystem, asked for when its first file is seen. */
+/** Properties of a mounted filesystem, read when its first file is seen. */
 export interface Device {
   /** As `stat.dev` gives it. */
   readonly number: number;

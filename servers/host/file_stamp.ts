@@ -1,7 +1,7 @@
 import { path as cString } from "./libc/cstring.ts";
 import { wordsOf } from "./libc/statx.ts";
 
-/** Tells whether a file is the one it was, unchanged: a fifth of what it costs to ask Deno for its attributes. */
+/** Detects whether a file was changed or replaced, at a fifth of the cost of Deno's stat. */
 export class FileStamp {
   readonly #path: Uint8Array<ArrayBuffer>;
   /** All zeros for a file that is not there. */
@@ -13,7 +13,7 @@ export class FileStamp {
     this.#path = shared.slice(0, shared.indexOf(0) + 1);
   }
 
-  /** Whether nothing has changed since the last call: what it is, its size and times, or that it is missing. */
+  /** Whether the file's identity, size and times, or its absence, are the same as at the last call. */
   isSame(): boolean {
     const words = wordsOf(this.#path);
     let isSame = true;

@@ -30,7 +30,7 @@ export function readFlags(
   let size = -1;
   if (hasGetxattrat) {
     size = c.getxattrat(SYS.getxattrat, dirfd, child, AT.SYMLINK_NOFOLLOW, name, args, args.length);
-    // EPERM is what the filters of older containers answer to a call that they do not know.
+    // The seccomp filters of older containers answer EPERM to an unknown call.
     if (size < 0 && (errno() === Errno.ENOSYS || errno() === Errno.EPERM)) hasGetxattrat = false;
   }
   // Should the name have become a symlink since, then this follows it, and the wrong flags are those of an inode that

@@ -13,7 +13,7 @@ export class Handle {
   seekable: boolean;
   /** Whether the first write must take setuid and setgid bits away, the writer being neither the owner nor the node. */
   clearSetid = false;
-  /** A regular file only: what of it is mapped into memory, by number, and how often it was asked for such a part. */
+  /** A regular file only: its mapped windows by number, and the count of `lend` calls. */
   windows: Map<number, Window> | undefined;
   lends = 0;
   /** A directory only: where its listing is. */

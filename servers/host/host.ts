@@ -36,13 +36,14 @@ export type HostServer =
   };
 
 /**
- * Serves a folder of this machine (Linux, with /proc), with the rights of this process. All is done at once by
- * system calls, except waiting: for fifos and terminals, and for a disk to be in sync.
+ * Serves a folder of this machine (Linux, with /proc), with the rights of this process. All is done at once
+ * by system calls, except waiting: for fifos and terminals, and for a disk to be in sync.
  *
- * Nothing outside the folder is reached, by `..`, by a symlink (they are served as symlinks, never followed) or by a
- * race; what is mounted below the folder belongs to it. A file is known by (device, inode, time of birth). When another
- * program replaces, moves or removes a file, who has walked to it gets ESTALE within a second; an open file goes on.
- * The folder itself is found by its path: when that leads to another folder, the other one is served within a second.
+ * Nothing outside the folder is reached, by `..`, by a symlink (they are served as symlinks, never followed)
+ * or by a race; what is mounted below the folder belongs to it. A file is known by (device, inode, time of
+ * birth). When another program replaces, moves or removes a file, its fids get ESTALE within a second; an
+ * open file goes on. The folder itself is found by its path: when that leads to another folder, the other one
+ * is served within a second.
  *
  * @throws NineError if the folder cannot be opened.
  */
@@ -52,7 +53,7 @@ export function host(folder: string, options: HostOptions): HostServer {
   const tree = new Tree(folder, options);
   const { descriptors, places } = tree;
 
-  /** Each operation starts so: what it opens stays open until the next. */
+  /** Wraps each operation: the descriptors that it opens stay open until the next one. */
   const begin =
     <A extends unknown[], R>(operation: (tree: Tree, ...args: A) => R | Promise<R>) =>
     (...args: A): R | Promise<R> => {

@@ -28,7 +28,7 @@ export class Inode {
   /** How many places of the table this file has. */
   places = 0;
 
-  /** Of the file last looked at. `versionMin` is what its version must not fall below. */
+  /** Built from the last stat. `versionMin` is the lowest version allowed. */
   constructor(path: number, device: Device, flags: number, versionMin: number) {
     this.path = path;
     this.device = device;
@@ -52,14 +52,14 @@ export class Inode {
     return { type: qidType(this.type) | this.flags, version, path: this.path };
   }
 
-  /** Whether the last look was at this file. */
+  /** Whether the last stat was of this file. */
   isLastStat(): boolean {
     return stat.inoLow === this.#inoLow && stat.inoHigh === this.#inoHigh &&
       stat.dev === this.device.number &&
       (!this.device.hasBirth || (stat.btimeNsec === this.#btimeNsec && stat.btimeSec === this.#btimeSec));
   }
 
-  /** Takes the version on if the last look, which was at this file, shows another time of change. */
+  /** Advances the version if the last stat, which was of this file, shows a new ctime. */
   observe(): void {
     const nsec = stat.ctimeNsec;
     const sec = stat.ctimeSec;
@@ -69,7 +69,10 @@ export class Inode {
     this.#version = Math.max(this.#version + 1, ticks(sec, nsec));
   }
 
-  /** After a look at this file. The result, called after the next look, takes back a version that only the time of change made. */
+  /**
+   * Call after a stat of this file. The result, called after the next stat, restores the version if only
+   * ctime changed.
+   */
   keepVersion(): () => void {
     const version = this.#version;
     const contents = () => `${stat.size} ${stat.mtimeSec} ${stat.mtimeNsec}`;
@@ -98,7 +101,7 @@ interface Ahead {
   ctimeNsec: number;
 }
 
-/** Which inodes are known, each once, and what must be remembered of those that no longer are. */
+/** Interns inodes, and remembers the salts and versions of forgotten ones. */
 export class Inodes {
   readonly #known = new Map<number, Inode>();
   readonly #devices = new Map<number, Device>();
@@ -109,8 +112,8 @@ export class Inodes {
   readonly #versions = new Bounded<Ahead>(16384);
 
   /**
-   * The inode of the last look, which was at `name` (a C string) in `dirfd`. `newFlags` are those of a new file.
-   * It is remembered from its first `use` on.
+   * The inode of the last stat, which was at `name` (a C string) in `dirfd`. `newFlags` are those of a new
+   * file. It is remembered from its first `use` on.
    */
   intern(dirfd: number, name: Uint8Array<ArrayBuffer>, newFlags?: number): Inode {
     const device = this.#device(dirfd, name);
@@ -125,8 +128,8 @@ export class Inodes {
   }
 
   /**
-   * The qid of the last look, likewise, without making the inode known. Its type has the APPEND, EXCL and TMP bits only
-   * if the inode is known already or `withFlags` asks for a second call.
+   * The qid of the last stat, likewise, without making the inode known. Its type has the APPEND, EXCL and TMP
+   * bits only if the inode is known already or `withFlags` asks for a second call.
    */
   qid(dirfd: number, name: Uint8Array<ArrayBuffer>, withFlags: boolean): Qid {
     const device = this.#device(dirfd, name);
@@ -152,7 +155,7 @@ export class Inodes {
     if (!this.#known.has(inode.path)) this.#known.set(inode.path, inode);
   }
 
-  /** One fewer; without any it is forgotten. */
+  /** One place fewer has the inode. It is forgotten with the last. */
   unuse(inode: Inode): void {
     inode.places--;
     if (inode.places > 0 || this.#known.get(inode.path) !== inode) return;
@@ -162,12 +165,13 @@ export class Inodes {
   }
 
   /**
-   * The file of the last look has lost its last name: whatever file has the same inode number and time of birth from
-   * now on is another one (rule R19), also if it was made within the same tick of the filesystem's clock.
+   * The file of the last stat has lost its last name: whatever file has the same inode number and time of
+   * birth from now on is another one (rule R19), also if it was made within the same tick of the filesystem's
+   * clock.
    */
   retire(): void {
     const birth = this.#devices.get(stat.dev)?.hasBirth === true ? stat.btimeSec : 0;
-    // Only a file born now can be taken for one that is born next.
+    // Only a file created just now can be confused with the next one.
     if (birth !== 0 && Math.abs(Date.now() / 1000 - birth) > 10) return;
     const base = this.#mixed(birth !== 0, 0);
     this.#salts.set(base, (this.#salts.get(base) ?? 0) + 1);
@@ -234,10 +238,10 @@ class Bounded<V> extends Map<number, V> {
   }
 }
 
-/** Those of this machine: a file that several served folders show is one. */
+/** Shared by all served folders, so that a file has one inode in all of them. */
 export const machineInodes = new Inodes();
 
-/** Rule R20: what is read here was never stored. */
+/** Rule R20: these types have no stored contents. */
 function isStream(type: number): boolean {
   return type === S.IFIFO || type === S.IFCHR || type === S.IFSOCK;
 }
@@ -252,10 +256,10 @@ function fold(version: number): number {
   return version % 0xffff_ffff + 1;
 }
 
-/** Bit 52: what is stored has it, so that what is computed from it can have a lower number. */
+/** Bit 52 is set for stored files, so that computed files can have lower numbers. */
 const STORED = 0x10_0000;
 
-/** What tells files of this machine from those of others. machine-id(5) is not to be told to others, only made use of. */
+/** Distinguishes this machine's files. machine-id(5) must not be disclosed, so it is hashed. */
 const MACHINE = pathOfText(`lux9 ${machineId()}`);
 const MACHINE_LOW = MACHINE | 0;
 const MACHINE_HIGH = Math.trunc(MACHINE / 0x1_0000_0000);

@@ -2,15 +2,15 @@ import { c, DISK_MAGICS } from "../../os/libc/mod.ts";
 import type { Device } from "./device.ts";
 import { stat } from "./libc/statx.ts";
 
-/** Who removes a larger file may need its room at once. In units of 512 bytes. */
+/** A larger file is closed at once, as its space may be needed. In units of 512 bytes. */
 const BLOCKS_MAX = 2048;
 const UNDER_WAY_MAX = 8;
 
 let underWay = 0;
 
 /**
- * Whether the file of the last look, which has just lost its last name, may be closed by `closeApart`. Not on a network file system:
- * NFS keeps an open file under another name, and its directory could not be removed.
+ * Whether the file of the last stat, which has just lost its last name, may be closed by `closeApart`. Not on
+ * a network file system: NFS keeps an open file under another name, and its directory could not be removed.
  */
 export function mayCloseApart({ magic }: Device): boolean {
   return stat.blocks > 0 && stat.blocks <= BLOCKS_MAX && DISK_MAGICS.includes(magic);

@@ -9,18 +9,18 @@ import { component } from "./libc/cstring.ts";
 import type { Place } from "./place.ts";
 import type { Tree } from "./tree.ts";
 
-/** As many as are worth remembering, to say which they are. */
+/** How many unrepresentable names are kept for the error message. */
 const UNNAMED_MAX = 11;
-/** Of such a name. */
+/** How much of such a name is shown. */
 const SHOWN_BYTES = 40;
-/** Whose a file is that cannot be looked at. */
+/** The owner shown for a file whose stat fails. */
 const NOBODY = 65534;
 
 /** The entries of a directory as they were at one time, or those of them that have been read so far. */
 class Listing {
   entries: Entry[] = [];
   complete = false;
-  /** As those of a handle, once it is complete. */
+  /** The handle's `unnamed`, once the listing is complete. */
   unnamed: readonly string[] = [];
   /** Whether it starts at the directory's start, and so may become the cached one. */
   readonly whole: boolean;
@@ -149,7 +149,7 @@ export function list(
   }
 }
 
-/** After all others: a name that cannot be shown is told of, and never left out silently. */
+/** After the last entry, reports the names that cannot be shown. They are never left out silently. */
 function end(tree: Tree, place: Place, { unnamed }: Handle): [] {
   if (unnamed.length === 0) return [];
   throw new NineError(
@@ -160,7 +160,7 @@ function end(tree: Tree, place: Place, { unnamed }: Handle): [] {
   );
 }
 
-/** The handle's listing ends, and with it its claim to memory. */
+/** Ends the handle's listing and releases its memory. */
 export function endListing(tree: Tree, handle: Handle): void {
   if (handle.cursor !== undefined) tree.listings.unreserve(handle.cursor.listing);
   handle.cursor = undefined;
@@ -208,7 +208,7 @@ function readMore(tree: Tree, place: Place, handle: Handle, cursor: Cursor): voi
   do length = c.getdents64(SYS.getdents64, handle.fd, DIRENTS, DIRENTS.length); while (interrupted(length));
   if (length < 0) {
     const number = errno();
-    // What a directory answers that has been removed while it was open.
+    // Listing a directory that was removed while open fails.
     if (place.removed) length = 0;
     else throw failure(number, `List ${tree.pathOf(place)}`);
   }
@@ -253,7 +253,7 @@ function readMore(tree: Tree, place: Place, handle: Handle, cursor: Cursor): voi
 function leaveOut(tree: Tree, place: Place, handle: Handle, at: number): void {
   // A client that goes back to a cookie reads it again.
   const bytes = DIRENTS.subarray(at, DIRENTS.indexOf(0, at));
-  // As much as tells it from others.
+  // Enough bytes to recognise the name.
   const name = Array.from(
     bytes.subarray(0, SHOWN_BYTES),
     (byte) => byte < 0x80 ? String.fromCharCode(byte) : `\\x${byte.toString(16)}`,
@@ -274,7 +274,7 @@ function complete(tree: Tree, place: Place, handle: Handle, cursor: Cursor): voi
   tree.listings.add(place.inode.path, listing);
 }
 
-/** The entries with attributes of now, without those that have gone. What cannot be looked at shows its type alone. */
+/** Adds current attributes and drops entries that are gone. An entry whose stat fails shows only its type. */
 function fill(tree: Tree, place: Place, dirfd: number, entries: Entry[]): Entry[] {
   const filled: Entry[] = [];
   for (const entry of entries) {

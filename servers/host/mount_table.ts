@@ -1,6 +1,6 @@
 import { pathOfBytes } from "../../9p/client_only.ts";
 
-/** What is mounted on a folder of this machine. */
+/** One mount of this machine. */
 export interface Mounted {
   /** Of the mount; given out again once it has gone. */
   readonly id: string;
@@ -14,7 +14,7 @@ export interface Mounted {
 
 export const MOUNTINFO = "/proc/self/mountinfo";
 
-/** What is mounted now, in the order of mounting. No mounted file system is asked for it. */
+/** The current mounts, in mount order. No mounted file system is accessed. */
 export function readMounts(): Mounted[] {
   return parseMountinfo(Deno.readFileSync(MOUNTINFO));
 }

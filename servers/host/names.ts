@@ -7,8 +7,9 @@ import type { Place } from "./place.ts";
 import type { Tree } from "./tree.ts";
 
 /**
- * The child of that name. A name that has another file than it had is another place; whoever holds the one before gets
- * ESTALE, never the other file's bytes. A directory that another program has moved here keeps its place, and all below it.
+ * The child of that name. A name whose file was replaced gets a new place; holders of the old one get ESTALE,
+ * never the other file's bytes. A directory that another program has moved here keeps its place, and all
+ * below it.
  */
 export function walk(tree: Tree, dir: Place, name: string): Place {
   const dirfd = tree.directory(dir);
@@ -55,7 +56,7 @@ function wasMoved(tree: Tree, place: Place, dir: Place): boolean {
  */
 export function remove(tree: Tree, place: Place): void {
   if (place.isRoot) throw new NineError("EBUSY", `${tree.folder} is the root and cannot be removed`);
-  // A descriptor that is opened now is checked against the name by that.
+  // Opening a descriptor now also checks it against the name.
   const isChecked = place.fd < 0 && !place.removed;
   const fd = tree.descriptors.of(place);
   const dirfd = isChecked ? tree.descriptors.of(place.parent) : tree.lookByName(place);
@@ -113,7 +114,7 @@ export function readlink(tree: Tree, place: Place): string {
   throw new NineError("ENAMETOOLONG", `The target of ${tree.pathOf(place)} has a name that 9P cannot write`);
 }
 
-/** What a rename is about to replace: with the place that stands for it, or else with a descriptor to be closed. */
+/** The file that a rename will replace: its place, or else a descriptor to close. */
 interface Target {
   place: Place | undefined;
   fd: number;

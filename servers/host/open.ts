@@ -85,7 +85,7 @@ function attempt(tree: Tree, place: Place, flags: number, call: Call): Handle | 
   return keep(tree, handle);
 }
 
-/** The descriptor that a client's file has from now on; closed where there is none for it. */
+/** Renumbers a client's descriptor below the reserve. Closes it and throws if no number is free. */
 function lowered(tree: Tree, fd: number, { user }: Call): number {
   try {
     return tree.descriptors.lower(fd, user);

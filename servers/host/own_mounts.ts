@@ -4,7 +4,7 @@ import { MountWatch } from "./mount_watch.ts";
 
 /** Types of file systems whose files another process or machine serves, and which may therefore be served by this node. */
 const SERVED = /^(fuse|9p|nfs|cifs|smb)/;
-/** For how long a mount may keep everybody waiting who uses the folder that it is in, ms. */
+/** How long a mount may block all users of the folder that contains it. */
 const ANSWER_MS = 2000;
 const PROBE = ".lux9-probe-";
 
@@ -17,11 +17,12 @@ interface Avoided {
 }
 
 /**
- * Knows the mounts in host folders that show the tree of this very node. A system call that looks at one waits for the
- * node, and the node for the call: it must never be made.
+ * Knows the mounts in host folders that show the tree of this very node. A system call that looks at one
+ * waits for the node, and the node for the call: it must never be made.
  *
- * Whatever another process serves is asked for a name that exists nowhere, from a thread of its own. If the node is asked
- * for that name before the answer comes, the mount leads back to it, directly or through other nodes.
+ * Each mount that another process serves is probed, on a separate thread, for a name that exists nowhere. If
+ * the node is asked for that name before the answer comes, the mount leads back to it, directly or through
+ * other nodes.
  */
 export class OwnMounts {
   readonly #ask: (path: string) => Promise<unknown>;
@@ -30,7 +31,7 @@ export class OwnMounts {
   readonly #folders = new Set<string>();
   /** By path. */
   #avoided = new Map<string, Avoided>();
-  /** By the name that it was asked for and has not answered yet. */
+  /** Unanswered probes, by name. */
   readonly #asked = new Map<string, Avoided>();
   #isAsked = false;
   #settling: Promise<void> | undefined;
@@ -50,7 +51,7 @@ export class OwnMounts {
   add(folder: string): void {
     if (this.#folders.has(folder)) return;
     this.#folders.add(folder);
-    // At once: whoever follows a path to another folder is in the middle of an operation.
+    // Synchronous, because a caller that follows a replaced folder is in the middle of an operation.
     this.#look();
   }
 
@@ -58,7 +59,7 @@ export class OwnMounts {
     this.#watch[Symbol.dispose]?.();
   }
 
-  /** The same tree, which tells when a mount asks it. */
+  /** Wraps the node's tree to detect probes that come back to it. */
   listenTo<Node extends object, Handle>(server: FileServer<Node, Handle>): FileServer<Node, Handle> {
     return {
       ...server,
@@ -142,7 +143,7 @@ export class OwnMounts {
   }
 }
 
-/** Resolves when all have, or after so long. */
+/** Resolves when all promises have, or after `ms`. */
 async function allWithin(ms: number, promises: readonly Promise<void>[]): Promise<void> {
   let timer: ReturnType<typeof setTimeout> | undefined;
   await Promise.race([Promise.all(promises), new Promise((done) => timer = setTimeout(done, ms))]);

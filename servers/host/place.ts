@@ -66,7 +66,7 @@ export class Places {
   readonly #idle = new Set<Place>();
   readonly #directories = new Map<Inode, Place>();
 
-  /** `release` gives up what a place keeps of the system when it leaves the table for good. */
+  /** `release` frees a place's descriptor when it leaves the table for good. */
   constructor(inodes: Inodes, idleMax: number, release: (place: Place) => void) {
     this.#inodes = inodes;
     this.#idleMax = idleMax;
@@ -124,7 +124,7 @@ export class Places {
     this.#trim();
   }
 
-  /** Another file has the name now, or none: who holds the place keeps it, but no walk leads to it. */
+  /** The name is gone or has another file: holders keep the place, but no walk leads to it. */
   detach(place: Place): void {
     if (place.inTable) this.#leave(place);
     this.#settle(place);
@@ -139,7 +139,7 @@ export class Places {
     this.#enter(place);
   }
 
-  /** Forgets all that nobody holds. */
+  /** Forgets all places that are not held. */
   forgetIdle(): void {
     this.#trim(0);
   }

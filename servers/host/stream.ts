@@ -10,14 +10,11 @@ import type { Handle } from "./handle.ts";
 const RETRY = { firstMs: 1, lastMs: 32 };
 
 interface Waiter {
-  /** Tries; whether it has ended, well or not. */
+  /** Tries once. Returns true if the request has succeeded or failed. */
   attempt(): boolean;
 }
 
-/**
- * Requests that wait for the same thing, in the order they came: only the first is tried, by one timer for all, and who
- * comes later is never served before it.
- */
+/** A FIFO queue of requests that wait for the same condition. One timer retries only the first. */
 export class Line {
   readonly #waiters = new Set<Waiter>();
   #timer: ReturnType<typeof setTimeout> | undefined;

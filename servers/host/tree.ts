@@ -17,7 +17,7 @@ export interface HostOptions {
   readonly principals: Principals;
   /** Mounts that must not be touched. Without it a node must not mount its own tree in a folder that it serves. */
   readonly ownMounts?: OwnMounts;
-  /** Told for each name that is left out of a listing because it takes more than 255 bytes as text. */
+  /** Called for each name that is left out of a listing because it takes more than 255 bytes as text. */
   readonly onHidden?: (directory: string) => void;
   /** Bound on O_PATH descriptors kept for places; a quarter of RLIMIT_NOFILE, at most 4096. */
   readonly descriptorsMax?: number;
@@ -31,7 +31,7 @@ export interface HostOptions {
 
 const folderPath = new Uint8Array(new ArrayBuffer(PATH_MAX));
 
-/** What all operations on one served folder share. */
+/** The state of one served folder. */
 export class Tree {
   /** The folder, as given. */
   readonly folder: string;
@@ -44,7 +44,7 @@ export class Tree {
   readonly handles = new Set<Handle>();
   readonly windows = new Windows();
   readonly root: Place;
-  /** While a client caches. */
+  /** Set while a client caches. */
   watches: Watches | undefined;
   readonly #ownMounts: OwnMounts | undefined;
   /** /proc/self/fd, where the name `N` opens anew exactly the inode that descriptor N stands for. */
@@ -170,7 +170,7 @@ export class Tree {
     return { fd, own: true };
   }
 
-  /** The attributes of the last look, at a file with that qid. */
+  /** The attributes from the last stat, with that qid. */
   attr(qid: Qid): Attr {
     return {
       qid,

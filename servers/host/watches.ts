@@ -16,7 +16,7 @@ const ROOT_LEASE_SEC = 1;
 const LOCAL_MAGICS = new Set([...DISK_MAGICS, ZFS_SUPER_MAGIC, TMPFS_MAGIC, OVERLAYFS_SUPER_MAGIC]);
 const OF_NAMES = IN.CREATE | IN.DELETE | IN.MOVED_FROM | IN.MOVED_TO;
 const OF_FILES = IN.MODIFY | IN.ATTRIB;
-/** Changes are gathered for so long, ms. */
+/** How long changes are batched. */
 const GATHER_MS = 10;
 /** More at once are reported as a change of everything. */
 const GATHERED_MAX = 4096;
@@ -145,7 +145,7 @@ export class Watches {
     }
     try {
       const file = (await this.walk(place, name)).inode.path;
-      // A close ends what was stored to a mapping, if anything was: it is no change that programs should hear of.
+      // A close may end writes through a mapping: it invalidates the cache, but programs get no event.
       return mask & OF_FILES ? { file, dir, name } : { file };
     } catch {
       return { dir, name };

@@ -4,10 +4,10 @@ import type { Handle } from "./handle.ts";
 import { stat, statFd } from "./libc/statx.ts";
 
 /**
- * statfs(2) f_type of file systems whose mappings show what a read does: ext2 to ext4, XFS, Btrfs, F2FS. On overlayfs a
- * mapping goes on showing the lower layer's file after the first write has copied it up; on network file systems and FUSE
- * it may show what the server had before; on tmpfs the look at a hole makes the page that is missing, and whoever may
- * read a file could fill the memory.
+ * statfs(2) f_type of file systems whose mappings show what a read does: ext2 to ext4, XFS, Btrfs, F2FS. On
+ * overlayfs a mapping goes on showing the lower layer's file after the first write has copied it up; on
+ * network file systems and FUSE it may show what the server had before; on tmpfs reading a hole allocates its
+ * page, so any reader could fill the memory.
  */
 const COHERENT_MAGICS = new Set(DISK_MAGICS);
 /** What is mapped at once, and what a read may reach beyond it, bytes: whole pages. */
@@ -17,9 +17,9 @@ const BEYOND_BYTES = 256 * 1024;
 const WINDOWS_MAX = 32;
 /** Mapping a short file costs more than it saves. */
 const FILE_BYTES_MIN = 1024 * 1024;
-/** So does mapping for who reads once or twice. */
+/** So does mapping a file that is read only once or twice. */
 const LENDS_MIN = 4;
-/** A mapping is given back when nobody has used it for so long, ms. */
+/** Idle time before a window is unmapped. */
 const IDLE_MS = 4000;
 
 /** A part of an open file in memory. */
@@ -95,7 +95,7 @@ export class Windows {
     return window;
   }
 
-  /** Soon, as what was lent of it a moment ago is yet to be sent in this turn. */
+  /** Deferred, because bytes just lent from the window are still to be sent in this turn. */
   #unmap(window: Window): void {
     this.#all.delete(window);
     window.handle.windows!.delete(window.number);
@@ -124,7 +124,7 @@ function isCoherent(fd: number): boolean {
   return c.fstatfs(fd, statfsBytes) === 0 && COHERENT_MAGICS.has(statfs[0]);
 }
 
-/** By a read of our own. What another program has just cut off is zeros, as if it had been cut and lengthened again. */
+/** Reads with pread(2). Bytes that another program has just truncated read as zeros. */
 function copy(fd: number, offset: number, into: Uint8Array<ArrayBuffer>): void {
   for (let done = 0; done < into.byteLength;) {
     const part = into.subarray(done);

@@ -24,7 +24,7 @@ import type { Tree } from "./tree.ts";
 const SEEK_DATA = 3;
 const SEEK_HOLE = 4;
 const TRUSTED = "trusted.";
-/** What the server says itself, or keeps for itself. */
+/** Attributes that this server computes or reserves. */
 const OWN = [FLAGS_XATTR, IDENTITY_XATTR];
 const buffer = new Uint8Array(new ArrayBuffer(Math.max(XATTR_SIZE_MAX, XATTR_LIST_MAX)));
 
@@ -45,7 +45,7 @@ function seek(tree: Tree, place: Place, whence: Whence, offset: number): number 
   if (number !== Errno.ENXIO) throw failure(number, `Look for holes in ${tree.pathOf(place)}`);
 }
 
-/** Who keeps the file knows best which one it is: another node, whose tree is mounted in this folder. */
+/** A file on a mount of another node has the identity that this other node gives it. */
 function identity(tree: Tree, place: Place, call: Call): Later<Uint8Array> {
   const { magic } = place.inode.device;
   if (isRelayedFileSystem(magic)) {

@@ -5,7 +5,7 @@ import { jsonLine } from "./feed.ts";
 const LINE_BYTES = 128;
 
 interface Line {
-  /** When it came, among all. */
+  /** Arrival order among all users. */
   readonly number: number;
   readonly bytes: Uint8Array;
 }
@@ -17,8 +17,8 @@ interface Own {
 }
 
 /**
- * The last errors of all users, within a number of bytes. Where they get too many, the oldest of the user with the most
- * of them goes: nobody's errors push out those of who has fewer.
+ * The latest errors of all users, within a byte limit. The user with the most loses the oldest first, so that
+ * one user's errors never evict those of a user with fewer.
  */
 export class Errors {
   readonly bytesMax: number;

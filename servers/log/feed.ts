@@ -9,7 +9,9 @@ export interface FeedOptions {
   readonly waitingBytesMax?: number;
 }
 
-/** Lines to whoever reads at the moment. A slow reader loses lines and is told how many; nobody waits for it. */
+/**
+ * Broadcasts lines to the current readers. A slow reader loses lines and is told how many; it delays no one.
+ */
 export class Feed {
   readonly #readers = new Set<Reader>();
   readonly #waitingBytesMax: number;
@@ -62,7 +64,7 @@ export class Reader {
 
   push(line: object): void {
     const bytes = jsonLine(line);
-    // What was dropped is told of in its place, before what comes after it.
+    // The count of dropped lines takes their place in the stream.
     const gap = this.#dropped > 0 ? jsonLine(droppedLine(this.#dropped)) : new Uint8Array();
     if (this.#queuedBytes + gap.byteLength + bytes.byteLength > this.bytesMax) this.#dropped++;
     else {

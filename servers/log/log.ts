@@ -22,7 +22,7 @@ export interface EventLine {
   readonly path: string;
   readonly from?: string;
   readonly user: Principal;
-  /** The node that told of it, where it was made by another one. */
+  /** The node that reported the change, if another node made it. */
   readonly via?: string;
 }
 
@@ -51,7 +51,7 @@ export interface LogOptions extends FeedOptions {
   readonly gid: Principal;
   /** What a reader with scopes sees of an event. Without it they see none. */
   readonly inScopes?: (scopes: NonNullable<User["scopes"]>, event: EventLine) => EventLine | undefined;
-  /** Bytes of errors that are kept; who has most of them loses the oldest first. */
+  /** Bytes of errors that are kept; the user with the most loses the oldest first. */
   readonly errorBytesMax?: number;
   /** Milliseconds since 1970. */
   readonly now?: () => number;
@@ -59,13 +59,15 @@ export interface LogOptions extends FeedOptions {
   readonly onWatched?: (watched: boolean) => void;
   /** The same without readers that are other nodes. */
   readonly onWatchedHere?: (watched: boolean) => void;
-  /** Where `invalidations` come from, each with the session that caused it. Returns what ends the listening. */
+  /**
+   * Where `invalidations` come from, each with the session that caused it. Returns the unsubscribe function.
+   */
   readonly invalidations?: (listener: (line: Invalidation, origin: object | undefined) => void) => () => void;
 }
 
 export interface Log {
   readonly server: FileServer<object, Handle>;
-  /** `view` says what others than the owner may see of it, who in any case see what they have changed themselves. */
+  /** `view` filters the event for users other than the owner. Users always see their own changes. */
   event(event: EventLine, view?: (user: User) => EventLine | undefined): void;
   /** A reader with scopes sees only the errors of sessions with the same `scopes`. */
   error(error: ErrorLine, scopes?: User["scopes"]): void;
@@ -103,7 +105,7 @@ const OPENS_MAX = 64;
 export function log(options: LogOptions): Log {
   const now = options.now ?? Date.now;
   const files = options.audit ? [...FILES, AUDIT] : FILES;
-  /** What programs find that go through a whole tree and read what they find: `grep -r` is to end. */
+  /** Blocking files are not listed, so that `grep -r` ends. */
   const listed = files.filter(({ blocks }) => !blocks);
   const feed = new Feed(options);
   const errors = new Errors(options.errorBytesMax ?? ERROR_BYTES_MAX);

@@ -50,7 +50,7 @@ export class Bytes {
     return Math.min(this.size, this.#pages.size * PAGE_BYTES);
   }
 
-  /** As many bytes from `offset` on, where they are; undefined at the end and where there are holes. */
+  /** Lends up to `length` bytes from `offset` without copying; undefined at the end and across holes. */
   lend(offset: number, length: number): Lent | undefined {
     const count = Math.min(length, this.size - offset);
     if (count <= 0) return undefined;
@@ -66,7 +66,7 @@ export class Bytes {
     return { spans, bytes: count, copy: (from, into) => void this.read(offset + from, into) };
   }
 
-  /** Writes all of `data` or, with ENOSPC, nothing that was not paid for. */
+  /** Writes `data`, or stops with ENOSPC at the first page that does not fit. */
   write(offset: number, data: Uint8Array): void {
     for (let done = 0; done < data.byteLength;) {
       const at = (offset + done) % PAGE_BYTES;

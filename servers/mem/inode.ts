@@ -36,7 +36,7 @@ export class Inode {
   readonly bytes: Bytes | undefined;
   readonly directory: Directory | undefined;
   readonly xattrs = new Map<string, Uint8Array>();
-  /** What it takes beside its contents and its names. */
+  /** Its memory besides contents and names. */
   #bytesTaken = 0;
 
   constructor(init: InodeInit, readonly space: Space) {

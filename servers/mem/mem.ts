@@ -25,7 +25,7 @@ export interface MemOptions {
   readonly gid?: Principal;
   /** Permission bits of the root directory. */
   readonly mode?: number;
-  /** What all files together may take, bytes: contents, names, attributes, and what each file takes by itself. */
+  /** Memory limit for all files: contents, names, attributes and each file's overhead. */
   readonly bytesMax?: number;
   readonly clock?: () => Timestamp;
 }
@@ -118,7 +118,7 @@ export function mem(options: MemOptions = {}): FileServer<Place, Handle> {
     }
   }
 
-  /** What rename(2) asks of the place that is in the way. */
+  /** rename(2)'s conditions on the file that is replaced. */
   function checkReplaceable(from: Place, onto: Place): void {
     const directory = onto.inode.directory;
     if (directory && !from.inode.isDirectory) throw new NineError("EISDIR", `${onto.name} is a directory`);

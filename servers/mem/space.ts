@@ -1,6 +1,6 @@
 import { NineError } from "../../os/mod.ts";
 
-/** What a file takes before it holds anything, a name of it, and an attribute, bytes: about what V8 was measured to. */
+/** Overhead in bytes of a file, a name and an attribute, roughly as measured in V8. */
 export const INODE_BYTES = 640;
 const NAME_BYTES = 256;
 const ATTRIBUTE_BYTES = 256;

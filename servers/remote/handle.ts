@@ -11,7 +11,7 @@ import {
 import type { Life } from "./link.ts";
 import type { Place } from "./place.ts";
 
-/** An open remote file: of the life that goes on now, or of one that has ended, until it is needed again. */
+/** An open remote file. After its connection has ended, it is reopened when next needed. */
 export interface Handle {
   readonly place: Place;
   readonly flags: number;
@@ -21,9 +21,9 @@ export interface Handle {
   locks: readonly LockRequest[];
   /** The era of the first write that no fsync has followed. */
   wroteIn?: number | undefined;
-  /** The life in which the listing began that goes on now. */
+  /** The connection on which the current listing began. */
   listedIn?: Life;
-  /** Why it does not come back. */
+  /** Why it cannot be reopened. */
   failure?: unknown;
   reopening?: Promise<void> | undefined;
   /** In 9P2000 and .u: what was listed so far. */
@@ -35,7 +35,10 @@ export function appendsHere({ flags, life }: Handle): boolean {
   return (flags & O.APPEND) !== 0 && life.client.dialect !== "9P2000.L";
 }
 
-/** In 9P2000 a listing goes on only where the last request ended, so what came is kept for other places to go on. */
+/**
+ * In 9P2000 a listing continues only where the last request ended, so entries are kept to serve other
+ * cookies.
+ */
 interface Listing {
   readonly entries: RemoteEntry[];
   next: U64;

@@ -20,11 +20,11 @@ import {
 import { orAborted } from "../../lib/or_aborted.ts";
 import { Pulse } from "./pulse.ts";
 
-/** One life of the connection. Fids belong to one and die with it. */
+/** One connection of the link. Its fids die with it. */
 export interface Life {
   readonly client: Client;
   readonly root: RemoteFile;
-  /** The same as that of the life before it, where the other side was there all the time. */
+  /** Equal to the previous connection's if the server stayed reachable in between. */
   readonly era: number;
 }
 
@@ -34,7 +34,7 @@ export type Connect = (signal: AbortSignal) => Promise<Duplex>;
 export interface LinkOptions extends ClientOptions, AttachOptions {
   /** What messages call the other side. Default: its address. */
   readonly name?: string;
-  /** How long requests wait for the other side to come back, from the moment on when it went, ms. Default: 2000. */
+  /** How long after a disconnection requests wait for the server to return, ms. Default: 2000. */
   readonly waitMs?: number;
   /** How long the other side may say nothing while requests wait, before it counts as gone, ms. Default: 30,000. */
   readonly silentMs?: number;
@@ -42,11 +42,11 @@ export interface LinkOptions extends ClientOptions, AttachOptions {
   readonly onConnected?: () => void;
 }
 
-/** How long the other side has to say what became of a request that was given up, ms. */
+/** How long the server has to answer a flush. */
 const FLUSH_MS_MAX = 1000;
 /** How long to wait for a connection and its attach, ms. */
 const DIAL_MS_MAX = 10_000;
-/** How often to look whether a connection is still needed that has a successor, ms. */
+/** How often to check whether a replaced connection is still needed. */
 const DRAIN_MS = 1000;
 const WAIT_MS = 2000;
 const SILENT_MS = 30_000;
@@ -61,20 +61,20 @@ export class Link implements AsyncDisposable {
   readonly #options: LinkOptions;
   #given: Client | undefined;
   #life: Life | undefined;
-  /** Why there is no life, once there was an attempt to have one. */
+  /** Why there is no connection, after the first attempt. */
   #away: Away | undefined;
   #dialling: Promise<Life> | undefined;
-  /** Who waits for the next life. */
+  /** Resolves with the next connection. */
   #next = Promise.withResolvers<Life>();
   #timer: ReturnType<typeof setTimeout> | undefined;
   #era = 0;
   #sinceMs = Date.now();
-  /** Lives that have a successor, until nothing is done in them any more. */
+  /** Replaced connections that are still draining. */
   readonly #old = new Map<Life, ReturnType<typeof setTimeout>>();
   #pulse: Pulse | undefined;
   readonly #closing = new AbortController();
 
-  /** With a client instead of a way to connect there is one life only. */
+  /** A link that is given a client instead of an address cannot reconnect. */
   constructor(to: Address | Client | Connect, options: LinkOptions) {
     this.#options = { flushMs: FLUSH_MS_MAX, ...options };
     if (to instanceof Client) this.#given = to;
@@ -92,30 +92,33 @@ export class Link implements AsyncDisposable {
     return this.#life !== undefined && this.#life.client.end === undefined;
   }
 
-  /** Since when there is a connection; while there is none, when there last was one, else when somebody first wanted it. ms since 1970. */
+  /**
+   * When the connection began; while there is none, when the last one ended, else when the link was created.
+   * In ms since 1970.
+   */
   get sinceMs(): number {
     return this.#sinceMs;
   }
 
-  /** The first life, or why there is none. */
+  /** The first connection. Throws if it cannot be made. */
   first(signal: AbortSignal): Life | Promise<Life> {
     if (this.#life || this.#away) return this.life(signal);
     return orAborted(this.#begin(), signal);
   }
 
-  /** Connects by itself from now on, now or later. */
+  /** Starts connecting in the background. */
   start(): void {
     if (!this.#life && !this.#away) this.#lose("there was no connection yet");
   }
 
-  /** Connects now, where that was about to be done later: the other side may be back. */
+  /** Skips the back-off delay, as the server may be back. */
   retry(): void {
     if (this.#away && !this.#dialling) this.#come(0);
   }
 
   /**
-   * Goes over to a new connection, as there may be a better way; the one before ends when nothing is under way on it and
-   * `isNeeded` says so. Where that cannot be had, all stays as it is.
+   * Switches to a new connection, which may have a better route. The old one closes once it is idle and
+   * `isNeeded` is false. If connecting fails, nothing changes.
    */
   async renew(isNeeded: (life: Life) => boolean): Promise<void> {
     const before = this.#life;
@@ -138,8 +141,8 @@ export class Link implements AsyncDisposable {
   }
 
   /**
-   * The life that goes on now, or the next one, where that begins within `waitMs` of the end of the last. ENOTCONN while the
-   * other side is away.
+   * The current connection, or the next if it begins within `waitMs` of the last one's end. Otherwise
+   * ENOTCONN.
    */
   life(signal?: AbortSignal, waitMs = this.#options.waitMs ?? WAIT_MS): Life | Promise<Life> {
     const life = this.#life;
@@ -204,7 +207,7 @@ export class Link implements AsyncDisposable {
     }, ms);
   }
 
-  /** One attempt, of which there is one at a time. */
+  /** Starts an attempt to connect, or joins the running one. */
   #begin(): Promise<Life> {
     return this.#dialling ??= this.#attempt().finally(() => this.#dialling = undefined);
   }
@@ -226,7 +229,7 @@ export class Link implements AsyncDisposable {
     } catch (thrown) {
       const now = performance.now();
       const reason = reasonOf(thrown);
-      // A first attempt that fails is told to who asked for it, and nobody else waits.
+      // A failed first attempt goes to its caller alone, as no other request is waiting.
       if (this.#away) this.#away = attemptFailed(this.#away, reason, now, Math.random());
       if (thrown instanceof NineError) throw thrown;
       throw new NineError("ENOTCONN", `${this.name} does not answer: ${reason}`);
@@ -234,7 +237,7 @@ export class Link implements AsyncDisposable {
   }
 
   #live(life: Life): Life {
-    // A better way to a side that is there changes nothing.
+    // Switching routes does not reset the time.
     if (!this.isConnected) this.#sinceMs = Date.now();
     this.#life = life;
     this.#away = undefined;
@@ -251,7 +254,7 @@ export class Link implements AsyncDisposable {
     return life;
   }
 
-  /** What a request throws whose connection died under it says so: it may have happened or not. */
+  /** Gives `ConnectionLost` for a request whose connection died: it may or may not have taken effect. */
   explain(life: Life, thrown: unknown): unknown {
     return isLost(life.client, thrown) ? new ConnectionLost(this.name, life.client.end!) : thrown;
   }

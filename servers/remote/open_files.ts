@@ -22,10 +22,10 @@ import { orAborted } from "../../lib/or_aborted.ts";
 import type { Life, Link } from "./link.ts";
 import { nowhere, type Reach, SAME } from "./reach.ts";
 
-/** How long to wait for a lock that the connection before may still hold there, ms. */
+/** How long to wait for a lock that the previous connection may still hold. */
 const LOCK_WAIT_MS = 1000;
 
-/** Open files, which come back on the next connection when the one that they were opened on has died. */
+/** Open files, which are reopened on the next connection when theirs has died. */
 export class OpenFiles {
   readonly link: Link;
   readonly #open = new Set<Handle>();
@@ -43,18 +43,18 @@ export class OpenFiles {
   async close(handle: Handle, signal: AbortSignal): Promise<void> {
     const { life, file } = handle;
     this.#open.delete(handle);
-    // A read that nobody waits for must not bring it back.
+    // An abandoned read must not reopen the file.
     handle.failure = CLOSED;
     handle.reopening?.then(() => handle.file.letGo(), () => {});
     try {
-      // With its connection, it was closed there.
+      // The server closed the file when the connection ended.
       if (!life.client.end) await file.close(signal);
     } catch (thrown) {
       throw this.link.explain(life, thrown);
     }
   }
 
-  /** Whether something is open in a life that would not come back as it is in another. */
+  /** Whether this connection has an open file that another one could not restore exactly. */
   needs(life: Life): boolean {
     return [...this.#open].some((one) =>
       one.life === life && (one.locks.length > 0 || one.place.isDetached || inPlace(one) === ONCE)
@@ -92,7 +92,7 @@ export class OpenFiles {
     }, appends ? ONCE : inPlace(handle));
   }
 
-  /** What was written on an earlier connection may be lost, if the other side has lost power: it is never called durable. */
+  /** Fails for writes of an earlier era, which are lost if the server lost power. */
   fsync(handle: Handle, dataOnly: boolean, signal: AbortSignal): Promise<void> {
     return this.use(handle, signal, async (file) => {
       const { wroteIn, life } = handle;
@@ -120,7 +120,7 @@ export class OpenFiles {
           if (isTaken) handle.locks = withLock(handle.locks, lock);
           return isTaken;
         } finally {
-          // Nobody was told that it was taken.
+          // The caller never learned that it got the lock.
           if (signal.aborted && lock.type !== "unlock") {
             handle.file.lock({ ...lock, type: "unlock" }).catch(() => {});
           }
@@ -150,7 +150,7 @@ export class OpenFiles {
     return await untilAnswered(request, { send, look: nowhere }) as T;
   }
 
-  /** What is open fails with EIO, as read(2) knows it, whatever keeps the file away. */
+  /** Reopens the file. An unreachable server gives EIO, which callers of read(2) expect. */
   async #back(handle: Handle, signal: AbortSignal | undefined): Promise<void> {
     try {
       await this.#reopened(handle, signal);
@@ -171,7 +171,7 @@ export class OpenFiles {
 
   async #reopen(handle: Handle): Promise<void> {
     const { flags, locks } = reopening({ ...handle, qid: handle.file.qid });
-    // Nobody's signal: whoever needs the file meanwhile waits for the same.
+    // Not the caller's signal: other requests for the file share this attempt.
     const call = { signal: this.link.closing };
     Object.assign(
       handle,
@@ -228,12 +228,12 @@ export class OpenFiles {
 const CLOSED = new NineError("EBADF", "The file was closed");
 const ONCE: Unanswered = { does: "once" };
 
-/** What is read and written in place may be so twice; a stream or a control file takes each request as a new one. */
+/** Reads and writes at an offset can be repeated. Those of a stream or control file cannot. */
 function inPlace({ file: { qid } }: Handle): Unanswered {
   return qid.version === 0 && !(qid.type & Qt.DIR) ? ONCE : SAME;
 }
 
-/** Whether the file may still come back, on a later connection. */
+/** Whether the error is transient, so that a later connection may reopen the file. */
 function isPassing(thrown: unknown): boolean {
   return thrown instanceof ConnectionLost || errnoOf(thrown) === Errno.ENOTCONN;
 }

@@ -62,13 +62,13 @@ export class Places {
   }
 
   /**
-   * A fid of the place, in the life that goes on now. After a lost connection it is walked to by its path: ESTALE where
-   * another file is there now, or none.
+   * A fid of the place, on the current connection. After a lost connection it is walked to by its path:
+   * ESTALE where another file is there now, or none.
    */
   async bound(place: Place, signal?: AbortSignal, waitMs?: number): Promise<Bound> {
     const life = await this.link.life(signal, waitMs);
     if (place.bound?.life === life) return place.bound;
-    // No walk leads there any more, while the connection before may live on.
+    // No walk reaches a detached place, but its fid on the old connection may still work.
     if (place.isDetached && place.bound && !place.bound.life.client.end) return place.bound;
     if (place === this.root) {
       if (!this.keepsQid) place.qid = life.root.qid;
@@ -78,7 +78,7 @@ export class Places {
     if (!names) throw stale(place, "its name was removed");
     const file = await this.#walk(place, life, names, signal);
     if (place.bound?.life === life) {
-      // Somebody else was faster.
+      // A concurrent request has bound the place.
       file.letGo();
       return place.bound;
     }
@@ -136,7 +136,7 @@ export class Places {
     this.#touch(place);
   }
 
-  /** Nothing leads to the place any more; who holds it goes on by its fid. */
+  /** Makes the place unreachable by walks. Its holders keep using its fid. */
   detach(place: Place): void {
     if (place.parent?.children.get(place.name) === place) place.parent.children.delete(place.name);
     place.isDetached = true;
@@ -165,7 +165,7 @@ export class Places {
     }
   }
 
-  /** Puts an unheld place at the end of the row, whose first ones go. */
+  /** Moves an unheld place to the end of the LRU list, and evicts the oldest. */
   #touch(place: Place): void {
     if (place.holds > 0 || place === this.root) return;
     this.#idle.delete(place);

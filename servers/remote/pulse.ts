@@ -1,20 +1,20 @@
 import { type Client, NineError } from "../../9p/mod.ts";
 
-/** What a slow way is taken to carry at least, bytes a second: so long a large write may keep the answers waiting. */
+/** The lowest assumed bandwidth, which bounds how long a large write may delay replies. */
 const BYTES_A_SECOND = 64 * 1024;
 
 /**
- * Ends a connection whose other side has gone without a word, as a machine does that sleeps or loses its network. While
- * requests wait and nothing arrives, it is asked for a sign of life.
+ * Ends a connection whose server has silently gone, as when a machine sleeps or loses its network. Sends a
+ * probe while requests wait and nothing arrives.
  */
 export class Pulse {
   #timer: ReturnType<typeof setTimeout> | undefined;
   /** When somebody began to wait. */
   #since = 0;
-  /** When it was asked for a sign of life that has not come, ms by `performance.now()`. */
+  /** When the unanswered probe was sent, by `performance.now()`. */
   askedAtMs: number | undefined;
 
-  /** `silentMs`: how long nothing may come while somebody waits. It is asked after half of that. */
+  /** `silentMs`: the longest silence while a request waits. The probe is sent after half of it. */
   constructor(readonly client: Client, readonly silentMs: number) {}
 
   /** A request is on its way. */

@@ -19,7 +19,7 @@ export interface Name {
 }
 
 export const SAME: Unanswered = { does: "same" };
-/** For requests that no name tells of. */
+/** For requests whose outcome cannot be seen from a name. */
 export const nowhere = (): Promise<Found> => Promise.resolve({});
 
 /** Requests about places, which are sent again where the connection dies before the answer. */
@@ -64,7 +64,7 @@ export class Reach {
       }));
   }
 
-  /** The same for what may be done twice, until it is answered. */
+  /** Like `once` for an idempotent request, which is resent until it is answered. */
   async by<T>(
     place: Place,
     call: Call,
@@ -76,8 +76,8 @@ export class Reach {
   }
 
   /**
-   * Changes names, once. `names` are where the file is looked for if the answer is lost. Undefined where it was found to be
-   * done then.
+   * Changes names exactly once. If the reply is lost, `names` are looked up to learn the outcome; returns
+   * undefined if they show that it was done.
    */
   async change<T>(
     request: Unanswered,

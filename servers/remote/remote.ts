@@ -56,17 +56,18 @@ export interface RemoteOptions extends LinkOptions {
   readonly ownRoot?: { readonly uid: Principal; readonly gid: Principal };
 }
 
-/** From the loss of the connection on, the root is opened and listed only so long as this, ms: `find /` goes on. */
+/** How long after a disconnection opening or listing the root waits, so that `find /` goes on. */
 const ROOT_WAIT_MS = 300;
 
 /**
- * The tree behind a 9P connection, in any dialect. Everything is done as the one user that attached (`uname`): who may
- * do what here is decided before it gets this far.
+ * The tree behind a 9P connection, in any dialect. Everything is done as the one user that attached
+ * (`uname`): who may do what here is decided before it gets this far.
  *
- * `to` is an address, a dial string, a function that connects, or a client, which then belongs to this server. When the
- * connection dies, it is made again. Places are found again by their paths and checked by their qids (ESTALE), files are
- * opened and locked anew, and what was under way is done once (`decide`). What cannot come back is EIO, for that file alone.
- * While the other side is away, requests wait for `waitMs` from the loss on, and are ENOTCONN then.
+ * `to` is an address, a dial string, a function that connects, or a client, which then belongs to this
+ * server. When the connection dies, it is made again. Places are found again by their paths and checked by
+ * their qids (ESTALE), files are opened and locked anew, and requests in flight take effect once (`decide`).
+ * Only a file that cannot be reopened gets EIO. While the other side is away, requests wait for `waitMs` from
+ * the loss on, and are ENOTCONN then.
  */
 export function remote(to: Address | string | Client | Connect, options: RemoteOptions = {}): Remote {
   const link = new Link(typeof to === "string" ? parseAddress(to) : to, options);
@@ -74,11 +75,11 @@ export function remote(to: Address | string | Client | Connect, options: RemoteO
   let known: Places | undefined;
   const reach = new Reach(link, () => known!);
   const files = new OpenFiles(reach);
-  /** What the root was when it was last looked at. */
+  /** The root's last known attributes. */
   let rootAttr: Attr | undefined;
-  /** Whether the other side is a tree that says of each file which one it is; undefined until it was asked. */
+  /** Whether the server reports file identities; undefined until it was asked. */
   let isTelling: boolean | undefined = ownRoot ? true : undefined;
-  /** For a side that does not say which file is which: the name of all that is there. */
+  /** The store name in identities, if the server reports none. */
   const store = crypto.randomUUID();
 
   /** By the open file, where there is one. */
@@ -117,7 +118,10 @@ export function remote(to: Address | string | Client | Connect, options: RemoteO
     return place;
   }
 
-  /** Makes a name by `send`, once. With the life in which that was done, and the new place where it came along. */
+  /**
+   * Creates a name by `send`, exactly once. Returns the connection used, and the new place if it came with
+   * the reply.
+   */
   async function makeName(dir: Place, name: string, call: Call, send: (dir: RemoteFile) => Promise<unknown>) {
     const done = await reach.change(
       { does: "make" },
@@ -359,7 +363,7 @@ export function remote(to: Address | string | Client | Connect, options: RemoteO
     [Symbol.asyncDispose]: () => link[Symbol.asyncDispose](),
   };
 
-  /** The place of what was just made. Another file of that name by now is not ours to give out. */
+  /** The place of the file just created. ESTALE if another file has taken the name since. */
   async function made(dir: Place, name: string, call: Call, file?: RemoteFile): Promise<Place> {
     const place = await reprieved(call, (later) => child(dir, name, later));
     if (file && place.qid.path !== file.qid.path) {

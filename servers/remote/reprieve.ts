@@ -1,9 +1,9 @@
 import type { Call } from "../../9p/mod.ts";
 
-/** How much longer what was done already is seen to its end, ms. */
+/** How long an action may go on after a flush. */
 const REPRIEVE_MS = 1000;
 
-/** What has been done is still to be told after a flush (rule R32), so that this comes to an end only a while later. */
+/** Delays the abort of `action`: a change that was made must still be reported after a flush (rule R32). */
 export async function reprieved<T>({ user, signal }: Call, action: (call: Call) => Promise<T>): Promise<T> {
   const later = new AbortController();
   let timer: ReturnType<typeof setTimeout> | undefined;

@@ -66,7 +66,7 @@ export function exchangeServer(
       throw new NineError("EPERM", "The files of exchanges cannot be changed");
     },
     open(node, flags) {
-      // Whoever looks through a whole mount finds nothing in it.
+      // A program that scans a whole mount reads an empty file.
       if (node === root || (flags & O.ACCMODE) === O.RDONLY) return undefined;
       if ((flags & O.ACCMODE) !== O.RDWR) {
         throw new NineError("EINVAL", "An exchange must be opened for reading and writing");

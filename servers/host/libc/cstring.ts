@@ -74,10 +74,7 @@ export function procfdChild(fd: number, name: Uint8Array): Uint8Array<ArrayBuffe
   return procPath;
 }
 
-/**
- * What is no descriptor is refused, as -1 would become `/`, by the table of characters: the root of the machine, for any
- * call that follows.
- */
+/** Refuses a negative descriptor: the digit for -1 would be `/`, the root of the machine. */
 function writeDigits(value: number, into: Uint8Array, at: number): number {
   if (!(value >= 0)) throw new NineError("EBADF", `Descriptor ${value} stands for no file`);
   let places = 1;

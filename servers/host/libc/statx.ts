@@ -6,8 +6,8 @@ const MASK = 0xfff;
 const TWO32 = 0x1_0000_0000;
 
 /**
- * `struct statx` (256 bytes, one layout on every architecture) as words of 32 bits. There is one buffer: it holds the
- * last successful look, and whoever needs a value beyond the next look copies it.
+ * `struct statx` (256 bytes, one layout on every architecture) as words of 32 bits. There is one buffer: it
+ * holds the last successful stat, so callers copy any value that they need after the next one.
  */
 const bytes = new Uint8Array(new ArrayBuffer(256));
 const word = new Uint32Array(bytes.buffer);
@@ -23,12 +23,15 @@ export function statAt(dirfd: number, name: Uint8Array<ArrayBuffer>): boolean {
   return c.statx(SYS.statx, dirfd, name, AT.SYMLINK_NOFOLLOW, MASK, bytes) === 0;
 }
 
-/** The words of a look at an absolute path, through symlinks; undefined on failure. They go with the next look. */
+/**
+ * The raw statx words of an absolute path, following symlinks; undefined on failure. Valid until the next
+ * stat.
+ */
 export function wordsOf(path: Uint8Array<ArrayBuffer>): Uint32Array | undefined {
   return c.statx(SYS.statx, AT.FDCWD, path, 0, MASK, bytes) === 0 ? word : undefined;
 }
 
-/** The fields of the last look. Times in seconds and nanoseconds, `blocks` in units of 512 bytes. */
+/** The fields of the last stat. Times in seconds and nanoseconds, `blocks` in units of 512 bytes. */
 export const stat = {
   get blksize(): number {
     return word[1];
