@@ -65,6 +65,7 @@ export function loadOf(
     case "read":
       return [...args, "-f", BIG, "-s", `${size}`, "-t", `${seconds}`];
     case "write":
+    case "fwrite":
       return [...args, "-f", OUT, "-s", `${size}`, "-t", `${seconds}`];
     case "cat":
       return [...args, "-F", join(folder, LIST), "-n", `${SMALL_FILES}`];
@@ -73,7 +74,28 @@ export function loadOf(
       return [...args, "-f", `${NEW}-${subject}`, "-s", `${SMALL_BYTES_MAX / 2}`, "-n", `${SMALL_FILES}`];
     case "cold-ls":
       return ["-o", "ls", "-f", `${NEW}-${subject}`, "-n", "1"];
+    case "cold-lsl":
+      return ["-o", "lsl", "-f", `${NEW}-${subject}`, "-n", "1"];
+    case "lsl":
+      return ["-o", "lsl", "-f", SMALL, "-n", "1"];
     case "ls":
       return [...args, "-f", SMALL, "-t", `${seconds}`];
   }
+}
+
+/** Loads that are not measured: they prepare a case, and undo its effects on the next ones. */
+export function loadsAround(
+  tested: Case,
+  folder: string,
+  subject: string,
+): { before?: string[]; after?: string[] } {
+  if (tested.op === "cold-lsl") {
+    const [before, after] = (["fill", "empty"] as const).map((op) =>
+      loadOf({ ...tested, op, depth: 16 }, folder, 0, subject)
+    );
+    return { before, after };
+  }
+  // The walks have brought the small files into the volume's memory. Walks to the later ones push them out again.
+  if (tested.op === "lsl" && subject === "lux9") return { after: ["-o", "lsl", "-f", LATER, "-n", "1"] };
+  return {};
 }

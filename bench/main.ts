@@ -12,7 +12,7 @@ import { join } from "node:path";
 import { parseArgs } from "node:util";
 import { fileURLToPath } from "node:url";
 import { type Case, CASES } from "./cases.ts";
-import { loadOf, makeHostFiles, makeMemFiles, makeVolumeFiles } from "./files.ts";
+import { loadOf, loadsAround, makeHostFiles, makeMemFiles, makeVolumeFiles } from "./files.ts";
 import { untilIdle } from "./idle.ts";
 import { buildLoad9p, type Figures, load9p } from "./load9p.ts";
 import { residentMegabytes } from "./load/verdict.ts";
@@ -82,7 +82,13 @@ async function measureCases(): Promise<Map<Case, Map<string, Figures[]>>> {
       if (round % 2 === 1) order.reverse();
       for (const subject of order) {
         const name = subject.name.replace(/-.*/, "");
+        const { before, after } = loadsAround(tested, folder, subject.name);
+        if (before) {
+          await load9p(program, subject.place(tested.tree), before);
+          await untilIdle(subject.pid);
+        }
         const figures = await measure(subject, tested);
+        if (after) await load9p(program, subject.place(tested.tree), after);
         if (tested.tree === "volume") await untilIdle(subject.pid);
         if (round > 0) bySubject.set(name, [...bySubject.get(name) ?? [], figures]);
         console.error(

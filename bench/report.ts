@@ -26,15 +26,17 @@ export const IDLE_MEGABYTES_MAX = 90;
 
 /** Prints the tables, keeps every figure as JSON, and after a whole run writes the figures into docs/benchmarks.md. */
 export async function writeReport(report: Report): Promise<void> {
-  const figures = [await machine(report), comparison(report), node(report)].join("\n\n");
-  console.log(`${figures}\n\n${latency(report)}`);
+  const figures = `${await machine(report)}\n\n${comparison(report)}`;
+  console.log([figures, node(report), latency(report)].join("\n\n"));
   const cases = [...report.measured].map(([tested, bySubject]) => ({
     ...tested,
     ...Object.fromEntries(bySubject),
   }));
   const json = JSON.stringify({ at: new Date().toISOString(), ...report, measured: cases }, null, 1);
   await Deno.writeTextFile(join(report.folder, "latest.json"), json + "\n");
-  if (report.whole) await publish("bench-9p", figures);
+  if (!report.whole) return;
+  await publish("bench-9p", figures);
+  await publish("bench-9p (the node)", `${cpuName()}.\n\n${node(report)}`);
 }
 
 export function median(values: readonly number[]): number {

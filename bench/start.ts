@@ -1,9 +1,9 @@
-/** The time that a short command takes, next to rclone and to Deno with an empty script. In ms. */
+/** The time that a short command takes, next to rclone and to Deno with an empty script, in ms. Without options, it writes its table into docs/benchmarks.md. */
 import { parseArgs } from "node:util";
 import { which } from "../tests/interop/command.ts";
 import { startLux9 } from "../tests/interop/fuse/rig.ts";
 import { inFolder } from "../tests/scenarios/lux9_command.ts";
-import { cpuName, median, table } from "./report.ts";
+import { cpuName, median, publish, table } from "./report.ts";
 import { LAUNCHER } from "./subjects.ts";
 
 /** They fill Deno's caches, and are not counted. */
@@ -47,9 +47,10 @@ await inFolder(async (folder) => {
       one.processor += (childrenMs() - used) / Number(rounds);
     }
   }
-  console.log(`${cpuName()}, ${rounds} interleaved rounds.\n`);
-  console.log(table(
+  const text = `${cpuName()}, ${rounds} interleaved rounds.\n\n` + table(
     ["ms", "elapsed, median", "processor, mean"],
     figures.map(({ name, elapsed, processor }) => [name, median(elapsed).toFixed(0), processor.toFixed(0)]),
-  ));
+  );
+  console.log(text);
+  if (Deno.args.length === 0) await publish("bench-start", text);
 });

@@ -25,14 +25,19 @@ await inFolder(async (folder) => {
   await fill(files);
   const yaml = `mounts: [{at: /f, host: ${files}}]`;
   const memory: string[][] = [];
-  const weigh = (what: string, node: TestNode) => {
-    const megabytes = node.rssBytes() / 1e6;
-    memory.push([what, megabytes.toFixed(0), megabytes <= MEGABYTES_MAX ? "yes" : "**no**"]);
-  };
+  let idleMegabytes: number;
   {
     await using plain = await TestNode.start({ yaml, data: "volume" });
-    weigh("without HTTP", plain);
+    idleMegabytes = plain.rssBytes() / 1e6;
   }
+  const weigh = (what: string, node: TestNode) => {
+    const megabytes = node.rssBytes() / 1e6;
+    memory.push([
+      what,
+      (megabytes - idleMegabytes).toFixed(0),
+      megabytes <= MEGABYTES_MAX ? "yes" : "**no**",
+    ]);
+  };
   await using rig = await HttpRig.start({ yaml });
   weigh("with a listener", rig.node);
   for (const path of ["/", "/api/v1/list?path=/f", "/api/v1/files/f/small"]) {
@@ -56,7 +61,7 @@ await inFolder(async (folder) => {
   const text = [
     `${cpuName()}, ${navigator.hardwareConcurrency} cores for server and client. Medians of ${ROUNDS} rounds.`,
     table(["", "Lux9", "nginx", "rclone", "Deno alone", "of nginx", "of rclone", "met"], speeds),
-    table(["a node", "resident MB", "met"], memory),
+    table(["a node", "MB more than without HTTP", "met"], memory),
   ].join("\n\n");
   console.log(text);
   if (Deno.args.length === 0) await publish("bench-http", text);

@@ -12,7 +12,7 @@ import { parseArgs } from "node:util";
 import { fileURLToPath } from "node:url";
 import { Lab } from "../../tests/mesh/lab.ts";
 import { networkMissing } from "../../tests/mesh/network.ts";
-import { median, publish, table } from "../report.ts";
+import { cpuName, median, publish, table } from "../report.ts";
 import { AutomergeRepo } from "./automerge_repo.ts";
 import { Lux9 } from "./lux9.ts";
 import { costOfNodes, type Figure, readsOfOthers } from "./nodes.ts";
@@ -134,7 +134,7 @@ const costs = figures.map((
   { what, measured, target, isMet },
 ) => [what, measured, target, isMet ? "yes" : "**no**"]);
 const note =
-  `Medians of ${rounds} interleaved rounds, in brackets the fastest and the slowest; of changes, p50 and p99. ` +
+  `${cpuName()}. Medians of ${rounds} interleaved rounds, in brackets the fastest and the slowest; of changes, p50 and p99. ` +
   `The load average at the end was ${Deno.loadavg()[0].toFixed(1)}.`;
 const whole = [
   ...rows.length > 0

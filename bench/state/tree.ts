@@ -10,7 +10,7 @@ import { join } from "node:path";
 import { parseArgs } from "node:util";
 import { fileURLToPath } from "node:url";
 import { automerge } from "../../state/automerge/mod.ts";
-import { publish, table } from "../report.ts";
+import { cpuName, publish, table } from "../report.ts";
 import {
   type Attributes,
   authorOf,
@@ -96,7 +96,9 @@ async function main(): Promise<void> {
     if (repo) verdicts.push(verdict(rounds));
   }
   console.log([...text, ...verdicts].join("\n\n"));
-  if (repo && values.entries === ENTRIES) await publish("bench-tree", text.join("\n\n"));
+  if (repo && values.entries === ENTRIES) {
+    await publish("bench-tree", [`${cpuName()}.`, ...text].join("\n\n"));
+  }
 }
 
 function tableOf(entries: number, rounds: Record<string, Figures[]>): string {

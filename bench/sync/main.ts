@@ -6,7 +6,7 @@
 import { join } from "node:path";
 import { parseArgs } from "node:util";
 import { fileURLToPath } from "node:url";
-import { median, publish, table } from "../report.ts";
+import { cpuName, median, publish, table } from "../report.ts";
 import { measureRepo } from "./repo.ts";
 import { Pair } from "./pair.ts";
 
@@ -79,7 +79,7 @@ try {
   const head = ["what", "lux9", "rsync -a", "as fast", "target", "met", "automerge-repo"];
   const load = Deno.loadavg()[0].toFixed(1);
   const note =
-    `Medians of ${rounds} interleaved rounds, in brackets the fastest and the slowest. automerge-repo has one document with as many entries, ` +
+    `${cpuName()}. Medians of ${rounds} interleaved rounds, in brackets the fastest and the slowest. automerge-repo has one document with as many entries, ` +
     `in one process, without files. The load average at the end was ${load}.`;
   const whole = `${table(head, rows)}\n\n${note}`;
   console.log(whole);

@@ -168,11 +168,9 @@ function readsTable(reads: readonly Reads[]): string {
     `take more than half a second then show the length 0.\n\n${listings}`;
 }
 
-function idleText({ firstAnswerMs, idleMegabytes, computedMegabytes }: Idle): string {
-  return `With modules installed, a node starts in ${firstAnswerMs.toFixed(0)} ms and takes ${
-    idleMegabytes.toFixed(0)
-  } MB. ` +
-    `The first computed read loads wasmtime; the node then takes ${computedMegabytes.toFixed(0)} MB.`;
+function idleText({ idleMegabytes, computedMegabytes }: Idle): string {
+  const added = (computedMegabytes - idleMegabytes).toFixed(0);
+  return `The first computed read loads wasmtime, which adds ${added} MB to an idle node.`;
 }
 
 function spread(values: readonly number[]): string {
