@@ -12,10 +12,10 @@ import { volumesOf } from "../../faces/client/control/mod.ts";
 import { type End, nodeEnd, storeEnd } from "../../faces/client/conflicts/mod.ts";
 import type { Named } from "./pairs.ts";
 
-/** How long a node may take for what is under way once it was stopped, ms: then the connection ends. */
+/** How long a node may finish pending requests after a stop, ms. Then the connection is closed. */
 const LAST_MS = 2000;
 
-/** Whether what somebody wrote down for the other side is the home of the own one, or its node's socket: a copy has nothing to bring together with itself. */
+/** Whether the other side's argument names this side's home or socket. A copy cannot sync with itself. */
 export function isSameHome(where: Where, other: string): boolean {
   const written = other.replace(/^unix!/, "");
   if (where.addr !== undefined || !existsSync(written)) return false;
@@ -27,13 +27,13 @@ export function isSameHome(where: Where, other: string): boolean {
 
 /** The copies of one home, or of one node: one side of an exchange. */
 export interface Side extends AsyncDisposable {
-  /** What it is called to the other side, and in messages. */
+  /** Its name for the other side and in messages. */
   readonly name: string;
   /** Whether it holds its home, as no node runs there. */
   readonly isHeld: boolean;
   volumes(): Promise<Named[]>;
   end(volume: string): Promise<End>;
-  /** What a copy has that can be read without opening it; undefined where that cannot be. */
+  /** A copy's sync state, if it can be read without opening the copy. */
   known(volume: string): Promise<SyncState | undefined>;
 }
 
@@ -44,7 +44,7 @@ export function ownSide(where: Where, signal: AbortSignal): Promise<Side> {
     : homeSide(homeOf(where.home), signal);
 }
 
-/** The side that somebody wrote down: the folder of a home, a unix socket or an address. */
+/** The side that an argument names: the folder of a home, a unix socket or an address. */
 export function otherSide(text: string, signal: AbortSignal): Promise<Side> {
   const found = existsSync(text) ? statSync(text) : undefined;
   if (found?.isDirectory()) return homeSide(homeOf(text), signal, "an exchange writes to both homes");
@@ -78,7 +78,7 @@ async function nodeSide(where: Where, name: string, signal: AbortSignal): Promis
   };
 }
 
-/** Those that whoever asks may exchange. Of one that cannot be opened the node tells nothing but its name. */
+/** The volumes that the caller may sync. For one that cannot be opened, the node gives only the name. */
 async function exchanged(tree: Tree): Promise<Named[]> {
   const names: string[] = [];
   for await (const { name } of tree.list("/sync")) names.push(name);
@@ -86,7 +86,7 @@ async function exchanged(tree: Tree): Promise<Named[]> {
   return names.sort().map((name) => ({ name, id: ids.get(name) }));
 }
 
-/** What the node lets only its owner do, told so to others. */
+/** Explains to other users that only the node's owner may do this. */
 async function forOwner<T>(name: string, path: string, asked: Promise<T>): Promise<T> {
   try {
     return await asked;
@@ -100,13 +100,13 @@ async function forOwner<T>(name: string, path: string, asked: Promise<T>): Promi
   }
 }
 
-/** `advice`: what to do where the home may not be written. */
+/** `advice` is shown if the home is not writable. */
 async function homeSide(home: string, signal: AbortSignal, advice?: string): Promise<Side> {
   const name = `${hostname()}:${home}`;
   checkHome(home);
   const taken = await takeHome(home, advice);
   if (taken.by === "command") throw taken.busy;
-  // It has the volumes.
+  // A running node holds the volumes.
   if (taken.by === "node") return await nodeSide({ home }, name, signal);
   const { lock } = taken;
   const stores = new Map<string, Promise<VolumeStore>>();
