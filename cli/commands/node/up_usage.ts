@@ -28,7 +28,7 @@ export function define(command: Command): void {
 Examples:
   lux9 up
   lux9 up --demo
-  lux9 up --detach                                     its log is lux9.log in the home
+  lux9 up --detach                                     logs to HOME/lux9.log
   lux9 up --mount ~/tree
   lux9 up --http 127.0.0.1:8090                        then: lux9 open
   lux9 up --join lux9aeakx…
