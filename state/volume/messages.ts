@@ -112,8 +112,16 @@ export const COPY_DAYS = 180;
 
 /** Messages from the main isolate to the state Worker. */
 export type ToWorker =
-  /** `isWaking`: the volume is already in use, so files may be open, and their writes stay in the log. */
-  | ({ readonly kind: "open"; readonly folder: string; readonly isWaking: boolean } & KeeperOptions)
+  /**
+   * `isWaking`: the volume is already in use, so files may be open, and their writes stay in the log. `isSuccessor`: the last
+   * Worker died while it ran.
+   */
+  | ({
+    readonly kind: "open";
+    readonly folder: string;
+    readonly isWaking: boolean;
+    readonly isSuccessor?: boolean;
+  } & KeeperOptions)
   /** The log is open and durable up to `last`. Apply it, and settle all files. */
   | { readonly kind: "recover"; readonly last: number }
   /** The operations up to `last` are durable in the log. */

@@ -46,6 +46,8 @@ export class StateWorker implements Limited {
   #listener: StateWorkerListener | undefined;
   #thread: WorkerThread<ToWorker, FromWorker> | undefined;
   #isResting = false;
+  /** The last Worker was killed or crashed, rather than resting or failing to open the volume. */
+  #hasDied = false;
   /** Messages for the next Worker, in order. */
   #undelivered: ToWorker[] = [];
   /** Messages that a successor must hear again: how far the log is, which operations belong together, and an open hold. */
@@ -163,7 +165,8 @@ export class StateWorker implements Limited {
           this.#take(message);
         },
       });
-      thread.post({ kind: "open", isWaking: this.#listener !== undefined, ...this.options });
+      const isWaking = this.#listener !== undefined;
+      thread.post({ kind: "open", isWaking, isSuccessor: this.#hasDied, ...this.options });
     };
     const turn = limit.enter(this);
     if (turn) turn.then(start);
@@ -198,6 +201,7 @@ export class StateWorker implements Limited {
     const { phase, failures } = this.#child.state;
     this.#thread = undefined;
     this.#isResting = false;
+    this.#hasDied = reason !== undefined && failure === undefined;
     limit.leave(this);
     if (this.#listener === undefined) {
       this.#asked?.reject(failure ?? new NineError("EIO", `The state Worker ended: ${reason}`));

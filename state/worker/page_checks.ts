@@ -42,10 +42,11 @@ export class PageChecks {
    * Checks pages for a while before the database is opened, and returns the problems. Pages that cannot be
    * repaired may still be valid, if another program wrote them.
    */
-  open(): string[] {
+  open(isSuccessor = false): string[] {
     const { guard, folder } = this.#options;
     try {
-      return guard.open(CHECK_MS);
+      // Clients wait for a successor, and its predecessor has checked pages a moment ago.
+      return guard.open(isSuccessor ? CHECK_PART_MS : CHECK_MS);
     } catch (thrown) {
       if (errorMessage(thrown).errno !== Errno.EIO || wrongRows(folder).length > 0) throw thrown;
       guard.rebuild();

@@ -86,7 +86,7 @@ function take(message: ToWorker): void {
         },
         isClosing: () => isClosing,
       });
-      damage.push(...checks.open());
+      damage.push(...checks.open(message.isSuccessor));
       removeRejoin(volume.folder);
       keeper = message.isWaking ? currentKeeper() : open();
       logged = keeper.applied;
