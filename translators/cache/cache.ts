@@ -14,26 +14,30 @@ export interface CacheOptions {
   readonly bytesMax?: number;
   /** Files that are kept; 100,000. */
   readonly filesMax?: number;
-  /** Bytes of files that are on the disk beside those, of which one user may have half; 2 GiB. */
+  /**
+   * Bytes of uncached files (spools, and evicted files still open), of which one user may have half; 2 GiB.
+   */
   readonly besideBytesMax?: number;
-  /** Takes so many bytes of the disk, or returns why the disk has no room for them. */
+  /** Reserves disk space, or returns the error if there is none. */
   takeRoom?(bytes: number): NineError | undefined;
 }
 
 /** Results up to this size also stay in memory. */
 const SMALL_BYTES = 64 * 1024;
 export const SMALL_TOTAL_MAX = 16 * 1024 * 1024;
-/** Checked at once when it is first used after a start; a longer one in pieces. */
+/**
+ * A result up to this size is verified synchronously at its first use after a start; a longer one in pieces.
+ */
 const CHECKED_BYTES = 1024 * 1024;
 const TRAILER_BYTES = 160;
 /** The shortest file takes a block of the disk. */
 const BLOCK_BYTES = 4096;
-/** What a result in memory takes beside its bytes: most results are short. */
+/** Memory overhead of a result, which matters as most results are short. */
 const HELD_BYTES = 1024;
-/** Of results in memory, those that still have no file included. */
+/** Limit for results in memory, including those not yet written to disk. */
 const UNWRITTEN_BYTES_MAX = 4 * SMALL_TOTAL_MAX;
 const KEY = /^[0-9a-f]{64}$/;
-/** Whose the results are that an earlier run has left. */
+/** The owner of results found on disk at start. */
 const NOBODY = "";
 
 interface Entry {
@@ -46,7 +50,7 @@ interface Entry {
 }
 
 /**
- * Results by key, on disk and, where they are small, in memory. When there are too many, what was used least recently goes,
+ * Results by key, on disk and, where they are small, in memory. Eviction takes the least recently used result
  * of the user who has the most. A file that was not written whole, or has changed since, is no result.
  */
 export class ResultCache {
@@ -68,7 +72,7 @@ export class ResultCache {
   readonly #checking = new Map<string, Promise<Result | undefined>>();
   #lastCheck: Promise<unknown> = Promise.resolve();
 
-  /** Takes up what an earlier run has left in the folder, which is made where it is missing. */
+  /** Loads the results that are already in the folder, which is created if missing. */
   constructor(readonly folder: string, options: CacheOptions = {}) {
     this.#bytesMax = options.bytesMax ?? 1024 ** 3;
     this.#filesMax = options.filesMax ?? 100_000;
@@ -78,7 +82,7 @@ export class ResultCache {
     const found: { key: string; bytes: number; usedAt: number }[] = [];
     for (const { name } of Deno.readDirSync(folder)) {
       const path = join(folder, name);
-      // What a killed run was writing.
+      // Temporary files of a killed node.
       if (!KEY.test(name)) {
         if (name.startsWith("tmp.")) Deno.removeSync(path);
         continue;
@@ -105,7 +109,7 @@ export class ResultCache {
     return this.#smallBytes;
   }
 
-  /** What is known of the result of that key, without a look at its bytes. It counts as a use. */
+  /** A result's metadata, without reading its bytes. Counts as a use. */
   peek(key: string): About | undefined {
     const entry = this.#entries.get(key);
     if (!entry) return undefined;
@@ -117,8 +121,8 @@ export class ResultCache {
   }
 
   /**
-   * The result of that key, held: who gets it releases it. Later where it is long and has not been checked since the
-   * start; undefined where there is none, or its file was removed from outside.
+   * The result of that key, which the caller must release. Asynchronous if it is long and has not been
+   * checked since the start; undefined where there is none, or its file was removed from outside.
    */
   get(key: string): Result | undefined | Promise<Result | undefined> {
     const found = this.#find(key);
@@ -145,7 +149,7 @@ export class ResultCache {
     const found = this.#load(key);
     if (found instanceof Promise) {
       return found.then((result) => {
-        // Another reader may have been faster, and all shall share one.
+        // A concurrent reader may have loaded it; all must share one object.
         const now = this.#entries.get(key);
         if (now?.result) return now.result;
         return this.#loaded(key, now, result);
@@ -170,13 +174,15 @@ export class ResultCache {
     return result;
   }
 
-  /** For an output of that user's run, should it be long; its inputs take so much of the disk beside. */
+  /**
+   * A spool for a run's output, in case it is long. `inputBytes` is the uncached disk space of its inputs.
+   */
   spool(user: string, inputBytes = 0): Spool {
     const path = join(this.folder, `tmp.${Deno.pid}.${++this.#spools}`);
     return new Spool(path, user, this.#beside, inputBytes, (bytes) => this.takeRoom(bytes));
   }
 
-  /** Takes so many bytes of the disk, and lets old results go for them if it must. Returns why that is not enough. */
+  /** Reserves disk space, evicting old results if needed. Returns the error if that is not enough. */
   takeRoom(bytes: number): NineError | undefined {
     for (;;) {
       const refusal = this.#takeRoom?.(bytes);
@@ -189,9 +195,9 @@ export class ResultCache {
   /** Keeps an output that is in memory, made for that user. It can be read at once; its file follows. */
   putBytes(key: string, bytes: Uint8Array, about: About, user: string): Result {
     const result = new Result(key, about, join(this.folder, key), bytes);
-    // The disk is slower than the modules: who waits has the result, and nobody keeps it.
+    // The disk cannot keep up: the readers get the result, but it is not cached.
     if (this.#smallBytes > UNWRITTEN_BYTES_MAX || this.#unwritten.isFull) return result;
-    // As much as a trailer is, give or take: it is made when the file is.
+    // An estimate, as the trailer is encoded only when the file is written.
     const fileBytes = bytes.byteLength + TRAILER_BYTES;
     this.#forget(key);
     if (!this.#makeRoom(fileBytes) || this.takeRoom(fileBytes + BLOCK_BYTES)) return result;
@@ -200,7 +206,7 @@ export class ResultCache {
     return result;
   }
 
-  /** Keeps an output that was written to a spool, made for that user; where there is no room, it goes with its readers. */
+  /** Caches a spooled output for that user. If there is no room, it is deleted after its last reader. */
   async putFile(key: string, spool: Spool, about: About, user: string): Promise<Result> {
     const trailer = encodeTrailer(about);
     await Deno.writeFile(spool.path, trailer, { append: true });
@@ -214,7 +220,7 @@ export class ResultCache {
     return result;
   }
 
-  /** An output that was written to a spool and is not to be kept: it goes with its last reader. */
+  /** Wraps a spooled output that is not cached. It is deleted after its last reader. */
   passing(key: string, spool: Spool, about: About): Result {
     const result = new Result(key, about, spool.path);
     result.besideBytes = about.size;
@@ -222,10 +228,10 @@ export class ResultCache {
     return result;
   }
 
-  /** Ends what is being written, and writes down when results were last used, for the next start. */
+  /** Finishes pending writes, and saves the order of use for the next start. */
   async close(): Promise<void> {
     await this.#unwritten.close();
-    // The order is what counts: a file gets the time of its place in it.
+    // Only the order matters, so each file's time encodes its rank.
     const now = Date.now();
     let age = this.#entries.size;
     for (const [key, { result }] of this.#entries) {
@@ -237,7 +243,7 @@ export class ResultCache {
     }
   }
 
-  /** There is nothing of that key, and room for it. */
+  /** The key must be new, and there must be room. */
   #add(key: string, bytes: number, user: string, result?: Result): void {
     this.#entries.set(key, { bytes, share: this.#shares.add(user, key, bytes), result });
     this.#bytes += bytes;
@@ -254,7 +260,7 @@ export class ResultCache {
     this.#bytes -= bytes;
     this.#smallBytes -= heldBytes(result);
     if (!result?.isOpen) return;
-    // Its file is removed or replaced, and takes its room on the disk all the same.
+    // An open file takes disk space even after it is removed or replaced.
     this.#beside.take(share.user, bytes);
     result.besideBytes = bytes;
     result.closed.once(() => this.#beside.give(share.user, bytes));
@@ -265,7 +271,7 @@ export class ResultCache {
     removeFile(join(this.folder, key));
   }
 
-  /** Lets go what is too much for so many more; false where that is not enough. */
+  /** Evicts results to fit these bytes and files; false if that is not enough. */
   #makeRoom(bytes: number, files = 1): boolean {
     if (bytes > this.#bytesMax || files > this.#filesMax) return false;
     for (;;) {
@@ -277,19 +283,19 @@ export class ResultCache {
     }
   }
 
-  /** What somebody has open takes no less room when it is let go, but other room. */
+  /** Evicting an open result frees nothing: it only moves the bytes to the user's uncached quota. */
   #mayGo(key: string): boolean {
     const { share, result } = this.#entries.get(key)!;
     return !result?.isOpen || this.#beside.isLeft(share.user);
   }
 
-  /** Lets small results go from memory, which stay on disk. */
+  /** Drops small results from memory. They stay on disk. */
   #shrink(): void {
     if (this.#smallBytes <= SMALL_TOTAL_MAX) return;
     for (const [key, entry] of this.#entries) {
       if (!entry.result?.bytes || this.#unwritten.has(key)) continue;
       this.#smallBytes -= heldBytes(entry.result);
-      // Who reads it keeps it; the next one loads it again.
+      // Current readers keep the object; the next one reloads it.
       entry.result = undefined;
       if (this.#smallBytes <= SMALL_TOTAL_MAX / 2) return;
     }
@@ -304,7 +310,7 @@ export class ResultCache {
     return bytes && new Result(key, about, path, about.size <= SMALL_BYTES ? bytes : undefined);
   }
 
-  /** Once for all who ask at the same time. */
+  /** Concurrent callers share one check. */
   #checkLong(about: About, path: string, key: string): Promise<Result | undefined> {
     let check = this.#checking.get(key);
     if (!check) {

@@ -3,11 +3,11 @@ import { Subscribers } from "../../os/mod.ts";
 import { NineError } from "../../os/mod.ts";
 import type { About } from "./trailer.ts";
 
-/** The output of a run that ended well: a value, which never changes. */
+/** The immutable output of a successful run. */
 export class Result {
   /** Held in memory where it is small. */
   bytes: Uint8Array | undefined;
-  /** What its file takes of the disk beside what is kept. */
+  /** Disk space that its file takes outside the cache. */
   besideBytes = 0;
   /** Its last reader has closed the file. */
   readonly closed = new Subscribers();
@@ -32,7 +32,7 @@ export class Result {
     return this.#fd >= 0;
   }
 
-  /** Keeps the bytes to be had until `release`, even if the cache lets the result go. EIO where the file is gone. */
+  /** Keeps the bytes readable until `release`, even if the result is evicted. EIO if the file is gone. */
   hold(): void {
     if (this.bytes === undefined && !this.isOpen) {
       try {

@@ -9,7 +9,7 @@ import { type About, decodeTrailer, encodeTrailer, TRAILER_BYTES_MAX } from "./t
 /** Read and hashed at once. */
 const PIECE_BYTES = 256 * 1024;
 
-/** What the file at that path knows of itself; undefined where it is no result that was written whole. */
+/** Reads the trailer of a result file; undefined if the file is incomplete. */
 export function aboutOf(path: string): About | undefined {
   return inFile(path, (fd) => {
     const fileBytes = fstatSync(fd).size;
@@ -58,8 +58,8 @@ export async function sealOf(path: string, bytesMax = Infinity): Promise<Pick<Ab
 }
 
 /**
- * Makes the file of a result in memory, in its place: as long as it is not whole, its end shows that. A result whose file
- * cannot be written stays in memory as long as others do.
+ * Writes a result's file in place: an incomplete file lacks its trailer. If writing fails, the result stays
+ * in memory until it is evicted.
  */
 export async function writeResult({ path, bytes, about }: Result): Promise<void> {
   const whole = concatenate([bytes!, encodeTrailer(about)]);
@@ -67,7 +67,7 @@ export async function writeResult({ path, bytes, about }: Result): Promise<void>
   try {
     await write().catch(async (thrown) => {
       if (!(thrown instanceof Deno.errors.NotFound)) throw thrown;
-      // The folder was removed from outside, as what can be made again.
+      // A user may have deleted the folder, as it is only a cache.
       await Deno.mkdir(dirname(path), { recursive: true, mode: 0o700 });
       await write();
     });

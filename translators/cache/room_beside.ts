@@ -1,11 +1,12 @@
 import { NineError } from "../../os/mod.ts";
 
 /**
- * The disk that the cache takes beside what it keeps: outputs that are being written, results that are not kept, and files
- * that were let go while somebody has them open. It counts for whoever had the result made.
+ * Quota for disk space outside the cache: outputs being written, uncached results, and evicted files that are
+ * still open. The space is charged to the user who started the run.
  *
- * Nobody knows how long an output will be, so what has begun goes on to the limit of its manifest, and who has too much
- * gets no other. For the others it counts as far as it was allowed: one user's long output does not stop theirs.
+ * An output's length is unknown in advance, so a started run continues to its manifest's limit, and a user
+ * over quota cannot start another. Other users see that user's space capped at the quota, so one long output
+ * does not stop them.
  */
 export class RoomBeside {
   readonly #taken = new Map<string, number>();
@@ -19,7 +20,7 @@ export class RoomBeside {
     return this.#taken.values().reduce((sum, bytes) => sum + bytes, 0);
   }
 
-  /** Whether there is to be another file of that user, beside so much that does not count. */
+  /** Whether the user may start another file. `exceptBytes` are not counted. */
   isLeft(user: string, exceptBytes = 0): boolean {
     const own = Math.max(0, this.#of(user) - exceptBytes);
     if (own >= this.#userBytesMax) return false;
@@ -30,7 +31,7 @@ export class RoomBeside {
     return counted < this.bytesMax;
   }
 
-  /** Why there is to be no new output of that user; ENOSPC. */
+  /** ENOSPC if the user may not start another output. */
   refusal(user: string, exceptBytes = 0): NineError | undefined {
     if (this.isLeft(user, exceptBytes)) return undefined;
     return new NineError(

@@ -1,4 +1,4 @@
-/** Users whose results are told apart; those of more count together. */
+/** Users beyond this number have one share together. */
 const USERS_MAX = 1000;
 const OTHERS = "others together";
 
@@ -10,7 +10,7 @@ export interface Share {
   bytes: number;
 }
 
-/** Whose results there are: when there are too many, one goes of whoever has the most. */
+/** Tracks results by user, so that eviction takes from the user who has the most. */
 export class Shares {
   readonly #shares = new Map<string, Share>();
 
@@ -35,7 +35,7 @@ export class Shares {
     if (share.keys.size === 0) this.#shares.delete(share.user);
   }
 
-  /** Which one goes first, of those that `mayGo`: the one used least recently of whoever has the most. */
+  /** The result to evict: among those that `mayGo`, the least recently used of the user who has the most. */
   first(most: "bytes" | "files", mayGo: (key: string) => boolean): string | undefined {
     const amount = ({ keys, bytes }: Share) => most === "bytes" ? bytes : keys.size;
     for (const { keys } of [...this.#shares.values()].sort((a, b) => amount(b) - amount(a))) {

@@ -5,12 +5,12 @@ import type { RoomBeside } from "./room_beside.ts";
 /** The file that a run writes a long output to. It takes room until the output is kept, or its last reader has gone. */
 export class Spool {
   #bytes = 0;
-  /** Why the output is not to go on; set once. */
+  /** Why the output must stop; set once. */
   refusal: NineError | undefined;
 
   /**
-   * The file is made by whoever writes it. `user` is whose run it is, and `inputBytes` is what its inputs take of the room:
-   * a pipeline is not to be stopped by its own output.
+   * The writer creates the file. `user` owns the run. `inputBytes`, the quota that its inputs take, is not
+   * counted, so that a pipeline is not stopped by its own output.
    */
   constructor(
     readonly path: string,
@@ -20,7 +20,7 @@ export class Spool {
     readonly takeDisk: (bytes: number) => NineError | undefined,
   ) {}
 
-  /** The file holds so much now. False where it is new and there was no room for one more, or the disk is full. */
+  /** Records the file's new size. False if it is new and the user is over quota, or if the disk is full. */
   grow(bytes: number): boolean {
     if (this.#bytes === 0) this.refusal = this.room.refusal(this.user, this.inputBytes);
     if (bytes > this.#bytes) this.refusal ??= this.takeDisk(bytes - this.#bytes);

@@ -1,8 +1,8 @@
 import { z } from "zod";
 
 /**
- * A file of the cache is the output, then what is known of it as JSON, then `length[4] "lux9"`: the bytes stand first,
- * so that they can be written before anything is known of them.
+ * A cache file is the output, then its metadata as JSON, then `length[4] "lux9"`. The output comes first, so
+ * that it can be written before the metadata is known.
  */
 const MAGIC = new TextEncoder().encode("lux9");
 export const TRAILER_BYTES_MAX = 4096;
@@ -20,7 +20,7 @@ const schema = z.strictObject({
   notes: z.string().optional(),
 });
 
-/** What a result file knows of itself. */
+/** A result's metadata, stored in its trailer. */
 export type About = z.infer<typeof schema>;
 
 /** JSON may need six bytes for each, and they must fit the trailer. */
@@ -33,7 +33,6 @@ export function notesOf(stderr: Uint8Array): string {
   return stderr.length > NOTES_BYTES_MAX ? `${text}…` : text;
 }
 
-/** What is written behind the output. */
 export function encodeTrailer(about: About): Uint8Array<ArrayBuffer> {
   const json = new TextEncoder().encode(JSON.stringify(about));
   const bytes = new Uint8Array(json.byteLength + FOOT_BYTES);

@@ -1,14 +1,14 @@
 import type { Result } from "./result.ts";
 import { writeResult } from "./result_file.ts";
 
-/** How long nothing new has come when writing begins. */
+/** Idle time before writing begins. */
 const WRITE_AFTER_MS = 20;
 const FILES_MAX = 10_000;
 
 /**
- * Results in memory whose files are still to be made. That begins when nothing new has come for a while, or when too much
- * waits: making a file takes longer than a small run, and whoever waits for results is answered first. What a killed node
- * had not written yet is computed again.
+ * Writes results from memory to disk once no new one has come for a while, or too many are waiting. Creating
+ * a file takes longer than a small run, so readers are answered first. Results that a killed node had not
+ * written are computed again.
  */
 export class WriteBehind {
   readonly #waiting = new Map<string, Result>();
@@ -46,7 +46,7 @@ export class WriteBehind {
         const leftMs = Math.max(0, this.#putAtMs + WRITE_AFTER_MS - performance.now());
         await new Promise((wake) => setTimeout(wake, leftMs));
       }
-      // It may have been let go meanwhile.
+      // It may have been evicted meanwhile.
       if (this.isKept(result)) await writeResult(result);
       this.#waiting.delete(key);
       this.onWritten();

@@ -8,7 +8,7 @@ export class Askers {
   /** `names` has changed. */
   readonly changed = new Subscribers();
 
-  /** `first` has asked for the run, and is to be added. */
+  /** `first` requested the run, and is added later. */
   constructor(readonly first: string) {
     this.#last = first;
   }
@@ -17,7 +17,7 @@ export class Askers {
     return this.#counts.keys();
   }
 
-  /** Whom it counts for: who has waited for longest of those that are there, else who was there last. */
+  /** The user whom the run is charged to: the longest waiting one, else the last to leave. */
   get answerable(): string {
     const [longest = this.#last] = this.#counts.keys();
     return longest;

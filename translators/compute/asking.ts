@@ -3,7 +3,7 @@ import { Slice } from "../../lib/turns.ts";
 import { NineError } from "../../os/mod.ts";
 import type { Pins } from "./stored_input.ts";
 
-/** Of one file made from another, and so on. */
+/** The longest chain of computed files. */
 const DEPTH_MAX = 16;
 /** How many inputs are opened for one computed file, those of what it is made from included. */
 const INPUTS_MAX = 10_000;
@@ -16,10 +16,10 @@ interface Step {
   readonly path: string;
 }
 
-/** What all that is evaluated for one request shares. */
+/** State shared by all evaluations of one request. */
 interface Shared {
   readonly inputsMax: number;
-  /** Of outputs that others are made from, however often they are named; held. */
+  /** Held evaluations of intermediate outputs, one each however often it is named. */
   readonly evaluations: Map<unknown, Evaluation>;
   readonly pins: Pins;
   readonly slice: Slice;
@@ -27,8 +27,8 @@ interface Shared {
 }
 
 /**
- * What leads to an evaluation: somebody's request, and the files on the way from what was asked for. However many
- * recipes name each other, each is evaluated once, and there is a bound for all of them together.
+ * The context of an evaluation: the request, and the chain of files that led here. However many recipes name
+ * each other, each is evaluated once, and there is a bound for all of them together.
  */
 export class Asking {
   private constructor(readonly way: readonly Step[], readonly shared: Shared) {}
@@ -85,14 +85,14 @@ export class Asking {
     }
   }
 
-  /** Lets others have their turn where this has taken long; throws the signal's reason when that is aborted. */
+  /** Yields to the event loop if this has run long. Throws the signal's reason if it is aborted. */
   async breathe(signal: AbortSignal): Promise<void> {
     const turn = this.shared.slice.breathe();
     if (turn) await turn;
     signal.throwIfAborted();
   }
 
-  /** The request has what it asked for, or nothing. */
+  /** Releases the evaluations when the request ends, successfully or not. */
   end(): void {
     for (const evaluation of this.shared.evaluations.values()) evaluation.release();
     this.shared.evaluations.clear();

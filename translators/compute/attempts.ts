@@ -6,9 +6,10 @@ const UNDER_WAY_MAX = 4;
 const MS_MAX = 500;
 
 /**
- * What listings begin in order to tell a length. Few are under way at once, and the others follow one after the other,
- * where somebody still waits for them by then. What was begun goes on for a moment, so that the next listing knows, and is
- * given up after that, or as soon as somebody opens what is to be run: no listing keeps a Worker from those who read.
+ * Speculative runs that listings start in order to report a size. A few run at once; the rest queue and start
+ * only if a listing still waits. A started run continues briefly, so that the next listing has its result. It
+ * is cancelled after that, or as soon as a file is opened that needs a run, so listings never keep Workers
+ * from readers.
  */
 export class Attempts {
   readonly #underWay = new Set<Attempt>();
@@ -56,7 +57,9 @@ class Attempt {
     return this.#ended.promise;
   }
 
-  /** Nobody waits for it any more: it does not begin, or goes on for what is left of its time. */
+  /**
+   * Called when the listing stops waiting: a queued attempt never starts, and a started one uses up its time.
+   */
   leave(): void {
     this.isLeft = true;
     this.onLeave(this);

@@ -23,7 +23,7 @@ import type { Runner } from "./runner.ts";
 import { SharedRun } from "./shared_run.ts";
 import { standardInput } from "./standard_input.ts";
 
-/** What the engine gives as bytes; more goes to a file, and can be read as it grows. */
+/** Outputs up to this size are returned as bytes. Longer ones go to a file, which can be read as it grows. */
 const INLINE_BYTES_MAX = 256 * 1024;
 
 export interface ComputeOptions {
@@ -32,8 +32,8 @@ export interface ComputeOptions {
   /** Started when it is first needed. Rejects with what to do where there is none. */
   readonly runner: () => Later<Runner>;
   /**
-   * The tree that modules see which were granted folders: without computed files, since a module waits for what it reads
-   * while it holds a Worker, and the file might wait for that Worker.
+   * The tree behind modules' granted folders. It has no computed files: a module holds a Worker while it
+   * reads, and the file might need that Worker.
    */
   readonly granted: FileServer<object, unknown>;
   /** That tree's place of an absolute path, as the user sees it. */
@@ -45,22 +45,22 @@ interface Work {
   readonly argv: readonly string[];
   readonly key: string;
   readonly sources: readonly Input[];
-  /** Of the run, for whoever asked for it first. */
+  /** The run's own call, as the first user who asked. */
   readonly call: Call;
-  /** Whom it counts for: its turn is theirs, and so is its failure. */
+  /** The users whose queue turn the run takes and who are charged for its failure. */
   readonly askers: Askers;
   /** Where the output goes if it is long. */
   readonly spool: Spool;
   onProgress(bytes: number): void;
 }
 
-/** How far the cache leads. */
+/** How many steps of a pipeline are cached. */
 interface Found {
   /** The first step that is to be run. */
   readonly step: number;
   /** Of the result before it. */
   readonly key: string;
-  /** What goes into it. */
+  /** The hashes of that step's inputs. */
   readonly hashes: readonly string[];
 }
 
@@ -92,9 +92,9 @@ export class Compute {
   }
 
   /**
-   * Evaluates a pipeline over inputs that are open, and holds them as long as it reads them. Returns as soon as it is
-   * known what is to be done; with `start` false, undefined where that is anything. ENOENT and EINVAL for modules and
-   * arguments that there are not.
+   * Evaluates a pipeline over inputs that are open, and holds them as long as it reads them. Returns as soon
+   * as the work is planned; with `start` false, undefined if anything would have to run. ENOENT for an
+   * unknown module, EINVAL for bad arguments.
    */
   evaluate(
     path: string,
@@ -166,7 +166,7 @@ export class Compute {
     return { step: steps.length, key, hashes };
   }
 
-  /** Runs what the cache does not have, one module after the other. It lets the inputs go. */
+  /** Runs the steps that are not cached, in order, and releases the inputs. */
   async #go(
     evaluation: Evaluation,
     steps: readonly Step[],
@@ -190,14 +190,14 @@ export class Compute {
       for (;;) {
         const run = this.#run(steps[step], sources, hashes, user);
         const isOwn = run.askers.first === user.name;
-        // It holds them itself, and the evaluation holds the run.
+        // The run holds the inputs, and the evaluation holds the run.
         if (isOwn) {
           sources.release();
           sources = undefined;
         }
         evaluation.follow(run, step === steps.length - 1);
         await run.ended;
-        // What was refused to somebody else may be had on one's own account.
+        // A run that was refused to another user is retried as this user.
         if (sources && run.isRefused && evaluation.isWanted) continue;
         sources?.release();
         sources = undefined;
@@ -217,7 +217,7 @@ export class Compute {
   #run({ module, argv, report }: Step, sources: Inputs, hashes: readonly string[], user: User): SharedRun {
     const key = keyOf({ module, argv, inputs: hashes });
     report.key = key;
-    // With files beyond its input, nobody knows what a result depends on: it is neither kept nor shared.
+    // A module with grants may depend on any granted file, so its result is neither cached nor shared.
     const isKept = module.grants.length === 0;
     const before = isKept ? this.#runs.get(key) : undefined;
     if (before && !before.isAborted) {
@@ -279,7 +279,7 @@ export class Compute {
     }
     const { failure, fuel: used, wallUs, memoryBytes } = ran;
     const costs = { fuel: Number(used), wallUs, memoryBytes };
-    // Up to here it counts as far as the run has told.
+    // So far the spool has counted only the progress that the run reported.
     if (ran.output.kind === "file") spool.grow(ran.output.length);
     if (spool.refusal) {
       throw new NineError(spool.refusal.errno, `The translator ${module.name}: ${spool.refusal.message}`);
@@ -346,7 +346,7 @@ const FAULTS = new Map<FailureReason, "module" | "run">([
   ["stack", "run"],
   ["output", "run"],
 ]);
-/** Failures of which the module knows nothing. */
+/** Failures that say nothing about the module's health. */
 const NOT_RUN = new Set(["unavailable", "queue", "aborted"]);
 
 /** The output of a step as the input of the next one. */

@@ -2,8 +2,8 @@
 const PAIRS_MAX = 100_000;
 
 /**
- * Which computed files were last made from which paths, so that a change of the one can be told as a change of the
- * other. It knows what somebody has looked at since the node started.
+ * Which computed files were last made from which paths, so that a change of an input is also reported for its
+ * outputs. Covers only files accessed since the node started.
  */
 export class Dependents {
   readonly #outputsOf = new Map<string, Set<string>>();

@@ -27,8 +27,8 @@ export interface InputReport {
 }
 
 /**
- * One evaluation of a pipeline for whoever opened its output: its inputs are pinned, so all reads of it belong together.
- * Whoever has one releases it.
+ * One evaluation of a pipeline for an open of its output. Its inputs are pinned, so all reads are consistent.
+ * Each holder must release it.
  */
 export class Evaluation {
   readonly inputs: readonly InputReport[];
@@ -94,7 +94,7 @@ export class Evaluation {
     this.fail(UNWANTED);
   }
 
-  /** The run that is under way for it, instead of the one before. */
+  /** Switches to the run of the next step. */
   follow(run: SharedRun, isLast: boolean): void {
     run.hold(this.user);
     this.#leaveRun();
@@ -128,7 +128,7 @@ export class Evaluation {
     this.#waiting = undefined;
   }
 
-  /** Resolves when more may be known than now. */
+  /** Resolves at the next change of state. */
   #change(): Promise<void> {
     return (this.#waiting ??= Promise.withResolvers()).promise;
   }
@@ -145,7 +145,7 @@ export class Evaluation {
     return this.#result;
   }
 
-  /** Waits, and rejects when nobody waits any more. */
+  /** Waits for `change`, or rejects when the signal is aborted. */
   async #unlessAborted(change: Promise<void>, signal: AbortSignal): Promise<void> {
     const { promise: aborted, reject } = Promise.withResolvers<never>();
     const giveUp = () => reject(new NineError("EINTR", `The read of ${this.path} was cancelled`));

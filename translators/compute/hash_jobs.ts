@@ -11,7 +11,7 @@ export interface Hashable {
   readonly size: number;
   /** Fills `into` from `offset` on; 0 at the end. */
   read(offset: number, into: Uint8Array): Later<number>;
-  /** What is thrown where it ends before its size. */
+  /** The error for a file that ends before its size. */
   shorter(at: number): Error;
 }
 
@@ -30,8 +30,8 @@ export class HashJobs {
   readonly #open = new Map<string, Set<Holder>>();
 
   /**
-   * The hash of the file of that identity. Where it may change without a change of its identity, who comes when it is
-   * being read must not have what was read before. Rejects with the signal's reason when that is aborted.
+   * The hash of the file of that identity. With `isRacy` the file may have changed under the same identity,
+   * so the caller does not join a running job. Rejects with the signal's reason when that is aborted.
    */
   hash(identity: string, isRacy: boolean, file: Hashable, signal: AbortSignal): Promise<string> {
     const { promise, resolve, reject } = Promise.withResolvers<string>();
@@ -72,13 +72,13 @@ export class HashJobs {
       const into = piece.subarray(0, Math.min(piece.byteLength, file.size - at));
       try {
         const coming = file.read(at, into);
-        // What comes from elsewhere is waited for without keeping others from their turns.
+        // A slow read is awaited outside the turn, so that it does not block other jobs.
         const count = coming instanceof Promise ? await coming : coming;
         if (count === 0) throw file.shorter(at);
         hash.update(into.subarray(0, count));
         at += count;
       } catch (thrown) {
-        // Whose file it was may have gone meanwhile: another one's is read on.
+        // If the file's holder has left meanwhile, reading continues with another holder's file.
         if (!holders.has(holder)) continue;
         this.#close(identity, holders);
         for (const { reject } of holders) reject(thrown);
@@ -90,7 +90,7 @@ export class HashJobs {
     for (const { resolve } of holders) resolve(digest);
   }
 
-  /** Whoever comes from now on starts anew. */
+  /** Later callers start a new job. */
   #close(identity: string, holders: Set<Holder>): void {
     if (this.#open.get(identity) === holders) this.#open.delete(identity);
   }

@@ -5,9 +5,9 @@ import { concatenate } from "../../lib/concatenate.ts";
 import { Slice } from "../../lib/turns.ts";
 import { versionOf } from "./key.ts";
 
-/** One input of a pipeline, pinned: whoever opened it may read it, and its bytes are those of `hash`. */
+/** One pinned input of a pipeline. Its bytes have `hash`, and the user who opened it may read it. */
 export interface Input {
-  /** As people know it: a path, or what it is. */
+  /** For messages: a path or a description. */
   readonly path: string;
   /** SHA-256, hex. */
   readonly hash: string;
@@ -15,7 +15,7 @@ export interface Input {
   readonly version: number;
   /** Seconds since 1970 of the last change. */
   readonly mtimeSec: number;
-  /** Of a result: what it takes of the disk beside the cache. */
+  /** For a result: its disk space outside the cache. */
   readonly besideBytes?: number;
   /** Of a computed file: what its translators noted. */
   readonly notes?: readonly string[];
@@ -23,7 +23,7 @@ export interface Input {
   whole(): Later<Uint8Array | undefined>;
   /** Fills `into` from `offset` on; 0 at the end. */
   read(offset: number, into: Uint8Array): Later<number>;
-  /** Throws ESTALE where what was read was not what `hash` is of. */
+  /** Throws ESTALE if the bytes that were read do not match `hash`. */
   verify(): Later<void>;
   close(): void;
 }
@@ -41,13 +41,13 @@ export class Inputs {
   readonly #giveUp = () => this.#aborter.abort(UNWANTED);
   #holders = 1;
 
-  /** `asking` is of the request that opens them: until they are `opened`, its end is theirs. */
+  /** `asking` is the signal of the request that opens the inputs. It aborts them until `opened` is called. */
   constructor(readonly asking?: AbortSignal) {
     if (asking?.aborted) this.#giveUp();
     else asking?.addEventListener("abort", this.#giveUp, { once: true });
   }
 
-  /** Aborted when nobody wants the inputs any more: what opens and reads them may wait as long as this is not. */
+  /** Aborted when the inputs are no longer wanted. Opening and reading them may block until then. */
   get signal(): AbortSignal {
     return this.#aborter.signal;
   }
@@ -80,7 +80,7 @@ async function closeAll(inputs: readonly Input[]): Promise<void> {
   }
 }
 
-/** Why a wait ends that nobody waits for any more. One for all: making an error takes longer than ending the wait. */
+/** The error for an abandoned wait. It is shared, as creating an error costs more than ending the wait. */
 export const UNWANTED = new NineError("EINTR", "The run was cancelled: nothing reads its result any more");
 
 /** The result of another computation as an input. */
@@ -108,7 +108,7 @@ export function resultInput(
   };
 }
 
-/** A text that stands in a recipe. */
+/** A recipe's inline text as an input. */
 export function textInput(text: string, path: string, mtimeSec: number): Input {
   const bytes = new TextEncoder().encode(text);
   const hash = createHash("sha256").update(bytes).digest("hex");

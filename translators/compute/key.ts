@@ -3,7 +3,7 @@ import { createHash } from "node:crypto";
 import type { Module } from "../library/mod.ts";
 import { readsText } from "../manifest/mod.ts";
 
-/** What a result depends on, and nothing else: results are kept by it, and the guest's random generator starts from it. */
+/** Everything that a result depends on. It is the cache key and seeds the guest's random generator. */
 export interface Identity {
   readonly module: Module;
   readonly argv: readonly string[];

@@ -1,6 +1,6 @@
 import type { Later } from "../../9p/mod.ts";
 
-/** Runs `act`, and then `end`, however and whenever it ended; what is there at once costs no microtask. */
+/** Like try/finally for a `Later`. A synchronous result costs no microtask. */
 export function always<T>(act: () => Later<T>, end: () => void): Later<T> {
   let value: Later<T>;
   try {
@@ -14,7 +14,7 @@ export function always<T>(act: () => Later<T>, end: () => void): Later<T> {
   return value;
 }
 
-/** The same where `undo` is for what went wrong only. */
+/** Like `always`, but `undo` runs only on failure. */
 export function orElse<T>(act: () => Later<T>, undo: () => void): Later<T> {
   const failed = (thrown: unknown): never => {
     undo();

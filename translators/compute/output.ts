@@ -5,7 +5,7 @@ import { always } from "./later.ts";
 import type { Evaluation, InputReport, StageReport } from "./evaluation.ts";
 import type { Outputs } from "./outputs.ts";
 
-/** What is known of a computed file. */
+/** A computed file's attributes. */
 export interface Look {
   /** Exact once it was evaluated for the present inputs; else 0, with version 0. */
   readonly size: number;
@@ -61,7 +61,7 @@ export abstract class Output {
     );
   }
 
-  /** What a listing shows: what is known, or what is found out within a small budget. It never fails. */
+  /** The attributes for a listing: cached, or computed within a small time budget. Never fails. */
   async look(call: Call): Promise<Look> {
     const { patience, attempts } = this.outputs;
     let evaluation: Evaluation | undefined;
@@ -84,7 +84,7 @@ export abstract class Output {
     return lookOf(evaluation);
   }
 
-  /** Throws what keeps it from being evaluated at all; what fails in a run is an error on the reads. */
+  /** Throws if evaluation cannot start. A failed run shows as an error on the reads. */
   open(call: Call): Later<Opened> {
     return then(this.evaluate(call), (begun) => {
       const evaluation = begun!;
@@ -98,7 +98,7 @@ export abstract class Output {
         close: () => evaluation.release(),
       };
       if (evaluation.isEnded) return opened;
-      // It holds its run by now, also one that a listing has begun.
+      // This evaluation holds its run by now, even one that a listing started, so that run is not cancelled.
       this.outputs.attempts.giveWay();
       return this.outputs.opening.wait(evaluation.result()).then(() => opened);
     });

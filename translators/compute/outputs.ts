@@ -16,9 +16,9 @@ import { FILES_MAX, findPlaces, pathOf, type Place } from "./places.ts";
 import { KnownHashes, openStored, type Pins } from "./stored_input.ts";
 
 const RECIPES_MAX = 1000;
-/** Of a recipe, how many folders and missing names count among what it depends on, beside its inputs. */
+/** How many folders and missing names are recorded as a recipe's dependencies, besides its inputs. */
 const LOOKED_MAX = 10_000;
-/** Of what is said of a recipe that is none: each of its lines may be wrong. */
+/** Limit for the error text of an invalid recipe, every line of which may be wrong. */
 const REASON_LENGTH_MAX = 2000;
 
 export interface OutputsOptions {
@@ -33,7 +33,7 @@ export interface OutputsOptions {
   readonly outputOf: (node: object) => Output | undefined;
   /** The name of what a recipe of that name makes. */
   readonly outputName: (recipe: string) => string | undefined;
-  /** Where a recipe at a path is to look for an absolute path: in a snapshot, at what that was then. */
+  /** Maps an absolute path in a recipe: a recipe in a snapshot reads its inputs from that snapshot. */
   readonly inputPath?: (recipe: string, path: string) => string;
   /** Opened for one computed file; 10,000. */
   readonly inputsMax?: number;
@@ -47,24 +47,24 @@ export class Outputs {
   /** Waits for up to 100 ms at once and half a second in a row, and a tenth of the time in the long run. */
   readonly patience = new Patience(500, 100, 0.1);
   readonly attempts = new Attempts();
-  /** How long an open waits for the length of what it opens: what is quick is an ordinary file then. */
+  /** How long an open waits for the size, so that a quickly computed file behaves like an ordinary one. */
   readonly opening = new PatientWait(50);
-  /** By the hash of its text; what is wrong with one is told with its path, and remembered by that as well. */
+  /** Recipes by the hash of their text. An error names the path, so its key includes the path too. */
   readonly #parsed = new Map<string, Recipe | NineError>();
 
   constructor(readonly options: OutputsOptions) {}
 
-  /** What the recipe at a node makes. */
+  /** The output of the recipe at a node. */
   ofRecipe(recipe: object): Output {
     return new RecipeOutput(this, recipe);
   }
 
-  /** What a pipeline makes of the file at a node; `path` is how people came to it. */
+  /** The output of a pipeline for the file at a node. `path` is the path that the user gave. */
   ofPipeline(stages: readonly Stage[], target: object, path: string): Output {
     return new PathOutput(this, stages, target, path);
   }
 
-  /** What a pipeline makes of an input that is not in the tree. Each evaluation calls `open`. */
+  /** The output of a pipeline for an input that is not in the tree. Each evaluation calls `open`. */
   ofInput(stages: readonly Stage[], open: () => Input, path: string): Output {
     return new InputOutput(this, stages, open, path);
   }
@@ -121,7 +121,7 @@ export class Outputs {
     if (!evaluation) {
       evaluation = await computed.evaluateFor(asking, call, start);
       if (!evaluation) return false;
-      // Whatever happens from here on, it is let go with the request.
+      // From here on the request releases it, whatever happens.
       asking.keep(computed.id, evaluation);
     }
     const result = await evaluation.result(call.signal);
@@ -130,7 +130,7 @@ export class Outputs {
     return true;
   }
 
-  /** The recipe in a file; parsed once, also where it is none. */
+  /** Parses a recipe file once. Errors are cached too. */
   async parse(file: Input): Promise<Recipe> {
     const wrong = `${file.hash} ${file.path}`;
     const known = this.#parsed.get(file.hash) ?? this.#parsed.get(wrong);
@@ -181,7 +181,7 @@ class RecipeOutput extends Output {
     const recipePath = pathOf(files, this.recipe);
     const pins = { bytesLeft: RECIPE_BYTES_MAX };
     const opened = this.outputs.openStored(this.recipe, recipePath, call, start, pins, RECIPE_BYTES_MAX);
-    // Whatever may be started: it is short.
+    // A recipe is short, so it is always opened, whatever `start` is.
     const stored = (await opened)!;
     const { from, text, stages } = await always(() => this.outputs.parse(stored), () => stored.close());
     const depends = [recipePath, ...stages.map(({ name }) => `/translators/${name}/`)];
@@ -213,7 +213,7 @@ class RecipeOutput extends Output {
         }
       }
     } finally {
-      // Before anything is opened, and also where something is not there: that it comes to be is a change.
+      // Recorded before anything is opened, and even if an input is missing: its creation is a change.
       dependents.set(this.path, depends);
     }
     for (const { node, path } of places) {

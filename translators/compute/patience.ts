@@ -32,7 +32,7 @@ export class Patience {
     }
   }
 
-  /** Whether it is worth beginning something. */
+  /** Whether enough time is left to start a run. */
   get isLeft(): boolean {
     this.#refill();
     return this.#leftMs >= 1;

@@ -3,7 +3,7 @@ interface Waiting {
   readonly giveUp: () => void;
 }
 
-/** Waits for promises, for each so many ms at most. One timer does for all: it costs more than most waits take. */
+/** Waits for promises with a fixed timeout. They share one timer, which costs more than most waits take. */
 export class PatientWait {
   /** In the order of their ends, as all wait equally long. */
   readonly #waiting = new Set<Waiting>();

@@ -7,7 +7,7 @@ import { versionOf } from "./key.ts";
 import type { Opened } from "./output.ts";
 import type { Outputs } from "./outputs.ts";
 
-/** What one user may have under way. All users together may have twice as much. */
+/** Limits for one user. All users together may have twice as much. */
 const LIMITS = { pipelines: 64, bytes: 4 * 1024 ** 3 };
 
 /**
@@ -17,7 +17,7 @@ const LIMITS = { pipelines: 64, bytes: 4 * 1024 ** 3 };
 export class Pipes {
   readonly #spools = new Set<Spool>();
 
-  /** `takeRoom` takes so many bytes of the disk, or returns why it has no room for them. */
+  /** `takeRoom` reserves disk space, or returns the error if there is none. */
   constructor(
     readonly outputs: Outputs,
     readonly folder: string,

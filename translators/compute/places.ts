@@ -40,10 +40,10 @@ export function pathOf(server: Server, node: object): string {
 }
 
 /**
- * The files that a path or glob stands for, as the user who asks sees them, in the order of their names. A relative path
- * starts at `dir`. ENOENT where there is none, EPERM for what recipes do not reach. Each name costs its walk; others have
- * their turn in `breathe`, which throws where nobody wants the places any more. `onLook` is told of what else the answer
- * depends on: folders that were looked through, with `/` at the end, links, and what was not there.
+ * The files that a path or glob stands for, as the user who asks sees them, in the order of their names. A
+ * relative path starts at `dir`. ENOENT where there is none, EPERM for what recipes do not reach. `breathe`
+ * yields between walks, and throws if the result is no longer wanted. `onLook` is called with the answer's
+ * other dependencies: listed folders (ending in `/`), links and missing names.
  */
 export async function findPlaces(
   tree: PlacedTree,
@@ -187,7 +187,7 @@ async function matching(
   return found;
 }
 
-/** In their order: of links too, as they may lead to either kind. */
+/** The matching names, sorted. Links are included, as they may lead to a file or a directory. */
 async function namesIn(
   server: Server,
   dir: object,

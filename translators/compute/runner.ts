@@ -1,6 +1,6 @@
 import type { RunRequest, RunResult } from "../engine/mod.ts";
 
-/** What runs modules: the engine, as computing needs it. */
+/** The part of the engine that this folder needs. */
 export interface Runner {
   run(request: RunRequest): Promise<RunResult>;
 }

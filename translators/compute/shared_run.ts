@@ -37,7 +37,7 @@ export class SharedRun {
   async #end(running: Promise<Result>): Promise<void> {
     try {
       const result = await running;
-      // Until the last reader has gone, so that what was begun can be read on.
+      // Held until the last reader leaves, so that reads in progress can continue.
       result.hold();
       this.#result = result;
       if (this.#holders === 0) result.release();
@@ -62,8 +62,8 @@ export class SharedRun {
   }
 
   /**
-   * Whether it came to nothing for a reason that is the first asker's alone: kept out, too many runs waiting, or no room
-   * on disk left for that user.
+   * Whether it failed for a reason specific to the first user: module suspended, queue full, or quota
+   * exceeded.
    */
   get isRefused(): boolean {
     if (this.#failure === undefined) return false;
@@ -71,7 +71,7 @@ export class SharedRun {
     return errno === Errno.EAGAIN || errno === Errno.ENOSPC;
   }
 
-  /** Until that user's `release` it goes on. */
+  /** Keeps the run going until that user calls `release`. */
   hold(user: string): void {
     this.askers.add(user);
     if (this.#holders++ === 0) this.#result?.hold();
@@ -86,7 +86,7 @@ export class SharedRun {
     }
   }
 
-  /** Whether it was given up while it ran: who comes later needs another. */
+  /** Whether the run was cancelled. A later caller needs a new one. */
   get isAborted(): boolean {
     return this.#aborter.signal.aborted;
   }

@@ -34,12 +34,12 @@ export class KnownHashes {
   }
 }
 
-/** What can be said of a file without reading it. */
+/** Identifies a file's contents without reading them. */
 export function identityOf({ qid, size, mtimeSec, mtimeNsec, ctimeSec, ctimeNsec }: Attr): string {
   return `${qid.path}:${qid.version}:${size}:${mtimeSec}.${mtimeNsec}:${ctimeSec}.${ctimeNsec}`;
 }
 
-/** Only regular files are inputs: what waits, goes on for ever or commands is none. EINVAL, or EISDIR. */
+/** Only regular files are inputs, not streams or control files. EINVAL, or EISDIR. */
 export function checkRegular({ qid, mode, size }: Attr, path: string): void {
   if (qid.type & Qt.DIR) {
     throw new NineError("EISDIR", `${path} is a directory: name files, or a glob as ${path}/*`);
@@ -67,17 +67,17 @@ export interface StoredOptions {
   readonly jobs: HashJobs;
   /** Who reads; its signal ends slow reads. It must live as long as the input. */
   readonly call: Call;
-  /** Whether a long file may be read for that. */
+  /** Whether a long file may be read in order to hash it. */
   readonly start: boolean;
-  /** Of what is kept in memory, which several inputs may share. */
+  /** The memory budget, which several inputs may share. */
   readonly pins: Pins;
   /** EFBIG for more than that. */
   readonly bytesMax?: number;
 }
 
 /**
- * Opens a stored file as the user who asks, and finds out what is in it; with `start` false, undefined where that takes
- * reading a long one.
+ * Opens and hashes a stored file as the calling user. With `start` false, undefined if that means reading a
+ * long file.
  */
 export function openStored(options: StoredOptions): Later<Input | undefined> {
   return new StoredInput(options).open();
@@ -95,9 +95,9 @@ class StoredInput implements Input {
   #bytes: Uint8Array | undefined;
   /** The hash was made of the bytes that are kept. */
   #isPinned = false;
-  /** Its times, when it was opened, might not have shown a change. */
+  /** The file had changed so recently that another change might not show in its times. */
   #isRacy = false;
-  /** Of what was read so far, in order from the start; made when something is: most inputs are short, or known. */
+  /** Hash of the bytes read so far, in order. Created lazily, as most inputs are short or already hashed. */
   #hashRead: Hash | undefined;
   #readBytes = 0;
   #isInOrder = true;
@@ -124,7 +124,7 @@ class StoredInput implements Input {
     );
   }
 
-  /** A long file that has just changed is looked at again when its times tell: its hash can be remembered then. */
+  /** Waits until a long file that has just changed is no longer racy, so that its hash can be cached. */
   #settled(attr: Attr): Later<this | undefined> {
     const waitMs = GRAIN_MS - ageMs(attr);
     if (!this.#options.start || attr.size <= SHORT_BYTES || waitMs <= 0 || waitMs > 2 * GRAIN_MS) {
@@ -148,7 +148,7 @@ class StoredInput implements Input {
     this.#identity = identityOf(attr);
     const hash = known.get(this.#identity);
     if (hash !== undefined) {
-      // Its result may be known as well: then nobody reads it.
+      // The result may be cached too, and then the file is never read.
       this.hash = hash;
       return this;
     }
@@ -186,7 +186,7 @@ class StoredInput implements Input {
     }
   }
 
-  /** The hash counts the next time too, unless the file may have changed while it was read. */
+  /** Caches the hash, unless the file may have changed while it was read. */
   #learn(hash: string): Later<this> {
     this.hash = hash;
     if (this.#isRacy) return this;
@@ -214,10 +214,10 @@ class StoredInput implements Input {
     });
   }
 
-  /** What a run has read is what counts, and not what a second reading would find. */
+  /** Hashes the bytes that the run reads: a second reading might find other ones. */
   #seen(offset: number, bytes: Uint8Array): void {
     if (bytes.byteLength === 0) return;
-    // A run that is begun once more, as its Worker was lost, has nothing of the first time.
+    // A run that restarts after losing its Worker reads from the start again.
     if (offset === 0) {
       this.#hashRead = undefined;
       this.#readBytes = 0;
@@ -235,7 +235,7 @@ class StoredInput implements Input {
     if (this.#isInOrder && this.#readBytes === this.size) return this.#compare(this.#digestRead());
     return then(this.#look(), (attr): Later<void> => {
       if (identityOf(attr) === this.#identity && !this.#isRacy) return;
-      // The start of what has that hash, if the rest is its rest.
+      // The run read a prefix: hash the rest to check it.
       return this.#isInOrder ? this.#hashOfRest().then((hash) => this.#compare(hash)) : this.#compare("");
     });
   }
@@ -245,7 +245,7 @@ class StoredInput implements Input {
     this.#isOpen = false;
     const { server, node, call } = this.#options;
     const closed = server.close?.(node, this.#handle, call);
-    // Nothing was written, so nothing that could be lost is lost.
+    // Nothing was written, so a failed close loses nothing.
     if (closed instanceof Promise) closed.catch(() => {});
     server.drop?.(node);
   }
@@ -302,7 +302,7 @@ class StoredInput implements Input {
     return (this.#hashRead ?? createHash("sha256")).digest("hex");
   }
 
-  /** Of what was read, and what comes behind it now. */
+  /** Finishes the hash with the part of the file that the run did not read. */
   async #hashOfRest(): Promise<string> {
     const { call } = this.#options;
     const piece = ioBuffer(Math.min(PIECE_BYTES, this.size));

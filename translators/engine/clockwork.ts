@@ -8,7 +8,7 @@ const NEVER = 2;
 /** Whether the keeper sleeps until it is woken. */
 const ASLEEP = 3;
 export const CLOCKWORK_BYTES = 16;
-/** The keeper goes on for so many ticks after the last run: to wake it costs as much as a small run. */
+/** Ticks that the keeper continues after the last run, as waking it costs as much as a small run. */
 const TICKS_IDLE = 20;
 /** Between two ticks, ms: how late a guest's deadline may be noticed. */
 export const TICK_MS = 5;
@@ -23,7 +23,7 @@ export class Clockwork {
   /** A run has begun or ended. */
   add(runs: 1 | -1): void {
     Atomics.add(this.#words, RUNNING, runs);
-    // Asleep is told before the keeper looks once more whether anything runs, so no run is missed.
+    // The keeper sets ASLEEP before its last check of RUNNING, so no run is missed.
     if (Atomics.load(this.#words, ASLEEP) === 1) Atomics.notify(this.#words, RUNNING);
   }
 

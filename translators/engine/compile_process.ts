@@ -1,9 +1,9 @@
 /**
- * A process that compiles one module and ends. Nothing can interrupt a compilation, nor bound its memory, within a process
- * that has something else to do; this one may be killed, takes at most so much of both, and gives way to all others.
+ * A process that compiles one module and ends. A compilation cannot be interrupted or limited in memory
+ * inside the node. This process can be killed, has CPU and memory limits, and runs at low priority.
  *
- * `deno run compile_process.ts ORDER`: a CompileOrder as JSON; where it names no path the module comes by standard input.
- * It writes the file and prints a CompileAnswer.
+ * `deno run compile_process.ts ORDER`: a CompileOrder as JSON; where it names no path the module comes by
+ * standard input. It writes the file and prints a CompileAnswer.
  */
 import { createHash } from "node:crypto";
 import { c } from "../../os/libc/mod.ts";
@@ -23,7 +23,7 @@ export interface CompileOrder {
   dataBytes: number;
 }
 
-/** The first line of what it prints, once the module is all that can go wrong. */
+/** The first line printed, once only the module itself can cause a failure. */
 export const COMPILING = "compiling";
 
 export type CompileAnswer =
@@ -48,7 +48,7 @@ async function compile(order: CompileOrder): Promise<CompileAnswer> {
       message: `The module has the sha256 ${digest} instead of ${order.hash}`,
     };
   }
-  // Wasmtime takes text as well, and nothing at all for a module without anything.
+  // Wasmtime would also accept the text format, and an empty file as an empty module.
   if (!isBinary(wasm)) {
     const first = [...wasm.subarray(0, 8)].map((byte) => byte.toString(16).padStart(2, "0")).join(" ");
     return {
@@ -59,7 +59,7 @@ async function compile(order: CompileOrder): Promise<CompileAnswer> {
   const native = openLibrary(order.library).symbols;
   using engine = newEngine(native, order, 1);
   let module;
-  // What goes wrong from here on is the module's doing.
+  // Any failure from here on is the module's fault.
   console.log(COMPILING);
   try {
     module = compileModule(native, engine, wasm);

@@ -180,7 +180,7 @@ function accept({ stdout, stderr, code, signal }: Deno.CommandOutput): void {
 
 async function feed(child: Deno.ChildProcess, bytes: Uint8Array): Promise<void> {
   const writer = child.stdin.getWriter();
-  // It may have ended already; what it says then counts.
+  // The process may have exited already; then its answer explains the failure.
   await writer.write(bytes).then(() => writer.close()).catch(() => {});
 }
 

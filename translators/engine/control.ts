@@ -4,7 +4,7 @@
  */
 import { Errno, errnoOf, NineError, reasonOf } from "../../os/mod.ts";
 
-/** Raised for whatever the Worker sleeps for. */
+/** Incremented to wake the Worker. */
 const WAKE = 0;
 /** The number of the run that is to stop. */
 const STOP = 1;

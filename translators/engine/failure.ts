@@ -23,7 +23,7 @@ const ERRNOS: Readonly<Record<FailureReason, ErrnoName>> = {
   "input": "EIO",
   "engine": "EIO",
 };
-/** Of the guest's last words, characters. */
+/** How many characters of the guest's standard error a message quotes. */
 const TAIL_MAX = 400;
 
 export function failure(reason: FailureReason, message: string): RunFailure {
@@ -44,7 +44,9 @@ export function failedResult(failure: RunFailure): RunResult {
   };
 }
 
-/** What the Worker saw, in words that say what was allowed and what the guest said last. */
+/**
+ * Turns the Worker's outcome into a result whose error names the limit and quotes the guest's standard error.
+ */
 export function resultOf(outcome: Outcome, { limits, output }: RunRequest): RunResult {
   const { exitCode, stderr, trap, fuel, wallUs, memoryBytes } = outcome;
   return {
@@ -97,8 +99,8 @@ function explain(outcome: Outcome, limits: RunRequest["limits"]): RunFailure {
 }
 
 /**
- * That `memory.grow` was refused is not told to anybody but the guest, which then ends as it likes. So: it ended badly,
- * and either next to nothing is left of what it may have, or its last words say so.
+ * Guesses whether a failed guest ran out of memory. Only the guest learns that `memory.grow` was refused, so
+ * the signs are that its memory is near the limit, or that its standard error says so.
  */
 function endedForMemory({ memoryBytes, stderr, trap }: Outcome, max: number): boolean {
   if (memoryBytes === 0) return false;

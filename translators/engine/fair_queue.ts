@@ -8,8 +8,8 @@ export interface QueueBounds {
 }
 
 /**
- * What waits for its turn, caller by caller: whoever asks for much waits for that, and others do not. Several callers may
- * wait for one item, which then has the first of their turns.
+ * A round-robin queue per caller, so that a caller with many items delays only itself. An item that several
+ * callers wait for takes the earliest of their turns.
  */
 export class FairQueue<T> {
   readonly #bounds: QueueBounds;
@@ -48,7 +48,7 @@ export class FairQueue<T> {
     else own.push(item);
   }
 
-  /** To the front of the caller's: it had a turn, and lost it by no fault of its own. Bounds do not matter. */
+  /** Puts an item that lost its turn back at the front of the caller's queue, ignoring the bounds. */
   pushBack(caller: string, item: T): void {
     if (!this.#note(caller, item)) return;
     const own = this.#waiting.get(caller);
@@ -56,7 +56,7 @@ export class FairQueue<T> {
     else own.unshift(item);
   }
 
-  /** Whether that is new. */
+  /** Adds the caller to the item. Returns false if it was there already. */
   #note(caller: string, item: T): boolean {
     const callers = this.#callers.get(item);
     if (callers?.has(caller)) return false;
@@ -88,7 +88,7 @@ export class FairQueue<T> {
     return this.#callers.delete(item);
   }
 
-  /** From now on those wait for it, as far as there is room in their queues; one at least goes on waiting. */
+  /** Replaces the item's callers, as far as their queues have room. At least one caller stays. */
   share(names: Iterable<string>, item: T): void {
     const callers = this.#callers.get(item)!;
     const present = new Set(names);

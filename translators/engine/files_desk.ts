@@ -66,7 +66,7 @@ export class FilesDesk {
     });
   }
 
-  /** Closes and lets go of everything. Errors are nobody's to hear. */
+  /** Closes and drops everything, ignoring errors. */
   close(): void {
     for (const handle of [...this.#handles.keys()]) this.#quietly(() => this.#close(handle));
     for (const known of this.#nodes.values()) this.#quietly(() => known.tree.server.drop?.(known.node));

@@ -7,7 +7,7 @@ const LINKED_MAX = 64;
 
 /** The compiled file is not what this program wrote, or not for this processor: it must be made again. */
 export class StaleModule extends Error {}
-/** The module asks for something that is not there. */
+/** The module has an import that is not provided. */
 export class LinkError extends Error {}
 
 /** What a Worker needs of a module to start it: linked to the Worker's own functions, once. */

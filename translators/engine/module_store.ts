@@ -7,7 +7,7 @@ import { fingerprint } from "../wasmtime/mod.ts";
 
 /** Modules in memory that nobody uses at the moment and that are kept all the same. */
 const LOADED_MAX = 64;
-/** Reasons that are remembered, so that a module that cannot be compiled is not tried at each read, and for how long. */
+/** Failures are cached, so that a module that does not compile is not retried at each read. */
 const FAILURES_MAX = 256;
 const INVALID_MS = 3_600_000;
 const SLOW_MS = 600_000;
@@ -131,7 +131,7 @@ export class ModuleStore {
         ...(known.address !== undefined && { address: known.address }),
       }),
       loaded: (address) => {
-        // Two Workers loaded it at once, or it is of no more use: this one is one too many. Its Worker has linked it.
+        // A spare: two Workers loaded it at once, or it was dropped. Its Worker has already linked it.
         if (known.address !== undefined || this.#known.get(known.key) !== known) {
           this.#options.onDrop("", address);
         } else known.address = address;
@@ -175,12 +175,12 @@ export class ModuleStore {
     const { folder } = this.#options;
     await Deno.mkdir(folder, { recursive: true, mode: 0o700 });
     await Deno.chmod(folder, 0o700);
-    // What a compilation that was killed has left.
+    // Temporary files of a killed compilation.
     for await (const { name } of Deno.readDir(folder)) {
       if (!name.startsWith("tmp.")) continue;
       const path = join(folder, name);
       const { mtime } = await Deno.stat(path);
-      // One of a time to come was written with a clock that was ahead.
+      // A time in the future comes from a clock that was ahead.
       if (Math.abs(Date.now() - (mtime?.getTime() ?? 0)) > TMP_AGE_MS) await Deno.remove(path);
     }
   }

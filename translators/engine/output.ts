@@ -2,7 +2,7 @@ import { dirname } from "node:path";
 
 /** How often a reader hears of more, ms. */
 const PROGRESS_MS = 10;
-/** Writes are gathered up to that much before they go to the file. */
+/** Size of the write buffer for the file. */
 const GATHER_BYTES = 64 * 1024;
 
 /** Where a guest's output goes: into memory at first, and to the spool file once there is more. Lives in the Worker. */
@@ -38,7 +38,7 @@ export class Output {
     this.#tell();
   }
 
-  /** The guest waits or reads: whoever reads its output may have what there is. */
+  /** Flushes the output to its readers while the guest sleeps or reads. */
   settle(): void {
     if (this.#file === undefined) return;
     if (this.#used > 0) this.#flush();
@@ -102,7 +102,7 @@ export class Output {
   }
 }
 
-/** The folder may have been removed from outside, as what can be made again. */
+/** A user may have deleted the folder, as it is only a cache. */
 function openNew(path: string): Deno.FsFile {
   const options = { write: true, createNew: true, mode: 0o600 };
   try {

@@ -10,23 +10,26 @@ import type { FailureReason, RunRequest } from "./run.ts";
 
 /** Input up to that size goes along with the order. */
 const STDIN_INLINE_BYTES_MAX = 1024 * 1024;
-/** A run that is over its time ends itself; that much later it is told to, and then its Worker is given up, ms. */
+/**
+ * A run normally stops itself at its deadline. After LATE_MS it is told to stop; after LOST_MS its Worker is
+ * abandoned.
+ */
 const LATE_MS = 500;
 const LOST_MS = 5000;
 const LOOK_MS = 250;
 /** How long a Worker may take to start, ms: a machine may be busy. */
 const START_MS_MAX = 60_000;
-/** Whoever has no run is not to wait longer than this for the end of somebody else's, ms. */
+/** A caller with no running job waits at most this long for other callers' runs. */
 const PATIENCE_MS = 500;
 /** Workers beyond the usual ones, for those who waited that long. */
 const EXTRA_MAX = 2;
-/** How long the extra ones are kept with nothing to do, ms. */
+/** Idle time before an extra Worker exits. */
 const EXTRA_IDLE_MS = 2000;
 /** How long the clock goes on for a Worker that was given up: its guest may still have to be interrupted, ms. */
 const LINGER_MS = 60_000;
 
 export interface PoolOptions {
-  /** As many runs go on at one time; a few more, where somebody would have to wait for others' long runs. */
+  /** Concurrent runs. A few more are allowed if a caller would wait for others' long runs. */
   readonly workersMax: number;
   readonly queue: QueueBounds;
   readonly library: string;
@@ -36,7 +39,7 @@ export interface PoolOptions {
   readonly program: URL;
 }
 
-/** Ended without the guest's doing. */
+/** A failure that the guest did not cause. */
 export class PoolFailure extends Error {
   constructor(readonly reason: FailureReason, message: string) {
     super(message);
@@ -73,10 +76,10 @@ interface Member {
 }
 
 /**
- * The Workers. They start when there is something to do, and stay. Callers take turns, which is fair as long as runs are
- * short. A run may take as long as its manifest allows, though, and one caller's runs may keep all the Workers: so whoever
- * has none and has waited for a moment gets an extra one, which ends when there is nothing to do for it. With more such
- * callers than extra Workers, they wait for each other.
+ * The Workers. They start when there is something to do, and stay. Callers take turns, which is fair as long
+ * as runs are short. A run may take as long as its manifest allows, though, and one caller's runs may keep
+ * all the Workers: so a waiting caller that has none gets an extra Worker, which exits when idle. With more
+ * such callers than extra Workers, they wait for each other.
  */
 export class Pool {
   readonly #options: PoolOptions;
@@ -208,7 +211,7 @@ export class Pool {
     }
   }
 
-  /** What may run now. */
+  /** The next job that may run now. */
   #next(): Job | undefined {
     const { workersMax } = this.#options;
     if (this.busy < workersMax) return this.#queue.shift();
@@ -290,7 +293,7 @@ export class Pool {
     }
   }
 
-  /** Lets those go that were hired for a moment and have nothing to do. */
+  /** Ends the extra Workers that are idle. */
   #retire(): void {
     this.#retiring = undefined;
     const { workersMax } = this.#options;
@@ -311,7 +314,7 @@ export class Pool {
     const { current } = member;
     if (message.kind === "ready") {
       member.isReady = true;
-      // Until now it was the Worker that took its time.
+      // The Worker's start-up does not count against the run.
       if (current !== undefined) current.startedAt = performance.now();
       return;
     }
@@ -369,7 +372,10 @@ export class Pool {
     }
   }
 
-  /** Whether any run is over its time and does not know. It goes on for a moment: a timer costs a part of a small run. */
+  /**
+   * The watchdog for runs past their deadline. It lingers, as a new timer is a noticeable part of a small
+   * run.
+   */
   #look(): void {
     if (this.busy === 0) {
       clearInterval(this.#watch);
@@ -451,7 +457,7 @@ function readInput({ stdin }: RunRequest, offset: number, into: Uint8Array): num
   return part.length;
 }
 
-/** What the Worker that was lost has written. */
+/** Removes the partial output of a lost Worker. */
 function removeSpool({ output }: RunRequest): void {
   try {
     Deno.removeSync(output.spool);

@@ -39,7 +39,7 @@ export type FileOp =
   | { op: "rename"; node: number; dir: number; name: string; noReplace: boolean }
   | { op: "link"; node: number; dir: number; name: string };
 
-/** How a node travels. */
+/** A node as it is sent to the Worker. */
 export interface NodeCard {
   node: number;
   qid: Qid;
@@ -191,7 +191,7 @@ export class RemoteFiles implements FileServer<NodeCard, number> {
 /** Remembered to give the same object for the same node. */
 const NODES_MAX = 8192;
 
-/** Nobody can abort a request of a guest but by ending its run. */
+/** A guest's request is aborted only by ending its run. */
 export const GUEST_CALL: Call = {
   user: { name: "none", groups: new Set(), standing: "none" },
   signal: new AbortController().signal,

@@ -14,16 +14,16 @@ export interface RunRequest {
   readonly stdin: Stdin;
   readonly preopens?: readonly Preopen[];
   readonly output: OutputPlan;
-  /** Whose run it is: callers have their turn one after the other, however much one of them asks for. */
+  /** The user. Callers take turns, however many runs one of them asks for. */
   readonly caller: string;
   /** Where others may wait for the same run: it has its turn as soon as one of them has. */
   readonly sharers?: Sharers;
   readonly signal?: AbortSignal;
 }
 
-/** Those who wait for one run, which they may join and leave: the caller too, as long as that one is among them. */
+/** The users who wait for one run. They may join and leave, the original caller included. */
 export interface Sharers {
-  /** Nobody before the caller has come. */
+  /** Empty until the caller has joined. */
   readonly names: Iterable<string>;
   /** `names` has changed. */
   readonly changed?: Subscribers;
@@ -61,16 +61,16 @@ export interface Preopen {
   readonly guestPath: string;
   // deno-lint-ignore no-explicit-any
   readonly server: FileServer<any, any>;
-  /** The directory's node; held by whoever asks for the run. */
+  /** The directory's node, which the caller holds. */
   readonly root: unknown;
   readonly writable: boolean;
   readonly call: Call;
 }
 
 export interface OutputPlan {
-  /** Up to that much is brought as bytes. */
+  /** Outputs up to this size are returned as bytes. */
   readonly inlineBytesMax: number;
-  /** More than that goes to this new file, mode 0600. It is whoever asks for the run who removes it. */
+  /** Longer outputs go to this new file, mode 0600, which the caller removes. */
   readonly spool: string;
   /** Whether the output stays where the guest ends by itself with a code other than 0, as in a shell. */
   readonly survivesExitCode?: boolean;
@@ -78,7 +78,7 @@ export interface OutputPlan {
   onProgress?(bytes: number): void;
 }
 
-/** What a run came to. `failure` is absent only where the guest ended by itself with exit code 0. */
+/** A run's result. `failure` is absent only where the guest ended by itself with exit code 0. */
 export interface RunResult {
   readonly failure?: RunFailure;
   /** Nothing after a failure, but for `survivesExitCode`: a spool file has been removed then. */

@@ -26,7 +26,7 @@ const EPOCH_CALLBACK = {
   result: "pointer",
 } as const;
 const INTERRUPTED = new TextEncoder().encode("the run was interrupted\0");
-/** Guests that never give way are looked at at every tick. */
+/** A guest that never calls the host is checked at every tick. */
 const TICKS_BETWEEN_LOOKS = 1n;
 
 type Post = (message: FromWorker) => void;
@@ -79,7 +79,7 @@ export class Runner {
     if (address !== undefined) this.#native.wasmtime_module_delete(Deno.UnsafePointer.create(address));
   }
 
-  /** Between runs: what calls back goes last. */
+  /** Call between runs. The callbacks are freed last. */
   close(): void {
     this.#modules.close();
     this.#host.close();
@@ -175,7 +175,7 @@ export class Runner {
           try {
             output.write(bytes);
           } catch (thrown) {
-            // A guest that did not mind would leave half of a result.
+            // A guest that ignored an errno would leave a partial result.
             throw new RunStop("engine", `The output could not be written: ${reasonOf(thrown)}`);
           }
           return bytes.length;
@@ -269,7 +269,7 @@ export class Runner {
     return isThere;
   }
 
-  /** What the host or the clock decided comes first: the trap is only how the guest was left. */
+  /** A stop by the host or the clock takes precedence over the trap that it caused. */
   #whyLeft(left: Left, outcome: Outcome): void {
     const stopped = this.#host.stopped ?? this.#stop;
     if (stopped instanceof WasiExit) {
@@ -329,7 +329,7 @@ export class Runner {
   }
 }
 
-/** What the guest left open. The run is over, and the main isolate closes what cannot be closed from here. */
+/** Closes the files that the guest left open. The main isolate closes any that fail here. */
 function closeQuietly(process: WasiProcess): void {
   try {
     process.close();

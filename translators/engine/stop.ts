@@ -1,7 +1,7 @@
 import { WasiStop } from "../wasi/mod.ts";
 import type { FailureReason } from "./run.ts";
 
-/** Ends a run from within a host call or an epoch: no errno to the guest, but the end. */
+/** Thrown in a host call or an epoch callback to end the run instead of returning an errno. */
 export class RunStop extends WasiStop {
   override readonly name = "RunStop";
 

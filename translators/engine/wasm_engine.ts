@@ -43,7 +43,7 @@ const STORES_MAX = navigator.hardwareConcurrency + 64;
 /** The engines of the process, by library: they are made once, and all share them. */
 const engines = new Map<string, Engines>();
 
-/** What a start of the engines made. */
+/** The state of a started engine. */
 interface Started {
   readonly library: string;
   readonly pool: Pool;
@@ -171,7 +171,7 @@ export class WasmEngine {
   #start(): Promise<Started> {
     if (this.#isClosed) return Promise.reject(new PoolFailure("unavailable", "The engine is closed"));
     return this.#starting ??= this.#startOnce().catch((error) => {
-      // Somebody may install it: that is looked for again at the next run, which costs one look at the file system.
+      // The library may be installed later, so the next run looks again, at the cost of one stat.
       this.#starting = undefined;
       throw error;
     });
@@ -221,7 +221,7 @@ function startKeeper(library: string, clockwork: SharedArrayBuffer): Promise<Eng
   return promise;
 }
 
-/** What a Worker relies on. */
+/** Checks the preconditions that a Worker relies on. */
 function check({ limits, seed, module, output }: RunRequest): void {
   checkLimits(limits);
   if (seed.length !== 32) throw new NineError("EINVAL", `A seed of ${seed.length} bytes, needed are 32`);

@@ -10,7 +10,7 @@ const scope = self as unknown as {
   close(): void;
 };
 
-/** To hand over memory takes longer than to copy that much. */
+/** Up to this size, copying is faster than transferring the buffer. */
 const COPIED_BYTES_MAX = 16 * 1024;
 
 let runner: Runner | undefined;

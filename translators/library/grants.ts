@@ -10,8 +10,8 @@ const schema = z.record(
 const GRANTS_BYTES_MAX = 1024 * 1024;
 
 /**
- * What the owner of this node has granted, by the hash of a module: one that changed, or came from elsewhere, has
- * nothing. A JSON file of the home, written whole.
+ * The owner's grants by module hash, so a changed or foreign module has none. Stored as one JSON file in the
+ * home.
  */
 export class Grants {
   readonly #file: string;
@@ -27,7 +27,7 @@ export class Grants {
     return this.#granted.get(hash) ?? [];
   }
 
-  /** Replaces what a hash was granted; nothing takes it back. */
+  /** Replaces the grants of a hash. An empty list revokes them. */
   set(hash: string, capabilities: readonly Capability[]): void {
     const next = new Map(this.#granted);
     if (capabilities.length === 0) next.delete(hash);

@@ -1,9 +1,11 @@
 import { NineError } from "../../os/mod.ts";
 import { backOffMs } from "../../os/mod.ts";
 
-/** How many faults in a row keep a module out. */
+/** How many faults in a row suspend a module. */
 const FAULTS_MAX = 3;
-/** How many users have to see a fault, without a good run between them, for a module to be kept out for all. */
+/**
+ * How many users have to see a fault, without a good run between them, for a module to be suspended for all.
+ */
 const BLAMERS_MAX = 3;
 /** Users whose runs are remembered. */
 const CALLERS_MAX = 1000;
@@ -13,7 +15,7 @@ const LINES_MAX = 200;
 /** Of one line of a module's log. */
 const LINE_CHARS_MAX = 2000;
 
-/** What became of one run. */
+/** The outcome of one run. */
 export interface Outcome {
   /** Undefined where it went well. */
   readonly reason?: string;
@@ -39,13 +41,13 @@ export interface Stats {
   memoryBytesMax: number;
 }
 
-/** Faults in a row, and for how long they keep a module out: a while that doubles. */
+/** Consecutive faults, and the suspension that they cause, which doubles each time. */
 class Streak {
   faults = 0;
   untilMs = -Infinity;
   #timesOut = 0;
 
-  /** Time goes by a clock that may be set back: what is longer than anything is kept out is over. */
+  /** The clock may have been set back, so a remaining time above the maximum counts as over. */
   leftMs(nowMs: number): number {
     const leftMs = this.untilMs - nowMs;
     return leftMs > OUT_MS_MAX ? 0 : Math.max(0, leftMs);
@@ -57,10 +59,9 @@ class Streak {
 }
 
 /**
- * How a module has been doing. One that fails by its own fault several times in a row is kept out for a while, which
- * doubles until a run goes well: for the user whose runs these were, since whoever chooses input and arguments can bring
- * most faults about, and for all where it fails whatever it is given, or for several users. A new content of the module
- * starts anew.
+ * A circuit breaker for one module. Several faults in a row suspend it for a time that doubles until a run
+ * succeeds. Input and arguments can cause most faults, so only the user who ran it is affected, unless the
+ * module fails on any input or for several users. New module contents reset it.
  */
 export class Health {
   readonly stats: Stats = {
@@ -76,15 +77,15 @@ export class Health {
   readonly #lines: string[] = [];
   #hash = "";
   #all = new Streak();
-  /** Of each user whose last run failed, the one that failed last at the end. */
+  /** The streak of each user whose last run failed, most recent last. */
   readonly #callers = new Map<string, Streak>();
-  /** Users who saw a fault since the last good run, or since they kept the module out. */
+  /** Users who saw a fault since the last good run, or since the last suspension for all. */
   readonly #blamers = new Set<string>();
 
   /** `now` is in milliseconds since 1970. */
   constructor(readonly name: string, readonly now: () => number = Date.now) {}
 
-  /** EAGAIN while the module is kept out for that user. */
+  /** EAGAIN while the module is suspended for that user. */
   check(hash: string, caller: string): void {
     if (hash !== this.#hash) {
       this.#hash = hash;
@@ -109,7 +110,7 @@ export class Health {
     );
   }
 
-  /** What became of a run of that content, for that user. */
+  /** Records a user's run of the module with that hash. */
   ended({ reason, fault, fuel, wallUs, memoryBytes }: Outcome, hash: string, caller: string): void {
     const { stats } = this;
     stats.runs++;
@@ -145,7 +146,7 @@ export class Health {
     const isOfAll = this.#blamers.size >= BLAMERS_MAX || (fault === "module" && own.faults >= FAULTS_MAX);
     if (!isOfAll) return;
     this.#all.keepOut(now);
-    // So that one of them alone cannot keep it out again.
+    // So that one of these users alone cannot suspend it again.
     this.#blamers.clear();
   }
 
@@ -160,7 +161,7 @@ export class Health {
     return this.#lines.join("");
   }
 
-  /** `ready`, or until when it is kept out, and for how many if not for all. */
+  /** `ready`, or until when it is suspended, and for how many if not for all. */
   get status(): string {
     const now = this.now();
     if (this.#all.leftMs(now) > 0) return `out until ${new Date(this.#all.untilMs).toISOString()}`;

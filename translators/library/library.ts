@@ -19,15 +19,15 @@ export interface Stamp {
 }
 
 interface Known {
-  /** Of all files that its being as it is depends on. */
+  /** One stamp for each file that the module was read from. */
   readonly stamps: readonly Stamp[];
   /** Without its grants. */
   readonly module: Module;
 }
 
 /**
- * The modules: a folder each, with `module.wasm` and, mostly, `manifest.yaml`. Those that are installed come before built-in
- * ones of the same name. Every look sees changes.
+ * The modules: a folder each, with `module.wasm` and, mostly, `manifest.yaml`. Those that are installed come
+ * before built-in ones of the same name. Every lookup checks for changes.
  */
 export class Library {
   readonly #known = new Map<string, Known>();
@@ -46,7 +46,7 @@ export class Library {
   get(name: string): Later<Module> {
     const known = this.#known.get(name);
     if (known) {
-      // All of them, so that each tells of changes since now.
+      // Checks every stamp, as each check also resets it.
       const changed = known.stamps.filter((stamp) => !stamp.isSame());
       if (changed.length === 0) return this.#withGrants(known.module);
       this.#known.delete(name);
@@ -101,7 +101,7 @@ export class Library {
     return module.manifest.capabilities.length === 0 ? module : { ...module, grants: this.#granted(module) };
   }
 
-  /** What was granted to this very content, of what it requests now. */
+  /** The capabilities that the manifest requests and that are granted to this hash. */
   #granted({ hash, manifest }: Module): readonly Capability[] {
     const granted = this.grants.of(hash);
     return manifest.capabilities.filter(({ read }) => granted.some((one) => one.read === read));

@@ -1,5 +1,5 @@
 /**
- * Which modules are installed, what they were granted, and how they have been doing.
+ * The installed modules, their grants and their health.
  *
  * @module
  */

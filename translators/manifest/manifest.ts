@@ -10,7 +10,7 @@ const PARAMETERS_MAX = 64;
 
 const MIB = 1024 * 1024;
 
-/** What a module gets that asks for nothing. */
+/** The limits of a module whose manifest sets none. */
 export const LIMITS_DEFAULT = {
   memory: 256 * MIB,
   /** Of the clock on the wall, ms. */
@@ -18,7 +18,7 @@ export const LIMITS_DEFAULT = {
   output: 1024 * MIB,
 } as const;
 
-/** What no manifest may ask beyond: a module comes from anywhere. */
+/** Upper bounds for any manifest, as modules are untrusted. */
 const LIMITS_MAX = { fuel: 1e15, memory: 2048 * MIB, time: 3_600_000, output: 64 * 1024 * MIB } as const;
 
 const text = z.string().max(1000);

@@ -1,6 +1,6 @@
 import type { Limits } from "./manifest.ts";
 
-/** What no manifest speaks of, and every run has. */
+/** Fixed limits that a manifest cannot set. */
 const TABLE_ELEMENTS_MAX = 100_000;
 const STDERR_BYTES_MAX = 16 * 1024;
 

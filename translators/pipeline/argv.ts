@@ -3,9 +3,9 @@ import { NineError } from "../../os/mod.ts";
 import type { Stage } from "./pipeline.ts";
 
 /**
- * What a module gets as its arguments behind argv[0]: `NAME=VALUE` for each parameter that was given or has a default,
- * in the manifest's order, so that equal meanings have equal texts. A module without parameters in its manifest gets
- * what was written, as it is. EINVAL for a parameter that there is not, or a value that does not fit.
+ * A module's arguments after argv[0]: `NAME=VALUE` for each parameter that was given or has a default, in the
+ * manifest's order, so that equal meanings have equal texts. A module without parameters in its manifest gets
+ * what was written, as it is. EINVAL for an unknown parameter, or a value that does not fit.
  */
 export function argvOf({ name, args, unquoted }: Stage, { parameters }: Manifest): string[] {
   if (parameters.length === 0) {

@@ -26,7 +26,7 @@ function isApostrophe(text: string, at: number): boolean {
   return at > 0 && /[\p{L}\p{N}]/u.test(text[at - 1]);
 }
 
-/** Where what opens at `from` is closed. */
+/** The index that closes the bracket or quote at `from`. */
 function endOf(text: string, from: number): number | undefined {
   const quote = text[from];
   if (quote === '"' || quote === "'") {

@@ -23,7 +23,7 @@ const schema = z.strictObject({
 const RECIPE = "build.json";
 const MODULE = "module.wasm";
 const BYTES_MAX = 64 * 1024;
-/** How long the last words of a compiler may take after its end, ms. */
+/** How long to wait for a compiler's remaining output after it exits. */
 const REST_MS = 500;
 const WASM_MAGIC = [0x00, 0x61, 0x73, 0x6d];
 

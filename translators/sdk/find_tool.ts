@@ -3,7 +3,7 @@ import { type LanguageName, LANGUAGES, type Tool } from "./languages.ts";
 
 export interface ToolFound {
   readonly found: boolean;
-  /** Its version where it says one; what came instead where it is not there. */
+  /** Its version if it prints one; if it is missing, the reason. */
   readonly detail: string;
 }
 

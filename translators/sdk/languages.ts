@@ -15,7 +15,10 @@ export interface Tool {
   readonly name: string;
   /** The command that says whether it is there. */
   readonly probe: readonly [string, ...string[]];
-  /** What its output must fit, with the version as the first group; or that the output names a folder that is there. */
+  /**
+   * A pattern for its output, with the version as the first group, or `folder` if the output must name an
+   * existing folder.
+   */
   readonly answer: RegExp | "folder";
   /** The version that the templates and the gallery are tested with. Others may do. */
   readonly tested: string;

@@ -4,7 +4,7 @@ export interface Clock {
   realtimeNs(): bigint;
   /** Since some start, nanoseconds; never less than before. */
   monotonicNs(): bigint;
-  /** What a guest may expect a clock to tell apart; 1 ns where absent. */
+  /** The clock's resolution; 1 ns if absent. */
   readonly resolutionNs?: bigint;
 }
 

@@ -27,7 +27,7 @@ export interface Mount {
 
 export type Descriptor = InputStream | OutputStream | OpenFile | OpenDirectory;
 
-/** The last offset that is a number. */
+/** The largest offset that a JavaScript number holds exactly. */
 export const OFFSET_MAX = Number.MAX_SAFE_INTEGER;
 
 /** How much one call moves at most: a short count is legal, and a call must not take long. */
@@ -80,7 +80,7 @@ abstract class Opened {
   constructor(
     readonly mount: Mount,
     readonly node: unknown,
-    /** What the server keeps for it; undefined until it is opened. */
+    /** The server's handle; undefined until it is opened. */
     protected opened: { readonly handle: unknown } | undefined,
     public rights: number,
     public inheriting: number,
@@ -156,7 +156,7 @@ export class OpenFile extends Opened implements Moving {
     return checkedCount(now(answer), bytes.length);
   }
 
-  /** Appending and syncing are the server's to do from the open on, so a change of them is another open. */
+  /** The server takes append and sync flags at open, so changing them reopens the file. */
   setFlags(flags: number): void {
     if ((flags ^ this.flags) & ~Fdflag.NONBLOCK) {
       const { server, call } = this.mount;
@@ -187,7 +187,7 @@ export class OpenDirectory extends Opened {
     super(mount, node, undefined, rights, inheriting, flags);
   }
 
-  /** What the server keeps for listing it. Most directories are only walked from, so that it is opened when needed. */
+  /** The server's handle for listing. Opened lazily, as most directories are only walked from. */
   open(): unknown {
     const { server, call } = this.mount;
     this.opened ??= { handle: server.open && now(server.open(this.node, O.RDONLY | O.DIRECTORY, call)) };
@@ -251,7 +251,7 @@ export function filetypeOf(mode: number): number {
   return FILETYPES[mode & S.IFMT] ?? Filetype.UNKNOWN;
 }
 
-/** What a stream is to a guest: no terminal, so that its library collects output before it writes. */
+/** Streams are not shown as terminals, so that the guest's library buffers its output. */
 export const STREAM_FILETYPE: number = Filetype.UNKNOWN;
 
 /** A count is written into the guest's memory and moves positions, so that a wrong one is stopped here. */

@@ -1,4 +1,4 @@
-/** Descriptors themselves: what they are, what they may, and their end. */
+/** The calls that inspect, change and close descriptors. */
 import { ADVICE_MAX, FDFLAGS, Filetype, PREOPENTYPE_DIR, Size } from "./abi.ts";
 import { checkWritable, type Descriptor, OFFSET_MAX, STREAM_FILETYPE, unfit } from "./descriptor.ts";
 import { checkRights } from "./descriptors.ts";

@@ -81,7 +81,7 @@ export class Descriptors {
       try {
         descriptor?.close();
       } catch {
-        // The guest has gone, so there is nobody to be told.
+        // The guest has exited, so the error is dropped.
       }
     }
     this.#lowest = 0;

@@ -1,4 +1,4 @@
-/** The errors of preview 1, their numbers, and what stands for what. They are not Linux's numbers. */
+/** The errnos of preview 1, which differ from Linux's, and the mapping to them. */
 import { errnoName, errnoOf } from "../../os/mod.ts";
 import { WasiStop } from "./stop.ts";
 
@@ -59,7 +59,7 @@ export const Errno = {
 
 export type ErrnoName = keyof typeof Errno;
 
-/** What a function of ours throws where passing a number back would be clumsy. The guest sees the number only. */
+/** Thrown where returning an errno would be clumsy. The guest sees only the errno. */
 export class WasiError extends Error {
   override readonly name = "WasiError";
   readonly errno: number;
@@ -74,8 +74,8 @@ export class WasiError extends Error {
 const OTHER_NAMES: Readonly<Record<string, number>> = { EOPNOTSUPP: Errno.NOTSUP };
 
 /**
- * The number for anything thrown: a file server's NineError keeps its meaning, what nobody foresaw is IO. What ends
- * the run is thrown on.
+ * The errno for an exception: a NineError keeps its meaning, and anything unexpected is IO. A WasiStop is
+ * rethrown.
  */
 export function errnoOfThrown(thrown: unknown): number {
   if (thrown instanceof WasiError) return thrown.errno;

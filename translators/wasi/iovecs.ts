@@ -24,12 +24,13 @@ export function checkIovecs(memory: GuestMemory, list: number, count: number): n
 }
 
 /**
- * Moves the buffers of a checked list one after the other, at most IO_BYTES_MAX together, and returns how many bytes.
- * It ends at the first that moves less than there was room for, and for a stream that is read after the first that gets
- * anything: it must not block for more. An error after the first bytes is told by the next call.
+ * Moves the buffers of a checked list one after the other, at most IO_BYTES_MAX together, and returns how
+ * many bytes. It ends at the first that moves less than there was room for, and for a stream that is read
+ * after the first that gets anything: it must not block for more. An error after the first bytes is reported
+ * by the next call.
  *
- * A buffer may lie over the list itself, so that the entries change while they are used. They are then other buffers,
- * and `subarray` keeps them inside the memory.
+ * A buffer may lie over the list itself, so that the entries change while they are used. They are then other
+ * buffers, and `subarray` keeps them inside the memory.
  */
 export function moveIovecs(
   memory: GuestMemory,
@@ -51,7 +52,7 @@ export function moveIovecs(
       const part = bytes.subarray(from, from + length);
       moved = writes ? file.writeAt(part, offset + done) : file.readAt(part, offset + done);
     } catch (thrown) {
-      // Throws on what ends the run.
+      // Rethrows a WasiStop.
       errnoOfThrown(thrown);
       if (done > 0) return done;
       throw thrown;

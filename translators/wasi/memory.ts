@@ -1,4 +1,4 @@
-/** The guest's memory, of which nothing is believed: every pointer and length is checked before use. */
+/** The guest's memory is untrusted: every pointer and length is checked before use. */
 import { WasiError } from "./errno.ts";
 
 /** Taken anew after each guest entry, since memory moves when it grows. Both show the same bytes. */

@@ -1,7 +1,7 @@
 /**
- * WASI preview 1 (wasi_snapshot_preview1), the whole of it, as a table of functions over a guest's memory. It is pure:
- * files come from a FileServer that answers at once, and streams, clock, randomness and sleep from whoever runs the
- * guest. Which engine the guest runs in is all the same.
+ * WASI preview 1 (wasi_snapshot_preview1), the whole of it, as a table of functions over a guest's memory. It
+ * is pure: files come from a FileServer that answers at once, and streams, clock, randomness and sleep from
+ * the embedder. It works with any engine.
  *
  * @module
  */

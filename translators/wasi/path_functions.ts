@@ -1,4 +1,4 @@
-/** Names: making, moving, linking, removing, and looking at what is behind them. */
+/** The calls on paths: create, rename, link, remove and stat. */
 import { S } from "../../9p/mod.ts";
 import { Lookup } from "./abi.ts";
 import {
@@ -108,7 +108,7 @@ function link(
   return Errno.SUCCESS;
 }
 
-/** A place for what is no directory. */
+/** Refuses a trailing slash on the new name of a non-directory. */
 function nameFor(place: Place): Place {
   if (place.slash) {
     throw new WasiError("NOENT", `A slash behind ${JSON.stringify(place.name)}, which is not there`);

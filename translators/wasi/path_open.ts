@@ -76,7 +76,7 @@ function openAt(
     try {
       return create(place, wanted);
     } catch (thrown) {
-      // Somebody else has made it since it was looked for. To open it is what was asked for, unless it is to be new.
+      // Another client created it after the lookup. Open that file, unless O_EXCL was given.
       const isThere = thrown instanceof NineError && thrown.errno === LinuxErrno.EEXIST;
       if (!isThere || wanted.oflags & Oflag.EXCL || tries === TRIES_MAX) throw thrown;
     }
@@ -146,7 +146,7 @@ function openDirectory(mount: Mount, node: unknown, wanted: Wanted): OpenDirecto
   }
   const directory = new OpenDirectory(mount, node, base & DIRECTORY_RIGHTS, inheriting, fdflags);
   try {
-    // One that is to be listed is opened at once, so that whoever may not is told here.
+    // Opened now if it may be listed, so that a permission error comes from path_open.
     if (base & Right.FD_READDIR) directory.open();
   } catch (thrown) {
     directory.close();

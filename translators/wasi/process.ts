@@ -45,7 +45,7 @@ export interface WasiOptions {
   checkpoint?(): void;
 }
 
-/** One run of a guest: what its calls work on. Whoever made it closes it. */
+/** The state of one run of a guest. Its creator must close it. */
 export class WasiProcess {
   readonly descriptors = new Descriptors();
   readonly #options: WasiOptions;
@@ -103,7 +103,7 @@ export class WasiProcess {
   }
 }
 
-/** What the host throws there ends the run, whatever it is: it is never an errno to the guest. */
+/** Any exception from the host ends the run. The guest never sees it as an errno. */
 function orStop(action: () => void): void {
   try {
     action();

@@ -1,4 +1,4 @@
-/** Time, randomness, and the end. */
+/** Clocks, randomness and exit. */
 import { Clockid } from "./abi.ts";
 import { IO_BYTES_MAX } from "./descriptor.ts";
 import { Errno, WasiError } from "./errno.ts";
@@ -7,7 +7,7 @@ import { bytesAt, checkInside, type GuestMemory } from "./memory.ts";
 import type { WasiProcess } from "./process.ts";
 import { WasiExit } from "./stop.ts";
 
-/** A run has no clock of its own for the time that it computes: it would tell runs apart. */
+/** The CPU-time clocks are the monotonic clock, as real ones would make runs differ. */
 export function timeOf({ clock }: WasiProcess, id: number): bigint {
   switch (id) {
     case Clockid.REALTIME:

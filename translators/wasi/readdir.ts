@@ -93,7 +93,7 @@ function parentInode({ mount, node }: OpenDirectory): U64 {
   return server.qid(node === root ? node : server.parent(node)).path;
 }
 
-/** As U64 wants it: a number below 2^53. */
+/** U64 is a number below 2^53, and a bigint from there on. */
 function exact(cookie: bigint): U64 {
   return cookie <= Number.MAX_SAFE_INTEGER ? Number(cookie) : cookie;
 }

@@ -20,7 +20,7 @@ export function putFilestat(memory: GuestMemory, at: number, device: bigint, att
   view.setBigUint64(at + 56, timestamp(attr.ctimeSec, attr.ctimeNsec), true);
 }
 
-/** A stream has a number, and nothing to tell of. */
+/** A stream's filestat has only its number and type. */
 export function putStreamFilestat(memory: GuestMemory, at: number, fd: number): void {
   checkInside(memory, at, Size.FILESTAT);
   memory.bytes.fill(0, at, at + Size.FILESTAT);
@@ -29,7 +29,7 @@ export function putStreamFilestat(memory: GuestMemory, at: number, fd: number): 
   memory.view.setBigUint64(at + 24, 1n, true);
 }
 
-/** Nanoseconds since 1970; what was before has no number in preview 1. */
+/** Nanoseconds since 1970. Preview 1 cannot represent earlier times. */
 function timestamp(sec: number, nsec: number): bigint {
   return sec < 0 ? 0n : BigInt(sec) * NS_PER_SEC + BigInt(nsec);
 }

@@ -1,6 +1,7 @@
 /**
- * What ends a run from within a call: it passes through every function here, where any other error becomes an errno.
- * A host throws one of its own (a subclass) from `sleep`, `checkpoint`, a stream or a file server when the run is over.
+ * Thrown to end a run from within a call: it passes through every function here, where any other error
+ * becomes an errno. A host throws one of its own (a subclass) from `sleep`, `checkpoint`, a stream or a file
+ * server when the run is over.
  */
 export class WasiStop extends Error {
   override readonly name: string = "WasiStop";

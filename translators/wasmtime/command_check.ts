@@ -3,7 +3,7 @@ import type { Owned } from "./owned.ts";
 import type { Native } from "./symbols.ts";
 import { VEC_BYTES } from "./vector.ts";
 
-/** What keeps the module from being run as a WASI command, if anything does. Types of imports show when it is linked. */
+/** Why the module cannot run as a WASI command, if it cannot. Import types are checked when it is linked. */
 export function findProblem(native: Native, module: Owned): string | undefined {
   return problemOfImports(native, module) ?? problemOfStart(native, module);
 }

@@ -33,7 +33,7 @@ export class GuestMemory {
     this.#native = native;
   }
 
-  /** A new store: whatever was known is not so any more. */
+  /** Resets the state for a new store. */
   begin(context: Deno.PointerValue): void {
     this.#context = context;
     this.end();

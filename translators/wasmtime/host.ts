@@ -9,7 +9,7 @@ const MODULE = new TextEncoder().encode("wasi_snapshot_preview1");
 const VALUE_BYTES = 16;
 /** No function of preview 1 has more parameters. */
 const PARAMS_MAX = 9;
-/** Guests call from stacks of different depth: so many addresses of arguments are remembered. */
+/** How many argument addresses are cached. They vary with the guest's stack depth. */
 const FRAMES_MAX = 64;
 const CALLBACK = { parameters: ["pointer", "pointer", "u64"], result: "pointer" } as const;
 type Callback = Deno.UnsafeCallback<typeof CALLBACK>;

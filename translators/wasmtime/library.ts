@@ -8,7 +8,7 @@ export const WASMTIME_SHA256: string = {
   x86_64: "3127ca42fe7cdd3f0a43a358e79177dcfedd46c1746329826403b9d854de6178",
   aarch64: "4777b787fcc6651c98130ccc7c8ce9160faba5f3b34918886785a43094026fc9",
 }[Deno.build.arch];
-/** What to run where there is none. */
+/** The hint for a missing library. */
 export const WASMTIME_HOW =
   `run \`lux9 wasmtime\`, which installs it with pip, or set LUX9_WASMTIME to the path of libwasmtime.so ${WASMTIME_VERSION}`;
 
@@ -34,8 +34,8 @@ export function findLibrary(): string {
 }
 
 /**
- * Throws unless the file is the pinned one. Another copy, which LUX9_WASMTIME names, is its owner's choice: what it is
- * gets asked of the self-test.
+ * Throws unless the file is the pinned one. Another copy, which LUX9_WASMTIME names, is its owner's choice:
+ * only the self-test checks it.
  */
 export function checkLibrary(path: string): void {
   if (Deno.env.get("LUX9_WASMTIME")) return;

@@ -3,8 +3,8 @@ import { collectGarbage } from "./garbage.ts";
 export type Pointer = NonNullable<Deno.PointerValue>;
 
 /**
- * A thing in native memory and whose it is. `close` twice is harmless, `ptr` after `close` throws, `consume` gives the
- * thing away to whoever deletes it from then on.
+ * Owns one native object. `close` twice is harmless, `ptr` after `close` throws, `consume` gives ownership
+ * away.
  */
 export class Owned implements Disposable {
   readonly #what: string;

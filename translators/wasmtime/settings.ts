@@ -8,7 +8,7 @@ export const TABLE_ELEMENTS_MAX = 2 ** 18;
 export const TABLES_MAX = 4;
 /** Also from a host call out of a full stack there must be room for JavaScript: V8 has about 1 MiB in all. */
 export const STACK_BYTES_MAX = 256 * 1024;
-/** What a memory slot keeps resident between two runs and is cleared instead of being given back. */
+/** How much of a memory slot stays resident between runs, cleared instead of unmapped. */
 const RESIDENT_BYTES = 2 * 1024 * 1024;
 
 /** How a module is compiled: `metered` counts fuel, which costs time (docs/decisions/09-fuel.md). */
