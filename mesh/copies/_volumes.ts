@@ -9,7 +9,7 @@ import { duplexPair } from "./wire/_duplex_pair.ts";
 const ROOT_INO = 1;
 const now = () => ({ sec: Math.floor(Date.now() / 1000), nsec: 0 });
 
-/** Makes or writes over a file of the root, as a client does that closes it. */
+/** Creates or overwrites a file in the root, and closes it. */
 export function put(store: VolumeStore, name: string, contents: string | Uint8Array): void {
   const bytes = typeof contents === "string" ? new TextEncoder().encode(contents) : contents;
   const there = store.index.edge(ROOT_INO, name);
@@ -36,7 +36,7 @@ export function get(store: VolumeStore, name: string): string | undefined {
 export const names = (store: VolumeStore): string[] =>
   store.index.list(ROOT_INO, 0, 100_000).map(({ name }) => name).sort();
 
-/** Bytes that do not get smaller, the same for the same seed, and no part of them in those of another one. */
+/** Incompressible bytes, determined by the seed. Different seeds share no chunk. */
 export function noise(length: number, seed: number): Uint8Array {
   let state = Math.imul(seed + 1, 0x9e3779b1) | 1;
   const bytes = new Uint8Array(length);
@@ -58,7 +58,7 @@ export interface Node {
   readonly troubles: string[];
 }
 
-/** The node with that number, from 1 on. */
+/** Opens the node with that number, counted from 1. */
 export async function openNode(
   folder: string,
   number: number,
@@ -74,7 +74,7 @@ export async function openNode(
   return { store, copies, troubles };
 }
 
-/** Some copies of one volume, each of a node of its own. */
+/** Runs `act` with `count` replicas of one volume, each on its own node. */
 export async function withNodes(
   count: number,
   act: (nodes: Node[], folders: string[]) => Promise<void>,
@@ -104,7 +104,7 @@ export async function withNodes(
   }
 }
 
-/** Connects two of them; what that gives cuts it. */
+/** Connects two nodes. Returns the function that cuts the connection. */
 export function connect(nodes: readonly Node[], a: number, b: number): () => void {
   const [one, other] = duplexPair();
   const peer = (i: number) => ({ key: keyOf(i + 1), name: `node${i + 1}` });

@@ -20,22 +20,25 @@ export interface AntiEntropyOptions {
   readonly store: VolumeStore;
   /** This node as a member. */
   readonly self: CopyPeer;
-  /** Whether that peer may have a new copy that writes with this volume key, 64 hexadecimal digits: one that the member vouched for. Nobody may if not given. */
+  /**
+   * Whether the peer may make a clone that signs with this volume key (64 hexadecimal digits), having vouched for it.
+   * Default: no.
+   */
   mayLetIn?(peer: CopyPeer, volumeKey: string): boolean;
-  /** Whether that peer's word counts for all, as the sharer's and those of admins do. A state that came from another one is held against what it has. Every peer's does if not given. */
+  /** Whether the peer is an authority, whose tree can confirm a state transfer. Default: every peer is. */
   confirms?(peer: CopyPeer): boolean;
   /** The current limit for sending to each peer, if there is one. */
   readonly bytesPerSecond?: () => number | undefined;
-  /** An exchange in which nothing moves for so long is started again, over a new connection; 60 s. */
+  /** An exchange without progress for this long is restarted over a new connection; 60 s by default. */
   readonly stallMs?: number;
-  /** Told of what goes wrong with a peer, once. */
+  /** Called when something fails with a peer, but not again for the same reason. */
   onTrouble?(peer: CopyPeer, reason: string): void;
 }
 
-/** When nobody has read for so long what is elsewhere, nobody is asked any more. */
+/** An idle channel for reads on demand is closed after this long. */
 const FETCH_MS = 30_000;
 
-/** Keeps the copy of a volume on this node equal to those on other nodes, over a stream to each. */
+/** Keeps this node's replica of a volume equal to those of its peers, over one stream to each. */
 export class AntiEntropy implements Disposable {
   readonly #options: AntiEntropyOptions;
   readonly #schedule = new AntiEntropySchedule({ random: Math.random });
@@ -80,7 +83,8 @@ export class AntiEntropy implements Disposable {
       sync: (met, open) => this.#joined(met, open),
       rejoin: (met, wish) => this.#rejoins(met, wish),
       isTrusted: (peer) => this.#isTrusted(peer),
-      // Letting one in is a change. A reader does it only for a peer that may write, and so can pass the record on: a lost sharer's successor.
+      // Admitting a replica writes a record. A reader does so only for a writer, which can pass the record on: a lost sharer's
+      // successor.
       mayLetIn: (peer, key) =>
         (!this.#rights?.isReader || this.#isTrusted(peer)) && options.mayLetIn?.(peer, key) === true,
     });
@@ -100,7 +104,7 @@ export class AntiEntropy implements Disposable {
     };
   }
 
-  /** From now on these may change the volume. What is here stays. */
+  /** Sets the write rights for future records. Accepted records stay. */
   allow(rights: Rights): void {
     this.#rights = rights;
     this.#options.store.allow(rights);
@@ -108,19 +112,19 @@ export class AntiEntropy implements Disposable {
     this.#look();
   }
 
-  /** It keeps nothing equal any more: it was closed, or the volume was. */
+  /** True once it or its volume has been closed. */
   get isClosed(): boolean {
     return this.#isClosed;
   }
 
-  /** The volume's id, the same for all copies. */
+  /** The volume's id, the same for all replicas. */
   get volume(): string {
     return this.#volume;
   }
 
   /**
-   * Exchanges with a peer over that stream, now and whenever one of both has news, until the stream ends; a peer that has no copy yet gets one. Where both sides connected at once there may be two for a moment. Resolves
-   * when it has ended: what the peer did wrong is told by `onTrouble`.
+   * Runs anti-entropy with a peer until the stream ends, or serves it a first copy. If both sides dialled at once, a peer
+   * has two streams for a moment. Protocol violations go to `onTrouble`.
    */
   async meet(peer: CopyPeer, stream: Duplex): Promise<void> {
     const link = new PeerLink(stream, this.#options.bytesPerSecond);
@@ -136,10 +140,10 @@ export class AntiEntropy implements Disposable {
         if (met.has !== has) this.#heard(met, { has, told: [], lacks: false });
       },
       onHello: ({ isNew }) => {
-        // It only takes a copy.
+        // A peer without a replica only fetches its first copy.
         if (isNew) return;
         met.copies.push(copy);
-        // What went on over another connection is over.
+        // This supersedes any exchange on an earlier connection.
         met.turn++;
         met.isExchanging = false;
         met.reason ??= this.#stalls.reasonOf(peer);
@@ -159,24 +163,24 @@ export class AntiEntropy implements Disposable {
     try {
       await copy.serve();
     } catch (thrown) {
-      // That a connection ends, however that is, is nothing to tell.
+      // Only protocol violations are reported, not lost connections.
       if (errnoOf(thrown) === Errno.EINVAL) this.#trouble(met, reasonOf(thrown));
     } finally {
       this.#left(met, copy);
     }
   }
 
-  /** Whose state this copy took, where nobody has confirmed it yet whose word counts. */
+  /** The state transfer that no authority has confirmed yet, if any. */
   get unconfirmed(): Unconfirmed | undefined {
     return this.#confirmation.unconfirmed;
   }
 
-  /** How each peer that is connected is. */
+  /** The state of each connected peer. */
   peers(): PeerState[] {
     return this.survey.peers();
   }
 
-  /** Asks all peers for the contents that are to be here and are not. */
+  /** Asks all peers for the contents that this replica should have and lacks. */
   wantContents(): void {
     this.#seq = -1;
     this.#now();
@@ -216,7 +220,7 @@ export class AntiEntropy implements Disposable {
     this.#look();
   }
 
-  /** What this copy has now. */
+  /** Returns the current heads, and passes a change of them to the schedule. */
   #now(): string {
     if (this.#isClosed) return this.#has;
     const { index } = this.#options.store;
@@ -231,7 +235,7 @@ export class AntiEntropy implements Disposable {
     return this.#has;
   }
 
-  /** Does what is due, and looks again when something may be. */
+  /** Runs the actions that are due, and sets the timer for the next. */
   #look(): void {
     if (this.#isClosed) return;
     const { now, nextMs } = this.#schedule.due(performance.now());
@@ -252,7 +256,7 @@ export class AntiEntropy implements Disposable {
     return { has: this.#has, told: toldOf(this.#schedule.toldWith(key)) };
   }
 
-  /** The peer begins an exchange; undefined where another one brings the same. */
+  /** Accepts an exchange that the peer begins; undefined if another exchange is bringing the same records. */
   #joined(met: Met, { has, told }: Extract<PeerOpen, { do: "sync" }>): Part | undefined {
     met.has = has;
     this.#schedule.heard(met.peer.key, has, this.#met.keysOf(told), false, performance.now());
@@ -282,28 +286,31 @@ export class AntiEntropy implements Disposable {
     return this.#options.confirms?.(peer) ?? true;
   }
 
-  /** Both may have the same now. */
+  /** If the peer is an authority with equal heads, it can confirm a state transfer. */
   #confirm(met: Met): void {
     if (met.has === this.#has && this.#counts(met.peer)) this.#confirmation.equal(met.asked, met.has);
   }
 
-  /** This copy may have taken the peer's state. */
+  /** Marks the state as unconfirmed if it has just come from a peer that is no authority. */
   #rejoined({ peer }: Met, { own }: Outcome): void {
     if (own !== undefined && "rejoined" in own && !this.#counts(peer)) this.#confirmation.took(peer.name);
   }
 
-  /** Whoever may not change the volume could do so by a state. */
+  /** A state transfer is taken only from a writer: a reader could use one to change the volume. */
   #isTrusted({ key }: CopyPeer): boolean {
     return this.#rights?.changers.has(key) ?? true;
   }
 
-  /** Whoever watches would have a version each second of a file that is written all the time: what was written comes once the file is closed. */
+  /**
+   * The command for an ordinary exchange. It settles no open files, or a file that is written continuously would get a
+   * version every second.
+   */
   #sync(met: Met): Partial<Wish> {
     met.isHealing = this.#healing.isWanted;
     return { do: "sync", name: this.#options.self.name, peer: met.peer.key, heals: met.isHealing };
   }
 
-  /** Gives what `ended` is to be told. */
+  /** Returns the turn to pass to `#ended`. */
   #began(met: Met): number {
     met.isExchanging = true;
     this.#schedule.began(met.peer.key, performance.now());
@@ -316,7 +323,7 @@ export class AntiEntropy implements Disposable {
   }
 
   #ended(met: Met, outcome: Outcome, turn: number): void {
-    // The connection has ended meanwhile, and the peer may be there by another one.
+    // The connection has ended meanwhile, and a newer one may have replaced it.
     if (turn !== met.turn || !this.#met.has(met)) return;
     met.isExchanging = false;
     met.isGone = isGone(outcome);
@@ -351,7 +358,7 @@ export class AntiEntropy implements Disposable {
     this.#ended(met, outcome, turn);
   }
 
-  /** Has peers asked for what somebody reads that is not here. Resolves when they can be. */
+  /** Opens a channel to each peer for reads on demand. Resolves when all are ready or have failed. */
   async #fetch(): Promise<void> {
     await Promise.all([...this.#met].map((met) => {
       const copy = met.copies.at(-1);

@@ -7,7 +7,7 @@ import { duplexPair } from "./wire/_duplex_pair.ts";
 import { connect, get, keyOf, names, noise, openNode, put, withNodes } from "./_volumes.ts";
 import { firstCopy } from "./first_copy/first_copy.ts";
 
-Deno.test("two copies are one after edits on both sides, and stay so as either is changed", async () => {
+Deno.test("two replicas converge after concurrent edits, and again after each further change", async () => {
   await withNodes(2, async (nodes) => {
     const [a, b] = nodes.map(({ store }) => store);
     put(a, "of a", "1");
@@ -23,7 +23,7 @@ Deno.test("two copies are one after edits on both sides, and stay so as either i
   });
 });
 
-Deno.test("five copies in a line come to one tree, whoever changes something", async () => {
+Deno.test("five replicas in a chain converge, whichever of them changes", async () => {
   await withNodes(5, async (nodes) => {
     for (let i = 1; i < nodes.length; i++) connect(nodes, i - 1, i);
     for (const [i, { store }] of nodes.entries()) put(store, `of ${i}`, `${i}`);
@@ -31,7 +31,7 @@ Deno.test("five copies in a line come to one tree, whoever changes something", a
   });
 });
 
-Deno.test("a copy that is killed in the middle of a transfer goes on when it is back", async () => {
+Deno.test("a replica that is killed during a transfer resumes after its restart", async () => {
   await withNodes(2, async (nodes, folders) => {
     const [a, b] = nodes;
     for (let i = 0; i < 30; i++) put(a.store, `file ${i}`, noise(300_000, i));
@@ -49,10 +49,10 @@ Deno.test("a copy that is killed in the middle of a transfer goes on when it is 
   });
 });
 
-/** A journal that has let go of nearly all records after a moment, whoever lacks them and said nothing in this second. */
+/** A journal that soon deletes nearly all records, even those that a silent replica lacks. */
 const SHORT = { journal: { records: 4, bytes: 1_000_000 }, copies: { days: 0 } };
 
-Deno.test("copies that were apart for longer than records are kept find out by themselves who takes whose state", async () => {
+Deno.test("replicas that were apart for longer than records are kept agree on a state transfer by themselves", async () => {
   for (const both of [false, true]) {
     await withNodes(2, async (nodes) => {
       const [a, b] = nodes.map(({ store }) => store);
@@ -81,7 +81,7 @@ Deno.test("copies that were apart for longer than records are kept find out by t
   }
 });
 
-Deno.test("a copy on demand gets from its peer what somebody reads", async () => {
+Deno.test("an on-demand replica fetches a file from its peer when it is read", async () => {
   await withNodes(
     1,
     async ([{ store, copies }], [folder]) => {
@@ -106,7 +106,7 @@ Deno.test("a copy on demand gets from its peer what somebody reads", async () =>
   );
 });
 
-Deno.test("contents that are found to be damaged when somebody reads them come from a peer", async () => {
+Deno.test("damaged contents that a read finds are healed from a peer", async () => {
   await withNodes(2, async (nodes, folders) => {
     const [{ store: a }, { store: b }] = nodes;
     connect(nodes, 0, 1);
@@ -125,7 +125,7 @@ Deno.test("contents that are found to be damaged when somebody reads them come f
   });
 });
 
-Deno.test("Workers rest while nothing changes, and a change wakes them on both sides", async () => {
+Deno.test("Workers exit while nothing changes, and a change starts them on both sides", async () => {
   await withNodes(2, async (nodes) => {
     const [a, b] = nodes.map(({ store }) => store);
     connect(nodes, 0, 1);
@@ -137,7 +137,7 @@ Deno.test("Workers rest while nothing changes, and a change wakes them on both s
   }, { restMs: 200 });
 });
 
-Deno.test("a volume that is closed while peers are there lets them go, and reads nothing any more", async () => {
+Deno.test("closing a volume disconnects its peers, and its index is not read again", async () => {
   await withNodes(2, async (nodes, folders) => {
     const [a, b] = nodes;
     connect(nodes, 0, 1);
@@ -153,7 +153,7 @@ Deno.test("a volume that is closed while peers are there lets them go, and reads
   });
 });
 
-Deno.test("peers that connect anew again and again, also before the old connection has ended, come to one tree", async () => {
+Deno.test("peers converge although they keep reconnecting, also before the old connection has ended", async () => {
   await withNodes(2, async (nodes) => {
     const [a, b] = nodes;
     for (let i = 0; i < 12; i++) {

@@ -11,7 +11,7 @@ const json = (kind: number, channel: number, value: unknown): PeerFrame => ({
 });
 const HEADS = `7-${"0".repeat(32)}`;
 
-Deno.test("what no peer says ends that connection, names it, and costs the other peers nothing", async () => {
+Deno.test("a protocol violation ends that connection, is reported with the peer's name, and does not affect other peers", async () => {
   await withNodes(2, async (nodes) => {
     const [{ store: a, copies, troubles }, { store: b }] = nodes;
     connect(nodes, 0, 1);
@@ -50,14 +50,14 @@ Deno.test("what no peer says ends that connection, names it, and costs the other
   });
 });
 
-Deno.test("peers that begin and then say nothing, or take nothing, keep nobody else waiting", async () => {
+Deno.test("peers that open an exchange and then neither send nor read delay no other peer", async () => {
   await withNodes(2, async (nodes) => {
     const [{ store: a, copies }, { store: b }] = nodes;
     const ends: (() => void)[] = [];
     for (let i = 0; i < 6; i++) {
       const [here, there] = duplexPair();
       void copies.meet({ key: keyOf(50 + i), name: `still ${i}` }, there);
-      // It has something else, so that an exchange with it begins.
+      // It claims other heads, so that an exchange with it begins.
       const hello = json(PEER.hello, 0, { protocol: PEER_PROTOCOL, volume: copies.volume });
       for (const part of bytesOf(hello, json(PEER.known, 0, { has: HEADS }))) await here.write(part);
       ends.push(() => here.close());

@@ -3,7 +3,10 @@ import { NineError } from "../../os/mod.ts";
 import type { ContentsChoice } from "../../state/worker/mod.ts";
 import { ExchangeDriver } from "./exchange_driver.ts";
 
-/** Makes a copy whole or on demand from now on. With `evictsUpTo`, files that have not changed since that record give up their contents. */
+/**
+ * Makes a replica whole or on demand. With `evictsUpTo`, evicts the contents of files that have not changed since that
+ * record.
+ */
 export async function chooseContents(
   store: VolumeStore,
   contents: ContentsChoice,

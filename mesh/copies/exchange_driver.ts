@@ -1,7 +1,7 @@
 import { type ExchangePort, FRAME, type Frame, packFrame, type VolumeStore } from "../../state/volume/mod.ts";
 import type { Told, Wish } from "../../state/worker/mod.ts";
 
-/** This node's end of an exchange: it is told what is wanted here, and only messages leave it or come to it. */
+/** Drives this node's end of an exchange. The command comes from this node; only messages pass to and from the peer. */
 export class ExchangeDriver {
   readonly #exchange: ExchangePort;
   readonly #aborter = new AbortController();
@@ -18,12 +18,12 @@ export class ExchangeDriver {
     return own;
   }
 
-  /** What it told last of how it goes, or ended. */
+  /** The Worker's latest report of progress or result. */
   get told(): Told | undefined {
     return this.#told;
   }
 
-  /** The messages for the other side, until it has ended or was closed. */
+  /** Yields the messages for the peer, until the exchange ends or is closed. */
   async *messages(): AsyncGenerator<Uint8Array> {
     const { signal } = this.#aborter;
     for (;;) {
@@ -40,12 +40,12 @@ export class ExchangeDriver {
     }
   }
 
-  /** Takes a message of the other side; resolves when there is room for more. One that has ended hears no more. */
+  /** Passes on a message from the peer, and resolves when there is room for more. An ended exchange drops it. */
   async take(message: Uint8Array): Promise<void> {
     try {
       await this.#exchange.write(packFrame({ kind: FRAME.message, payload: message }));
     } catch {
-      // Why it ended it has told.
+      // The exchange has ended, and `told` says why.
     }
   }
 

@@ -1,9 +1,9 @@
 import type { Outcome } from "./wire/peer_connection.ts";
 
-/** So long after all contents were looked through they are not again: it reads the whole volume. */
+/** The shortest interval between two healings: each reads the whole volume. */
 const HEAL_MS = 10 * 60_000;
 
-/** Whether contents here are to be looked through in the next exchange, as some were found to be damaged: the peer is asked for those that are. */
+/** After a read has found damage, the next exchange verifies all local contents and fetches the damaged chunks from the peer. */
 export class Healing {
   #isWanted = false;
   #lastMs = -Infinity;
@@ -12,13 +12,13 @@ export class Healing {
     return this.#isWanted;
   }
 
-  /** Somebody read what is damaged. Whether that leads to something new. */
+  /** A read found damage. Returns whether that starts a healing. */
   found(nowMs: number): boolean {
     if (this.#isWanted || nowMs < this.#lastMs + HEAL_MS) return false;
     return this.#isWanted = true;
   }
 
-  /** An exchange that looked through them has ended. `others`: further peers, which may have what this one has not got. */
+  /** A healing exchange has ended. `others`: the number of further peers, which may have chunks that this one lacked. */
   ended({ own }: Outcome, others: number, nowMs: number): void {
     if (own === undefined || !("ended" in own) || own.ended?.kind !== "done") return;
     this.#isWanted = own.summary.absent > 0 && others > 0;

@@ -3,23 +3,23 @@ import { isDone } from "./outcome.ts";
 import type { Outcome, Part, PeerConnection } from "./wire/peer_connection.ts";
 import type { PeerOpen } from "./wire/peer_frames.ts";
 
-/** What two copies do one after the other until they are one; more leads nowhere. */
+/** The most sessions in one exchange. Replicas that have not converged by then would not with more. */
 const STEPS_MAX = 6;
 
 export interface LeadOptions {
-  /** What the peer is to know, as of now, and what is wanted here. */
+  /** The request to the peer, with the current heads, and the command for this node's Worker. */
   next(): { readonly open: PeerOpen; readonly wish: Partial<Wish> };
   /** When a session counts as stalled. */
   readonly limits: Pick<Part, "silentMs" | "patienceMs">;
-  /** Whether this copy may take the peer's state. */
+  /** Whether this replica may take the peer's state. */
   readonly mayRejoin: boolean;
-  /** One of both took the other one's state, or tried to. */
+  /** Called after a state transfer in either direction, even a failed one. */
   onRejoined(outcome: Outcome): void;
-  /** Nothing has moved for a while. */
+  /** Called when a session has become idle. */
   onStill(): void;
 }
 
-/** Exchanges with a peer, and goes on with what that leads to where two copies cannot go on as they are: another session, or one of them takes the state of the other. */
+/** Runs an exchange as its leader, with the steps that its outcome calls for: another session, or a state transfer. */
 export async function leadExchange(
   copy: PeerConnection,
   { next, limits, mayRejoin, onRejoined, onStill }: LeadOptions,
@@ -28,7 +28,7 @@ export async function leadExchange(
     const { open, wish } = next();
     const outcome = await copy.exchange(open, { wish, onStill, ...limits });
     if (isDone(outcome) || steps >= STEPS_MAX || outcome.peer.failed || copy.isGone) return outcome;
-    // Most exchanges do without all that comes with it.
+    // Loaded on demand: most exchanges need no next step.
     const { nextStep }: typeof import("../../state/worker/mod.ts") = await import(
       import.meta.resolve("../../state/worker/mod.ts")
     );

@@ -3,43 +3,43 @@ import type { PeerConnection } from "./wire/peer_connection.ts";
 import { TOLD_MAX } from "./wire/peer_frames.ts";
 import type { AskedPeer } from "./state_confirmation.ts";
 
-/** A member of the mesh that has, or wants, a copy of the volume. */
+/** A member of the mesh that has, or wants, a replica of the volume. */
 export interface CopyPeer {
   /** Its public key, which the connection has proven: 64 hexadecimal digits. */
   readonly key: string;
-  /** For people. */
+  /** Its name in the mesh. */
   readonly name: string;
 }
 
-/** A peer that is connected. */
+/** A connected peer. */
 export interface Met {
   readonly peer: CopyPeer;
-  /** All that are open. */
+  /** All its open connections. */
   readonly open: Set<PeerConnection>;
-  /** Those that exchange. The last one is used: another may be there for a moment, where both sides connected at once. */
+  /** The connections that run anti-entropy. The last is in use; a second exists for a moment if both sides dialled at once. */
   readonly copies: PeerConnection[];
   readonly asked: AskedPeer;
-  /** What it has, as it said last. */
+  /** Its last known heads. */
   has?: string;
   isExchanging: boolean;
-  /** Goes up with each exchange and each connection. */
+  /** Incremented with each exchange and each connection, to recognize outdated results. */
   turn: number;
-  /** While contents can be asked of it: resolves when that has begun. */
+  /** Set while a channel for reads on demand is open. Resolves when it is ready. */
   fetching?: Promise<void>;
-  /** It makes its first copy. */
+  /** It is fetching its first copy from this node. */
   isCloning: boolean;
-  /** All contents here are looked through in the exchange that goes on. */
+  /** The running exchange verifies all local contents. */
   isHealing: boolean;
-  /** The last session ended as records are gone: one of the two is to take the other one's state. */
+  /** The last session failed because needed records were deleted: one side must take the other's state. */
   isGone: boolean;
   reason?: string;
   equalMs?: number;
 }
 
-/** Of a member's key, in hints. */
+/** The length of a key prefix in a hint. */
 const KEY_DIGITS = 16;
 
-/** The peers that are connected, by their keys. */
+/** The connected peers, by their keys. */
 export class MetPeers {
   readonly #met = new Map<string, Met>();
 
@@ -51,7 +51,7 @@ export class MetPeers {
     return this.#met.get(key)!;
   }
 
-  /** Whether that is still the one. */
+  /** Whether this entry is still current. */
   has(met: Met): boolean {
     return this.#met.get(met.peer.key) === met;
   }
@@ -80,7 +80,7 @@ export class MetPeers {
     return met;
   }
 
-  /** One of its connections has ended. */
+  /** Removes a connection, and the peer with its last one. */
   left(met: Met, copy: PeerConnection): void {
     met.open.delete(copy);
     const at = met.copies.indexOf(copy);
@@ -88,7 +88,7 @@ export class MetPeers {
     if (met.open.size === 0) this.#met.delete(met.peer.key);
   }
 
-  /** Of each that exchanges. */
+  /** The facts of each peer that has a replica. */
   facts(): PeerFacts[] {
     return [...this.#met.values()].filter(({ copies }) => copies.length > 0)
       .map(({ peer, copies, isExchanging, has, reason, equalMs }) => {
@@ -97,7 +97,7 @@ export class MetPeers {
       });
   }
 
-  /** Of those that a hint names, the ones that are connected here as well. */
+  /** The full keys of the connected peers that a hint names. */
   keysOf(told: readonly string[]): string[] {
     if (told.length === 0) return [];
     const named = new Set(told);
@@ -105,7 +105,7 @@ export class MetPeers {
   }
 }
 
-/** How a hint names members. */
+/** The key prefixes for a hint. */
 export function toldOf(keys: readonly string[]): string[] {
   return keys.slice(0, TOLD_MAX).map((key) => key.slice(0, KEY_DIGITS));
 }

@@ -1,5 +1,20 @@
 /**
- * Copies of a volume that nodes keep equal by themselves, over a stream to each peer.
+ * Keeps the replicas of a shared volume equal by anti-entropy, over one stream to each peer. To users a replica is a "copy".
+ *
+ * A record passes these classes from the wire to the store, and the same ones in reverse to leave:
+ *
+ * 1. `PeerLink`, `PeerConnection` (wire/): frames on one stream; channels, hints and timeouts for one peer.
+ * 2. `ExchangeDriver`: gives one exchange its command, and then passes only messages.
+ * 3. `ExchangePort`, `ExchangePorts` (state/volume): the main isolate's ends of the exchanges.
+ * 4. `ExchangeSessions` (state/copies): the Worker's ends, each with a `Session` of state/sync.
+ * 5. `ReplicaStore` (state/copies): the replica as one session sees it.
+ * 6. `ReplicaKeeper` (state/copies): takes the received records into documents and index.
+ * 7. `ReplicaRows` (state/store): the database's rows about the other replicas.
+ *
+ * Above them, `MeshVolumes` and `MeshVolume` (mesh/volumes) decide which volumes are replicated with whom. Each open volume
+ * has one `AntiEntropy`, which owns its connections and begins exchanges when `AntiEntropySchedule` says so.
+ *
+ * `has`, in frames and in the code, is a replica's heads: the number of its records and a digest of them.
  *
  * @module
  */

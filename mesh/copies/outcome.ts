@@ -1,12 +1,12 @@
 import type { Outcome } from "./wire/peer_connection.ts";
 
-/** Whether both sides came to the end, and have nothing more to do. */
+/** Whether both sides finished, and need no further step. */
 export function isDone({ own, peer }: Outcome): boolean {
   return own !== undefined && "ended" in own && own.ended?.kind === "done" && own.next === undefined &&
     peer.failed === undefined && peer.next === undefined;
 }
 
-/** Why an exchange led to nothing, and will not the next time; undefined where it did, or something else comes next. */
+/** Why an exchange failed, for the user; undefined if it finished, or only needs another step. */
 export function whyNotDone({ own, peer, stalledMs }: Outcome): string | undefined {
   if (stalledMs !== undefined) {
     return `The exchange made no progress for ${Math.round(stalledMs / 1000)} s: it is started again`;

@@ -3,23 +3,23 @@ import { NineError } from "../../os/mod.ts";
 import type { Outcome, Part } from "./wire/peer_connection.ts";
 import type { PeerOpen } from "./wire/peer_frames.ts";
 
-/** A new copy may look for so long through what an earlier try brought. */
+/** The silence allowed to a clone, which may be checking the contents of an earlier attempt. */
 const CLONE_MS = 120_000;
-/** New copies that are made of this one at a time: each takes the disk for itself. */
+/** The most clones served at once: each saturates the disk. */
 const CLONES_MAX = 2;
 
 export interface PeerRequestsOptions {
-  /** Takes part in an exchange that the peer begins, which has `has`; undefined where somebody else brings the same. */
+  /** Accepts an exchange that the peer begins; undefined if another exchange is bringing the same records. */
   sync(met: Met, open: Extract<PeerOpen, { do: "sync" }>): Part | undefined;
-  /** One of both is to take the other one's state. */
+  /** Accepts a state transfer: `rejoin` takes the peer's state, `state` sends this one. */
   rejoin(met: Met, wish: "rejoin" | "state"): Part;
-  /** Whether this copy may take that peer's state. */
+  /** Whether this replica may take that peer's state. */
   isTrusted(peer: CopyPeer): boolean;
-  /** Whether that peer may have a new copy that writes with this key. */
+  /** Whether that peer may make a clone that signs with this key. */
   mayLetIn(peer: CopyPeer, volumeKey: string): boolean;
 }
 
-/** What this side does where a peer begins something. Which of the two begins exchanges is settled by their keys. */
+/** Accepts or refuses the channels that a peer opens. The order of the two keys decides which side begins exchanges. */
 export class PeerRequests {
   readonly #options: PeerRequestsOptions;
   #clones = 0;
@@ -28,7 +28,7 @@ export class PeerRequests {
     this.#options = options;
   }
 
-  /** `leads`: this side begins exchanges with it. Throws EINVAL for what no peer does. */
+  /** `leads`: this side begins the exchanges with that peer. Throws EINVAL if the peer breaks the protocol. */
   answer(met: Met, open: PeerOpen, leads: boolean): Part | "busy" | "later" {
     const { sync, rejoin, isTrusted } = this.#options;
     const isPeersTurn = !leads && !met.isExchanging;
@@ -39,7 +39,7 @@ export class PeerRequests {
       case "rejoin":
         return isPeersTurn && met.isGone ? rejoin(met, "state") : "busy";
       case "state":
-        // Whoever says that records are gone could have this side take any state.
+        // Without `isTrusted`, any peer could force its state on this side by claiming that records were deleted.
         return isPeersTurn && met.isGone && isTrusted(met.peer) ? rejoin(met, "rejoin") : "busy";
       case "fetch":
         return { wish: { do: "fetch" } };
@@ -63,7 +63,7 @@ export class PeerRequests {
   }
 }
 
-/** Whether a session ended as records are gone that one of both lacks. */
+/** Whether a session failed because records that one side lacks have been deleted. */
 export function isGone({ own }: Outcome): boolean {
   return own !== undefined && "ended" in own && own.ended?.kind === "gone";
 }

@@ -9,17 +9,17 @@ import { connect, get, keyOf, names, type Node, openNode, put, withNodes } from 
 const keyIn = ({ index }: VolumeStore) =>
   Buffer.from(copyKey(index.meta("secret") as Uint8Array).publicKey).toString("hex");
 
-/** As the mesh has it, where only these may change the volume: numbers from 0 on. */
+/** The rights when only `changers`, indexes from 0, may write. */
 const rightsOf = (nodes: readonly Node[], changers: readonly number[], self: number): Rights => ({
   isReader: !changers.includes(self),
   members: new Map(nodes.map(({ store }, i) => [keyIn(store), keyOf(i + 1)])),
   changers: new Set(changers.map((i) => keyOf(i + 1))),
 });
 
-Deno.test("what a reader's copy writes nevertheless comes to nobody, and it goes on to get what others write", async () => {
+Deno.test("a reader's illegal writes reach nobody, and it still receives the writes of others", async () => {
   await withNodes(3, async (nodes) => {
     const [a, b, reader] = nodes.map(({ store }) => store);
-    // Each has a key of its own once it is opened; the reader's node does not keep to what it may.
+    // Each replica has its own key once it is opened. The reader's node does not enforce its rights.
     nodes[0].copies.allow(rightsOf(nodes, [0, 1], 0));
     nodes[1].copies.allow(rightsOf(nodes, [0, 1], 1));
     put(reader, "of the reader", "x");
@@ -32,13 +32,13 @@ Deno.test("what a reader's copy writes nevertheless comes to nobody, and it goes
       () => [a, b, reader].every((store) => get(store, "of a") === "1" && get(store, "of b") === "2"),
     );
     assert.deepEqual([names(a), names(b)], [["of a", "of b", "shared"], ["of a", "of b", "shared"]]);
-    // From now on it may.
+    // The reader becomes a writer.
     for (const i of [0, 1]) nodes[i].copies.allow(rightsOf(nodes, [0, 1, 2], i));
     await until("what it wrote is taken", () => names(a).length === 4 && names(b).length === 4);
   });
 });
 
-Deno.test("a reader's copy takes no changes of clients, writes no records, and lets nobody in", async () => {
+Deno.test("a reader's replica refuses writes of clients, writes no records, and admits no new replica", async () => {
   await withNodes(2, async (nodes, folders) => {
     const [a, reader] = nodes.map(({ store }) => store);
     for (const i of [0, 1]) nodes[i].copies.allow(rightsOf(nodes, [0], i));
@@ -52,7 +52,7 @@ Deno.test("a reader's copy takes no changes of clients, writes no records, and l
     await until("both are one", () => a.index.heads() === reader.index.heads());
     nodes[1].copies[Symbol.dispose]();
     await reader.close();
-    // Before anybody has said so again.
+    // The rights hold after a restart, before the mesh has set them again.
     nodes[1] = await openNode(folders[1], 2);
     assert.throws(() => put(nodes[1].store, "file", "x"), (thrown) => errnoOf(thrown) === Errno.EROFS);
     nodes[1].store.allow(undefined);

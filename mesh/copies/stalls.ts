@@ -3,25 +3,25 @@ import type { CopyPeer, Met, MetPeers } from "./met_peers.ts";
 import type { Part } from "./wire/peer_connection.ts";
 
 const STALL_MS = 60_000;
-/** The limit doubles so often at most: a step of an exchange may be slow, and not stuck. */
+/** The limit doubles after each stall, up to this often: a step of an exchange may be slow rather than stuck. */
 const DOUBLINGS_MAX = 4;
-/** Peers are looked at so often within the limit. */
+/** The number of checks within one limit. */
 const LOOKS = 4;
 
 export interface StallsOptions {
   readonly met: MetPeers;
   readonly stallMs: number | undefined;
-  /** The records that are here. */
+  /** This replica's heads. */
   has(): string;
   /** Called before the connection to a peer that does not answer is closed. */
   onSilent(met: Met, reason: string): void;
 }
 
-/** Notices peers with which nothing moves, and closes their connections: the mesh makes new ones, and both sides begin afresh. */
+/** Detects stalled peers and closes their connections. The mesh then dials again, and both sides start afresh. */
 export class Stalls implements Disposable {
   readonly #options: StallsOptions;
   readonly #stallMs: number;
-  /** By the peer's key, since its last exchange that came to an end. It outlives connections. */
+  /** The stalls of each peer since its last finished exchange, by key. They outlive connections. */
   readonly #stalled = new Map<string, { readonly times: number; readonly reason: string | undefined }>();
   #timer: ReturnType<typeof setTimeout> | undefined;
 
@@ -36,7 +36,7 @@ export class Stalls implements Disposable {
     return { silentMs: ms, patienceMs: ms };
   }
 
-  /** Why the last connection to that peer was closed here. */
+  /** Why this node closed the last connection to that peer. */
   reasonOf({ key }: CopyPeer): string | undefined {
     return this.#stalled.get(key)?.reason;
   }
@@ -50,7 +50,7 @@ export class Stalls implements Disposable {
     this.#stalled.delete(key);
   }
 
-  /** As long as a peer seems to differ and no exchange runs, it is asked from time to time: a hint may have been lost. */
+  /** Polls each peer that seems to differ while no exchange runs, because a hint may have been lost. */
   watch(): void {
     if (this.#timer !== undefined || this.#waiting().length === 0) return;
     this.#timer = setTimeout(() => {

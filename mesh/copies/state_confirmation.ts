@@ -3,26 +3,29 @@ import type { PeerTree } from "./wire/peer_frames.ts";
 import { type TreeDigest, treeDigest } from "./tree_digest.ts";
 import { readUnconfirmed, type Unconfirmed, writeUnconfirmed } from "./unconfirmed.ts";
 
-/** A peer is asked no more often than this: the whole tree is looked through. */
+/** The shortest interval between requests to one peer: a digest walks the whole tree. */
 const ASK_MS = 10_000;
-/** And answered: two clocks do not go alike. */
+/** The shortest interval between answers to one peer. It is below ASK_MS to allow for clock drift. */
 const ANSWER_MS = 5000;
 
 export interface StateConfirmationOptions {
   readonly store: VolumeStore;
-  /** Called some time after a peer was asked: where it did not answer, `equal` asks again. */
+  /** Called ASK_MS after a request, so that `equal` can repeat one that got no answer. */
   onAgain(): void;
-  /** Told that a member whose word counts has something else than a state that was taken from another one. */
+  /** Called if an authority's tree differs from the unconfirmed state. */
   onDenied(unconfirmed: Unconfirmed): void;
 }
 
-/** Another copy as far as it is asked for its tree, or asks. */
+/** A peer with which digests of the tree are exchanged. */
 export interface AskedPeer {
   readonly name: string;
   send(tree: PeerTree): void;
 }
 
-/** Holds a state that was taken from a member whose word does not count for all against what one has whose word does. */
+/**
+ * A state transfer from an ordinary member could be forged. This compares the resulting tree with that of an authority: the
+ * sharer or an admin.
+ */
 export class StateConfirmation implements Disposable {
   readonly #options: StateConfirmationOptions;
   readonly #askedMs = new WeakMap<AskedPeer, number>();
@@ -40,12 +43,12 @@ export class StateConfirmation implements Disposable {
     return this.#unconfirmed;
   }
 
-  /** A state was taken from that member. */
+  /** Notes a state transfer from that member, who is no authority. */
   took(from: string): void {
     this.#note({ from, sinceMs: Date.now() });
   }
 
-  /** Both have the same records: somebody whose word counts is asked what it shows of them. `has`: these. */
+  /** An authority has the same heads, `has`, as this replica: asks for the digest of its tree if the state is unconfirmed. */
   equal(peer: AskedPeer, has: string): void {
     const nowMs = performance.now();
     const isAsked = nowMs < (this.#askedMs.get(peer) ?? -Infinity) + ASK_MS;
@@ -61,7 +64,7 @@ export class StateConfirmation implements Disposable {
     clearTimeout(this.#timer);
   }
 
-  /** A peer asks, or has answered. `counts`: whether its word does. */
+  /** Handles a peer's request or answer. `counts`: the peer is an authority. */
   async heard(peer: AskedPeer, { has, tree }: PeerTree, counts: boolean): Promise<void> {
     const nowMs = performance.now();
     if (tree === undefined) {
@@ -74,7 +77,7 @@ export class StateConfirmation implements Disposable {
     }
     if (!counts || this.#unconfirmed === undefined || !this.#askedMs.has(peer)) return;
     const own = await this.#look();
-    // Something has changed meanwhile: it is asked again when both are one.
+    // If anything changed meanwhile, the peer is asked again when the heads are equal.
     if (this.#unconfirmed === undefined) return;
     if (own.has !== has) return;
     if (own.tree === tree) return this.#note(undefined);
@@ -83,7 +86,7 @@ export class StateConfirmation implements Disposable {
     this.#options.onDenied(denied);
   }
 
-  /** At once for all who ask for it. */
+  /** Concurrent callers share one digest. */
   #look(): Promise<TreeDigest> {
     return this.#own ??= treeDigest(this.#options.store).finally(() => this.#own = undefined);
   }

@@ -9,7 +9,7 @@ import { duplexPair } from "./wire/_duplex_pair.ts";
 import { connect, get, keyOf, openNode, put, withNodes } from "./_volumes.ts";
 import { firstCopy } from "./first_copy/first_copy.ts";
 
-/** As a member that changes what it hands on: records and their signatures stay what they are. */
+/** Alters the state as a dishonest member would, leaving records and signatures intact. */
 function forge(folder: string): void {
   const db = new DatabaseSync(`${folder}/${DATABASE}`);
   const { ino } = db.prepare("SELECT ino FROM edge WHERE name = 'file 1'").get() as { ino: number };
@@ -22,7 +22,7 @@ function forge(folder: string): void {
   guard.rebuild();
 }
 
-Deno.test("a first copy from somebody whose word does not count is held against the sharer's, and a forged one is found out", async () => {
+Deno.test("a first copy from an ordinary member is compared with the sharer's tree, and a forged one is detected", async () => {
   for (const isForged of [false, true]) {
     await withNodes(
       1,

@@ -7,18 +7,18 @@ const ROOT_INO = 1;
 const NAMES_AT_ONCE = 1000;
 
 export interface TreeDigest {
-  /** What the copy had, as `heads` of its index tells it. */
+  /** The replica's heads. */
   readonly has: string;
-  /** Of all that the tree shows then: the same for two honest copies that have the same. */
+  /** The digest of the whole tree at these heads. Honest replicas with equal heads have equal digests. */
   readonly tree: string;
 }
 
-/** Looks through the whole tree as it is now, while clients go on. */
+/** Hashes the current tree, without blocking clients. */
 export async function treeDigest({ index }: VolumeStore): Promise<TreeDigest> {
   const [has, seq, past] = [index.heads(), index.seq, index.past];
   const hash = createHash("sha256");
   const slice = new Slice();
-  /** Files with more than one name are told apart by where they come first. */
+  /** Inode numbers differ between replicas, so a hard-linked file is identified by its first place in the walk. */
   const seen = new Map<number, number>();
 
   async function directory(ino: number): Promise<void> {
@@ -38,7 +38,7 @@ export async function treeDigest({ index }: VolumeStore): Promise<TreeDigest> {
     }
   }
 
-  /** Whether it is a directory that was not looked at. */
+  /** Hashes a node. Returns true for a directory that is visited for the first time. */
   function file(ino: number): boolean {
     const before = seen.get(ino);
     hash.update(`${before ?? seen.size} `);

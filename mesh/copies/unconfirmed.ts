@@ -3,19 +3,19 @@ import { join } from "node:path";
 import { z } from "zod";
 import { replaceFileSync } from "../../os/mod.ts";
 
-/** In the folder of a copy whose state came from a member that neither shared the volume nor is an admin. */
+/** Lies in the folder of a replica whose state came from a member that is no authority. */
 const FILE = "unconfirmed.json";
 
 const schema = z.object({
-  /** Whose state it was: a member's name. */
+  /** The name of the member that sent the state. */
   from: z.string().max(255),
   /** When it came, ms since 1970. */
   sinceMs: z.number(),
-  /** A member whose word counts has something else. */
+  /** The authority whose tree differs. */
   deniedBy: z.string().max(255).optional(),
 });
 
-/** A state that nobody has confirmed yet whose word counts. */
+/** A state transfer that no authority has confirmed yet. */
 export type Unconfirmed = z.infer<typeof schema>;
 
 export function readUnconfirmed(folder: string): Unconfirmed | undefined {
@@ -24,7 +24,7 @@ export function readUnconfirmed(folder: string): Unconfirmed | undefined {
   try {
     return schema.parse(JSON.parse(readFileSync(path, "utf8")));
   } catch {
-    // It was there, and that is what counts.
+    // A damaged file still means that the state is unconfirmed.
     return { from: "another member", sinceMs: 0 };
   }
 }

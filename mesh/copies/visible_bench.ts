@@ -14,7 +14,7 @@ await withNodes(2, async (nodes) => {
     const startedMs = performance.now();
     put(from, `file ${i}`, `contents ${i}`);
     while (get(to, `file ${i}`) !== `contents ${i}`) await pause(1);
-    // The first one waits until they have met.
+    // The first round includes connecting.
     if (i > 0) took.push(performance.now() - startedMs);
   }
   took.sort((a, b) => a - b);

@@ -9,13 +9,13 @@ import {
 } from "../member/mod.ts";
 import type { Rights } from "../../state/volume/mod.ts";
 
-/** Whether a member's word counts for all copies of a shared volume: the sharer's, and that of admins. A state that came from another one is to be confirmed. */
+/** The sharer and the admins are a shared volume's authorities. A state transfer from any other member has to be confirmed. */
 export function isWordFinal(membership: Membership, shared: SharedVolume, key: Key): boolean {
   const member = membership.members.get(key);
   return member !== undefined && !member.removed && (key === shared.sharer || member.role === "admin");
 }
 
-/** Who may change a shared volume, by what holds in the mesh now, for the copy of member `self`. */
+/** The write rights that the replica of member `self` enforces, by the current membership. */
 export function volumeRights(membership: Membership, shared: SharedVolume, self: Key): Rights {
   const changers = new Set<Key>();
   for (const [key, member] of membership.members) if (accessTo(shared, member) === "write") changers.add(key);
@@ -28,13 +28,13 @@ export function volumeRights(membership: Membership, shared: SharedVolume, self:
   };
 }
 
-/** Whose records a copy has, and how many. */
+/** An author of records in a local replica, with the number of its last record. */
 export interface AuthorHere extends Count {
-  /** The public key of the copy that writes as this author. */
+  /** The public key that signs this author's records. */
   readonly key: Uint8Array;
 }
 
-/** What copies here have of a member's work. */
+/** The version vector of the local replicas, restricted to a member's authors. */
 export function workOf({ volumeKeys }: Membership, member: Key, authors: Iterable<AuthorHere>): Count[] {
   return Array.from(authors)
     .filter(({ key }) => volumeKeys.get(Buffer.from(key).toString("hex")) === member)
@@ -42,8 +42,9 @@ export function workOf({ volumeKeys }: Membership, member: Key, authors: Iterabl
 }
 
 /**
- * What a copy has of the work of members that may not change it any more, beyond what the mesh counts. It was taken while they were allowed to, or before that was heard here, so all others are to take it,
- * too: else copies that meet only by way of a reader would stay different.
+ * Operations that announce records which this replica accepted from members who have since lost the right to write, beyond
+ * the mesh's counts. They were accepted in good faith, so all replicas must accept them too. Otherwise replicas that meet
+ * only through a reader would never converge.
  */
 export function takenWork(
   membership: Membership,

@@ -7,35 +7,35 @@ import { PeerLink } from "../wire/peer_link.ts";
 import { writeUnconfirmed } from "../unconfirmed.ts";
 
 export interface FirstCopyOptions {
-  /** Of the new copy: not there yet, or empty. */
+  /** The new replica's folder, which is missing or empty. */
   readonly folder: string;
   /** The volume's id. */
   readonly volume: string;
   readonly contents?: ContentsChoice;
-  /** Where the home keeps the key that copies in it write with. */
+  /** The file with the home's signing key. */
   readonly keyFile?: string;
-  /** The peer's name, where its word does not count for all: the copy is to be held against one whose does. */
+  /** The source's name, if it is no authority. The copy then has to be confirmed by an authority. */
   readonly unconfirmedFrom?: string;
-  /** Large contents come from all of these at once, where there are several. The peer has to be one of them. */
+  /** If there are several, large contents come from all of them at once. The source must be among them. */
   readonly holders?: readonly CopyHolder[];
   readonly signal?: AbortSignal;
-  /** The try fails with ETIMEDOUT when nothing has moved for so long; 60 s. */
+  /** The attempt fails with ETIMEDOUT after this long without progress; 60 s by default. */
   readonly stallMs?: number;
   onProgress?(progress: CloneProgress): void;
 }
 
-/** The Worker has so many bytes that it did not look at; then the peer waits. */
+/** Reading from the peer pauses while the Worker has this many unprocessed bytes. */
 const AHEAD_BYTES = 8 * 1024 * 1024;
-/** How often the peer hears that this side is at work. */
+/** The interval of keep-alives. */
 const ALIVE_MS = 10_000;
 const STALL_MS = 60_000;
-/** The check at the end tells of no progress, so it gets this much longer for each row. */
+/** The final check reports no progress, so the stall limit grows by this much for each row. */
 const CHECK_MS_PER_ROW = 1;
 const CHANNEL = 1;
 
 /**
- * Makes the first copy of a volume on this node, of a peer's over that stream, which it closes. One that was interrupted goes on with the contents that came the next time, from whichever peer. EIO where it did not come to
- * its end, EACCES where the peer does not allow it or has too much to do.
+ * Clones a peer's replica over the stream, and closes the stream. After an interruption, the next attempt reuses the
+ * contents that have arrived, from any peer. Throws EIO if it did not finish, and EACCES if the peer refuses or is busy.
  */
 export async function firstCopy(stream: Duplex, options: FirstCopyOptions): Promise<Cloned> {
   const { volume, signal, onProgress, folder, contents = "whole", keyFile, holders = [] } = options;
@@ -60,10 +60,10 @@ export async function firstCopy(stream: Duplex, options: FirstCopyOptions): Prom
     worker.postMessage(message, payload ? [payload.buffer as ArrayBuffer] : []);
   };
   const done = Promise.withResolvers<Cloned>();
-  // Whoever waits for it may wait for something else first.
+  // It may be rejected before it is awaited.
   done.promise.catch(() => {});
   const room = { ahead: 0, wake: () => {} };
-  // The peer's word that it is at work does not count: it says so also when its volume is stuck.
+  // The peer's keep-alives are no progress: it also sends them while its volume is stuck.
   let movedMs = performance.now();
   let rows = 0;
   const stop = () => {

@@ -10,7 +10,7 @@ import { firstCopy } from "./first_copy.ts";
 
 const NEW = { key: keyOf(99), name: "new" };
 
-Deno.test("a peer that has no copy gets one, goes on where it was cut, and only with a key that may be let in", async () => {
+Deno.test("a peer without a replica gets a first copy, resumes it after a cut, and needs an admitted key", async () => {
   const allowed = new Set<string>();
   await withNodes(
     1,
@@ -51,7 +51,7 @@ Deno.test("a peer that has no copy gets one, goes on where it was cut, and only 
   );
 });
 
-Deno.test("large contents of a first copy come from several peers at once, of whom one lies and one is away", async () => {
+Deno.test("large contents of a first copy come from several peers at once, although one lies and one is away", async () => {
   await withNodes(
     2,
     async (nodes, [folder]) => {
@@ -98,7 +98,7 @@ Deno.test("large contents of a first copy come from several peers at once, of wh
   );
 });
 
-Deno.test("a first copy ends when its source only says that it is at work", async () => {
+Deno.test("a first copy times out when its source sends only keep-alives", async () => {
   await withNodes(
     1,
     async ([{ store, copies }], [folder]) => {

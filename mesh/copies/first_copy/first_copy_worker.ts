@@ -1,4 +1,4 @@
-/** Makes a first copy: it writes to a new database for as long as that takes, which the main isolate has no time for. */
+/** The Worker that makes a first copy. Filling a new database would block the main isolate for too long. */
 import { type ErrnoName, errnoName, NineError } from "../../../9p/mod.ts";
 import { FRAME, type Frame } from "../../../state/volume/mod.ts";
 import {
@@ -19,14 +19,14 @@ const scope = self as unknown as {
   postMessage(message: FromCopyWorker): void;
 };
 
-/** How often it is told how far it is, ms. */
+/** The shortest interval between progress messages. */
 const PROGRESS_MS = 200;
-/** The try fails when no holder has said anything for so long. */
+/** The attempt fails if no holder sends anything for this long. */
 const SILENT_MS = 60_000;
 
 const fromHolders: Extract<ToCopyWorker, { kind: "fromHolder" }>[] = [];
 const came: Uint8Array[] = [];
-/** What the last read gave. */
+/** The frames of the last read. */
 let frames: Frame[] = [];
 let isEnded = false;
 let wake: (() => void) | undefined;
@@ -34,11 +34,11 @@ let toldMs = 0;
 
 const source: Source = {
   async read() {
-    // Pieces of packs are written by now. A piece of rows may end in the middle of one, and be looked at again.
+    // Pieces of packs are written by now. A piece of rows may end within a row, and is then read again.
     for (const { payload } of frames) if (payload[0] === STATE.pack) freePayload(payload);
     while (came.length === 0 && !isEnded) await new Promise<void>((next) => wake = next);
     frames = came.splice(0).map((payload): Frame => ({ kind: FRAME.message, payload }));
-    // Before the next read they are taken.
+    // The caller consumes them before its next read.
     const bytes = frames.reduce((sum, { payload }) => sum + payload.byteLength, 0);
     if (bytes > 0) scope.postMessage({ kind: "took", bytes });
     return frames;

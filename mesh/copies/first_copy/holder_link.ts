@@ -4,11 +4,11 @@ import { PeerLink } from "../wire/peer_link.ts";
 
 const CHANNEL = 1;
 
-/** A member that has a copy of the volume. */
+/** A member that has a replica of the volume. */
 export interface CopyHolder {
-  /** Opens a stream to its copy. */
+  /** Opens a stream to its replica. */
   connect(): Promise<Duplex>;
-  /** It sent wrong contents, and is not asked again for this copy. */
+  /** Called if it sent wrong contents. This attempt does not ask it again. */
   onRefused(reason: string): void;
 }
 
@@ -19,7 +19,7 @@ export class HolderLink {
   readonly #messages = this.#receive();
   #sent: Promise<void> = Promise.resolve();
 
-  /** `volume`: its id. */
+  /** `volume`: the volume's id. */
   constructor(holder: CopyHolder, volume: string) {
     this.#volume = volume;
     this.#link = holder.connect().then((stream) => new PeerLink(stream));
@@ -44,7 +44,7 @@ export class HolderLink {
         isGreeted = true;
         if (frame.kind === PEER.close) break;
         if (frame.kind === PEER.message) yield frame.payload;
-        // A holder that reads nothing makes no queue grow here.
+        // Backpressure: requests must not pile up here for a holder that does not read.
         await this.#sent;
       }
     } catch {

@@ -3,11 +3,11 @@ import type { Holding, PeerAnswer, PeerQuestion } from "../wire/peer_frames.ts";
 export interface HoldingQuestionsOptions {
   ask(number: number): void;
   answer(answer: PeerAnswer): Promise<void>;
-  /** This copy's holding, found after the call began. */
+  /** This replica's holding, determined after the call began. */
   own(): Promise<Holding>;
 }
 
-/** Asks a peer what its copy holds, and answers its questions, over one connection. */
+/** Asks a peer for its `Holding`, and answers the peer's questions, over one connection. */
 export class HoldingQuestions {
   readonly #options: HoldingQuestionsOptions;
   #asked = 0;
@@ -25,7 +25,7 @@ export class HoldingQuestions {
     return this.#last;
   }
 
-  /** For how long a question has had no answer; 0 where none is open. */
+  /** How long the open question has been unanswered; 0 if there is none. */
   get waitedMs(): number {
     return this.#open === undefined ? 0 : performance.now() - this.#open.sinceMs;
   }
@@ -39,7 +39,7 @@ export class HoldingQuestions {
     return this.#open.answered.promise;
   }
 
-  /** The same with an answer that the peer made after this call. */
+  /** Like `ask`, but returns an answer that the peer made after this call. */
   async askAnew(): Promise<Holding> {
     await this.#open?.answered.promise;
     await this.ask();

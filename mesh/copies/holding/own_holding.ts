@@ -7,7 +7,7 @@ const FILES_AT_ONCE = 500;
 
 const NOTHING: Amount = { files: 0, bytes: 0 };
 
-/** Finds out which contents of the current files this copy has, while clients go on. */
+/** Counts the current files whose contents this replica lacks, without blocking clients. */
 export class OwnHolding {
   readonly #store: VolumeStore;
   #counting: Promise<void> | undefined;
@@ -19,7 +19,7 @@ export class OwnHolding {
     this.#store = store;
   }
 
-  /** The index was renewed: files and contents may have come or gone. */
+  /** The index was renewed, so the count is out of date. */
   renewed(): void {
     this.#renewals++;
   }
@@ -32,7 +32,7 @@ export class OwnHolding {
     this.#isClosed = true;
   }
 
-  /** As far as it was counted. A count that is out of date never says that all is here. */
+  /** The holding by the last count. An outdated count never sets `hasAll`. */
   now(): Holding {
     const { index, hasAbsent } = this.#store;
     const missing = hasAbsent ? this.#counted?.missing : NOTHING;
@@ -45,13 +45,13 @@ export class OwnHolding {
     };
   }
 
-  /** Brings `now` up to date. Callers at the same time share one walk through the tree. */
+  /** Brings `now` up to date. Concurrent callers share one walk through the tree. */
   async count(): Promise<void> {
     if (this.#isClosed || this.#isCounted) return;
     await (this.#counting ??= this.#walk().finally(() => this.#counting = undefined));
   }
 
-  /** The changed files that another copy has not got; `keys` are those that it writes with. */
+  /** The changed files that another replica has not received; `keys` are its signing keys. */
   async unseenBy(keys: readonly Uint8Array[]): Promise<Amount | undefined> {
     if (this.#isClosed) return undefined;
     const { index } = this.#store;

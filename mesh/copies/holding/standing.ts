@@ -5,23 +5,23 @@ import type { Holding } from "../wire/peer_frames.ts";
 /** What is known of a connected peer. */
 export interface PeerFacts {
   readonly peer: CopyPeer;
-  /** Its records, as it said last. */
+  /** Its last known heads. */
   readonly has: string | undefined;
-  /** Its latest answer, which may be about other records. */
+  /** Its latest answer, which may be for other heads. */
   readonly holding: Holding | undefined;
-  /** It runs a version that does not answer. */
+  /** Its version answers no questions. */
   readonly isOutdated: boolean;
   readonly isExchanging: boolean;
-  /** Why the last exchange did not come to its end. */
+  /** Why the last exchange did not finish. */
   readonly reason?: string;
-  /** When both had the same records last, ms since 1970. */
+  /** When both last had equal heads, ms since 1970. */
   readonly equalMs?: number;
 }
 
-/** How one peer's copy is, as far as this one knows. */
+/** The state of a peer's replica, as far as this node knows. */
 export interface PeerState extends Omit<PeerFacts, "has" | "isExchanging"> {
   readonly state: "equal" | "differs" | "exchanging" | "failed";
-  /** How many records it lacks, at least; negative where this copy lacks some of its own. 0 also where each lacks as many. */
+  /** This replica's number of records minus the peer's. Concurrent changes can make it 0 although the two differ. */
   readonly behind: number;
   readonly hasSameRecords: boolean;
   /** It has the same records, and the contents of all current files. */
@@ -29,9 +29,10 @@ export interface PeerState extends Omit<PeerFacts, "has" | "isExchanging"> {
 }
 
 /**
- * Decides which peers are `equal`. Pure. The word promises that this node could be destroyed now without the loss of a current file:
+ * Decides which peers are `equal`. Pure. `equal` promises that this node could be destroyed now without losing a current
+ * file:
  *
- * 1. The peer has the same records as this copy.
+ * 1. The peer has the same records as this replica.
  * 2. Neither side has writes that are in no record yet.
  * 3. A connected peer, this one or another, has said that it has these records and all their current contents.
  */

@@ -15,7 +15,7 @@ function peer(holding: Holding | undefined, has = "5-a"): PeerFacts {
   return { peer: { key: "", name: "" }, has, holding, isOutdated: false, isExchanging: false };
 }
 
-Deno.test("peerStates: equal only where this copy could be destroyed without a loss", () => {
+Deno.test("peerStates: equal only if this replica could be destroyed without a loss", () => {
   const cases: [string, Holding, PeerFacts[], string[]][] = [
     ["two whole copies", WHOLE, [peer(WHOLE)], ["equal"]],
     ["on demand here", PARTIAL, [peer(WHOLE)], ["equal"]],
@@ -38,7 +38,7 @@ async function allAre(state: string, count: number, { copies }: Node): Promise<b
   return copies.peers().filter((one) => one.state === state && one.hasSameRecords).length === count;
 }
 
-Deno.test("AntiEntropy: contents are kept elsewhere only when a peer has them, and two never give them up for each other", async () => {
+Deno.test("AntiEntropy: contents count as kept elsewhere only if a peer has them, and two replicas never evict for each other", async () => {
   await withNodes(
     1,
     async ([server], [folder]) => {
@@ -76,7 +76,7 @@ Deno.test("AntiEntropy: contents are kept elsewhere only when a peer has them, a
   );
 });
 
-Deno.test("AntiEntropy: two of three copies know that they are equal, though both heard of the change from the third", async () => {
+Deno.test("AntiEntropy: two replicas know that they are equal although both got the change from a third", async () => {
   await withNodes(3, async (nodes) => {
     for (const [a, b] of [[0, 1], [0, 2], [1, 2]]) connect(nodes, a, b);
     for (const [i, { store }] of nodes.entries()) {

@@ -8,7 +8,7 @@ import { type PeerState, peerStates } from "./standing.ts";
 
 /** How long a status waits for the index and for the answers of peers. */
 const SURVEY_MS = 1500;
-/** How long a command waits for an answer before it gives up contents. */
+/** How long a command that would evict contents waits for a peer's answer. */
 const KEPT_MS = 10_000;
 
 export interface SurveyOptions {
@@ -16,15 +16,15 @@ export interface SurveyOptions {
   readonly met: MetPeers;
   /** Contents here were found to be damaged, and are not healed yet. */
   isDamaged(): boolean;
-  /** A member whose word counts shows another tree for the same records. */
+  /** An authority has another tree for the same records. */
   isDenied(): boolean;
 }
 
-/** Finds out what this copy and the connected ones hold. */
+/** Finds out which contents this replica and its connected peers have. */
 export class Survey {
   readonly own: OwnHolding;
   readonly #options: SurveyOptions;
-  /** How many commands are about to give up the contents here. */
+  /** The number of commands that are about to evict or delete the contents here. */
   #leaving = 0;
 
   constructor(options: SurveyOptions) {
@@ -32,17 +32,17 @@ export class Survey {
     this.own = new OwnHolding(options.store);
   }
 
-  /** What this copy holds, as of the last `run`. */
+  /** This replica's holding, as of the last `run`. */
   get holding(): Holding {
     const { isDamaged, isDenied } = this.#options;
     return { ...this.own.now(), ...(isDamaged() || isDenied()) && { hasAll: false } };
   }
 
-  /** How each connected peer is, by its answer to the last `run`. */
+  /** The state of each connected peer, by its answer to the last `run`. */
   peers(): PeerState[] {
     const { met, isDenied } = this.#options;
     if (this.own.isClosed) return [];
-    // With another tree, a peer's word says nothing about the files here.
+    // If this tree is wrong, a peer's holding says nothing about its files.
     return peerStates(
       this.holding,
       met.facts().map((one) => isDenied() ? { ...one, holding: undefined } : one),
@@ -55,7 +55,7 @@ export class Survey {
     await within(SURVEY_MS, Promise.all([this.own.count(), ...answers]));
   }
 
-  /** For a peer that asks. */
+  /** Answers a peer's question. */
   async answer(): Promise<Holding> {
     await this.own.count();
     if (this.own.isClosed) throw new NineError("EBADF", "The copy was closed");
@@ -63,8 +63,8 @@ export class Survey {
   }
 
   /**
-   * Calls `act` at a moment at which a peer has all changes and all current contents of this copy, and returns whether there was one.
-   * Meanwhile peers hear that this copy holds nothing, so two copies never give up their contents for each other.
+   * Calls `act` if a peer has all changes and all current contents of this replica, and returns whether it did. Meanwhile
+   * peers are told that this replica is incomplete, so two replicas never evict their contents for each other.
    */
   async ifKeptElsewhere(act: () => Promise<void>): Promise<boolean> {
     if (this.own.isClosed) return false;

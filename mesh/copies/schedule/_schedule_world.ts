@@ -1,4 +1,7 @@
-/** Nodes that keep a set of changes equal by AntiEntropySchedule alone, in virtual time: exchanges are a pause and the union of both sides. */
+/**
+ * Simulated nodes that converge by AntiEntropySchedule alone, in virtual time. An exchange is a delay, then the union of
+ * both sets.
+ */
 import { AntiEntropySchedule } from "./anti_entropy_schedule.ts";
 import { TOLD_MAX } from "../wire/peer_frames.ts";
 
@@ -8,7 +11,7 @@ interface Node {
   readonly number: number;
   readonly schedule: AntiEntropySchedule;
   readonly has: Set<string>;
-  /** Of each peer, whether an exchange goes on. */
+  /** The peers with which an exchange is running. */
   readonly busy: Set<number>;
   wakeMs: number;
 }
@@ -16,7 +19,7 @@ interface Node {
 export class ScheduleWorld {
   readonly nodes: Node[];
   readonly #random: () => number;
-  /** `low high`, and how often it was connected: what was under way when a connection ended is lost. */
+  /** The serial number of each connection, by `low high`: messages in flight on an earlier connection are lost. */
   readonly #links = new Map<string, number>();
   #connections = 0;
   #events: { readonly atMs: number; readonly act: () => void }[] = [];
@@ -25,7 +28,7 @@ export class ScheduleWorld {
   messages = 0;
   exchanges = 0;
 
-  /** `failing`: how many exchanges fail, from 0 to 1. */
+  /** `failing`: the share of exchanges that fail, from 0 to 1. */
   constructor(count: number, random: () => number, readonly failing: number) {
     this.#random = random;
     this.nodes = Array.from({ length: count }, (_, number) => ({
@@ -53,7 +56,7 @@ export class ScheduleWorld {
     }
   }
 
-  /** Connects each node with each, as if they had been so for a while. */
+  /** Connects every pair of nodes, as if they had already exchanged. */
   connectAll(): void {
     for (const node of this.nodes) {
       for (const { number } of this.nodes) {
@@ -66,7 +69,7 @@ export class ScheduleWorld {
     }
   }
 
-  /** Changes a node; says how many messages it took, and how many ms, until all had the change. */
+  /** Makes a change on one node. Returns the messages and milliseconds that it took to reach all nodes. */
   spread(number: number, what: string): { messages: number; ms: number } {
     const [messages, startMs] = [this.messages, this.nowMs];
     this.change(number, what);
@@ -94,7 +97,7 @@ export class ScheduleWorld {
     this.#look(node);
   }
 
-  /** Goes on until that time, or until `isDone`. */
+  /** Advances to that time, or until `isDone`. */
   run(untilMs: number, isDone: () => boolean = () => false): void {
     while (!isDone()) {
       const wake = Math.min(...this.nodes.map(({ wakeMs }) => wakeMs));
@@ -126,7 +129,7 @@ export class ScheduleWorld {
     node.wakeMs = Math.max(nextMs, this.nowMs + 0.01);
   }
 
-  /** Does it some ms later, if the connection is the same then. */
+  /** Runs `act` after about `ms`, unless the connection has been cut meanwhile. */
   #over(a: Node, b: Node, ms: number, act: () => void): void {
     const name = nameOf(a.number, b.number);
     const link = this.#links.get(name);

@@ -1,29 +1,29 @@
 import { backOffMs } from "../../../os/mod.ts";
 
-/** How often a peer is told what is here although nothing is new, as hints and guesses may be wrong. */
+/** The interval at which a peer is sent the heads even if they are unchanged, because hints and inferences may be wrong. */
 const CHECK_MS = 5 * 60_000;
-/** Until a guess is checked whose source is gone. */
+/** How soon heads are compared with a peer once the promise to tell it is in doubt. */
 const UNSURE_MS = 2000;
-/** After so long two copies exchange although they have the same: what each has is to be known everywhere, and is told in exchanges. */
+/** Equal replicas still exchange at this interval: exchanges spread every replica's signed statement of what it has. */
 const STATEMENT_MS = 20 * 3600_000;
-/** Until an exchange that failed is tried again: doubled each time. */
+/** The first delay before a failed exchange is retried; it doubles. */
 const AGAIN_MS = 1000;
-/** Nothing tells when the cause is gone, as when a full disk has room again. */
+/** Kept short, because no event announces that the cause is gone, as when a full disk has room again. */
 const AGAIN_MS_MAX = 15_000;
-/** Until a peer is asked again for contents that it had not got: doubled each time, up to CHECK_MS. */
+/** The first delay before a peer is asked again for contents that it lacked; it doubles, up to CHECK_MS. */
 const WANT_MS = 5000;
-/** After so many in a row the others hear that a peer does not hear from here. */
+/** After this many failures in a row, the other peers are told that this node no longer informs that peer. */
 const FAILURES_TOLD = 2;
-/** Meanwhile others are asked, one after the other. */
+/** When an exchange fails, the other peers with the same records are tried at this interval. */
 const INSTEAD_MS = 300;
-/** The same where both went on to the end, and are still not one: what one refuses of the other is refused the next time, too. */
+/** The delay after an exchange that finished and changed nothing: refused records would be refused again. */
 const REFUSED_MS = 60_000;
 const REFUSED_MS_MAX = 3600_000;
-/** Between two exchanges with one peer as long as both change, at most: what comes meanwhile goes together. */
+/** The longest pause between two exchanges with one peer. Changes made during the pause are batched. */
 const PAUSE_MS_MAX = 500;
-/** For so long others wait where a peer brings what they have as well: it may be slow, or never come to an end. */
+/** How long other peers wait while one sends the same records: it may be slow, or never finish. */
 const BRINGS_MS = 15_000;
-/** Exchanges that go on at a time. Those that stand still do not count. */
+/** The most concurrent exchanges. Idle ones do not count. */
 const AT_ONCE = 4;
 
 export interface ScheduleOptions {
@@ -31,55 +31,61 @@ export interface ScheduleOptions {
   random(): number;
 }
 
-/** What is to be done now. */
+/** An action that is due for a peer. */
 export interface Due {
   readonly peer: string;
-  /** `tell`: the peer is to hear what is here. */
+  /** `tell`: send the peer a hint. */
   readonly act: "tell" | "exchange";
-  /** With `tell`: the peer is to begin an exchange even if both have the same records, or the last one led to nothing. */
+  /** With `tell`: asks the peer to begin an exchange even if the heads are equal, or the last exchange changed nothing. */
   readonly lacks?: true;
 }
 
 interface Peer {
-  /** This side begins exchanges with it; otherwise it is told what is here, and begins. So the two never do at once. */
+  /** This side begins the exchanges. Otherwise it sends hints, and the peer begins them. */
   readonly leads: boolean;
-  /** What it has: as it said, or by what another one said. */
+  /** The peer's heads, from itself or inferred from a third peer's hint. */
   has: string | undefined;
-  /** Who said so, where that was not the peer. */
+  /** That third peer, which has promised to tell this one. */
   from: string | undefined;
-  /** Until then the same one may tell it here, too. */
+  /** Until then this node leaves the telling to the third peer. Infinity: until its own exchange with the third peer ends. */
   toComeMs: number;
-  /** Until then at most, while the end of that is not known. What is new here may be hidden by the other's larger number of records. */
+  /**
+   * The deadline while `toComeMs` is Infinity. A local change could otherwise stay hidden behind the third peer's higher
+   * count.
+   */
   promiseEndMs: number;
-  /** What it was told last of this side. */
+  /** The heads that the peer was last told. */
   told: string | undefined;
-  /** Something is missing here, or there, that the other side may have. */
+  /** An exchange is needed even with equal heads, as one side lacks contents. */
   lacks: boolean;
-  /** The exchange that goes on was to bring it. */
+  /** `lacks` when the running exchange began. */
   wasLacking: boolean;
-  /** When to ask again for contents that are still missing here, and how often that was done. */
+  /** When to ask again for missing contents, and how often the peer has been asked. */
   wantMs: number;
   wants: number;
-  /** What it said to have while the exchange went on, which may be newer than what it says at the end. */
+  /** Heads from a hint during the exchange. They may be newer than those in its closing frame. */
   heardMeanwhile: string | undefined;
-  /** What both had before the exchange that goes on. */
+  /** The heads of both sides when the running exchange began; undefined if none runs. */
   before: string | undefined;
   startedMs: number;
   isStill: boolean;
   failures: number;
   notBeforeMs: number;
-  /** What both had when an exchange came to its end and left them so, and how often that was. */
+  /** The pair of heads that a finished exchange left unchanged, and how often in a row. */
   refused: { readonly pair: string; readonly times: number; readonly untilMs: number } | undefined;
   checkMs: number;
   statementMs: number;
 }
 
 /**
- * When a copy exchanges with which of its peers. Pure: what happens and when is told to it, and it says what is due. What a copy has is a text that begins with the number of its records.
+ * Decides when a replica runs anti-entropy with which peer. Pure: events and the time are arguments, and `due` returns the
+ * actions. Heads are a string that starts with the replica's number of records.
  *
- * 1. Of two peers one begins exchanges, the other tells what it has. Nobody has to be asked, and two never begin at once.
- * 2. Whoever has news names in each hint who else has it or hears of it from him: these do not tell each other. So one change costs messages as there are peers, not as pairs of them.
- * 3. Nothing depends on a hint: every pair compares what it has from time to time, and soon after whoever promised to tell is gone.
+ * 1. Of two peers one leads: it begins the exchanges, and the other only sends hints. So two never begin at once.
+ * 2. A hint names the peers that have its heads or will hear of them from the sender, and these do not tell each other. So
+ *    one change costs O(n) messages among n peers, not O(n²).
+ * 3. Convergence never depends on a hint: every pair compares heads periodically, and soon after a peer that promised to
+ *    tell has left.
  */
 export class AntiEntropySchedule {
   readonly #random: () => number;
@@ -91,14 +97,14 @@ export class AntiEntropySchedule {
     this.#random = random;
   }
 
-  /** What this copy has from now on. `lacks`: contents are missing that a peer may have. */
+  /** Sets this replica's heads. `lacks`: contents are missing here that a peer may have. */
   changed(own: string, lacks: boolean): void {
     this.#own = own;
     if (lacks && !this.#lacks) this.want();
     this.#lacks = lacks;
   }
 
-  /** Something is wanted of whichever peer has it. */
+  /** Asks for an exchange with every peer, to get missing contents. */
   want(): void {
     for (const peer of this.#peers.values()) {
       peer.lacks = true;
@@ -106,7 +112,7 @@ export class AntiEntropySchedule {
     }
   }
 
-  /** Others may write from now on: what was refused may be taken. */
+  /** The write rights have changed, so refused records may be accepted now. */
   allowed(): void {
     for (const peer of this.#peers.values()) {
       peer.refused = undefined;
@@ -133,7 +139,7 @@ export class AntiEntropySchedule {
     if (!hadAll) this.#takeBack(nowMs);
   }
 
-  /** Whoever was to tell others does not say so any more: it may not have come to them. */
+  /** A peer no longer promises to tell those that `told` leaves out, so this node checks them soon. */
   #doubt(key: string, told: readonly string[], nowMs: number): void {
     const named = new Set(told);
     for (const [other, peer] of this.#peers) {
@@ -144,14 +150,14 @@ export class AntiEntropySchedule {
     }
   }
 
-  /** The others heard that somebody hears of all from here, which did not come true: they are told anew. */
+  /** This node promised to tell a peer and could not, so the others soon get a hint without that promise. */
   #takeBack(nowMs: number): void {
     for (const peer of this.#peers.values()) {
       peer.checkMs = Math.min(peer.checkMs, this.#later(nowMs, UNSURE_MS));
     }
   }
 
-  /** A peer said what it has, and who else has that or hears of it. */
+  /** Takes a peer's hint: its heads, and the peers that have them or will hear of them. */
   heard(key: string, has: string, told: readonly string[], lacks: boolean, nowMs: number): void {
     const peer = this.#peers.get(key);
     if (peer === undefined) return;
@@ -161,9 +167,9 @@ export class AntiEntropySchedule {
     peer.toComeMs = 0;
     peer.lacks ||= lacks && peer.leads;
     peer.heardMeanwhile = has;
-    // It may have asked.
+    // The peer differs, so it needs this replica's heads again.
     if (has !== this.#own) peer.told = undefined;
-    // Whoever is behind knows little of others.
+    // The promises of a peer that is not ahead say nothing about the records that are here.
     if (recordsIn(has) <= recordsIn(this.#own)) return;
     for (const other of told) {
       const found = this.#peers.get(other);
@@ -176,7 +182,7 @@ export class AntiEntropySchedule {
     }
   }
 
-  /** Whether a peer that has this, which is more than what is here, exchanges with this copy already. */
+  /** Whether a running exchange is already bringing these heads, which are ahead of this replica's. */
   brings(has: string, nowMs: number): boolean {
     if (recordsIn(has) <= recordsIn(this.#own)) return false;
     return [...this.#peers.values()].some((peer) =>
@@ -184,7 +190,7 @@ export class AntiEntropySchedule {
     );
   }
 
-  /** Who else has what this copy has now, or is about to hear of it from here. */
+  /** The peers to name in a hint to `key`: those that have this replica's heads, or that this node can tell. */
   toldWith(key: string): string[] {
     return [...this.#peers].flatMap(([other, { has, failures }]) =>
       other !== key && (has === this.#own || failures === 0) ? [other] : []
@@ -201,13 +207,13 @@ export class AntiEntropySchedule {
     peer.isStill = peer.lacks = false;
   }
 
-  /** Nothing has moved for a while in the exchange with it: others have their turn. */
+  /** The exchange with this peer is idle, so it no longer holds back others. */
   stoodStill(key: string): void {
     const peer = this.#peers.get(key);
     if (peer !== undefined) peer.isStill = true;
   }
 
-  /** An exchange has ended. `has`: what the peer has now, as it says; undefined where it did not come to an end. */
+  /** An exchange has ended. `has`: the peer's heads afterwards, or undefined if the exchange did not finish. */
   ended(key: string, has: string | undefined, nowMs: number): void {
     const peer = this.#peers.get(key);
     if (peer === undefined) return;
@@ -216,7 +222,7 @@ export class AntiEntropySchedule {
     let others = 0;
     for (const other of this.#peers.values()) {
       if (other.from !== key || other.toComeMs < Infinity) continue;
-      // Where it did not come from here, one of the others is enough.
+      // If this peer failed to deliver, the others are tried one by one: one is enough.
       other.toComeMs = has === undefined ? nowMs + others++ * INSTEAD_MS : 0;
     }
     if (has === undefined) {
@@ -233,7 +239,7 @@ export class AntiEntropySchedule {
     peer.has = has;
     peer.from = undefined;
     peer.toComeMs = 0;
-    // Each side says at the end what it has, but this copy may have changed since it did.
+    // Each side sent its heads on closing, but this replica may have changed since.
     peer.told = has === this.#own ? this.#own : undefined;
     const waitMs = backOffMs({ firstMs: WANT_MS, lastMs: CHECK_MS }, peer.wants + 1);
     peer.wantMs = this.#lacks ? this.#later(nowMs, waitMs) : Infinity;
@@ -241,7 +247,7 @@ export class AntiEntropySchedule {
     const pair = `${this.#own} ${has}`;
     if (has !== this.#own && pair === before) {
       const times = peer.refused?.pair === pair ? peer.refused.times + 1 : 0;
-      // The first time something may have come in between that made it look so.
+      // The first time may be a race with a concurrent change, so it is retried soon.
       const ms = times === 0 ? AGAIN_MS : backOffMs({ firstMs: REFUSED_MS, lastMs: REFUSED_MS_MAX }, times);
       peer.refused = { pair, times, untilMs: this.#later(nowMs, ms) };
     } else peer.refused = undefined;
@@ -249,12 +255,12 @@ export class AntiEntropySchedule {
     peer.notBeforeMs = nowMs + Math.min(nowMs - peer.startedMs, PAUSE_MS_MAX);
   }
 
-  /** What to do now, and when to ask again if nothing happens until then. */
+  /** The actions that are due, and when to call again if no event comes first. */
   due(nowMs: number): { readonly now: readonly Due[]; readonly nextMs: number } {
     const now: Due[] = [];
     let nextMs = Infinity;
     let running = 0;
-    /** What is on its way here, or there: others that have the same would bring it twice. */
+    /** The heads of the running exchanges. Another peer with the same heads would send the records twice. */
     const moving = new Set<string>();
     for (const { before, isStill, has, startedMs } of this.#peers.values()) {
       if (before === undefined || isStill) continue;
@@ -273,7 +279,7 @@ export class AntiEntropySchedule {
       nextMs = Math.min(nextMs, peer.wantMs);
       const dueMs = this.#exchangeMs(peer);
       if (dueMs <= nowMs) {
-        // When another one ends it is asked again.
+        // `due` is called again when a running exchange ends.
         if (running >= AT_ONCE || this.#isMoving(peer, moving)) continue;
         now.push({ peer: key, act: "exchange" });
         running++;
@@ -292,12 +298,12 @@ export class AntiEntropySchedule {
     return { now, nextMs };
   }
 
-  /** Whether another peer that has more brings the same. */
+  /** Whether another exchange is already bringing this peer's newer records. */
   #isMoving({ has, lacks }: Peer, moving: ReadonlySet<string>): boolean {
     return !lacks && has !== undefined && recordsIn(has) > recordsIn(this.#own) && moving.has(has);
   }
 
-  /** When to exchange with a peer, by what is known now. */
+  /** When to begin an exchange with a peer. */
   #exchangeMs(peer: Peer): number {
     const { leads, has, lacks, notBeforeMs, refused, statementMs } = peer;
     if (!leads) return Infinity;
@@ -307,16 +313,16 @@ export class AntiEntropySchedule {
     return Math.max(notBeforeMs, this.#waitsUntil(peer), isRefused ? refused.untilMs : 0);
   }
 
-  /** When a peer has to hear of something without an exchange. */
+  /** When to send a peer a hint. */
   #tellMs(peer: Peer): number {
     const { leads, has, lacks, told } = peer;
-    // Where both have the same no exchange says so.
+    // With equal heads there is no exchange, so a hint has to say that they are equal.
     if (leads) return has === this.#own && told === undefined ? 0 : Infinity;
     if (lacks) return 0;
     return told === this.#own || has === this.#own ? Infinity : this.#waitsUntil(peer);
   }
 
-  /** Whoever promised to tell a peer promised what was known then: what has come since is for this copy to tell. */
+  /** How long to rely on a third peer's promise. It covers only the records of that time, not later ones of this replica. */
   #waitsUntil({ has, toComeMs, promiseEndMs }: Peer): number {
     if (has !== undefined && recordsIn(has) < recordsIn(this.#own)) return 0;
     return toComeMs === Infinity ? promiseEndMs : toComeMs;
@@ -327,7 +333,7 @@ export class AntiEntropySchedule {
   }
 }
 
-/** How many records a copy has that says to have this. */
+/** The number of records behind these heads. */
 export function recordsIn(has: string): number {
   return parseInt(has);
 }

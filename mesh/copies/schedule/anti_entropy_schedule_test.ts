@@ -10,7 +10,7 @@ function random(seed: number): () => number {
   return () => below(2 ** 30) / 2 ** 30;
 }
 
-Deno.test("AntiEntropySchedule: whatever changes, connects and breaks, all are one soon after it is quiet", () => {
+Deno.test("AntiEntropySchedule: all nodes converge soon after changes, connections and failures stop", () => {
   for (let seed = 1; seed <= amount(300, 5000); seed++) {
     const below = randomFrom(seed);
     const count = 2 + below(6);
@@ -23,18 +23,18 @@ Deno.test("AntiEntropySchedule: whatever changes, connects and breaks, all are o
       else world.change(a, `${step}`);
       world.run(world.nowMs + below(100));
     }
-    // A line is enough, whatever else there is.
+    // A chain of connections is enough.
     for (let i = 1; i < count; i++) world.connect(i - 1, i);
     const startMs = world.nowMs;
     world.run(startMs + 10 * 60_000, () => world.isOne);
     assert.ok(world.isOne, `seed ${seed}: not one after 10 min`);
     const tookMs = world.nowMs - startMs;
-    // Some fail ten times in a row, as one exchange in ten does.
+    // One exchange in ten fails, so some fail many times in a row.
     assert.ok(tookMs < 45_000, `seed ${seed}: one after ${tookMs} ms`);
   }
 });
 
-Deno.test("AntiEntropySchedule: one change costs messages as there are nodes, not pairs of them", () => {
+Deno.test("AntiEntropySchedule: one change costs messages in proportion to nodes, not to pairs of nodes", () => {
   for (const count of [5, 40, 300]) {
     const world = new ScheduleWorld(count, random(count), 0);
     world.connectAll();
@@ -45,7 +45,7 @@ Deno.test("AntiEntropySchedule: one change costs messages as there are nodes, no
   }
 });
 
-Deno.test("AntiEntropySchedule: whoever was away takes what it missed from one peer at a time, and from the next where that one is slow", () => {
+Deno.test("AntiEntropySchedule: a node that was away catches up from one peer at a time, and from the next if that one is slow", () => {
   const schedule = new AntiEntropySchedule({ random: () => 0.5 });
   schedule.changed("5-a", false);
   for (const key of ["b", "c", "d"]) {
@@ -59,14 +59,14 @@ Deno.test("AntiEntropySchedule: whoever was away takes what it missed from one p
   assert.deepEqual(none, []);
   assert.ok(schedule.brings("9-x", 10) && !schedule.brings("10-y", 10) && !schedule.brings("3-z", 10));
   assert.deepEqual(now(nextMs), ["c"]);
-  // What it brought the others need not bring. Who has it too hears so, once.
+  // The others need not send the same records. A peer that has them too gets one hint.
   schedule.changed("9-x", false);
   schedule.ended("b", "9-x", nextMs);
   assert.deepEqual(schedule.due(nextMs + 1).now, [{ peer: "c", act: "tell" }]);
   assert.deepEqual(now(nextMs + 2), []);
 });
 
-Deno.test("AntiEntropySchedule: waits for nobody's promise to tell a peer what that one did not know yet", () => {
+Deno.test("AntiEntropySchedule: a promise to tell a peer does not delay records that are newer than the promise", () => {
   const schedule = new AntiEntropySchedule({ random: () => 0.5 });
   schedule.changed("1-a", false);
   for (const key of ["b", "c"]) schedule.met(key, true, 0);
@@ -76,7 +76,7 @@ Deno.test("AntiEntropySchedule: waits for nobody's promise to tell a peer what t
   assert.deepEqual(schedule.due(1).now.map(({ peer }) => peer), ["b", "c"]);
 });
 
-Deno.test("AntiEntropySchedule: a change here reaches a peer though another one, who is far ahead, never keeps its promise", () => {
+Deno.test("AntiEntropySchedule: a local change reaches a peer although another peer, far ahead, never keeps its promise", () => {
   for (const [leads, act] of [[true, "exchange"], [false, "tell"]] as const) {
     const schedule = new AntiEntropySchedule({ random: () => 0.5 });
     schedule.changed("1-a", false);
@@ -86,14 +86,14 @@ Deno.test("AntiEntropySchedule: a change here reaches a peer though another one,
     schedule.began("stuck", 0);
     schedule.changed("2-a", false);
     const { nextMs } = schedule.due(1);
-    // To promise it again makes nobody wait longer.
+    // Repeating the promise does not extend the wait.
     schedule.heard("stuck", "10-s", ["c"], false, 14_000);
     assert.equal(nextMs, 15_000);
     assert.deepEqual(schedule.due(nextMs).now, [{ peer: "c", act }]);
   }
 });
 
-Deno.test("AntiEntropySchedule: soon asks a peer itself of whom another says no more that he tells it", () => {
+Deno.test("AntiEntropySchedule: checks a peer soon after another one withdraws its promise to tell it", () => {
   const schedule = new AntiEntropySchedule({ random: () => 0.5 });
   schedule.changed("1-a", false);
   for (const key of ["b", "c"]) schedule.met(key, false, 0);
@@ -127,7 +127,7 @@ Deno.test("AntiEntropySchedule: a change that comes while an exchange ends is no
   assert.deepEqual(leader.due(0).now, [{ peer: "b", act: "exchange" }]);
 });
 
-Deno.test("AntiEntropySchedule: a peer that leads hears at once when its refused records may be taken", () => {
+Deno.test("AntiEntropySchedule: a leading peer is told at once when its refused records become acceptable", () => {
   const schedule = exchanging(false, "2-b");
   schedule.ended("b", "2-b", 0);
   schedule.due(0);

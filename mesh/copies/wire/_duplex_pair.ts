@@ -1,6 +1,6 @@
 import type { Duplex } from "../../../9p/mod.ts";
 
-/** What one direction holds before whoever writes waits. */
+/** Bytes buffered in one direction before a write waits. */
 const HELD_BYTES_MAX = 256 * 1024;
 
 /** One direction of a stream in memory. */

@@ -26,86 +26,89 @@ import {
 } from "./peer_frames.ts";
 import type { PeerLink } from "./peer_link.ts";
 
-/** An exchange in which nothing came or went for so long ends. */
+/** An exchange is aborted after this long without a message in either direction. */
 const SILENT_MS = 60_000;
-/** After so long others have their turn. */
+/** After this long without a message an exchange counts as idle, and no longer holds back those with other peers. */
 const STILL_MS = 3000;
 const WATCH_MS = 500;
-/** How often a peer hears that this side is at work, where it has nothing to say. */
+/** The interval of keep-alives. */
 const ALIVE_MS = 10_000;
-/** For so long that alone is enough. */
+/** How long keep-alives alone can keep an exchange open. */
 const PATIENCE_MS = 10 * 60_000;
-/** Channels that a peer may open in a second, and at once after a rest. */
+/** The rate at which a peer may open channels, and the size of a burst. */
 const OPENS_PER_SEC = 20;
 const OPENS_AT_ONCE = 100;
 /** Channels that a peer may have open. */
 const CHANNELS_MAX = 8;
 
-/** What came of an exchange on both sides. */
+/** How an exchange ended on both sides. */
 export interface Outcome {
   readonly own: Told | undefined;
   readonly peer: PeerClose;
-  /** It was ended here, as nothing had come or gone for so long. */
+  /** Set if this side aborted it: the time without a message. */
   readonly stalledMs?: number;
 }
 
-/** What this side does in a channel, and who is told of it. */
+/** This side's part in an exchange: what the Worker is asked to do, callbacks and timeouts. */
 export interface Part {
   readonly wish: Partial<Wish>;
-  /** This side takes part from now on. */
+  /** Called when the Worker has begun its side. */
   onBegun?(): void;
-  /** Nothing has moved for a while. */
+  /** Called once if no message has passed for `STILL_MS`. */
   onStill?(): void;
   onDone?(outcome: Outcome): void;
-  /** It ends when nothing came or went for so long; 60 s. */
+  /** The time without a message after which the exchange is aborted; 60 s by default. */
   readonly silentMs?: number;
-  /** The peer's word that it is at work puts that off until nothing has moved for so long; 10 min. */
+  /** How far the peer's keep-alives can extend `silentMs`; 10 min by default. */
   readonly patienceMs?: number;
 }
 
 interface Channel {
-  /** Resolves when there is room for more. */
+  /** Passes a message to the Worker. Resolves when there is room for the next. */
   take(message: Uint8Array): Promise<void>;
   isAlive(): void;
   closed(outcome: PeerClose): void;
-  /** Resolves when this side has ended, too, and who has to know does. */
+  /** Resolves when this side has ended too, and `onDone` has been called. */
   readonly over: Promise<void>;
 }
 
 export interface PeerConnectionOptions {
   readonly link: PeerLink;
   readonly store: VolumeStore;
-  /** Its id. */
+  /** The volume's id. */
   readonly volume: string;
-  /** Of the two sides one is the first: channels that it opens have odd numbers. */
+  /** True on exactly one side, which opens the channels with odd numbers. */
   readonly isFirst: boolean;
-  /** What this copy has now. */
+  /** This replica's current heads. */
   has(): string;
-  /** What this copy holds, for a peer that asks. */
+  /** Answers a peer's `question`. */
   holding(): Promise<Holding>;
   onHello(hello: PeerHello): void;
-  /** A question or an answer told which records the peer has. */
+  /** Called with the heads in a peer's question or answer. */
   onHas(has: string): void;
-  /** The peer told what it has. */
+  /** Called for a hint. */
   onKnown(known: PeerKnown): void;
-  /** The peer asks for this copy's tree, or answers. */
+  /** Called when the peer asks for the digest of this tree, or sends its own. */
   onTree(tree: PeerTree): void;
-  /** The peer began something: what this side does then, or why not. Throws what is wrong with that, which ends the connection. */
+  /** Called when the peer opens a channel: returns this side's part, or a refusal. An exception ends the connection. */
   onOpen(open: PeerOpen): Part | "busy" | "later";
 }
 
-/** A peer's copy of the volume, over one stream: only messages of exchanges go through it, and what each side is told to do stays there. */
+/**
+ * The connection to one peer's replica. It multiplexes exchanges and hints over one stream. Only the messages of an exchange
+ * cross it: a peer can never send a command to this node's Worker.
+ */
 export class PeerConnection {
   readonly #options: PeerConnectionOptions;
   readonly #channels = new Map<number, Channel>();
-  /** For all frames but the messages of exchanges, which the Worker takes at its own pace. */
+  /** Limits the time spent on control frames. Messages of exchanges are paced by the Worker. */
   readonly #budget = new TimeBudget();
   #last: number;
   #heard = 0;
   #isNew = false;
-  /** Up to when what the peer opened is accounted for. */
+  /** The rate limit's clock: the time up to which the peer has used its allowance of opens. */
   #opensMs = -Infinity;
-  /** What the peer has closed ends here, too, before it begins anything else. */
+  /** Channels that the peer has closed must end here too before its next `open` is handled. */
   #ending: Promise<unknown> = Promise.resolve();
   #questions: HoldingQuestions | undefined;
 
@@ -118,12 +121,12 @@ export class PeerConnection {
     return this.#options.link.isClosed;
   }
 
-  /** Undefined for a peer of a version that answers none. */
+  /** Undefined if the peer's version answers no questions. */
   get questions(): HoldingQuestions | undefined {
     return this.#questions;
   }
 
-  /** Takes what the peer says until it is gone. Throws EINVAL for what no peer says. */
+  /** Handles the peer's frames until the stream ends. Throws EINVAL if the peer breaks the protocol. */
   async serve(): Promise<void> {
     const { link, volume } = this.#options;
     let isGreeted = false;
@@ -147,22 +150,22 @@ export class PeerConnection {
     }
   }
 
-  /** A hint: it may be lost. */
+  /** Sends a hint, which may be lost. */
   tell(known: PeerKnown): void {
     const { link } = this.#options;
     link.sendJson(PEER.known, 0, known).catch(() => link.close());
   }
 
-  /** Asks for the peer's tree, or answers. */
+  /** Asks for the digest of the peer's tree, or answers with this one's. */
   sendTree(tree: PeerTree): void {
     const { link } = this.#options;
     link.sendJson(PEER.tree, 0, tree).catch(() => link.close());
   }
 
-  /** Begins an exchange: `open` says what the peer is to do. */
+  /** Opens a channel and runs an exchange in it. `open` is the request to the peer. */
   async exchange(open: PeerOpen, part: Part): Promise<Outcome> {
     const channel = this.#last += 2;
-    // Before anything that the peer answers.
+    // Not awaited: the channel must be registered before the peer can answer.
     const sent = this.#options.link.sendJson(PEER.open, channel, open);
     sent.catch(() => this.close());
     return await this.#run(channel, part);
@@ -203,7 +206,7 @@ export class PeerConnection {
       this.#questions.heardAnswer(answer);
       return this.#options.onHas(answer.has);
     }
-    // Of one that has ended here something may still be under way.
+    // A channel that has ended here may still have messages in flight.
     if (kind === PEER.message) return;
     const found = this.#channels.get(channel);
     if (kind === PEER.alive) return found?.isAlive();
@@ -217,7 +220,7 @@ export class PeerConnection {
 
   #opened(channel: number, open: PeerOpen): void {
     const { link, isFirst, onOpen } = this.#options;
-    // To one that only takes a copy this side opens none.
+    // This side opens no channels to a peer without a replica, so that peer may use any number.
     const isTheirs = this.#isNew || channel % 2 === (isFirst ? 0 : 1);
     if (!isTheirs || channel <= this.#heard || this.#channels.size >= CHANNELS_MAX) {
       throw new NineError(
@@ -231,7 +234,7 @@ export class PeerConnection {
     link.sendJson(PEER.close, channel, { failed: part } satisfies PeerClose).catch(() => link.close());
   }
 
-  /** Each exchange costs this side more than the peer. */
+  /** Opens are rate-limited because an exchange costs this side more than it costs the peer to ask. */
   #isTooOften(): boolean {
     const nowMs = performance.now();
     const freeMs = Math.max(this.#opensMs, nowMs - OPENS_AT_ONCE / OPENS_PER_SEC * 1000);
@@ -240,7 +243,7 @@ export class PeerConnection {
     return false;
   }
 
-  /** Carries this side's end of an exchange until both sides have ended. */
+  /** Runs this side of an exchange until both sides have ended. */
   async #run(channel: number, part: Part): Promise<Outcome> {
     const over = Promise.withResolvers<void>();
     try {
@@ -261,7 +264,7 @@ export class PeerConnection {
     const { link, store, has } = this.#options;
     const closed = Promise.withResolvers<PeerClose>();
     const beginning = ExchangeDriver.begin(store, wish);
-    // A store that never gets ready must not keep the channel, and the frames behind it, for ever.
+    // A store that never becomes ready must not block the channel, and the frames behind it, for ever.
     const givenUp = Promise.withResolvers<never>();
     const begun = Promise.race([beginning, givenUp.promise]);
     let stalledMs: number | undefined;
@@ -296,7 +299,7 @@ export class PeerConnection {
       saidMs = nowMs;
       link.send({ kind: PEER.alive, channel, payload: new Uint8Array() }).catch(() => {});
     }, WATCH_MS);
-    // This side would wait for what never comes.
+    // After the peer has failed, this side would wait for messages that never come.
     closed.promise.then(({ failed }) => failed && end());
     let own: Told | undefined;
     try {
@@ -310,7 +313,7 @@ export class PeerConnection {
       own = exchange.told;
       exchange.close();
     } catch (thrown) {
-      // Why it was given up is told by the peer's outcome, or as a stall.
+      // The peer's outcome, or `stalledMs`, already says why it was aborted.
       if (errnoOf(thrown) !== Errno.EINTR) own = { failed: reasonOf(thrown) };
       end();
     }
@@ -326,7 +329,7 @@ export class PeerConnection {
   }
 }
 
-/** What the peer is told of how this side's part has ended: nothing in the words of this machine. */
+/** This side's result as the peer gets it: without error messages, which may name local paths. */
 function closeOf(told: Told | undefined, has: string): PeerClose {
   if (told === undefined || "failed" in told || "progress" in told) return { failed: "error" };
   if (!("ended" in told)) return { has };

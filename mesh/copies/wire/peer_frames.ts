@@ -3,27 +3,27 @@ import type { FrameFormat } from "../../../lib/frame_reader.ts";
 import { NineError } from "../../../os/mod.ts";
 
 /**
- * What the copies of a volume on two nodes say to each other over one stream: frames `length[4] kind[1] channel[4]`, little-endian, and `length` bytes. A channel is one exchange, or one transfer;
- * 0 is that of the stream itself.
+ * The protocol between two replicas of a volume. A frame is `length[4] kind[1] channel[4]`, little-endian, and `length`
+ * bytes. A channel carries one exchange or one transfer; channel 0 is for the connection itself.
  */
 export const PEER = {
   /** JSON, the first frame of each side. */
   hello: 1,
-  /** JSON: what the sender has now. A hint, as all that is told so. */
+  /** JSON: a hint with the sender's heads. Convergence never depends on a hint. */
   known: 2,
-  /** JSON: the sender begins a channel. */
+  /** JSON: the sender opens a channel. */
   open: 3,
-  /** A message of what goes on in a channel. */
+  /** A message of the channel's exchange. */
   message: 4,
-  /** JSON: the sender's side of a channel has ended so. */
+  /** JSON: how the sender's side of a channel has ended. */
   close: 5,
-  /** The sender is at work on a channel, and says nothing yet. */
+  /** A keep-alive: the sender is working on a channel, and has no message yet. */
   alive: 6,
-  /** JSON: asks what the receiver's tree is, or answers. */
+  /** JSON: asks for the digest of the receiver's tree, or answers with the sender's. */
   tree: 7,
-  /** JSON: asks what the receiver's copy holds. Only to a peer whose hello has `answers`. */
+  /** JSON: asks for the receiver's `Holding`. Sent only to a peer whose hello has `answers`. */
   question: 8,
-  /** JSON: the answer to it. */
+  /** JSON: the answer to a `question`. */
   answer: 9,
 } as const;
 
@@ -36,22 +36,22 @@ export interface PeerFrame {
 }
 
 const HEAD_BYTES = 9;
-/** A message of a session is no longer, nor is a piece of a copy's state. */
+/** Enough for the largest message of a session, and for a piece of a state transfer. */
 export const PEER_FRAME_BYTES_MAX = 2 * 1024 * 1024 + 64;
-/** Of those that are JSON. */
+/** The limit for all kinds but `message`. */
 const JSON_BYTES_MAX = 32 * 1024;
-/** Of other peers that a hint names. Those beyond are told by everybody. */
+/** The most peers that a hint can name. Any further peers get the hint from everybody. */
 export const TOLD_MAX = 1024;
 
-/** What a copy has: how many records, and a digest of them. */
+/** A replica's heads: the number of its records, and a digest of them. */
 const has = z.string().regex(/^[0-9]{1,15}-[0-9a-f]{32}$/);
-/** Beginnings of members' keys: who else hears of it from the sender. */
+/** Key prefixes of the peers that have these heads, or will hear of them from the sender. */
 const told = z.array(z.string().regex(/^[0-9a-f]{16}$/)).max(TOLD_MAX).default([]);
 
 export const helloSchema = z.object({
   protocol: z.number().int(),
   volume: z.string().min(1).max(64),
-  /** The sender has no copy yet, and wants one. */
+  /** The sender has no replica yet, and wants a first copy. */
   isNew: z.boolean().default(false),
   /** The sender knows the frames `question` and `answer`. */
   answers: z.boolean().default(false),
@@ -59,19 +59,19 @@ export const helloSchema = z.object({
 export const knownSchema = z.object({
   has,
   told,
-  /** Contents are missing that the receiver may have. */
+  /** The sender lacks contents that the receiver may have. */
   lacks: z.boolean().default(false),
 });
 export const openSchema = z.discriminatedUnion("do", [
-  /** Both sides bring each other up to date. */
+  /** Both sides exchange the records that the other lacks. */
   z.object({ do: z.literal("sync"), has, told }),
-  /** The sender takes the receiver's state, as records are gone that it lacks. */
+  /** The sender takes the receiver's whole state, because records that it lacks have been deleted. */
   z.object({ do: z.literal("rejoin") }),
-  /** The receiver is to take the sender's, for the same reason. */
+  /** The receiver is to take the sender's state, for the same reason. */
   z.object({ do: z.literal("state") }),
-  /** The sender wants contents that somebody reads. */
+  /** The sender fetches chunks, for a read on demand or for a first copy. */
   z.object({ do: z.literal("fetch") }),
-  /** The sender has no copy yet, and wants everything. */
+  /** The sender has no replica yet, and wants a first copy. */
   z.object({
     do: z.literal("clone"),
     key: z.string().regex(/^[0-9a-f]{64}$/),
@@ -79,19 +79,19 @@ export const openSchema = z.discriminatedUnion("do", [
   }),
 ]);
 export const closeSchema = z.object({
-  /** How a session ended here. */
+  /** How the sender's session ended. */
   ended: z.object({ kind: z.string().max(16) }).optional(),
   next: z.enum(["again", "rejoin"]).optional(),
-  /** What the sender has now. */
+  /** The sender's heads afterwards. */
   has: has.optional(),
-  /** It did not come to an end. `busy`: it may not be, or not now. `later`: somebody else brings the same. */
+  /** The exchange did not finish. `busy`: refused, for now or for good. `later`: another peer is sending the same records. */
   failed: z.enum(["busy", "later", "error"]).optional(),
 });
 
 export const treeSchema = z.object({
-  /** What the sender has. */
+  /** The sender's heads. */
   has,
-  /** A digest of what its tree shows then; absent where the receiver is asked for its own. */
+  /** The digest of the sender's tree at these heads. Absent in a request for the receiver's digest. */
   tree: z.string().regex(/^[0-9a-f]{64}$/).optional(),
 });
 
@@ -102,17 +102,17 @@ const holding = z.object({
   contents: z.enum(["whole", "on-demand"]),
   /** Writes that are in no record yet. */
   unsent: amount,
-  /** Current files whose contents are not wholly there; absent until they are counted. */
+  /** Current files whose contents are incomplete on that node; absent until they are counted. */
   missing: amount.optional(),
-  /** It has the contents of all current files, and is not about to give them up. */
+  /** It has the contents of all current files, and is not about to evict them. */
   hasAll: z.boolean(),
 });
 export const questionSchema = z.object({ number: count, has });
 export const answerSchema = holding.extend({ number: count });
 
-/** So many files, and their bytes. */
+/** A number of files, and their bytes. */
 export type Amount = z.infer<typeof amount>;
-/** What a copy holds. */
+/** Which records and contents a replica has. */
 export type Holding = z.infer<typeof holding>;
 export type PeerQuestion = z.infer<typeof questionSchema>;
 export type PeerAnswer = z.infer<typeof answerSchema>;
@@ -129,7 +129,7 @@ export function packPeerFrame(frame: PeerFrame): Uint8Array {
   return bytes;
 }
 
-/** What comes before the payload. */
+/** The header before the payload. */
 export function packHead({ kind, channel, payload }: PeerFrame): Uint8Array {
   const head = new Uint8Array(HEAD_BYTES);
   const view = new DataView(head.buffer);
@@ -139,7 +139,7 @@ export function packHead({ kind, channel, payload }: PeerFrame): Uint8Array {
   return head;
 }
 
-/** EINVAL for a first frame after which nothing can follow; `volume`: the id that is expected. */
+/** Throws EINVAL unless the frame is a hello of this protocol for the volume with that id. */
 export function parseHello(frame: PeerFrame, volume: string): PeerHello {
   if (frame.kind !== PEER.hello) throw new NineError("EINVAL", "The peer did not say hello first");
   const hello = parseJson(helloSchema, frame);
@@ -158,7 +158,7 @@ export function jsonPayload(value: unknown): Uint8Array {
   return new TextEncoder().encode(JSON.stringify(value));
 }
 
-/** EINVAL for what does not fit. */
+/** Throws EINVAL unless the payload fits the schema. */
 export function parseJson<T>(schema: z.ZodType<T>, { kind, payload }: PeerFrame): T {
   try {
     return schema.parse(JSON.parse(new TextDecoder("utf-8", { fatal: true }).decode(payload)));
@@ -183,8 +183,8 @@ export const PEER_FRAMES: FrameFormat<PeerFrame> = {
 };
 
 /**
- * Frees a payload that has a buffer of its own and that nobody looks at again. Left to the garbage collector, a transfer
- * causes a full collection every few dozen frames, and each frame gets fresh pages from the kernel.
+ * Frees a payload that has its own buffer and is not used again. Left to the garbage collector, a transfer causes a full
+ * collection every few dozen frames, and each frame gets fresh pages from the kernel.
  */
 export function freePayload({ buffer, byteLength }: Uint8Array): void {
   if (buffer instanceof ArrayBuffer && byteLength === buffer.byteLength && byteLength > 0) buffer.transfer(0);

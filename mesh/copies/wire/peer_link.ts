@@ -3,21 +3,21 @@ import { FrameReader } from "../../../lib/frame_reader.ts";
 import { jsonPayload, packHead, packPeerFrame, PEER_FRAMES, type PeerFrame } from "./peer_frames.ts";
 
 const READ_BYTES = 256 * 1024;
-/** Whoever takes nothing of what is written to it for so long is let go. */
+/** The link is closed if the peer accepts no bytes for this long. */
 const WRITE_MS = 60_000;
 
-/** A longer payload is written without being copied behind its head. */
+/** A longer payload is written separately, to avoid copying it behind its header. */
 const COPIED_BYTES = 16 * 1024;
-/** A frame of more bytes is written piece by piece where there is a limit. */
+/** Under a bandwidth limit, frames are written in pieces of this size. */
 const PACED_BYTES = 64 * 1024;
 
-/** Frames over a stream to a peer. */
+/** Sends and receives frames over a stream to a peer, within a bandwidth limit. */
 export class PeerLink {
   readonly #stream: Duplex;
   #writing: Promise<void> = Promise.resolve();
   #isClosed = false;
   readonly #bytesPerSecond: () => number | undefined;
-  /** Until then nothing is written, so that it is no more. */
+  /** The time at which the bytes written so far are within the limit. */
   #pacedMs = 0;
 
   constructor(stream: Duplex, bytesPerSecond: () => number | undefined = () => undefined) {
@@ -29,7 +29,7 @@ export class PeerLink {
     return this.#isClosed;
   }
 
-  /** The frames that come, until the stream ends or is closed here. EINVAL for what is none. Whoever takes them slowly lets the peer wait. */
+  /** Yields frames until the stream ends or is closed. Throws EINVAL for an invalid one. A slow consumer slows the peer. */
   async *frames(): AsyncGenerator<PeerFrame> {
     const reader = new FrameReader(PEER_FRAMES);
     const buffer = new Uint8Array(READ_BYTES);
@@ -53,7 +53,7 @@ export class PeerLink {
     }
   }
 
-  /** Resolves when the stream has taken it, after all that was sent before. EPIPE once it is closed. */
+  /** Sends frames in order. Resolves when the stream has accepted this one; rejects with EPIPE once the link is closed. */
   send(frame: PeerFrame): Promise<void> {
     const sent = this.#writing.then(async () => {
       if (frame.payload.byteLength <= COPIED_BYTES) return await this.#write(packPeerFrame(frame));
@@ -74,7 +74,7 @@ export class PeerLink {
     try {
       this.#stream.close();
     } catch {
-      // The other side was first.
+      // The peer closed it first.
     }
   }
 
@@ -97,7 +97,7 @@ export class PeerLink {
     }
   }
 
-  /** Short messages between two others need not wait: they count with the next long one. */
+  /** Delays of up to 20 ms are not slept but carried over, so short messages do not wait. */
   async #pace(bytes: number): Promise<void> {
     const bytesPerSecond = this.#bytesPerSecond();
     if (bytesPerSecond === undefined) return;

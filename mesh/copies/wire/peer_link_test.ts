@@ -3,7 +3,7 @@ import { duplexPair } from "./_duplex_pair.ts";
 import { PEER } from "./peer_frames.ts";
 import { PeerLink } from "./peer_link.ts";
 
-Deno.test("PeerLink: sends no more than it may, and everything in order", async () => {
+Deno.test("PeerLink: keeps to its bandwidth limit, and sends frames in order", async () => {
   const [here, there] = duplexPair();
   const [link, other] = [new PeerLink(here, () => 1_000_000), new PeerLink(there)];
   const startedMs = performance.now();
