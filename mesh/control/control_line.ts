@@ -1,12 +1,12 @@
 import { NineError } from "../../os/mod.ts";
 import { splitWords } from "../../servers/ctl/mod.ts";
 
-/** A line of `/mesh/ctl`, taken apart: `share notes with=beta,gamma read-only`. */
+/** A parsed line of `/mesh/ctl`, such as `share notes with=beta,gamma read-only`. */
 export class ControlLine {
   readonly verb: string;
   readonly #names: readonly string[];
   readonly #options = new Map<string, string>();
-  /** As it is written. */
+  /** The verb's syntax, for error messages. */
   readonly #usage: string;
 
   constructor(words: readonly string[]) {
@@ -15,7 +15,7 @@ export class ControlLine {
     if (usage === undefined) throw new NineError("EINVAL", `${JSON.stringify(verb)}: write ${MESH_USAGE}`);
     this.verb = verb;
     this.#usage = usage;
-    // Names come first: one may be the same as an option.
+    // Positional words come first, so one may equal the name of an option.
     const wanted = usage.split(" ").slice(1).filter((word) => !word.startsWith("[")).length;
     this.#names = rest.slice(0, wanted);
     const options = new Set([...usage.matchAll(/\[([a-z-]+)/g)].map(([, name]) => name));
@@ -31,7 +31,7 @@ export class ControlLine {
     return new ControlLine(splitWords(line));
   }
 
-  /** What is written without a name, from 0 on. */
+  /** The positional word at that index. */
   at(place: number): string {
     return this.#names[place];
   }
@@ -65,7 +65,7 @@ export class ControlLine {
   }
 }
 
-/** What each line does is said by the command that writes it. */
+/** The help of the matching commands explains these lines. */
 const USAGES = {
   init: "init MESH NODE RECOVERY-KEY",
   join: "join INVITATION NODE",

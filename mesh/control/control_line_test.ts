@@ -11,7 +11,7 @@ Deno.test("ControlLine: names first, then options", () => {
   assert.equal(ControlLine.of("subscribe notes").oneOf("contents", ["whole", "on-demand"]), "whole");
 });
 
-Deno.test("ControlLine: says how a line is written that is wrong", () => {
+Deno.test("ControlLine: the error for a wrong line shows its syntax", () => {
   assert.throws(() => ControlLine.of("share"), /0 names, not 1: write share VOLUME/);
   assert.throws(() => ControlLine.of("share a b"), /"b" is not expected/);
   assert.throws(() => ControlLine.of("shar a"), /"shar": write init/);

@@ -9,9 +9,9 @@ import type { MemberStatus, MeshStatus } from "./status.ts";
 export interface MeshFilesOptions {
   status(): Later<MeshStatus>;
   members(): readonly MemberStatus[];
-  /** How the copies that both nodes have are to each other, by the volume's name. */
+  /** The status of a member's replicas, by the volume's name. */
   copiesWith(node: string): Later<Readonly<Record<string, CopyStatus>>>;
-  /** How long a member takes to answer now, ms. */
+  /** Measures the round-trip time to a member, ms. */
   ping(node: string, call: Call): Promise<number>;
   voters(): Promise<object>;
   dag(): readonly object[];
@@ -20,7 +20,7 @@ export interface MeshFilesOptions {
   readonly events: Feed;
 }
 
-/** `/mesh`: who belongs to the mesh, how each is reached, and what is shared; and the lines that change that. */
+/** `/mesh`: the members, how each is reached, the shared volumes, and the control file that changes them. */
 export function meshFiles(options: MeshFilesOptions): CtlTree {
   const peer = ({ name, ...member }: MemberStatus): CtlTree => ({
     addrs: { text: () => member.address === undefined ? "" : `${member.address}\n` },
@@ -39,7 +39,7 @@ export function meshFiles(options: MeshFilesOptions): CtlTree {
     ...both("members", () => options.members()),
     ...both("voters", () => options.voters()),
     ...both("dag", () => options.dag()),
-    // Each read of it tries all ways anew.
+    // Each read probes the network again.
     ...both("netcheck", () => options.netcheck()),
     metrics: { text: async () => metricsText(await options.status()) },
     ctl: { mode: 0o600, text: () => "", command: (line, call) => options.command(line, call) },
@@ -52,7 +52,7 @@ export function meshFiles(options: MeshFilesOptions): CtlTree {
   };
 }
 
-/** A file for people, and its twin for programs. */
+/** `NAME` as text, and `NAME.json`. */
 function both(name: string, value: () => Later<object>): Record<string, CtlFile> {
   return {
     [name]: { text: async () => linesOf(await value()).join("\n") + "\n" },
@@ -60,7 +60,7 @@ function both(name: string, value: () => Later<object>): Record<string, CtlFile>
   };
 }
 
-/** `KEY VALUE` for each value; what is in a list has a line of its own, with `KEY=VALUE` for all that it has. */
+/** One line `KEY VALUE` for each property. Each object in a list gets its own line of `KEY=VALUE` pairs. */
 function linesOf(value: object): string[] {
   if (Array.isArray(value)) return value.map((one) => inLine(one));
   return Object.entries(value).flatMap(([key, one]) =>

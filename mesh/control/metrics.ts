@@ -2,7 +2,7 @@ import type { MeshStatus } from "./status.ts";
 
 type Labels = Readonly<Record<string, string>>;
 
-/** What Prometheus reads: https://prometheus.io/docs/instrumenting/exposition_formats/ */
+/** The text format of Prometheus: https://prometheus.io/docs/instrumenting/exposition_formats/ */
 export function metricsText({ mesh, node, members, volumes }: MeshStatus): string {
   const others = members.filter(({ way }) => way !== "self");
   const copies = volumes.flatMap(({ name, here }) =>

@@ -1,8 +1,8 @@
-/** After so long it is worth saying again, ms. */
+/** A message is repeated after this long. */
 const AGAIN_MS = 10 * 60_000;
 const TEXTS_MAX = 1000;
 
-/** What is tried again and again fails for the same reason, which is said once in a while. */
+/** Suppresses repeated log messages: a retry loop fails for the same reason each time. */
 export class RecentMessages {
   readonly #recentMs = new Map<string, number>();
 

@@ -14,10 +14,10 @@ export interface MemberStatus {
   readonly way: "self" | Peer["way"];
   readonly address?: string;
   readonly latencyMs?: number;
-  /** Since when `way` is so. */
+  /** When `way` last changed. */
   readonly since?: string;
   readonly version?: string;
-  /** What keeps the two apart. */
+  /** Why it cannot be reached or trusted. */
   readonly trouble?: string;
 }
 
@@ -31,9 +31,9 @@ export interface MeshStatus {
   readonly addresses: readonly string[];
   /** Why other nodes cannot connect to this one, or not at every address. */
   readonly listenTrouble?: string;
-  /** Members through whom one can join who does not reach this node, for invitations. */
+  /** For invitations: the members through which a new node can join if it cannot reach this one. */
   readonly entrances: readonly string[];
-  /** The TCP port to forward to this node, where neither it nor a member that relays has a public address. */
+  /** The TCP port to forward to this node, if neither it nor a relaying member has a public address. */
   readonly forward?: number;
   readonly members: readonly MemberStatus[];
   readonly volumes: readonly VolumeStatus[];
@@ -90,7 +90,7 @@ export function memberStatus(mesh: RunningMesh): MemberStatus[] {
 function forwardOf({ addresses, entrances }: RunningMesh): Pick<MeshStatus, "forward"> {
   if (addresses.length === 0 || entrances.length > 0 || isOpen(addresses)) return {};
   const tcp = addresses.map((text) => parseAddress(text)).filter((address) => address.net === "tcp");
-  // Whoever announces a host name has seen to it.
+  // A node that announces a host name is assumed to be reachable under it.
   return tcp.every(({ host }) => /^[\d.]+$|:/.test(host)) ? { forward: tcp[0]?.port } : {};
 }
 

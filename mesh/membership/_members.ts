@@ -5,7 +5,7 @@ import { MeshFolder } from "./mesh_folder.ts";
 
 const now = () => Math.floor(Date.now() / 1000);
 
-/** Two members, of which the second one knows all that it had to, to join. */
+/** A founder and a member that has just joined. */
 export function twoMembers(role: Role = "member"): [KeptMembership, KeptMembership] {
   const alpha = new KeptMembership(new MeshFolder("a", new SimulatedDisk()), "new");
   const recovery = recoverySigner(recoveryText(new Uint8Array(16))).key;
@@ -13,7 +13,7 @@ export function twoMembers(role: Role = "member"): [KeptMembership, KeptMembersh
   return [alpha, joinedAt(alpha, "beta", role)];
 }
 
-/** A new member that `inviter` lets in. No other member hears of it. */
+/** A new member that `inviter` admits. No other member hears of it. */
 export function joinedAt(inviter: KeptMembership, name: string, role: Role = "member"): KeptMembership {
   const secret = new Uint8Array(16).fill(name.charCodeAt(0));
   inviter.write(invite(secret, { role, expires: now() + 1000, uses: 1 }));

@@ -5,15 +5,15 @@ import { KeptMembership } from "./kept_membership.ts";
 import { MeshFolder } from "./mesh_folder.ts";
 
 export interface Founding {
-  /** Of the mesh. */
+  /** The mesh's name. */
   readonly mesh: string;
-  /** Of this node in it. */
+  /** This node's name in it. */
   readonly node: string;
-  /** The public half of the key on paper. */
+  /** The public half of the recovery key. */
   readonly recovery: Key;
 }
 
-/** Founds a mesh with this home as its only member. EEXIST where it is in one. The caller holds the home. */
+/** Founds a mesh with this home as its only member. Throws EEXIST if it is in one. The caller holds the home's lock. */
 export function foundMesh(home: string, { mesh, node, recovery }: Founding): KeptMembership {
   checkInNoMesh(home);
   for (const [of, name] of [["mesh", mesh], ["node", node]]) {
@@ -35,7 +35,7 @@ export function checkInNoMesh(home: string): void {
   const folder = MeshFolder.of(home);
   if (!folder.exists) return;
   const kept = new KeptMembership(folder);
-  // A key that was removed stays removed, and one that two homes have is of no use: in what comes next the node is somebody else.
+  // A removed key stays removed, and a forked one is useless. So the node drops it, and goes on with a new identity.
   if (kept.self?.removed || kept.self?.isForked) return folder.remove();
   const { name } = kept.membership;
   throw new NineError("EEXIST", `This node is in the mesh ${name} already: lux9 mesh leave takes it out`);

@@ -1,12 +1,12 @@
 import { type Duplex, NineError } from "../../9p/mod.ts";
 import { FrameReader } from "../../lib/frame_reader.ts";
 
-/** `length[4] kind[1]` and `length` bytes. */
+/** A frame is `length[4] kind[1]` and `length` bytes. */
 const HEAD_BYTES = 5;
 const READ_BYTES = 64 * 1024;
-/** Whoever takes nothing of what is written to it for so long is let go, ms. */
+/** The stream is closed if the peer takes this long to accept a frame. */
 const WRITE_MS = 30_000;
-/** Of one that does not take them, bytes. */
+/** The stream is closed if more than this waits to be sent. */
 const WAITING_BYTES_MAX = 16 * 1024 * 1024;
 
 export interface Frame {
@@ -14,14 +14,14 @@ export interface Frame {
   readonly payload: Uint8Array;
 }
 
-/** Frames over a stream to another node. Whoever breaks the protocol or holds still for too long loses the stream. */
+/** Frames over a stream to another node. A peer that breaks the protocol, or reads too slowly, loses the stream. */
 export class FrameStream {
   readonly #duplex: Duplex;
   readonly #payloadBytesMax: number;
   #writing: Promise<void> = Promise.resolve();
   #waitingBytes = 0;
   #isClosed = false;
-  /** What comes, in one go: bytes of the next frame may be here with those of the last. */
+  /** One generator for all readers, because a read may return the start of the next frame too. */
   readonly #incoming: AsyncGenerator<Frame>;
 
   constructor(duplex: Duplex, payloadBytesMax: number) {
@@ -34,7 +34,7 @@ export class FrameStream {
     return this.#isClosed;
   }
 
-  /** Until the stream ends. Throws EPROTO for a frame that is too long, before there is room for it. */
+  /** Yields frames until the stream ends. Throws EPROTO for a frame that is too long, before allocating it. */
   [Symbol.asyncIterator](): AsyncGenerator<Frame> {
     return this.#incoming;
   }
@@ -60,7 +60,7 @@ export class FrameStream {
     }
   }
 
-  /** The next one. Throws EPROTO where there is none, and the reason of the signal. */
+  /** The next frame. Throws EPROTO if the stream has ended, or the signal's reason. */
   async next(signal: AbortSignal): Promise<Frame> {
     const close = () => this.close();
     signal.addEventListener("abort", close, { once: true });
@@ -77,7 +77,7 @@ export class FrameStream {
     throw new NineError("EPROTO", "The other node closed the connection without an answer");
   }
 
-  /** Resolves when the stream has taken it. EPIPE once it is closed, or where too much waits. */
+  /** Resolves when the stream has accepted the frame. Rejects with EPIPE once it is closed, or if too much is queued. */
   send(kind: number, payload: Uint8Array): Promise<void> {
     if (this.#waitingBytes > WAITING_BYTES_MAX) this.close();
     const bytes = new Uint8Array(HEAD_BYTES + payload.byteLength);

@@ -3,7 +3,7 @@ import { type Duplex, Errno, errnoOf } from "../../9p/mod.ts";
 import { duplexPair } from "../copies/wire/_duplex_pair.ts";
 import { FrameStream } from "./frame_stream.ts";
 
-/** A stream that gives its bytes in such pieces. */
+/** A stream that returns its bytes in pieces of that length. */
 function inPieces(bytes: Uint8Array, length: number): Duplex {
   let at = 0;
   return {
@@ -18,7 +18,7 @@ function inPieces(bytes: Uint8Array, length: number): Duplex {
   };
 }
 
-Deno.test("FrameStream: frames come whole, in whatever pieces their bytes do", async () => {
+Deno.test("FrameStream: assembles frames from pieces of any length", async () => {
   const bytes = Uint8Array.of(2, 0, 0, 0, 7, 1, 2, 0, 0, 0, 0, 8, 1, 0, 0, 0, 9, 3);
   for (let length = 1; length <= bytes.byteLength; length++) {
     const frames = await Array.fromAsync(new FrameStream(inPieces(bytes, length), 100));
@@ -26,12 +26,12 @@ Deno.test("FrameStream: frames come whole, in whatever pieces their bytes do", a
   }
 });
 
-Deno.test("FrameStream: a frame that is too long is refused by its head", async () => {
+Deno.test("FrameStream: refuses a frame that is too long by its header", async () => {
   const stream = new FrameStream(inPieces(Uint8Array.of(101, 0, 0, 0, 1), 5), 100);
   await assert.rejects(Array.fromAsync(stream), (thrown) => errnoOf(thrown) === Errno.EPROTO);
 });
 
-Deno.test("FrameStream: two that follow each other are taken one by one, and a wait can end", async () => {
+Deno.test("FrameStream: returns consecutive frames one by one, and a signal aborts the wait", async () => {
   const [here, there] = duplexPair();
   const [one, other] = [new FrameStream(here, 100), new FrameStream(there, 100)];
   const signal = AbortSignal.timeout(10_000);

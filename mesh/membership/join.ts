@@ -6,16 +6,16 @@ import { FrameStream } from "./frame_stream.ts";
 import type { KeptMembership } from "./kept_membership.ts";
 import { MESSAGE_BYTES_MAX } from "./member_protocol.ts";
 
-/** What goes over a stream of the kind `join`: a request, then operations and an end, or why not. */
+/** The frames of a `join` stream: a request, then the operations and an end, or a refusal. */
 const JOIN = { request: 1, operations: 2, end: 3, refused: 4 } as const;
-/** A message of operations is no longer. */
+/** Enough for a request, and for one message of operations. */
 const REQUEST_BYTES_MAX = 64 * 1024;
-/** How long a node that wants to join may take for its request, ms. */
+/** How long a joining node may take to send its request. */
 const REQUEST_MS = 10_000;
-/** How long it takes to hear all that the mesh has agreed on, ms. */
+/** How long a join may take, with the transfer of all operations. */
 const JOIN_MS = 60_000;
 
-/** Joins by a line: connects to who made it, and takes over what the mesh has agreed on. Throws why that is not to be. */
+/** Joins by an invitation: connects to the inviter, and receives the mesh's operations. Throws if that fails. */
 export async function joinBy(
   line: InvitationLine,
   name: string,
@@ -56,7 +56,10 @@ async function reached(net: Net, { inviter, addresses }: InvitationLine, signal:
   }
 }
 
-/** Lets a node in that shows an invitation, and tells it all; or tells it why not. One that takes itself for a member may tell what it knows instead. */
+/**
+ * Admits a node with a valid invitation and sends it all operations, or sends the refusal. A node that considers itself a
+ * member may use the stream to ask why it is refused.
+ */
 export async function letIn({ key, duplex }: PeerStream, kept: KeptMembership): Promise<void> {
   const stream = new FrameStream(duplex, REQUEST_BYTES_MAX);
   try {
@@ -65,7 +68,7 @@ export async function letIn({ key, duplex }: PeerStream, kept: KeptMembership): 
     if (kind === REFUSAL.operations) return await tellWhyRefused(stream, key, kept, first);
     if (kind !== JOIN.request) throw new NineError("EPROTO", "No request to join");
     try {
-      // Whoever lost the answer asks again.
+      // A node that lost the answer asks again.
       if (!isIn(kept, key)) kept.write(admit(payload, key, kept.membership, Math.floor(Date.now() / 1000)));
     } catch (thrown) {
       if (errnoOf(thrown) === Errno.EACCES) {
@@ -75,7 +78,7 @@ export async function letIn({ key, duplex }: PeerStream, kept: KeptMembership): 
     }
     for (const message of kept.tell()) await stream.send(JOIN.operations, message);
     await stream.send(JOIN.end, new Uint8Array());
-    // It closes when it has read everything.
+    // The joining node closes the stream when it has read everything.
     await stream.next(AbortSignal.timeout(REQUEST_MS)).catch(() => {});
   } finally {
     stream.close();

@@ -4,7 +4,7 @@ import { KeptMembership } from "./kept_membership.ts";
 import { MeshFolder } from "./mesh_folder.ts";
 import { type MeshConfig, RunningMesh } from "./running_mesh.ts";
 
-/** Joins with a home on which no node runs, and gives the names of the mesh and of the node in it. The caller holds the home. */
+/** Joins with a home on which no node runs. Returns the names of the mesh and the node. The caller holds the home's lock. */
 export async function joinWithoutNode(
   home: string,
   line: string,

@@ -14,16 +14,16 @@ import {
 } from "../member/mod.ts";
 import type { MeshFolder } from "./mesh_folder.ts";
 
-/** What others said is written this much later, ms. */
+/** Operations from peers are saved after this delay, in one batch. */
 const KEEP_MS = 500;
 
-/** What the members have agreed on, kept in the home: what this node says is on disk before anybody is told. */
+/** The mesh's operations, stored in the home. This node's own operation is on disk before any peer hears of it. */
 export class KeptMembership {
   readonly #folder: MeshFolder;
   readonly #operations: Operations;
   readonly #signer: Signer;
   readonly secret: string;
-  /** What was wrong with the file, for people. */
+  /** What was wrong with the file, for the log. */
   readonly trouble: string | undefined;
   #keeping: ReturnType<typeof setTimeout> | undefined;
   #writing: Promise<void> = Promise.resolve();
@@ -32,7 +32,7 @@ export class KeptMembership {
   /** Operations were added, by this node or from a peer. */
   readonly added = new Subscribers<[added: readonly Operation[], isOwn: boolean]>();
 
-  /** Throws ENOENT where the home is in no mesh, unless it is to be in a new one, or in that of the given id. */
+  /** Throws ENOENT if the home is in no mesh, unless it is founding one or joining the one with that id. */
   constructor(folder: MeshFolder, joining?: "new" | OperationId) {
     this.#folder = folder;
     this.#operations = new Operations(joining === "new" ? undefined : joining);
@@ -57,7 +57,7 @@ export class KeptMembership {
     return this.#signer.key;
   }
 
-  /** To be read only. */
+  /** Callers must not change them. */
   get operations(): Operations {
     return this.#operations;
   }
@@ -66,18 +66,18 @@ export class KeptMembership {
     return this.#operations.membership;
   }
 
-  /** This node; undefined before it is let in. */
+  /** This node as a member; undefined before it is admitted. */
   get self(): Member | undefined {
     if (this.#operations.size === 0) return undefined;
     return this.membership.members.get(this.key) ?? this.#operations.annulled(this.key);
   }
 
-  /** Those that belong to the mesh now, the most senior first. */
+  /** The current members, the most senior first. */
   get members(): Member[] {
     return [...this.membership.members.values()].filter(({ removed }) => removed === undefined);
   }
 
-  /** The member of that name. ENOENT with those that there are. */
+  /** The member of that name. Throws ENOENT with the names that exist. */
   named(name: string): Member {
     const found = this.members.find((one) => one.name === name);
     if (found !== undefined) return found;
@@ -85,15 +85,15 @@ export class KeptMembership {
     throw new NineError("ENOENT", `The mesh has no member ${JSON.stringify(name)}; it has ${names}`);
   }
 
-  /** Says something to the mesh as this node, or as whoever else signs. Throws EACCES where it may not. */
+  /** Signs and adds an operation, by default with this node's key. Throws EACCES if the signer may not. */
   write(body: Body, signer: Signer = this.#signer): void {
     const written = this.#operations.write(body, signer, Math.floor(Date.now() / 1000));
-    // Whoever forgets what it said, and says something else, is taken for two.
+    // A node that lost an operation in a crash and signed another in its place would look like a fork.
     this.keep();
     this.added.emit(written, true);
   }
 
-  /** Takes what another node says; EPROTO for what no member says. */
+  /** Takes a peer's message. Throws EPROTO for an invalid one. */
   receive(message: Uint8Array): Received {
     const received = this.#operations.receive(message);
     if (received.added.length > 0) {
@@ -103,19 +103,19 @@ export class KeptMembership {
     return received;
   }
 
-  /** All that is known is on disk when it returns. Who has not been let in is in no mesh yet. */
+  /** Saves all operations durably. Does nothing before the node is admitted, as the home is in no mesh until then. */
   keep(): void {
     if (this.self !== undefined) this.#folder.keep(this.#operations);
   }
 
-  /** Writes what is not on disk yet. */
+  /** Saves the operations that are not on disk yet. */
   async close(): Promise<void> {
     clearTimeout(this.#keeping);
     if (this.#keeping !== undefined) await this.#keepLater();
     await this.#writing;
   }
 
-  /** Others have it, too, and much of it comes at once. */
+  /** Received operations can wait: peers have them too, and they come in bursts. */
   #keepSoon(): void {
     if (this.self === undefined) return;
     this.#keeping ??= setTimeout(() => void this.#keepLater(), KEEP_MS);
@@ -132,12 +132,12 @@ export class KeptMembership {
     return this.#operations.hello();
   }
 
-  /** Messages with these operations; with all where none are given. */
+  /** Packs these operations, by default all, into messages. */
   tell(operations: Iterable<Operation> = this.#operations): Uint8Array[] {
     return this.#operations.tell(operations);
   }
 
-  /** Messages for one that asks why this node does not connect with it. */
+  /** The messages for a node that asks why this one refuses it. */
   tellWhy(key: Key): Uint8Array[] {
     return this.#operations.tellWhy(key);
   }

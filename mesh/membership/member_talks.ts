@@ -106,19 +106,19 @@ export class MemberTalks {
     }
   }
 
-  /** Tells everybody what this node has just said. */
+  /** Sends this node's new operations to all connected members. */
   tell(written: readonly Operation[]): void {
     const messages = this.#options.kept.tell(written);
     for (const message of messages) this.#sendAll(MEMBER.operations, message);
   }
 
-  /** Resolves when everybody has taken what was said, or after a moment. */
+  /** Resolves when every connected member has processed all earlier messages, or its ping has timed out. */
   async told(): Promise<void> {
     const streams = [...this.#streams.keys()];
     await Promise.allSettled(streams.map((key) => this.ping(key, key)));
   }
 
-  /** Soon asks everybody whether they have what came here from somebody. */
+  /** Soon sends this node's heads to all members, so that those who lack the received operations get them. */
   compare(): void {
     this.#comparing ??= setTimeout(() => {
       this.#comparing = undefined;
@@ -126,7 +126,7 @@ export class MemberTalks {
     }, COMPARE_MS);
   }
 
-  /** Tells everybody how this node is now. */
+  /** Sends this node's current `About` to all members. */
   renew(): void {
     this.#sendAll(MEMBER.about, this.#about());
   }
@@ -158,7 +158,7 @@ function parseAbout(payload: Uint8Array): About {
   }
 }
 
-/** Why two versions of lux9 do not understand each other; undefined where they do. */
+/** Why the protocols of two versions are incompatible; undefined if they are compatible. */
 export function versionTrouble({ protocol, version }: About): string | undefined {
   if (protocol === MEMBER_PROTOCOL) return undefined;
   const which = protocol > MEMBER_PROTOCOL ? "this node" : "that node";

@@ -33,7 +33,7 @@ function twoNodes(): [Node, Node] {
   return [node(alpha), node(beta)];
 }
 
-Deno.test("MemberTalks: what one member says the other has soon, and each knows of what version the other is", async () => {
+Deno.test("MemberStreams: an operation of one member reaches the other, and each learns the other's version", async () => {
   const [alpha, beta] = twoNodes();
   const [here, there] = duplexPair();
   const talks = [alpha.talks.talk(beta.kept.key, here), beta.talks.talk(alpha.kept.key, there)];
@@ -48,7 +48,7 @@ Deno.test("MemberTalks: what one member says the other has soon, and each knows 
   assert.deepEqual([...alpha.troubles, ...beta.troubles], []);
 });
 
-Deno.test("MemberTalks: a member that says what none says loses the stream, and a later version's words are passed over", async () => {
+Deno.test("MemberStreams: a protocol violation closes the stream, and frames of a later version are ignored", async () => {
   const [alpha, beta] = twoNodes();
   for (
     const [kind, text, reason] of [

@@ -7,29 +7,29 @@ import { errnoOf, NineError, reasonOf } from "../../os/mod.ts";
 import { type Disk, realDisk } from "../../state/disk/mod.ts";
 import { type LocalSettings, NO_SETTINGS, parseSettings } from "./local_settings.ts";
 
-/** The member's secret, PKCS#8 as PEM. It stays the same as long as the node is in the mesh. */
+/** The member's secret key, PKCS#8 as PEM. It stays the same as long as the node is in the mesh. */
 const KEY = "key";
-/** What the mesh has agreed on, as far as this node has heard. */
+/** The mesh's signed operations, as far as this node knows them. */
 const OPERATIONS = "operations";
-/** What this node alone decides. */
+/** This node's `LocalSettings`. */
 const SETTINGS = "settings.json";
 
-/** The first line of the file with operations: who reads it knows what follows. */
+/** The first line of the operations file, with its format's version. */
 const HEADER = "lux9 mesh operations 1\n";
 const SUM_BYTES = 32;
 const FILE_BYTES_MAX = 256 * 1024 * 1024;
 
 export interface KeptOperations {
-  /** Each as its writer signed it, in the order in which they were kept. */
+  /** The signed bytes of each, in the order in which they were stored. */
   readonly operations: readonly Uint8Array[];
-  /** Why there may be fewer than were kept. */
+  /** Set if the file is damaged, so that operations may be missing. */
   readonly damage?: string;
 }
 
-/** What a home keeps of its mesh. Each file is written whole beside the old one, and takes its place once it is on disk. */
+/** The folder `mesh` of a home. Each file is replaced atomically and durably. */
 export class MeshFolder {
   readonly #disk: Disk;
-  /** How often operations were kept at once. */
+  /** The number of calls of `save`, by which `saveLater` sees that it was overtaken. */
   #kept = 0;
 
   constructor(readonly path: string, disk: Disk = realDisk(path)) {
@@ -45,7 +45,7 @@ export class MeshFolder {
     return existsSync(join(this.path, OPERATIONS));
   }
 
-  /** The member's secret key; made where there is none. */
+  /** The member's secret key, which is created if it is missing. */
   secret(): string {
     this.#disk.makeFolder("");
     const found = this.#read(KEY);
@@ -78,13 +78,13 @@ export class MeshFolder {
     };
   }
 
-  /** All of them: what is not among them is gone. On disk when it returns. */
+  /** Replaces the stored operations by these, and blocks until they are on disk. */
   keep(operations: Iterable<Operation>): void {
     this.#kept++;
     this.#write(OPERATIONS, fileOf(operations));
   }
 
-  /** The same without blocking, for what others have too. Nothing happens where `keep` was faster, which had all of it. */
+  /** `save` without blocking, for operations that peers have too. It gives way to a `save` that came meanwhile. */
   async keepLater(operations: Iterable<Operation>): Promise<void> {
     const kept = this.#kept;
     const next = `${OPERATIONS}.later`;
@@ -101,7 +101,7 @@ export class MeshFolder {
     await this.#disk.syncFolder("");
   }
 
-  /** A damaged file is as good as none: nothing in it is worth more than a node that starts. */
+  /** A damaged file counts as missing: nothing in it is worth refusing to start. */
   settings(): LocalSettings {
     const file = this.#read(SETTINGS);
     return file === undefined ? NO_SETTINGS : parseSettings(new TextDecoder().decode(file));
@@ -111,9 +111,9 @@ export class MeshFolder {
     this.#write(SETTINGS, new TextEncoder().encode(`${JSON.stringify(settings, null, 2)}\n`));
   }
 
-  /** The node is in no mesh from now on. Its key goes too: in another mesh it is somebody else. */
+  /** Takes the home out of its mesh. The key is deleted too: in another mesh the node has a new identity. */
   remove(): void {
-    // The one that says that there is a mesh goes first.
+    // The operations go first: their file marks the home as being in a mesh.
     for (const name of [OPERATIONS, SETTINGS, KEY]) {
       if (this.#disk.list("").includes(name)) this.#disk.remove(name);
     }
@@ -172,7 +172,7 @@ function sumOf(bytes: Uint8Array): Uint8Array {
   return createHash("sha256").update(bytes).digest();
 }
 
-/** As many as are whole. */
+/** Stops at a truncated frame. */
 function* framesIn(bytes: Uint8Array): Generator<Uint8Array> {
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
   for (let at = 0; at + 4 <= bytes.byteLength;) {

@@ -12,7 +12,7 @@ function founded(secret: string): Operations {
   return operations;
 }
 
-Deno.test("MeshFolder: after a loss of power at any moment there is what was kept, whole, with the same key", () => {
+Deno.test("MeshFolder: after a power loss at any moment, the saved operations and the key are intact", () => {
   const disk = new SimulatedDisk();
   const folder = new MeshFolder("mesh", disk);
   const secret = folder.secret();
@@ -30,7 +30,7 @@ Deno.test("MeshFolder: after a loss of power at any moment there is what was kep
   assert.equal(first.length + 1, both.length);
 });
 
-Deno.test("MeshFolder: what is written later never takes the place of what was kept meanwhile", async () => {
+Deno.test("MeshFolder: a delayed save never replaces a newer one", async () => {
   const disk = new SimulatedDisk();
   const folder = new MeshFolder("mesh", disk);
   const secret = folder.secret();
@@ -45,7 +45,7 @@ Deno.test("MeshFolder: what is written later never takes the place of what was k
   assert.deepEqual(disk.list("").sort(), ["key", "operations"]);
 });
 
-Deno.test("MeshFolder: a full disk leaves what was there, and says which file", () => {
+Deno.test("MeshFolder: a full disk leaves the old file, and the error names it", () => {
   const disk = new SimulatedDisk();
   const folder = new MeshFolder("mesh", disk);
   const operations = founded(folder.secret());
@@ -56,7 +56,7 @@ Deno.test("MeshFolder: a full disk leaves what was there, and says which file", 
   assert.deepEqual(folder.operations(), before);
 });
 
-Deno.test("MeshFolder: damage is told, and what is whole is given; a later version's file is left alone", () => {
+Deno.test("MeshFolder: reports damage and returns the intact operations; leaves a later version's file alone", () => {
   const disk = new SimulatedDisk();
   const folder = new MeshFolder("mesh", disk);
   const operations = founded(folder.secret());
@@ -70,7 +70,7 @@ Deno.test("MeshFolder: damage is told, and what is whole is given; a later versi
   assert.throws(() => folder.operations(), /another version/);
 });
 
-Deno.test("MeshFolder: settings that cannot be read are as good as none", () => {
+Deno.test("MeshFolder: unreadable settings count as missing", () => {
   const disk = new SimulatedDisk();
   const folder = new MeshFolder("mesh", disk);
   folder.secret();

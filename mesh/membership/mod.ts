@@ -1,6 +1,6 @@
 /**
- * A node as a member of its mesh: its key, what the members have agreed on, and whom it reaches. It knows nothing of files; those come in as parts
- * (`MeshPart`).
+ * A node as a member of its mesh: its key, the stored operations, and its connections to the other members. It knows no
+ * files: shared volumes and peers' trees attach to it as a `MeshPart`.
  *
  * @module
  */

@@ -3,17 +3,17 @@ import type { Key } from "../member/mod.ts";
 
 const FIRST_MS = 500;
 const LAST_MS = 30_000;
-/** What lasted so long was no failure to begin with, ms. */
+/** A connection that lasted this long resets the back-off. */
 const HELD_MS = 10_000;
 
-/** Does something with each member that is there, again and again: it ends with the connection. */
+/** Keeps a connection to each of some members: dials again, with back-off, whenever one ends. */
 export class Redial {
   readonly #stops = new Map<Key, AbortController>();
 
-  /** `act` resolves or rejects when the connection that it has made has ended. */
+  /** `act` dials, and settles when that connection has ended. */
   constructor(readonly act: (key: Key, signal: AbortSignal) => Promise<void>) {}
 
-  /** Does nothing for one that it is doing that with. */
+  /** Does nothing if this member is already being redialled. */
   start(key: Key): void {
     if (this.#stops.has(key)) return;
     const stop = new AbortController();
@@ -21,7 +21,7 @@ export class Redial {
     void this.#run(key, stop.signal);
   }
 
-  /** From now on it does that with these, and with nobody else. */
+  /** Redials these members, and stops redialling all others. */
   only(keys: readonly Key[]): void {
     for (const key of [...this.#stops.keys()]) if (!keys.includes(key)) this.stop(key);
     for (const key of keys) this.start(key);
@@ -40,11 +40,11 @@ export class Redial {
     let failures = 0;
     while (!signal.aborted) {
       const started = performance.now();
-      // Why it failed is told by who connects.
+      // `act` reports its own failures.
       await this.act(key, signal).catch(() => {});
       if (signal.aborted) return;
       failures = performance.now() - started > HELD_MS ? 1 : failures + 1;
-      // Two that lost each other do not call at the same moment for ever.
+      // The jitter keeps nodes from dialling in lockstep.
       await pause(
         backOffMs({ firstMs: FIRST_MS, lastMs: LAST_MS }, failures) * (0.5 + Math.random()),
         signal,

@@ -6,19 +6,19 @@ import { FrameStream } from "./frame_stream.ts";
 import type { KeptMembership } from "./kept_membership.ts";
 import { MESSAGE_BYTES_MAX } from "./member_protocol.ts";
 
-/** What goes over a stream of the kind `join` from somebody who takes itself for a member: all it knows, then an end; and the same back. */
+/** The frames of a `join` stream from a refused member: all its operations, then an end; and the same in return. */
 export const REFUSAL = { operations: 5, end: 6 } as const;
-/** How long either side may take for its next message, ms. */
+/** How long either side may take for its next message. */
 const MESSAGE_MS = 10_000;
 /**
- * An unknown key may have joined while this node was away, and proves it by signed operations. Keys cost nothing, so they
- * are heard one at a time, and share one budget.
+ * An unknown key may have joined while this node was away, and proves that by signed operations. Keys cost nothing to make,
+ * so unknown ones are served one at a time, and share one time budget.
  */
 const strangers = { isHeard: false, budget: new TimeBudget() };
 
 /**
- * Tells a member all that this node knows of the mesh, as it does not let this node in, and hears why. So two parts of a mesh that removed each other's members become one again, and who was removed while away
- * hears of it.
+ * Sends all operations to a member that refuses this node, and receives the reason. This reunites two partitions that
+ * removed each other's members, and tells a node that it was removed while away.
  */
 export async function askWhyRefused(duplex: Duplex, kept: KeptMembership): Promise<void> {
   const stream = new FrameStream(duplex, MESSAGE_BYTES_MAX);
@@ -32,7 +32,7 @@ export async function askWhyRefused(duplex: Duplex, kept: KeptMembership): Promi
   }
 }
 
-/** Answers why this node does not connect with that key: who was removed hears of nothing later. */
+/** Answers why this node refuses that key. A removed member gets no operations from after its removal. */
 export async function tellWhyRefused(
   stream: FrameStream,
   key: Key,
@@ -49,11 +49,11 @@ export async function tellWhyRefused(
   }
   for (const message of kept.tellWhy(key)) await stream.send(REFUSAL.operations, message);
   await stream.send(REFUSAL.end, new Uint8Array());
-  // It closes when it has read everything.
+  // The asking node closes the stream when it has read everything.
   await stream.next(AbortSignal.timeout(MESSAGE_MS)).catch(() => {});
 }
 
-/** Takes operations until the end of them. */
+/** Receives operations until the end frame. */
 async function take(
   stream: FrameStream,
   kept: KeptMembership,

@@ -5,7 +5,7 @@ import { askWhyRefused } from "./refusal.ts";
 import { letIn } from "./join.ts";
 import type { KeptMembership } from "./kept_membership.ts";
 
-/** The first one asks the second why it is not let in. */
+/** The first member asks the second why it is refused. */
 async function ask(asks: KeptMembership, answers: KeptMembership): Promise<void> {
   const [here, there] = duplexPair();
   const answered = letIn({ key: asks.key, kind: "join", duplex: there, from: "here" }, answers);
@@ -16,7 +16,7 @@ async function ask(asks: KeptMembership, answers: KeptMembership): Promise<void>
 const removed = ({ membership }: KeptMembership) =>
   [...membership.members.values()].filter(({ removed }) => removed).map(({ name }) => name);
 
-Deno.test("askWhyRefused: who was removed while away hears of it, and of nothing that came later", async () => {
+Deno.test("askWhyRefused: a member that was removed while away learns of that, and of nothing later", async () => {
   const [alpha, beta] = twoMembers();
   alpha.write({ kind: "remove", member: beta.key, counts: [] });
   alpha.write({ kind: "share", volume: "v", name: "plans", isReadOnly: false });
@@ -25,7 +25,7 @@ Deno.test("askWhyRefused: who was removed while away hears of it, and of nothing
   assert.equal(beta.membership.volumes.size, 0);
 });
 
-Deno.test("askWhyRefused: who was removed by somebody that it has removed, and is senior to, is in again", async () => {
+Deno.test("askWhyRefused: of two admins that removed each other concurrently, the senior one is a member again", async () => {
   const [alpha, beta] = twoMembers("admin");
   beta.write({ kind: "remove", member: alpha.key, counts: [] });
   alpha.write({ kind: "remove", member: beta.key, counts: [] });
@@ -33,7 +33,7 @@ Deno.test("askWhyRefused: who was removed by somebody that it has removed, and i
   assert.deepEqual([removed(alpha), removed(beta)], [["beta"], ["beta"]]);
 });
 
-Deno.test("askWhyRefused: who was removed says so to a member that had not heard", async () => {
+Deno.test("askWhyRefused: a removed member passes its removal on to a member that had not heard of it", async () => {
   const [alpha, beta] = twoMembers("admin");
   beta.write({ kind: "remove", member: alpha.key, counts: [] });
   await ask(alpha, beta);
@@ -44,13 +44,13 @@ Deno.test("askWhyRefused: who was removed says so to a member that had not heard
   assert.deepEqual(removed(gamma), ["beta"]);
 });
 
-Deno.test("askWhyRefused: who joined while a member was away proves it without its inviter", async () => {
+Deno.test("askWhyRefused: a node that joined while a member was away proves that without its inviter", async () => {
   const [alpha, beta] = twoMembers();
   await ask(joinedAt(alpha, "gamma"), beta);
   assert.deepEqual(beta.members.map(({ name }) => name), ["alpha", "beta", "gamma"]);
 });
 
-Deno.test("askWhyRefused: who was let in by a removed admin hears that it is out, and of nothing later", async () => {
+Deno.test("askWhyRefused: a node admitted by a removed admin learns that it is out, and of nothing later", async () => {
   const [alpha, beta] = twoMembers("admin");
   alpha.write({ kind: "remove", member: beta.key, counts: [] });
   alpha.write({ kind: "share", volume: "v", name: "plans", isReadOnly: false });

@@ -10,17 +10,17 @@ import { MemberTalks, type MemberTalksOptions } from "./member_talks.ts";
 import type { MeshFolder } from "./mesh_folder.ts";
 import { Redial } from "./redial.ts";
 
-/** Where a node listens for members, unless lux9.yaml says else. */
+/** The default port for connections of members. */
 const MESH_PORT = 5641;
 
-/** Of a key, in messages of connections. */
+/** The length of the key prefixes in the network's messages. */
 const KEY_DIGITS = 8;
 
-/** How often this node asks a member that does not let it in, ms. */
+/** The interval at which this node asks a member why it is refused. */
 const ASK_MS = 10_000;
 const LOOK_MS = 1000;
 
-/** Of this node, that others are told. */
+/** The most addresses that this node announces. */
 const ADDRESSES_MAX = 32;
 
 /** The key `mesh` of lux9.yaml. */
@@ -32,17 +32,17 @@ export interface MeshConfig {
   readonly bytesPerSecond?: number;
 }
 
-/** What a part of the node does with the members that are there. */
+/** A part of the node that uses the mesh. It implements the events that it needs. */
 export interface MeshPart {
-  /** What the mesh has agreed on has changed, or this node's own settings have. */
+  /** The membership or this node's settings have changed. */
   changed?(): void;
-  /** A member can be reached from now on. */
+  /** A member has become reachable, or is reached another way. */
   met?(member: Member): void;
-  /** It cannot be reached any more. */
+  /** A member has become unreachable. */
   lost?(member: Member): void;
-  /** Takes a stream of a member, where it is for this part. */
+  /** Offers a member's incoming stream. Returns whether this part took it. */
   take?(stream: PeerStream, member: Member): boolean;
-  /** More for what this node tells others. */
+  /** Called before the connections close, in the reverse order of `use`. */
   close?(): void | Promise<void>;
 }
 
@@ -50,11 +50,11 @@ export interface RunningMeshOptions extends Pick<MemberTalksOptions, "onStream" 
   readonly folder: MeshFolder;
   readonly kept: KeptMembership;
   readonly config: MeshConfig | undefined;
-  /** Of lux9. */
+  /** The version of lux9. */
   readonly version: string;
-  /** Something happened that people may want to know of. */
+  /** Called for each entry of `/mesh/events`. */
   onEvent(event: MeshEvent): void;
-  /** Something failed that nobody waits for. */
+  /** Called for a failure in the background. `about` is a member's name, or "mesh". */
   onTrouble(about: string, reason: string): void;
 }
 
@@ -63,7 +63,7 @@ export interface MeshEvent {
   readonly node: string;
 }
 
-/** This node in its mesh: who belongs to it, who is there, and what the node's parts do with them. */
+/** This node in its mesh: it connects to the members, keeps the membership in step with theirs, and informs its parts. */
 export class RunningMesh {
   readonly kept: KeptMembership;
   readonly #options: RunningMeshOptions;
@@ -78,10 +78,10 @@ export class RunningMesh {
   #asking: ReturnType<typeof setInterval> | undefined;
   readonly #askedMs = new Map<Key, number>();
   #settings: LocalSettings;
-  /** Those that belonged to the mesh when somebody last looked. */
+  /** The other members as of the last `#renew`. */
   #known = new Set<Key>();
   #isClosed = false;
-  /** The others are to hear of it before they are gone. */
+  /** Keeps the connections open until the others have received this node's `leave`. */
   #isLeaving = false;
 
   constructor(options: RunningMeshOptions) {
@@ -112,13 +112,13 @@ export class RunningMesh {
     return this.#settings;
   }
 
-  /** Kept in the home when it returns. */
+  /** Saves them durably. */
   set settings(settings: LocalSettings) {
     this.#options.folder.keepSettings(settings);
     this.#settings = settings;
   }
 
-  /** What shared volumes may send to each member. */
+  /** The bandwidth limit of shared volumes for each member. */
   get bytesPerSecond(): number | undefined {
     return this.#config.bytesPerSecond;
   }
@@ -127,7 +127,7 @@ export class RunningMesh {
     return this.#settings.isPaused;
   }
 
-  /** The members and how each is reached; nobody while paused. */
+  /** The other members and how each is reached; empty while paused. */
   get peers(): readonly Peer[] {
     return this.#net?.peers() ?? [];
   }
@@ -137,7 +137,7 @@ export class RunningMesh {
     return this.#net?.addresses() ?? [];
   }
 
-  /** Why other nodes cannot connect to this one, or not at every address, with what helps. */
+  /** Why other nodes cannot connect to this one, or not at every address, and the remedy. */
   get listenTrouble(): string | undefined {
     if (this.#net === undefined) return undefined;
     const failure = this.#net.listenFailure;
@@ -157,7 +157,7 @@ export class RunningMesh {
     return this.#net?.entrances() ?? [];
   }
 
-  /** What a member says of itself, if it was there since this node started. */
+  /** A member's version, abilities and addresses, if it has connected since this node started. */
   about(key: Key): About | undefined {
     return this.#abouts.get(key);
   }
@@ -172,7 +172,7 @@ export class RunningMesh {
     return this.kept.self === undefined ? key : this.kept.membership.members.get(key)?.name ?? key;
   }
 
-  /** The text with names in it, where connections have only the beginnings of keys. */
+  /** Replaces key prefixes in a message by the members' names. */
   withNames(text: string): string {
     if (this.kept.self === undefined) return text;
     let named = text;
@@ -182,14 +182,14 @@ export class RunningMesh {
     return named;
   }
 
-  /** From now on the part hears of members. */
+  /** Attaches a part. */
   use(part: MeshPart): void {
     this.#parts.push(part);
-    // Who joins is in the mesh before its parts are there.
+    // After a join the network is already running, so no `#renew` would follow.
     if (this.#net !== undefined) part.changed?.();
   }
 
-  /** Listens and calls the members, unless this node is paused. */
+  /** Listens and dials the members, unless this node is paused. */
   start(): Promise<void> {
     return this.#reopen();
   }
@@ -203,7 +203,7 @@ export class RunningMesh {
     if (before !== after) await this.#reopen();
   }
 
-  /** Joins by an invitation. Throws why that is not to be; the node is in no mesh then. */
+  /** Joins by an invitation. If that throws, the node is in no mesh. */
   async join(line: InvitationLine, name: string): Promise<void> {
     await this.#open(line.mesh);
     await joinBy(line, name, this.kept, this.#net!);
@@ -224,12 +224,12 @@ export class RunningMesh {
     throw new NineError("ENOTCONN", `${this.nameOf(key)} cannot be reached: ${why}`);
   }
 
-  /** How long a member takes to answer, ms. */
+  /** The round-trip time to a member, ms. */
   async ping(name: string): Promise<number> {
     return await this.#talks.ping(this.kept.named(name).key, name);
   }
 
-  /** Says that this node leaves, and tells whoever is there. */
+  /** Writes this node's `leave`, and waits until the connected members have it. */
   async leave(counts: readonly Count[]): Promise<void> {
     this.#isLeaving = true;
     this.kept.write({ kind: "leave", counts });
@@ -271,7 +271,7 @@ export class RunningMesh {
       secret: this.kept.secret,
       mesh,
       listen: config.listen,
-      // Others know the port of the last time.
+      // Reuses the last port, which the others know.
       port: this.#settings.port ?? (config.listen ? undefined : MESH_PORT),
       announce: config.announce,
       relay: config.relay,
@@ -289,7 +289,7 @@ export class RunningMesh {
     for (const [key, addresses] of Object.entries(this.#settings.addresses)) net.learn(key, addresses);
   }
 
-  /** Whoever does not take this node for a member may know less, or more. */
+  /** A member that refuses this node may lack the operation that admitted it, or know of its removal. */
   async #askWhyRefused(): Promise<void> {
     for (const { key, isRefused } of this.peers) {
       if (!isRefused || performance.now() < (this.#askedMs.get(key) ?? -Infinity) + ASK_MS) continue;
@@ -297,7 +297,7 @@ export class RunningMesh {
       try {
         await askWhyRefused(await this.connect(key, "join"), this.kept);
       } catch {
-        // It is asked again.
+        // It is asked again after ASK_MS.
       }
     }
   }
@@ -323,7 +323,7 @@ export class RunningMesh {
     if (!this.#parts.some((part) => part.take?.(stream, member))) duplex.close();
   }
 
-  /** A member came, went, or is reached another way. */
+  /** A member has connected, gone away, or is reached another way. */
   #moved({ key, way }: Peer): void {
     const member = this.#member(key);
     if (member === undefined || this.#isClosed) return;
@@ -333,7 +333,7 @@ export class RunningMesh {
       for (const part of this.#parts) part.lost?.(member);
       return;
     }
-    // Of two that meet one calls.
+    // The member with the lower key dials.
     if (this.kept.key < key) this.#redial.start(key);
     for (const part of this.#parts) part.met?.(member);
   }
@@ -348,14 +348,14 @@ export class RunningMesh {
     this.#knowAddresses(key, about.addresses);
   }
 
-  /** After its next start the node calls there. */
+  /** Stores a member's addresses for the next start. */
   #knowAddresses(key: Key, addresses: readonly string[]): void {
     const known = this.#settings.addresses[key] ?? [];
     if (known.join() === addresses.join()) return;
     this.#remember({ addresses: { ...this.#settings.addresses, [key]: [...addresses] } });
   }
 
-  /** Keeps what only helps the next start. A full disk must not cost a connection. */
+  /** Saves hints that only help the next start. A failure is only reported: a full disk must not cost a connection. */
   #remember(hints: Partial<LocalSettings>): void {
     this.#settings = { ...this.#settings, ...hints };
     try {
@@ -380,7 +380,7 @@ export class RunningMesh {
     this.#renew();
   }
 
-  /** Does what follows from who belongs to the mesh now. */
+  /** Applies the current membership to the network, the events and the parts. */
   #renew(): void {
     const { self } = this.kept;
     if (self === undefined || this.#isClosed || this.#isLeaving) return;
@@ -390,7 +390,7 @@ export class RunningMesh {
     for (const part of this.#parts) part.changed?.();
     if (self.removed && this.#net !== undefined) {
       this.#options.onTrouble("mesh", `${this.nameOf(self.removed.by)} has removed this node from the mesh`);
-      // It goes on listening: where the removal does not hold, a member says so.
+      // The node keeps listening: a concurrent operation may annul the removal, and a member would then say so.
     }
   }
 

@@ -9,14 +9,14 @@ import type { VolumeHost } from "./volume_host.ts";
 export interface FetchOptions {
   readonly host: VolumeHost;
   readonly mesh: RunningMesh;
-  /** The shared volume. */
+  /** The id of the share. */
   readonly id: OperationId;
-  /** Of the new volume here. */
+  /** The local name of the new volume. */
   readonly name: string;
   readonly contents: ContentsChoice;
   readonly signal: AbortSignal;
   onProgress(progress: CloneProgress): void;
-  /** Why it is not here yet. It goes on trying. */
+  /** Called with the reason for a delay. The attempts go on. */
   onReason(reason: string): void;
   /** A member sent wrong contents. */
   onTrouble(node: string, reason: string): void;
@@ -24,13 +24,13 @@ export interface FetchOptions {
 
 const FIRST_MS = 300;
 const LAST_MS = 15_000;
-/** A try in which nothing moves for so long is given up. Doubled each time, as a step may be slow, and not stuck. */
+/** An attempt without progress for this long is aborted. The limit doubles, as a step may be slow rather than stuck. */
 const STALL_MS = 30_000;
 const STALL_MS_MAX = 16 * 60_000;
 /** Members that are asked for contents at once. */
 const HOLDERS_MAX = 4;
 
-/** Makes the first copy of a shared volume, from whichever member has one and is there. Resolves when it is whole. */
+/** Makes the first copy of a shared volume from any connected member that has a replica. Retries until it is complete. */
 export async function fetchFirstCopy(
   { host, mesh, id, name, signal, onReason, onTrouble, ...options }: FetchOptions,
 ): Promise<void> {
@@ -39,7 +39,7 @@ export async function fetchFirstCopy(
     connect: () => mesh.connect(key, `sync ${id}`, signal),
     onRefused: (reason: string) => onTrouble(name, reason),
   });
-  // Every other round the source sends all by itself: that works also where no copy has some chunk undamaged.
+  // In every other round the source sends everything itself. That works even if no replica has some chunk undamaged.
   let isAlone = true;
   let [stalls, stallMs] = [0, STALL_MS];
   for (let rounds = 1;; rounds++) {
@@ -53,7 +53,7 @@ export async function fetchFirstCopy(
       try {
         // A volume of that name may have been created meanwhile, as /data is on first use.
         await host.makeRoom(name);
-        // It lets in keys of which it has heard.
+        // The round trip ensures that the source has received the operation that claims this node's volume key.
         await within(stallMs, mesh.ping(node));
         const stream = await mesh.connect(key, `sync ${id}`, signal);
         const { membership } = mesh.kept;
@@ -80,7 +80,7 @@ export async function fetchFirstCopy(
         stallMs = backOffMs({ firstMs: STALL_MS, lastMs: STALL_MS_MAX }, ++stalls + 1);
       }
     }
-    // Whoever comes is tried at once.
+    // Without a source, poll often, so that one that connects is tried at once.
     await pause(there.length === 0 ? FIRST_MS : waitMs * (0.5 + Math.random()), signal);
     signal.throwIfAborted();
   }
@@ -93,7 +93,7 @@ function holdersThere(mesh: RunningMesh, id: OperationId): Member[] {
   if (shared === undefined) throw new NineError("ENOENT", "The volume is not shared any more");
   return mesh.peers.filter(({ key, way }) => way !== "away" && shared.holders.has(key))
     .map(({ key }) => members.get(key)!).filter((member) => mayGive(shared, member, mesh.kept.self!))
-    // What comes from these needs nobody to confirm it.
+    // Authorities come first: their state needs no confirmation.
     .sort((a, b) =>
       Number(isWordFinal(membership, shared, b.key)) - Number(isWordFinal(membership, shared, a.key))
     );

@@ -15,24 +15,24 @@ import {
 import { Redial, type RunningMesh } from "../membership/mod.ts";
 import type { CopyStatus, VolumeStatus } from "./status.ts";
 
-/** How long changes that are on their way to another node are waited for. */
+/** How long to wait for changes that are in flight to another node. */
 const KEPT_MS = 5000;
 const LOOK_MS = 100;
 
 type CopyReport = Omit<NonNullable<VolumeStatus["here"]>, "name" | "at" | "state">;
 
 export interface MeshVolumeOptions {
-  /** The shared volume. */
+  /** The id of the share. */
   readonly id: OperationId;
   readonly mesh: RunningMesh;
   readonly store: VolumeStore;
   /** Whether the policies let this node exchange the volume with that one. */
   maySync(node: string): boolean;
-  /** Something went wrong with a member's copy. */
+  /** Called when something fails with a member's replica. */
   onTrouble(node: string, reason: string): void;
 }
 
-/** This node's copy of a shared volume: calls the members that have one too, and keeps them equal. */
+/** This node's open replica of a shared volume. It dials the members that have one too, and runs anti-entropy with them. */
 export class MeshVolume {
   readonly store: VolumeStore;
   readonly #options: MeshVolumeOptions;
@@ -58,7 +58,7 @@ export class MeshVolume {
     this.#redial = new Redial((key, signal) => this.#call(key, signal));
   }
 
-  /** Calls those that are there and have a copy, and lets those go that may not have one any more. */
+  /** Dials the reachable holders, and disconnects members that have lost their access. */
   renew(): void {
     const { mesh } = this.#options;
     const { kept } = mesh;
@@ -69,7 +69,7 @@ export class MeshVolume {
     this.#allow();
     const there = new Set(mesh.peers.filter(({ way }) => way !== "away").map(({ key }) => key));
     const { holders } = kept.membership.volumes.get(this.#options.id) ?? {};
-    // Of two that meet one calls.
+    // The member with the lower key dials.
     const called = kept.members.filter((member) =>
       kept.key < member.key && there.has(member.key) && holders?.has(member.key) && this.#mayHave(member)
     );
@@ -88,7 +88,7 @@ export class MeshVolume {
     }
   }
 
-  /** How it is, and how it is to the copies of others, who are asked for that. */
+  /** This replica's status and that of the other holders, which are asked for theirs. */
   async status(): Promise<CopyReport> {
     const { mesh, id } = this.#options;
     const holders = mesh.kept.membership.volumes.get(id)?.holders;
@@ -102,7 +102,7 @@ export class MeshVolume {
       }
     }
     if (this.#equal.isClosed) return { copies: [] };
-    // Nothing is awaited from here on, so that all is of one moment.
+    // Nothing is awaited from here on, so the status is consistent.
     const peers = this.#equal.peers();
     const { contents, unsent, missing, hasAll } = this.#equal.survey.holding;
     const copies = others.map(({ key, name }): CopyStatus => {
@@ -128,23 +128,26 @@ export class MeshVolume {
     };
   }
 
-  /** Calls `act` as soon as another node has all changes and contents of this copy. False, without calling it, if none has within seconds. */
+  /**
+   * Calls `act` as soon as another node has all changes and contents of this replica. Returns false if none has within
+   * seconds.
+   */
   async ifKeptElsewhere(act: () => Promise<void>): Promise<boolean> {
     for (const untilMs = performance.now() + KEPT_MS; performance.now() < untilMs;) {
       if (await this.#equal.survey.ifKeptElsewhere(act)) return true;
-      // Two nodes that try at the same time do not keep each other from it for ever.
+      // The jitter keeps two nodes that try at the same time from blocking each other for ever.
       await sleep(LOOK_MS * (1 + Math.random()));
     }
     return false;
   }
 
-  /** Whole or on demand from now on. `evicts`: the contents that are here now are given up. */
+  /** Makes the replica whole or on demand. `evicts`: also frees the contents that are here. */
   async choose(contents: ContentsChoice, evicts = false): Promise<void> {
     await chooseContents(this.store, contents, evicts ? this.store.index.seq : undefined);
     this.#equal.wantContents();
   }
 
-  /** What is to be known of the copy here, as nobody has confirmed yet what it began with. */
+  /** A warning while this replica's state transfer is unconfirmed, or was contradicted. */
   get concern(): string | undefined {
     const { unconfirmed } = this.#equal;
     if (unconfirmed === undefined) return undefined;
@@ -159,7 +162,7 @@ export class MeshVolume {
     this.#equal[Symbol.dispose]();
   }
 
-  /** How many of the records that are here a member's copy lacked when it last said so to anybody. */
+  /** How many of this replica's records a member lacked, by its latest statement. */
   #behindWhenSeen(member: Key): number | undefined {
     const keys = this.#keysOf(member);
     const seen = this.store.index.copies(Math.floor(Date.now() / 1000), Infinity)
@@ -167,13 +170,13 @@ export class MeshVolume {
     return seen.sort((a, b) => a.seen < b.seen ? 1 : -1).at(0)?.behind;
   }
 
-  /** The keys with which a member writes in volumes. */
+  /** The keys with which a member signs records. */
   #keysOf(member: Key): string[] {
     return [...this.#options.mesh.kept.membership.volumeKeys]
       .flatMap(([key, whose]) => whose === member ? [key] : []);
   }
 
-  /** Tells who may change the volume, where that may be somebody else than before. */
+  /** Passes the write rights to the replica if the membership has changed. */
   #allow(): void {
     const { kept } = this.#options.mesh;
     const shared = kept.membership.volumes.get(this.#options.id);

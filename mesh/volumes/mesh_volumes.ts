@@ -27,11 +27,11 @@ const LOOK_MS = 100;
 export interface MeshVolumesOptions {
   readonly mesh: RunningMesh;
   readonly host: VolumeHost;
-  /** Something went wrong with a member, or "mesh". */
+  /** Called for a failure in the background. `about` is a member's name, or "mesh". */
   onTrouble(about: string, reason: string): void;
 }
 
-/** The volumes that the mesh shares, and those of them that have a copy here or are to have one. */
+/** The volumes that the mesh shares, and this node's open and pending replicas of them. */
 export class MeshVolumes implements MeshPart {
   readonly declared = new DeclaredSubscriptions({
     shareOf: (volume) => this.#named(volume).id,
@@ -42,7 +42,7 @@ export class MeshVolumes implements MeshPart {
   readonly #host: VolumeHost;
   readonly #open = new Map<OperationId, MeshVolume>();
   readonly #pending = new Map<OperationId, PendingVolume>();
-  /** By shared volume: what this node last said that it had taken. */
+  /** The last `taken` operation that this node wrote for each share. */
   readonly #takenSaid = new Map<OperationId, string>();
   #isClosed = false;
 
@@ -73,7 +73,7 @@ export class MeshVolumes implements MeshPart {
     this.#want(id, { name, contents: "whole" });
   }
 
-  /** The copies stay, and are on their own from now on. */
+  /** The replicas stay, but are no longer synchronized. */
   unshare(name: string): void {
     this.#mesh.kept.write({ kind: "unshare", share: this.#named(name).id });
   }
@@ -112,7 +112,10 @@ export class MeshVolumes implements MeshPart {
     });
   }
 
-  /** Makes the copy whole or on demand. On demand frees its contents; with `if-kept`, only if nothing is lost by that. EBUSY otherwise. */
+  /**
+   * Makes the replica whole or on demand, which frees its contents. With `ifKept`, throws EBUSY unless another node has them
+   * all.
+   */
   async choose(name: string, contents: ContentsChoice, { ifKept }: { ifKept: boolean }): Promise<void> {
     await this.#choose(name, contents, ifKept ? "if-kept" : true);
     await this.#host.redeclare(name, contents);
@@ -139,7 +142,7 @@ export class MeshVolumes implements MeshPart {
     if (this.#open.has(id)) this.#want(id, { ...own, contents });
   }
 
-  /** With `drop` the copy is deleted; with `if-kept` too, only if nothing is lost by that. EBUSY otherwise. */
+  /** `drop` deletes the replica. With `ifKept` as well, throws EBUSY unless another node has all its changes and contents. */
   async unsubscribe(name: string, how: { drop: boolean; ifKept: boolean }, by: Call): Promise<void> {
     const { id } = this.#named(name);
     const own = this.#mesh.settings.copies[id];
@@ -153,7 +156,7 @@ export class MeshVolumes implements MeshPart {
       await this.#host.drop(own.name, by);
       await this.#host.redeclare(name, undefined);
     };
-    // A first copy that is still on its way has nothing of its own.
+    // A first copy that is still arriving has no changes of its own.
     if (!how.ifKept || !this.#host.has(own.name)) return await drop();
     if (
       await this.#host.hasLocalFiles(own.name) || !await (await this.#opened(id))?.ifKeptElsewhere(drop)
@@ -162,7 +165,7 @@ export class MeshVolumes implements MeshPart {
     }
   }
 
-  /** Up to which record what a member wrote in volumes counts, as far as it is here. */
+  /** The version vector of a member's records in the open replicas: these stay valid after its removal. */
   countsOf(member: Key): Count[] {
     return workOf(
       this.#mesh.kept.membership,
@@ -190,7 +193,7 @@ export class MeshVolumes implements MeshPart {
     this.changed();
   }
 
-  /** Whoever is away is called no more: else the next call would come late after it is back. */
+  /** Stops redialling the member, or the back-off would delay the next connection when it is back. */
   lost(): void {
     this.changed();
   }
@@ -214,7 +217,7 @@ export class MeshVolumes implements MeshPart {
     );
   }
 
-  /** How the copies here are to those of a member, by the volume's name. */
+  /** The status of a member's replicas, by the volume's name. */
   async copiesWith(node: string): Promise<Record<string, CopyStatus>> {
     return Object.fromEntries(
       (await this.status()).flatMap(({ name, here }) =>
@@ -229,17 +232,17 @@ export class MeshVolumes implements MeshPart {
     for (const id of [...this.#open.keys(), ...this.#pending.keys()]) this.#close(id);
   }
 
-  /** Tells of what is here by members that may not change the volume any more. */
+  /** Announces records that were accepted here from members who have since lost the right to write. */
   #countTaken(): void {
     const { kept } = this.#mesh;
     for (const [id, { store }] of this.#open) {
       const shared = kept.membership.volumes.get(id);
       if (shared === undefined) continue;
       const [taken] = takenWork(kept.membership, shared, kept.key, store.index.authors());
-      // Saying it again would not help, and a key has only so many operations.
+      // Repeating it would not help, and a key may sign only a limited number of operations.
       if (taken === undefined || this.#takenSaid.get(id) === JSON.stringify(taken)) continue;
       this.#takenSaid.set(id, JSON.stringify(taken));
-      // This is called again when it is said.
+      // Writing calls `changed`, which goes on with the other volumes.
       return kept.write(taken);
     }
   }
@@ -248,10 +251,10 @@ export class MeshVolumes implements MeshPart {
     return Object.entries(this.#mesh.settings.copies);
   }
 
-  /** A volume is removed here: others keep theirs. */
+  /** A volume is being removed from this node. The other members keep their replicas. */
   removed(name: string): void {
     for (const [id, own] of this.#volumesHere) {
-      // Another one of that name may make room for a copy that is on its way.
+      // An unrelated volume of that name may be making room for a pending replica.
       if (own.name !== name || !this.#open.has(id)) continue;
       const shared = this.#mesh.kept.membership.volumes.get(id);
       this.#letGo(id);
@@ -269,7 +272,7 @@ export class MeshVolumes implements MeshPart {
     else if (contents !== undefined && contents !== own.contents) await this.#choose(volume, contents, false);
   }
 
-  /** The copy is on its own from now on. */
+  /** Ends the subscription. The replica stays as an ordinary volume. */
   #letGo(id: OperationId): void {
     const { kept } = this.#mesh;
     const { [id]: _, ...copies } = this.#mesh.settings.copies;
@@ -281,7 +284,7 @@ export class MeshVolumes implements MeshPart {
     }
   }
 
-  /** The options of a subscription also hold for a copy that is here from an earlier one. */
+  /** Applies a subscription's options to a replica that is left from an earlier subscription. */
   async #applyToCopy(name: string, { at, contents }: Subscription): Promise<void> {
     const places = this.#host.placesOf(name);
     if (at !== undefined && places.length > 0 && !places.includes(at)) {
@@ -295,7 +298,7 @@ export class MeshVolumes implements MeshPart {
     if (contents !== undefined) await chooseContents(await this.#host.store(name), contents);
   }
 
-  /** The open copy, after a short wait for one that is being opened, as when the node has just started. */
+  /** The open replica. Waits briefly for a pending one, as just after the node's start. */
   async #opened(id: OperationId): Promise<MeshVolume | undefined> {
     for (let ms = 0; this.#pending.has(id) && ms < OPENING_MS; ms += LOOK_MS) await sleep(LOOK_MS);
     return this.#open.get(id);
@@ -319,7 +322,7 @@ export class MeshVolumes implements MeshPart {
     };
   }
 
-  /** What this node may do with a shared volume; undefined for nothing. */
+  /** This node's access to a shared volume; undefined for none. */
   #accessTo(id: OperationId): ReturnType<typeof accessTo> {
     const { membership, self } = this.#mesh.kept;
     const shared = membership.volumes.get(id);
@@ -373,7 +376,7 @@ export class MeshVolumes implements MeshPart {
     this.#open.delete(id);
   }
 
-  /** What is written in volumes with that key counts as this member's. */
+  /** Claims a volume key, so that the records signed with it count as this member's. */
   #claim({ publicKey, sign }: ReturnType<typeof copyKey>): void {
     const { kept } = this.#mesh;
     const key = hex(publicKey);
@@ -382,7 +385,7 @@ export class MeshVolumes implements MeshPart {
     kept.write({ kind: "volume-keys", keys: [{ key, proof }] });
   }
 
-  /** ENOENT with what there is. */
+  /** The shared volume of that name. Throws ENOENT with the names that exist. */
   #named(name: string): SharedVolume {
     const volumes = [...this.#mesh.kept.membership.volumes.values()];
     const found = volumes.find((one) => one.name === name);

@@ -8,7 +8,7 @@ import { type LocalSettings, pause, type RunningMesh } from "../membership/mod.t
 import { fetchFirstCopy } from "./fetch_first_copy.ts";
 import type { VolumeHost } from "./volume_host.ts";
 
-/** Until a copy that did not open is tried again: doubled each time. */
+/** The first delay before opening is tried again; it doubles. */
 const AGAIN_MS = 1000;
 const AGAIN_MS_MAX = 15_000;
 
@@ -17,20 +17,20 @@ export type Wanted = LocalSettings["copies"][string];
 export interface PendingVolumeOptions {
   readonly mesh: RunningMesh;
   readonly host: VolumeHost;
-  /** The shared volume. */
+  /** The id of the share. */
   readonly id: OperationId;
   readonly wanted: Wanted;
   /** Makes the writes with this secret count as this member's. */
   claim(secret: Uint8Array): void;
-  /** The copy is open and mounted. If this throws, all is tried again. */
+  /** Called when the replica is open and mounted. If this throws, everything is tried again. */
   onOpen(store: VolumeStore): void;
-  /** Something went wrong with a member, or "mesh". */
+  /** Called for a failure. `about` is a member's name, or "mesh". */
   onTrouble(about: string, reason: string): void;
 }
 
-/** A copy that is not open yet: it is being opened, or its first copy is on its way. */
+/** A replica that is not open yet: it is being opened, or its first copy is arriving. */
 export class PendingVolume {
-  /** Why it is not here yet. */
+  /** Why it is not open yet. */
   reason: string | undefined;
   progress: CloneProgress | undefined;
   readonly #options: PendingVolumeOptions;
@@ -40,7 +40,7 @@ export class PendingVolume {
     this.#options = options;
   }
 
-  /** Tries until the copy is open or `stop` is called: the cause of a failure, such as a full disk, may end at any time. */
+  /** Retries until the replica is open or `stop` is called: the cause of a failure, such as a full disk, may end at any time. */
   async run(): Promise<void> {
     const { signal } = this.#stop;
     for (let tries = 1; !signal.aborted; tries++) {
@@ -81,7 +81,7 @@ export class PendingVolume {
   }
 }
 
-/** Whether the volume of that name is a copy of the one with that id, as after a pause of the subscription. */
+/** Whether the local volume of that name is a replica of the volume with that id, as after an earlier subscription. */
 export async function isCopyHere(host: VolumeHost, name: string, volume: string): Promise<boolean> {
   return host.has(name) && (await host.store(name)).index.meta("volume") === volume;
 }
