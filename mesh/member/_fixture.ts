@@ -37,7 +37,7 @@ export class Node {
     return this.signer.key;
   }
 
-  /** The names of those who belong to the mesh, as this node sees it, with their roles. */
+  /** The members' names and roles, as this node sees them. */
   get members(): string {
     return [...this.operations.membership.members.values()]
       .flatMap(({ name, role, removed }) => removed ? [] : [`${name}:${role}`]).join(" ");
@@ -61,14 +61,14 @@ export class Node {
     return secret;
   }
 
-  /** Lets a node in that has an invitation. */
+  /** Admits a node that has an invitation. */
   admit(name: string, secret: Uint8Array, { key } = signerNamed(name)): void {
     const { membership } = this.operations;
     const line = { mesh: membership.id, inviter: this.key, addresses: [], expires: 0, secret };
     this.write(admit(joinRequest(line, key, name), key, membership, this.time));
   }
 
-  /** Makes a node that joins here, and knows all. */
+  /** Makes a node that joins at this one, and receives all operations. */
   join(name: string, role?: Role): Node {
     this.admit(name, this.invite({ role }));
     return new Node(name, this.operations);
@@ -93,7 +93,7 @@ export function meet(a: Node, b: Node, messagesMax = 1000): number {
   return count;
 }
 
-/** All that holds, as text that is equal where it is the same. What does not count is left out. */
+/** The membership as canonical text, without the operations that do not count. */
 export function textOf({ membership }: Operations): string {
   return JSON.stringify({ ...membership, refused: undefined }, (_, value) => {
     if (value instanceof Map) return [...value].sort(([a], [b]) => a < b ? -1 : 1);

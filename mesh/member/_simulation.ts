@@ -9,13 +9,13 @@ import type { Body, Operation } from "./types.ts";
 
 const NODES_MAX = 9;
 
-/** A mesh whose parts are apart at times, with members that lie. */
+/** A simulated mesh with partitions and dishonest members. */
 export class World {
   readonly #random: Random;
   readonly #log: string[] = [];
   readonly honest: Node[] = [];
   readonly liars: Node[] = [];
-  /** Who reaches whom: those of one number. */
+  /** The partition of each node: nodes of the same number reach each other. */
   readonly #part = new Map<Node, number>();
 
   constructor(random: Random) {
@@ -28,7 +28,7 @@ export class World {
         random.once(3),
       );
     }
-    // Somebody has to tell the truth.
+    // At least one node must be honest.
     if (this.honest.length === 0) this.#place(founder.join(`n${this.#all.length}`), false);
   }
 
@@ -67,7 +67,7 @@ export class World {
     }
   }
 
-  /** All parts come together, and nothing is lost any more. */
+  /** Ends all partitions and all loss of messages. */
   heal(): void {
     const [hub, ...others] = this.honest;
     for (let round = 0; round < 2; round++) {
@@ -77,7 +77,7 @@ export class World {
     }
   }
 
-  /** The founder puts the liars out, or whoever has the key on paper: nobody is senior to these. */
+  /** The founder or the recovery key removes the liars: nobody is senior to these. */
   recover(): void {
     const founder = this.honest.find(({ name }) => name === "n0");
     const role = founder && this.#random.once(2)
@@ -98,11 +98,11 @@ export class World {
     this.#lie(this.#random.pick(this.liars));
   }
 
-  /** Says something that was not so, signed by somebody who may say things. */
+  /** Makes a dishonest operation. */
   #lie(node: Node): void {
     const all = [...node.operations];
     if (this.#random.once(4)) {
-      // In the name of somebody who is no member.
+      // Signed by a key that is no member.
       const { author: _, ...likeAnother } = this.#random.pick(all);
       const forged = signOperation({ ...likeAnother, body: { kind: "merge" } }, signerNamed("stranger"));
       for (const other of this.honest) {
@@ -111,7 +111,7 @@ export class World {
       }
       return;
     }
-    // As if it were some time ago, and what came since had never been.
+    // Backdated: written on an earlier state, ignoring all later operations.
     const present = node.operations;
     node.operations = new Operations();
     for (const { bytes } of all.slice(0, 1 + this.#random.below(all.length))) node.operations.add(bytes);
@@ -199,7 +199,7 @@ export class World {
   }
 }
 
-/** Throws where honest nodes do not end with the same. */
+/** Throws if the honest nodes do not converge. */
 export function simulate(random: Random): void {
   const world = new World(random);
   try {
@@ -213,7 +213,7 @@ export function simulate(random: Random): void {
     for (const { key, name } of world.liars) {
       assert.ok(members.get(key)?.removed !== undefined || !members.has(key), name);
     }
-    // Whatever those add who are out changes nothing.
+    // Nothing that removed members add may change the membership.
     for (let steps = 10; steps > 0; steps--) if (world.liars.length > 0) world.lie();
     world.heal();
     assert.equal(compare(world.honest), text);

@@ -1,4 +1,4 @@
-/** Five bits as a digit of an alphabet of 32. */
+/** Encodes five bits a digit, in an alphabet of 32. */
 export function toDigits(bytes: Uint8Array, alphabet: string): string {
   let digits = "";
   let held = 0;
@@ -11,7 +11,7 @@ export function toDigits(bytes: Uint8Array, alphabet: string): string {
   return bits > 0 ? digits + alphabet[(held << (5 - bits)) & 31] : digits;
 }
 
-/** The bytes of these digits. What is left of the last digit is dropped. */
+/** Decodes digits. Leftover bits of the last one are dropped. */
 export function fromDigits(digits: string, alphabet: string): Uint8Array {
   const bytes = new Uint8Array(Math.floor(digits.length * 5 / 8));
   let held = 0;

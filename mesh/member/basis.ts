@@ -3,49 +3,49 @@ import { NineError } from "../../os/mod.ts";
 import { isSignedBy, joinStatement, volumeKeyStatement } from "./key.ts";
 import type { Body, Key, Operation, OperationId, Role } from "./types.ts";
 
-/** Roles as numbers: the lower one may do less. */
+/** The roles by rank: a lower one may do less. */
 export const ROLES: readonly Role[] = ["relay", "reader", "member", "admin"];
 const [RELAY, READER, MEMBER, ADMIN] = [0, 1, 2, 3];
-/** The key on paper may do what an admin may, and nobody takes that from it. */
+/** The recovery key's rank. It may do what an admin may, and cannot be removed. */
 export const RECOVERY = 4;
 
-/** A right that an operation uses: it counts only while the key has it. */
+/** A right that an operation uses. The operation counts only if the key has that right. */
 export interface Use {
   readonly key: Key;
   /** The operation that gave the key its role. */
   readonly grant: Entry;
-  /** The lowest role that is enough. */
+  /** The lowest rank that is enough. */
   readonly needs: number;
 }
 
-/** What an operation rests on. */
+/** The rights and operations that an operation depends on. */
 export interface Basis {
   readonly uses: readonly Use[];
-  /** Operations that have to count, too. */
+  /** Operations that must count for this one to count. */
   readonly rests: readonly Entry[];
-  /** What it gives to keys. */
+  /** The ranks that it gives to keys. */
   readonly grants: ReadonlyMap<Key, number>;
 }
 
-/** The lowest role that may write each kind. What is somebody else's share or name needs an admin. */
+/** The lowest rank that may write each kind. Changing another member's share needs an admin. */
 const NEEDS: Readonly<Record<Exclude<Body["kind"], "found">, number>> = {
   ...{ invite: ADMIN, role: ADMIN, remove: ADMIN, rename: ADMIN, era: ADMIN },
   ...{ admit: MEMBER, "volume-keys": MEMBER, share: MEMBER, unshare: MEMBER, taken: MEMBER },
   ...{ copy: READER, leave: RELAY, merge: RELAY, unknown: RELAY },
 };
-/** What only members say, of themselves; and so is a volume's first share. */
+/** Kinds that speak of their author as a member, so the recovery key cannot sign them. A volume's first share is one too. */
 const OF_MEMBERS: ReadonlySet<Body["kind"]> = new Set(["leave", "volume-keys", "copy", "taken"]);
 
-/** The lowest role that may write this. */
+/** The lowest rank that may write this operation. */
 export function neededRole(body: Body, author: Key, get: (id: OperationId) => Entry | undefined): number {
   if (body.kind === "found") return ADMIN;
-  // A reader's copy has a key, too. Somebody else's is claimed by those only who may let others in.
+  // A reader's replica has a key too, and may claim it with a proof. A claim without one needs a member.
   if (body.kind === "volume-keys" && body.keys.every(({ proof }) => proof !== undefined)) return READER;
   const share = body.kind === "share" ? body.changes : body.kind === "unshare" ? body.share : undefined;
   return share !== undefined && get(share)?.operation.author !== author ? ADMIN : NEEDS[body.kind];
 }
 
-/** The operations that an operation names: its writer had seen them, and all before them. */
+/** The operations that an operation names: its parents in the causal graph. */
 export function namedBy({ authority, seen, body }: Operation): OperationId[] {
   const named = new Set(seen);
   if (authority) named.add(authority);
@@ -58,13 +58,13 @@ export function namedBy({ authority, seen, body }: Operation): OperationId[] {
 }
 
 /**
- * Whether an operation is right by itself and what its writer had seen: then every member takes it, and else nobody does. Whether it counts depends on who was removed at the same
- * time, too (decisions.ts).
+ * Checks an operation against its own ancestors only, so every member accepts it or none does. Whether it also counts
+ * depends on concurrent removals: see decisions.ts.
  */
 export class Bases {
   readonly #history: History;
   readonly #bases = new WeakMap<Entry, Basis>();
-  /** By invitation. */
+  /** The admissions by each invitation. */
   readonly #joined = new Map<Entry, Entry[]>();
 
   constructor(history: History) {
@@ -75,7 +75,7 @@ export class Bases {
     return this.#bases.get(entry) as Basis;
   }
 
-  /** Of an entry that is in the history now. */
+  /** Stores the basis of an entry that has been added to the history. */
   set(entry: Entry, basis: Basis): void {
     this.#bases.set(entry, basis);
     const { body } = entry.operation;
@@ -156,7 +156,7 @@ export class Bases {
     return ROLES.indexOf(body.role);
   }
 
-  /** An operation that another one names: it has to be here, and counts as seen. */
+  /** Looks up an operation that another one names. Throws EPROTO if it is unknown. */
   #named({ id }: Operation, name: OperationId | undefined, what: string): Entry {
     const entry = name === undefined ? undefined : this.#history.get(name);
     if (entry === undefined) {

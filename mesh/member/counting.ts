@@ -7,7 +7,7 @@ export type Of<K extends Body["kind"]> = Entry & {
   readonly operation: Operation & { readonly body: Extract<Body, { readonly kind: K }> };
 };
 
-/** The operations that count, by their kind, each the oldest first. */
+/** The operations that count, by kind, oldest first. */
 export class Counting {
   readonly #byKind = new Map<Body["kind"], Entry[]>();
 

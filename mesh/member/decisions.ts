@@ -4,35 +4,40 @@ import { BRANCHES_MAX, type Scattered } from "./scattered.ts";
 import type { Key } from "./types.ts";
 
 const SCATTERED = `its key writes in more than ${BRANCHES_MAX} places at once, and nobody else had seen this`;
-/** Of somebody who does not belong to the mesh. */
+/** The rank of a key that is no member. */
 const NOBODY = -1;
 
 /**
- * Which operations count. That follows from their set alone:
+ * Decides which operations count, from their set alone:
  *
- * 1. An operation counts while its author has the role for it, by an operation that counts.
- * 2. Who is removed, or gets a lower role, loses what it did that the remover had not seen: at the same time, or later.
- * 3. Removals and changes of roles are decided one after the other, those of the most senior author first: what the recovery key signed, then what the founder did, then
- *    those who got their role earlier. What is decided stays so. So of two who remove each other the more senior one stays.
+ * 1. An operation counts if its author has the role for it, given by an operation that counts.
+ * 2. A member that is removed or demoted loses the operations that the remover had not seen: concurrent and later ones.
+ * 3. Removals and role changes are decided in order of their authors' seniority: the recovery key, the founder, then by the
+ *    age of the role. A decision is never revised by a later one in that order.
  *
- * Who gives a role is always senior to who gets it, as it had its own before. So nothing that a removed member adds later, by whatever keys it has let in, comes before the
- * removal by somebody more senior (docs/decisions/29-membership.md).
+ * For example, with the founder A and a later admin B:
+ * - A removes B.
+ * - Concurrently, B removes A and admits C.
+ * - A's removal is decided first, so B's operations do not count: A stays, B and C are out.
+ *
+ * A member that gives a role is always senior to the one that gets it. So no operation of a removed member, or of keys that
+ * it admitted, is decided before its removal by a more senior member (docs/decisions/29-membership.md).
  */
 export class Decisions {
   readonly #history: History;
   readonly #bases: Bases;
   readonly #scattered: Scattered;
-  /** Why operations do not count. */
+  /** The operations that do not count, with the reason. */
   readonly #refused = new Map<Entry, string>();
-  /** Removals and changes of roles that are decided, by whom they are about. */
+  /** The decided removals and role changes, by the member that they concern. */
   readonly #changes = new Map<Key, Entry[]>();
-  /** Removals that are decided. */
+  /** The decided removals. */
   readonly #removals = new Set<Entry>();
-  /** Operations that use a right of a key. */
+  /** The operations that use a right of each key. */
   readonly #users = new Map<Key, Entry[]>();
-  /** Operations that rest on another one. */
+  /** The operations that depend on each operation. */
   readonly #resting = new Map<Entry, Entry[]>();
-  /** Removals and changes of roles, in the order in which they are decided. */
+  /** All removals and role changes, in the order in which they are decided. */
   readonly #ordered: Entry[] = [];
 
   constructor(history: History, bases: Bases, scattered: Scattered) {
@@ -49,7 +54,7 @@ export class Decisions {
     return !this.#refused.has(entry);
   }
 
-  /** Removals and changes of roles that were decided about a member. */
+  /** The decided removals and role changes of a member. */
   changesOf(key: Key): readonly Entry[] {
     return this.#changes.get(key) ?? [];
   }
@@ -59,7 +64,7 @@ export class Decisions {
     return this.changesOf(key).filter((change) => this.#removals.has(change)).sort(compareAge).at(-1);
   }
 
-  /** The removals and changes of roles that keep an operation, or what it rests on, from counting. */
+  /** The removals and role changes that keep an operation, or one that it depends on, from counting. */
   causesOf(first: Entry): Entry[] {
     const causes = new Set<Entry>();
     const entries = new Set([first]);
@@ -74,12 +79,12 @@ export class Decisions {
     return [...causes];
   }
 
-  /** What keeps removals and changes of roles from counting. Whoever lacks it may take them for valid. */
+  /** The operations that void other removals and role changes. A node that lacks them may take those for valid. */
   causesOfVoidChanges(): Entry[] {
     return this.#ordered.flatMap((change) => this.causesOf(change));
   }
 
-  /** Takes an operation that nothing rests on yet. */
+  /** Takes a new operation, on which nothing depends yet. */
   add(entry: Entry): void {
     const { uses, rests } = this.#bases.of(entry);
     for (const { key } of uses) push(this.#users, key, entry);
@@ -93,22 +98,22 @@ export class Decisions {
     else this.decideAll();
   }
 
-  /** What a key may do now by what `grant` gave to it. */
+  /** The rank that a key has now through `grant`. */
   rankNow(key: Key, grant: Entry): number {
     return this.counts(grant) ? this.#rank({ key, grant, needs: 0 }, undefined) : NOBODY;
   }
 
-  /** What the author of an operation could do as it wrote it. */
+  /** The rank that an operation's author had for that operation. */
   rankOfAuthor(entry: Entry): number {
     return this.#rank(this.#bases.of(entry).uses[0], entry);
   }
 
-  /** Whether a key has a right now that it used before. */
+  /** Whether a key still has a right that it used. */
   hasNow(use: Use): boolean {
     return this.counts(use.grant) && this.#rank(use, undefined) >= use.needs;
   }
 
-  /** Decides everything anew. Needed where others are ignored than before. */
+  /** Decides everything again, as is necessary when the set of ignored operations has changed. */
   decideAll(): void {
     this.#refused.clear();
     for (const entry of this.#scattered.ignored) this.#refused.set(entry, SCATTERED);
@@ -127,7 +132,7 @@ export class Decisions {
     }
   }
 
-  /** What counted may no longer do so after more was decided, and what does not count never will. */
+  /** Checks an operation and those that depend on it. Further decisions can only void operations, never restore them. */
   #decideWhetherCounts(first: Entry): void {
     const undecided = [first];
     for (let entry = undecided.pop(); entry !== undefined; entry = undecided.pop()) {
@@ -156,7 +161,7 @@ export class Decisions {
     return undefined;
   }
 
-  /** What a key may do by what `grant` gave to it, as `entry` was written; undefined for now. */
+  /** The rank that a key has through `grant` for the operation `entry`, or now if that is undefined. */
   #rank({ key, grant }: Use, entry: Entry | undefined): number {
     let rank = this.#bases.of(grant).grants.get(key) ?? NOBODY;
     if (rank === RECOVERY) return rank;
@@ -164,14 +169,14 @@ export class Decisions {
       const { body } = change.operation;
       const limit = body.kind === "role" ? ROLES.indexOf(body.role) : NOBODY;
       if (limit >= rank || change === grant || entry && this.#isAccepted(change, entry)) continue;
-      // Somebody who was let in again, or got another role later.
+      // The grant came after this change: the key was admitted again, or got a new role.
       if (this.#history.hasSeen(grant, change)) continue;
       rank = limit;
     }
     return rank;
   }
 
-  /** Whether a removal, or a change of a role, leaves something as it was that its member did. */
+  /** Whether a removal or role change leaves this operation of its member valid. */
   #isAccepted(change: Entry, entry: Entry): boolean {
     if (change === entry) return true;
     const { body } = change.operation;
@@ -180,7 +185,7 @@ export class Decisions {
     return this.#history.hasSeen(change, entry);
   }
 
-  /** Below 0 where `a` is decided first. */
+  /** Negative if `a` is decided first. */
   #compare(a: Entry, b: Entry): number {
     const [grantOfA, grantOfB] = [this.#authority(a), this.#authority(b)];
     if (grantOfA === undefined || grantOfB === undefined) {
@@ -189,14 +194,14 @@ export class Decisions {
     return compareAge(grantOfA, grantOfB) || compareAge(a, b);
   }
 
-  /** What gave its role to the author of a change; undefined for the recovery key. */
+  /** The operation that gave a change's author its role; undefined for the recovery key. */
   #authority(change: Entry): Entry | undefined {
     const { key, grant } = this.#bases.of(change).uses[0];
     return this.#bases.of(grant).grants.get(key) === RECOVERY ? undefined : grant;
   }
 }
 
-/** Whose role an operation takes or changes. */
+/** The member that an operation removes, or whose role it changes. */
 function memberChanged({ operation: { body, author } }: Entry): Key | undefined {
   if (body.kind === "remove" || body.kind === "role") return body.member;
   return body.kind === "leave" ? author : undefined;

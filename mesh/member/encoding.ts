@@ -8,16 +8,16 @@ import { check, hex, KEY, NAME, OPERATION_ID, pack, SIGNATURE, TIME, unpack } fr
 import { isSignedBy, type Signer } from "./key.ts";
 import type { Body, Operation, OperationId } from "./types.ts";
 
-/** With everything. */
+/** Including the signature. */
 export const OPERATION_BYTES_MAX = 32 * 1024;
-/** An operation names so many others at most that its writer had seen; whoever saw more writes several. */
+/** The most heads that one operation can name. With more, `merge` operations come first. */
 export const SEEN_MAX = 64;
 /** How many operations one key may write. */
 export const NUMBER_MAX = 16_384;
 const KEYS_MAX = 64;
 const MEMBERS_MAX = 512;
 const COUNTS_MAX = 1024;
-/** The first thing in an operation. Whoever does not know it cannot read the rest. */
+/** The first field of an operation. A reader that does not know the format cannot read the rest. */
 const FORMAT = 1;
 
 const ROLE = z.enum(["admin", "member", "reader", "relay"]);
@@ -26,7 +26,7 @@ const COUNTS = z.array(
 )
   .max(COUNTS_MAX);
 
-/** What each kind of operation says: one row a kind. Fields of later versions are kept, as all of an operation's bytes are, and not looked at. */
+/** The fields of each kind of operation. Fields of later versions are ignored, but stay in the operation's bytes. */
 const BODIES = {
   found: z.object({ name: NAME, founder: NAME, recovery: KEY }),
   invite: z.object({
@@ -80,7 +80,7 @@ const CONTENT = z.tuple([
 
 export type Unsigned = Pick<Operation, "number" | "time" | "authority" | "seen" | "body">;
 
-/** Signs an operation. Throws EINVAL for one that nobody would take. */
+/** Signs an operation. Throws EINVAL for one that no member would accept. */
 export function signOperation({ number, time, authority, seen, body }: Unsigned, signer: Signer): Operation {
   if (body.kind === "unknown") {
     throw new NineError("EINVAL", "An operation of a later version cannot be written");
@@ -120,12 +120,12 @@ export function signOperation({ number, time, authority, seen, body }: Unsigned,
   return { id, bytes, author: signer.key, number, time, ...authority ? { authority } : {}, seen, body };
 }
 
-/** The id of an operation, whatever its bytes are worth. */
+/** The id of an operation, without validating it. */
 export function idOf(bytes: Uint8Array): OperationId {
   return hashOf(bytes.subarray(SIGNATURE_BYTES));
 }
 
-/** Takes an operation apart and checks its signature. Throws EPROTO for anything else. */
+/** Parses an operation and checks its signature. Throws EPROTO if it is invalid. */
 export function readOperation(bytes: Uint8Array): Operation {
   if (bytes.length > OPERATION_BYTES_MAX || bytes.length <= SIGNATURE_BYTES) {
     throw new NineError(
@@ -133,7 +133,7 @@ export function readOperation(bytes: Uint8Array): Operation {
       `An operation has ${bytes.length} bytes; the limit is ${OPERATION_BYTES_MAX}`,
     );
   }
-  // Whoever handed the bytes over may use them again.
+  // The caller may reuse its buffer.
   const own = bytes.slice();
   const content = own.subarray(SIGNATURE_BYTES);
   const values = unpack(LIST, content, "An operation");
@@ -162,7 +162,7 @@ function hashOf(content: Uint8Array): OperationId {
   return createHash("sha256").update("lux9 operation:").update(content).digest("hex");
 }
 
-/** What is signed: the member's key signs other things, too, and no signature may serve for another. */
+/** The signed text. Its prefix separates these signatures from the others that a member's key makes. */
 function statementOf(id: OperationId): Uint8Array {
   return Buffer.from(`lux9 operation ${id}`);
 }

@@ -13,7 +13,7 @@ export function bytes(count?: number): z.ZodType<Uint8Array, Uint8Array> {
   );
 }
 
-/** Bytes of one length, which travel as they are and are hexadecimal text here. */
+/** Bytes of a fixed length on the wire, and hexadecimal text here. */
 export function hex(count: number): z.ZodCodec<z.ZodType<Uint8Array, Uint8Array>, z.ZodString> {
   return z.codec(bytes(count), z.string().length(count * 2).regex(HEX), {
     decode: hexOf,
@@ -24,7 +24,7 @@ export function hex(count: number): z.ZodCodec<z.ZodType<Uint8Array, Uint8Array>
 export const KEY = hex(32);
 export const OPERATION_ID = hex(32);
 export const SIGNATURE = bytes(64);
-/** Of meshes, nodes and volumes: they are names of files, too. */
+/** The name of a mesh, node or volume. It is used as a file name too. */
 export const NAME = z.string().regex(/^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$/);
 /** Seconds since 1970. */
 export const TIME = z.int().min(0).max(2 ** 40);
@@ -37,12 +37,12 @@ export function bytesOf(text: string): Uint8Array {
   return new Uint8Array(Buffer.from(text, "hex"));
 }
 
-/** CBOR (RFC 8949) of the shortest form, keys in order: equal values have equal bytes. */
+/** Canonical CBOR (RFC 8949), with the shortest forms and sorted keys: equal values have equal bytes. */
 export function pack(value: unknown): Uint8Array {
   return encode(value, { ignoreUndefinedProperties: true });
 }
 
-/** What was packed, if it has a schema's form. Throws EPROTO for all that `pack` would not have written. */
+/** Decodes a value and checks it by the schema. Throws EPROTO for any bytes that `pack` would not have written. */
 export function unpack<T extends z.ZodType>(schema: T, bytes: Uint8Array, what: string): z.output<T> {
   let value: unknown;
   try {

@@ -1,38 +1,38 @@
 import type { Key, Operation, OperationId } from "./types.ts";
 
-/** An operation among the others. */
+/** An operation as a node of the causal graph. */
 export interface Entry {
   readonly operation: Operation;
-  /** Its place in the order in which this node took them, which is another one elsewhere. */
+  /** Its place in the order of arrival, which differs between nodes. */
   readonly index: number;
-  /** The length of the longest way from the first operation to this one: greater than that of all that its writer had seen. */
+  /** The length of the longest path from the first operation: greater than that of every ancestor. */
   readonly generation: number;
-  /** What it names: its writer had seen these and all before them. */
+  /** The operations that it names. Its author had seen these and their ancestors. */
   readonly parents: readonly Entry[];
-  /** The author's operation before this one. */
+  /** The author's previous operation. */
   readonly previous?: Entry;
 }
 
-/** Members tell each other ids by their first bytes. */
+/** The length of the id prefixes in messages. */
 export const SHORT_BYTES = 16;
 
 export function shortOf({ id }: Operation): string {
   return id.slice(0, SHORT_BYTES * 2);
 }
 
-/** Below 0 where `a` is the older one. An operation is always younger than all that its writer had seen, and no two are of one age. */
+/** A total order that extends the causal order: negative if `a` is older. Ties of generation are broken by id. */
 export function compareAge(a: Entry, b: Entry): number {
   return a.generation - b.generation || (a.operation.id < b.operation.id ? -1 : a === b ? 0 : 1);
 }
 
-/** Operations, each of which comes after all that its writer had seen. */
+/** The causal graph of all operations. Each is added after its ancestors. */
 export class History {
   readonly #entries: Entry[] = [];
   readonly #byId = new Map<string, Entry>();
   readonly #heads = new Set<Entry>();
   readonly #pasts = new WeakMap<Entry, Uint8Array>();
   readonly #forked = new Set<Key>();
-  /** The last operation of each author, or one of them. */
+  /** See `lastOf`. */
   readonly #last = new Map<Key, Entry>();
 
   get size(): number {
@@ -43,7 +43,7 @@ export class History {
     return this.#entries;
   }
 
-  /** Those that no other one has seen. */
+  /** The operations that no other one has seen. */
   get heads(): readonly Entry[] {
     return [...this.#heads];
   }
@@ -57,17 +57,17 @@ export class History {
     return this.#byId.get(id);
   }
 
-  /** Whether a key has written two operations of which neither comes before the other. */
+  /** Whether a key has signed two concurrent operations. */
   isForked(author: Key): boolean {
     return this.#forked.has(author);
   }
 
-  /** The last operation of an author. Where it has several, the one of the highest number, and of the lowest id. */
+  /** An author's last operation. For a forked key, the one with the highest number, and then the lowest id. */
   lastOf(author: Key): Entry | undefined {
     return this.#last.get(author);
   }
 
-  /** Of what an operation names, all has to be here. */
+  /** All parents must have been added. */
   add(operation: Operation, parents: readonly Entry[], previous: Entry | undefined): Entry {
     const generation = parents.reduce((highest, parent) => Math.max(highest, parent.generation), -1) + 1;
     const entry = {
@@ -94,7 +94,7 @@ export class History {
     if (isFirst) this.#last.set(author, entry);
   }
 
-  /** Whether the writer of `later` had seen `earlier`. All that it had seen is remembered, one bit each: ask about few `later` ones. */
+  /** Whether `earlier` is an ancestor of `later`. Caches a bit set for each `later`, so ask about few of them. */
   hasSeen(later: Entry, earlier: Entry): boolean {
     if (earlier.generation >= later.generation) return false;
     let past = this.#pasts.get(later);
@@ -102,26 +102,26 @@ export class History {
     return (past[earlier.index >> 3] & 1 << (earlier.index & 7)) !== 0;
   }
 
-  /** How many of `entries` are among these or before them. */
+  /** How many of `entries` are among these heads or their ancestors. */
   countSeen(heads: readonly Entry[], entries: readonly Entry[]): number {
     const past = this.#pastOf(heads, Math.min(...entries.map(({ generation }) => generation)));
     for (const { index } of heads) past[index >> 3] |= 1 << (index & 7);
     return entries.filter(({ index }) => (past[index >> 3] & 1 << (index & 7)) !== 0).length;
   }
 
-  /** All that is neither among these nor before them, in an order in which each comes after what its writer had seen. */
+  /** All operations but these heads and their ancestors, in causal order. */
   notBefore(heads: readonly Entry[]): Entry[] {
     const past = this.#pastOf(heads, 0);
     for (const { index } of heads) past[index >> 3] |= 1 << (index & 7);
     return this.#entries.filter(({ index }) => (past[index >> 3] & 1 << (index & 7)) === 0);
   }
 
-  /** An operation and all before it, in an order in which each comes after what its writer had seen. */
+  /** An operation and its ancestors, in causal order. */
   upTo(last: Entry): Entry[] {
     return this.#entries.filter((entry) => entry === last || this.hasSeen(last, entry));
   }
 
-  /** One bit an operation, down to a generation. */
+  /** The ancestors of these heads down to a generation, as a bit set by index. */
   #pastOf(heads: readonly Entry[], generationMin: number): Uint8Array {
     const past = new Uint8Array((this.#entries.length + 7) >> 3);
     const stack = [...heads];

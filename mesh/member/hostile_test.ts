@@ -18,7 +18,7 @@ meet(alpha, beta);
 const ALL = [...alpha.operations].map(({ bytes }) => bytes);
 const RUNS = { seed: 15, numRuns: amount(300, 3000) };
 
-/** Bytes of which some are other ones, or that are cut or longer. */
+/** Mutations of these bytes: changed, truncated or extended. */
 function changed(all: readonly Uint8Array[]): fc.Arbitrary<Uint8Array> {
   return fc.tuple(
     fc.constantFrom(...all),
@@ -32,7 +32,7 @@ function changed(all: readonly Uint8Array[]): fc.Arbitrary<Uint8Array> {
   });
 }
 
-Deno.test("Operations.add: whatever was changed on the way is refused", () => {
+Deno.test("Operations.add: refuses an operation that was altered", () => {
   const { size } = alpha.operations;
   fc.assert(
     fc.property(changed(ALL), (bytes) => {
@@ -47,7 +47,7 @@ Deno.test("Operations.add: whatever was changed on the way is refused", () => {
   assert.equal(alpha.operations.size, size);
 });
 
-Deno.test("Operations.receive: takes any bytes, and ends with a NineError or with what it had", () => {
+Deno.test("Operations.receive: arbitrary bytes cause a NineError or change nothing", () => {
   const before = textOf(alpha.operations);
   const messages = [
     alpha.operations.hello(),
@@ -70,7 +70,7 @@ Deno.test("Operations.receive: takes any bytes, and ends with a NineError or wit
   assert.equal(textOf(alpha.operations), before);
 });
 
-Deno.test("Operations: what is too large or too deep is refused", () => {
+Deno.test("Operations: refuses input that is too large or nested too deeply", () => {
   const refuses = (bytes: Uint8Array) => assert.throws(() => alpha.operations.add(bytes), { code: "EPROTO" });
   refuses(new Uint8Array(OPERATION_BYTES_MAX + 1));
   refuses(new Uint8Array(0));
@@ -87,13 +87,13 @@ Deno.test("Operations: what is too large or too deep is refused", () => {
   });
 });
 
-Deno.test("Operations: one of a later format says what to do", () => {
+Deno.test("Operations: the error for a later format says what to do", () => {
   const content = encode([2, "something else"]);
   const bytes = concatenate([new Uint8Array(64), content]);
   assert.throws(() => alpha.operations.add(bytes), { message: /format 2.*update/ });
 });
 
-Deno.test("Operations: what a later version adds is kept and passed on", () => {
+Deno.test("Operations: kinds and fields of a later version are stored and passed on", () => {
   const signer = signerNamed("alpha");
   const all = [...alpha.operations];
   const last = all.findLast(({ author }) => author === alpha.key)!;
@@ -109,7 +109,7 @@ Deno.test("Operations: what a later version adds is kept and passed on", () => {
   assert.deepEqual([...beta.operations].at(-1)?.bytes, later);
 });
 
-Deno.test("Operations: a key may write so many, and no more", () => {
+Deno.test("Operations: the number of operations of one key is limited", () => {
   const [first] = alpha.operations;
   const next = { time: 1, authority: first.id, seen: [first.id], body: { kind: "merge" } } as const;
   assert.throws(() => signOperation({ ...next, number: NUMBER_MAX + 1 }, signerNamed("alpha")));

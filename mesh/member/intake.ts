@@ -5,28 +5,28 @@ import type { History } from "./history.ts";
 import type { Scattered } from "./scattered.ts";
 import type { Key, Operation, OperationId } from "./types.ts";
 
-/** Of operations that wait for others. */
+/** The limit for operations that wait for their parents. */
 const EARLY_BYTES_MAX = 4 * 1024 * 1024;
 
-/** What came of operations that somebody sent. */
+/** The result of a batch of received operations. */
 export interface Outcome {
-  /** Each after those that its writer had seen. */
+  /** In causal order. */
   readonly added: Operation[];
   readonly refused: string[];
-  /** Something waits that did not wait before. */
+  /** An operation has newly begun to wait for a parent. */
   isBehind: boolean;
-  /** Scattered keys, of which whoever sent this does not know that they are. */
+  /** Scattered keys that the sender does not know to be scattered. */
   readonly scattered: Set<Key>;
 }
 
-/** Takes operations in whatever order they come. */
+/** Accepts operations in any order, and adds them in causal order. */
 export class Intake {
   readonly #history: History;
   readonly #scattered: Scattered;
   readonly #add: (operation: Operation) => boolean;
   readonly #early = new Early();
 
-  /** `add` throws for what nobody takes, and returns whether it is new. */
+  /** `add` throws for an invalid operation, and returns whether it is new. */
   constructor(history: History, scattered: Scattered, add: (operation: Operation) => boolean) {
     this.#history = history;
     this.#scattered = scattered;
@@ -37,7 +37,7 @@ export class Intake {
     const taken: Outcome = { added: [], refused: [], isBehind: false, scattered: new Set() };
     for (const bytes of operations) {
       try {
-        // Checking a signature takes longer than all else, and most of what comes is here already.
+        // The signature check is the main cost, and most received operations are already known.
         const known = this.#history.get(idOf(bytes));
         if (known === undefined) this.#takeOne(readOperation(bytes), taken);
         else if (this.#scattered.ignored.has(known)) taken.scattered.add(known.operation.author);
@@ -48,7 +48,7 @@ export class Intake {
     return taken;
   }
 
-  /** Takes an operation and those that waited for it, or lets it wait. */
+  /** Adds an operation and those that waited for it, or holds it until its parents arrive. */
   #takeOne(first: Operation, outcome: Outcome): void {
     const { added, refused, scattered } = outcome;
     const open = [first];
@@ -75,11 +75,11 @@ export class Intake {
   }
 }
 
-/** Operations that came before something that their writers had seen. The oldest are dropped where there are too many: they come again. */
+/** Operations that arrived before their parents. Beyond the limit the oldest are dropped: anti-entropy brings them again. */
 class Early {
-  /** By what each waits for. */
+  /** By the parent that each waits for. */
   readonly #waiting = new Map<OperationId, Operation[]>();
-  /** Of scattered keys: taken once somebody else has seen them. */
+  /** Operations of scattered keys, which are accepted only once another author's operation names them. */
   readonly #aside = new Map<OperationId, Operation>();
   #bytes = 0;
 
@@ -105,7 +105,7 @@ class Early {
     return [operation];
   }
 
-  /** False where it waits already. */
+  /** Returns false if it is waiting already. */
   hold(operation: Operation, missing: OperationId): boolean {
     const same = this.#waiting.get(missing);
     if (same?.some(({ id }) => id === operation.id)) return false;
@@ -119,7 +119,7 @@ class Early {
     return true;
   }
 
-  /** Those that waited for an operation. */
+  /** Removes and returns the operations that waited for this one. */
   release(id: OperationId): readonly Operation[] {
     const released = this.#waiting.get(id) ?? [];
     this.#waiting.delete(id);

@@ -6,7 +6,7 @@ import type { InvitationLine } from "./invitation_line.ts";
 import { isSignedBy, joinStatement, type Signer, signerOf } from "./key.ts";
 import type { Admit, Invite, Key, Membership } from "./types.ts";
 
-/** What a node sends that wants to join. */
+/** The request of a joining node. */
 const REQUEST = z.object({ mesh: OPERATION_ID, invitation: KEY, name: NAME, proof: SIGNATURE });
 const REQUEST_BYTES_MAX = 1024;
 const AGAIN = "ask for a new one: lux9 invite makes it";
@@ -16,7 +16,7 @@ export function invite(secret: Uint8Array, terms: Omit<Invite, "kind" | "key">):
   return { kind: "invite", key: invitationSigner(secret).key, ...terms };
 }
 
-/** What a node sends to the member it has reached, to join as `key` and be called `name`, if that is free. Throws EINVAL for a name that is none. */
+/** The request to join as `key`, with the name `name` if that is free. Throws EINVAL for an invalid name. */
 export function joinRequest({ mesh, secret }: InvitationLine, key: Key, name: string): Uint8Array {
   if (!NAME.safeParse(name).success) {
     throw new NineError(
@@ -32,8 +32,9 @@ export function joinRequest({ mesh, secret }: InvitationLine, key: Key, name: st
 }
 
 /**
- * The operation that lets a node in, for `Operations.write`: `key` is what its connection has proven. `now` in seconds since 1970. Throws EPROTO for what is no request, and EACCES, with
- * what the one who joins can do, where the invitation is unknown, void, used or expired, or the proof is wrong.
+ * The operation that admits a node, for `Operations.write`. `key` was proven by its connection; `now` is in seconds since
+ * 1970. Throws EPROTO for a malformed request, and EACCES, with advice, if the invitation is unknown, void, used or expired,
+ * or the proof is wrong.
  */
 export function admit(request: Uint8Array, key: Key, membership: Membership, now: number): Admit {
   if (request.length > REQUEST_BYTES_MAX) {
@@ -61,7 +62,7 @@ export function admit(request: Uint8Array, key: Key, membership: Membership, now
   return { kind: "admit", invitation: invitation.id, key, name, proof };
 }
 
-/** Who signs with the secret of an invitation. Its `key` is what the mesh knows of it. */
+/** The key pair that an invitation's secret stands for. The mesh knows only its public `key`. */
 export function invitationSigner(secret: Uint8Array): Signer {
   return signerOf(new Uint8Array(createHash("sha256").update("lux9 invitation key").update(secret).digest()));
 }

@@ -6,13 +6,13 @@ import { NineError, reasonOf } from "../../os/mod.ts";
 import { bytes, KEY, OPERATION_ID, pack, TIME, unpack } from "./fields.ts";
 import type { Key, OperationId } from "./types.ts";
 
-/** What the line has that a node joins with. */
+/** The contents of an invitation, as `lux9 invite` prints it. */
 export interface InvitationLine {
   /** The mesh's id. */
   readonly mesh: OperationId;
   /** The member to connect to. */
   readonly inviter: Key;
-  /** Where it may be: `tcp!host!port`, best first. */
+  /** The inviter's addresses, `tcp!host!port`, best first. */
   readonly addresses: readonly string[];
   /** Seconds since 1970. */
   readonly expires: number;
@@ -20,7 +20,7 @@ export interface InvitationLine {
   readonly secret: Uint8Array;
 }
 
-/** Letters and digits only, so that a double click takes all of it. `9` is not among the digits, so no other part looks like the beginning. */
+/** Letters and digits only, so that a double click selects the whole line. Without `9`, the prefix cannot occur again. */
 const ALPHABET = "abcdefghijklmnopqrstuvwxyz234567";
 const BEGINNING = "lux9";
 const FORMAT = 1;
@@ -28,9 +28,9 @@ export const SECRET_BYTES = 16;
 const CHECKSUM_BYTES = 4;
 const ADDRESSES_MAX = 8;
 const ADDRESS_LENGTH_MAX = 300;
-/** Of what the line carries: format, length, checksum. */
+/** The header: format, length, checksum. */
 const HEADER_BYTES = 3 + CHECKSUM_BYTES;
-/** Of anything that is pasted. */
+/** The limit for pasted text. */
 const TEXT_LENGTH_MAX = 64 * 1024;
 
 const PAYLOAD = z.tuple([
@@ -53,8 +53,8 @@ export function invitationLine({ mesh, inviter, addresses, expires, secret }: In
 }
 
 /**
- * Takes a line apart, also one that is wrapped, quoted, or pasted with `lux9 join` in front. `now` in seconds since 1970. Throws EINVAL for one that is cut off, mistyped or something else, and
- * ETIMEDOUT for one that has expired.
+ * Parses an invitation, even if it is wrapped, quoted, or pasted with `lux9 join` in front. `now` is in seconds since 1970.
+ * Throws EINVAL if it is cut off or mistyped, and ETIMEDOUT if it has expired.
  */
 export function parseInvitation(text: string, now: number): InvitationLine {
   const digits = digitsIn(text);
@@ -103,7 +103,7 @@ function payloadOf(payload: Uint8Array): z.output<typeof PAYLOAD> {
   }
 }
 
-/** All digits after the last beginning, whatever stands between them: line ends, quotes, dashes of a wrapped line. */
+/** The digits after the last prefix, ignoring line ends, quotes and the dashes of a wrapped line. */
 function digitsIn(text: string): string {
   if (text.length > TEXT_LENGTH_MAX) {
     throw new NineError("EINVAL", `An invitation is one line, and that text has ${text.length} characters`);

@@ -12,7 +12,7 @@ const LINE: InvitationLine = {
   secret: secretOf("invitation"),
 };
 
-Deno.test("invitationLine: parseInvitation gives back what is in it", () => {
+Deno.test("invitationLine: parseInvitation returns its contents", () => {
   const line = invitationLine(LINE);
   assert.match(line, /^lux9[a-z2-7]+$/);
   assert.ok(line.length < 350, `${line.length} characters`);
@@ -63,7 +63,7 @@ Deno.test("parseInvitation: says what is wrong with a line", () => {
   says(line, /expired less than an hour ago/, 2001);
 });
 
-Deno.test("parseInvitation: one character that is another one is found", () => {
+Deno.test("parseInvitation: detects any single mistyped character", () => {
   const line = invitationLine(LINE);
   const digits = "abcdefghijklmnopqrstuvwxyz234567";
   fc.assert(
@@ -93,7 +93,7 @@ Deno.test("admit: refuses what an invitation does not allow, and says what to do
   const request = joinRequest(line(secret), beta.key, "beta");
   says(joinRequest(line(secretOf("other")), beta.key, "beta"), beta.key, /Nobody here knows this invitation/);
   says(joinRequest({ ...line(secret), mesh: "00".repeat(32) }, beta.key, "beta"), beta.key, /another mesh/);
-  // What somebody else sent.
+  // A request replayed by another node.
   says(request, signerNamed("gamma").key, /not signed/);
   says(request, beta.key, /expired: ask for a new one: lux9 invite/, alpha.time + 10 * 365 * 86_400);
   says(new Uint8Array(2000), beta.key, /limit/);

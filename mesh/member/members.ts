@@ -5,7 +5,7 @@ import { compareAge, type Entry, type History } from "./history.ts";
 import type { Key, Member, Removed } from "./types.ts";
 import { uniqueNames, type Wish } from "./unique_names.ts";
 
-/** Everybody who was let in by operations that count, the most senior first. */
+/** All nodes that were admitted by operations that count, the most senior first. */
 export function membersOf(
   history: History,
   bases: Bases,
@@ -39,12 +39,12 @@ export function membersOf(
         : {},
     });
   }
-  // A liar may name another member's author, so the highest number holds.
+  // A dishonest member may name another member's author, so the highest number wins.
   const all = [...counts.values()].flatMap((ofMember) => [...ofMember]);
   return { members, counts: new Map(all.sort(([, a], [, b]) => a - b)) };
 }
 
-/** What gave roles to each key, the oldest first. */
+/** The operations that gave roles to each key, oldest first. */
 function grantsOf(history: History, counting: Counting): Map<Key, Entry[]> {
   const [first] = history.entries;
   const grants = new Map<Key, Entry[]>([[first.operation.author, [first]]]);
@@ -54,8 +54,8 @@ function grantsOf(history: History, counting: Counting): Map<Key, Entry[]> {
 }
 
 /**
- * A name belongs to the first who had it, until an admin gives it to somebody else: of those the last one has it. Removed members keep theirs,
- * so that nobody takes another one's place.
+ * A name belongs to its first holder until an admin assigns it; of several assignments the latest wins. Removed members keep
+ * their names, so that nobody can impersonate them.
  */
 function namesOf(history: History, counting: Counting, before?: Entry): Map<Key, string> {
   const [first] = history.entries;
@@ -100,7 +100,7 @@ export function successorsOf(
   return successors;
 }
 
-/** Up to which records the work of members counts, where that was said. */
+/** For each member, the version vector from its removals and from `taken` operations. */
 function countsOf(
   decisions: Decisions,
   counting: Counting,
@@ -111,7 +111,7 @@ function countsOf(
     const { body } = entry.operation;
     const ofKey = counts.get(key);
     if (!ofKey || body.kind !== "remove" && body.kind !== "leave" && body.kind !== "taken") return;
-    // Everybody may leave, but only who may write can vouch for records.
+    // Every member may leave, but only one that may write can vouch for records.
     if (body.kind === "leave" && decisions.rankOfAuthor(entry) < ROLES.indexOf("member")) return;
     for (const { author, number } of body.counts) ofKey.set(author, Math.max(ofKey.get(author) ?? 0, number));
   };

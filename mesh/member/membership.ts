@@ -6,7 +6,7 @@ import { membersOf, successorsOf } from "./members.ts";
 import { sharedVolumesOf } from "./shared_volumes.ts";
 import type { BeginEra, Found, Invitation, Key, Member, Membership, OperationId } from "./types.ts";
 
-/** What holds by all operations of a mesh. */
+/** Computes the membership from all operations of a mesh. */
 export function membershipOf(history: History, bases: Bases, decisions: Decisions): Membership {
   const [{ operation: { id, author, body } }] = history.entries;
   const { name, recovery } = body as Found;
@@ -60,7 +60,7 @@ function invitationsOf(
   return invitations;
 }
 
-/** A key is the first one's who claimed it; before that, of one that is still a member; and before that, of one that has the key's proof. */
+/** Of several claims to a key, one with a proof wins; then one of a current member; then the oldest. */
 function volumeKeysOf(counting: Counting, members: ReadonlyMap<Key, Member>): Map<Key, Key> {
   const claims = new Map<Key, { readonly member: Key; readonly strength: number }>();
   for (const { operation: { author, body } } of counting.of("volume-keys")) {

@@ -4,7 +4,7 @@ import { signOperation } from "./encoding.ts";
 import { accessTo } from "./shared_volumes.ts";
 import { signerOf, volumeKeyStatement } from "./key.ts";
 
-Deno.test("Membership: two who join at once by one invitation are both in, and are named", () => {
+Deno.test("Membership: two nodes that join concurrently by one invitation are both admitted, and both listed", () => {
   const alpha = new Node("alpha").found();
   const beta = alpha.join("beta");
   const secret = alpha.invite();
@@ -16,7 +16,7 @@ Deno.test("Membership: two who join at once by one invitation are both in, and a
   const [{ joined, uses }] = [...alpha.operations.membership.invitations.values()].slice(1);
   assert.deepEqual([...joined].sort(), [signerNamed("gamma").key, signerNamed("delta").key].sort());
   assert.equal(uses, 1);
-  // Nobody else gets in by it.
+  // No further node can join by it.
   assert.throws(() => beta.admit("epsilon", secret), { message: /has been used/ });
 });
 
@@ -52,7 +52,7 @@ Deno.test("Membership: roles, and what they may do", () => {
   meet(alpha, beta);
   beta.join("delta");
   meet(alpha, beta);
-  // At the same time alpha takes it back.
+  // Concurrently, alpha takes the role back.
   alpha.write({ kind: "role", member: beta.key, role: "member" });
   beta.join("epsilon");
   meet(alpha, beta);
@@ -61,7 +61,7 @@ Deno.test("Membership: roles, and what they may do", () => {
   assert.match([...alpha.operations.membership.refused.values()].join(), /was made member at the same time/);
 });
 
-Deno.test("Membership: who was removed may be let in again", () => {
+Deno.test("Membership: a removed member may be admitted again", () => {
   const alpha = new Node("alpha").found();
   const beta = alpha.join("beta");
   alpha.remove(beta);
@@ -78,7 +78,7 @@ Deno.test("Membership: who was removed may be let in again", () => {
   );
 });
 
-Deno.test("Membership: what others had taken of a removed member's work counts as well", () => {
+Deno.test("Membership: a removed member's records that others had accepted count too", () => {
   const alpha = new Node("alpha").found();
   const beta = alpha.join("beta");
   const gamma = alpha.join("gamma");
@@ -101,7 +101,7 @@ Deno.test("Membership: what others had taken of a removed member's work counts a
   );
 });
 
-Deno.test("Membership: whoever leaves cannot lower what counts of another member's work", () => {
+Deno.test("Membership: a leaving member cannot lower the count of another member's records", () => {
   const alpha = new Node("alpha").found();
   const [beta, liar] = [alpha.join("beta"), alpha.join("liar")];
   const author = "aaaaaaaaaaa";
@@ -111,7 +111,7 @@ Deno.test("Membership: whoever leaves cannot lower what counts of another member
   assert.equal(alpha.operations.membership.counts.get(author), 3);
 });
 
-Deno.test("Membership: a removed member also hears what makes its removal count", () => {
+Deno.test("Membership: a removed member also receives the operations that make its removal count", () => {
   const alpha = new Node("alpha").found();
   const [beta, liar] = [alpha.join("beta", "admin"), alpha.join("liar", "admin")];
   const twin = new Node("liar", liar.operations);
@@ -137,7 +137,7 @@ Deno.test("Membership: a reader that leaves makes no record count", () => {
   assert.deepEqual(alpha.operations.membership.counts, new Map([["bbbbbbbbbbb", 4]]));
 });
 
-Deno.test("Membership: a volume key is of whoever proves it, else of the first who claims it", () => {
+Deno.test("Membership: a volume key belongs to the member that proves it, else to the first that claims it", () => {
   const alpha = new Node("alpha").found();
   const beta = alpha.join("beta");
   const copy = signerOf(new Uint8Array(32).fill(7));
@@ -157,7 +157,7 @@ Deno.test("Membership: a volume key is of whoever proves it, else of the first w
   assert.equal(ownerOf(alpha), beta.key);
 });
 
-Deno.test("Membership: a reader says which volume key is its own, and takes no other", () => {
+Deno.test("Membership: a reader may claim its own volume key, and no other", () => {
   const reader = new Node("alpha").found().join("reader", "reader");
   const copy = signerOf(new Uint8Array(32).fill(7));
   const proof = copy.sign(volumeKeyStatement(reader.operations.membership.id, reader.key));
@@ -172,7 +172,7 @@ Deno.test("Membership: who may have a shared volume", () => {
   const relay = alpha.join("relay", "relay");
   meet(alpha, beta);
   const [{ id }] = beta.write({ kind: "share", volume: "v", name: "notes", isReadOnly: false });
-  // Whoever shares a volume of the same id has another one.
+  // Sharing the same volume id again makes another shared volume.
   const [other] = alpha.write({ kind: "share", volume: "v", name: "notes", isReadOnly: false });
   meet(alpha, beta);
   const access = (id: string) => {
@@ -234,7 +234,7 @@ Deno.test("Membership: a node that replaces a removed one takes its place in sha
   assert.deepEqual(alpha.operations.membership.volumes.get(id)!.holders, new Set());
 });
 
-Deno.test("Operations: more than 64 newest ones are seen by several that say nothing", () => {
+Deno.test("Operations: more than 64 heads are joined by merge operations", () => {
   const alpha = new Node("alpha").found();
   const secret = alpha.invite({ uses: 70 });
   for (let i = 0; i < 70; i++) alpha.admit(`n${i}`, secret);

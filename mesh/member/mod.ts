@@ -1,6 +1,7 @@
 /**
- * Who belongs to a mesh: signed operations, and what holds by them. That is a function of their set alone, whatever way and order they come in
- * (docs/decisions/29-membership.md). Pure: clock, randomness, disk and network are arguments.
+ * A mesh's membership: signed operations in a causal graph, and the state that follows from them. The state depends only on
+ * their set, not on the order of arrival (docs/decisions/29-membership.md). Pure: clock, randomness, disk and network are
+ * arguments.
  *
  * @module
  */

@@ -7,30 +7,30 @@ import { Intake } from "./intake.ts";
 import type { Scattered } from "./scattered.ts";
 import type { Key, Operation } from "./types.ts";
 
-/** What came of a message of another member. */
+/** The result of another member's message. */
 export interface Received {
   /** To be sent back, in this order. */
   readonly replies: readonly Uint8Array[];
-  /** Operations that are new here, each after those that its writer had seen. To be kept on disk, and told to others. */
+  /** The new operations, in causal order. The caller must store them and pass them on. */
   readonly added: readonly Operation[];
-  /** Why something in it was not taken. */
+  /** The reasons for which operations were refused. */
   readonly refused: readonly string[];
 }
 
-/** Everything that members send each other fits into so many bytes. */
+/** The limit for every message between members. */
 export const MESSAGE_BYTES_MAX = 64 * 1024;
-/** What is around the operations of a message, bytes. */
+/** The overhead of a message around its operations. */
 const ENVELOPE_BYTES = 64;
-/** What CBOR puts before the bytes of an operation. */
+/** The CBOR header of an operation's bytes. */
 const OPERATION_HEADER_BYTES = 5;
 const OPERATIONS_MAX = 1024;
 const HEADS_MAX = 1024;
 
-/** The first bytes of an id, which are hexadecimal text here. */
+/** An id prefix: bytes on the wire, hexadecimal text here. */
 const SHORT = hex(SHORT_BYTES);
 
 const MESSAGE = z.discriminatedUnion("kind", [
-  /** The newest operations that the sender has. An answer is not answered with heads again. */
+  /** The sender's heads. An answer is not answered with heads again. */
   z.object({ kind: z.literal("heads"), heads: z.array(SHORT).max(HEADS_MAX), isAnswer: z.boolean() }),
   /** A digest of the ids that the sender has in each group. */
   z.object({
@@ -47,15 +47,16 @@ const MESSAGE = z.discriminatedUnion("kind", [
   z.object({
     kind: z.literal("operations"),
     operations: z.array(bytes()).max(OPERATIONS_MAX),
-    /** They show that a key is scattered. */
+    /** The operations prove that a key is scattered. */
     isProof: z.boolean(),
   }),
 ]);
 type Message = z.output<typeof MESSAGE>;
 
 /**
- * How two members find out what each of them lacks. Whoever knows all `heads` of the other one sends what that one lacks; else it answers with its own. Where both have something that the
- * other one lacks, they compare digests, and then the ids of the groups that differ.
+ * Anti-entropy for the mesh's operations. A node that knows all heads of its peer sends what the peer lacks; otherwise it
+ * answers with its own heads. If both have operations that the other lacks, they compare digests of groups of ids, and then
+ * the ids of the groups that differ.
  */
 export class OperationSync {
   readonly #history: History;
@@ -142,12 +143,12 @@ export class OperationSync {
   #take(operations: readonly Uint8Array[], isProof: boolean): Received {
     const { added, refused, isBehind, scattered } = this.#intake.take(operations);
     const replies = isProof ? [] : this.#prove(scattered);
-    // Where more comes in order, some of it is new: only a hint that came too early is not.
+    // A batch in causal order always adds something. Only an operation sent unasked, before its parents, needs a comparison.
     if (isBehind && added.length === 0) replies.push(this.#heads(false));
     return { replies, added, refused };
   }
 
-  /** Tells somebody that keys are scattered who takes what they write. */
+  /** The proofs that these keys are scattered, for a peer that still accepts their operations. */
   #prove(keys: ReadonlySet<Key>): Uint8Array[] {
     return [...keys].flatMap((key) => this.#tell(this.#scattered.proofOf(key), true));
   }
@@ -157,7 +158,7 @@ export class OperationSync {
     return message({ kind: "heads", heads, isAnswer });
   }
 
-  /** Operations by the first bytes of their ids, each after those that its writer had seen. */
+  /** The operations with these id prefixes, in causal order. */
   #inOrder(ids: ReadonlySet<string>): Operation[] {
     if (ids.size === 0) return [];
     return this.#scattered.told.flatMap(({ operation }) => ids.has(shortOf(operation)) ? [operation] : []);

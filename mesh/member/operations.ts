@@ -11,8 +11,9 @@ import { membershipOf } from "./membership.ts";
 import type { Body, Key, Member, Membership, Operation, OperationId } from "./types.ts";
 
 /**
- * All operations of a mesh that this node has. Two of them become equal by messages of at most 64 KiB: whoever opens a stream sends `hello()`, and both answer whatever comes
- * with the replies of `receive()`. No message needs a state, so they may be lost, repeated, and sent as hints.
+ * The mesh's operations on this node. Two nodes converge by messages of at most 64 KiB: one sends `hello()`, and both answer
+ * each message with the replies of `receive()`. The protocol is stateless, so messages may be lost, repeated, or sent
+ * unasked.
  */
 export class Operations implements Iterable<Operation> {
   readonly #mesh: OperationId | undefined;
@@ -25,26 +26,25 @@ export class Operations implements Iterable<Operation> {
     this.#scattered,
     (operation) => this.#take(operation),
   );
-  /** What gave its role to each key. */
+  /** The operations that gave roles to each key. */
   readonly #grants = new Map<Key, Entry[]>();
   #membership: Membership | undefined;
 
-  /** `mesh`: the id of the mesh, where it is known before its first operation comes. No other one is taken then. */
+  /** `mesh`: the mesh's id, if it is known before the first operation arrives. No other mesh is accepted then. */
   constructor(mesh?: OperationId) {
     this.#mesh = mesh;
   }
 
-  /** How many there are. */
   get size(): number {
     return this.#history.size;
   }
 
-  /** The newest: no other one has seen them. */
+  /** The operations that no other one has seen. */
   get heads(): readonly OperationId[] {
     return this.#scattered.heads.map(({ operation }) => operation.id);
   }
 
-  /** What holds by all of them. Throws ENOENT where there are none. */
+  /** The membership that follows from all operations. Throws ENOENT if there are none. */
   get membership(): Membership {
     if (this.size === 0) {
       throw new NineError("ENOENT", "This node belongs to no mesh: use lux9 mesh init, or lux9 join");
@@ -52,14 +52,15 @@ export class Operations implements Iterable<Operation> {
     return this.#membership ??= membershipOf(this.#history, this.#bases, this.#decisions);
   }
 
-  /** Each after those that its writer had seen. */
+  /** In causal order. */
   *[Symbol.iterator](): Iterator<Operation> {
     for (const { operation } of this.#history.entries) yield operation;
   }
 
   /**
-   * Signs something and adds it. Several operations come of it where more was seen than one can name; all are to be kept on disk and told to others. `time` in seconds since
-   * 1970. Throws EACCES where the signer may not do it, and says who may.
+   * Signs an operation and adds it, after `merge` operations if there are more heads than one can name. The caller must
+   * store and send all that are returned. `time` is in seconds since 1970. Throws EACCES, naming the admins, if the signer
+   * lacks the role.
    */
   write(body: Body, signer: Signer, time: number): Operation[] {
     if (body.kind === "found") {
@@ -85,8 +86,8 @@ export class Operations implements Iterable<Operation> {
   }
 
   /**
-   * Adds what a disk kept or another member sent, as `Operation.bytes`. Undefined where it is here already. Throws EPROTO for what is malformed or forged, and EAGAIN for what
-   * comes before something that its writer had seen. The signature of an operation that `checked` has is not checked again.
+   * Adds a stored or received `Operation.bytes`; returns undefined for a known one. Throws EPROTO if it is malformed or
+   * forged, and EAGAIN if a parent is missing. The signature of an operation that `checked` has is not checked again.
    */
   add(bytes: Uint8Array, checked?: Operations): Operation | undefined {
     const known = checked && checked.#history.get(idOf(bytes))?.operation;
@@ -94,19 +95,22 @@ export class Operations implements Iterable<Operation> {
     return this.#take(operation) ? operation : undefined;
   }
 
-  /** What to say first, and again now and then: which operations are here. */
+  /** The message with this node's heads, which begins a comparison. */
   hello(): Uint8Array {
     return this.#exchange.hello();
   }
 
-  /** Messages with these operations, for whoever is known to lack them. */
+  /** Packs operations into messages, for a peer that is known to lack them. */
   tell(operations: Iterable<Operation>): Uint8Array[] {
     return this.#exchange.tell(operations);
   }
 
   /**
-   * Messages for one that asks why this node does not connect with it: all operations for a member, as it may be this node that was removed; its removal and what came before for one that was removed; the same
-   * of its inviter for one whose admission does not count; nothing for a stranger.
+   * The messages for a node that asks why this one refuses it:
+   * - a member gets all operations, as it may be this node that was removed;
+   * - a removed member gets its removal and the ancestors of that;
+   * - a node whose admission does not count gets the same for its inviter;
+   * - a stranger gets nothing.
    */
   tellWhy(key: Key): Uint8Array[] {
     const member = this.membership.members.get(key);
@@ -116,15 +120,15 @@ export class Operations implements Iterable<Operation> {
       ? [removal]
       : this.#grants.get(key)?.flatMap((grant) => this.#decisions.causesOf(grant));
     if (!causes?.length) return [];
-    // It may know a removal of its remover that does not count here.
+    // It may know of a removal of its remover that does not count here.
     const all = new Set([...causes, ...this.#decisions.causesOfVoidChanges()]);
     const told = new Set([...all].flatMap((cause) => this.#history.upTo(cause)));
     return this.tell(Array.from(told, ({ operation }) => operation));
   }
 
   /**
-   * A key whose admission does not count, because whoever let it in was removed at the same time: it is no member, and
-   * sees itself as a removed one. Undefined for any other key.
+   * A key whose admission does not count, because the admitting member was removed concurrently. It is no member, and sees
+   * itself as a removed one. Undefined for any other key.
    */
   annulled(key: Key): Member | undefined {
     const grant = this.membership.members.has(key) ? undefined : this.#grants.get(key)?.[0];
@@ -135,7 +139,7 @@ export class Operations implements Iterable<Operation> {
     return { key, name, role, since, isForked: false, removed: { by, time, counts: new Map() } };
   }
 
-  /** Takes a message of another member. Throws EPROTO for one that no member would send. */
+  /** Takes another member's message. Throws EPROTO for an invalid one. */
   receive(message: Uint8Array): Received {
     return this.#exchange.receive(message);
   }
@@ -146,7 +150,7 @@ export class Operations implements Iterable<Operation> {
     return operation;
   }
 
-  /** False where it is here already. */
+  /** Returns false for a known operation. */
   #take(operation: Operation): boolean {
     const { id, author, number, seen, body } = operation;
     if (this.#history.get(id)) return false;
@@ -173,7 +177,7 @@ export class Operations implements Iterable<Operation> {
     return true;
   }
 
-  /** What lets a key do something now: the best of its roles, and of those the oldest, as seniority is told by it. */
+  /** The grant that authorizes a key now: its highest role, and of several such the oldest, which gives the most seniority. */
   #authorityOf(key: Key, body: Body): OperationId {
     const ranked = (this.#grants.get(key) ?? [])
       .map((grant) => ({ grant, rank: this.#decisions.rankNow(key, grant) }))
@@ -200,7 +204,7 @@ export class Operations implements Iterable<Operation> {
     return best.grant.operation.id;
   }
 
-  /** Throws ENOENT where it is about somebody who was never let in. */
+  /** Fills in `instead`. Throws ENOENT if the operation concerns a key that was never admitted. */
   #complete(body: Body): Body {
     if ("member" in body && !this.#grants.has(body.member)) {
       throw new NineError("ENOENT", `${body.member} was never a member of ${this.membership.name}`);

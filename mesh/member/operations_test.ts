@@ -3,7 +3,7 @@ import { amount } from "../../tests/amount.ts";
 import { assertTook } from "../../tests/slowness.ts";
 import { meet, Node, PAPER, textOf } from "./_fixture.ts";
 
-Deno.test("Operations: three nodes join by invitations and know the same", () => {
+Deno.test("Operations: three nodes join by invitations and converge", () => {
   const alpha = new Node("alpha").found();
   const beta = alpha.join("beta", "admin");
   const gamma = beta.join("gamma");
@@ -13,7 +13,7 @@ Deno.test("Operations: three nodes join by invitations and know the same", () =>
   assert.equal(meet(beta, gamma), 1);
 });
 
-Deno.test("Operations: what two sides wrote apart is on both after a few messages", () => {
+Deno.test("Operations: concurrent operations reach both sides after a few messages", () => {
   const alpha = new Node("alpha").found();
   const beta = alpha.join("beta", "admin");
   for (let i = 0; i < 20; i++) {
@@ -26,7 +26,7 @@ Deno.test("Operations: what two sides wrote apart is on both after a few message
   assert.equal(textOf(alpha.operations), textOf(beta.operations));
 });
 
-Deno.test("Operations: a hint that comes before what its writer had seen is asked about, and taken then", () => {
+Deno.test("Operations: an operation that arrives before its parents starts a comparison, and is then added", () => {
   const alpha = new Node("alpha").found();
   const beta = alpha.join("beta");
   alpha.join("gamma");
@@ -40,7 +40,7 @@ Deno.test("Operations: a hint that comes before what its writer had seen is aske
   assert.equal(textOf(alpha.operations), textOf(beta.operations));
 });
 
-Deno.test("Operations: a removal beats what the removed one did at the same time", () => {
+Deno.test("Operations: a removal beats the removed member's concurrent operations", () => {
   const alpha = new Node("alpha").found();
   const beta = alpha.join("beta", "admin");
   const gamma = beta.join("gamma");
@@ -55,7 +55,7 @@ Deno.test("Operations: a removal beats what the removed one did at the same time
   assert.equal(gamma.members, "alpha:admin gamma:member");
 });
 
-Deno.test("Operations: of two who remove each other the more senior one stays", () => {
+Deno.test("Operations: of two admins that remove each other the more senior one stays", () => {
   const alpha = new Node("alpha").found();
   const beta = alpha.join("beta", "admin");
   alpha.remove(beta);
@@ -70,7 +70,7 @@ Deno.test("Operations: a stolen founder cannot win against the recovery key", ()
   const alpha = new Node("alpha").found();
   const beta = alpha.join("beta");
   const last = alpha.operations.heads[0];
-  // The thief removes everybody and lets somebody in, and beta hears of it.
+  // The thief removes everybody and admits a node, and beta hears of it.
   alpha.remove(beta);
   const thief = alpha.join("thief", "admin");
   meet(alpha, beta);
@@ -79,7 +79,7 @@ Deno.test("Operations: a stolen founder cannot win against the recovery key", ()
   assert.equal(beta.members, "beta:member");
   beta.write({ kind: "role", member: beta.key, role: "admin" }, PAPER);
   assert.equal(beta.members, "beta:admin");
-  // Whatever the thief adds, before or after it hears of that.
+  // Nothing that the thief adds counts, before or after it hears of that.
   thief.remove(beta);
   alpha.write({ kind: "role", member: thief.key, role: "admin" });
   meet(alpha, thief);

@@ -7,7 +7,7 @@ import { type Signer, signerOf } from "./key.ts";
 const ALPHABET = "0123456789ABCDEFGHJKMNPQRSTVWXYZ";
 const SECRET_BYTES = 16;
 const GROUPS = 7;
-/** In front of the check digit of a group. */
+/** The digits of a group before its check digit. */
 const DIGITS = 4;
 
 /** The recovery key as it stands on paper: `XXXXX-XXXXX-…`, seven groups, each with a check digit, of 16 random bytes. */
@@ -22,7 +22,7 @@ export function recoveryText(secret: Uint8Array): string {
   }).join("-");
 }
 
-/** Who signs with the key on paper, however it was typed. Throws EINVAL, and names the group that is wrong. */
+/** The signer for a recovery key, ignoring case, separators and look-alike letters. Throws EINVAL, naming a mistyped group. */
 export function recoverySigner(text: string): Signer {
   const typed = text.toUpperCase().replace(/[^0-9A-Z]/g, "").replaceAll("O", "0").replace(/[IL]/g, "1");
   const count = GROUPS * (DIGITS + 1);
@@ -51,8 +51,8 @@ export function recoverySigner(text: string): Signer {
 }
 
 /**
- * Differs for every change of one digit, of two neighbours that changed places, and of the group's place: a polynomial over GF(32), whose digits are multiplied by
- * x, x², … modulo x⁵ + x² + 1.
+ * Detects any changed digit, any swap of neighbours, and a group in the wrong place. It is a polynomial over GF(32): the
+ * digits are multiplied by x, x², … modulo x⁵ + x² + 1.
  */
 function checkDigit(group: string, place: number): string {
   let sum = place + 1;

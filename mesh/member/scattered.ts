@@ -1,17 +1,18 @@
 import type { Entry, History } from "./history.ts";
 import type { Key, Operation } from "./types.ts";
 
-/** In how many places a key may write at once. A home that was copied writes in two. */
+/** The most concurrent branches that one key's operations may have. A copied home makes two. */
 export const BRANCHES_MAX = 16;
 
 /**
- * Keys that write in many places at once: each of their operations follows the one before, but many follow the same one, so that a limit for numbers does not bound them.
- * Of such a key only what somebody else has seen counts and is told; the rest is ignored, on every node alike, and no more of it is taken.
+ * A key is scattered if its operations fork into more than BRANCHES_MAX branches: the limit on sequence numbers then no
+ * longer bounds them. Of such a key, only operations that another author has seen count and are passed on. Every node
+ * ignores the rest alike, and accepts no more of them.
  */
 export class Scattered {
   readonly #history: History;
   readonly #branches = new Map<Key, number>();
-  /** Operations after which their author wrote another one. */
+  /** The operations that have a successor by the same author. */
   readonly #followed = new Set<Entry>();
   readonly #keys = new Set<Key>();
   readonly #ignored = new Set<Entry>();
@@ -28,7 +29,7 @@ export class Scattered {
     return this.#ignored;
   }
 
-  /** Takes note of a new operation. Returns whether others are ignored now, or no longer so. */
+  /** Notes a new operation. Returns whether that changes which other operations are ignored. */
   add(entry: Entry): boolean {
     const { author } = entry.operation;
     if (entry.previous && !this.#followed.has(entry.previous)) this.#followed.add(entry.previous);
@@ -43,13 +44,13 @@ export class Scattered {
     return false;
   }
 
-  /** What members tell each other. */
+  /** The operations that are passed on: all but the ignored ones. */
   get told(): readonly Entry[] {
     const { entries } = this.#history;
     return this.#ignored.size === 0 ? entries : entries.filter((entry) => !this.#ignored.has(entry));
   }
 
-  /** The newest of what is told. */
+  /** The heads of `told`. */
   get heads(): readonly Entry[] {
     if (this.#ignored.size === 0) return this.#history.heads;
     const { told } = this;
@@ -57,7 +58,7 @@ export class Scattered {
     return told.filter((entry) => !seen.has(entry));
   }
 
-  /** What shows that a key is scattered. */
+  /** The operations that prove a key to be scattered. */
   proofOf(key: Key): Operation[] {
     return this.#history.entries.flatMap(({ operation }) => operation.author === key ? [operation] : []);
   }
@@ -72,7 +73,7 @@ export class Scattered {
     }
   }
 
-  /** Whatever the writer of an operation had seen is no longer ignored. */
+  /** Stops ignoring the ancestors of an operation. */
   #notice(entry: Entry): boolean {
     if (this.#ignored.size === 0) return false;
     const before = this.#ignored.size;

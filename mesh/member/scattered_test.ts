@@ -3,7 +3,7 @@ import { meet, Node, textOf } from "./_fixture.ts";
 import { Operations } from "./operations.ts";
 import { BRANCHES_MAX } from "./scattered.ts";
 
-/** A member writes in many places at once, each time as if `base` was all there was, and tells it all to a node. */
+/** A member signs many concurrent operations, each on top of `base`, and sends them all to a node. */
 function flood(liar: Node, base: Operations, to: Node, count: number, first: number): void {
   for (let i = first; i < first + count; i++) {
     liar.operations = new Operations();
@@ -21,10 +21,10 @@ function meshOfFour(): [alpha: Node, beta: Node, liar: Node, base: Operations] {
   return [alpha, beta, liar, liar.operations];
 }
 
-Deno.test("Operations: who writes in many places at once is ignored alike by all, and bounded", () => {
+Deno.test("Operations: a scattered key is ignored alike by all nodes, and its operations are bounded", () => {
   const [alpha, beta, liar, base] = meshOfFour();
   const before = alpha.operations.size;
-  // Each hears of other ones.
+  // Each node receives different ones.
   for (const [node, first] of [[alpha, 0], [beta, 1000]] as const) {
     flood(liar, base, node, 50, first);
     assert.ok(node.operations.size <= before + BRANCHES_MAX + 1, `${node.operations.size} operations`);
@@ -37,7 +37,7 @@ Deno.test("Operations: who writes in many places at once is ignored alike by all
   assert.equal(alpha.operations.membership.refused.size, BRANCHES_MAX + 1);
 });
 
-Deno.test("Operations: one node learns from another one that a key writes in many places", () => {
+Deno.test("Operations: one node learns from another that a key is scattered", () => {
   for (const isFirst of [true, false]) {
     const [alpha, beta, liar, base] = meshOfFour();
     flood(liar, base, alpha, 50, 0);
@@ -51,7 +51,7 @@ Deno.test("Operations: one node learns from another one that a key writes in man
   }
 });
 
-Deno.test("Operations: what somebody else had seen of such a key counts everywhere", () => {
+Deno.test("Operations: a scattered key's operations that another member had seen count everywhere", () => {
   const [alpha, beta, liar, base] = meshOfFour();
   flood(liar, base, beta, 1, 0);
   const share = [...beta.operations.membership.volumes.keys()][0];

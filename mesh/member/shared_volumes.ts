@@ -4,8 +4,8 @@ import type { Key, Member, OperationId, SharedVolume } from "./types.ts";
 import { uniqueNames } from "./unique_names.ts";
 
 /**
- * Volumes that are shared now, by the operation that first shared each. What was said last of one holds. A member that replaces
- * another one takes its place, as the sharer and among those who may have the volume.
+ * The volumes that are shared now, by the operation that first shared each. The latest operation on a share wins. A member
+ * that replaces another one takes its place, as the sharer and among those who may have the volume.
  */
 export function sharedVolumesOf(
   counting: Counting,
@@ -13,7 +13,7 @@ export function sharedVolumesOf(
   successors: ReadonlyMap<Key, Key>,
 ): Map<OperationId, SharedVolume> {
   const latest = (key: Key) => {
-    // A set, as a key that was let in twice could close a circle.
+    // A set, because a key that was admitted twice could close a cycle.
     const line = new Set([key]);
     for (const each of line) line.add(successors.get(each) ?? each);
     return [...line].at(-1)!;
@@ -53,7 +53,7 @@ export function sharedVolumesOf(
   return volumes;
 }
 
-/** What members that are still there said last, by volume. */
+/** The latest `copy` statement of each current member, by share. */
 function holdersOf(
   counting: Counting,
   members: ReadonlyMap<Key, Member>,
@@ -73,8 +73,8 @@ function isPresent(members: ReadonlyMap<Key, Member>, key: Key): boolean {
 }
 
 /**
- * What a member may do with a volume: undefined for nothing. Relays get none; readers, and all but the sharer where it is
- * read-only, change nothing.
+ * A member's access to a volume; undefined for none. Relays have none. Readers only read, as do all but the sharer if the
+ * share is read-only.
  */
 export function accessTo(volume: SharedVolume, member: Member): "write" | "read" | undefined {
   if (member.removed || member.role === "relay") return undefined;

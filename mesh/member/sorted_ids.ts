@@ -20,7 +20,7 @@ export interface IdList {
   readonly ids: string[];
 }
 
-/** The ids of all operations, each by its first bytes. */
+/** The id prefixes of all operations, sorted. */
 export class SortedIds {
   readonly #ids: readonly string[];
 
@@ -44,7 +44,7 @@ export class SortedIds {
     return digests;
   }
 
-  /** What is in these ranges, in lists that fit into messages. A range that has too much is cut. */
+  /** The ids in these ranges, as lists that each fit into a message. A range with too many is split. */
   lists(ranges: readonly Range[]): IdList[] {
     const lists: { ranges: Range[]; ids: string[] }[] = [];
     const open = ranges.toReversed();

@@ -1,22 +1,22 @@
 /** A public key: Ed25519, 32 bytes as 64 lower-case hex characters. */
 export type Key = string;
-/** SHA-256 of what an operation says, as 64 lower-case hex characters. */
+/** SHA-256 of an operation's content, as 64 lower-case hex characters. */
 export type OperationId = string;
 
 /**
- * What a member may do. An admin changes who belongs to the mesh; a member shares volumes, changes them and lets invited nodes
- * in; a reader reads; a relay carries bytes for others and gets no volumes.
+ * An admin changes the membership. A member shares volumes, writes to them and admits invited nodes. A reader only reads. A
+ * relay forwards bytes for others and gets no volumes.
  */
 export type Role = "admin" | "member" | "reader" | "relay";
 
-/** Up to which record the work of one author of a volume counts. */
+/** One entry of a version vector: an author's records count up to this number. */
 export interface Count {
-  /** An incarnation of a volume's copy, as `state/tree` writes it. */
+  /** An incarnation of a volume's replica, as `state/tree` names it. */
   readonly author: string;
   readonly number: number;
 }
 
-/** What an operation says. */
+/** The content of an operation. */
 export type Body =
   | Found
   | Invite
@@ -37,33 +37,33 @@ export type Body =
 /** The first operation of a mesh. Its id is the mesh's. */
 export interface Found {
   readonly kind: "found";
-  /** Of the mesh. */
+  /** The mesh's name. */
   readonly name: string;
-  /** Of the founder, who signs it. */
+  /** The name of the founder, who signs it. */
   readonly founder: string;
-  /** The public half of the key on paper, which outranks every member. */
+  /** The public half of the recovery key, which outranks every member. */
   readonly recovery: Key;
 }
 
 export interface Invite {
   readonly kind: "invite";
-  /** The public half of the key that whoever joins signs with. */
+  /** The public half of the key that a joining node signs its request with. */
   readonly key: Key;
   readonly role: Role;
   /** Seconds since 1970. */
   readonly expires: number;
-  /** How many may join by it. */
+  /** How many nodes may join by it. */
   readonly uses: number;
-  /** Whoever joins gets this name, also where it is somebody else's. */
+  /** The joining node gets this name, even if another member has it. */
   readonly replaces?: string;
 }
 
-/** A node was let in: signed by the member that it had reached. */
+/** Admits a node. Signed by the member that the node connected to. */
 export interface Admit {
   readonly kind: "admit";
   readonly invitation: OperationId;
   readonly key: Key;
-  /** As it wishes. */
+  /** The name that it asks for. */
   readonly name: string;
   /** Signature of `joinStatement` by the invitation's key, 64 bytes. */
   readonly proof: Uint8Array;
@@ -72,7 +72,7 @@ export interface Admit {
 export interface ChangeRole {
   readonly kind: "role";
   readonly member: Key;
-  /** What gave the member its role until now. `Operations.write` fills it in. */
+  /** The operation that gave the member its former role. `Operations.write` fills it in. */
   readonly instead?: OperationId;
   readonly role: Role;
 }
@@ -81,11 +81,11 @@ export interface Remove {
   readonly kind: "remove";
   readonly member: Key;
   /**
-   * The last of the member's own operations that counts: so what a stolen machine did is undone, also where the remover had seen it. All that the remover had seen count
-   * where this is absent.
+   * The member's last operation that counts. It can undo what a stolen machine did, even if the remover had seen that.
+   * Without it, all operations count that the remover had seen.
    */
   readonly last?: OperationId;
-  /** What the removed member wrote in volumes counts up to here; of authors who are not named, nothing does. */
+  /** The version vector of the member's records that stay valid. Of an author that it leaves out, none do. */
   readonly counts: readonly Count[];
 }
 
@@ -95,32 +95,32 @@ export interface Leave {
   readonly counts: readonly Count[];
 }
 
-/** An admin gives a member a name, also where it is somebody else's. */
+/** An admin gives a member a name, even if another member has it. */
 export interface Rename {
   readonly kind: "rename";
   readonly member: Key;
   readonly name: string;
 }
 
-/** Keys that volumes are written with and that count as the writer's: they leave with it. */
+/** Claims keys that sign records in volumes for the operation's author. They lose their rights when it does. */
 export interface VolumeKeys {
   readonly kind: "volume-keys";
   readonly keys: readonly {
     readonly key: Key;
-    /** Signature of `volumeKeyStatement` by the key itself. Without it, somebody who has it may claim the key. */
+    /** Signature of `volumeKeyStatement` by the key itself. A claim without it loses against one with it. */
     readonly proof?: Uint8Array;
   }[];
 }
 
-/** Who may have a volume. */
+/** Shares a volume, or changes who may have it. */
 export interface Share {
   readonly kind: "share";
   /** The volume's id. */
   readonly volume: string;
-  /** The first `share` of the volume, where this one takes the place of what it said. Its id is what others know the shared volume by. */
+  /** The volume's first `share`, if this one replaces its terms. That operation's id identifies the shared volume. */
   readonly changes?: OperationId;
   readonly name: string;
-  /** All members where it is absent. */
+  /** The members that may have it; absent for all. */
   readonly with?: readonly Key[];
   /** Only the sharer changes it. */
   readonly isReadOnly: boolean;
@@ -132,7 +132,7 @@ export interface Unshare {
   readonly share: OperationId;
 }
 
-/** The writer has a copy of a volume, or no longer has one. */
+/** The author has a replica of a volume, or no longer has one. */
 export interface HoldCopy {
   readonly kind: "copy";
   /** The first `share` of the volume. */
@@ -140,7 +140,7 @@ export interface HoldCopy {
   readonly isHeld: boolean;
 }
 
-/** Of the work of a member that was removed, or may not change a volume any more, what the writer had taken before it heard of that: it counts as well. */
+/** Records of a member that the author had accepted before it heard that the member may no longer write. They count too. */
 export interface Taken {
   readonly kind: "taken";
   readonly member: Key;
@@ -158,50 +158,50 @@ export interface BeginEra {
   readonly voter: Key;
 }
 
-/** Says nothing, and names what its writer had seen. */
+/** Has no effect. It only joins heads, if there are more than one operation can name. */
 export interface Merge {
   readonly kind: "merge";
 }
 
-/** Of a later version. It is kept and passed on. */
+/** An operation of a later version. It is stored and passed on. */
 export interface Unknown {
   readonly kind: "unknown";
-  /** What the later version calls it. */
+  /** Its kind in that version. */
   readonly name: string;
 }
 
-/** Something that a member, or the key on paper, has signed. */
+/** A change of the mesh, signed by a member or by the recovery key. */
 export interface Operation {
   readonly id: OperationId;
-  /** As it travels and is kept, signature included. */
+  /** As it is sent and stored, signature included. */
   readonly bytes: Uint8Array;
   readonly author: Key;
-  /** The author's own count of its operations, from 1 on. */
+  /** Its sequence number among the author's operations, from 1. */
   readonly number: number;
   /** Seconds since 1970 by the author's clock. */
   readonly time: number;
-  /** The operation that lets the author do this: it founded the mesh, was let in, or got its role. Absent in the first one. */
+  /** The operation that gave the author its role: `found`, `admit` or `role`. Absent in the first operation. */
   readonly authority?: OperationId;
-  /** The newest operations that the author had seen: it had seen all before them, too. */
+  /** The heads that the author had seen: this operation's causal parents. */
   readonly seen: readonly OperationId[];
   readonly body: Body;
 }
 
-/** What holds in a mesh. */
+/** The state of a mesh, as it follows from its operations. */
 export interface Membership {
   /** The id of the first operation. */
   readonly id: OperationId;
   readonly name: string;
   readonly founder: Key;
   readonly recovery: Key;
-  /** Everybody who was ever let in, the most senior first. Names are unique. */
+  /** Every node that was ever admitted, the most senior first. Names are unique. */
   readonly members: ReadonlyMap<Key, Member>;
   readonly invitations: ReadonlyMap<OperationId, Invitation>;
-  /** Whose each volume key is. */
+  /** The member that owns each volume key. */
   readonly volumeKeys: ReadonlyMap<Key, Key>;
   /** By the id of the operation that first shared each. Names are unique. */
   readonly volumes: ReadonlyMap<OperationId, SharedVolume>;
-  /** Up to which record the work of those counts who may not change a volume any more, by author. */
+  /** The version vector of the records that count, for authors who may no longer write. */
   readonly counts: ReadonlyMap<string, number>;
   /** The highest era that counts; undefined where none was begun. */
   readonly era: BeginEra & { readonly id: OperationId } | undefined;
@@ -213,25 +213,25 @@ export interface Membership {
 
 export interface Member {
   readonly key: Key;
-  /** Where two had the same name when parts of the mesh met, the later one's has changed: what is kept for long names the key. */
+  /** If two members got the same name concurrently, the later one is renamed. So lasting references must use the key. */
   readonly name: string;
   readonly role: Role;
-  /** Seconds since 1970, by the clock of who let it in. */
+  /** Seconds since 1970, by the clock of the member that admitted it. */
   readonly since: number;
   /** The invitation it came with; absent for the founder. */
   readonly invitation?: OperationId;
-  /** Two homes write with its key: one was copied, or restored from a backup. */
+  /** Two homes sign with its key: one was copied, or restored from a backup. */
   readonly isForked: boolean;
   /** Set once it no longer belongs to the mesh. */
   readonly removed?: Removed;
 }
 
 export interface Removed {
-  /** Itself where it has left. */
+  /** The remover; the member itself if it has left. */
   readonly by: Key;
   /** Seconds since 1970, by the clock of `by`. */
   readonly time: number;
-  /** Up to which record what it wrote in volumes counts, by author. */
+  /** The version vector of its records that count. */
   readonly counts: ReadonlyMap<string, number>;
 }
 
@@ -243,23 +243,23 @@ export interface Invitation {
   readonly expires: number;
   readonly uses: number;
   readonly replaces?: string;
-  /** Who joined by it. Two that join at once at different members are both in: then there are more than `uses`. */
+  /** The nodes that joined by it. Concurrent joins at different members all succeed, so there can be more than `uses`. */
   readonly joined: readonly Key[];
-  /** Whoever made it is no admin any more: nobody can join by it. */
+  /** Its author is no admin any more, so nobody can join by it. */
   readonly isVoid: boolean;
 }
 
 export interface SharedVolume {
-  /** The operation that first shared it. Anybody may share a volume of any id, so this is what tells two apart. */
+  /** The operation that first shared it. The volume's own id does not identify it, as anybody may share a volume of any id. */
   readonly id: OperationId;
   /** The volume's own id. */
   readonly volume: string;
   readonly name: string;
   /** The member that shared it, or the one that has replaced that member. */
   readonly sharer: Key;
-  /** All members where it is absent. */
+  /** The members that may have it; absent for all. */
   readonly with?: ReadonlySet<Key>;
   readonly isReadOnly: boolean;
-  /** Members that have a copy. */
+  /** The members that have a replica. */
   readonly holders: ReadonlySet<Key>;
 }

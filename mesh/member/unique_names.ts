@@ -1,4 +1,4 @@
-/** A name that somebody wishes to have. */
+/** A requested name. */
 export interface Wish<K> {
   readonly of: K;
   readonly name: string;
@@ -6,7 +6,7 @@ export interface Wish<K> {
 
 const NAME_LENGTH_MAX = 64;
 
-/** Gives each one its name, in this order; `NAME-2` and so on where another one has it. */
+/** Assigns the names in this order, as `NAME-2` and so on if one is taken. */
 export function uniqueNames<K>(wishes: Iterable<Wish<K>>): Map<K, string> {
   const names = new Map<K, string>();
   const taken = new Set<string>();

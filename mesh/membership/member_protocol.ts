@@ -1,19 +1,19 @@
 import { z } from "zod";
 
-/** What members say to each other over a stream of the kind `member`: frames of these kinds. */
+/** The kinds of frames on a `member` stream. */
 export const MEMBER = {
-  /** JSON: who speaks, first and whenever it changes. */
+  /** JSON: the sender's `About`, as the first frame and whenever it changes. */
   about: 1,
   /** A message of `Operations`. */
   operations: 2,
   /** To be sent back as `pong`. */
   ping: 3,
   pong: 4,
-  /** The next bytes of what is said about `/agreed`. */
+  /** The next bytes of the protocol of `/agreed`. */
   agreed: 5,
 } as const;
 
-/** Raised when an older version could not go on with what is said. */
+/** Raised for a change that older versions cannot follow. */
 export const MEMBER_PROTOCOL = 1;
 export const MESSAGE_BYTES_MAX = 1024 * 1024;
 
@@ -27,11 +27,11 @@ export type Ability = typeof ABILITIES[number];
 
 export const aboutSchema = z.object({
   protocol: z.number().int().min(1),
-  /** Of lux9. */
+  /** The version of lux9. */
   version: z.string().max(64),
-  /** Where the speaker may be reached, best first. */
+  /** The sender's addresses, best first. */
   addresses: z.array(z.string().max(300)).max(32),
-  /** The speaker's `ABILITIES`; absent from nodes of the first mesh release. Unknown names are ignored. */
+  /** The sender's `ABILITIES`; absent from nodes of the first mesh release. Unknown names are ignored. */
   abilities: z.array(z.string().max(64)).max(256).optional(),
 });
 

@@ -6,29 +6,29 @@ import { type Frame, FrameStream } from "./frame_stream.ts";
 import type { KeptMembership } from "./kept_membership.ts";
 import { type About, aboutSchema, MEMBER, MEMBER_PROTOCOL, MESSAGE_BYTES_MAX } from "./member_protocol.ts";
 
-/** What came from others is compared with all members this much later, ms: much of it comes at once. */
+/** The delay before heads are sent after operations were received, which come in bursts. */
 const COMPARE_MS = 200;
 const PING_BYTES = 8;
 const PING_MS = 5000;
 
 export interface MemberTalksOptions {
   readonly kept: KeptMembership;
-  /** What this node says of itself. */
+  /** This node's `About`. */
   about(): About;
   onAbout(key: Key, about: About): void;
-  /** Something that a member said was not taken. */
+  /** Called when a member's message was refused. */
   onTrouble(key: Key, reason: string): void;
-  /** The stream to a member has begun or ended. */
+  /** Called when the stream to a member has begun or ended. */
   onStream?(key: Key): void;
-  /** Takes what is said about `/agreed`, and resolves when more may be read. */
+  /** Takes bytes of the protocol of `/agreed`, and resolves when more may be read. */
   onAgreed?(key: Key, bytes: Uint8Array): Promise<void>;
 }
 
-/** What this node tells other members, and hears from them: one stream to each, on which both end up with the same operations. */
+/** One stream to each connected member, for anti-entropy of the mesh's operations, pings and `/agreed`. */
 export class MemberTalks {
   readonly #options: MemberTalksOptions;
   readonly #streams = new Map<Key, FrameStream>();
-  /** What to do when a ping comes back. */
+  /** The open pings, by nonce. */
   readonly #pongs = new Map<string, () => void>();
   #comparing: ReturnType<typeof setTimeout> | undefined;
 
@@ -40,7 +40,7 @@ export class MemberTalks {
     return this.#streams.has(key);
   }
 
-  /** Talks over that stream until it ends. A newer one takes the place of an older one, which may hang. */
+  /** Serves a stream until it ends. A newer stream replaces an older one, which may hang. */
   async talk(key: Key, duplex: Duplex): Promise<void> {
     const { kept, onTrouble } = this.#options;
     const stream = new FrameStream(duplex, MESSAGE_BYTES_MAX);
@@ -58,7 +58,7 @@ export class MemberTalks {
         if (refused.length > 0) onTrouble(key, refused[0]);
       } else if (kind === MEMBER.ping) send(MEMBER.pong, payload.slice(0, PING_BYTES));
       else if (kind === MEMBER.pong) this.#pongs.get(textOf(payload))?.();
-      // Other kinds are of a later version.
+      // Other kinds come from a later version, and are ignored.
     };
     const budget = new TimeBudget();
     try {
@@ -78,12 +78,12 @@ export class MemberTalks {
     }
   }
 
-  /** The bytes are lost where the member has no stream. */
+  /** The bytes are dropped if the member has no stream. */
   sendAgreed(key: Key, bytes: Uint8Array): void {
     this.#streams.get(key)?.send(MEMBER.agreed, bytes).catch(() => {});
   }
 
-  /** How long that member takes to answer, ms. Throws EHOSTUNREACH where it is away, ETIMEDOUT where it says nothing. */
+  /** The round-trip time to a member, ms. Throws EHOSTUNREACH if it is away, ETIMEDOUT if it does not answer. */
   async ping(key: Key, name: string): Promise<number> {
     const stream = this.#streams.get(key);
     if (stream === undefined) {
