@@ -12,7 +12,7 @@ import {
 import type { Host } from "../replica/mod.ts";
 import { agreedPolicyProblem } from "../../policies/text/mod.ts";
 import { newSecret } from "../../signing/mod.ts";
-import type { KeptMembership } from "../membership/mod.ts";
+import type { StoredMembership } from "../membership/mod.ts";
 
 const ALONE = "alone";
 /** Of the membership operations in one change. */
@@ -45,7 +45,7 @@ export function signerOfSecret(secret: string): Signer {
   return textSigner(signerOf(Buffer.from(secret, "base64")));
 }
 
-export function meshHost(kept: KeptMembership): Host {
+export function meshHost(kept: StoredMembership): Host {
   const { id, founder } = kept.membership;
   const memberships = memo<ReturnType<Rules["membership"]>>(8);
   const membership: Rules["membership"] = (log, offered) =>
@@ -91,7 +91,7 @@ function policyFault(path: string, data: string): string | undefined {
 }
 
 /** The node's own log only saves checking signatures twice: the result does not depend on it. */
-function membershipAfter(log: readonly string[], offered: readonly string[], kept: KeptMembership) {
+function membershipAfter(log: readonly string[], offered: readonly string[], kept: StoredMembership) {
   const operations = new Operations(kept.membership.id);
   const add = (text: string) => {
     try {
@@ -105,7 +105,7 @@ function membershipAfter(log: readonly string[], offered: readonly string[], kep
   return { added, members: operations.size === 0 ? new Map() : membersOf(operations.membership) };
 }
 
-function operationsFor(ledger: Ledger, kept: KeptMembership): string[][] {
+function operationsFor(ledger: Ledger, kept: StoredMembership): string[][] {
   const textOf = (members: Iterable<[string, Member]>) =>
     [...members].flatMap(([key, { name, role }]) => role === "removed" ? [] : `${key} ${name} ${role}`).sort()
       .join();

@@ -1,7 +1,7 @@
 import { quorumOf, toleranceOf } from "../finality/mod.ts";
 import { NineError } from "../../os/mod.ts";
 import type { Signer } from "../member/mod.ts";
-import type { KeptMembership } from "../membership/mod.ts";
+import type { StoredMembership } from "../membership/mod.ts";
 import { type Agreement, type Final, needOfReset } from "./agreement.ts";
 
 export interface VotersStatus {
@@ -18,7 +18,7 @@ export interface VotersStatus {
   readonly warning?: string;
 }
 
-export function votersStatus({ replica }: Agreement, kept: KeptMembership): VotersStatus {
+export function votersStatus({ replica }: Agreement, kept: StoredMembership): VotersStatus {
   const { era, height, ledger } = replica.final;
   const voters = ledger.voters.map(({ member }) => ({
     name: kept.membership.members.get(member)?.name ?? ledger.nameOf(member),
@@ -81,7 +81,12 @@ export async function removeVoter(agreement: Agreement, name: string, signal: Ab
 }
 
 /** Begins an era with this node as its only voter. Throws EACCES unless an admin or the recovery key signs. */
-export function resetVoters(agreement: Agreement, kept: KeptMembership, signer?: Signer, from?: Final): void {
+export function resetVoters(
+  agreement: Agreement,
+  kept: StoredMembership,
+  signer?: Signer,
+  from?: Final,
+): void {
   if (kept.self?.removed || kept.self?.role === "relay") {
     throw new NineError("EACCES", "This node is a relay or removed, and cannot vote: reset on a member");
   }

@@ -3,36 +3,36 @@ import type { Rights, VolumeStore } from "../../state/volume/mod.ts";
 import type { Wish } from "../../state/worker/mod.ts";
 import { AntiEntropySchedule } from "./schedule/anti_entropy_schedule.ts";
 import { Healing } from "./healing.ts";
-import type { PeerState } from "./holding/standing.ts";
+import type { PeerState } from "./holding/peer_states.ts";
 import { Survey } from "./holding/survey.ts";
 import { leadExchange } from "./lead_exchange.ts";
-import { type CopyPeer, type Met, MetPeers, toldOf } from "./met_peers.ts";
+import { type ConnectedPeer, ConnectedPeers, type PeerIdentity, toldOf } from "./connected_peers.ts";
 import { StateConfirmation } from "./state_confirmation.ts";
 import type { Unconfirmed } from "./unconfirmed.ts";
 import { isDone, whyNotDone } from "./outcome.ts";
-import { type Outcome, type Part, PeerConnection } from "./wire/peer_connection.ts";
+import { type ExchangePart, type Outcome, PeerConnection } from "./wire/peer_connection.ts";
 import type { PeerKnown, PeerOpen } from "./wire/peer_frames.ts";
-import { isGone, PeerRequests } from "./peer_requests.ts";
+import { needsStateTransfer, PeerRequests } from "./peer_requests.ts";
 import { PeerLink } from "./wire/peer_link.ts";
 import { Stalls } from "./stalls.ts";
 
 export interface AntiEntropyOptions {
   readonly store: VolumeStore;
   /** This node as a member. */
-  readonly self: CopyPeer;
+  readonly self: PeerIdentity;
   /**
    * Whether the peer may make a clone that signs with this volume key (64 hexadecimal digits), having vouched for it.
    * Default: no.
    */
-  mayLetIn?(peer: CopyPeer, volumeKey: string): boolean;
+  mayAdmit?(peer: PeerIdentity, volumeKey: string): boolean;
   /** Whether the peer is an authority, whose tree can confirm a state transfer. Default: every peer is. */
-  confirms?(peer: CopyPeer): boolean;
+  isAuthority?(peer: PeerIdentity): boolean;
   /** The current limit for sending to each peer, if there is one. */
   readonly bytesPerSecond?: () => number | undefined;
   /** An exchange without progress for this long is restarted over a new connection; 60 s by default. */
   readonly stallMs?: number;
   /** Called when something fails with a peer, but not again for the same reason. */
-  onTrouble?(peer: CopyPeer, reason: string): void;
+  onTrouble?(peer: PeerIdentity, reason: string): void;
 }
 
 /** An idle channel for reads on demand is closed after this long. */
@@ -42,7 +42,7 @@ const FETCH_MS = 30_000;
 export class AntiEntropy implements Disposable {
   readonly #options: AntiEntropyOptions;
   readonly #schedule = new AntiEntropySchedule({ random: Math.random });
-  readonly #met = new MetPeers();
+  readonly #met = new ConnectedPeers();
   readonly #volume: string;
   readonly #confirmation: StateConfirmation;
   readonly #requests: PeerRequests;
@@ -80,27 +80,27 @@ export class AntiEntropy implements Disposable {
         ),
     });
     this.#requests = new PeerRequests({
-      sync: (met, open) => this.#joined(met, open),
+      sync: (met, open) => this.#follow(met, open),
       rejoin: (met, wish) => this.#rejoins(met, wish),
       isTrusted: (peer) => this.#isTrusted(peer),
       // Admitting a replica writes a record. A reader does so only for a writer, which can pass the record on: a lost sharer's
       // successor.
-      mayLetIn: (peer, key) =>
-        (!this.#rights?.isReader || this.#isTrusted(peer)) && options.mayLetIn?.(peer, key) === true,
+      mayAdmit: (peer, key) =>
+        (!this.#rights?.isReader || this.#isTrusted(peer)) && options.mayAdmit?.(peer, key) === true,
     });
-    this.#now();
+    this.#heads();
     store.onRecords = () => {
       this.survey.own.renewed();
       if (store.index.seq === this.#seq) return;
-      this.#now();
-      this.#look();
+      this.#heads();
+      this.#runDue();
     };
     store.onWanted = () => this.#fetch();
     store.onClosing = () => this[Symbol.dispose]();
     store.onDamaged = () => {
       if (!this.#healing.found(performance.now())) return;
       this.#schedule.want();
-      this.#look();
+      this.#runDue();
     };
   }
 
@@ -109,7 +109,7 @@ export class AntiEntropy implements Disposable {
     this.#rights = rights;
     this.#options.store.allow(rights);
     this.#schedule.allowed();
-    this.#look();
+    this.#runDue();
   }
 
   /** True once it or its volume has been closed. */
@@ -126,14 +126,14 @@ export class AntiEntropy implements Disposable {
    * Runs anti-entropy with a peer until the stream ends, or serves it a first copy. If both sides dialled at once, a peer
    * has two streams for a moment. Protocol violations go to `onTrouble`.
    */
-  async meet(peer: CopyPeer, stream: Duplex): Promise<void> {
+  async meet(peer: PeerIdentity, stream: Duplex): Promise<void> {
     const link = new PeerLink(stream, this.#options.bytesPerSecond);
     if (this.#isClosed) return link.close();
     const met = this.#met.with(peer);
     const leads = this.#options.self.key < peer.key;
-    const copy: PeerConnection = new PeerConnection({
+    const connection: PeerConnection = new PeerConnection({
       ...{ link, store: this.#options.store, volume: this.#volume, isFirst: leads },
-      has: () => this.#now(),
+      has: () => this.#heads(),
       holding: () => this.survey.answer(),
       onHas: (has) => {
         // Hints leave out what a third peer promised to tell, so this may be the first news.
@@ -142,31 +142,31 @@ export class AntiEntropy implements Disposable {
       onHello: ({ isNew }) => {
         // A peer without a replica only fetches its first copy.
         if (isNew) return;
-        met.copies.push(copy);
+        met.connections.push(connection);
         // This supersedes any exchange on an earlier connection.
         met.turn++;
         met.isExchanging = false;
         met.reason ??= this.#stalls.reasonOf(peer);
         this.#schedule.met(peer.key, leads, performance.now());
         this.#options.store.isHurried = true;
-        this.#look();
+        this.#runDue();
       },
       onKnown: (known) => this.#heard(met, known),
       onTree: (tree) => {
-        this.#confirmation.heard(met.asked, tree, this.#counts(peer)).catch((thrown) =>
+        this.#confirmation.heard(met.asked, tree, this.#isAuthority(peer)).catch((thrown) =>
           this.#trouble(met, reasonOf(thrown))
         );
       },
       onOpen: (open) => this.#requests.answer(met, open, leads),
     });
-    met.open.add(copy);
+    met.open.add(connection);
     try {
-      await copy.serve();
+      await connection.serve();
     } catch (thrown) {
       // Only protocol violations are reported, not lost connections.
       if (errnoOf(thrown) === Errno.EINVAL) this.#trouble(met, reasonOf(thrown));
     } finally {
-      this.#left(met, copy);
+      this.#left(met, connection);
     }
   }
 
@@ -183,8 +183,8 @@ export class AntiEntropy implements Disposable {
   /** Asks all peers for the contents that this replica should have and lacks. */
   wantContents(): void {
     this.#seq = -1;
-    this.#now();
-    this.#look();
+    this.#heads();
+    this.#runDue();
   }
 
   /** Ends the connections. What was acknowledged stays. */
@@ -200,28 +200,28 @@ export class AntiEntropy implements Disposable {
       store.onDamaged =
       store.onClosing =
         undefined;
-    for (const { open } of this.#met) for (const copy of open) copy.close();
+    for (const { open } of this.#met) for (const connection of open) connection.close();
   }
 
-  #heard(met: Met, { has, told, lacks }: PeerKnown): void {
+  #heard(met: ConnectedPeer, { has, told, lacks }: PeerKnown): void {
     met.has = has;
     this.#schedule.heard(met.peer.key, has, this.#met.keysOf(told), lacks, performance.now());
     this.#confirm(met);
-    this.#look();
+    this.#runDue();
   }
 
-  #left(met: Met, copy: PeerConnection): void {
-    const wasInUse = met.copies.at(-1) === copy;
-    this.#met.left(met, copy);
-    if (met.copies.length === 0) this.#schedule.left(met.peer.key, performance.now());
+  #left(met: ConnectedPeer, connection: PeerConnection): void {
+    const wasInUse = met.connections.at(-1) === connection;
+    this.#met.left(met, connection);
+    if (met.connections.length === 0) this.#schedule.left(met.peer.key, performance.now());
     // The last hint may have been lost with it.
-    else if (wasInUse) met.copies.at(-1)!.tell({ ...this.#hint(met.peer.key), lacks: true });
+    else if (wasInUse) met.connections.at(-1)!.tell({ ...this.#hint(met.peer.key), lacks: true });
     if (this.#met.size === 0) this.#options.store.isHurried = false;
-    this.#look();
+    this.#runDue();
   }
 
   /** Returns the current heads, and passes a change of them to the schedule. */
-  #now(): string {
+  #heads(): string {
     if (this.#isClosed) return this.#has;
     const { index } = this.#options.store;
     if (index.seq !== this.#seq) {
@@ -236,19 +236,22 @@ export class AntiEntropy implements Disposable {
   }
 
   /** Runs the actions that are due, and sets the timer for the next. */
-  #look(): void {
+  #runDue(): void {
     if (this.#isClosed) return;
     const { now, nextMs } = this.#schedule.due(performance.now());
     for (const { peer: key, act, lacks } of now) {
       const met = this.#met.get(key);
-      const copy = met.copies.at(-1)!;
-      if (act === "exchange") void this.#exchange(met, copy);
-      else copy.tell({ ...this.#hint(key), lacks: lacks ?? this.#healing.isWanted });
+      const connection = met.connections.at(-1)!;
+      if (act === "exchange") void this.#exchange(met, connection);
+      else connection.tell({ ...this.#hint(key), lacks: lacks ?? this.#healing.isWanted });
     }
     this.#stalls.watch();
     clearTimeout(this.#timer);
     if (nextMs === Infinity) return;
-    this.#timer = setTimeout(() => this.#look(), Math.min(Math.max(1, nextMs - performance.now()), 2 ** 30));
+    this.#timer = setTimeout(
+      () => this.#runDue(),
+      Math.min(Math.max(1, nextMs - performance.now()), 2 ** 30),
+    );
     Deno.unrefTimer(this.#timer as unknown as number);
   }
 
@@ -257,7 +260,7 @@ export class AntiEntropy implements Disposable {
   }
 
   /** Accepts an exchange that the peer begins; undefined if another exchange is bringing the same records. */
-  #joined(met: Met, { has, told }: Extract<PeerOpen, { do: "sync" }>): Part | undefined {
+  #follow(met: ConnectedPeer, { has, told }: Extract<PeerOpen, { do: "sync" }>): ExchangePart | undefined {
     met.has = has;
     this.#schedule.heard(met.peer.key, has, this.#met.keysOf(told), false, performance.now());
     if (this.#schedule.brings(has, performance.now())) return undefined;
@@ -265,13 +268,13 @@ export class AntiEntropy implements Disposable {
     return {
       wish: this.#sync(met),
       ...this.#stalls.limitsFor(met.peer),
-      onStill: () => this.#still(met),
+      onIdle: () => this.#idled(met),
       onDone: (outcome) => this.#ended(met, outcome, turn),
     };
   }
 
-  #rejoins(met: Met, wish: "rejoin" | "state"): Part {
-    met.isGone = false;
+  #rejoins(met: ConnectedPeer, wish: "rejoin" | "state"): ExchangePart {
+    met.needsStateTransfer = false;
     const turn = this.#began(met);
     return {
       wish: { do: wish },
@@ -282,22 +285,24 @@ export class AntiEntropy implements Disposable {
     };
   }
 
-  #counts(peer: CopyPeer): boolean {
-    return this.#options.confirms?.(peer) ?? true;
+  #isAuthority(peer: PeerIdentity): boolean {
+    return this.#options.isAuthority?.(peer) ?? true;
   }
 
   /** If the peer is an authority with equal heads, it can confirm a state transfer. */
-  #confirm(met: Met): void {
-    if (met.has === this.#has && this.#counts(met.peer)) this.#confirmation.equal(met.asked, met.has);
+  #confirm(met: ConnectedPeer): void {
+    if (met.has === this.#has && this.#isAuthority(met.peer)) this.#confirmation.equal(met.asked, met.has);
   }
 
   /** Marks the state as unconfirmed if it has just come from a peer that is no authority. */
-  #rejoined({ peer }: Met, { own }: Outcome): void {
-    if (own !== undefined && "rejoined" in own && !this.#counts(peer)) this.#confirmation.took(peer.name);
+  #rejoined({ peer }: ConnectedPeer, { own }: Outcome): void {
+    if (own !== undefined && "rejoined" in own && !this.#isAuthority(peer)) {
+      this.#confirmation.took(peer.name);
+    }
   }
 
   /** A state transfer is taken only from a writer: a reader could use one to change the volume. */
-  #isTrusted({ key }: CopyPeer): boolean {
+  #isTrusted({ key }: PeerIdentity): boolean {
     return this.#rights?.changers.has(key) ?? true;
   }
 
@@ -305,30 +310,30 @@ export class AntiEntropy implements Disposable {
    * The command for an ordinary exchange. It settles no open files, or a file that is written continuously would get a
    * version every second.
    */
-  #sync(met: Met): Partial<Wish> {
+  #sync(met: ConnectedPeer): Partial<Wish> {
     met.isHealing = this.#healing.isWanted;
     return { do: "sync", name: this.#options.self.name, peer: met.peer.key, heals: met.isHealing };
   }
 
   /** Returns the turn to pass to `#ended`. */
-  #began(met: Met): number {
+  #began(met: ConnectedPeer): number {
     met.isExchanging = true;
     this.#schedule.began(met.peer.key, performance.now());
     return ++met.turn;
   }
 
-  #still(met: Met): void {
-    this.#schedule.stoodStill(met.peer.key);
-    this.#look();
+  #idled(met: ConnectedPeer): void {
+    this.#schedule.idled(met.peer.key);
+    this.#runDue();
   }
 
-  #ended(met: Met, outcome: Outcome, turn: number): void {
+  #ended(met: ConnectedPeer, outcome: Outcome, turn: number): void {
     // The connection has ended meanwhile, and a newer one may have replaced it.
     if (turn !== met.turn || !this.#met.has(met)) return;
     met.isExchanging = false;
-    met.isGone = isGone(outcome);
+    met.needsStateTransfer = needsStateTransfer(outcome);
     const has = isDone(outcome) ? outcome.peer.has : undefined;
-    const now = this.#now();
+    const now = this.#heads();
     if (met.isHealing) this.#healing.ended(outcome, this.#met.size - 1, performance.now());
     if (has !== undefined) {
       met.has = has;
@@ -337,23 +342,23 @@ export class AntiEntropy implements Disposable {
     }
     const reason = whyNotDone(outcome);
     const isStalled = outcome.stalledMs !== undefined;
-    const isConnected = met.copies.some(({ isGone }) => !isGone);
+    const isConnected = met.connections.some(({ isGone }) => !isGone);
     if (reason !== undefined && (isConnected || isStalled)) this.#trouble(met, reason);
     if (isStalled) this.#stalls.restart(met);
     else if (has !== undefined) this.#stalls.forget(met.peer);
     this.#confirm(met);
     this.#schedule.ended(met.peer.key, has, performance.now());
-    this.#look();
+    this.#runDue();
   }
 
-  async #exchange(met: Met, copy: PeerConnection): Promise<void> {
+  async #exchange(met: ConnectedPeer, connection: PeerConnection): Promise<void> {
     const turn = this.#began(met);
-    const outcome = await leadExchange(copy, {
+    const outcome = await leadExchange(connection, {
       next: () => ({ open: { do: "sync", ...this.#hint(met.peer.key) }, wish: this.#sync(met) }),
       limits: this.#stalls.limitsFor(met.peer),
       mayRejoin: this.#isTrusted(met.peer),
       onRejoined: (outcome) => this.#rejoined(met, outcome),
-      onStill: () => this.#still(met),
+      onIdle: () => this.#idled(met),
     });
     this.#ended(met, outcome, turn);
   }
@@ -361,10 +366,10 @@ export class AntiEntropy implements Disposable {
   /** Opens a channel to each peer for reads on demand. Resolves when all are ready or have failed. */
   async #fetch(): Promise<void> {
     await Promise.all([...this.#met].map((met) => {
-      const copy = met.copies.at(-1);
-      if (copy === undefined) return;
+      const connection = met.connections.at(-1);
+      if (connection === undefined) return;
       return met.fetching ??= new Promise<void>((begun) => {
-        copy.exchange({ do: "fetch" }, { wish: { do: "fetch" }, onBegun: begun, silentMs: FETCH_MS })
+        connection.exchange({ do: "fetch" }, { wish: { do: "fetch" }, onBegun: begun, silentMs: FETCH_MS })
           .finally(() => {
             met.fetching = undefined;
             begun();
@@ -373,7 +378,7 @@ export class AntiEntropy implements Disposable {
     }));
   }
 
-  #trouble(met: Met, reason: string): void {
+  #trouble(met: ConnectedPeer, reason: string): void {
     if (met.reason === reason) return;
     met.reason = reason;
     this.#options.onTrouble?.(met.peer, reason);

@@ -102,7 +102,7 @@ Deno.test("an on-demand replica fetches a file from its peer when it is read", a
       await node.store.close();
     },
     {},
-    { mayLetIn: () => true },
+    { mayAdmit: () => true },
   );
 });
 

@@ -19,11 +19,11 @@
  * @module
  */
 export { AntiEntropy, type AntiEntropyOptions } from "./anti_entropy.ts";
-export type { CopyPeer } from "./met_peers.ts";
-export type { PeerState } from "./holding/standing.ts";
+export type { PeerIdentity } from "./connected_peers.ts";
+export type { PeerState } from "./holding/peer_states.ts";
 export type { Amount, Holding } from "./wire/peer_frames.ts";
 export type { Unconfirmed } from "./unconfirmed.ts";
-export { type AuthorHere, isWordFinal, takenWork, volumeRights, workOf } from "./volume_rights.ts";
+export { type AuthorHere, isAuthority, takenWork, volumeRights, workOf } from "./volume_rights.ts";
 export { chooseContents } from "./choose_contents.ts";
 export { within } from "./within.ts";
 export { firstCopy, type FirstCopyOptions } from "./first_copy/first_copy.ts";

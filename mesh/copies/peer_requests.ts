@@ -1,6 +1,6 @@
-import type { CopyPeer, Met } from "./met_peers.ts";
+import type { ConnectedPeer, PeerIdentity } from "./connected_peers.ts";
 import { NineError } from "../../os/mod.ts";
-import type { Outcome, Part } from "./wire/peer_connection.ts";
+import type { ExchangePart, Outcome } from "./wire/peer_connection.ts";
 import type { PeerOpen } from "./wire/peer_frames.ts";
 
 /** The silence allowed to a clone, which may be checking the contents of an earlier attempt. */
@@ -10,13 +10,13 @@ const CLONES_MAX = 2;
 
 export interface PeerRequestsOptions {
   /** Accepts an exchange that the peer begins; undefined if another exchange is bringing the same records. */
-  sync(met: Met, open: Extract<PeerOpen, { do: "sync" }>): Part | undefined;
+  sync(met: ConnectedPeer, open: Extract<PeerOpen, { do: "sync" }>): ExchangePart | undefined;
   /** Accepts a state transfer: `rejoin` takes the peer's state, `state` sends this one. */
-  rejoin(met: Met, wish: "rejoin" | "state"): Part;
+  rejoin(met: ConnectedPeer, wish: "rejoin" | "state"): ExchangePart;
   /** Whether this replica may take that peer's state. */
-  isTrusted(peer: CopyPeer): boolean;
+  isTrusted(peer: PeerIdentity): boolean;
   /** Whether that peer may make a clone that signs with this key. */
-  mayLetIn(peer: CopyPeer, volumeKey: string): boolean;
+  mayAdmit(peer: PeerIdentity, volumeKey: string): boolean;
 }
 
 /** Accepts or refuses the channels that a peer opens. The order of the two keys decides which side begins exchanges. */
@@ -29,7 +29,7 @@ export class PeerRequests {
   }
 
   /** `leads`: this side begins the exchanges with that peer. Throws EINVAL if the peer breaks the protocol. */
-  answer(met: Met, open: PeerOpen, leads: boolean): Part | "busy" | "later" {
+  answer(met: ConnectedPeer, open: PeerOpen, leads: boolean): ExchangePart | "busy" | "later" {
     const { sync, rejoin, isTrusted } = this.#options;
     const isPeersTurn = !leads && !met.isExchanging;
     switch (open.do) {
@@ -37,10 +37,10 @@ export class PeerRequests {
         if (!isPeersTurn) throw new NineError("EINVAL", "The peer began an exchange out of turn");
         return sync(met, open) ?? "later";
       case "rejoin":
-        return isPeersTurn && met.isGone ? rejoin(met, "state") : "busy";
+        return isPeersTurn && met.needsStateTransfer ? rejoin(met, "state") : "busy";
       case "state":
         // Without `isTrusted`, any peer could force its state on this side by claiming that records were deleted.
-        return isPeersTurn && met.isGone && isTrusted(met.peer) ? rejoin(met, "rejoin") : "busy";
+        return isPeersTurn && met.needsStateTransfer && isTrusted(met.peer) ? rejoin(met, "rejoin") : "busy";
       case "fetch":
         return { wish: { do: "fetch" } };
       case "clone":
@@ -48,9 +48,9 @@ export class PeerRequests {
     }
   }
 
-  #clone(met: Met, { key, contents }: Extract<PeerOpen, { do: "clone" }>): Part | "busy" {
+  #clone(met: ConnectedPeer, { key, contents }: Extract<PeerOpen, { do: "clone" }>): ExchangePart | "busy" {
     const isAble = this.#clones < CLONES_MAX && !met.isCloning;
-    if (!isAble || !this.#options.mayLetIn(met.peer, key)) return "busy";
+    if (!isAble || !this.#options.mayAdmit(met.peer, key)) return "busy";
     this.#clones++;
     met.isCloning = true;
     return {
@@ -64,6 +64,6 @@ export class PeerRequests {
 }
 
 /** Whether a session failed because records that one side lacks have been deleted. */
-export function isGone({ own }: Outcome): boolean {
+export function needsStateTransfer({ own }: Outcome): boolean {
   return own !== undefined && "ended" in own && own.ended?.kind === "gone";
 }

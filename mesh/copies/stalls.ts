@@ -1,6 +1,6 @@
 import { backOffMs } from "../../os/mod.ts";
-import type { CopyPeer, Met, MetPeers } from "./met_peers.ts";
-import type { Part } from "./wire/peer_connection.ts";
+import type { ConnectedPeer, ConnectedPeers, PeerIdentity } from "./connected_peers.ts";
+import type { ExchangePart } from "./wire/peer_connection.ts";
 
 const STALL_MS = 60_000;
 /** The limit doubles after each stall, up to this often: a step of an exchange may be slow rather than stuck. */
@@ -9,12 +9,12 @@ const DOUBLINGS_MAX = 4;
 const LOOKS = 4;
 
 export interface StallsOptions {
-  readonly met: MetPeers;
+  readonly met: ConnectedPeers;
   readonly stallMs: number | undefined;
   /** This replica's heads. */
   has(): string;
   /** Called before the connection to a peer that does not answer is closed. */
-  onSilent(met: Met, reason: string): void;
+  onSilent(met: ConnectedPeer, reason: string): void;
 }
 
 /** Detects stalled peers and closes their connections. The mesh then dials again, and both sides start afresh. */
@@ -30,23 +30,23 @@ export class Stalls implements Disposable {
     this.#stallMs = options.stallMs ?? STALL_MS;
   }
 
-  limitsFor({ key }: CopyPeer): Required<Pick<Part, "silentMs" | "patienceMs">> {
+  limitsFor({ key }: PeerIdentity): Required<Pick<ExchangePart, "silentMs" | "patienceMs">> {
     const stalls = this.#stalled.get(key)?.times ?? 0;
     const ms = backOffMs({ firstMs: this.#stallMs, lastMs: this.#stallMs * 2 ** DOUBLINGS_MAX }, stalls + 1);
     return { silentMs: ms, patienceMs: ms };
   }
 
   /** Why this node closed the last connection to that peer. */
-  reasonOf({ key }: CopyPeer): string | undefined {
+  reasonOf({ key }: PeerIdentity): string | undefined {
     return this.#stalled.get(key)?.reason;
   }
 
-  restart({ peer: { key }, copies, reason }: Met): void {
+  restart({ peer: { key }, connections, reason }: ConnectedPeer): void {
     this.#stalled.set(key, { times: (this.#stalled.get(key)?.times ?? 0) + 1, reason });
-    for (const copy of [...copies]) copy.close();
+    for (const connection of [...connections]) connection.close();
   }
 
-  forget({ key }: CopyPeer): void {
+  forget({ key }: PeerIdentity): void {
     this.#stalled.delete(key);
   }
 
@@ -65,17 +65,17 @@ export class Stalls implements Disposable {
     clearTimeout(this.#timer);
   }
 
-  #waiting(): Met[] {
+  #waiting(): ConnectedPeer[] {
     const own = this.#options.has();
-    return [...this.#options.met].filter(({ copies, has, isExchanging }) =>
-      copies.length > 0 && has !== own && !isExchanging
+    return [...this.#options.met].filter(({ connections, has, isExchanging }) =>
+      connections.length > 0 && has !== own && !isExchanging
     );
   }
 
-  #ask(met: Met): void {
-    const copy = met.copies.at(-1)!;
-    const { questions } = copy;
-    if (questions === undefined) return copy.tell({ has: this.#options.has(), told: [], lacks: false });
+  #ask(met: ConnectedPeer): void {
+    const connection = met.connections.at(-1)!;
+    const { questions } = connection;
+    if (questions === undefined) return connection.tell({ has: this.#options.has(), told: [], lacks: false });
     if (questions.waitedMs < this.limitsFor(met.peer).silentMs) return void questions.ask();
     const seconds = Math.round(questions.waitedMs / 1000);
     this.#options.onSilent(met, `The peer did not answer for ${seconds} s: it is connected again`);

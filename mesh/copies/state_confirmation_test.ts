@@ -35,7 +35,7 @@ Deno.test("a first copy from an ordinary member is compared with the sharer's tr
         void copies.meet({ key: keyOf(2), name: "node2" }, there);
         await firstCopy(here, { folder: target, volume: copies.volume, unconfirmedFrom: "node9" });
         if (isForged) forge(target);
-        const node = await openNode(target, 2, {}, { confirms: ({ name }) => name === "node1" });
+        const node = await openNode(target, 2, {}, { isAuthority: ({ name }) => name === "node1" });
         nodes.push(node);
         assert.equal(node.copies.unconfirmed?.from, "node9");
         connect(nodes, 0, 1);
@@ -47,7 +47,7 @@ Deno.test("a first copy from an ordinary member is compared with the sharer's tr
         } else await until("it is confirmed", () => node.copies.unconfirmed === undefined, 15_000);
       },
       {},
-      { mayLetIn: () => true },
+      { mayAdmit: () => true },
     );
   }
 });

@@ -10,7 +10,7 @@ import {
 import type { Rights } from "../../state/volume/mod.ts";
 
 /** The sharer and the admins are a shared volume's authorities. A state transfer from any other member has to be confirmed. */
-export function isWordFinal(membership: Membership, shared: SharedVolume, key: Key): boolean {
+export function isAuthority(membership: Membership, shared: SharedVolume, key: Key): boolean {
   const member = membership.members.get(key);
   return member !== undefined && !member.removed && (key === shared.sharer || member.role === "admin");
 }

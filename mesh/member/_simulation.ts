@@ -4,7 +4,7 @@ import type { Random } from "../../tests/fuzz/random.ts";
 import { Node, PAPER, signerNamed, textOf } from "./_fixture.ts";
 import { signOperation } from "./encoding.ts";
 import { Operations } from "./operations.ts";
-import { ROLES } from "./basis.ts";
+import { ROLES } from "./rules/bases.ts";
 import type { Body, Operation } from "./types.ts";
 
 const NODES_MAX = 9;

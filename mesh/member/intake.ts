@@ -1,8 +1,8 @@
-import { namedBy } from "./basis.ts";
+import { namedBy } from "./rules/bases.ts";
 import { reasonOf } from "../../os/mod.ts";
 import { idOf, readOperation } from "./encoding.ts";
-import type { History } from "./history.ts";
-import type { Scattered } from "./scattered.ts";
+import type { History } from "./rules/history.ts";
+import type { ScatteredKeys } from "./rules/scattered_keys.ts";
 import type { Key, Operation, OperationId } from "./types.ts";
 
 /** The limit for operations that wait for their parents. */
@@ -22,12 +22,12 @@ export interface Outcome {
 /** Accepts operations in any order, and adds them in causal order. */
 export class Intake {
   readonly #history: History;
-  readonly #scattered: Scattered;
+  readonly #scattered: ScatteredKeys;
   readonly #add: (operation: Operation) => boolean;
-  readonly #early = new Early();
+  readonly #early = new EarlyOperations();
 
   /** `add` throws for an invalid operation, and returns whether it is new. */
-  constructor(history: History, scattered: Scattered, add: (operation: Operation) => boolean) {
+  constructor(history: History, scattered: ScatteredKeys, add: (operation: Operation) => boolean) {
     this.#history = history;
     this.#scattered = scattered;
     this.#add = add;
@@ -76,7 +76,7 @@ export class Intake {
 }
 
 /** Operations that arrived before their parents. Beyond the limit the oldest are dropped: anti-entropy brings them again. */
-class Early {
+class EarlyOperations {
   /** By the parent that each waits for. */
   readonly #waiting = new Map<OperationId, Operation[]>();
   /** Operations of scattered keys, which are accepted only once another author's operation names them. */

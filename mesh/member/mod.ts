@@ -12,7 +12,7 @@ export { type InvitationLine, invitationLine, parseInvitation } from "./invitati
 export { isSignedBy, newSecretKey, type Signer, signerOf, volumeKeyStatement } from "./key.ts";
 export { Operations } from "./operations.ts";
 export { recoverySigner, recoveryText } from "./recovery_key.ts";
-export { accessTo } from "./shared_volumes.ts";
+export { accessTo } from "./rules/shared_volumes.ts";
 export type {
   Body,
   Count,

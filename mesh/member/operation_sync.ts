@@ -1,10 +1,10 @@
 import { z } from "zod";
 import { bytes, hex, pack, unpack } from "./fields.ts";
 import { NineError } from "../../os/mod.ts";
-import { type History, SHORT_BYTES, shortOf } from "./history.ts";
+import { type History, SHORT_BYTES, shortOf } from "./rules/history.ts";
 import { differing, DIGEST_BYTES, GROUPS, IDS_MAX, type Range, SortedIds } from "./sorted_ids.ts";
 import { Intake } from "./intake.ts";
-import type { Scattered } from "./scattered.ts";
+import type { ScatteredKeys } from "./rules/scattered_keys.ts";
 import type { Key, Operation } from "./types.ts";
 
 /** The result of another member's message. */
@@ -60,10 +60,10 @@ type Message = z.output<typeof MESSAGE>;
  */
 export class OperationSync {
   readonly #history: History;
-  readonly #scattered: Scattered;
+  readonly #scattered: ScatteredKeys;
   readonly #intake: Intake;
 
-  constructor(history: History, scattered: Scattered, add: (operation: Operation) => boolean) {
+  constructor(history: History, scattered: ScatteredKeys, add: (operation: Operation) => boolean) {
     this.#history = history;
     this.#scattered = scattered;
     this.#intake = new Intake(history, scattered, add);

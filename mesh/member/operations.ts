@@ -1,13 +1,13 @@
 import { Buffer } from "node:buffer";
-import { Bases, namedBy, neededRole, ROLES } from "./basis.ts";
+import { Bases, namedBy, neededRole, ROLES } from "./rules/bases.ts";
 import { NineError } from "../../os/mod.ts";
-import { Decisions } from "./decisions.ts";
+import { Decisions } from "./rules/decisions.ts";
 import { idOf, readOperation, SEEN_MAX, signOperation } from "./encoding.ts";
 import { OperationSync, type Received } from "./operation_sync.ts";
-import { compareAge, type Entry, History } from "./history.ts";
-import { Scattered } from "./scattered.ts";
+import { compareAge, type Entry, History } from "./rules/history.ts";
+import { ScatteredKeys } from "./rules/scattered_keys.ts";
 import type { Signer } from "./key.ts";
-import { membershipOf } from "./membership.ts";
+import { membershipOf } from "./rules/membership.ts";
 import type { Body, Key, Member, Membership, Operation, OperationId } from "./types.ts";
 
 /**
@@ -19,7 +19,7 @@ export class Operations implements Iterable<Operation> {
   readonly #mesh: OperationId | undefined;
   readonly #history = new History();
   readonly #bases = new Bases(this.#history);
-  readonly #scattered = new Scattered(this.#history);
+  readonly #scattered = new ScatteredKeys(this.#history);
   readonly #decisions = new Decisions(this.#history, this.#bases, this.#scattered);
   readonly #exchange = new OperationSync(
     this.#history,

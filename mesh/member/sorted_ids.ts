@@ -1,6 +1,6 @@
 import { Buffer } from "node:buffer";
 import { createHash } from "node:crypto";
-import { type Entry, SHORT_BYTES, shortOf } from "./history.ts";
+import { type Entry, SHORT_BYTES, shortOf } from "./rules/history.ts";
 
 /** Ids are compared in groups, by their first byte. */
 export const GROUPS = 256;

@@ -1,7 +1,7 @@
 import { agreedJournal, startJournal } from "../home/mod.ts";
 import { NineError } from "../../os/mod.ts";
 import { type Key, NAME } from "../member/mod.ts";
-import { KeptMembership } from "./kept_membership.ts";
+import { StoredMembership } from "./stored_membership.ts";
 import { MeshFolder } from "./mesh_folder.ts";
 
 export interface Founding {
@@ -14,7 +14,7 @@ export interface Founding {
 }
 
 /** Founds a mesh with this home as its only member. Throws EEXIST if it is in one. The caller holds the home's lock. */
-export function foundMesh(home: string, { mesh, node, recovery }: Founding): KeptMembership {
+export function foundMesh(home: string, { mesh, node, recovery }: Founding): StoredMembership {
   checkInNoMesh(home);
   for (const [of, name] of [["mesh", mesh], ["node", node]]) {
     if (NAME.safeParse(name).success) continue;
@@ -25,7 +25,7 @@ export function foundMesh(home: string, { mesh, node, recovery }: Founding): Kep
       } is no name for a ${of}: it must be up to 64 letters, digits, dots, underscores and dashes, a letter or digit first`,
     );
   }
-  const kept = new KeptMembership(MeshFolder.of(home), "new");
+  const kept = new StoredMembership(MeshFolder.of(home), "new");
   kept.write({ kind: "found", name: mesh, founder: node, recovery });
   startJournal(agreedJournal(home, kept.key));
   return kept;
@@ -34,7 +34,7 @@ export function foundMesh(home: string, { mesh, node, recovery }: Founding): Kep
 export function checkInNoMesh(home: string): void {
   const folder = MeshFolder.of(home);
   if (!folder.exists) return;
-  const kept = new KeptMembership(folder);
+  const kept = new StoredMembership(folder);
   // A removed key stays removed, and a forked one is useless. So the node drops it, and goes on with a new identity.
   if (kept.self?.removed || kept.self?.isForked) return folder.remove();
   const { name } = kept.membership;

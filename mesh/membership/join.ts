@@ -3,7 +3,7 @@ import { Errno, errnoOf, NineError, reasonOf } from "../../os/mod.ts";
 import type { Net, PeerStream } from "../net/mod.ts";
 import { REFUSAL, tellWhyRefused } from "./refusal.ts";
 import { FrameStream } from "./frame_stream.ts";
-import type { KeptMembership } from "./kept_membership.ts";
+import type { StoredMembership } from "./stored_membership.ts";
 import { MESSAGE_BYTES_MAX } from "./member_protocol.ts";
 
 /** The frames of a `join` stream: a request, then the operations and an end, or a refusal. */
@@ -19,7 +19,7 @@ const JOIN_MS = 60_000;
 export async function joinBy(
   line: InvitationLine,
   name: string,
-  kept: KeptMembership,
+  kept: StoredMembership,
   net: Net,
   signal: AbortSignal = AbortSignal.timeout(JOIN_MS),
 ): Promise<void> {
@@ -39,7 +39,7 @@ export async function joinBy(
   if (kept.self === undefined || kept.self.removed) {
     throw new NineError("EPROTO", "The other node said that this one is in the mesh, but did not let it in");
   }
-  kept.keep();
+  kept.save();
 }
 
 async function reached(net: Net, { inviter, addresses }: InvitationLine, signal: AbortSignal) {
@@ -60,7 +60,7 @@ async function reached(net: Net, { inviter, addresses }: InvitationLine, signal:
  * Admits a node with a valid invitation and sends it all operations, or sends the refusal. A node that considers itself a
  * member may use the stream to ask why it is refused.
  */
-export async function letIn({ key, duplex }: PeerStream, kept: KeptMembership): Promise<void> {
+export async function serveJoin({ key, duplex }: PeerStream, kept: StoredMembership): Promise<void> {
   const stream = new FrameStream(duplex, REQUEST_BYTES_MAX);
   try {
     const first = await stream.next(AbortSignal.timeout(REQUEST_MS));
@@ -85,7 +85,7 @@ export async function letIn({ key, duplex }: PeerStream, kept: KeptMembership): 
   }
 }
 
-function isIn({ membership }: KeptMembership, key: string): boolean {
+function isIn({ membership }: StoredMembership, key: string): boolean {
   const member = membership.members.get(key);
   return member !== undefined && member.removed === undefined;
 }

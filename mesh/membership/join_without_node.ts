@@ -1,6 +1,6 @@
 import { parseInvitation } from "../member/mod.ts";
 import { checkInNoMesh } from "./founding.ts";
-import { KeptMembership } from "./kept_membership.ts";
+import { StoredMembership } from "./stored_membership.ts";
 import { MeshFolder } from "./mesh_folder.ts";
 import { type MeshConfig, RunningMesh } from "./running_mesh.ts";
 
@@ -16,7 +16,7 @@ export async function joinWithoutNode(
   checkInNoMesh(home);
   const folder = MeshFolder.of(home);
   const mesh = new RunningMesh({
-    ...{ folder, kept: new KeptMembership(folder, invitation.mesh), config, version },
+    ...{ folder, kept: new StoredMembership(folder, invitation.mesh), config, version },
     onEvent: () => {},
     onTrouble: () => {},
   });

@@ -19,7 +19,7 @@ const HEADER = "lux9 mesh operations 1\n";
 const SUM_BYTES = 32;
 const FILE_BYTES_MAX = 256 * 1024 * 1024;
 
-export interface KeptOperations {
+export interface StoredOperations {
   /** The signed bytes of each, in the order in which they were stored. */
   readonly operations: readonly Uint8Array[];
   /** Set if the file is damaged, so that operations may be missing. */
@@ -55,7 +55,7 @@ export class MeshFolder {
     return secret;
   }
 
-  operations(): KeptOperations {
+  operations(): StoredOperations {
     const file = this.#read(OPERATIONS);
     if (file === undefined) return { operations: [] };
     const text = new TextDecoder().decode(file.subarray(0, HEADER.length));
@@ -79,13 +79,13 @@ export class MeshFolder {
   }
 
   /** Replaces the stored operations by these, and blocks until they are on disk. */
-  keep(operations: Iterable<Operation>): void {
+  save(operations: Iterable<Operation>): void {
     this.#kept++;
     this.#write(OPERATIONS, fileOf(operations));
   }
 
   /** `save` without blocking, for operations that peers have too. It gives way to a `save` that came meanwhile. */
-  async keepLater(operations: Iterable<Operation>): Promise<void> {
+  async saveLater(operations: Iterable<Operation>): Promise<void> {
     const kept = this.#kept;
     const next = `${OPERATIONS}.later`;
     const file = this.#disk.open(next, { create: true });
@@ -107,7 +107,7 @@ export class MeshFolder {
     return file === undefined ? NO_SETTINGS : parseSettings(new TextDecoder().decode(file));
   }
 
-  keepSettings(settings: LocalSettings): void {
+  saveSettings(settings: LocalSettings): void {
     this.#write(SETTINGS, new TextEncoder().encode(`${JSON.stringify(settings, null, 2)}\n`));
   }
 

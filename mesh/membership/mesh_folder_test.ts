@@ -17,10 +17,10 @@ Deno.test("MeshFolder: after a power loss at any moment, the saved operations an
   const folder = new MeshFolder("mesh", disk);
   const secret = folder.secret();
   const operations = founded(secret);
-  folder.keep(operations);
+  folder.save(operations);
   const first = [...operations].map(({ bytes }) => bytes);
   operations.write({ kind: "leave", counts: [] }, signerOf(secret), NOW);
-  folder.keep(operations);
+  folder.save(operations);
   const both = [...operations].map(({ bytes }) => bytes);
   for (let seed = 0; seed < 50; seed++) {
     const left = new MeshFolder("mesh", disk.powerLoss(seed));
@@ -35,11 +35,11 @@ Deno.test("MeshFolder: a delayed save never replaces a newer one", async () => {
   const folder = new MeshFolder("mesh", disk);
   const secret = folder.secret();
   const operations = founded(secret);
-  await folder.keepLater(operations);
+  await folder.saveLater(operations);
   assert.equal(folder.operations().operations.length, 1);
-  const later = folder.keepLater(operations);
+  const later = folder.saveLater(operations);
   operations.write({ kind: "leave", counts: [] }, signerOf(secret), NOW);
-  folder.keep(operations);
+  folder.save(operations);
   await later;
   assert.equal(folder.operations().operations.length, 2);
   assert.deepEqual(disk.list("").sort(), ["key", "operations"]);
@@ -49,10 +49,10 @@ Deno.test("MeshFolder: a full disk leaves the old file, and the error names it",
   const disk = new SimulatedDisk();
   const folder = new MeshFolder("mesh", disk);
   const operations = founded(folder.secret());
-  folder.keep(operations);
+  folder.save(operations);
   const before = folder.operations();
   disk.free = 10;
-  assert.throws(() => folder.keep([...operations, ...operations]), /mesh\/operations cannot be written/);
+  assert.throws(() => folder.save([...operations, ...operations]), /mesh\/operations cannot be written/);
   assert.deepEqual(folder.operations(), before);
 });
 
@@ -60,7 +60,7 @@ Deno.test("MeshFolder: reports damage and returns the intact operations; leaves 
   const disk = new SimulatedDisk();
   const folder = new MeshFolder("mesh", disk);
   const operations = founded(folder.secret());
-  folder.keep(operations);
+  folder.save(operations);
   const file = disk.open("operations");
   file.pwrite(Uint8Array.of(0xff), file.size() - 1);
   const { operations: left, damage } = folder.operations();
@@ -74,7 +74,7 @@ Deno.test("MeshFolder: unreadable settings count as missing", () => {
   const disk = new SimulatedDisk();
   const folder = new MeshFolder("mesh", disk);
   folder.secret();
-  folder.keepSettings({ ...folder.settings(), port: 5641, isPaused: true });
+  folder.saveSettings({ ...folder.settings(), port: 5641, isPaused: true });
   assert.equal(folder.settings().port, 5641);
   disk.open("settings.json").truncate(5);
   assert.equal(folder.settings().isPaused, false);

@@ -6,9 +6,9 @@
  */
 export { checkInNoMesh, type Founding, foundMesh } from "./founding.ts";
 export { joinWithoutNode } from "./join_without_node.ts";
-export { KeptMembership } from "./kept_membership.ts";
+export { StoredMembership } from "./stored_membership.ts";
 export type { LocalSettings } from "./local_settings.ts";
-export { versionTrouble } from "./member_talks.ts";
+export { versionTrouble } from "./member_streams.ts";
 export { MeshFolder } from "./mesh_folder.ts";
 export { pause, Redial } from "./redial.ts";
 export { type MeshConfig, type MeshEvent, type MeshPart, RunningMesh } from "./running_mesh.ts";

@@ -3,7 +3,7 @@ import { NineError } from "../../9p/mod.ts";
 import type { Key } from "../member/mod.ts";
 import { TimeBudget } from "../../lib/time_budget.ts";
 import { FrameStream } from "./frame_stream.ts";
-import type { KeptMembership } from "./kept_membership.ts";
+import type { StoredMembership } from "./stored_membership.ts";
 import { MESSAGE_BYTES_MAX } from "./member_protocol.ts";
 
 /** The frames of a `join` stream from a refused member: all its operations, then an end; and the same in return. */
@@ -20,7 +20,7 @@ const strangers = { isHeard: false, budget: new TimeBudget() };
  * Sends all operations to a member that refuses this node, and receives the reason. This reunites two partitions that
  * removed each other's members, and tells a node that it was removed while away.
  */
-export async function askWhyRefused(duplex: Duplex, kept: KeptMembership): Promise<void> {
+export async function askWhyRefused(duplex: Duplex, kept: StoredMembership): Promise<void> {
   const stream = new FrameStream(duplex, MESSAGE_BYTES_MAX);
   try {
     for (const message of kept.tell()) await stream.send(REFUSAL.operations, message);
@@ -36,7 +36,7 @@ export async function askWhyRefused(duplex: Duplex, kept: KeptMembership): Promi
 export async function tellWhyRefused(
   stream: FrameStream,
   key: Key,
-  kept: KeptMembership,
+  kept: StoredMembership,
   first: { readonly kind: number; readonly payload: Uint8Array },
 ): Promise<void> {
   if (kept.membership.members.has(key)) await take(stream, kept, first.kind, first.payload);
@@ -56,7 +56,7 @@ export async function tellWhyRefused(
 /** Receives operations until the end frame. */
 async function take(
   stream: FrameStream,
-  kept: KeptMembership,
+  kept: StoredMembership,
   kind: number,
   payload: Uint8Array,
   budget = new TimeBudget(),

@@ -2,18 +2,18 @@ import assert from "node:assert/strict";
 import { duplexPair } from "../copies/wire/_duplex_pair.ts";
 import { joinedAt, twoMembers } from "./_members.ts";
 import { askWhyRefused } from "./refusal.ts";
-import { letIn } from "./join.ts";
-import type { KeptMembership } from "./kept_membership.ts";
+import { serveJoin } from "./join.ts";
+import type { StoredMembership } from "./stored_membership.ts";
 
 /** The first member asks the second why it is refused. */
-async function ask(asks: KeptMembership, answers: KeptMembership): Promise<void> {
+async function ask(asks: StoredMembership, answers: StoredMembership): Promise<void> {
   const [here, there] = duplexPair();
-  const answered = letIn({ key: asks.key, kind: "join", duplex: there, from: "here" }, answers);
+  const answered = serveJoin({ key: asks.key, kind: "join", duplex: there, from: "here" }, answers);
   await askWhyRefused(here, asks);
   await answered;
 }
 
-const removed = ({ membership }: KeptMembership) =>
+const removed = ({ membership }: StoredMembership) =>
   [...membership.members.values()].filter(({ removed }) => removed).map(({ name }) => name);
 
 Deno.test("askWhyRefused: a member that was removed while away learns of that, and of nothing later", async () => {

@@ -1,12 +1,12 @@
 import { type Duplex, NineError, reasonOf } from "../../9p/mod.ts";
 import type { Count, InvitationLine, Key, Member, Operation } from "../member/mod.ts";
 import { type Net, type NetCheck, type Peer, type PeerStream, startNet } from "../net/mod.ts";
-import { joinBy, letIn } from "./join.ts";
+import { joinBy, serveJoin } from "./join.ts";
 import { askWhyRefused } from "./refusal.ts";
-import type { KeptMembership } from "./kept_membership.ts";
+import type { StoredMembership } from "./stored_membership.ts";
 import type { LocalSettings } from "./local_settings.ts";
 import { ABILITIES, type Ability, type About, MEMBER_PROTOCOL } from "./member_protocol.ts";
-import { MemberTalks, type MemberTalksOptions } from "./member_talks.ts";
+import { MemberStreams, type MemberStreamsOptions } from "./member_streams.ts";
 import type { MeshFolder } from "./mesh_folder.ts";
 import { Redial } from "./redial.ts";
 
@@ -46,9 +46,9 @@ export interface MeshPart {
   close?(): void | Promise<void>;
 }
 
-export interface RunningMeshOptions extends Pick<MemberTalksOptions, "onStream" | "onAgreed"> {
+export interface RunningMeshOptions extends Pick<MemberStreamsOptions, "onStream" | "onAgreed"> {
   readonly folder: MeshFolder;
-  readonly kept: KeptMembership;
+  readonly kept: StoredMembership;
   readonly config: MeshConfig | undefined;
   /** The version of lux9. */
   readonly version: string;
@@ -65,9 +65,9 @@ export interface MeshEvent {
 
 /** This node in its mesh: it connects to the members, keeps the membership in step with theirs, and informs its parts. */
 export class RunningMesh {
-  readonly kept: KeptMembership;
+  readonly kept: StoredMembership;
   readonly #options: RunningMeshOptions;
-  readonly #talks: MemberTalks;
+  readonly #streams: MemberStreams;
   readonly #abouts = new Map<Key, About>();
   readonly #redial: Redial;
   readonly #parts: MeshPart[] = [];
@@ -91,7 +91,7 @@ export class RunningMesh {
     this.#config = options.config ?? {};
     this.#settings = options.folder.settings();
     if (kept.trouble !== undefined) options.onTrouble("mesh", kept.trouble);
-    this.#talks = new MemberTalks({
+    this.#streams = new MemberStreams({
       kept,
       onStream: options.onStream,
       onAgreed: options.onAgreed,
@@ -104,8 +104,8 @@ export class RunningMesh {
     kept.added.subscribe((added, isOwn) => this.#added(added, isOwn));
   }
 
-  get talks(): Pick<MemberTalks, "has" | "sendAgreed"> {
-    return this.#talks;
+  get talks(): Pick<MemberStreams, "has" | "sendAgreed"> {
+    return this.#streams;
   }
 
   get settings(): LocalSettings {
@@ -114,7 +114,7 @@ export class RunningMesh {
 
   /** Saves them durably. */
   set settings(settings: LocalSettings) {
-    this.#options.folder.keepSettings(settings);
+    this.#options.folder.saveSettings(settings);
     this.#settings = settings;
   }
 
@@ -226,14 +226,14 @@ export class RunningMesh {
 
   /** The round-trip time to a member, ms. */
   async ping(name: string): Promise<number> {
-    return await this.#talks.ping(this.kept.named(name).key, name);
+    return await this.#streams.ping(this.kept.named(name).key, name);
   }
 
   /** Writes this node's `leave`, and waits until the connected members have it. */
   async leave(counts: readonly Count[]): Promise<void> {
     this.#isLeaving = true;
     this.kept.write({ kind: "leave", counts });
-    await this.#talks.told();
+    await this.#streams.told();
   }
 
   async netcheck(): Promise<NetCheck> {
@@ -305,7 +305,7 @@ export class RunningMesh {
   async #closeNet(): Promise<void> {
     clearInterval(this.#asking);
     this.#redial.close();
-    this.#talks.close();
+    this.#streams.close();
     const net = this.#net;
     this.#net = undefined;
     await net?.close();
@@ -316,10 +316,10 @@ export class RunningMesh {
     const failed = (thrown: unknown) => {
       if (!this.#isClosed) this.#options.onTrouble(this.nameOf(key), reasonOf(thrown));
     };
-    if (kind === "join") return void letIn(stream, this.kept).catch(failed);
+    if (kind === "join") return void serveJoin(stream, this.kept).catch(failed);
     const member = this.#member(key);
     if (member === undefined) return duplex.close();
-    if (kind === "member") return void this.#talks.talk(key, duplex).catch(failed);
+    if (kind === "member") return void this.#streams.talk(key, duplex).catch(failed);
     if (!this.#parts.some((part) => part.take?.(stream, member))) duplex.close();
   }
 
@@ -339,7 +339,7 @@ export class RunningMesh {
   }
 
   async #call(key: Key, signal: AbortSignal): Promise<void> {
-    await this.#talks.talk(key, await this.connect(key, "member", signal));
+    await this.#streams.talk(key, await this.connect(key, "member", signal));
   }
 
   #heard(key: Key, about: About): void {
@@ -359,7 +359,7 @@ export class RunningMesh {
   #remember(hints: Partial<LocalSettings>): void {
     this.#settings = { ...this.#settings, ...hints };
     try {
-      this.#options.folder.keepSettings(this.#settings);
+      this.#options.folder.saveSettings(this.#settings);
     } catch (thrown) {
       this.#options.onTrouble("mesh", reasonOf(thrown));
     }
@@ -375,8 +375,8 @@ export class RunningMesh {
   }
 
   #added(added: readonly Operation[], isOwn: boolean): void {
-    if (isOwn) this.#talks.tell(added);
-    else this.#talks.compare();
+    if (isOwn) this.#streams.tell(added);
+    else this.#streams.compare();
     this.#renew();
   }
 

@@ -3,7 +3,7 @@ import { NineError, reasonOf } from "../../os/mod.ts";
 import type { CallBacks } from "./call_back.ts";
 import type { Detours } from "./detours.ts";
 import { type AnyKind, isKind } from "./kinds.ts";
-import type { Pair } from "./pair.ts";
+import type { Pair } from "./link/pair.ts";
 import type { Routes } from "./routes.ts";
 import type { Key, Kind, NetReport, PeerStream } from "./types.ts";
 

@@ -1,7 +1,7 @@
 import { randomBytes } from "node:crypto";
 import type { MemberStream } from "../tls/mod.ts";
 import { NineError } from "../../os/mod.ts";
-import type { HeldLink } from "./held_link.ts";
+import type { HeldLink } from "./link/held_link.ts";
 import type { Key } from "./types.ts";
 
 interface Call {

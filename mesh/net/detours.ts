@@ -3,7 +3,7 @@ import { escapeText } from "../../lib/escape.ts";
 import { orAborted } from "../../lib/or_aborted.ts";
 import { NineError, reasonOf } from "../../os/mod.ts";
 import { answer, type MemberStream, readKind, type Refusal, requestKind, writeAll } from "../tls/mod.ts";
-import type { Pair } from "./pair.ts";
+import type { Pair } from "./link/pair.ts";
 import type { Key, NetReport } from "./types.ts";
 
 export interface DetourOptions {

@@ -1,7 +1,7 @@
 import { formatAddress, parseAddress } from "../../9p/mod.ts";
 import { isKey, type TcpAddress } from "../tls/mod.ts";
 import { tcpAddresses } from "./address_book.ts";
-import type { HeldLink } from "./held_link.ts";
+import type { HeldLink } from "./link/held_link.ts";
 import { isIPv6, isPublic } from "./own_addresses.ts";
 import type { Key } from "./types.ts";
 

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { entrancesBy, isOpen, readEntrances } from "./entrances.ts";
-import type { HeldLink } from "./held_link.ts";
+import type { HeldLink } from "./link/held_link.ts";
 import { isPublic } from "./own_addresses.ts";
 
 const key = (digit: string) => digit.repeat(64);

@@ -2,7 +2,7 @@ import { formatAddress } from "../../9p/mod.ts";
 import { dialDirect, type Identity } from "../tls/mod.ts";
 import { tcpAddresses } from "./address_book.ts";
 import { isOpen, isOpenToAll } from "./entrances.ts";
-import type { HeldLink } from "./held_link.ts";
+import type { HeldLink } from "./link/held_link.ts";
 import type { Listeners } from "./listeners.ts";
 import { isIPv6, isPublic } from "./own_addresses.ts";
 import type { Key, NetCheck } from "./types.ts";

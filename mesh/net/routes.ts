@@ -6,7 +6,7 @@ import type { Detours } from "./detours.ts";
 import type { Discovery } from "./discovery.ts";
 import type { Entrance } from "./entrances.ts";
 import { firstOf } from "./first_of.ts";
-import type { HeldLink } from "./held_link.ts";
+import type { HeldLink } from "./link/held_link.ts";
 import type { AnyKind } from "./kinds.ts";
 import type { Key } from "./types.ts";
 

@@ -2,7 +2,7 @@ import { backOffMs } from "../../os/mod.ts";
 import { Errno, errnoOf, NineError, reasonOf } from "../../os/mod.ts";
 import { accessTo, type Member, type OperationId, type SharedVolume } from "../member/mod.ts";
 import type { CloneProgress, ContentsChoice } from "../../state/worker/mod.ts";
-import { firstCopy, isWordFinal, within } from "../copies/mod.ts";
+import { firstCopy, isAuthority, within } from "../copies/mod.ts";
 import { pause, type RunningMesh } from "../membership/mod.ts";
 import type { VolumeHost } from "./volume_host.ts";
 
@@ -44,7 +44,7 @@ export async function fetchFirstCopy(
   let [stalls, stallMs] = [0, STALL_MS];
   for (let rounds = 1;; rounds++) {
     const waitMs = backOffMs({ firstMs: FIRST_MS, lastMs: LAST_MS }, rounds);
-    const there = holdersThere(mesh, id);
+    const there = connectedHolders(mesh, id);
     if (there.length === 0) onReason(whyNoSource(mesh, id));
     else isAlone = !isAlone;
     for (const source of there) {
@@ -68,7 +68,7 @@ export async function fetchFirstCopy(
             stallMs,
             keyFile: host.keyFile,
           },
-          ...!isWordFinal(membership, shared, key) && { unconfirmedFrom: node },
+          ...!isAuthority(membership, shared, key) && { unconfirmedFrom: node },
         });
         return;
       } catch (thrown) {
@@ -86,7 +86,7 @@ export async function fetchFirstCopy(
   }
 }
 
-function holdersThere(mesh: RunningMesh, id: OperationId): Member[] {
+function connectedHolders(mesh: RunningMesh, id: OperationId): Member[] {
   const { membership } = mesh.kept;
   const { members, volumes } = membership;
   const shared = volumes.get(id);
@@ -95,7 +95,7 @@ function holdersThere(mesh: RunningMesh, id: OperationId): Member[] {
     .map(({ key }) => members.get(key)!).filter((member) => mayGive(shared, member, mesh.kept.self!))
     // Authorities come first: their state needs no confirmation.
     .sort((a, b) =>
-      Number(isWordFinal(membership, shared, b.key)) - Number(isWordFinal(membership, shared, a.key))
+      Number(isAuthority(membership, shared, b.key)) - Number(isAuthority(membership, shared, a.key))
     );
 }
 

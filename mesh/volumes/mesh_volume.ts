@@ -8,7 +8,7 @@ import {
   type Amount,
   AntiEntropy,
   chooseContents,
-  isWordFinal,
+  isAuthority,
   type PeerState,
   volumeRights,
 } from "../copies/mod.ts";
@@ -36,7 +36,7 @@ export interface MeshVolumeOptions {
 export class MeshVolume {
   readonly store: VolumeStore;
   readonly #options: MeshVolumeOptions;
-  readonly #equal: AntiEntropy;
+  readonly #antiEntropy: AntiEntropy;
   readonly #redial: Redial;
   readonly #streams = new Map<Duplex, Key>();
   #allowed: Membership | undefined;
@@ -45,13 +45,13 @@ export class MeshVolume {
     const { mesh, store, onTrouble } = this.#options = options;
     this.store = store;
     const { key, name } = mesh.kept.self!;
-    this.#equal = new AntiEntropy({
+    this.#antiEntropy = new AntiEntropy({
       ...{ store, self: { key, name }, bytesPerSecond: () => mesh.bytesPerSecond },
-      mayLetIn: (peer, volumeKey) => mesh.kept.membership.volumeKeys.get(volumeKey) === peer.key,
-      confirms: ({ key }) => {
+      mayAdmit: (peer, volumeKey) => mesh.kept.membership.volumeKeys.get(volumeKey) === peer.key,
+      isAuthority: ({ key }) => {
         const { membership } = mesh.kept;
         const shared = membership.volumes.get(options.id);
-        return shared !== undefined && isWordFinal(membership, shared, key);
+        return shared !== undefined && isAuthority(membership, shared, key);
       },
       onTrouble: (peer, reason) => onTrouble(peer.name, reason),
     });
@@ -82,7 +82,7 @@ export class MeshVolume {
     const { key, name } = member;
     this.#streams.set(stream, key);
     try {
-      await this.#equal.meet({ key, name }, stream);
+      await this.#antiEntropy.meet({ key, name }, stream);
     } finally {
       this.#streams.delete(stream);
     }
@@ -93,18 +93,20 @@ export class MeshVolume {
     const { mesh, id } = this.#options;
     const holders = mesh.kept.membership.volumes.get(id)?.holders;
     const others = mesh.kept.members.filter(({ key }) => key !== mesh.kept.key && holders?.has(key));
-    await this.#equal.survey.run();
+    await this.#antiEntropy.survey.run();
     const lacks = new Map<Key, Amount | undefined>();
-    const same = this.#equal.peers().flatMap(({ peer, hasSameRecords }) => hasSameRecords ? [peer.key] : []);
+    const same = this.#antiEntropy.peers().flatMap(({ peer, hasSameRecords }) =>
+      hasSameRecords ? [peer.key] : []
+    );
     for (const { key } of others) {
       if (!same.includes(key)) {
-        lacks.set(key, await this.#equal.survey.own.unseenBy(this.#keysOf(key).map(bytesOf)));
+        lacks.set(key, await this.#antiEntropy.survey.own.unseenBy(this.#keysOf(key).map(bytesOf)));
       }
     }
-    if (this.#equal.isClosed) return { copies: [] };
+    if (this.#antiEntropy.isClosed) return { copies: [] };
     // Nothing is awaited from here on, so the status is consistent.
-    const peers = this.#equal.peers();
-    const { contents, unsent, missing, hasAll } = this.#equal.survey.holding;
+    const peers = this.#antiEntropy.peers();
+    const { contents, unsent, missing, hasAll } = this.#antiEntropy.survey.holding;
     const copies = others.map(({ key, name }): CopyStatus => {
       const met = peers.find(({ peer }) => peer.key === key);
       const behind = met === undefined ? this.#behindWhenSeen(key) : undefined;
@@ -134,7 +136,7 @@ export class MeshVolume {
    */
   async ifKeptElsewhere(act: () => Promise<void>): Promise<boolean> {
     for (const untilMs = performance.now() + KEPT_MS; performance.now() < untilMs;) {
-      if (await this.#equal.survey.ifKeptElsewhere(act)) return true;
+      if (await this.#antiEntropy.survey.ifKeptElsewhere(act)) return true;
       // The jitter keeps two nodes that try at the same time from blocking each other for ever.
       await sleep(LOOK_MS * (1 + Math.random()));
     }
@@ -144,12 +146,12 @@ export class MeshVolume {
   /** Makes the replica whole or on demand. `evicts`: also frees the contents that are here. */
   async choose(contents: ContentsChoice, evicts = false): Promise<void> {
     await chooseContents(this.store, contents, evicts ? this.store.index.seq : undefined);
-    this.#equal.wantContents();
+    this.#antiEntropy.wantContents();
   }
 
   /** A warning while this replica's state transfer is unconfirmed, or was contradicted. */
   get concern(): string | undefined {
-    const { unconfirmed } = this.#equal;
+    const { unconfirmed } = this.#antiEntropy;
     if (unconfirmed === undefined) return undefined;
     const { from, deniedBy } = unconfirmed;
     return deniedBy === undefined
@@ -159,7 +161,7 @@ export class MeshVolume {
 
   close(): void {
     this.#redial.close();
-    this.#equal[Symbol.dispose]();
+    this.#antiEntropy[Symbol.dispose]();
   }
 
   /** How many of this replica's records a member lacked, by its latest statement. */
@@ -182,7 +184,7 @@ export class MeshVolume {
     const shared = kept.membership.volumes.get(this.#options.id);
     if (shared === undefined || kept.membership === this.#allowed) return;
     this.#allowed = kept.membership;
-    this.#equal.allow(volumeRights(kept.membership, shared, kept.key));
+    this.#antiEntropy.allow(volumeRights(kept.membership, shared, kept.key));
   }
 
   #mayHave(member: Member): boolean {

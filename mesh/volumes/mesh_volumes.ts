@@ -43,7 +43,7 @@ export class MeshVolumes implements MeshPart {
   readonly #open = new Map<OperationId, MeshVolume>();
   readonly #pending = new Map<OperationId, PendingVolume>();
   /** The last `taken` operation that this node wrote for each share. */
-  readonly #takenSaid = new Map<OperationId, string>();
+  readonly #takenAnnounced = new Map<OperationId, string>();
   #isClosed = false;
 
   constructor(options: MeshVolumesOptions) {
@@ -148,11 +148,11 @@ export class MeshVolumes implements MeshPart {
     const own = this.#mesh.settings.copies[id];
     if (own === undefined) throw new NineError("ENOENT", `This node has no copy of ${name}`);
     if (!how.drop) {
-      this.#letGo(id);
+      this.#release(id);
       return await this.#host.redeclare(name, undefined);
     }
     const drop = async () => {
-      this.#letGo(id);
+      this.#release(id);
       await this.#host.drop(own.name, by);
       await this.#host.redeclare(name, undefined);
     };
@@ -185,7 +185,7 @@ export class MeshVolumes implements MeshPart {
       else this.#close(id);
     }
     for (const copy of this.#open.values()) copy.renew();
-    this.#countTaken();
+    this.#announceTaken();
     this.declared.retry();
   }
 
@@ -233,15 +233,15 @@ export class MeshVolumes implements MeshPart {
   }
 
   /** Announces records that were accepted here from members who have since lost the right to write. */
-  #countTaken(): void {
+  #announceTaken(): void {
     const { kept } = this.#mesh;
     for (const [id, { store }] of this.#open) {
       const shared = kept.membership.volumes.get(id);
       if (shared === undefined) continue;
       const [taken] = takenWork(kept.membership, shared, kept.key, store.index.authors());
       // Repeating it would not help, and a key may sign only a limited number of operations.
-      if (taken === undefined || this.#takenSaid.get(id) === JSON.stringify(taken)) continue;
-      this.#takenSaid.set(id, JSON.stringify(taken));
+      if (taken === undefined || this.#takenAnnounced.get(id) === JSON.stringify(taken)) continue;
+      this.#takenAnnounced.set(id, JSON.stringify(taken));
       // Writing calls `changed`, which goes on with the other volumes.
       return kept.write(taken);
     }
@@ -257,7 +257,7 @@ export class MeshVolumes implements MeshPart {
       // An unrelated volume of that name may be making room for a pending replica.
       if (own.name !== name || !this.#open.has(id)) continue;
       const shared = this.#mesh.kept.membership.volumes.get(id);
-      this.#letGo(id);
+      this.#release(id);
       if (shared === undefined) continue;
       this.#host.redeclare(shared.name, undefined)
         .catch((thrown) => this.#options.onTrouble("mesh", reasonOf(thrown)));
@@ -273,7 +273,7 @@ export class MeshVolumes implements MeshPart {
   }
 
   /** Ends the subscription. The replica stays as an ordinary volume. */
-  #letGo(id: OperationId): void {
+  #release(id: OperationId): void {
     const { kept } = this.#mesh;
     const { [id]: _, ...copies } = this.#mesh.settings.copies;
     this.#mesh.settings = { ...this.#mesh.settings, copies };

@@ -22,9 +22,9 @@ import { parseInvitation } from "../../mesh/member/mod.ts";
 import {
   checkInNoMesh,
   foundMesh,
-  KeptMembership,
   MeshFolder,
   RunningMesh,
+  StoredMembership,
 } from "../../mesh/membership/mod.ts";
 import { MountedPeers, type PeerHost } from "../../mesh/peers/mod.ts";
 import { MeshVolumes } from "../../mesh/volumes/mod.ts";
@@ -78,7 +78,7 @@ export class NodeMesh {
     const { home } = this.#node;
     if (!isInMesh(home)) return;
     const folder = MeshFolder.of(home);
-    const mesh = this.#running(folder, new KeptMembership(folder));
+    const mesh = this.#running(folder, new StoredMembership(folder));
     await this.#serve(mesh);
     mesh.start().catch((thrown) => this.#trouble("mesh", thrown));
   }
@@ -138,7 +138,7 @@ export class NodeMesh {
     await this.#closeIfExpelled();
     checkInNoMesh(home);
     const folder = MeshFolder.of(home);
-    const mesh = this.#running(folder, new KeptMembership(folder, invitation.mesh));
+    const mesh = this.#running(folder, new StoredMembership(folder, invitation.mesh));
     try {
       await mesh.join(invitation, line.at(1));
     } catch (thrown) {
@@ -154,7 +154,7 @@ export class NodeMesh {
     if (self?.removed || self?.isForked) await this.close();
   }
 
-  #running(folder: MeshFolder, kept: KeptMembership): RunningMesh {
+  #running(folder: MeshFolder, kept: StoredMembership): RunningMesh {
     return new RunningMesh({
       folder,
       kept,

@@ -5,7 +5,7 @@ import { type Kind, startNet } from "../../mesh/net/mod.ts";
 import { writeAll } from "../../mesh/tls/tls_stream.ts";
 import { jsonPayload, packPeerFrame, PEER } from "../../mesh/copies/wire/peer_frames.ts";
 import { MEMBER } from "../../mesh/membership/member_protocol.ts";
-import { KeptMembership, MeshFolder } from "../../mesh/membership/mod.ts";
+import { MeshFolder, StoredMembership } from "../../mesh/membership/mod.ts";
 import type { MeshStatus } from "../../node/mod.ts";
 import { newSecret, pemOf } from "../../signing/mod.ts";
 import { assertTook, until } from "../slowness.ts";
@@ -50,7 +50,7 @@ Deno.test("a hostile member costs a node's clients and other members nothing", (
     await on({ home }, "join", line, "--name", "hostile");
 
     const { key, addresses, id: mesh }: MeshStatus = JSON.parse(await on(alpha, "mesh", "status", "--json"));
-    const kept = new KeptMembership(MeshFolder.of(home));
+    const kept = new StoredMembership(MeshFolder.of(home));
     const [{ id, volume }] = kept.membership.volumes.values();
     const netOf = async (secret: string) => {
       const net = await startNet({ secret, mesh, listen: [], mdns: false, relay: false, onStream() {} });

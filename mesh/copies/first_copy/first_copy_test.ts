@@ -47,7 +47,7 @@ Deno.test("a peer without a replica gets a first copy, resumes it after a cut, a
       await other.close();
     },
     {},
-    { mayLetIn: (peer, key) => peer.key === NEW.key && allowed.has(key) },
+    { mayAdmit: (peer, key) => peer.key === NEW.key && allowed.has(key) },
   );
 });
 
@@ -94,7 +94,7 @@ Deno.test("large contents of a first copy come from several peers at once, altho
       assert.deepEqual(verify(target).problems, []);
     },
     {},
-    { mayLetIn: () => true },
+    { mayAdmit: () => true },
   );
 });
 
@@ -110,7 +110,7 @@ Deno.test("a first copy times out when its source sends only keep-alives", async
       await met;
     },
     {},
-    { mayLetIn: () => true },
+    { mayAdmit: () => true },
   );
 });
 

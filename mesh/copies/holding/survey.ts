@@ -1,10 +1,10 @@
 import type { VolumeStore } from "../../../state/volume/mod.ts";
 import { NineError } from "../../../os/mod.ts";
-import type { MetPeers } from "../met_peers.ts";
+import type { ConnectedPeers } from "../connected_peers.ts";
 import type { Holding } from "../wire/peer_frames.ts";
 import { within } from "../within.ts";
 import { OwnHolding } from "./own_holding.ts";
-import { type PeerState, peerStates } from "./standing.ts";
+import { type PeerState, peerStates } from "./peer_states.ts";
 
 /** How long a status waits for the index and for the answers of peers. */
 const SURVEY_MS = 1500;
@@ -13,7 +13,7 @@ const KEPT_MS = 10_000;
 
 export interface SurveyOptions {
   readonly store: VolumeStore;
-  readonly met: MetPeers;
+  readonly met: ConnectedPeers;
   /** Contents here were found to be damaged, and are not healed yet. */
   isDamaged(): boolean;
   /** An authority has another tree for the same records. */
@@ -84,6 +84,6 @@ export class Survey {
   }
 
   get #questions() {
-    return [...this.#options.met].flatMap(({ copies }) => copies.at(-1)?.questions ?? []);
+    return [...this.#options.met].flatMap(({ connections }) => connections.at(-1)?.questions ?? []);
   }
 }

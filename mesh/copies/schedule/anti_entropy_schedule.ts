@@ -7,9 +7,9 @@ const UNSURE_MS = 2000;
 /** Equal replicas still exchange at this interval: exchanges spread every replica's signed statement of what it has. */
 const STATEMENT_MS = 20 * 3600_000;
 /** The first delay before a failed exchange is retried; it doubles. */
-const AGAIN_MS = 1000;
+const RETRY_MS = 1000;
 /** Kept short, because no event announces that the cause is gone, as when a full disk has room again. */
-const AGAIN_MS_MAX = 15_000;
+const RETRY_MS_MAX = 15_000;
 /** The first delay before a peer is asked again for contents that it lacked; it doubles, up to CHECK_MS. */
 const WANT_MS = 5000;
 /** After this many failures in a row, the other peers are told that this node no longer informs that peer. */
@@ -48,9 +48,9 @@ interface Peer {
   /** That third peer, which has promised to tell this one. */
   from: string | undefined;
   /** Until then this node leaves the telling to the third peer. Infinity: until its own exchange with the third peer ends. */
-  toComeMs: number;
+  deferredUntilMs: number;
   /**
-   * The deadline while `toComeMs` is Infinity. A local change could otherwise stay hidden behind the third peer's higher
+   * The deadline while `deferredUntilMs` is Infinity. A local change could otherwise stay hidden behind the third peer's higher
    * count.
    */
   promiseEndMs: number;
@@ -68,7 +68,7 @@ interface Peer {
   /** The heads of both sides when the running exchange began; undefined if none runs. */
   before: string | undefined;
   startedMs: number;
-  isStill: boolean;
+  isIdle: boolean;
   failures: number;
   notBeforeMs: number;
   /** The pair of heads that a finished exchange left unchanged, and how often in a row. */
@@ -123,8 +123,8 @@ export class AntiEntropySchedule {
 
   met(key: string, leads: boolean, nowMs: number): void {
     this.#peers.set(key, {
-      ...{ leads, has: undefined, from: undefined, toComeMs: 0, told: undefined, lacks: this.#lacks },
-      ...{ promiseEndMs: 0, before: undefined, startedMs: 0, isStill: false },
+      ...{ leads, has: undefined, from: undefined, deferredUntilMs: 0, told: undefined, lacks: this.#lacks },
+      ...{ promiseEndMs: 0, before: undefined, startedMs: 0, isIdle: false },
       ...{ failures: 0, notBeforeMs: 0, refused: undefined },
       ...{ wasLacking: false, wantMs: Infinity, wants: 0, heardMeanwhile: undefined },
       checkMs: this.#later(nowMs, CHECK_MS),
@@ -136,7 +136,7 @@ export class AntiEntropySchedule {
     const hadAll = this.#peers.get(key)?.has === this.#own;
     this.#peers.delete(key);
     this.#doubt(key, [], nowMs);
-    if (!hadAll) this.#takeBack(nowMs);
+    if (!hadAll) this.#retractPromises(nowMs);
   }
 
   /** A peer no longer promises to tell those that `told` leaves out, so this node checks them soon. */
@@ -145,13 +145,13 @@ export class AntiEntropySchedule {
     for (const [other, peer] of this.#peers) {
       if (peer.from !== key || named.has(other)) continue;
       peer.from = undefined;
-      peer.toComeMs = 0;
+      peer.deferredUntilMs = 0;
       peer.checkMs = Math.min(peer.checkMs, this.#later(nowMs, UNSURE_MS));
     }
   }
 
   /** This node promised to tell a peer and could not, so the others soon get a hint without that promise. */
-  #takeBack(nowMs: number): void {
+  #retractPromises(nowMs: number): void {
     for (const peer of this.#peers.values()) {
       peer.checkMs = Math.min(peer.checkMs, this.#later(nowMs, UNSURE_MS));
     }
@@ -164,7 +164,7 @@ export class AntiEntropySchedule {
     this.#doubt(key, told, nowMs);
     peer.has = has;
     peer.from = undefined;
-    peer.toComeMs = 0;
+    peer.deferredUntilMs = 0;
     peer.lacks ||= lacks && peer.leads;
     peer.heardMeanwhile = has;
     // The peer differs, so it needs this replica's heads again.
@@ -174,11 +174,11 @@ export class AntiEntropySchedule {
     for (const other of told) {
       const found = this.#peers.get(other);
       if (found === undefined || found === peer || found.before !== undefined) continue;
-      const isWaiting = found.toComeMs === Infinity && recordsIn(found.has!) > recordsIn(this.#own);
+      const isWaiting = found.deferredUntilMs === Infinity && recordsIn(found.has!) > recordsIn(this.#own);
       if (!isWaiting) found.promiseEndMs = nowMs + BRINGS_MS;
       found.has = has;
       found.from = key;
-      found.toComeMs = Infinity;
+      found.deferredUntilMs = Infinity;
     }
   }
 
@@ -186,7 +186,7 @@ export class AntiEntropySchedule {
   brings(has: string, nowMs: number): boolean {
     if (recordsIn(has) <= recordsIn(this.#own)) return false;
     return [...this.#peers.values()].some((peer) =>
-      peer.before !== undefined && !peer.isStill && peer.has === has && nowMs < peer.startedMs + BRINGS_MS
+      peer.before !== undefined && !peer.isIdle && peer.has === has && nowMs < peer.startedMs + BRINGS_MS
     );
   }
 
@@ -204,13 +204,13 @@ export class AntiEntropySchedule {
     peer.startedMs = nowMs;
     peer.wasLacking = peer.lacks;
     peer.heardMeanwhile = undefined;
-    peer.isStill = peer.lacks = false;
+    peer.isIdle = peer.lacks = false;
   }
 
   /** The exchange with this peer is idle, so it no longer holds back others. */
-  stoodStill(key: string): void {
+  idled(key: string): void {
     const peer = this.#peers.get(key);
-    if (peer !== undefined) peer.isStill = true;
+    if (peer !== undefined) peer.isIdle = true;
   }
 
   /** An exchange has ended. `has`: the peer's heads afterwards, or undefined if the exchange did not finish. */
@@ -221,16 +221,16 @@ export class AntiEntropySchedule {
     peer.before = undefined;
     let others = 0;
     for (const other of this.#peers.values()) {
-      if (other.from !== key || other.toComeMs < Infinity) continue;
+      if (other.from !== key || other.deferredUntilMs < Infinity) continue;
       // If this peer failed to deliver, the others are tried one by one: one is enough.
-      other.toComeMs = has === undefined ? nowMs + others++ * INSTEAD_MS : 0;
+      other.deferredUntilMs = has === undefined ? nowMs + others++ * INSTEAD_MS : 0;
     }
     if (has === undefined) {
       peer.failures++;
       peer.lacks ||= peer.wasLacking;
-      const ms = backOffMs({ firstMs: AGAIN_MS, lastMs: AGAIN_MS_MAX }, peer.failures);
+      const ms = backOffMs({ firstMs: RETRY_MS, lastMs: RETRY_MS_MAX }, peer.failures);
       peer.notBeforeMs = this.#later(nowMs, ms);
-      if (peer.failures === FAILURES_TOLD) this.#takeBack(nowMs);
+      if (peer.failures === FAILURES_TOLD) this.#retractPromises(nowMs);
       return;
     }
     if (peer.heardMeanwhile !== undefined && recordsIn(peer.heardMeanwhile) > recordsIn(has)) {
@@ -238,7 +238,7 @@ export class AntiEntropySchedule {
     }
     peer.has = has;
     peer.from = undefined;
-    peer.toComeMs = 0;
+    peer.deferredUntilMs = 0;
     // Each side sent its heads on closing, but this replica may have changed since.
     peer.told = has === this.#own ? this.#own : undefined;
     const waitMs = backOffMs({ firstMs: WANT_MS, lastMs: CHECK_MS }, peer.wants + 1);
@@ -248,7 +248,7 @@ export class AntiEntropySchedule {
     if (has !== this.#own && pair === before) {
       const times = peer.refused?.pair === pair ? peer.refused.times + 1 : 0;
       // The first time may be a race with a concurrent change, so it is retried soon.
-      const ms = times === 0 ? AGAIN_MS : backOffMs({ firstMs: REFUSED_MS, lastMs: REFUSED_MS_MAX }, times);
+      const ms = times === 0 ? RETRY_MS : backOffMs({ firstMs: REFUSED_MS, lastMs: REFUSED_MS_MAX }, times);
       peer.refused = { pair, times, untilMs: this.#later(nowMs, ms) };
     } else peer.refused = undefined;
     peer.failures = 0;
@@ -262,8 +262,8 @@ export class AntiEntropySchedule {
     let running = 0;
     /** The heads of the running exchanges. Another peer with the same heads would send the records twice. */
     const moving = new Set<string>();
-    for (const { before, isStill, has, startedMs } of this.#peers.values()) {
-      if (before === undefined || isStill) continue;
+    for (const { before, isIdle, has, startedMs } of this.#peers.values()) {
+      if (before === undefined || isIdle) continue;
       running++;
       if (has === undefined || nowMs >= startedMs + BRINGS_MS) continue;
       moving.add(has);
@@ -323,9 +323,9 @@ export class AntiEntropySchedule {
   }
 
   /** How long to rely on a third peer's promise. It covers only the records of that time, not later ones of this replica. */
-  #waitsUntil({ has, toComeMs, promiseEndMs }: Peer): number {
+  #waitsUntil({ has, deferredUntilMs, promiseEndMs }: Peer): number {
     if (has !== undefined && recordsIn(has) < recordsIn(this.#own)) return 0;
-    return toComeMs === Infinity ? promiseEndMs : toComeMs;
+    return deferredUntilMs === Infinity ? promiseEndMs : deferredUntilMs;
   }
 
   #later(nowMs: number, ms: number): number {

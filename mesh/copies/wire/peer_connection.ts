@@ -2,7 +2,7 @@ import type { VolumeStore } from "../../../state/volume/mod.ts";
 import { TimeBudget } from "../../../lib/time_budget.ts";
 import { Errno, errnoOf, NineError, reasonOf } from "../../../os/mod.ts";
 import type { Told, Wish } from "../../../state/worker/mod.ts";
-import { HoldingQuestions } from "../holding/holding_questions.ts";
+import { HoldingQuestions } from "./holding_questions.ts";
 import { ExchangeDriver } from "../exchange_driver.ts";
 import {
   answerSchema,
@@ -29,7 +29,7 @@ import type { PeerLink } from "./peer_link.ts";
 /** An exchange is aborted after this long without a message in either direction. */
 const SILENT_MS = 60_000;
 /** After this long without a message an exchange counts as idle, and no longer holds back those with other peers. */
-const STILL_MS = 3000;
+const IDLE_MS = 3000;
 const WATCH_MS = 500;
 /** The interval of keep-alives. */
 const ALIVE_MS = 10_000;
@@ -50,12 +50,12 @@ export interface Outcome {
 }
 
 /** This side's part in an exchange: what the Worker is asked to do, callbacks and timeouts. */
-export interface Part {
+export interface ExchangePart {
   readonly wish: Partial<Wish>;
   /** Called when the Worker has begun its side. */
   onBegun?(): void;
-  /** Called once if no message has passed for `STILL_MS`. */
-  onStill?(): void;
+  /** Called once if no message has passed for `IDLE_MS`. */
+  onIdle?(): void;
   onDone?(outcome: Outcome): void;
   /** The time without a message after which the exchange is aborted; 60 s by default. */
   readonly silentMs?: number;
@@ -91,7 +91,7 @@ export interface PeerConnectionOptions {
   /** Called when the peer asks for the digest of this tree, or sends its own. */
   onTree(tree: PeerTree): void;
   /** Called when the peer opens a channel: returns this side's part, or a refusal. An exception ends the connection. */
-  onOpen(open: PeerOpen): Part | "busy" | "later";
+  onOpen(open: PeerOpen): ExchangePart | "busy" | "later";
 }
 
 /**
@@ -163,7 +163,7 @@ export class PeerConnection {
   }
 
   /** Opens a channel and runs an exchange in it. `open` is the request to the peer. */
-  async exchange(open: PeerOpen, part: Part): Promise<Outcome> {
+  async exchange(open: PeerOpen, part: ExchangePart): Promise<Outcome> {
     const channel = this.#last += 2;
     // Not awaited: the channel must be registered before the peer can answer.
     const sent = this.#options.link.sendJson(PEER.open, channel, open);
@@ -244,7 +244,7 @@ export class PeerConnection {
   }
 
   /** Runs this side of an exchange until both sides have ended. */
-  async #run(channel: number, part: Part): Promise<Outcome> {
+  async #run(channel: number, part: ExchangePart): Promise<Outcome> {
     const over = Promise.withResolvers<void>();
     try {
       const outcome = await this.#carry(channel, part, over.promise);
@@ -258,7 +258,7 @@ export class PeerConnection {
 
   async #carry(
     channel: number,
-    { wish, onBegun, onStill, silentMs = SILENT_MS, patienceMs = PATIENCE_MS }: Part,
+    { wish, onBegun, onIdle, silentMs = SILENT_MS, patienceMs = PATIENCE_MS }: ExchangePart,
     over: Promise<void>,
   ): Promise<Outcome> {
     const { link, store, has } = this.#options;
@@ -270,7 +270,7 @@ export class PeerConnection {
     let stalledMs: number | undefined;
     let movedMs = performance.now();
     let [aliveMs, saidMs] = [movedMs, movedMs];
-    let isStill = false;
+    let isIdle = false;
     this.#channels.set(channel, {
       async take(message) {
         movedMs = performance.now();
@@ -291,9 +291,9 @@ export class PeerConnection {
         stalledMs ??= nowMs - movedMs;
         return end();
       }
-      if (nowMs - movedMs > STILL_MS && !isStill) {
-        isStill = true;
-        onStill?.();
+      if (nowMs - movedMs > IDLE_MS && !isIdle) {
+        isIdle = true;
+        onIdle?.();
       }
       if (wish.do === "fetch" || nowMs - saidMs < ALIVE_MS) return;
       saidMs = nowMs;

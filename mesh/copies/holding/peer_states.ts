@@ -1,10 +1,10 @@
 import { recordsIn } from "../schedule/anti_entropy_schedule.ts";
-import type { CopyPeer } from "../met_peers.ts";
+import type { PeerIdentity } from "../connected_peers.ts";
 import type { Holding } from "../wire/peer_frames.ts";
 
 /** What is known of a connected peer. */
 export interface PeerFacts {
-  readonly peer: CopyPeer;
+  readonly peer: PeerIdentity;
   /** Its last known heads. */
   readonly has: string | undefined;
   /** Its latest answer, which may be for other heads. */

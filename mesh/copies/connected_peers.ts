@@ -1,10 +1,10 @@
-import type { PeerFacts } from "./holding/standing.ts";
+import type { PeerFacts } from "./holding/peer_states.ts";
 import type { PeerConnection } from "./wire/peer_connection.ts";
 import { TOLD_MAX } from "./wire/peer_frames.ts";
 import type { AskedPeer } from "./state_confirmation.ts";
 
 /** A member of the mesh that has, or wants, a replica of the volume. */
-export interface CopyPeer {
+export interface PeerIdentity {
   /** Its public key, which the connection has proven: 64 hexadecimal digits. */
   readonly key: string;
   /** Its name in the mesh. */
@@ -12,12 +12,12 @@ export interface CopyPeer {
 }
 
 /** A connected peer. */
-export interface Met {
-  readonly peer: CopyPeer;
+export interface ConnectedPeer {
+  readonly peer: PeerIdentity;
   /** All its open connections. */
   readonly open: Set<PeerConnection>;
   /** The connections that run anti-entropy. The last is in use; a second exists for a moment if both sides dialled at once. */
-  readonly copies: PeerConnection[];
+  readonly connections: PeerConnection[];
   readonly asked: AskedPeer;
   /** Its last known heads. */
   has?: string;
@@ -31,7 +31,7 @@ export interface Met {
   /** The running exchange verifies all local contents. */
   isHealing: boolean;
   /** The last session failed because needed records were deleted: one side must take the other's state. */
-  isGone: boolean;
+  needsStateTransfer: boolean;
   reason?: string;
   equalMs?: number;
 }
@@ -40,39 +40,39 @@ export interface Met {
 const KEY_DIGITS = 16;
 
 /** The connected peers, by their keys. */
-export class MetPeers {
-  readonly #met = new Map<string, Met>();
+export class ConnectedPeers {
+  readonly #met = new Map<string, ConnectedPeer>();
 
   get size(): number {
     return this.#met.size;
   }
 
-  get(key: string): Met {
+  get(key: string): ConnectedPeer {
     return this.#met.get(key)!;
   }
 
   /** Whether this entry is still current. */
-  has(met: Met): boolean {
+  has(met: ConnectedPeer): boolean {
     return this.#met.get(met.peer.key) === met;
   }
 
-  [Symbol.iterator](): Iterator<Met> {
+  [Symbol.iterator](): Iterator<ConnectedPeer> {
     return this.#met.values();
   }
 
-  with(peer: CopyPeer): Met {
+  with(peer: PeerIdentity): ConnectedPeer {
     let met = this.#met.get(peer.key);
     if (met === undefined) {
-      const copies: PeerConnection[] = [];
+      const connections: PeerConnection[] = [];
       met = {
-        ...{ peer, open: new Set(), copies },
-        asked: { name: peer.name, send: (tree) => copies.at(-1)?.sendTree(tree) },
+        ...{ peer, open: new Set(), connections },
+        asked: { name: peer.name, send: (tree) => connections.at(-1)?.sendTree(tree) },
         ...{
           isExchanging: false,
           turn: 0,
           isCloning: false,
           isHealing: false,
-          isGone: false,
+          needsStateTransfer: false,
         },
       };
       this.#met.set(peer.key, met);
@@ -81,18 +81,18 @@ export class MetPeers {
   }
 
   /** Removes a connection, and the peer with its last one. */
-  left(met: Met, copy: PeerConnection): void {
-    met.open.delete(copy);
-    const at = met.copies.indexOf(copy);
-    if (at >= 0) met.copies.splice(at, 1);
+  left(met: ConnectedPeer, connection: PeerConnection): void {
+    met.open.delete(connection);
+    const at = met.connections.indexOf(connection);
+    if (at >= 0) met.connections.splice(at, 1);
     if (met.open.size === 0) this.#met.delete(met.peer.key);
   }
 
   /** The facts of each peer that has a replica. */
   facts(): PeerFacts[] {
-    return [...this.#met.values()].filter(({ copies }) => copies.length > 0)
-      .map(({ peer, copies, isExchanging, has, reason, equalMs }) => {
-        const { questions } = copies.at(-1)!;
+    return [...this.#met.values()].filter(({ connections }) => connections.length > 0)
+      .map(({ peer, connections, isExchanging, has, reason, equalMs }) => {
+        const { questions } = connections.at(-1)!;
         return { peer, has, isExchanging, reason, equalMs, holding: questions?.last, isOutdated: !questions };
       });
   }

@@ -1,10 +1,10 @@
 /** What a member may send on the stream that is held, and what it may not. */
 import assert from "node:assert/strict";
-import { NineError } from "../../9p/mod.ts";
-import { amount } from "../../tests/amount.ts";
-import { until } from "../../tests/slowness.ts";
-import { PortStream } from "../relay/mod.ts";
-import { writeAll } from "../tls/mod.ts";
+import { NineError } from "../../../9p/mod.ts";
+import { amount } from "../../../tests/amount.ts";
+import { until } from "../../../tests/slowness.ts";
+import { PortStream } from "../../relay/mod.ts";
+import { writeAll } from "../../tls/mod.ts";
 import { Held, heldFrame, readHeldFrame, writeJson } from "./held_frames.ts";
 import { HeldLink } from "./held_link.ts";
 

@@ -1,8 +1,8 @@
-import { type Bases, ROLES } from "./basis.ts";
-import type { Counting } from "./counting.ts";
+import { type Bases, ROLES } from "./bases.ts";
+import type { CountedOperations } from "./counted_operations.ts";
 import type { Decisions } from "./decisions.ts";
 import { compareAge, type Entry, type History } from "./history.ts";
-import type { Key, Member, Removed } from "./types.ts";
+import type { Key, Member, Removed } from "../types.ts";
 import { uniqueNames, type Wish } from "./unique_names.ts";
 
 /** All nodes that were admitted by operations that count, the most senior first. */
@@ -10,7 +10,7 @@ export function membersOf(
   history: History,
   bases: Bases,
   decisions: Decisions,
-  counting: Counting,
+  counting: CountedOperations,
 ): { readonly members: Map<Key, Member>; readonly counts: Map<string, number> } {
   const grants = grantsOf(history, counting);
   const counts = countsOf(decisions, counting, grants.keys());
@@ -45,7 +45,7 @@ export function membersOf(
 }
 
 /** The operations that gave roles to each key, oldest first. */
-function grantsOf(history: History, counting: Counting): Map<Key, Entry[]> {
+function grantsOf(history: History, counting: CountedOperations): Map<Key, Entry[]> {
   const [first] = history.entries;
   const grants = new Map<Key, Entry[]>([[first.operation.author, [first]]]);
   for (const entry of counting.of("admit")) add(grants, entry.operation.body.key, entry);
@@ -57,7 +57,7 @@ function grantsOf(history: History, counting: Counting): Map<Key, Entry[]> {
  * A name belongs to its first holder until an admin assigns it; of several assignments the latest wins. Removed members keep
  * their names, so that nobody can impersonate them.
  */
-function namesOf(history: History, counting: Counting, before?: Entry): Map<Key, string> {
+function namesOf(history: History, counting: CountedOperations, before?: Entry): Map<Key, string> {
   const [first] = history.entries;
   const isEarlier = (at: Entry) => before === undefined || compareAge(at, before) < 0;
   const given: (Wish<Key> & { readonly at: Entry })[] = [];
@@ -83,7 +83,7 @@ function namesOf(history: History, counting: Counting, before?: Entry): Map<Key,
 /** For each removed member whose name was given away by `invite --replace`: the member that joined by that invitation. */
 export function successorsOf(
   history: History,
-  counting: Counting,
+  counting: CountedOperations,
   members: ReadonlyMap<Key, Member>,
 ): Map<Key, Key> {
   const successors = new Map<Key, Key>();
@@ -103,7 +103,7 @@ export function successorsOf(
 /** For each member, the version vector from its removals and from `taken` operations. */
 function countsOf(
   decisions: Decisions,
-  counting: Counting,
+  counting: CountedOperations,
   keys: Iterable<Key>,
 ): Map<Key, Map<string, number>> {
   const counts = new Map(Array.from(keys, (key) => [key, new Map<string, number>()]));

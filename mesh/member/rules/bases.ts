@@ -1,7 +1,7 @@
 import type { Entry, History } from "./history.ts";
-import { NineError } from "../../os/mod.ts";
-import { isSignedBy, joinStatement, volumeKeyStatement } from "./key.ts";
-import type { Body, Key, Operation, OperationId, Role } from "./types.ts";
+import { NineError } from "../../../os/mod.ts";
+import { isSignedBy, joinStatement, volumeKeyStatement } from "../key.ts";
+import type { Body, Key, Operation, OperationId, Role } from "../types.ts";
 
 /** The roles by rank: a lower one may do less. */
 export const ROLES: readonly Role[] = ["relay", "reader", "member", "admin"];
@@ -22,7 +22,7 @@ export interface Use {
 export interface Basis {
   readonly uses: readonly Use[];
   /** Operations that must count for this one to count. */
-  readonly rests: readonly Entry[];
+  readonly dependsOn: readonly Entry[];
   /** The ranks that it gives to keys. */
   readonly grants: ReadonlyMap<Key, number>;
 }
@@ -90,7 +90,7 @@ export class Bases {
   check(operation: Operation, parents: readonly Entry[]): Basis {
     const { author, authority, body } = operation;
     if (body.kind === "found") {
-      return { uses: [], rests: [], grants: new Map([[body.recovery, RECOVERY], [author, ADMIN]]) };
+      return { uses: [], dependsOn: [], grants: new Map([[body.recovery, RECOVERY], [author, ADMIN]]) };
     }
     const grant = this.#named(operation, authority, "authority");
     const rank = this.of(grant).grants.get(author);
@@ -99,20 +99,20 @@ export class Bases {
       throw bad(operation, "the recovery key is no member");
     }
 
-    const rests = [grant];
+    const dependsOn = [grant];
     const uses = [{ key: author, grant, needs: neededRole(body, author, (id) => this.#history.get(id)) }];
     const grants = new Map<Key, number>();
     if (body.kind === "admit") {
       const invitation = this.#named(operation, body.invitation, "invitation");
       grants.set(body.key, this.#checkJoin(operation, body, invitation, parents));
-      rests.push(invitation);
+      dependsOn.push(invitation);
       uses.push(this.of(invitation).uses[0]);
     } else if (body.kind === "role") {
       const instead = this.#named(operation, body.instead, "former role");
       if ((this.of(instead).grants.get(body.member) ?? RECOVERY) === RECOVERY) {
         throw bad(operation, "the former role is not the member's");
       }
-      rests.push(instead);
+      dependsOn.push(instead);
       grants.set(body.member, ROLES.indexOf(body.role));
     } else if (body.kind === "share" && body.changes || body.kind === "unshare" || body.kind === "copy") {
       const share = this.#named(operation, body.kind === "share" ? body.changes : body.share, "share");
@@ -120,7 +120,7 @@ export class Bases {
       if (first.kind !== "share" || first.changes) {
         throw bad(operation, "what it names did not share a volume");
       }
-      rests.push(share);
+      dependsOn.push(share);
     } else if (body.kind === "volume-keys") {
       const mesh = this.#history.entries[0].operation.id;
       for (const { key, proof } of body.keys) {
@@ -132,7 +132,7 @@ export class Bases {
     if (rank < uses[0].needs) {
       throw bad(operation, `its author is ${ROLES[rank]}, and that needs ${ROLES[uses[0].needs]}`);
     }
-    return { uses, rests, grants };
+    return { uses, dependsOn, grants };
   }
 
   /** Returns the role that the invitation gives. */

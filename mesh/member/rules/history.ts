@@ -1,4 +1,4 @@
-import type { Key, Operation, OperationId } from "./types.ts";
+import type { Key, Operation, OperationId } from "../types.ts";
 
 /** An operation as a node of the causal graph. */
 export interface Entry {

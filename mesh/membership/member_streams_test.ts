@@ -4,21 +4,21 @@ import { until } from "../../tests/slowness.ts";
 import { duplexPair } from "../copies/wire/_duplex_pair.ts";
 import { FrameStream } from "./frame_stream.ts";
 import { twoMembers } from "./_members.ts";
-import type { KeptMembership } from "./kept_membership.ts";
+import type { StoredMembership } from "./stored_membership.ts";
 import { MEMBER, MEMBER_PROTOCOL } from "./member_protocol.ts";
-import { MemberTalks } from "./member_talks.ts";
+import { MemberStreams } from "./member_streams.ts";
 
 interface Node {
-  readonly kept: KeptMembership;
-  readonly talks: MemberTalks;
+  readonly kept: StoredMembership;
+  readonly talks: MemberStreams;
   readonly troubles: string[];
   readonly versions: Map<Key, string>;
 }
 
-function node(kept: KeptMembership): Node {
+function node(kept: StoredMembership): Node {
   const troubles: string[] = [];
   const versions = new Map<Key, string>();
-  const talks = new MemberTalks({
+  const talks = new MemberStreams({
     kept,
     about: () => ({ protocol: MEMBER_PROTOCOL, version: "1.2.3", addresses: [] }),
     onAbout: (key, { version }) => void versions.set(key, version),

@@ -1,6 +1,6 @@
 import { z } from "zod";
-import { type Duplex, NineError } from "../../9p/mod.ts";
-import { readExactly } from "../tls/mod.ts";
+import { type Duplex, NineError } from "../../../9p/mod.ts";
+import { readExactly } from "../../tls/mod.ts";
 
 /**
  * What goes over the one stream that two members hold open: `type[1] length[4] body[length]`, the length little-endian.

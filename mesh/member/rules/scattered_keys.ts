@@ -1,5 +1,5 @@
 import type { Entry, History } from "./history.ts";
-import type { Key, Operation } from "./types.ts";
+import type { Key, Operation } from "../types.ts";
 
 /** The most concurrent branches that one key's operations may have. A copied home makes two. */
 export const BRANCHES_MAX = 16;
@@ -9,7 +9,7 @@ export const BRANCHES_MAX = 16;
  * longer bounds them. Of such a key, only operations that another author has seen count and are passed on. Every node
  * ignores the rest alike, and accepts no more of them.
  */
-export class Scattered {
+export class ScatteredKeys {
   readonly #history: History;
   readonly #branches = new Map<Key, number>();
   /** The operations that have a successor by the same author. */

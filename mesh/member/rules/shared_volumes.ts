@@ -1,6 +1,6 @@
-import type { Counting, Of } from "./counting.ts";
+import type { CountedOperations, Of } from "./counted_operations.ts";
 import { compareAge } from "./history.ts";
-import type { Key, Member, OperationId, SharedVolume } from "./types.ts";
+import type { Key, Member, OperationId, SharedVolume } from "../types.ts";
 import { uniqueNames } from "./unique_names.ts";
 
 /**
@@ -8,7 +8,7 @@ import { uniqueNames } from "./unique_names.ts";
  * that replaces another one takes its place, as the sharer and among those who may have the volume.
  */
 export function sharedVolumesOf(
-  counting: Counting,
+  counting: CountedOperations,
   members: ReadonlyMap<Key, Member>,
   successors: ReadonlyMap<Key, Key>,
 ): Map<OperationId, SharedVolume> {
@@ -55,7 +55,7 @@ export function sharedVolumesOf(
 
 /** The latest `copy` statement of each current member, by share. */
 function holdersOf(
-  counting: Counting,
+  counting: CountedOperations,
   members: ReadonlyMap<Key, Member>,
 ): Map<OperationId, Map<Key, boolean>> {
   const holders = new Map<OperationId, Map<Key, boolean>>();

@@ -1,16 +1,16 @@
-import type { Bases } from "./basis.ts";
-import { Counting } from "./counting.ts";
+import type { Bases } from "./bases.ts";
+import { CountedOperations } from "./counted_operations.ts";
 import type { Decisions } from "./decisions.ts";
 import { compareAge, type History } from "./history.ts";
 import { membersOf, successorsOf } from "./members.ts";
 import { sharedVolumesOf } from "./shared_volumes.ts";
-import type { BeginEra, Found, Invitation, Key, Member, Membership, OperationId } from "./types.ts";
+import type { BeginEra, Found, Invitation, Key, Member, Membership, OperationId } from "../types.ts";
 
 /** Computes the membership from all operations of a mesh. */
 export function membershipOf(history: History, bases: Bases, decisions: Decisions): Membership {
   const [{ operation: { id, author, body } }] = history.entries;
   const { name, recovery } = body as Found;
-  const counting = new Counting(history, decisions);
+  const counting = new CountedOperations(history, decisions);
   const { members, counts } = membersOf(history, bases, decisions, counting);
   return {
     ...{ id, name, founder: author, recovery, members },
@@ -43,7 +43,7 @@ function erasOf(history: History, decisions: Decisions): Pick<Membership, "era" 
 function invitationsOf(
   bases: Bases,
   decisions: Decisions,
-  counting: Counting,
+  counting: CountedOperations,
 ): Map<OperationId, Invitation> {
   const joined = new Map<OperationId, Key[]>();
   for (const { operation: { body: { invitation, key } } } of counting.of("admit")) {
@@ -61,7 +61,7 @@ function invitationsOf(
 }
 
 /** Of several claims to a key, one with a proof wins; then one of a current member; then the oldest. */
-function volumeKeysOf(counting: Counting, members: ReadonlyMap<Key, Member>): Map<Key, Key> {
+function volumeKeysOf(counting: CountedOperations, members: ReadonlyMap<Key, Member>): Map<Key, Key> {
   const claims = new Map<Key, { readonly member: Key; readonly strength: number }>();
   for (const { operation: { author, body } } of counting.of("volume-keys")) {
     const strength = members.get(author)?.removed ? 0 : 1;

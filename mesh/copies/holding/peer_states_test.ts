@@ -4,7 +4,7 @@ import { duplexPair } from "../wire/_duplex_pair.ts";
 import { connect, keyOf, type Node, noise, openNode, put, withNodes } from "../_volumes.ts";
 import { firstCopy } from "../first_copy/first_copy.ts";
 import type { Holding } from "../wire/peer_frames.ts";
-import { type PeerFacts, peerStates } from "./standing.ts";
+import { type PeerFacts, peerStates } from "./peer_states.ts";
 
 const NOTHING = { files: 0, bytes: 0 };
 const SOME = { files: 1, bytes: 10 };
@@ -72,7 +72,7 @@ Deno.test("AntiEntropy: contents count as kept elsewhere only if a peer has them
       }
     },
     {},
-    { mayLetIn: () => true },
+    { mayAdmit: () => true },
   );
 });
 

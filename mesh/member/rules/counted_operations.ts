@@ -1,6 +1,6 @@
 import type { Decisions } from "./decisions.ts";
 import { compareAge, type Entry, type History } from "./history.ts";
-import type { Body, Operation } from "./types.ts";
+import type { Body, Operation } from "../types.ts";
 
 /** An operation of one kind. */
 export type Of<K extends Body["kind"]> = Entry & {
@@ -8,7 +8,7 @@ export type Of<K extends Body["kind"]> = Entry & {
 };
 
 /** The operations that count, by kind, oldest first. */
-export class Counting {
+export class CountedOperations {
   readonly #byKind = new Map<Body["kind"], Entry[]>();
 
   constructor(history: History, decisions: Decisions) {

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
-import { meet, Node, textOf } from "./_fixture.ts";
-import { Operations } from "./operations.ts";
-import { BRANCHES_MAX } from "./scattered.ts";
+import { meet, Node, textOf } from "../_fixture.ts";
+import { Operations } from "../operations.ts";
+import { BRANCHES_MAX } from "./scattered_keys.ts";
 
 /** A member signs many concurrent operations, each on top of `base`, and sends them all to a node. */
 function flood(liar: Node, base: Operations, to: Node, count: number, first: number): void {

@@ -1,4 +1,4 @@
-import type { Holding, PeerAnswer, PeerQuestion } from "../wire/peer_frames.ts";
+import type { Holding, PeerAnswer, PeerQuestion } from "./peer_frames.ts";
 
 export interface HoldingQuestionsOptions {
   ask(number: number): void;

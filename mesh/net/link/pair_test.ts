@@ -1,13 +1,13 @@
 /** How two members keep at it: links that end, hang or come twice. */
 import assert from "node:assert/strict";
-import { parseAddress } from "../../9p/mod.ts";
-import { Subscribers } from "../../os/mod.ts";
-import { assertTook, until } from "../../tests/slowness.ts";
-import { newSecretKey } from "../member/mod.ts";
-import type { MemberStream } from "../tls/mod.ts";
-import { introduce, testNet } from "./_nets.ts";
-import { Proxy } from "./_proxy.ts";
-import type { Net, Peer } from "./mod.ts";
+import { parseAddress } from "../../../9p/mod.ts";
+import { Subscribers } from "../../../os/mod.ts";
+import { assertTook, until } from "../../../tests/slowness.ts";
+import { newSecretKey } from "../../member/mod.ts";
+import type { MemberStream } from "../../tls/mod.ts";
+import { introduce, testNet } from "../_nets.ts";
+import { Proxy } from "../_proxy.ts";
+import type { Net, Peer } from "../mod.ts";
 import { Pair } from "./pair.ts";
 
 const BEAT_MS = 50;

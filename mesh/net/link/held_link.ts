@@ -1,5 +1,5 @@
-import { type MemberStream, writeAll } from "../tls/mod.ts";
-import { NineError, reasonOf } from "../../os/mod.ts";
+import { type MemberStream, writeAll } from "../../tls/mod.ts";
+import { NineError, reasonOf } from "../../../os/mod.ts";
 import {
   type About,
   Held,

@@ -15,17 +15,17 @@ import {
 import type { MeshFolder } from "./mesh_folder.ts";
 
 /** Operations from peers are saved after this delay, in one batch. */
-const KEEP_MS = 500;
+const SAVE_MS = 500;
 
 /** The mesh's operations, stored in the home. This node's own operation is on disk before any peer hears of it. */
-export class KeptMembership {
+export class StoredMembership {
   readonly #folder: MeshFolder;
   readonly #operations: Operations;
   readonly #signer: Signer;
   readonly secret: string;
   /** What was wrong with the file, for the log. */
   readonly trouble: string | undefined;
-  #keeping: ReturnType<typeof setTimeout> | undefined;
+  #saving: ReturnType<typeof setTimeout> | undefined;
   #writing: Promise<void> = Promise.resolve();
   /** The operations could not be saved. The next operation tries again. */
   readonly saveFailed = new Subscribers<[reason: string]>();
@@ -89,7 +89,7 @@ export class KeptMembership {
   write(body: Body, signer: Signer = this.#signer): void {
     const written = this.#operations.write(body, signer, Math.floor(Date.now() / 1000));
     // A node that lost an operation in a crash and signed another in its place would look like a fork.
-    this.keep();
+    this.save();
     this.added.emit(written, true);
   }
 
@@ -97,33 +97,33 @@ export class KeptMembership {
   receive(message: Uint8Array): Received {
     const received = this.#operations.receive(message);
     if (received.added.length > 0) {
-      this.#keepSoon();
+      this.#saveSoon();
       this.added.emit(received.added, false);
     }
     return received;
   }
 
   /** Saves all operations durably. Does nothing before the node is admitted, as the home is in no mesh until then. */
-  keep(): void {
-    if (this.self !== undefined) this.#folder.keep(this.#operations);
+  save(): void {
+    if (this.self !== undefined) this.#folder.save(this.#operations);
   }
 
   /** Saves the operations that are not on disk yet. */
   async close(): Promise<void> {
-    clearTimeout(this.#keeping);
-    if (this.#keeping !== undefined) await this.#keepLater();
+    clearTimeout(this.#saving);
+    if (this.#saving !== undefined) await this.#saveLater();
     await this.#writing;
   }
 
   /** Received operations can wait: peers have them too, and they come in bursts. */
-  #keepSoon(): void {
+  #saveSoon(): void {
     if (this.self === undefined) return;
-    this.#keeping ??= setTimeout(() => void this.#keepLater(), KEEP_MS);
+    this.#saving ??= setTimeout(() => void this.#saveLater(), SAVE_MS);
   }
 
-  #keepLater(): Promise<void> {
-    this.#keeping = undefined;
-    return this.#writing = this.#writing.then(() => this.#folder.keepLater(this.#operations)).catch((
+  #saveLater(): Promise<void> {
+    this.#saving = undefined;
+    return this.#writing = this.#writing.then(() => this.#folder.saveLater(this.#operations)).catch((
       thrown,
     ) => this.saveFailed.emit(reasonOf(thrown)));
   }

@@ -1,7 +1,7 @@
-import { type Bases, RECOVERY, ROLES, type Use } from "./basis.ts";
+import { type Bases, RECOVERY, ROLES, type Use } from "./bases.ts";
 import { compareAge, type Entry, type History } from "./history.ts";
-import { BRANCHES_MAX, type Scattered } from "./scattered.ts";
-import type { Key } from "./types.ts";
+import { BRANCHES_MAX, type ScatteredKeys } from "./scattered_keys.ts";
+import type { Key } from "../types.ts";
 
 const SCATTERED = `its key writes in more than ${BRANCHES_MAX} places at once, and nobody else had seen this`;
 /** The rank of a key that is no member. */
@@ -26,7 +26,7 @@ const NOBODY = -1;
 export class Decisions {
   readonly #history: History;
   readonly #bases: Bases;
-  readonly #scattered: Scattered;
+  readonly #scattered: ScatteredKeys;
   /** The operations that do not count, with the reason. */
   readonly #refused = new Map<Entry, string>();
   /** The decided removals and role changes, by the member that they concern. */
@@ -36,11 +36,11 @@ export class Decisions {
   /** The operations that use a right of each key. */
   readonly #users = new Map<Key, Entry[]>();
   /** The operations that depend on each operation. */
-  readonly #resting = new Map<Entry, Entry[]>();
+  readonly #dependents = new Map<Entry, Entry[]>();
   /** All removals and role changes, in the order in which they are decided. */
   readonly #ordered: Entry[] = [];
 
-  constructor(history: History, bases: Bases, scattered: Scattered) {
+  constructor(history: History, bases: Bases, scattered: ScatteredKeys) {
     this.#history = history;
     this.#bases = bases;
     this.#scattered = scattered;
@@ -70,8 +70,8 @@ export class Decisions {
     const entries = new Set([first]);
     for (const entry of entries) {
       if (this.counts(entry)) continue;
-      const { uses, rests } = this.#bases.of(entry);
-      for (const each of rests) entries.add(each);
+      const { uses, dependsOn } = this.#bases.of(entry);
+      for (const each of dependsOn) entries.add(each);
       for (const use of uses.filter((use) => this.#rank(use, entry) < use.needs)) {
         for (const change of this.changesOf(use.key)) causes.add(change);
       }
@@ -86,9 +86,9 @@ export class Decisions {
 
   /** Takes a new operation, on which nothing depends yet. */
   add(entry: Entry): void {
-    const { uses, rests } = this.#bases.of(entry);
+    const { uses, dependsOn } = this.#bases.of(entry);
     for (const { key } of uses) push(this.#users, key, entry);
-    for (const each of rests) push(this.#resting, each, entry);
+    for (const each of dependsOn) push(this.#dependents, each, entry);
     this.#decideWhetherCounts(entry);
     if (memberChanged(entry) === undefined) return;
 
@@ -140,14 +140,14 @@ export class Decisions {
       const reason = this.#whyNot(entry);
       if (reason === undefined) continue;
       this.#refused.set(entry, reason);
-      undecided.push(...this.#resting.get(entry) ?? []);
+      undecided.push(...this.#dependents.get(entry) ?? []);
     }
   }
 
   #whyNot(entry: Entry): string | undefined {
     if (this.#scattered.ignored.has(entry)) return SCATTERED;
-    const { uses, rests } = this.#bases.of(entry);
-    const without = rests.find((each) => this.#refused.has(each));
+    const { uses, dependsOn } = this.#bases.of(entry);
+    const without = dependsOn.find((each) => this.#refused.has(each));
     if (without) {
       return `it rests on ${without.operation.id} (${without.operation.body.kind}), which does not count`;
     }

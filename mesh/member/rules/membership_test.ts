@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
-import { meet, Node, PAPER, secretOf, signerNamed } from "./_fixture.ts";
-import { signOperation } from "./encoding.ts";
+import { meet, Node, PAPER, secretOf, signerNamed } from "../_fixture.ts";
+import { signOperation } from "../encoding.ts";
 import { accessTo } from "./shared_volumes.ts";
-import { signerOf, volumeKeyStatement } from "./key.ts";
+import { signerOf, volumeKeyStatement } from "../key.ts";
 
 Deno.test("Membership: two nodes that join concurrently by one invitation are both admitted, and both listed", () => {
   const alpha = new Node("alpha").found();

@@ -3,7 +3,7 @@ import { NineError, reasonOf } from "../../9p/mod.ts";
 import type { Key, Operation } from "../member/mod.ts";
 import { TimeBudget } from "../../lib/time_budget.ts";
 import { type Frame, FrameStream } from "./frame_stream.ts";
-import type { KeptMembership } from "./kept_membership.ts";
+import type { StoredMembership } from "./stored_membership.ts";
 import { type About, aboutSchema, MEMBER, MEMBER_PROTOCOL, MESSAGE_BYTES_MAX } from "./member_protocol.ts";
 
 /** The delay before heads are sent after operations were received, which come in bursts. */
@@ -11,8 +11,8 @@ const COMPARE_MS = 200;
 const PING_BYTES = 8;
 const PING_MS = 5000;
 
-export interface MemberTalksOptions {
-  readonly kept: KeptMembership;
+export interface MemberStreamsOptions {
+  readonly kept: StoredMembership;
   /** This node's `About`. */
   about(): About;
   onAbout(key: Key, about: About): void;
@@ -25,14 +25,14 @@ export interface MemberTalksOptions {
 }
 
 /** One stream to each connected member, for anti-entropy of the mesh's operations, pings and `/agreed`. */
-export class MemberTalks {
-  readonly #options: MemberTalksOptions;
+export class MemberStreams {
+  readonly #options: MemberStreamsOptions;
   readonly #streams = new Map<Key, FrameStream>();
   /** The open pings, by nonce. */
   readonly #pongs = new Map<string, () => void>();
   #comparing: ReturnType<typeof setTimeout> | undefined;
 
-  constructor(options: MemberTalksOptions) {
+  constructor(options: MemberStreamsOptions) {
     this.#options = options;
   }
 

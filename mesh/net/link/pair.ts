@@ -1,10 +1,10 @@
-import type { MemberStream } from "../tls/mod.ts";
-import { Errno, errnoOf, reasonOf } from "../../os/mod.ts";
+import type { MemberStream } from "../../tls/mod.ts";
+import { Errno, errnoOf, reasonOf } from "../../../os/mod.ts";
 import type { About } from "./held_frames.ts";
 import { HeldLink } from "./held_link.ts";
 import { redialMs } from "./redial.ts";
 import { Twins } from "./twins.ts";
-import type { Key, Peer } from "./types.ts";
+import type { Key, Peer } from "../types.ts";
 
 export interface PairOptions {
   readonly own: Key;
