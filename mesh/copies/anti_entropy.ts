@@ -47,6 +47,7 @@ export class AntiEntropy implements Disposable {
   readonly #confirmation: StateConfirmation;
   readonly #requests: PeerRequests;
   readonly #healing = new Healing();
+  readonly #subscriptions: readonly (() => void)[];
   readonly survey: Survey;
   readonly #stalls: Stalls;
   #lacking = 0;
@@ -89,19 +90,21 @@ export class AntiEntropy implements Disposable {
         (!this.#rights?.isReader || this.#isTrusted(peer)) && options.mayAdmit?.(peer, key) === true,
     });
     this.#heads();
-    store.onRecords = () => {
-      this.survey.own.renewed();
-      if (store.index.seq === this.#seq) return;
-      this.#heads();
-      this.#runDue();
-    };
-    store.onWanted = () => this.#fetch();
-    store.onClosing = () => this[Symbol.dispose]();
-    store.onDamaged = () => {
-      if (!this.#healing.found(performance.now())) return;
-      this.#schedule.want();
-      this.#runDue();
-    };
+    this.#subscriptions = [
+      store.events.records.subscribe(() => {
+        this.survey.own.renewed();
+        if (store.index.seq === this.#seq) return;
+        this.#heads();
+        this.#runDue();
+      }),
+      store.events.wanted.subscribe(() => this.#fetch()),
+      store.events.closing.subscribe(() => this[Symbol.dispose]()),
+      store.events.damaged.subscribe(() => {
+        if (!this.#healing.found(performance.now())) return;
+        this.#schedule.want();
+        this.#runDue();
+      }),
+    ];
   }
 
   /** Sets the write rights for future records. Accepted records stay. */
@@ -194,12 +197,7 @@ export class AntiEntropy implements Disposable {
     this.#confirmation[Symbol.dispose]();
     this.survey.own.close();
     this.#stalls[Symbol.dispose]();
-    const { store } = this.#options;
-    store.onRecords =
-      store.onWanted =
-      store.onDamaged =
-      store.onClosing =
-        undefined;
+    for (const unsubscribe of this.#subscriptions) unsubscribe();
     for (const { open } of this.#met) for (const connection of open) connection.close();
   }
 

@@ -1,4 +1,5 @@
 import type { Principal, Timestamp } from "../../9p/mod.ts";
+import type { Subscribers } from "../../os/mod.ts";
 import type { Operation } from "../../state/operation/mod.ts";
 import type { FileUse, IndexReader } from "../../state/store/mod.ts";
 
@@ -105,19 +106,15 @@ export interface VolumeStore {
   caughtUp(): Promise<void>;
   /** Resolves when the index has caught up or is stuck. Undefined if it already has all operations. */
   lag(): Promise<void> | undefined;
-  /** Called when the index has been renewed. */
-  onRenewed: (() => void) | undefined;
-  /** Called before a snapshot is logged, to settle all written files. */
-  onSnapshot: (() => void) | undefined;
-  /**
-   * Called after `onRenewed` when a restore or a merge has changed files. `changed` has those files and
-   * directories, if known.
-   */
-  onRestored: ((changed?: ReadonlySet<number>) => void) | undefined;
-  /** Whether the index may contain merged changes that `onRestored` has not reported yet. */
+  /** See `VolumeEvents` in state/volume. */
+  readonly events: {
+    readonly renewed: Subscribers;
+    readonly snapshot: Subscribers;
+    readonly restored: Subscribers<[changed?: ReadonlySet<number>]>;
+    readonly lost: Subscribers<[ino: number, number: number, reason: string]>;
+  };
+  /** The index may show changes from elsewhere that `events.restored` has not announced yet. */
   readonly isAhead: boolean;
-  /** Called when the data of a write cannot be read from the log. */
-  onLost: ((ino: number, number: number, reason: string) => void) | undefined;
   heldFiles: (() => number[]) | undefined;
   /** Counts the files whose changes are in no record yet, and the bytes written to them. */
   unrecorded: (() => { files: number; bytes: number }) | undefined;

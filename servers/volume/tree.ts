@@ -88,15 +88,17 @@ export class Tree {
       uses: () => this.open.uses(),
     };
     for (const left of store.left) this.#resumeUnsettled(left);
-    store.onRenewed = () => this.#renewed();
-    store.onSnapshot = () => this.#settleAll();
+    store.events.renewed.subscribe(() => this.#renewed());
+    store.events.snapshot.subscribe(() => this.#settleAll());
     this.#usage = options.usage?.of(this);
-    store.onRestored = (changed) => {
+    store.events.restored.subscribe((changed) => {
       if (changed === undefined) reload(this);
       else this.open.during(() => reload(this, changed));
       this.#usage?.reloaded(changed);
-    };
-    store.onLost = (ino, number, reason) => this.places.inode(ino)?.contents?.lose(number, reason);
+    });
+    store.events.lost.subscribe((ino, number, reason) =>
+      this.places.inode(ino)?.contents?.lose(number, reason)
+    );
     store.unrecorded = () => this.#unrecorded();
     store.heldFiles = () =>
       [...this.places.inodes()].flatMap(({ ino, holds }) => holds > 0 && ino !== ROOT_INO ? [ino] : []);

@@ -38,6 +38,7 @@ import { type Logged, LogWriter } from "./space/log_writer.ts";
 import { LogShrinker } from "./space/log_shrinker.ts";
 import type { StateWorker } from "./state_worker.ts";
 import { statusOf } from "./status.ts";
+import { VolumeEvents } from "./volume_events.ts";
 
 const DAY_SEC = 24 * 3600;
 
@@ -46,20 +47,15 @@ const DAY_SEC = 24 * 3600;
  * synchronously. The Worker applies the log in the background.
  */
 export class VolumeStore {
+  readonly events = new VolumeEvents();
+  // For programs that use the released interface: one listener each for the event of the same name.
   onRenewed: (() => void) | undefined;
-  /** Called after `onRenewed`, when this replica may have new records. */
   onRecords: (() => void) | undefined;
-  /**
-   * Called before contents are fetched on demand, to start exchanges with the reachable peers. Resolves once
-   * they have begun.
-   */
   onWanted: (() => Promise<void>) | undefined;
   onSnapshot: (() => void) | undefined;
   onRestored: ((changed?: ReadonlySet<number>) => void) | undefined;
   onLost: ((ino: number, number: number, reason: string) => void) | undefined;
-  /** Called before the volume closes. The index must not be read afterwards. */
   onClosing: (() => void) | undefined;
-  /** Called when a read finds damaged contents, which other replicas may be able to supply. */
   onDamaged: (() => void) | undefined;
   heldFiles: (() => number[]) | undefined;
   /** Counts the files whose changes are in no record yet, and the bytes written to them. */
@@ -100,6 +96,15 @@ export class VolumeStore {
     { log, left, lock, state, space, needless }: Opened,
     readonly options: VolumeStoreOptions,
   ) {
+    const { renewed, records, wanted, snapshot, restored, lost, closing, damaged } = this.events;
+    renewed.subscribe(() => this.onRenewed?.());
+    records.subscribe(() => this.onRecords?.());
+    wanted.subscribe(() => this.onWanted?.());
+    snapshot.subscribe(() => this.onSnapshot?.());
+    restored.subscribe((changed) => this.onRestored?.(changed));
+    lost.subscribe((ino, number, reason) => this.onLost?.(ino, number, reason));
+    closing.subscribe(() => this.onClosing?.());
+    damaged.subscribe(() => this.onDamaged?.());
     this.log = log;
     this.left = left;
     this.lock = lock;
@@ -134,7 +139,7 @@ export class VolumeStore {
     this.#onDemand = new OnDemand({
       say: (message) => state.say(message),
       isCarried: () => this.#exchanges.isAny,
-      meet: () => this.onWanted?.(),
+      meet: () => this.events.wanted.emitAndWait(),
       waitMs: options.waitMs,
     });
     const parts = {
@@ -142,7 +147,7 @@ export class VolumeStore {
       index: () => this.index,
       append: (operation: Operation) => this.append(operation).number,
       caughtUp: (number?: number) => this.caughtUp(number),
-      settle: () => this.onSnapshot?.(),
+      settle: () => this.events.snapshot.emit(),
       heldFiles: () => this.heldFiles?.() ?? [],
     };
     this.#snapshots = new Snapshots({
@@ -170,7 +175,7 @@ export class VolumeStore {
         isAbsent: (id) => this.index.chunks.isAbsent(id),
       },
       key: index.meta("key") as Uint8Array,
-      onDamaged: () => this.onDamaged?.(),
+      onDamaged: () => this.events.damaged.emit(),
     });
     state.listen({
       took: (message) => {
@@ -479,7 +484,7 @@ export class VolumeStore {
   }
 
   #end(): void {
-    this.onClosing?.();
+    this.events.closing.emit();
     this.#incoming.close();
     this.#collections.close();
     this.#shrinker.close();
@@ -506,7 +511,7 @@ export class VolumeStore {
       this.#exchanges.isAnySoon;
   }
 
-  /** Whether the index may contain merged changes that `onRestored` has not reported yet. */
+  /** Whether the index may contain merged changes that `events.restored` has not reported yet. */
   get isAhead(): boolean {
     return this.#incoming.isAhead;
   }
@@ -573,7 +578,7 @@ export class VolumeStore {
         ? []
         : [...this.index.changes.files({ from, to: this.index.seq })].flat();
       const changed = new Set([...message.changed, ...missed]);
-      this.onRestored?.(changed);
+      this.events.restored.emit(changed);
       this.#incoming.reported();
       this.#gate.open();
       if (changed.size > 0) this.options.onReceived?.({ from, to: this.index.seq });
@@ -599,7 +604,7 @@ export class VolumeStore {
       this.#exchanges.remove(message.id);
     } else if (message.kind === "applied") {
       this.#progress.unstuck();
-      for (const { ino, number, reason } of message.lost) this.onLost?.(ino, number, reason);
+      for (const { ino, number, reason } of message.lost) this.events.lost.emit(ino, number, reason);
       this.#renew();
       this.#idleWatch.worked();
       this.#noteWaiting(message.waiting);
@@ -619,10 +624,10 @@ export class VolumeStore {
   #renew(): void {
     this.index.renew();
     this.#hasAbsent = undefined;
-    this.onRenewed?.();
-    this.onRecords?.();
+    this.events.renewed.emit();
+    this.events.records.emit();
     if (this.#isSuccessorDue || (this.#gate.closing?.number ?? Infinity) > this.index.applied) return;
-    this.onRestored?.();
+    this.events.restored.emit();
     this.#gate.open();
   }
 
