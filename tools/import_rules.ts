@@ -24,7 +24,7 @@ export const SIDE_DOORS: readonly string[] = [
   "9p/client_only.ts",
   "node/home/folder.ts",
   "servers/computed/xattrs.ts",
-  "servers/host/mount_table.ts",
+  "servers/host/mounts/mount_table.ts",
 ];
 
 export const IMPORT_RULES: readonly ImportRule[] = [

@@ -1,6 +1,6 @@
 import { namesOf } from "../../9p/client_only.ts";
 import { exists, joinPath, resolvePath } from "../../os/mod.ts";
-import { type Mounted, readMounts } from "../../servers/host/mount_table.ts";
+import { type Mounted, readMounts } from "../../servers/host/mounts/mount_table.ts";
 import { Exit } from "../exit.ts";
 import { isWithin } from "./mounts.ts";
 import { reach, type Where } from "../reach.ts";

@@ -1,5 +1,5 @@
 import { joinPath, resolvePath } from "../../os/mod.ts";
-import { type Mounted, readMounts } from "../../servers/host/mount_table.ts";
+import { type Mounted, readMounts } from "../../servers/host/mounts/mount_table.ts";
 
 /**
  * The folder's path without symlinks, as the kernel lists it. A mount on it is not accessed, since a dead server would

@@ -1,7 +1,7 @@
 /** A folder of this machine as a file server. */
 export { FileStamp } from "./file_stamp.ts";
-export { type Mounted, parseMountinfo, readMounts } from "./mount_table.ts";
-export { OwnMounts } from "./own_mounts.ts";
+export { type Mounted, parseMountinfo, readMounts } from "./mounts/mount_table.ts";
+export { OwnMounts } from "./mounts/own_mounts.ts";
 export { host, type HostServer } from "./host.ts";
 export type { HostOptions } from "./tree.ts";
 export type { Handle } from "./handle.ts";

@@ -8,7 +8,7 @@ import { component, digits, DOT, path, procfd } from "./libc/cstring.ts";
 import { stat, statAt, statFd } from "./libc/statx.ts";
 import { Listings } from "./listing.ts";
 import { type Place, Places } from "./place.ts";
-import type { OwnMounts } from "./own_mounts.ts";
+import type { OwnMounts } from "./mounts/own_mounts.ts";
 import type { Watches } from "./watches.ts";
 import { Windows } from "./windows.ts";
 

@@ -1,13 +1,13 @@
-import { DESCRIPTOR_FUNCTIONS } from "./descriptor_functions.ts";
+import { DESCRIPTOR_FUNCTIONS } from "./calls/descriptor_functions.ts";
 import type { WasiFunction } from "./function.ts";
-import { IO_FUNCTIONS } from "./io_functions.ts";
-import { OPEN_FUNCTIONS } from "./path_open.ts";
-import { PATH_FUNCTIONS } from "./path_functions.ts";
-import { POLL_FUNCTIONS } from "./poll.ts";
-import { PROCESS_FUNCTIONS } from "./process_functions.ts";
-import { READDIR_FUNCTIONS } from "./readdir.ts";
-import { SOCKET_FUNCTIONS } from "./socket_functions.ts";
-import { STRING_FUNCTIONS } from "./string_functions.ts";
+import { IO_FUNCTIONS } from "./calls/io_functions.ts";
+import { OPEN_FUNCTIONS } from "./calls/path_open.ts";
+import { PATH_FUNCTIONS } from "./calls/path_functions.ts";
+import { POLL_FUNCTIONS } from "./calls/poll.ts";
+import { PROCESS_FUNCTIONS } from "./calls/process_functions.ts";
+import { READDIR_FUNCTIONS } from "./calls/readdir.ts";
+import { SOCKET_FUNCTIONS } from "./calls/socket_functions.ts";
+import { STRING_FUNCTIONS } from "./calls/string_functions.ts";
 
 /** The module that a guest imports them from. */
 export const WASI_MODULE = "wasi_snapshot_preview1";

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
-import { Guest } from "./fixture.ts";
-import { WasiExit, WasiStop } from "./stop.ts";
+import { Guest } from "../fixture.ts";
+import { WasiExit, WasiStop } from "../stop.ts";
 
 Deno.test("clock_time_get and clock_res_get: four clocks, of which three move", () => {
   using guest = new Guest();

@@ -1,13 +1,13 @@
 /** fd_readdir: dirent is next[8] ino[8] namlen[4] type[1] pad[3], and the name without a NUL. */
-import { type Entry, Qt, type U64 } from "../../9p/mod.ts";
-import { Filetype, Size } from "./abi.ts";
-import { filetypeOf, type OpenDirectory } from "./descriptor.ts";
-import { Errno, WasiError } from "./errno.ts";
-import { type WasiFunction, wasiFunction } from "./function.ts";
-import { bytesAt, checkInside, type GuestMemory } from "./memory.ts";
-import { now } from "./now.ts";
-import type { WasiProcess } from "./process.ts";
-import { Right } from "./rights.ts";
+import { type Entry, Qt, type U64 } from "../../../9p/mod.ts";
+import { Filetype, Size } from "../abi.ts";
+import { filetypeOf, type OpenDirectory } from "../descriptor.ts";
+import { Errno, WasiError } from "../errno.ts";
+import { type WasiFunction, wasiFunction } from "../function.ts";
+import { bytesAt, checkInside, type GuestMemory } from "../memory.ts";
+import { now } from "../now.ts";
+import type { WasiProcess } from "../process.ts";
+import { Right } from "../rights.ts";
 
 /**
  * Cookies: 0 is the start, 1 comes after `.`, 2 after `..`, and the server's own are moved up by 2. As with a real file

@@ -1,9 +1,9 @@
 /** From a path to a place, component by component, never above the directory that it starts from. */
-import { checkName, Errno as LinuxErrno, NineError } from "../../9p/mod.ts";
-import { isDirectory, isSymlink, type Mount, type OpenDirectory } from "./descriptor.ts";
-import { WasiError } from "./errno.ts";
-import { PATH_BYTES_MAX } from "./memory.ts";
-import { now } from "./now.ts";
+import { checkName, Errno as LinuxErrno, NineError } from "../../../9p/mod.ts";
+import { isDirectory, isSymlink, type Mount, type OpenDirectory } from "../descriptor.ts";
+import { WasiError } from "../errno.ts";
+import { PATH_BYTES_MAX } from "../memory.ts";
+import { now } from "../now.ts";
 
 /** As on Linux. */
 const SYMLINKS_MAX = 40;

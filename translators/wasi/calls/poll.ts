@@ -2,13 +2,13 @@
  * poll_oneoff. A subscription is userdata[8] tag[1] pad[7] and either a clock, id[4] pad[4] timeout[8] precision[8]
  * flags[2], or a descriptor, fd[4]. An event is userdata[8] error[2] type[1] pad[5] nbytes[8] flags[2] pad[6].
  */
-import { Clockid, Eventtype, Size } from "./abi.ts";
-import { Errno } from "./errno.ts";
-import { type WasiFunction, wasiFunction } from "./function.ts";
-import { checkInside, type GuestMemory } from "./memory.ts";
-import type { WasiProcess } from "./process.ts";
+import { Clockid, Eventtype, Size } from "../abi.ts";
+import { Errno } from "../errno.ts";
+import { type WasiFunction, wasiFunction } from "../function.ts";
+import { checkInside, type GuestMemory } from "../memory.ts";
+import type { WasiProcess } from "../process.ts";
 import { timeOf } from "./process_functions.ts";
-import { Right } from "./rights.ts";
+import { Right } from "../rights.ts";
 
 export const SUBSCRIPTIONS_MAX = 1024;
 

@@ -1,6 +1,6 @@
 import { Buffer } from "node:buffer";
-import { AT, c, errno, failure, OPEN, POLLERR } from "../../os/libc/mod.ts";
-import { path } from "./libc/cstring.ts";
+import { AT, c, errno, failure, OPEN, POLLERR } from "../../../os/libc/mod.ts";
+import { path } from "../libc/cstring.ts";
 import { type Mounted, MOUNTINFO, parseMountinfo } from "./mount_table.ts";
 
 /** The kernel gives a page at a time. */

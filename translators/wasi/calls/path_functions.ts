@@ -1,6 +1,6 @@
 /** The calls on paths: create, rename, link, remove and stat. */
-import { S } from "../../9p/mod.ts";
-import { Lookup } from "./abi.ts";
+import { S } from "../../../9p/mod.ts";
+import { Lookup } from "../abi.ts";
 import {
   attrOf,
   changeAttr,
@@ -8,14 +8,14 @@ import {
   isDirectory,
   isSymlink,
   type OpenDirectory,
-} from "./descriptor.ts";
-import { Errno, WasiError } from "./errno.ts";
-import { type WasiFunction, wasiFunction } from "./function.ts";
-import { bytesAt, checkInside, type GuestMemory, pathAt } from "./memory.ts";
-import { now } from "./now.ts";
-import type { WasiProcess } from "./process.ts";
+} from "../descriptor.ts";
+import { Errno, WasiError } from "../errno.ts";
+import { type WasiFunction, wasiFunction } from "../function.ts";
+import { bytesAt, checkInside, type GuestMemory, pathAt } from "../memory.ts";
+import { now } from "../now.ts";
+import type { WasiProcess } from "../process.ts";
 import { existing, isDots, type Last, type Place, resolve, vacant } from "./resolve.ts";
-import { Right } from "./rights.ts";
+import { Right } from "../rights.ts";
 import { putFilestat, timesOf } from "./stat.ts";
 
 /** Preview 1 knows no permission bits; these are what a umask of 022 leaves. */

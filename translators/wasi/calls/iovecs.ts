@@ -1,8 +1,8 @@
 /** Lists of buffers in the guest's memory: `iovec` and `ciovec`, each buf[4] buf_len[4]. */
-import { Size } from "./abi.ts";
-import { InputStream, IO_BYTES_MAX, type Moving } from "./descriptor.ts";
-import { Errno, errnoOfThrown } from "./errno.ts";
-import { type GuestMemory, isInside } from "./memory.ts";
+import { Size } from "../abi.ts";
+import { InputStream, IO_BYTES_MAX, type Moving } from "../descriptor.ts";
+import { Errno, errnoOfThrown } from "../errno.ts";
+import { type GuestMemory, isInside } from "../memory.ts";
 
 /** IOV_MAX of Linux. */
 export const IOVECS_MAX = 1024;

@@ -1,8 +1,8 @@
-import { mem } from "../../servers/mem/mod.ts";
+import { mem } from "../../../servers/mem/mod.ts";
 import assert from "node:assert/strict";
-import { Oflag } from "./abi.ts";
-import { Guest, preopen } from "./fixture.ts";
-import { Right } from "./rights.ts";
+import { Oflag } from "../abi.ts";
+import { Guest, preopen } from "../fixture.ts";
+import { Right } from "../rights.ts";
 
 /** A guest whose tree lies in `granted`, beside `secret`; symlinks in it as a host could have made them. */
 function guestWith(links: Readonly<Record<string, string>> = {}): Guest {

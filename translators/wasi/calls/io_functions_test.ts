@@ -1,12 +1,12 @@
-import { NineError } from "../../9p/mod.ts";
-import { mem } from "../../servers/mem/mod.ts";
+import { NineError } from "../../../9p/mod.ts";
+import { mem } from "../../../servers/mem/mod.ts";
 import assert from "node:assert/strict";
-import { Fdflag, Oflag } from "./abi.ts";
-import { IO_BYTES_MAX } from "./descriptor.ts";
-import { Guest, inputOf, preopen } from "./fixture.ts";
+import { Fdflag, Oflag } from "../abi.ts";
+import { IO_BYTES_MAX } from "../descriptor.ts";
+import { Guest, inputOf, preopen } from "../fixture.ts";
 import { IOVECS_MAX } from "./iovecs.ts";
-import { DIRECTORY_RIGHTS, FILE_RIGHTS, Right } from "./rights.ts";
-import { WasiStop } from "./stop.ts";
+import { DIRECTORY_RIGHTS, FILE_RIGHTS, Right } from "../rights.ts";
+import { WasiStop } from "../stop.ts";
 
 const CREATE = { oflags: Oflag.CREAT };
 const bytes = (text: string) => new TextEncoder().encode(text);

@@ -1,10 +1,10 @@
-import { NineError } from "../../9p/mod.ts";
-import { mem } from "../../servers/mem/mod.ts";
+import { NineError } from "../../../9p/mod.ts";
+import { mem } from "../../../servers/mem/mod.ts";
 import assert from "node:assert/strict";
-import { Fdflag, Filetype, Fstflag, Oflag } from "./abi.ts";
-import { DESCRIPTORS_MAX } from "./descriptors.ts";
-import { Guest, preopen } from "./fixture.ts";
-import { DIRECTORY_RIGHTS, FILE_RIGHTS, INPUT_RIGHTS, OUTPUT_RIGHTS, Right, TREE_RIGHTS } from "./rights.ts";
+import { Fdflag, Filetype, Fstflag, Oflag } from "../abi.ts";
+import { DESCRIPTORS_MAX } from "../descriptors.ts";
+import { Guest, preopen } from "../fixture.ts";
+import { DIRECTORY_RIGHTS, FILE_RIGHTS, INPUT_RIGHTS, OUTPUT_RIGHTS, Right, TREE_RIGHTS } from "../rights.ts";
 
 const CREATE = { oflags: Oflag.CREAT };
 const withTree = () => new Guest({ preopens: [preopen(mem())] });

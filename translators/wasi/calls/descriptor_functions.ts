@@ -1,13 +1,13 @@
 /** The calls that inspect, change and close descriptors. */
-import { ADVICE_MAX, FDFLAGS, Filetype, PREOPENTYPE_DIR, Size } from "./abi.ts";
-import { checkWritable, type Descriptor, OFFSET_MAX, STREAM_FILETYPE, unfit } from "./descriptor.ts";
-import { checkRights } from "./descriptors.ts";
-import { Errno, WasiError } from "./errno.ts";
-import { type WasiFunction, wasiFunction } from "./function.ts";
+import { ADVICE_MAX, FDFLAGS, Filetype, PREOPENTYPE_DIR, Size } from "../abi.ts";
+import { checkWritable, type Descriptor, OFFSET_MAX, STREAM_FILETYPE, unfit } from "../descriptor.ts";
+import { checkRights } from "../descriptors.ts";
+import { Errno, WasiError } from "../errno.ts";
+import { type WasiFunction, wasiFunction } from "../function.ts";
 import { fileOf } from "./io_functions.ts";
-import { bytesAt, checkInside, type GuestMemory, isInside } from "./memory.ts";
-import type { WasiProcess } from "./process.ts";
-import { Right, rightsOf } from "./rights.ts";
+import { bytesAt, checkInside, type GuestMemory, isInside } from "../memory.ts";
+import type { WasiProcess } from "../process.ts";
+import { Right, rightsOf } from "../rights.ts";
 import { putFdstat, putFilestat, putStreamFilestat, timesOf } from "./stat.ts";
 
 function advise(

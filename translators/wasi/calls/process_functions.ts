@@ -1,11 +1,11 @@
 /** Clocks, randomness and exit. */
-import { Clockid } from "./abi.ts";
-import { IO_BYTES_MAX } from "./descriptor.ts";
-import { Errno, WasiError } from "./errno.ts";
-import { type WasiFunction, wasiFunction } from "./function.ts";
-import { bytesAt, checkInside, type GuestMemory } from "./memory.ts";
-import type { WasiProcess } from "./process.ts";
-import { WasiExit } from "./stop.ts";
+import { Clockid } from "../abi.ts";
+import { IO_BYTES_MAX } from "../descriptor.ts";
+import { Errno, WasiError } from "../errno.ts";
+import { type WasiFunction, wasiFunction } from "../function.ts";
+import { bytesAt, checkInside, type GuestMemory } from "../memory.ts";
+import type { WasiProcess } from "../process.ts";
+import { WasiExit } from "../stop.ts";
 
 /** The CPU-time clocks are the monotonic clock, as real ones would make runs differ. */
 export function timeOf({ clock }: WasiProcess, id: number): bigint {

@@ -1,11 +1,11 @@
-import { mem } from "../../servers/mem/mod.ts";
+import { mem } from "../../../servers/mem/mod.ts";
 import assert from "node:assert/strict";
-import { Eventtype, Oflag } from "./abi.ts";
-import { RunClock } from "./clock.ts";
-import { Guest, preopen } from "./fixture.ts";
+import { Eventtype, Oflag } from "../abi.ts";
+import { RunClock } from "../clock.ts";
+import { Guest, preopen } from "../fixture.ts";
 import { SUBSCRIPTIONS_MAX } from "./poll.ts";
-import { Right } from "./rights.ts";
-import { WasiStop } from "./stop.ts";
+import { Right } from "../rights.ts";
+import { WasiStop } from "../stop.ts";
 
 const { CLOCK, FD_READ, FD_WRITE } = Eventtype;
 

@@ -1,5 +1,5 @@
-import { bytesOfPath, type FileServer, NineError } from "../../9p/mod.ts";
-import { AT, c, SYS } from "../../os/libc/mod.ts";
+import { bytesOfPath, type FileServer, NineError } from "../../../9p/mod.ts";
+import { AT, c, SYS } from "../../../os/libc/mod.ts";
 import { MountWatch } from "./mount_watch.ts";
 
 /** Types of file systems whose files another process or machine serves, and which may therefore be served by this node. */

@@ -1,13 +1,13 @@
 /** Reading, writing and seeking. */
-import { Whence } from "./abi.ts";
-import { OFFSET_MAX, type OpenFile, unfit } from "./descriptor.ts";
-import { checkRights } from "./descriptors.ts";
-import { Errno, WasiError } from "./errno.ts";
-import { type WasiFunction, wasiFunction } from "./function.ts";
+import { Whence } from "../abi.ts";
+import { OFFSET_MAX, type OpenFile, unfit } from "../descriptor.ts";
+import { checkRights } from "../descriptors.ts";
+import { Errno, WasiError } from "../errno.ts";
+import { type WasiFunction, wasiFunction } from "../function.ts";
 import { checkIovecs, moveIovecs } from "./iovecs.ts";
-import { checkInside, type GuestMemory, isInside } from "./memory.ts";
-import type { WasiProcess } from "./process.ts";
-import { Right } from "./rights.ts";
+import { checkInside, type GuestMemory, isInside } from "../memory.ts";
+import type { WasiProcess } from "../process.ts";
+import { Right } from "../rights.ts";
 
 /** fd_read and fd_write: the way that most bytes take. Refusals are numbers here, since programs try what they may. */
 function move(

@@ -1,8 +1,8 @@
-import type { Attr, Change } from "../../9p/mod.ts";
-import { Fstflag, FSTFLAGS, Size } from "./abi.ts";
-import { type Descriptor, filetypeOf, STREAM_FILETYPE } from "./descriptor.ts";
-import { WasiError } from "./errno.ts";
-import { checkInside, type GuestMemory } from "./memory.ts";
+import type { Attr, Change } from "../../../9p/mod.ts";
+import { Fstflag, FSTFLAGS, Size } from "../abi.ts";
+import { type Descriptor, filetypeOf, STREAM_FILETYPE } from "../descriptor.ts";
+import { WasiError } from "../errno.ts";
+import { checkInside, type GuestMemory } from "../memory.ts";
 
 const NS_PER_SEC = 1_000_000_000n;
 

@@ -1,4 +1,4 @@
-import { pathOfBytes } from "../../9p/client_only.ts";
+import { pathOfBytes } from "../../../9p/client_only.ts";
 
 /** One mount of this machine. */
 export interface Mounted {

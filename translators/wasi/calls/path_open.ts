@@ -1,6 +1,6 @@
 /** path_open: from a path to a descriptor. */
-import { Errno as LinuxErrno, NineError, O } from "../../9p/mod.ts";
-import { FDFLAGS, Oflag, OFLAGS } from "./abi.ts";
+import { Errno as LinuxErrno, NineError, O } from "../../../9p/mod.ts";
+import { FDFLAGS, Oflag, OFLAGS } from "../abi.ts";
 import {
   checkWritable,
   isDirectory,
@@ -9,16 +9,16 @@ import {
   OpenDirectory,
   OpenFile,
   openFlags,
-} from "./descriptor.ts";
-import { checkRights } from "./descriptors.ts";
-import { Errno, WasiError } from "./errno.ts";
-import { type WasiFunction, wasiFunction } from "./function.ts";
-import { checkInside, type GuestMemory, pathAt } from "./memory.ts";
-import { now } from "./now.ts";
+} from "../descriptor.ts";
+import { checkRights } from "../descriptors.ts";
+import { Errno, WasiError } from "../errno.ts";
+import { type WasiFunction, wasiFunction } from "../function.ts";
+import { checkInside, type GuestMemory, pathAt } from "../memory.ts";
+import { now } from "../now.ts";
 import { FILE_MODE, lastOf } from "./path_functions.ts";
-import type { WasiProcess } from "./process.ts";
+import type { WasiProcess } from "../process.ts";
 import { type Last, type Place, resolve } from "./resolve.ts";
-import { DIRECTORY_RIGHTS, FILE_RIGHTS, Right, rightsOf, TREE_RIGHTS } from "./rights.ts";
+import { DIRECTORY_RIGHTS, FILE_RIGHTS, Right, rightsOf, TREE_RIGHTS } from "../rights.ts";
 
 /** How often a file that comes and goes is looked for. */
 const TRIES_MAX = 3;

@@ -1,8 +1,8 @@
 /** Arguments and environment. */
-import { Errno } from "./errno.ts";
-import { type WasiFunction, wasiFunction } from "./function.ts";
-import { checkInside, type GuestMemory } from "./memory.ts";
-import type { StringList, WasiProcess } from "./process.ts";
+import { Errno } from "../errno.ts";
+import { type WasiFunction, wasiFunction } from "../function.ts";
+import { checkInside, type GuestMemory } from "../memory.ts";
+import type { StringList, WasiProcess } from "../process.ts";
 
 type Which = (process: WasiProcess) => StringList;
 

@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
-import { type FileServer, NineError } from "../../9p/mod.ts";
-import { fails, Fixture, owner } from "./fixture.ts";
+import { type FileServer, NineError } from "../../../9p/mod.ts";
+import { fails, Fixture, owner } from "../fixture.ts";
 import { type Mounted, parseMountinfo } from "./mount_table.ts";
 import { MountWatch } from "./mount_watch.ts";
 import { OwnMounts } from "./own_mounts.ts";
-import type { Place } from "./place.ts";
+import type { Place } from "../place.ts";
 
 /** A table of mounts that the test changes. */
 class Table {
