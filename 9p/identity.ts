@@ -4,8 +4,8 @@ import type { U64 } from "./qid.ts";
 export const IDENTITY_XATTR = "user.lux9.identity";
 
 /**
- * Where a file is stored, and which one it is there. Whoever shows the same file says the same, on this node or another, for
- * as long as the file exists and the programs that tell run.
+ * Where a file is stored, and which one it is there. Every server that shows the file reports the same
+ * identity, on any node, as long as the file exists and those servers run.
  */
 export interface Identity {
   /** Which file system, volume or tree. */
@@ -35,7 +35,7 @@ export function isSameFile(one: Identity | undefined, other: Identity | undefine
   return one.isRelayed || other.isRelayed ? undefined : false;
 }
 
-/** Smaller numbers are not unlikely to be those of two files. */
+/** Smaller numbers may well belong to two different files. */
 const QID_PATH_MIN = 2 ** 32;
 /** 9pfuse puts the qid's type above the path. */
 const PATH_BITS = 2n ** 56n - 1n;
@@ -79,8 +79,8 @@ export interface MachineFile {
 const stores = new Map<string, Promise<string>>();
 
 /**
- * Which file it is to all programs on the machine, also in containers. The number of the boot is not told to others, only a hash
- * of it.
+ * A file's identity for all programs on the machine, also in containers. It contains only a hash of the boot
+ * id.
  */
 export async function machineIdentity({ device, magic, inode }: MachineFile): Promise<Identity> {
   let store = stores.get(device);

@@ -1,4 +1,7 @@
-/** How a node tells a client that caches what others have changed. Both are ordinary 9P: a file and an attribute. */
+/**
+ * How a node reports other clients' changes to a caching client. Both are ordinary 9P: a file and an
+ * attribute.
+ */
 import type { U64 } from "./qid.ts";
 import type { Attr, Call, FileServer, Later } from "./server/file_server.ts";
 
@@ -14,7 +17,9 @@ export const WATCHED_XATTR = "user.lux9.watched";
 /** A directory has this attribute, likewise, where a file is durable once it is closed. */
 export const DURABLE_XATTR = "user.lux9.durable";
 
-/** What is no longer as it was, by qid.path, which holds across renames and binds. Without any field: everything. */
+/**
+ * A stale cache entry, by qid.path, which survives renames and binds. With no fields, everything is stale.
+ */
 export interface Invalidation {
   /** Its contents or attributes. */
   readonly file?: U64;
@@ -50,7 +55,10 @@ export function parseInvalidation(line: string): Invalidation {
 
 /** A call to a remote node by a client that caches attributes. */
 export interface CachingCall extends Call {
-  /** Where it is there, it gets the attributes of what the call finds or changes, as far as they cost no round trip. */
+  /**
+   * If set, collects the attributes of the files that the call finds or changes, when they cost no round
+   * trip.
+   */
   readonly seen?: Map<object, Attr>;
   /** The buffer of a read or write is left alone until that has ended, and needs no copy. */
   readonly keepsData?: boolean;

@@ -8,7 +8,7 @@
  */
 import { Errno } from "../os/mod.ts";
 
-/** What a phrase does not say is an I/O error. */
+/** An errno without a phrase is an I/O error. */
 const FALLBACK = "Input/output error";
 
 /**

@@ -5,7 +5,7 @@ import type { Body, Message, RName } from "../wire/messages.ts";
 import { Reader } from "../wire/reader.ts";
 import { Writer } from "../wire/writer.ts";
 
-/** A server for tests that says what it is told to. */
+/** A test server that sends scripted replies. */
 export class Scripted implements Duplex {
   readonly #out: Uint8Array[] = [];
   readonly #requests: Message[] = [];

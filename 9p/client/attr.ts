@@ -6,7 +6,7 @@ import { makedev } from "../server/modes.ts";
 import type { Message } from "../wire/messages.ts";
 import { Dm, type Stat } from "../wire/stat.ts";
 
-/** What every dialect is asked for and answers as far as it can; what it cannot say is 0. */
+/** Attributes in any dialect. Fields that the dialect lacks are 0. */
 export interface RemoteAttr extends Attr {
   /** The name, which 9P2000 and .u carry with the attributes. */
   name?: string;
@@ -56,7 +56,7 @@ export function attrOfStat(stat: Stat, principals: Principals): RemoteAttr {
     atimeNsec: 0,
     mtimeSec: stat.mtime,
     mtimeNsec: 0,
-    // stat(5) has no time of change; the contents' is what is known of it.
+    // stat(5) has no ctime, so mtime stands in.
     ctimeSec: stat.mtime,
     ctimeNsec: 0,
     btimeSec: 0,
@@ -66,7 +66,7 @@ export function attrOfStat(stat: Stat, principals: Principals): RemoteAttr {
   };
 }
 
-/** A name says more than a number, which may mean somebody else here. */
+/** Prefers the name, as the number may be another user's on this machine. */
 function named(name: string, number: number, byNumber: (number: number) => Principal): Principal {
   return name !== "" || number === NONUNAME ? name : byNumber(number);
 }

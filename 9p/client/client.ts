@@ -13,7 +13,7 @@ import { Frames, type FrameSink } from "./frames.ts";
 import { orAborted } from "../../lib/or_aborted.ts";
 import { FLUSH_TAG, type Owed, PING_TAG, type ReplyOf, Requests, type Waiting } from "./requests.ts";
 
-/** What is asked for where nothing else is said, bytes: large enough that a bulk read costs little more than the copy. */
+/** The default msize: large enough that a bulk read costs little more than the copy. */
 export const MSIZE_DEFAULT = 512 * 1024 + IOHDRSZ;
 const MSIZE_SMALLEST = 256;
 
@@ -35,7 +35,7 @@ export interface ClientOptions {
   readonly signal?: AbortSignal;
 }
 
-/** A server that has neither answered so many requests nor their flushes is as good as dead. */
+/** A server that leaves this many requests and their flushes unanswered counts as dead. */
 const OWED_MAX = 1024;
 /** The fields that are fids. */
 const FIDS = ["fid", "newfid", "dfid", "dirfd", "olddirfid", "newdirfid"];
@@ -66,7 +66,7 @@ export class Client implements AsyncDisposable {
   readonly #requests = new Requests();
   readonly #aborts = new Aborts();
   readonly #flushMs: number | undefined;
-  /** Requests that were given up on before the server said how they ended. */
+  /** Abandoned requests whose reply or Rflush has not come. */
   readonly #owed = new Set<Owed>();
   #negotiation: Negotiation | undefined;
   readonly #running: Promise<void>;
@@ -152,7 +152,7 @@ export class Client implements AsyncDisposable {
     return this.#frames.heardAtMs;
   }
 
-  /** What is on its way to the server or waits for its answer, bytes of data. */
+  /** Bytes of data that are unsent or unanswered. */
   get bytesUnanswered(): number {
     return this.#frames.out.length + this.#requests.dataBytes();
   }
@@ -306,7 +306,7 @@ export class Client implements AsyncDisposable {
     this.#send("Tflush", FLUSH_TAG + tag, { oldtag: tag });
   }
 
-  /** Its caller waits no longer. Tag and fids stay taken until the server has said how it ended. */
+  /** Abandons a request. Its tag and fids stay reserved until the reply or the Rflush comes. */
   #giveUp(waiting: Waiting, ms: number): void {
     if (waiting.answered) return;
     waiting.unlisten();
@@ -323,7 +323,7 @@ export class Client implements AsyncDisposable {
     );
   }
 
-  /** Nothing more comes of the request, or of its Tflush. */
+  /** The server owes nothing more for this request or its Tflush. */
   #paid(waiting: Waiting): void {
     // Deno loads its timers at their first use, which would cost every command 10 ms.
     if (waiting.cancelled) clearTimeout(waiting.cancelled.timer);
@@ -352,7 +352,7 @@ export class Client implements AsyncDisposable {
     if (waiting.cancelled) waiting.answered = true;
     else this.#requests.remove(tag);
     this.#paid(waiting);
-    // Its caller was told that nobody knows, and has gone.
+    // The caller already got EINTR.
     if (waiting.owed) return;
     if (reply.kind === waiting.expected) waiting.take(reply);
     else if (reply.kind === "Rerror" || reply.kind === "Rlerror") {
@@ -458,7 +458,7 @@ function printable(text: string): string {
   return quoted.slice(1, -1);
 }
 
-/** What a request gets whose connection is gone. */
+/** The error for a request whose connection is gone. */
 function lost(reason: NineError): NineError {
   return new NineError("ECONNRESET", `The connection to the server is lost: ${reason.message}`);
 }

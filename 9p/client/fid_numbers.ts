@@ -1,7 +1,7 @@
 import { NineError } from "../../os/mod.ts";
 import { NOFID } from "../wire/codec.ts";
 
-/** The numbers that a session has for fids, each given again only after it was given back. */
+/** Allocates a session's fid numbers, reusing only those that were freed. */
 export class FidNumbers {
   readonly #free: number[] = [];
   #next = 0;

@@ -219,7 +219,7 @@ export class RemoteFile implements AsyncDisposable {
     }
   }
 
-  /** Clunks without waiting, where nobody has an interest in how it ends. */
+  /** Clunks without waiting, and ignores errors. */
   letGo(): void {
     this.close().catch(() => {});
   }

@@ -14,7 +14,7 @@ const KEPT_BYTES = 1024 * 1024;
 const OUT_BYTES_MAX = 8 * 1024 * 1024;
 const MANY = 8;
 
-/** What takes the frames that arrive. */
+/** The receiver of incoming frames. */
 export interface FrameSink {
   /** The body is what is left of `from`, and its bytes die when this function returns. */
   frame(type: number, tag: number, from: Reader): void;
@@ -42,7 +42,7 @@ export class Frames {
     this.msize = msize;
   }
 
-  /** Why nothing goes any more, undefined while it does. */
+  /** Why the connection ended; undefined while it is open. */
   get end(): NineError | undefined {
     return this.#ended;
   }
@@ -73,8 +73,9 @@ export class Frames {
   }
 
   /**
-   * Sends what was written since, together with whatever else this turn writes. After many replies at once, it waits until no microtask is left:
-   * those who got their replies together take different numbers of them to their next requests.
+   * Sends what was written since, together with whatever else this turn writes. After many replies at once,
+   * it waits until no microtask is left: callers need different numbers of microtasks to issue their next
+   * requests.
    */
   kick(): void {
     if (this.#kicked || this.#writing) return;

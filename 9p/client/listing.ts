@@ -20,8 +20,8 @@ export async function* list(dir: RemoteFile, signal?: AbortSignal): AsyncGenerat
 }
 
 /**
- * About `bytes` bytes of entries from `at` on: 0, a page's `next`, or in .L any entry's cookie. Throws EPROTO for a name that no file can
- * have: whoever gets a name from here may use it in a path.
+ * About `bytes` bytes of entries from `at` on: 0, a page's `next`, or in .L any entry's cookie. Throws EPROTO
+ * for a name that no file can have: callers may safely use the names in paths.
  */
 export async function readPage(dir: RemoteFile, at: U64, bytes: number, signal?: AbortSignal): Promise<Page> {
   const page = await verbsOf(dir.client).list(dir.fid, at, Math.min(bytes, dir.iounit), signal);

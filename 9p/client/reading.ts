@@ -1,6 +1,6 @@
 import type { RemoteFile } from "./file.ts";
 
-/** What is asked for ahead of its use, bytes and requests. */
+/** Read-ahead, in bytes and requests. */
 const AHEAD_BYTES = 4 * 1024 * 1024;
 const AHEAD_REQUESTS_MAX = 32;
 /** What one request asks for where the file's size is not known, bytes. */

@@ -3,7 +3,7 @@ import type { Message, MessageName, RName, TName } from "../wire/messages.ts";
 /** The reply that a request gets when it succeeds. */
 export type ReplyOf<K extends TName> = K extends `T${infer Rest}` ? Extract<`R${Rest}`, RName> : never;
 
-/** One request on its way: whom to tell. */
+/** A request in flight, with its callbacks. */
 export interface Waiting {
   readonly expected: MessageName;
   /** Counts the requests of the session. */
@@ -19,13 +19,13 @@ export interface Waiting {
     | undefined;
   /** The reply came, though a Tflush is out: the tag stays taken until its Rflush. */
   answered: boolean;
-  /** Nobody waits any more, though neither the reply nor the Rflush has come: resolves when one does. */
+  /** Set when the request is abandoned. Resolves when the reply or the Rflush comes. */
   owed: Owed | undefined;
   /** Stops listening to the caller's signal. */
   readonly unlisten: () => void;
 }
 
-/** An end that the server still owes. */
+/** The outstanding reply or Rflush of an abandoned request. */
 export interface Owed extends PromiseWithResolvers<void> {
   /** The fids that the request is about. */
   readonly fids: readonly number[];
@@ -90,7 +90,7 @@ export class Requests {
         resolve();
       };
       const abort = () => {
-        // A wake that came to who has gone would be lost for who is next.
+        // An aborted waiter must not consume the wake-up of the next.
         this.#queue = this.#queue.filter((one) => one !== wake);
         reject(signal!.reason);
       };

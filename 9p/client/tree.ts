@@ -18,7 +18,7 @@ import { abandon } from "./walk.ts";
 import { type Source, writeAll, writeFrom } from "./writing.ts";
 
 export interface AttachOptions {
-  /** Who asks; a claim, of which the server makes what it wants. Default: `none`. */
+  /** The claimed user name, which the server may ignore. Default: `none`. */
   readonly uname?: string;
   /** Which of the server's trees. Default: "", the only or first one. */
   readonly aname?: string;
@@ -27,13 +27,13 @@ export interface AttachOptions {
   readonly signal?: AbortSignal;
 }
 
-/** What `readFile` takes at most where nothing else is said, bytes. */
+/** The default size limit of `readFile`. */
 const WHOLE_BYTES_MAX = 64 * 1024 * 1024;
 
 /**
- * A server's tree by paths. Symbolic links on the way are followed; the last name is followed by what reads and writes
- * contents, not by what is about the name itself. Every function takes an AbortSignal, which cancels by Tflush, and
- * throws NineErrors.
+ * A server's tree by paths. Symbolic links on the way are followed; the last name is followed by calls on
+ * contents, not by calls on the name itself. Every function takes an AbortSignal, which cancels by Tflush,
+ * and throws NineErrors.
  */
 export class Tree implements AsyncDisposable {
   #owned: Client | undefined;
@@ -100,7 +100,7 @@ export class Tree implements AsyncDisposable {
 
   /** Opens a file to write it anew: empties the one that is there, else makes one. */
   async openOrCreate(path: string, mode?: number, signal?: AbortSignal): Promise<RemoteFile> {
-    // Who makes and who removes the name meanwhile may each be first: two rounds tell.
+    // Other clients may create or remove the name meanwhile, so this is retried.
     for (let round = 0;; round++) {
       try {
         return await this.open(path, O.WRONLY | O.TRUNC, signal);
@@ -209,7 +209,7 @@ export class Tree implements AsyncDisposable {
   }
 }
 
-/** A fid that did not become what it was made for is closed. */
+/** Closes the fid if opening or creating fails. */
 async function orClose(
   file: RemoteFile,
   become: (file: RemoteFile) => Promise<RemoteFile>,

@@ -100,7 +100,7 @@ class Window {
   constructor(file: RemoteFile, partBytes: number, signal: AbortSignal | undefined) {
     this.#file = file;
     this.#signal = signal;
-    // Appends and what has no version (streams, control files: rule R20) depend on the order of their writes.
+    // Writes to append-only files, streams and control files (version 0, rule R20) must stay in order.
     this.#most = file.appends || file.qid.version === 0 ? 1 : requestsAhead(partBytes);
   }
 

@@ -7,7 +7,7 @@ export async function accept(
   serve: (conn: Deno.Conn) => void,
   onError: (thrown: unknown) => void,
 ): Promise<void> {
-  // A node without descriptors meets the same error ten times a second, and one line in the log says it all.
+  // Logged once: a node that is out of descriptors gets the same error ten times a second.
   let isTold = false;
   for (;;) {
     try {

@@ -2,8 +2,8 @@ import { release } from "../wire/release.ts";
 import type { Duplex } from "./connection.ts";
 
 /**
- * The receiving half of a stream. While its connection waits for memory, this reads on into a small buffer of its own,
- * because only who reads learns that a client has gone; what came so is read first afterwards.
+ * The receiving half of a stream. While its connection waits for memory, this reads on into a small buffer of
+ * its own, because only a read detects that the client has gone. Later reads drain that buffer first.
  */
 export class Ahead {
   #bytes: Uint8Array<ArrayBuffer> | undefined;

@@ -1,4 +1,4 @@
-/** What counts as small: a part of the budget is kept for it, so that large requests never crowd it out. */
+/** A part of the budget is reserved for requests up to this size, so that large ones never crowd them out. */
 const SMALL_BYTES = 1024 * 1024;
 
 interface Waiter {
@@ -14,7 +14,7 @@ interface Waiter {
  */
 export class Budget {
   readonly bytesMax: number;
-  /** Those who hold bytes without using them at the moment: each gives them back when it is called. */
+  /** Callbacks of holders with unused bytes, which release them when called. */
   readonly idle = new Set<() => void>();
   #used = 0;
   readonly #waiting = new Set<Waiter>();
@@ -27,7 +27,7 @@ export class Budget {
     return this.#used;
   }
 
-  /** Nearly all is taken, or somebody waits: who holds bytes and does not move is in the way of others. */
+  /** The budget is nearly used up or has waiters, so a stalled holder blocks others. */
   get isShort(): boolean {
     return this.#waiting.size > 0 || this.#used > this.bytesMax - this.#reserve;
   }
@@ -39,7 +39,7 @@ export class Budget {
     return taken;
   }
 
-  /** Takes all of `wanted` or nothing. Where nobody holds anything, it never takes nothing. */
+  /** Takes all of `wanted` or nothing. Always succeeds if the budget is unused. */
   take(wanted: number): boolean {
     if (wanted > this.#left(wanted) && this.#used > 0) return false;
     this.#used += wanted;
@@ -50,7 +50,7 @@ export class Budget {
     if (count === 0) return;
     this.#used -= count;
     for (const waiter of this.#waiting) {
-      // Whoever gives back what lies idle, as asked for by `take`, comes here again.
+      // `take` makes idle holders release bytes, which re-enters this loop.
       if (waiter.isTrying) continue;
       waiter.isTrying = true;
       const taken = this.take(waiter.wanted);
@@ -62,8 +62,8 @@ export class Budget {
   }
 
   /**
-   * Calls back once all of `wanted` is taken, which is not now. Returns what ends the waiting: who cannot wait any longer
-   * must say so.
+   * Calls back, never synchronously, once all of `wanted` is taken. Returns a cancel function, which a caller
+   * that gives up must call.
    */
   wait(wanted: number, onTaken: () => void): () => void {
     const waiter = { wanted, onTaken, isTrying: false };

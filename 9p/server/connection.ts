@@ -33,21 +33,21 @@ const IN_BYTES_FIRST = 16 * 1024;
  */
 const FLUSH_BYTES = 500 * 1024;
 /**
- * They also leave once their requests have taken so long, ms. The client then works while the node does; with one batch each
- * would wait for the other. The clock is read every so many requests.
+ * Replies are also flushed after this time, so that client and node work in parallel instead of waiting for
+ * each other. The clock is read every FLUSH_REQUESTS requests.
  */
 const FLUSH_MS = 0.3;
 const FLUSH_REQUESTS = 24;
-/** What a buffer keeps between two uses, where there are few: a new one for every batch costs more than using it. */
+/** The capacity that a buffer keeps between uses while connections are few: a new one per batch is costly. */
 const KEEP_BYTES = 4 * 1024 * 1024;
-/** What it keeps when nothing has moved for a while. */
+/** The capacity that an idle buffer keeps. */
 const IDLE_BYTES = 16 * 1024;
 const TREAD = MESSAGES.Tread.type;
 /** The shortest read that a lack of budget may lead to, bytes. */
 const ROOM_MIN = 4096;
-/** Where the budget is short, who holds a part of it and does not move is closed after this share of the stall time. */
+/** When the budget is short, a stalled holder is closed after this fraction of the stall time. */
 const SHORT_STALL = 1 / 8;
-/** Who has waited for its part of the budget for so many stall times is closed: it may have gone long ago. */
+/** A client that has waited this many stall times for budget is closed: it may have gone long ago. */
 const WAIT_STALLS = 4;
 
 /** One client: takes frames from the stream to its session, and the replies back, many in one write. */
@@ -64,7 +64,9 @@ export class Connection implements Outlet {
   /** The buffer of the last large frame, with its bytes of the budget: another one is likely to follow. */
   #parked: Uint8Array<ArrayBuffer> | undefined;
   #inTaken = 0;
-  /** Of the budget: for what is in `out`, of that for the last room, and for what is being written. */
+  /**
+   * Budget held for `out`, the part of that for the last `room`, and budget held for the write in progress.
+   */
   #outTaken = 0;
   #roomTaken = 0;
   #leavingTaken = 0;
@@ -84,7 +86,7 @@ export class Connection implements Outlet {
     this.#ahead = new Ahead(duplex);
   }
 
-  /** Serves until the client goes or breaks the protocol; then everything it had is let go. */
+  /** Serves until the client goes or breaks the protocol; then its resources are released. */
   async run(): Promise<void> {
     const watch = setInterval(() => this.#watch(), Math.max(this.engine.stallMs * SHORT_STALL, 10));
     Deno.unrefTimer(watch);
@@ -122,7 +124,7 @@ export class Connection implements Outlet {
     return this.#writing !== undefined || this.out.length > 0 || this.session.isBusy;
   }
 
-  /** Closes, and resolves when everything the client had is let go. */
+  /** Closes, and resolves when the client's resources are released. */
   stop(): Promise<void> {
     this.close();
     return this.#ended.promise;
@@ -250,8 +252,8 @@ export class Connection implements Outlet {
   }
 
   /**
-   * Writes until nothing is left; what is replied meanwhile goes to the other buffer. That nothing is left and that
-   * nobody writes any more must become true at once: a reply between the two would wait for ever.
+   * Writes until nothing is left; what is replied meanwhile goes to the other buffer. The check for an empty
+   * buffer and the reset of `#writing` must be one step: a reply between the two would wait for ever.
    */
   async #drain(): Promise<void> {
     while (true) {
@@ -316,7 +318,7 @@ export class Connection implements Outlet {
     if (budget.take(wanted)) return Promise.resolve(true);
     const { promise, resolve, reject } = Promise.withResolvers<boolean>();
     const cancel = budget.wait(wanted, () => resolve(true));
-    // Nothing may be taken any more for who has given up.
+    // Cancelled, so that no budget is taken for a waiter that has given up.
     const giveUp = () => {
       cancel();
       resolve(false);
@@ -342,8 +344,8 @@ export class Connection implements Outlet {
   }
 
   /**
-   * After a large frame, the next bytes go to the small buffer again: nobody knows when they come, and what a client
-   * waits with must be free for others to take.
+   * After a large frame, switches back to the small buffer: the next bytes may be long in coming, and the
+   * large one must be reclaimable meanwhile.
    */
   #park(): void {
     this.#parked = this.#in;
@@ -367,7 +369,7 @@ export class Connection implements Outlet {
   #watch(): void {
     const { stallMs, budget } = this.engine;
     const giveUp = this.#giveUpWaiting;
-    // Who waits for a moment only is not looked after: a thousand of them at once would be work.
+    // Only long waiters are watched for disconnection, as watching a thousand at once is costly.
     if (giveUp) this.#ahead.watch(this.engine.share(FREE_BYTES) >>> 1).then((isGone) => isGone && giveUp());
     const restedMs = performance.now() - this.#movedAt;
     if (restedMs > stallMs / 4 && !this.isBusy) {

@@ -50,12 +50,15 @@ const LOCK_WAIT_MS = 5_000;
 const FIDS_MAX = 1 << 20;
 /** The part of the fids that only the owner's sessions may have. */
 const OWNER_SHARE = 1 / 16;
-/** What a session of anybody else may have of the fids that the others leave: so one client never takes them all. */
+/**
+ * The share of the remaining fids that a non-owner's session may take, so that one client never takes them
+ * all.
+ */
 const SESSION_SHARE = 1 / 4;
 
 /** What all connections together may hold without asking the budget, bytes each way. */
 const SHARED_BYTES = 32 * 1024 * 1024;
-/** What each has of it, however many they are. */
+/** Each connection's minimum share, however many there are. */
 const SHARE_BYTES_MIN = 16 * 1024;
 
 /** What all sessions on one tree share. */
@@ -76,7 +79,7 @@ export class Engine {
   #fids = 0;
   /** Clients at the moment. */
   connections = 0;
-  /** Bytes of writes that file servers end later. */
+  /** Bytes of asynchronous writes in progress. */
   writingBytes = 0;
 
   constructor(readonly server: FileServer, options: EngineOptions) {
@@ -138,7 +141,7 @@ export class Engine {
     if (path !== undefined) this.#exclusive.delete(path);
   }
 
-  /** Ends what the fid stood for: its attribute is committed, its file closed, its locks and its node let go. */
+  /** Clunks the fid: commits its attribute, closes its file, and releases its locks and node. */
   close(fid: Fid, request: Request): Later<void> {
     const use = fid.use;
     if (use.kind === "xattr-read" || use.kind === "xattr-write") {

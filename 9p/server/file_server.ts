@@ -21,7 +21,7 @@ export type Later<T> = T | Promise<T>;
 /** A user or group in storage: `alice`, `uid:1000`, `gid:100`, `node:alpha`, `none`. Numbers exist at the wire only. */
 export type Principal = string;
 
-/** What another node may do at a path and below it: read, and what else is said here. */
+/** A subtree that another node may read, and its further rights there. */
 export interface Export {
   /** An absolute path without a slash at its end, but for the root's. */
   readonly path: string;
@@ -42,7 +42,10 @@ export interface User {
    * permissions that bits give to others.
    */
   readonly standing: "owner" | "claimed" | "none";
-  /** Of another node: all that it may do, whatever permission bits say. Exports change: ask for them each time. */
+  /**
+   * For another node: the exports that it may use, whatever the permission bits say. They change, so read
+   * them each time.
+   */
   readonly exports?: readonly Export[];
   /** Confines the session, also one of the owner. A scope never adds to what the user may do. */
   readonly scopes?: readonly Scope[];
@@ -58,7 +61,7 @@ export interface Call {
   readonly dropped?: boolean;
 }
 
-/** What stat(2) tells. Always a fresh object: who gets it may change it. */
+/** The result of stat(2). Always a fresh object, which the caller may modify. */
 export interface Attr {
   qid: Qid;
   /** `S` type bits and permission bits (07777). */
@@ -219,9 +222,9 @@ export interface FileServer<N = unknown, H = unknown> {
    */
   read?(node: N, handle: H, offset: number, into: Uint8Array, call: Call): number | Promise<Uint8Array>;
   /**
-   * Where what `read` would return lies in memory at this moment, so that it is sent without a copy; undefined wherever
-   * `read` is to be asked. The bytes stay in place until the turn of the event loop ends, and nobody looks at them but
-   * the kernel.
+   * Returns the memory that holds the bytes `read` would return, for sending without a copy; undefined to
+   * fall back to `read`. The bytes must stay in place until this turn of the event loop ends. Only the kernel
+   * reads them.
    */
   lend?(node: N, handle: H, offset: number, length: number, call: Call): Lent | undefined;
   /** Writes all of `data`, or says how much it took. `data` is a view that dies when this function returns. */
@@ -283,10 +286,13 @@ export function primaryGroup(user: User): Principal {
   return user.name;
 }
 
-/** When this process began, seconds since 1970: what is made up has been so since then. */
+/** When this process began, in seconds since 1970: the default time of synthetic files. */
 const STARTED_SEC = Math.floor(performance.timeOrigin / 1000);
 
-/** The attributes of a made-up file: of no length, with one time for all (seconds since 1970; default: the start of the process). */
+/**
+ * The attributes of a synthetic file: length 0, and one value for all times (seconds since 1970; default: the
+ * start of the process).
+ */
 export function plainAttr(
   qid: Qid,
   mode: number,

@@ -5,8 +5,8 @@ export interface Lent {
   /** How many, all pieces together. */
   readonly bytes: number;
   /**
-   * Fills `into` with those from `from` on, where they cannot be sent at once; with zeros for what has gone meanwhile. As
-   * the reply has begun, it can only throw what ends the connection.
+   * Fills `into` with those from `from` on, where they cannot be sent at once; with zeros for bytes that are
+   * gone. The reply has begun, so an exception ends the connection.
    */
   copy(from: number, into: Uint8Array): void;
 }

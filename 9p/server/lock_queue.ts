@@ -9,7 +9,7 @@ interface Waiter {
   settle: Settle | undefined;
 }
 
-/** Told once: of nothing when the lock is taken, else of the reason why it cannot be. */
+/** Called once: without an argument when the lock is taken, else with the error. */
 export type Settle = (failure?: unknown) => void;
 
 /** Requests, waiting or expected again, that one file may have. */
@@ -18,8 +18,8 @@ const WAITERS_MAX = 1000;
 const STEPS_MAX = 10_000;
 
 /**
- * The locks on all files, and who waits for one. Requests are served in the order in which they came. As with fcntl(2), a
- * lock that nobody's is in the way of is taken by who does not wait, whoever waits meanwhile.
+ * The locks on all files, and their waiters, who are served in arrival order. As with fcntl(2), a
+ * non-blocking request takes a free lock even if others are waiting.
  */
 export class LockQueue {
   readonly #held = new LockTable();
@@ -117,7 +117,7 @@ export class LockQueue {
         let failure: unknown;
         try {
           this.#held.take(file, lock);
-          // In place of a stronger lock it may let in who came earlier.
+          // A downgrade to a read lock may unblock earlier waiters.
           again ||= i > 0 && lock.type === LockType.READ;
         } catch (thrown) {
           failure = thrown;
@@ -129,8 +129,8 @@ export class LockQueue {
   }
 
   /**
-   * Whether the lock is free, and nobody who came earlier waits for it. Who holds a lock elsewhere does not wait for those:
-   * they may be waiting for that one.
+   * Whether the lock is free and no earlier request waits for it. An owner that already holds a lock goes
+   * ahead of them, as they may be waiting for that lock.
    */
   #hasTurn(file: U64, lock: Lock, queue: readonly Waiter[], at: number): boolean {
     if (this.#held.conflict(file, lock)) return false;
@@ -138,7 +138,10 @@ export class LockQueue {
     return !isBehind || this.#held.isHolding(lock, STEPS_MAX);
   }
 
-  /** Whether one whose lock is in the way waits, itself or through others, for a lock of this owner. */
+  /**
+   * Deadlock detection: whether a conflicting holder waits, directly or through others, for a lock of this
+   * owner.
+   */
   #closesCircle(file: U64, wanted: Lock): boolean {
     const all = [...this.#queues].flatMap(([file, queue]) =>
       queue.filter(({ settle }) => settle).map(({ lock }) => ({ file, lock }))

@@ -15,7 +15,7 @@ export interface Lock {
   readonly through: object;
 }
 
-/** Locks of one owner never conflict: a process of a client, whose names of both count within its session only. */
+/** A process of a client, identified within its session only. Locks of one owner never conflict. */
 export interface LockOwner {
   readonly session: object;
   readonly procId: number;
@@ -99,7 +99,7 @@ export function sameOwner(a: { owner: LockOwner }, b: { owner: LockOwner }): boo
     a.owner.clientId === b.owner.clientId;
 }
 
-/** What is held without what the owner of the range has in it. */
+/** The held locks, minus this owner's locks in the range. */
 function without(held: readonly Lock[], range: { start: number; end: number; owner: LockOwner }): Lock[] {
   return held.flatMap((lock) => sameOwner(lock, range) ? cut(lock, range) : [lock]);
 }

@@ -1,4 +1,4 @@
-/** What a file's attributes look like in each dialect, and what a client's words mean as attributes. */
+/** Converts attributes and modes to and from each dialect. */
 import { NONUNAME, type Principals } from "../principal.ts";
 import { NineError } from "../../os/mod.ts";
 import { O, Qt, S } from "../qid.ts";

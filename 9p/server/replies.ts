@@ -3,8 +3,8 @@ import { Writer } from "../wire/writer.ts";
 import type { Gathered, Lent } from "./lent.ts";
 
 /**
- * Replies on their way: bytes of their own, and between them data that is lent. That is sent before anything else runs,
- * as whoever lends it promises no more.
+ * Outgoing replies: owned bytes with lent data between them. Lent data is valid only for this turn, so it is
+ * sent before anything else runs.
  */
 export class Replies extends Writer {
   readonly #pieces: { at: number; lent: Lent }[] = [];

@@ -27,7 +27,7 @@ export interface Outlet {
   holdRoom(): number;
 }
 
-/** Requests that leave nothing behind: when they are flushed, nobody waits for them to end. */
+/** Requests without side effects: when one is flushed, the session does not wait for it to end. */
 const HARMLESS = new Set([
   "Tread",
   "Tstat",
@@ -47,15 +47,15 @@ export function isHarmless(request: string): boolean {
   return HARMLESS.has(request);
 }
 
-/** Requests of one session that may be under way at once; who pipelines has some dozens. */
+/** Requests of one session that may be under way at once; a pipelining client has some dozens. */
 const WAITING_MAX = 1024;
-/** What is taken in any case: it ends others. */
+/** Always accepted, because these requests end others. */
 const ENDING: ReadonlySet<string> = new Set(["Tversion", "Tflush", "Tclunk"]);
 
 /** Bytes that the attribute fids of one session may hold. */
 const ATTRIBUTE_BYTES_MAX = 4 * 1024 * 1024;
 
-/** What an error's path and its reason may have: both may hold names that a client made up. */
+/** Length limit for an error's path and reason, which may both hold names chosen by a client. */
 const TOLD_CHARS_MAX = 4096;
 
 /** Clients may send requests behind a walk without waiting for it. If there is anything to report, the walk does. */
@@ -72,7 +72,7 @@ export class Session {
   readonly fids = new Map<number, Fid>();
   /** Bytes that fids hold which stand for an extended attribute. */
   attributeBytes = 0;
-  /** Bytes of writes that file servers end later. */
+  /** Bytes of asynchronous writes in progress. */
   writingBytes = 0;
   /** Requests that wait for a lock. */
   lockWaits = 0;
@@ -132,7 +132,8 @@ export class Session {
   #wait(request: Request, later: Promise<void>): void {
     this.#waiting.set(request.tag, request);
     later.catch((thrown) => {
-      // A flushed request that was given up without effect has no reply at all (rule R30). Any other reason is told.
+      // A flushed request that was given up without effect has no reply at all (rule R30). Any other reason
+      // is reported.
       if (!request.flushed || thrown instanceof NineError) this.fail(request, thrown);
     }).finally(() => this.settle(request));
   }
@@ -183,7 +184,7 @@ export class Session {
 
   fail(request: Request, thrown: unknown): void {
     const errno = errnoOf(thrown);
-    // Its client has gone or has clunked it: giving up is what was asked for, and no reason for anything.
+    // The client has gone or clunked the fid, so the interruption is expected and not logged.
     if (request.dropped && errno === Errno.EINTR) return;
     const reply = request.dropped ? undefined : { session: this, number: ++this.#errorReplies };
     if (thrown !== NOT_WALKED) {

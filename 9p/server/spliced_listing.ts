@@ -3,8 +3,9 @@ import { then } from "./file_server.ts";
 import type { U64 } from "../qid.ts";
 
 /**
- * A directory's listing with entries of one's own before those of another server. As cookies of that server may be any
- * number, what is given out are positions in this listing, which stay valid as long as the directory is open.
+ * A directory's listing with entries of one's own before those of another server. That server's cookies may
+ * be any number, so the cookies given out are positions in this listing, which stay valid as long as the
+ * directory is open.
  */
 export class SplicedListing {
   /** What the server's cookies were behind our own entries, position by position. */

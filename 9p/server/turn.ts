@@ -1,12 +1,15 @@
-/** What reads may copy in one turn of the event loop, unless the first alone is larger: some milliseconds' work, bytes. */
+/**
+ * Bytes that reads may copy in one turn of the event loop, unless the first alone is larger: a few ms of
+ * work.
+ */
 const TURN_BYTES = 8 * 1024 * 1024;
 /** What every read may have, bytes. */
 const SHORT_BYTES = 64 * 1024;
 
 /**
- * What the reads of all connections copy in one turn of the event loop. All that have asked are served within one turn,
- * and nobody else meanwhile; so the first gets all that it wants, and the more was copied, the less those after it:
- * short reads are legal (rule R27).
+ * Limits the bytes that the reads of all connections copy in one turn of the event loop, during which nothing
+ * else runs. The first read gets all that it wants, and later ones less and less: short reads are legal (rule
+ * R27).
  */
 export class Turn {
   #bytes = 0;

@@ -14,15 +14,16 @@ import { type FolderPair, SmallFiles } from "./small_files.ts";
 
 export interface CopyOptions {
   /**
-   * What new files have of their sources: `"mode"` the permission bits, `true` (the default) times as well, `"all"` also
-   * owner, extended attributes and hard links, as `cp -a`. Without the owner no file stays setuid or setgid.
+   * The attributes that are preserved: `"mode"` the permission bits, `true` (the default) times as well,
+   * `"all"` also owner, extended attributes and hard links, as `cp -a`. Without the owner no file stays
+   * setuid or setgid.
    */
   readonly preserve?: boolean | "mode" | "all";
   /** Permission bits that new files do not get, where neither times nor more are kept: umask(2). Default: 0. */
   readonly umask?: number;
-  /** The source stands for its contents: a link for the file that it leads to, a fifo for what comes out of it. */
+  /** Copies only contents: follows a symlink, and reads from a fifo. */
   readonly contentsOnly?: boolean;
-  /** What has a file's name in the target gives way to a new file, instead of getting new contents. */
+  /** Replaces an existing target with a new file instead of overwriting it in place. */
   readonly replace?: boolean;
   /** A file whose name is taken in the target is left out, as by `cp -n`. */
   readonly skipsExisting?: boolean;
@@ -31,18 +32,20 @@ export interface CopyOptions {
   /** Files that are copied at a time. */
   readonly concurrency?: number;
   readonly onProgress?: (progress: Readonly<CopyResult>, path: string) => void;
-  /** Told of each file that has arrived with everything; of a directory after all that is in it. */
+  /** Called for each file once it is complete; for a directory, after its contents. */
   readonly onCopied?: (path: string, attr: CopyAttr) => void;
-  /** Told of each directory that is new in the target, before anything is in it. */
+  /** Called for each directory created in the target, while it is empty. */
   readonly onDirectory?: (path: string) => void;
-  /** Told of each file that could not be copied; the others go on. Absent: the first failure ends the copy. */
+  /**
+   * Called for each file that could not be copied; the others go on. Absent: the first failure ends the copy.
+   */
   readonly onError?: (path: string, thrown: unknown) => void;
-  /** Told of what the copy of a file lacks of what was to be kept, as `its owner alice`. */
+  /** Called for each attribute that could not be preserved, such as `its owner alice`. */
   readonly onLost?: (path: string, what: string, reason: string) => void;
   readonly signal?: AbortSignal;
 }
 
-/** What was done, so far or in all. */
+/** Counters, running or final. */
 export interface CopyResult {
   files: number;
   directories: number;
@@ -66,7 +69,7 @@ const LARGE_MAX = 8;
 /** A new file's permissions where none are to be kept. */
 const FILE_MODE = 0o666;
 const DIRECTORY_MODE = 0o777;
-/** What a server says of a new name that may be there already: some look for the right to make one first. */
+/** Errors of a create that may mean that the name exists: some servers check permissions first. */
 const MAY_BE_THERE: ReadonlySet<number> = new Set([Errno.EEXIST, Errno.EROFS, Errno.EACCES, Errno.EPERM]);
 
 /**
@@ -153,7 +156,7 @@ class Copy {
     return this.#failure !== undefined || this.#options.signal?.aborted === true;
   }
 
-  /** Starts on what is at `below`, once there is a free slot for it. */
+  /** Starts copying the file at `below`, once a slot is free. */
   async #visit(below: string, attr: CopyAttr): Promise<Begun> {
     if (isDirectory(attr)) return await this.#directory(below, attr);
     return this.#inSlot(await this.#slots.take(), below, () => this.#leaf(below, attr));
@@ -228,7 +231,7 @@ class Copy {
     }
   }
 
-  /** What was listed as no directory. It is looked at in its slot, many at a time. */
+  /** Copies an entry that is no directory. Its stat runs in its slot, many at a time. */
   async #entry(pair: FolderPair | undefined, below: string, name: string): Promise<void> {
     if (this.#isOver) return;
     const small = await pair?.copy(name, this.#keptOfSmall).catch((thrown) =>
@@ -331,7 +334,7 @@ class Copy {
         await this.#keep(made, below, attr);
         if (this.#options.durable) await made.sync(signal);
       } catch (thrown) {
-        // What came out of a stream cannot be had again.
+        // Data read from a stream cannot be read again.
         if (attr.version === 0 && !replace) throw thrown;
         await this.#discard(path, thrown);
       }
@@ -385,7 +388,7 @@ class Copy {
     await made.write(source, { size, isSparse, onWritten, signal: this.#options.signal });
   }
 
-  /** Makes a name, also where another file has it, which then loses it. */
+  /** Creates a name, replacing any file that has it. */
   async #named(
     to: string,
     below: string,
@@ -403,7 +406,7 @@ class Copy {
     }
   }
 
-  /** Makes a file beside another one and then gives it the name of that, so that either of them is there all the time. */
+  /** Creates a file under a temporary name and renames it over the target, so that the name always exists. */
   async #beside(to: string, make: (path: string) => Promise<void>): Promise<void> {
     const { side } = this.#target;
     const { dir } = splitPath(to);
@@ -416,10 +419,10 @@ class Copy {
     }
   }
 
-  /** Whether what is in the way is another file for sure. EINVAL where it is the source. */
+  /** Whether the existing target is certainly another file. EINVAL if it is the source. */
   async #isOther(below: string, attr: CopyAttr, to: string): Promise<boolean> {
     const { signal, contentsOnly } = this.#options;
-    // What comes out of a stream is in no file yet.
+    // A stream's data is in no file, so the target cannot be the source.
     if (contentsOnly && (attr.mode & S.IFMT) !== S.IFREG) return true;
     const source = { side: this.#source.side, path: this.#from(below) };
     const target = { side: this.#target.side, path: to };
@@ -430,7 +433,7 @@ class Copy {
     return isSame === false;
   }
 
-  /** Permission bits for a new file. What is not the source's owner's is nobody's to run in his name. */
+  /** Permission bits for a new file. Setuid and setgid are dropped unless the owner is preserved. */
   #modeOf({ mode }: CopyAttr): number {
     const { umask = 0 } = this.#options;
     if (this.#keeps === true || this.#keeps === "all") return mode & 0o1777;

@@ -3,15 +3,15 @@ import { Errno, errnoOf, reasonOf } from "../../../os/mod.ts";
 import type { Change } from "../../server/file_server.ts";
 import type { CopyAttr, CopyFile } from "./side.ts";
 
-/** Told of what a copy lacks of its source, as `its owner alice`. */
+/** Called for each attribute that could not be preserved, such as `its owner alice`. */
 export type OnLost = (what: string, reason: string) => void;
 
-/** What is made anew for each file by the machine that has it. */
+/** Attributes that each machine sets for its own files. */
 const MACHINES_OWN: ReadonlySet<string> = new Set(["security.selinux", "security.evm", "security.ima"]);
 
 /**
- * Gives a new file owner, attributes, mode and times of its source, as `cp -a` does. A program that does not get its owner does
- * not stay setuid. What cannot be kept is told, and the rest is kept.
+ * Gives a new file owner, attributes, mode and times of its source, as `cp -a` does. A program that does not
+ * get its owner does not stay setuid. Failures go to `onLost`, and the rest is still preserved.
  */
 export async function keepAll(
   made: CopyFile,
@@ -68,7 +68,7 @@ async function keepOwner(
   return false;
 }
 
-/** Whatever the directory gave the new file for others: an access list that its source did not have. */
+/** Removes access lists that the new file inherited from its directory. */
 export async function dropInherited(made: CopyFile, signal?: AbortSignal): Promise<void> {
   for (const name of ["system.posix_acl_access", "system.posix_acl_default"]) {
     try {

@@ -19,9 +19,9 @@ interface Above {
 const DEPTH_MAX = 2048;
 
 /**
- * What is in a directory and all below it, by their paths from there (`""`, `/sub`). A copy asks before it makes anything:
- * its target may be in what it copies, by whatever names, and would be copied as well, without end. A directory that leads
- * back to one above it, as a tree that is mounted in itself, is a failure.
+ * Lists a directory tree, by relative path (`""`, `/sub`). A copy lists everything first: its target may lie
+ * inside its source under some name, and would be copied endlessly. A directory that leads back to one above
+ * it, as a tree that is mounted in itself, is a failure.
  */
 export async function listTree(
   side: CopySide,

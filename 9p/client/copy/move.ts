@@ -21,16 +21,17 @@ interface Copied {
 const CONCURRENCY = 16;
 
 /**
- * Moves a file or directory where no rename can: copies it with everything, and removes the source after all of it has arrived
- * and is durable. What could not be copied whole, and what was changed or added meanwhile, stays. Whether nothing stayed.
+ * Moves a file or directory where no rename can: copies it with everything, and removes the source after all
+ * of it has arrived and is durable. Files that were not copied whole, or were changed or added meanwhile,
+ * stay. Returns true if none stayed.
  *
- * What is at the target gives way as it does to rename(2): a file, or an empty directory. If a file cannot be copied, the
+ * As with rename(2), a file or an empty directory at the target is replaced. If a file cannot be copied, the
  * target is left as it was.
  */
 export async function moveTree(source: Place, target: Place, options: MoveOptions = {}): Promise<boolean> {
   const { signal, onError } = options;
   await checkTarget(source, target, signal);
-  // Of a server that says which file is which it is known that one sync is enough for a whole directory.
+  // On a server that reports identities, one sync covers a whole directory.
   const isTelling = await target.side.identity(splitPath(target.path).dir, true, signal) !== undefined;
   const copied: Copied[] = [];
   const directories: string[] = [];
@@ -74,7 +75,7 @@ export async function moveTree(source: Place, target: Place, options: MoveOption
       await remove(one).finally(free);
     }),
   );
-  // What is in a directory was copied before it.
+  // A directory's contents come before it in this list.
   for (const one of copied.filter(isFolder)) await remove(one);
   return stayed === 0;
 }
@@ -142,7 +143,7 @@ async function sync({ side, path }: Place, signal?: AbortSignal): Promise<void> 
 function isUnchanged(now: CopyAttr, before: CopyAttr): boolean {
   if (now.id !== before.id) return false;
   if ((now.mode & S.IFMT) === S.IFDIR) return true;
-  // What is made when it is read has no length before.
+  // A file that is generated on reading has no size to compare.
   if (before.version === 0) return true;
   const isSame = now.size === before.size && now.mtime.sec === before.mtime.sec &&
     now.mtime.nsec === before.mtime.nsec;

@@ -4,7 +4,7 @@ import { Errno, errnoOf, NineError, reasonOf } from "../../../os/mod.ts";
 import type { Place } from "./same.ts";
 import type { CopyAttr, CopySink } from "./side.ts";
 
-/** What is read of a source before a file gives up its contents for it, bytes. */
+/** How much of the source is read before the target is truncated. */
 export const FIRST_BYTES = 512 * 1024;
 /** A stream that pauses for longer is written while it comes. */
 const PAUSE_MS_MAX = 100;

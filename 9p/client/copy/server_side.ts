@@ -179,7 +179,7 @@ function serverFolder(server: Server, dir: object, call: Call): Folder {
 class ServerFile implements CopySink, Source {
   #at = 0;
 
-  /** `spare` is what the files of one side share: buffers that none of them uses now. */
+  /** `spare` is a pool of buffers that the files of one side share. */
   constructor(
     readonly server: Server,
     readonly node: object,

@@ -18,7 +18,7 @@ export interface CopyAttr {
   readonly nlink: number;
   /** Which file it is among those of its side, as far as that side knows. */
   readonly id: U64;
-  /** Changes with the contents; 0 for what is made when it is read. */
+  /** Changes with the contents; 0 for a file that is generated on reading. */
   readonly version: number;
   /** It takes less room than its size says: parts of it were never written. */
   readonly isSparse: boolean;
@@ -77,8 +77,8 @@ export interface NewNode {
 }
 
 /**
- * One end of a copy: a folder of this machine or a 9P tree. Paths are absolute, with `/`. A link at the end of a path is not
- * followed. What makes a name throws EEXIST where it is taken.
+ * One end of a copy: a folder of this machine or a 9P tree. Paths are absolute, with `/`. A link at the end
+ * of a path is not followed. Creating a name throws EEXIST where it is taken.
  */
 export interface CopySide {
   /** Undefined where there is nothing. `follow`: of what a link leads to. */

@@ -1,4 +1,4 @@
-/** A short way for the small files of a tree: by their names in a directory that is held, and each in one piece. */
+/** A fast path for small files: each is opened relative to a held directory and copied in one piece. */
 import { S } from "../../qid.ts";
 import type { Change } from "../../server/file_server.ts";
 import type { CopyAttr, CopySide } from "./side.ts";
@@ -26,10 +26,10 @@ export interface SmallFile {
 
 type OpenFolder = (path: string, signal?: AbortSignal) => Promise<Folder>;
 
-/** Not a member of the side: one that is derived from it by `{ ...side }` would be passed by. */
+/** Not a member of the side, or a wrapper made by `{ ...side }` would be bypassed. */
 const openers = new WeakMap<CopySide, OpenFolder>();
 
-/** Gives a side the short way, and returns it. */
+/** Registers a side's fast path, and returns the side. */
 export function withFolders(open: OpenFolder, side: CopySide): CopySide {
   openers.set(side, open);
   return side;
@@ -46,7 +46,10 @@ export class SmallFiles {
 
   constructor(readonly from: CopySide, readonly to: CopySide, readonly signal: AbortSignal | undefined) {}
 
-  /** Holds a directory of each side. Undefined where a side has no short way, or its directory cannot be had. */
+  /**
+   * Holds a directory of each side. Undefined where a side has no fast path, or its directory cannot be
+   * opened.
+   */
   async open(source: string, target: string): Promise<FolderPair | undefined> {
     const [openSource, openTarget] = [openers.get(this.from), openers.get(this.to)];
     if (!openSource || !openTarget) return undefined;
@@ -68,9 +71,9 @@ export class FolderPair implements AsyncDisposable {
   ) {}
 
   /**
-   * Copies a small file, with what `kept` says of its attributes. Whatever else has the name or is in the way, and a failure
-   * before the new file is made, is left to the caller's longer way, which knows what to do and to say. Undefined where not even the
-   * attributes are known.
+   * Copies a small file with the attributes that `kept` gives. Any other file, a conflict, or a failure
+   * before the copy is created is left to the caller's slow path, which handles and reports it. Undefined if
+   * even the attributes are unknown.
    */
   async copy(
     name: string,

@@ -5,7 +5,7 @@ import type { RemoteAttr } from "../attr.ts";
 /** What a new file gets; its owner is the session's user. */
 export type NewFile = Pick<Creation, "mode" | "gid" | "flags" | "rdev" | "target">;
 
-/** What an open told. */
+/** The reply to an open. */
 export interface Opened {
   readonly qid: Qid;
   /** The most that one request may carry, bytes. */
@@ -41,8 +41,8 @@ export interface Verbs {
   /** Makes a regular file; the directory's fid becomes the open file. */
   create(dirFid: number, name: string, what: NewFile, flags: number, signal?: AbortSignal): Promise<Opened>;
   /**
-   * Makes what is no regular file. `spare` is a fid of the directory that may be spent on it and is clunked by the
-   * caller: 9P2000 makes directories by the same message as files.
+   * Makes any file but a regular one. `spare` is a fid of the directory that may be spent on it and is
+   * clunked by the caller: 9P2000 makes directories by the same message as files.
    */
   make(spare: number, name: string, what: NewFile, signal?: AbortSignal): Promise<void>;
   /** `spare` as above. */

@@ -1,10 +1,10 @@
 import { backOffMs } from "../../../os/mod.ts";
 
-/** The next attempt to connect comes so long after the first that failed, ms; twice as long after each further one. */
+/** The delay after the first failed attempt to connect. It doubles with each further one. */
 const PAUSE_MS_MIN = 100;
 const PAUSE_MS_MAX = 10_000;
 
-/** The other side is away. Times are ms by the clock of whoever asks. */
+/** The state while the server is unreachable. Times are ms by the caller's clock. */
 export interface Away {
   readonly sinceMs: number;
   /** When to connect again. */

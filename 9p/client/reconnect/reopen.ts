@@ -2,7 +2,7 @@ import { O, type Qid, Qt } from "../../qid.ts";
 import { NineError } from "../../../os/mod.ts";
 import type { LockRequest } from "../../server/file_server.ts";
 
-/** What is known of an open file, which ended with its connection. */
+/** The state of an open file whose connection has ended. */
 export interface WasOpen {
   readonly qid: Qid;
   readonly flags: number;
@@ -10,13 +10,13 @@ export interface WasOpen {
   readonly locks: readonly LockRequest[];
 }
 
-/** What is to be done to have the file open again, on a new fid of it. */
+/** The flags and locks with which to reopen the file on a new fid. */
 export interface Reopening {
   readonly flags: number;
   readonly locks: readonly LockRequest[];
 }
 
-/** How an open file comes back. Throws EIO where it cannot, for that file alone. */
+/** Plans the reopening of a file. Throws EIO, for that file alone, if it is impossible. */
 export function reopening({ qid, flags, locks }: WasOpen): Reopening {
   if (qid.version === 0 && !(qid.type & Qt.DIR)) {
     throw new NineError(
@@ -24,11 +24,11 @@ export function reopening({ qid, flags, locks }: WasOpen): Reopening {
       "The connection was lost: what a stream or control file said meanwhile is lost too, open it again",
     );
   }
-  // It was made and emptied once.
+  // Creating and truncating must not be repeated.
   return { flags: flags & ~(O.CREAT | O.EXCL | O.TRUNC), locks };
 }
 
-/** One more lock that was taken or given back. What it replaces as a whole is forgotten. */
+/** Records a lock or unlock, and drops the records that it covers. */
 export function withLock(locks: readonly LockRequest[], next: LockRequest): LockRequest[] {
   const rest = locks.filter((lock) => !isCovered(lock, next));
   return next.type === "unlock" && rest.length === 0 ? [] : [...rest, { ...next, waits: false }];

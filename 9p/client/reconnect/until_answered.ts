@@ -2,10 +2,10 @@ import { ConnectionLost } from "../lost.ts";
 import { Errno, errnoOf, NineError } from "../../../os/mod.ts";
 import { decide, type Found, namesToLookAt, type Unanswered } from "./unanswered.ts";
 
-/** A request under which the connection dies again and again may be what ends the server. */
+/** A request that loses the connection repeatedly may be crashing the server. */
 const LOSSES_MAX = 3;
 
-/** What a request is done with; both throw `ConnectionLost` where the connection dies under them. */
+/** The two steps of a request; both throw `ConnectionLost` where the connection dies under them. */
 export interface Sending<T> {
   send(): Promise<T>;
   /** Which files the names lead to. */

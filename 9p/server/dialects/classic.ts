@@ -72,7 +72,7 @@ export const classic: Handlers<"Topen" | "Tcreate" | "Tstat" | "Twstat"> = {
       if (!session.server.make) return readOnly();
       return then(session.server.make(fid.node, message.name, what, request), (node) => {
         if (type === S.IFDIR) {
-          // What its maker opens is the maker's, whatever its mode gives: as with a new file, nobody is asked.
+          // As with a new file, its creator may open it whatever its mode says.
           const maker: Call = { user: { ...request.user, standing: "owner" }, signal: request.signal };
           const entered = attempt(() =>
             then(session.server.open?.(node, flags, maker), (handle) => {
@@ -81,7 +81,7 @@ export const classic: Handlers<"Topen" | "Tcreate" | "Tstat" | "Twstat"> = {
           );
           return then(entered, (outcome) => {
             if (!outcome.failed) return node;
-            // What its maker hears was not made must not be there.
+            // If the client is told that the create failed, the file must not remain.
             return then(attempt(() => session.server.remove?.(node, request)), () => {
               throw outcome.thrown;
             });
@@ -255,7 +255,7 @@ function apply(
   if (!server.rename) throw new NineError("EROFS", "The file server cannot rename files");
   const dir = server.parent(fid.node);
   const oldName = server.name(fid.node);
-  // What would be replaced could not be brought back, so a rename that comes with more must not replace anything.
+  // A replaced file could not be restored, so a rename combined with other changes must not replace one.
   const noReplace = session.listener.strict || changes;
   return then(server.rename(fid.node, dir, name, noReplace, request), () =>
     then(attempt(set), (outcome) => {

@@ -12,7 +12,7 @@ import type { Session } from "../session.ts";
 /** About what an entry takes; a list asks for as many as may fit, and the rest is asked for again. */
 const ENTRY_BYTES = 80;
 
-/** Whose a file is that cannot be looked at. */
+/** The owner shown for a file whose stat fails. */
 const NOBODY = 65534;
 
 /** Which part of a listing: what was asked for ends at `end`, and the reply has `room` for so many bytes of it. */
@@ -39,8 +39,9 @@ export function readDirectory(
       `A directory read at ${offset}; allowed: 0 and ${list.offset}, where the last ended`,
     );
   }
-  // Linux fills its buffer: after a short reply it asks for the rest of the same count, however little that is, and
-  // takes an error there for one of the whole listing. Who reads with a buffer that is too small asks otherwise.
+  // Linux fills its buffer: after a short reply it asks for the rest of the same count, however little that
+  // is, and takes an error there for one of the whole listing. A client whose buffer is really too small asks
+  // for a different range.
   const isRest = end === list.end;
   if (!session.server.list) throw new NineError("EOPNOTSUPP", "The file server cannot list directories");
   const max = Math.ceil(room / ENTRY_BYTES);
@@ -104,7 +105,7 @@ class Page {
     return "room";
   }
 
-  /** Fetches what the listing did not bring. What cannot be looked at is listed all the same, with its type alone. */
+  /** Fetches attributes that the listing lacks. A file whose stat fails is listed with its type alone. */
   #lookUp(entry: Entry): Later<boolean> {
     const { server, engine: { principals } } = this.session;
     const failed = (thrown: unknown): boolean => {

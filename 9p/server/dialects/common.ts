@@ -17,7 +17,7 @@ import type { Session } from "../session.ts";
 /** The most of a listing that one reply carries, bytes: making millions of entries at once would hold up everybody. */
 export const LISTED_BYTES_MAX = 256 * 1024;
 
-/** A stream gives what it has, which may be long in coming: what waits for it must not hold megabytes. */
+/** A read of a stream may block for long, so it must not hold megabytes. */
 const STREAM_BYTES_MAX = 64 * 1024;
 /**
  * Reads of so many bytes may be lent: shorter ones are copied faster than they are lent, and longer ones do not leave at
@@ -25,7 +25,7 @@ const STREAM_BYTES_MAX = 64 * 1024;
  */
 const LENT_BYTES_MIN = 32 * 1024;
 const LENT_BYTES_MAX = 256 * 1024;
-/** Bytes of writes that all servers together may have to end later; who has none of them may add one. */
+/** Limit for the bytes of asynchronous writes in all servers. A session with none may always add one. */
 const WRITING_BYTES_MAX = 128 * 1024 * 1024;
 
 export const common: Handlers<
@@ -283,12 +283,12 @@ function replyLater(session: Session, fid: Fid, data: Uint8Array, request: Reque
   request.reply("Rread", { data: data.subarray(0, room) });
 }
 
-/** Rule R20: what is made as it is read has version 0. */
+/** Rule R20: a file that is generated on reading has version 0. */
 function isStream(qid: Qid): boolean {
   return qid.version === 0;
 }
 
-/** A write that ends later: the server keeps its bytes as long. */
+/** An asynchronous write, whose bytes the server keeps until it ends. */
 function writeLater(session: Session, later: Promise<number>, bytes: number): Promise<number> {
   const { engine } = session;
   session.writingBytes += bytes;
@@ -316,7 +316,7 @@ function writeXattr(use: XattrWrite, offset: number, data: Uint8Array, request: 
 
 export type Outcome = { failed: false } | { failed: true; thrown: unknown };
 
-/** Turns a failure, now or later, into a value, for what must go on after it. */
+/** Turns a synchronous or asynchronous failure into a value, so that the caller can continue. */
 export function attempt(action: () => Later<void>): Later<Outcome> {
   const failed = (thrown: unknown): Outcome => ({ failed: true, thrown });
   try {
@@ -332,7 +332,7 @@ export interface Opened {
   readonly node: unknown;
   readonly handle: unknown;
   readonly flags: number;
-  /** What was claimed of a file for exclusive use. */
+  /** The claim on an exclusive-use file. */
   readonly exclusive: OpenUse["exclusive"];
 }
 
@@ -395,7 +395,7 @@ export function openFid(
   return session.during(fid, request, opened);
 }
 
-/** Opens a file as its type allows; what is for exclusive use is claimed first, as opening it may already empty it. */
+/** Opens a file as its type allows. An exclusive-use file is claimed first, as opening it may truncate it. */
 export function openNode(engine: Engine, node: unknown, flags: number, call: Call): Later<Opened> {
   const { server } = engine;
   const qid = server.qid(node);
@@ -428,7 +428,7 @@ function useOf(session: Session, opened: Opened, removeOnClose: boolean): OpenUs
   return { kind: "open", handle, flags, removeOnClose, exclusive, file, list: listing() };
 }
 
-/** Whether anything thrown says that a name is taken. */
+/** Whether the error is EEXIST. */
 export function isExists(thrown: unknown): boolean {
   return thrown instanceof NineError && thrown.errno === Errno.EEXIST;
 }

@@ -229,7 +229,7 @@ export const linux: Handlers<
     if (!session.server.list) throw new NineError("EOPNOTSUPP", "The file server cannot list directories");
     const room = Math.min(count, session.msize - IOHDRSZ, LISTED_BYTES_MAX);
     const max = Math.ceil(room / ENTRY_BYTES);
-    // Linux shows no others than those that it is sent.
+    // Linux lists `.` and `..` only if the server sends them.
     const { dots, next } = dotsAfter(offset, fid, session.server);
     const later = session.server.list(fid.node, handle, next, max, false, request);
     return session.during(

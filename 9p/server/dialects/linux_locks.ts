@@ -125,7 +125,7 @@ async function lockElsewhere(
   request.reply("Rlock", { status: LockStatus.SUCCESS });
 }
 
-/** To another server all our clients are one: what tells them apart goes into the name. */
+/** The other server sees all our clients as one, so the session goes into the client id. */
 function requestOf(session: Session, { type, start, length, procId, clientId }: LockMessage): LockRequest {
   return { type: NAMES[type], start, length, procId, clientId: `${session.id}:${clientId}` };
 }

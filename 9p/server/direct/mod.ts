@@ -29,7 +29,7 @@ export interface DirectSession extends AsyncDisposable {
   readonly server: FileServer<object>;
 }
 
-/** A stream gives what it has, which may be long in coming: what waits for it must not hold megabytes. */
+/** A read of a stream may block for long, so it must not hold megabytes. */
 const STREAM_BYTES_MAX = 64 * 1024;
 /** After a page of a listing with so many names, other clients have their turn. */
 const LONG_PAGE = 512;

@@ -19,7 +19,10 @@ export interface OpenFile {
 /** What a direct session has open. Exclusive use and locks hold between it and all other sessions of the engine. */
 export class OpenFiles {
   readonly #all = new Set<OpenFile>();
-  /** To another server all our clients are one. Sessions of 9P have a number here. */
+  /**
+   * Goes into the client id of locks, as another server sees all our clients as one. 9P sessions use their
+   * number.
+   */
   readonly #name = crypto.randomUUID();
 
   constructor(readonly engine: Engine, readonly calls: Calls) {}
@@ -65,7 +68,7 @@ export class OpenFiles {
     }));
   }
 
-  /** None of them waits: who wants a lock that is taken asks again. */
+  /** These never wait: the caller retries a lock that is held. */
   locks(open: OpenFile): FileLocks {
     const { server, locks } = this.engine;
     const elsewhere = server.locks?.(open.node, open.handle, () => locks.isLocked(open.file));

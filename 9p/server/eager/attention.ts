@@ -10,7 +10,7 @@ const FIND_MS = 100;
 /** Second descriptors that are held at once. */
 const DESCRIPTORS_MAX = 64;
 
-/** What the sockets of one service know of each other: a socket polls only while no other has anything to do. */
+/** State shared by the sockets of one service: a socket polls only while all others are idle. */
 export class Attention {
   readonly trial = new Trial();
   #last: EagerSocket | undefined;

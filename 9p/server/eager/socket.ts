@@ -16,7 +16,7 @@ const SEND_BYTES_MAX = 256 * 1024;
 /** After so many writes of long replies, those that follow are sent from where their data lies. */
 const LONG_BYTES = 32 * 1024;
 const LONG_REPLIES_MIN = 8;
-/** Timers and other connections have their turn after as many reads, and after this time, ms. */
+/** Timers and other connections get a turn after this many reads, or this time. */
 const READS_IN_A_ROW_MAX = 64;
 const ROW_MS_MAX = 1;
 /**
@@ -147,7 +147,7 @@ export class EagerSocket implements Duplex {
     const count = await this.conn.read(into);
     const now = performance.now();
     this.attention.note(this, now);
-    // What goes on with a long request says nothing of turns.
+    // The continuation of a long request is not a turn.
     if (answered) this.#count(into, count ?? 0, now, now - start <= SOON_MS);
     if (this.#findable) this.#find(now);
     return count;

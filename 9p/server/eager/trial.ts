@@ -9,8 +9,8 @@ const PATIENCE_MIN = 8;
 const PATIENCE_MAX = 256;
 
 /**
- * Finds out whether turns are faster with polling, by trying both in turn. Where the processor is wanted by others they
- * are not, and which of the two holds no single read can tell.
+ * Finds out whether turns are faster with polling, by trying both in turn. They are not when the processor is
+ * contended, which no single read can detect.
  */
 export class Trial {
   /** What the next turn does. */
@@ -51,7 +51,7 @@ export class Trial {
     this.#left = 1;
   }
 
-  /** What was counted so far is not to be compared with what comes. */
+  /** Discards the counts so far, which are not comparable with later ones. */
   restart(now: number): void {
     this.#since = now;
     this.#lastAt = now;
