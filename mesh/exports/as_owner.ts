@@ -13,8 +13,8 @@ import {
 } from "../../9p/mod.ts";
 
 /**
- * How another node handles files of the node's owner: they are shown as its own, and what it makes is the owner's. It
- * gives no file to anybody else, and no program the rights of its owner.
+ * Maps ownership for another node: the owner's files are shown as its own, and the files that it creates belong to the
+ * owner. It cannot give a file away, or make a program setuid or setgid.
  */
 export class AsOwner {
   constructor(readonly owner: User, readonly principals: Principals) {}
@@ -30,7 +30,7 @@ export class AsOwner {
     return { ...what, uid: this.owner.name, gid: primaryGroup(this.owner) };
   }
 
-  /** The change without what stays as it is. */
+  /** Drops a uid or gid that changes nothing, and refuses any other. */
   change({ uid, gid, ...rest }: Change, isDirectory: boolean, { user }: Call): Change {
     const { principals } = this;
     const isOwn = (uid === undefined || principals.uid(uid) === principals.uid(user.name)) &&
@@ -40,7 +40,7 @@ export class AsOwner {
     return rest;
   }
 
-  /** Those outside `user.` mean something to the machine, as capabilities of programs do. */
+  /** Attributes outside `user.` have meaning for the machine, such as the capabilities of programs. */
   checkAttribute(name: string, errno: ErrnoName, { user }: Call): void {
     if (name.startsWith("user.") || name === IDENTITY_XATTR) return;
     throw new NineError(

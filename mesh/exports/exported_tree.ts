@@ -17,23 +17,23 @@ import { WayListing } from "./way_listing.ts";
 type Server = FileServer<object, unknown>;
 
 export interface ExportedTreeOptions {
-  /** The same without what recipes make: takes the same nodes and handles. */
+  /** The same tree without the outputs of recipes. It takes the same nodes and handles. */
   readonly stored: Pick<Server, "walk" | "list">;
   readonly isComputed: (node: object) => boolean;
   /** The absolute path of a node that is not computed. */
   readonly path: (node: object) => string;
-  /** Throws EACCES where the policies deny it, for a node that is not computed. */
+  /** Throws EACCES if the policies deny the action, for a node that is not computed. */
   readonly check: (node: object, action: Action, call: Call) => void;
-  /** Whether a name in a directory may lead to another mount than the one that the directory is of. */
+  /** Whether a name in a directory may lead into another mount. */
   readonly maySwitch: (dir: object, name: string) => boolean;
-  /** Whose files they are. */
+  /** The owner of the files. */
   readonly owner: User;
   readonly principals: Principals;
 }
 
 /**
- * A node's tree, of which other nodes see what is exported to them, and the directories that lead there. All others see
- * all of it. The policies decide, by the guard of the tree, so that recipes reach no further than who opens them.
+ * Wraps a node's tree: other nodes see only their exports and the directories that lead to them, and all other users see
+ * everything. The tree's guard applies the policies, so a recipe reaches no further than the user who opens it.
  */
 export function exportedTree(tree: Server, options: ExportedTreeOptions): Server {
   const { stored, isComputed, path, maySwitch } = options;
@@ -53,7 +53,7 @@ export function exportedTree(tree: Server, options: ExportedTreeOptions): Server
     }
   }
 
-  /** Where translators do not run for who asks, what they would make is not there. */
+  /** Outputs of recipes are hidden from a node that may not compute in that directory. */
   const seen = (dir: object, call: Call) => isComputed(dir) || mayCompute(dir, call) ? tree : stored;
   // Most nodes may compute nowhere, and an exception for each name of a walk costs 10 µs.
   const mayCompute = (dir: object, call: Call) =>
@@ -82,7 +82,7 @@ export function exportedTree(tree: Server, options: ExportedTreeOptions): Server
       for (const { attr } of entries) if (attr) asOwner.show(attr, call);
       if (!entries.some(({ name }) => maySwitch(dir, name))) return entries;
       return exported(dir, entries, call).then((shown) =>
-        // Nothing would be the end of the listing.
+        // An empty batch would end the listing.
         shown.length > 0 ? shown : list(dir, handle, entries[entries.length - 1].cookie, max, withAttr, call)
       );
     });
@@ -108,7 +108,7 @@ export function exportedTree(tree: Server, options: ExportedTreeOptions): Server
     }
   }
 
-  /** The names that lead to exports, where the directory itself is not exported. */
+  /** For a directory that is not exported itself but leads to exports: the listing of those names. */
   function wayListing(node: object, { user }: Call): WayListing | undefined {
     if (isComputed(node) || !(tree.qid(node).type & Qt.DIR)) return undefined;
     const dir = path(node);
@@ -148,7 +148,7 @@ export function exportedTree(tree: Server, options: ExportedTreeOptions): Server
     close: (node, handle, call) =>
       handle instanceof WayListing ? undefined : tree.close?.(node, handle, call),
 
-    // What is open is asked about again, as exports may have changed since.
+    // Open files are checked again, as the exports may have changed.
     read(node, handle, offset, into, call) {
       if (call.user.exports) check(node, "read", call);
       return tree.read!(node, handle, offset, into, call);

@@ -19,7 +19,7 @@ mounts:
 `;
 
 interface Node extends AsyncDisposable {
-  /** What the node's owner sees, and what the other node does. */
+  /** The tree as the node's owner sees it, and as the other node does. */
   readonly owner: Tree;
   readonly beta: Tree;
   readonly reports: ErrorReport[];
@@ -69,7 +69,7 @@ async function names(tree: Tree, path: string): Promise<string[]> {
   return all.sort();
 }
 
-Deno.test("another node sees what is exported and the way there, whatever permission bits say", async () => {
+Deno.test("another node sees its exports and the directories above them, whatever the permission bits say", async () => {
   await using both = await node({ path: "/data/pub" });
   const { beta } = both;
   assert.deepEqual(await names(beta, "/"), ["data"]);
@@ -92,7 +92,7 @@ Deno.test("another node sees what is exported and the way there, whatever permis
   assert.match(reason, /node:beta may not setattr \/data\/pub\/a.csv: .*"write: true" in lux9.yaml/);
 });
 
-Deno.test("where everything is exported, control files and what others show are not", async () => {
+Deno.test("an export of / leaves out control files and the trees of other nodes", async () => {
   await using both = await node({ path: "/", write: true });
   assert.deepEqual(await names(both.beta, "/"), ["computed", "data", "secret", "union"]);
   for (const path of ["/ctl", "/log/errors", "/sync", "/status", "/translators/built-in"]) {
@@ -118,7 +118,7 @@ Deno.test("binds, links and renames lead out of no export", async () => {
   await assert.rejects(beta.rename("/data", "/other"));
 });
 
-Deno.test("with write another node changes files as the owner does, and what it makes is the owner's", async () => {
+Deno.test("with write, another node changes files as the owner does, and its new files belong to the owner", async () => {
   await using both = await node({ write: true });
   const { beta, owner } = both;
   await beta.writeFile("/data/pub/a.csv", "new");
@@ -142,7 +142,7 @@ Deno.test("with write another node changes files as the owner does, and what it 
   await beta.remove("/data/made/other");
 });
 
-Deno.test("translators run for another node only with compute, and on what is exported to it", async (t) => {
+Deno.test("translators run for another node only with compute, and only on its exports", async (t) => {
   if (!skipUnless(t.name, WASMTIME)) return;
   await using both = await node({ write: true }, { path: "/computed", write: true, compute: true });
   const { beta, owner } = both;
@@ -163,7 +163,7 @@ Deno.test("translators run for another node only with compute, and on what is ex
   assert.match(both.reports.at(-1)!.reason, /node:beta|\/secret/);
 });
 
-Deno.test("exports that change hold for files that are open", async () => {
+Deno.test("changed exports apply to files that are already open", async () => {
   await using both = await node({ write: true });
   const { beta } = both;
   await using file = await beta.open("/data/private", O.RDWR);

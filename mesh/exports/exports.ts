@@ -16,13 +16,13 @@ export class Exports {
     return this.#all;
   }
 
-  /** From now on, on live connections too. */
+  /** Takes effect at once, on open connections too. */
   set(all: readonly ExportConfig[]): void {
     this.#all = all;
     this.#byNode.clear();
   }
 
-  /** What a node of that name may do. */
+  /** The exports for the node of that name. */
   to(node: string): readonly Export[] {
     let exports = this.#byNode.get(node);
     if (!exports) {
@@ -32,14 +32,14 @@ export class Exports {
     return exports;
   }
 
-  /** Who a connection is whose other end has proven to be that node. */
+  /** The user for a connection whose other end has proven to be that node. */
   user(node: string): User {
     const all = () => this.to(node);
     return {
       name: `node:${node}`,
       groups: new Set(),
       standing: "claimed",
-      // A property of the object itself: whoever copies the user copies what it may do.
+      // An own property, so that a copy of the user has the exports too.
       get exports() {
         return all();
       },

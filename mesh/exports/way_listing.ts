@@ -1,13 +1,13 @@
 import { type Entry, type Export, type Later, type Qid, Qt, S } from "../../9p/mod.ts";
 import { namesOnTheWay } from "../../policies/mod.ts";
 
-/** An open directory that only leads to exports: of its names, those are listed that do. */
+/** An open directory that only leads to exports. It lists the names that do. */
 export class WayListing {
   #names: readonly string[] = [];
 
   constructor(readonly dir: string) {}
 
-  /** `find` gives the qid of a name, undefined where it is not there. */
+  /** `find` returns the qid of a name, or undefined if it does not exist. */
   async list(
     cookie: Entry["cookie"],
     max: number,

@@ -97,7 +97,7 @@ export class FrameStream {
     this.#isClosed = true;
     try {
       this.#duplex.close();
-    } catch { /* The other side was first. */ }
+    } catch { /* The peer closed it first. */ }
   }
 
   async #read(into: Uint8Array): Promise<number | null> {

@@ -201,6 +201,8 @@ export class RunningMesh {
     ) => JSON.stringify([listen, announce, relay, discover]));
     this.#config = config;
     if (before !== after) await this.#reopen();
+    // Other keys of lux9.yaml may have changed too, such as a mount that hid a member's tree.
+    else if (this.#net !== undefined) this.#renew();
   }
 
   /** Joins by an invitation. If that throws, the node is in no mesh. */

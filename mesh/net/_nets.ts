@@ -1,7 +1,7 @@
 import { newSecretKey } from "../member/mod.ts";
 import { type Net, type NetOptions, type PeerStream, startNet } from "./mod.ts";
 
-/** A node on the loopback that keeps what others open, for tests. */
+/** A test node on the loopback that collects its incoming streams. */
 export interface TestNet extends AsyncDisposable {
   readonly net: Net;
   readonly streams: PeerStream[];
@@ -24,7 +24,7 @@ export async function testNet(options: Partial<NetOptions> = {}): Promise<TestNe
   return { net, streams, reports, [Symbol.asyncDispose]: () => net.close() };
 }
 
-/** Makes members of them: each allows all others and knows where they are. */
+/** Makes these nodes one mesh: each allows all others and knows their addresses. */
 export function introduce(...nets: readonly Net[]): void {
   for (const net of nets) {
     net.allow(nets.map(({ key }) => key));

@@ -1,4 +1,4 @@
-/** A TCP proxy on the loopback whose cable can be pulled: then nothing comes through, and nobody is told. For tests. */
+/** A TCP proxy on the loopback whose cable can be pulled: it then silently passes nothing. For tests. */
 export class Proxy implements AsyncDisposable {
   readonly #listener = Deno.listen({ hostname: "127.0.0.1", port: 0 });
   readonly #connections = new Set<Deno.Conn>();
@@ -20,7 +20,7 @@ export class Proxy implements AsyncDisposable {
     ({ promise: this.#plugged, resolve: this.#plugIn } = Promise.withResolvers<void>());
   }
 
-  /** What was under way when it was pulled is lost, as after the sleep of a laptop. */
+  /** Connections from before the pull are lost, as after a laptop's sleep. */
   plug(): void {
     for (const connection of this.#connections) connection.close();
     this.#connections.clear();

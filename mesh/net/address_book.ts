@@ -2,23 +2,23 @@ import { formatAddress, parseAddress } from "../../9p/mod.ts";
 import type { TcpAddress } from "../tls/mod.ts";
 import type { Key } from "./types.ts";
 
-/** Addresses that are kept of one member: what comes from others is bounded. */
+/** The most addresses that are kept for one member. */
 const ADDRESSES_MAX = 16;
 const MEMBERS_MAX = 10_000;
 const LENGTH_MAX = 300;
 
-/** Where members may be, best first: what worked last, then what was learnt last. */
+/** The members' addresses, best first: the one that last worked, then the most recently learnt. */
 export class AddressBook {
   readonly #known = new Map<Key, string[]>();
-  /** Who was reached at some address. */
+  /** The members that were reached at some address. */
   readonly #worked = new Set<Key>();
 
-  /** How many are known. */
+  /** The number of keys with addresses. */
   get size(): number {
     return this.#known.size;
   }
 
-  /** Adds what is an address of TCP, and leaves out the rest. Returns whether any of it was new. */
+  /** Adds the valid TCP addresses among these. Returns whether any was new. */
   learn(key: Key, addresses: readonly string[]): boolean {
     const known = this.#known.get(key) ?? [];
     const taken = addresses.slice(0, ADDRESSES_MAX).map(normal).filter((text) => text !== undefined);
@@ -44,14 +44,14 @@ export class AddressBook {
   }
 }
 
-/** Those of a list that somebody else has sent which are addresses of TCP, and may be dialled. */
+/** The TCP addresses in a peer's list that may be dialled. */
 export function tcpAddresses(texts: readonly string[]): TcpAddress[] {
   return texts.map(normal).filter((text) => text !== undefined).map((text) =>
     parseAddress(text) as TcpAddress
   );
 }
 
-/** Addresses that are nobody's: unspecified, link-local (where clouds have services of their own), multicast. */
+/** Addresses that are never dialled: unspecified, link-local (where clouds have their own services), multicast. */
 const NOBODYS = /^(?:0\.|169\.254\.|2(?:2[4-9]|[345]\d)\.|::$|(?:fe[89ab]|ff[\da-f])[\da-f]:)/i;
 
 function normal(text: string): string | undefined {

@@ -18,20 +18,20 @@ export interface AdmissionOptions {
   report(report: NetReport): void;
 }
 
-/** Streams that one member may have open here, and all strangers together, who may only join. */
+/** The most streams of one member, and of all strangers together, who may only join. */
 const STREAMS_MAX = 256;
 const JOINING_MAX = 16;
-/** How long a stranger has to join, ms. */
+/** How long a stranger has to join. */
 const JOIN_MS = 60_000;
 
-/** The kinds that name something, up to what they name. */
+/** The prefixes of the kinds that have an argument. */
 const BACK = "back ";
 const JOIN = "join ";
 const JOINS = "joins ";
 
-/** Decides who may open which stream, and hands each to whoever it is for. The other end's key is proven. */
+/** Decides which key may open which kind of stream, and dispatches the streams. The other end's key is already proven. */
 export class Admission {
-  /** Streams to join by: who opened them need not be a member. */
+  /** The streams of joining nodes, which need not be members. */
   readonly #joins = new Set<MemberStream>();
 
   constructor(readonly options: AdmissionOptions) {}
@@ -51,7 +51,7 @@ export class Admission {
     if (pair.streams.size >= STREAMS_MAX || (isFull && kind.startsWith(JOINS))) return "too many streams";
   }
 
-  /** A stream that somebody else has opened. */
+  /** Dispatches an incoming stream. */
   take(key: Key, kind: AnyKind, stream: MemberStream): void {
     const { pairs, callBacks, closing } = this.options;
     if (closing.aborted) return stream.close();
@@ -65,17 +65,17 @@ export class Admission {
     this.#give(key, kind as Kind, stream, stream.address);
   }
 
-  /** Has a stream end with the membership of its other end, whoever has opened it. */
+  /** Registers a stream, opened by either end, so that it is closed when its member is removed. */
   hold(key: Key, kind: AnyKind, stream: MemberStream): void {
     if (kind === "join" || kind.startsWith(JOIN) || kind.startsWith(JOINS)) return this.#holdJoining(stream);
     const streams = this.options.pairs.get(key)?.streams;
-    // Dropped a moment ago.
+    // The member was removed a moment ago.
     if (!streams) return stream.close();
     streams.add(stream);
     stream.closed.subscribe(() => streams.delete(stream));
   }
 
-  /** A member that cannot dial this node asks for a stream: it is opened from here, and is that member's all the same. */
+  /** Dials back for a member that cannot dial this node. The stream then counts as opened by that member. */
   async callBack(key: Key, id: string, kind: string): Promise<void> {
     const refusal = kind === "join" ? "no such kind" : this.judge(key, kind);
     if (refusal) throw new NineError("EACCES", refusal);
@@ -95,7 +95,7 @@ export class Admission {
     }
   }
 
-  /** Brings a stranger to the member that has invited them. */
+  /** Relays a stranger to its inviter. */
   async #bringIn(stranger: Key, inviter: Key, stream: MemberStream): Promise<void> {
     try {
       await splice(stream, await this.options.routes().open(inviter, `${JOINS}${stranger}`));
@@ -104,7 +104,7 @@ export class Admission {
     }
   }
 
-  /** A stranger that says nothing does not keep others from joining. */
+  /** The time limit keeps a silent stranger from blocking others' joins. */
   #holdJoining(stream: MemberStream): void {
     this.#joins.add(stream);
     const late = setTimeout(() => stream.close(), JOIN_MS);

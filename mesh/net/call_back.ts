@@ -10,13 +10,13 @@ interface Call {
 }
 
 /**
- * Streams to a member who can reach this node and is not reached by it, as behind a router: it is asked over the held link to
- * open them.
+ * Streams to a member that can dial this node but cannot be dialled, as behind NAT: it is asked over the held link to dial
+ * back.
  */
 export class CallBacks {
   readonly #calls = new Map<string, Call>();
 
-  /** Throws EHOSTUNREACH where the member cannot either, what it answers, and the reason of `signal`. */
+  /** Throws EHOSTUNREACH if the member declines, and the reason of `signal`. */
   async ask(key: Key, link: HeldLink, kind: string, signal: AbortSignal): Promise<MemberStream> {
     signal.throwIfAborted();
     const id = randomBytes(16).toString("hex");

@@ -18,11 +18,11 @@ export interface DetourOptions {
 
 /** Relays that two members use for each other. Both know the same ones, and take the first by key. */
 const RELAYS_MAX = 2;
-/** After a relay has refused, ms. */
+/** The shortest interval between two attempts to reserve a relay. */
 const REST_MS = 10_000;
-/** What nobody has needed for so long is ended, ms. */
+/** An unused connection to a relay, and an unused Worker, end after this long. */
 const UNUSED_MS = 60_000;
-/** How long a stream that came through a relay has to say what it is for, ms. */
+/** How long a relayed stream has to name its kind. */
 const KIND_MS = 5000;
 
 interface Carrier {
@@ -32,13 +32,13 @@ interface Carrier {
 }
 
 /**
- * Ways to members that this node cannot reach itself, through one that both are connected with. The Worker that libp2p runs in
- * is started by the first member that needs it, and ends when none does.
+ * Relayed routes to members that this node cannot reach, through a member that both are connected with. The Worker with
+ * libp2p starts when the first member needs it, and ends when none does.
  */
 export class Detours {
   readonly #worker: RelayWorker;
   readonly #carriers = new Map<Key, Carrier>();
-  /** Relays that are not to be asked before a certain time. */
+  /** When each relay may be asked again. */
   readonly #resting = new Map<Key, number>();
   #usedAt = 0;
 
@@ -53,12 +53,12 @@ export class Detours {
     });
   }
 
-  /** Members through whom others reach this node now. */
+  /** The relays through which others reach this node now. */
   get relays(): Key[] {
     return [...this.#carriers.keys()];
   }
 
-  /** Who can bring this node to `key`. */
+  /** The relays that are connected with `key`. */
   to(key: Key): Key[] {
     const relays = [...this.options.pairs.values()].filter(({ link }) =>
       link && !link.isRelayed && link.about?.relays && Object.hasOwn(link.about.others, key)
@@ -66,7 +66,7 @@ export class Detours {
     return relays.map(({ key }) => key).sort().slice(0, RELAYS_MAX);
   }
 
-  /** Throws EHOSTUNREACH where there is no way; what the other end says to `kind`; and the reason of `signal`. */
+  /** Throws EHOSTUNREACH if there is no route, the other end's refusal of `kind`, or the reason of `signal`. */
   async open(key: Key, kind: string, signal: AbortSignal): Promise<MemberStream> {
     let failure: unknown = new NineError(
       "EHOSTUNREACH",
@@ -100,7 +100,10 @@ export class Detours {
     this.#running().carry(key, false, stream);
   }
 
-  /** Prepares for members that may come through a relay, and ends what is not needed. Returns those newly within reach. */
+  /**
+   * Reserves relays for members without a direct link, and closes unused ones. Returns the members that are worth dialling
+   * now.
+   */
   beat(): Key[] {
     const now = performance.now();
     const found: Key[] = [];
@@ -169,7 +172,7 @@ export class Detours {
     return this.#worker;
   }
 
-  /** The other end's key is proven; what the stream is for is said on it, as on a direct one. */
+  /** libp2p has proven the other end's key. The stream then names its kind, as a direct one does. */
   async #receive(key: Key, stream: PortStream): Promise<void> {
     const late = setTimeout(() => stream.close(), KIND_MS);
     try {

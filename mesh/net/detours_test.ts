@@ -1,10 +1,10 @@
-/** Members who cannot reach each other, and a third one whom both reach. */
+/** Members that cannot reach each other, and a third one that both reach. */
 import assert from "node:assert/strict";
 import { until } from "../../tests/slowness.ts";
 import { echo, testNet } from "./_nets.ts";
 
 const BEAT_MS = 100;
-/** Starting libp2p takes long where many want the processor. */
+/** Starting libp2p takes long on a busy machine. */
 const START_MS = 15_000;
 
 Deno.test("connect: goes through a member that both are connected with, and ends with it", async () => {
@@ -25,7 +25,7 @@ Deno.test("connect: goes through a member that both are connected with, and ends
   assert.equal(relay.streams.length, 0, "the relay takes what is not for it");
   assert.deepEqual((await a.net.netcheck()).relays, [relay.net.key]);
 
-  // Who is no member for b any more is cut off, though the relay knows nothing of it.
+  // A member that b has removed is cut off, though the relay does not know of that.
   b.net.allow([relay.net.key]);
   assert.equal(await duplex.read(bytes), null);
   await until("a knows", () => toB().way === "away");
@@ -47,7 +47,7 @@ Deno.test("netcheck: says at which addresses members reach this node, and which 
   assert.deepEqual([reachable, unreachable], [[address], ["tcp!127.0.0.1!1"]]);
 });
 
-Deno.test("connect: who was invited by a member that nobody can dial joins through one that relays", async () => {
+Deno.test("connect: a node whose inviter cannot be dialled joins through a relay", async () => {
   await using relay = await testNet({ beatMs: BEAT_MS, relay: true });
   await using inviter = await testNet({ beatMs: BEAT_MS, listen: [], onStream: echo });
   for (const { net } of [relay, inviter]) net.allow([relay.net.key, inviter.net.key]);
@@ -61,7 +61,7 @@ Deno.test("connect: who was invited by a member that nobody can dial joins throu
   const bytes = new Uint8Array(100);
   assert.equal(new TextDecoder().decode(bytes.subarray(0, (await duplex.read(bytes))!)), "let me in");
   assert.equal(relay.streams.length, 0);
-  // Nobody comes so to who is no member.
+  // A relay does not pass a stranger on to a non-member.
   stranger.net.learn("ab".repeat(32), [`${address}!${relay.net.key}`]);
   await assert.rejects(stranger.net.connect("ab".repeat(32), "join"), /no member/);
 });

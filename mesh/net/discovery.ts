@@ -8,7 +8,7 @@ import type { Key } from "./types.ts";
 export interface DiscoveryOptions {
   readonly key: Key;
   readonly mesh: string;
-  /** Another interface and port than those of all; for tests. */
+  /** An interface and port instead of the standard ones; for tests. */
   readonly on?: { readonly interface: string; readonly port: number };
   /** Where this node can be reached now. */
   addresses(): readonly string[];
@@ -20,7 +20,7 @@ export interface DiscoveryOptions {
 const SERVICE = "_lux9._tcp.local";
 const TTL_SECONDS = 120;
 const ADDRESSES_MAX = 8;
-/** One answer goes to all who listen, so that a second one soon after says nothing, ms (RFC 6762, 6). */
+/** Answers are multicast, so a second one within this time would add nothing (RFC 6762, 6). */
 const ANSWER_REST_MS = 1000;
 
 /** What this needs of the package `multicast-dns`, which has no types. */
@@ -34,23 +34,26 @@ interface Packet {
   readonly answers: readonly { readonly name: string; readonly type: string; readonly data: unknown }[];
 }
 
-/** Finds members in the local network, and is found: multicast DNS (RFC 6762). What comes is a hint; who is there has to prove it. */
+/**
+ * Finds members in the local network, and announces this node, by multicast DNS (RFC 6762). Answers are only hints: the node
+ * at an address still has to prove its key.
+ */
 export class Discovery {
   readonly #mesh: string;
   #answeredAt = -Infinity;
 
   private constructor(readonly socket: Socket, readonly options: DiscoveryOptions) {
-    // Others need not know which mesh this is.
+    // A hash, so that the network does not learn the mesh's id.
     this.#mesh = createHash("sha256").update(options.mesh).digest("hex").slice(0, 16);
     socket.on("query", ({ questions }: Packet) => {
       if (questions.some(({ name }) => name === SERVICE)) this.announce();
     });
     socket.on("response", (packet: Packet, from: { address: string }) => this.#receive(packet, from.address));
-    // Packets of others that are none, and interfaces that come and go.
+    // Warnings are about others' malformed packets, and interfaces that come and go.
     socket.on("warning", () => {});
   }
 
-  /** Undefined where the port cannot be had, which is reported. */
+  /** Reports the failure and returns undefined if the port cannot be opened. */
   static async start(options: DiscoveryOptions): Promise<Discovery | undefined> {
     const { default: multicastDns } = await import("multicast-dns");
     const socket: Socket = multicastDns(options.on && { ...options.on, bind: "0.0.0.0" });
@@ -103,11 +106,11 @@ export class Discovery {
   }
 }
 
-/** The host that a packet came from is one at which its sender can be reached from here, at the port that it names. */
+/** Puts the packet's source host first, with the announced port: the sender is reachable there from this network. */
 function withSender(addresses: readonly string[], host: string): string[] {
   try {
     const first = parseAddress(addresses[0]);
     if (first.net === "tcp") return [formatAddress({ ...first, host }), ...addresses];
-  } catch { /* Whoever is told of the addresses leaves out what is none. */ }
+  } catch { /* The address book drops invalid addresses. */ }
   return [...addresses];
 }

@@ -15,7 +15,7 @@ Deno.test("mdns: members who know nothing but each other's keys are connected; o
   const wayTo = (key: string) => a.net.peers().find((peer) => peer.key === key)?.way;
   await until("they are connected", () => wayTo(b.net.key) === "direct");
   assert.equal(wayTo(stranger.net.key), "away");
-  // Whoever has only an invitation finds the member that gave it.
+  // A node that has only an invitation finds its inviter.
   await using joiner = await testNet(options);
   (await joiner.net.connect(a.net.key, "join")).close();
 });

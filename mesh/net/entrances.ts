@@ -5,7 +5,7 @@ import type { HeldLink } from "./link/held_link.ts";
 import { isIPv6, isPublic } from "./own_addresses.ts";
 import type { Key } from "./types.ts";
 
-/** A member through whom somebody can join who does not reach the one that has invited them. */
+/** A relay through which a new node can join if it cannot reach its inviter. */
 export interface Entrance {
   readonly key: Key;
   readonly address: TcpAddress;
@@ -13,19 +13,19 @@ export interface Entrance {
 
 const ENTRANCES_MAX = 2;
 
-/** Members that relay and can be reached from everywhere, as invitations have them: `tcp!HOST!PORT!KEY`. */
+/** The publicly reachable relays, as invitations name them: `tcp!HOST!PORT!KEY`. */
 export function entrancesBy(links: Iterable<readonly [Key, HeldLink]>): string[] {
   return [...links].flatMap(([key, { about }]) => {
     const open = tcpAddresses(about?.relays ? about.addresses : []).filter(({ host }) => isPublic(host));
     const address = open.find(({ host }) => !isIPv6(host)) ?? open.at(0);
     return address ? [{ key, address }] : [];
   })
-    // A home router gives public addresses of IPv6 too, but lets nobody in.
+    // IPv4 first: a home router also gives out public IPv6 addresses, but blocks incoming connections.
     .sort((a, b) => Number(isIPv6(a.address.host)) - Number(isIPv6(b.address.host)))
     .slice(0, ENTRANCES_MAX).map(({ key, address }) => `${formatAddress(address)}!${key}`);
 }
 
-/** Those among addresses that are entrances. */
+/** The entrances in a list of addresses. */
 export function readEntrances(texts: readonly string[]): Entrance[] {
   return texts.slice(0, 16).flatMap((text) => {
     const place = text.lastIndexOf("!");

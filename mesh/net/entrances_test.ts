@@ -7,7 +7,7 @@ const key = (digit: string) => digit.repeat(64);
 const link = (relays: boolean, ...addresses: string[]) =>
   ({ about: { relays, addresses, seen: "", others: {} } }) as unknown as HeldLink;
 
-Deno.test("entrances: members that relay and are open to everybody, as an invitation names them", () => {
+Deno.test("entrances: publicly reachable relays, as an invitation names them", () => {
   const texts = entrancesBy([
     [key("a"), link(false, "tcp!203.0.113.1!5641")],
     [key("b"), link(true, "tcp!192.168.0.2!5641")],

@@ -1,9 +1,9 @@
 import { Errno, NineError } from "../../os/mod.ts";
 
 /**
- * Tries all of them, each some time after the one before it or at once when that has failed, and returns what the first one
- * gives that succeeds (as RFC 8305 does with addresses). The others are aborted, and what they give all the same goes to `drop`.
- * Where all fail, it throws the first answer that somebody gave, else what the first one threw.
+ * Races attempts as RFC 8305 does with addresses: each starts `staggerMs` after the one before, or as soon as one fails.
+ * Returns the first success and aborts the others; their late results go to `drop`. If all fail, throws the first refusal,
+ * or else the first attempt's error.
  */
 export async function firstOf<T, R>(
   candidates: readonly T[],
@@ -43,7 +43,7 @@ export async function firstOf<T, R>(
   }
 }
 
-/** Whoever says no tells more than who cannot be reached. */
+/** A refusal says more than a failure to connect. */
 function isAnswer(thrown: unknown): boolean {
   return thrown instanceof NineError && thrown.errno !== Errno.EHOSTUNREACH;
 }

@@ -1,11 +1,14 @@
 import type { Kind } from "./types.ts";
 
 /**
- * What members open on their own, beside what a node asks for: `hold` tells them of each other, `libp2p` is for relaying,
- * `try` finds out whether an address is the other one's, and `back ID` answers somebody who cannot dial (call_back.ts).
- *
- * A stranger opens `join KEY` to join through a member that relays; that one opens `joins STRANGER` to the member it is about. What
- * it says of the stranger's key is proven by the invitation: whoever joins signs that key with it.
+ * The kinds of `Kind`, and those that the network uses itself:
+ * - `hold`: the link with heartbeats that two members keep open.
+ * - `libp2p`: carries relayed connections.
+ * - `try`: tests whether a member is reachable at an address.
+ * - `back ID`: dials back for a member that cannot dial (call_back.ts).
+ * - `join KEY`: a stranger asks a relay for its inviter.
+ * - `joins STRANGER`: the relay passes that on. The inviter need not trust the stranger's key here, as the join request
+ *   signs it with the invitation.
  */
 export type AnyKind =
   | Kind

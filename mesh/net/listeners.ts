@@ -5,7 +5,7 @@ import { addressesOf } from "./own_addresses.ts";
 export interface ListenersOptions {
   /** Dial strings. Undefined for all addresses of both families. */
   readonly listen: readonly string[] | undefined;
-  /** Tried first where an address has port 0. */
+  /** Tried first for an address with port 0. */
   readonly port: number | undefined;
   open(host: string, port: number): Listener;
   report(message: string): void;
@@ -19,11 +19,14 @@ interface Place {
   failure?: string;
 }
 
-/** The ports at which members connect. One that cannot be opened is tried again: its address may come with a network. */
+/**
+ * The ports at which members connect. One that cannot be opened is tried again: its address may appear when a network comes
+ * up.
+ */
 export class Listeners {
   readonly #places: Place[];
 
-  /** Throws EINVAL for what is no address of TCP. */
+  /** Throws EINVAL for an address that is not TCP. */
   constructor(readonly options: ListenersOptions) {
     this.#places = (options.listen?.map(tcpAddress) ?? [{ host: undefined, port: 0 }])
       .map(({ host, port }) => ({ host, port, listeners: [] }));
@@ -37,7 +40,7 @@ export class Listeners {
     return [...new Set(this.#all.map(({ port }) => port))];
   }
 
-  /** The port that stands for port 0. */
+  /** The port that was chosen for port 0. */
   get chosenPort(): number | undefined {
     return this.#places.find(({ port }) => port === 0)?.listeners[0]?.port;
   }

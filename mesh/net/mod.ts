@@ -1,5 +1,5 @@
 /**
- * Connections between the members of a mesh: each is to a proven key, direct where there is a way, relayed else.
+ * Connections between the members of a mesh: each is to a proven key, direct if possible, otherwise relayed.
  *
  * @module
  */

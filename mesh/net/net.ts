@@ -14,27 +14,27 @@ import { Reachability } from "./reachability.ts";
 import { Routes } from "./routes.ts";
 import type { Key, Kind, Net, NetCheck, NetOptions, Peer } from "./types.ts";
 
-/** How long a connection has to prove who it is, ms. */
+/** How long a connection has to prove its key. */
 const PROOF_MS = 10_000;
-/** Connections that have proven nothing yet, in all and from one address. */
+/** The limits for connections that have proven no key yet: in all, and from one host. */
 const LOBBY = { total: 256, perHost: 32 };
 const BEAT_MS = 1000;
-/** Members that are away are looked for in the network every so many beats. */
+/** The interval, in beats, at which absent members are looked for by multicast DNS. */
 const ASK_BEATS = 30;
-/** An address that could not be listened at is tried every so many beats. */
+/** The interval, in beats, at which a failed listener is opened again. */
 const LISTEN_BEATS = 2;
-/** Others than members whose addresses are kept. */
+/** The most non-members whose addresses are kept. */
 const STRANGERS_MAX = 64;
-/** Members are told of changed addresses every so many beats. */
+/** The interval, in beats, at which changed addresses are sent to members. */
 const ABOUT_BEATS = 10;
-/** The clock on the wall has gone so much further than the process: the machine has slept, ms. */
+/** If the wall clock has run this far ahead of the monotonic one, the machine has slept. */
 const SLEPT_MS = 5000;
-/** Of whom a member is told, and how many addresses of each. */
+/** The most other members in one `About`, and the most addresses of each. */
 const OTHERS_MAX = 200;
 const OTHERS_ADDRESSES_MAX = 4;
 const ADDRESSES_MAX = 16;
 
-/** Listens, and connects to the members that are allowed. Throws EINVAL for what is no address. */
+/** Listens, and connects to the members that are allowed. Throws EINVAL for an invalid address. */
 export async function startNet(options: NetOptions): Promise<Net> {
   const net = new MeshNet(options);
   try {
@@ -56,7 +56,7 @@ class MeshNet implements Net {
   readonly #admission: Admission;
   readonly #detours: Detours;
   readonly #callBacks = new CallBacks();
-  /** Ways to join a member that is not reached. */
+  /** The relays through which this node can join at an inviter that it cannot reach. */
   #entrances: { readonly key: Key; readonly entrances: readonly Entrance[] } | undefined;
   readonly #routes: Routes;
   readonly #reachability: Reachability;
@@ -208,7 +208,7 @@ class MeshNet implements Net {
 
   learn(key: Key, addresses: readonly string[]): void {
     const entrances = readEntrances(addresses);
-    // Only who joins needs them, and that is one invitation at a time.
+    // Only a joining node needs them, for one invitation at a time.
     if (entrances.length > 0) this.#entrances = { key, entrances };
     for (const { key, address } of entrances) this.#book.learn(key, [formatAddress(address)]);
     if (!isKey(key) || key === this.key || !this.#book.learn(key, addresses)) return;
@@ -249,21 +249,21 @@ class MeshNet implements Net {
       onCall: (id, kind) => this.#admission.callBack(key, id, kind),
       onDecline: (id, reason) => this.#callBacks.decline(key, id, reason),
       onPeer: (peer) => {
-        // Others may need this node to reach that member, or do so no more.
+        // The others learn from `About` which members this node can relay to.
         this.#isAboutDue = true;
         this.#reporting(() => this.options.onPeer?.(peer));
       },
     });
   }
 
-  /** Throws where this node may open no such stream. */
+  /** Throws if this node may not open such a stream. */
   #check(key: Key, kind: AnyKind): void {
     if (this.#closing.signal.aborted) throw new NineError("ENOTCONN", "The mesh is closed on this node");
     if (kind === "join" || this.#pairs.has(key)) return;
     throw new NineError("EACCES", `${key.slice(0, 8)} is no member of this mesh`);
   }
 
-  /** Anybody in the network may say anything: of those who are no members, only a few are kept, to join by. */
+  /** Multicast DNS is unauthenticated, so only a few addresses of non-members are kept, for joining. */
   #find(key: Key, addresses: readonly string[]): void {
     if (this.#pairs.has(key) || this.#book.size < this.#pairs.size + STRANGERS_MAX) {
       this.learn(key, addresses);

@@ -57,7 +57,7 @@ Deno.test("connect: replies in two writes do not wait for each other", async () 
   assert.ok(times[5] < 20, `${times[5]} ms`);
 });
 
-Deno.test("connect: a member's address where somebody else answers is refused", async () => {
+Deno.test("connect: refuses an address at which another key answers", async () => {
   await using a = await testNet();
   await using b = await testNet();
   await using mallory = await testNet();
@@ -85,13 +85,13 @@ Deno.test("connect: a stranger may join, and nothing else", async () => {
   assert.equal(a.streams.length, 0);
   const joining = await stranger.net.connect(a.net.key, "join");
   await until("the stream has come", () => a.streams.length === 1);
-  // Others' membership has nothing to do with it.
+  // Changes of the membership do not affect a join.
   a.net.allow([]);
   await joining.write(bytesOf("let me in"));
   assert.equal(await read(a.streams[0]), "let me in");
 });
 
-Deno.test("allow: who is dropped loses what it has open, at once and on both ends", async () => {
+Deno.test("allow: a removed member loses its open streams, at once and on both ends", async () => {
   await using a = await testNet();
   await using b = await testNet();
   await using c = await testNet();
@@ -130,7 +130,7 @@ Deno.test("connect: says why it fails, and gives up when told to", async () => {
   await assert.rejects(a.net.connect(b.net.key, "9p"), errno("ENOTCONN"));
 });
 
-Deno.test("connect: reaches a member that can only dial itself, and hears why it does not want to", async () => {
+Deno.test("connect: reaches a member that can only dial out, and gets its reason for declining", async () => {
   await using a = await testNet({ beatMs: 100 });
   await using behind = await testNet({ beatMs: 100, listen: [], onStream: echo });
   for (const { net } of [a, behind]) net.allow([a.net.key, behind.net.key]);
@@ -141,7 +141,7 @@ Deno.test("connect: reaches a member that can only dial itself, and hears why it
     await duplex.write(bytesOf("hello"));
     assert.equal(await read({ duplex }), "hello");
   }
-  // What was opened from there is cut off like all else.
+  // A stream that was dialled back is cut off like any other.
   behind.net.allow([]);
   assert.equal(await read({ duplex: duplexes[0] }), null);
 });

@@ -16,7 +16,7 @@ export function addressesOf(
     .map((host) => formatAddress({ net: "tcp", host, port }));
 }
 
-/** Whether a host may be reached from everywhere: an address that is none of a private network (RFC 1918, 6598), or in 2000::/3. */
+/** Whether a host is a public address: IPv4 outside the private ranges (RFC 1918, 6598), or IPv6 in 2000::/3. */
 export function isPublic(host: string): boolean {
   if (isIPv6(host)) return /^[23][0-9a-f]{3}:/i.test(host);
   return /^[\d.]+$/.test(host) &&
@@ -28,7 +28,7 @@ export function isIPv6(host: string): boolean {
   return host.includes(":");
 }
 
-/** Not the loopback, and not an IPv6 address that means something on one link only. */
+/** Neither loopback nor link-local. */
 function isShared({ address }: Deno.NetworkInterfaceInfo): boolean {
   return !/^(?:127\.|169\.254\.|::1$|fe[89ab])/i.test(address);
 }

@@ -16,16 +16,16 @@ export interface ReachabilityOptions {
   links(): HeldLink[];
 }
 
-/** How long a member tries to reach this node, when it is asked to, ms. */
+/** How long a member tries to reach this node when it is asked to. */
 const TRY_MS = 3000;
-/** Members that are asked, hosts that they see this node as, and addresses that they try. */
+/** The most members that are asked, observed hosts that are considered, and addresses that are tried. */
 const ASKED_MAX = 8;
 const SEEN_MAX = 4;
 const TRIED_MAX = 16;
 
-/** Where others can reach this node: what it listens at, what it is told to announce, and what members have found. */
+/** This node's addresses: those it listens at, the configured announcements, and external ones that members have confirmed. */
 export class Reachability {
-  /** Addresses that only others can see, as of a router that forwards a port, and at which a member has reached this node. */
+  /** External addresses, as of a router that forwards a port, at which a member has reached this node. */
   #found: readonly string[] = [];
 
   constructor(readonly options: ReachabilityOptions) {}
@@ -43,7 +43,7 @@ export class Reachability {
     const answers = await Promise.all(links.map((link) => link.askReached(asked, 2 * TRY_MS)));
     const reached = new Set(answers.flat());
     this.#found = seen.filter((address) => reached.has(address));
-    // A neighbour reaches an address of IPv6 that the router closes to all others.
+    // A member in the same network reaches an IPv6 address that the router blocks for all others.
     const isReached = (this.addresses.every(isIPv6) ? isOpen : isOpenToAll)([...reached]);
     return {
       reachable: asked.filter((address) => reached.has(address)),
@@ -52,7 +52,7 @@ export class Reachability {
     };
   }
 
-  /** The addresses at which this node reaches a member who wants to know. */
+  /** Dials a member's addresses at its request, and returns those that work. */
   async try(key: Key, addresses: readonly string[]): Promise<string[]> {
     const { identity, closing } = this.options;
     const signal = AbortSignal.any([closing, AbortSignal.timeout(TRY_MS)]);
@@ -64,7 +64,7 @@ export class Reachability {
     return (await Promise.all(tried)).flat();
   }
 
-  /** This node behind the hosts that members see it as, where a router stands between. */
+  /** The public hosts that members see this node as, with its ports: its addresses if a router forwards them. */
   #seen(): string[] {
     const hosts = new Set(this.options.links().map(({ about }) => about?.seen ?? ""));
     return [...hosts].filter(isPublic).slice(0, SEEN_MAX).flatMap((host) =>

@@ -18,30 +18,30 @@ export interface RouteOptions {
   /** Ends all attempts. */
   readonly closing: AbortSignal;
   discovery(): Discovery | undefined;
-  /** Whether the link to a member takes a detour now. */
+  /** Whether the link to a member is relayed now. */
   isRelayed(key: Key): boolean;
-  /** The link of a member that can open streams itself, as it has dialled that link. */
+  /** The link of a member that dialled it, and so can be asked to dial back. */
   callable(key: Key): HeldLink | undefined;
-  /** Members through whom one can join `key`. */
+  /** The relays through which this node can join at `key`. */
   entrances(key: Key): readonly Entrance[];
-  /** Throws where this node may not open such a stream, or not any more. */
+  /** Throws if this node may not open such a stream, or no longer. */
   check(key: Key, kind: AnyKind): void;
 }
 
-/** Of several addresses of a member, the next is tried after so long, ms. */
+/** The delay before a member's next address is tried. */
 const STAGGER_MS = 250;
 const DIAL_MS = 10_000;
-/** The direct way has such a start on a detour, or the other way round, ms. */
+/** The head start of one route over the next. */
 const OTHER_WAY_MS = 1000;
-/** How often to look whether the network has answered, and how long between, ms. */
+/** How often, and at which interval, to look for an answer of multicast DNS. */
 const LOOK_TIMES = 25;
 const LOOK_MS = 100;
 
-/** Finds a way to a member: to one of its addresses, or through another member. */
+/** Finds a route to a member: direct, by a call-back, or through a relay. */
 export class Routes {
   constructor(readonly options: RouteOptions) {}
 
-  /** Opens a stream any way there is: first the one that the link takes, and soon the other one as well. */
+  /** Opens a stream by any route: first the one that the link uses, and the others soon after. */
   async open(key: Key, kind: AnyKind, signal?: AbortSignal): Promise<MemberStream> {
     const { isRelayed, callable, book, check } = this.options;
     check(key, kind);
@@ -50,13 +50,13 @@ export class Routes {
     const direct = (signal: AbortSignal) => this.openDirect(key, kind, signal).finally(() => isTried = true);
     const back = (signal: AbortSignal) => this.#callBack(key, kind, signal);
     const detour = async (signal: AbortSignal) => {
-      // A detour may turn up while addresses are tried that do not answer.
+      // A relay may become known while unresponsive addresses are tried.
       while (!isTried && !signal.aborted && this.options.detours.to(key).length === 0) {
         await rest(LOOK_MS, signal);
       }
       return await this.#openDetour(key, kind, signal);
     };
-    // Who has dialled the link and was never reached may be behind a router.
+    // A member that dialled the link, and was never reached, may be behind NAT.
     const isBehind = callable(key) !== undefined && !book.hasWorked(key);
     const ways = isRelayed(key)
       ? [detour, direct]
@@ -79,7 +79,7 @@ export class Routes {
     try {
       return await this.#dialOne(key, kind, known, signal);
     } catch (thrown) {
-      // Whoever has written an invitation may have another address since, and still be in this network.
+      // An inviter's address may have changed since the invitation, within this network.
       const mayHaveMoved = kind === "join" && errnoOf(thrown) === Errno.EHOSTUNREACH;
       const fresh = mayHaveMoved ? await this.#lookFor(key, known, signal) : [];
       if (fresh.length === 0) throw thrown;
@@ -87,7 +87,7 @@ export class Routes {
     }
   }
 
-  /** Goes to whoever has written the invitation, or through a member that it names. */
+  /** Connects to the inviter, directly or through a relay that the invitation names. */
   async #join(key: Key, signal?: AbortSignal): Promise<MemberStream> {
     const { identity, entrances } = this.options;
     const through = entrances(key).map((entrance) => (signal: AbortSignal): Promise<MemberStream> =>
@@ -103,7 +103,7 @@ export class Routes {
 
   async #callBack(key: Key, kind: AnyKind, signal: AbortSignal): Promise<MemberStream> {
     const link = this.options.callable(key);
-    // A link that came by a call would count as dialled from here, and no further stream could be asked for.
+    // A link made by a call-back would count as dialled from here, and no further call-back could be requested.
     if (!link || kind === "hold") {
       throw new NineError("EHOSTUNREACH", `${key.slice(0, 8)} is not connected directly`);
     }
@@ -120,7 +120,7 @@ export class Routes {
     return this.#checked(key, kind, stream);
   }
 
-  /** Dials the addresses of a member one after the other, and takes the stream that is there first. */
+  /** Races a member's addresses, and takes the first stream. */
   async #dialOne(
     key: Key,
     kind: AnyKind,
@@ -148,7 +148,7 @@ export class Routes {
     }
   }
 
-  /** Asks the local network where else somebody is. */
+  /** Asks the local network for new addresses of a member. */
   async #lookFor(key: Key, known: readonly TcpAddress[], signal?: AbortSignal): Promise<TcpAddress[]> {
     const { book, closing } = this.options;
     const discovery = this.options.discovery();
@@ -163,7 +163,7 @@ export class Routes {
     return [];
   }
 
-  /** The other end may have been dropped while it answered. */
+  /** The member may have been removed while it answered. */
   #checked(key: Key, kind: AnyKind, stream: MemberStream): MemberStream {
     try {
       this.options.check(key, kind);
@@ -179,7 +179,7 @@ export class Routes {
   }
 }
 
-/** Ends early where nobody waits any more. */
+/** Sleeps, and ends early if the signal aborts. */
 async function rest(ms: number, signal: AbortSignal): Promise<void> {
   if (signal.aborted) return;
   const { promise, resolve } = Promise.withResolvers<void>();

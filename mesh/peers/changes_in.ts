@@ -2,7 +2,7 @@ import type { Principal } from "../../9p/mod.ts";
 import type { ChangeEvent } from "../../namespace/mod.ts";
 
 const PATH_MAX = 16 * 1024;
-/** What others call their changes, and what they are here. What they mount is a part of their tree that changes as a whole. */
+/** Maps a peer's events to local ones. A mount or unmount there replaces a whole subtree, as a restore does. */
 const EVENTS: Readonly<Record<string, ChangeEvent["event"]>> = {
   create: "create",
   remove: "remove",
@@ -15,8 +15,8 @@ const EVENTS: Readonly<Record<string, ChangeEvent["event"]>> = {
 };
 
 /**
- * The changes in lines of another node's `/log/events`, with the paths that they have there. What it was told by others
- * itself, and what is no change, is left out. `by`: whose they are here, as its users are nobody here.
+ * Parses lines of another node's `/log/events` into changes, with that node's paths. Leaves out events that it relays from
+ * further nodes. `by` is their user here, as that node's users mean nothing on this one.
  */
 export function changesIn(lines: Uint8Array, by: Principal, via: string): ChangeEvent[] {
   return new TextDecoder().decode(lines).split("\n").flatMap((line): ChangeEvent[] => {
@@ -36,7 +36,7 @@ function parse(line: string): Record<string, unknown> {
   }
 }
 
-/** Whether it leads to a place within a tree. */
+/** Whether it is a clean absolute path, which cannot leave the tree. */
 function isPath(value: unknown): value is string {
   return typeof value === "string" && value.length <= PATH_MAX && value.startsWith("/") &&
     (value === "/" || !value.slice(1).split("/").some((name) => ["", ".", ".."].includes(name)));

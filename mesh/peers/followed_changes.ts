@@ -5,14 +5,14 @@ import { OwnChanges } from "./own_changes.ts";
 
 type Server = FileServer<object>;
 
-/** What one read of events takes at most, bytes. */
+/** The size of one read of events. */
 const EVENTS_BYTES = 64 * 1024;
-/** How long to wait before events are opened again that ended, ms. */
+/** The pause before the events file is opened again after it has ended. */
 const PAUSE_MS = 1000;
-/** Sides that have no events for this node are not asked again. */
+/** After these errors a peer is not asked again: it has no events for this node. */
 const WITHOUT: readonly number[] = [Errno.ENOENT, Errno.EACCES, Errno.EPERM, Errno.ENOTDIR];
 
-/** Reads the events of other nodes, and tells them here under the paths where their trees are shown. */
+/** Reads the change events of other nodes, and repeats them here under the paths where their trees are mounted. */
 export class FollowedChanges {
   readonly #following = new Map<Server, AbortController>();
   readonly #own: OwnChanges;
@@ -21,7 +21,7 @@ export class FollowedChanges {
     this.#own = new OwnChanges(namespace.events);
   }
 
-  /** Follows these from now on, each by its name, and no others. */
+  /** Follows exactly these servers, each under its name. */
   renew(remotes: ReadonlyMap<Server, string>): void {
     for (const [server, aborter] of this.#following) {
       if (remotes.has(server)) continue;
@@ -60,7 +60,7 @@ export class FollowedChanges {
     try {
       const handle = await server.open!(events, O.RDONLY, call);
       try {
-        // Nobody knows what has changed while the other side was away.
+        // Any file may have changed while the peer was away.
         if (!isFirst) await this.#tell(server, [{ event: "restore", path: "/", user: this.by, via }]);
         while (true) {
           const bytes = await server.read!(events, handle, 0, new Uint8Array(EVENTS_BYTES), call);

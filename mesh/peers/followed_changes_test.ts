@@ -6,7 +6,7 @@ import { alpha, beta, call } from "./_nodes.ts";
 import { changesIn } from "./changes_in.ts";
 import { FollowedChanges } from "./followed_changes.ts";
 
-Deno.test("what changes on another node is told here, once, under its path here", async () => {
+Deno.test("a change on another node is announced here once, under its local path", async () => {
   await using there = await alpha();
   await using here = await beta();
   const { peers, namespace, servers, owner } = here;
@@ -49,7 +49,7 @@ Deno.test("what changes on another node is told here, once, under its path here"
   }
 });
 
-Deno.test("changesIn: takes what leads to a place in the tree, and nothing that was passed on", () => {
+Deno.test("changesIn: accepts only clean paths, and no relayed events", () => {
   const lines: unknown[] = [
     { event: "write", path: "/a", user: "root", time: "" },
     { event: "rename", path: "/b", from: "/a" },

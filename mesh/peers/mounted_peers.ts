@@ -29,7 +29,7 @@ export class MountedPeers implements MeshPart {
     });
   }
 
-  /** Shows those that belong to the mesh now, each by the name that it has now. */
+  /** Mounts the current members, each under its current name. */
   changed(): void {
     const { kept } = this.#mesh;
     const others = kept.self?.removed

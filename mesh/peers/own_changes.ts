@@ -1,14 +1,14 @@
 import type { ChangeEvent, Namespace } from "../../namespace/mod.ts";
 
-/** How long a change that was made here may take to be told here, ms: until then nobody knows whose it is. */
+/** How long a peer's event waits for the matching local one, which may come later. */
 const HELD_MS = 100;
-/** How long a change made here is remembered, until the other side tells of it too, ms. */
+/** How long a local change waits for its echo from the peer. */
 const REMEMBERED_MS = 5000;
 const REMEMBERED_MAX = 10_000;
 
-/** Changes that clients of this node make, of which the other side tells as well. */
+/** Filters out echoes: a change that a local client makes on a peer's tree is announced here, and by the peer again. */
 export class OwnChanges {
-  /** By what they are: when each was made. */
+  /** The times of the local changes, by event and paths. */
   readonly #made = new Map<string, number[]>();
   #count = 0;
   readonly close: () => void;
@@ -19,7 +19,7 @@ export class OwnChanges {
     });
   }
 
-  /** Those that were not made here. */
+  /** The changes that are no echoes. */
   async without(changes: readonly ChangeEvent[]): Promise<ChangeEvent[]> {
     const open = changes.filter((change) => !this.#take(keyOf(change)));
     if (open.length === 0) return [];

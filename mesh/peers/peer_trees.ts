@@ -26,7 +26,7 @@ export interface PeerHost {
 
 /** Another node, whose tree is to be shown. */
 export interface PeerTree {
-  /** Its public key. The name is what people here call it. */
+  /** Its public key, which identifies it across renames. */
   readonly key: string;
   readonly name: string;
   /** Opens a stream on which it serves 9P to this node. */
@@ -36,12 +36,12 @@ export interface PeerTree {
 /** `/n/NAME`: the trees of other nodes, as far as they export them. */
 export interface PeerTrees {
   /**
-   * Shows the node's tree from now on, whether it can be reached or not. A node that is shown already gets its new name. Where
-   * something else is mounted at `/n/NAME`, that stays, and `onHidden` is told.
+   * Mounts the node's tree, whether it can be reached or not, or moves it to its new name. If something else is mounted at
+   * `/n/NAME`, that stays, and `onHidden` is called.
    */
   add(peer: PeerTree): Promise<void>;
   remove(key: string): void;
-  /** Connects at once: the node is there again, or reached by another way. */
+  /** Reconnects at once: the node is back, or is reached by another route. */
   retry(key: string): void;
   isConnected(key: string): boolean;
 }
@@ -51,7 +51,7 @@ interface Shown {
   readonly remote: Remote;
 }
 
-/** A node that says nothing is away after so long, ms: then requests wait a little for it, and fail within 3 s in all. */
+/** A silent node counts as away after this long. Requests then wait briefly for it, and fail within 3 s in all. */
 const SILENT_MS = 2000;
 
 export function peerTrees(
@@ -59,14 +59,14 @@ export function peerTrees(
   onHidden: (name: string, by: string) => void,
 ): PeerTrees {
   const shown = new Map<string, Shown>();
-  /** By what each node is hidden that is: told once. */
+  /** The label of the mount that hides each node, so that it is reported once. */
   const hidden = new Map<string, string>();
   const { owner } = users;
-  // The other side shows as nobody's what is its owner's, and so this node's to use. Other numbers mean other people there.
+  // The peer shows its owner's files, which this node may use, as nobody's. Other numeric ids mean other users there.
   const groups = [...owner.groups].slice(0, 1);
   const principals = new Principals([[owner.name, NOBODY]], groups.map((group) => [group, NOBODY]));
 
-  /** What is mounted at a path, unless it is the tree of that node. */
+  /** The label of another mount at that path, if there is one. */
   function other(path: string, label: string): string | undefined {
     const members = namespace.mounts().find((mount) => mount.path === path)?.members ?? [];
     return members.find((member) => member.label !== label)?.label;

@@ -11,7 +11,7 @@ async function names(tree: Tree, path: string): Promise<string[]> {
   return all.sort();
 }
 
-Deno.test("what a node exports is at /n/NAME, for the owner alone, and the owner's", async () => {
+Deno.test("a node's exports are at /n/NAME, belong to the owner, and are closed to other users", async () => {
   await using there = await alpha();
   await using here = await beta();
   const { owner, peers } = here;
@@ -54,7 +54,7 @@ Deno.test("a node that is away is listed, and nothing else waits for it", async 
   assertTook(performance.now() - start, 3000, "reading a file of a node that is away");
 });
 
-Deno.test("what lux9.yaml mounts at /n/NAME stays, and is told of", async () => {
+Deno.test("a mount of lux9.yaml at /n/NAME stays, and is reported", async () => {
   await using here = await beta();
   const { peers, namespace, hidden, owner } = here;
   await namespace.mount(mem(owned) as FileServer<object>, "/n/alpha", call, { label: "tcp!desk!564" });

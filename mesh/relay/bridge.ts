@@ -70,7 +70,7 @@ export function bridge(stream: Stream): MessagePort {
       acknowledge();
     }
   };
-  // The other end may have closed before anybody listened.
+  // The other end may have closed before these listeners were added.
   if (stream.readableEnded) end();
   return port2;
 }

@@ -8,7 +8,7 @@ import { WINDOW_BYTES } from "./messages.ts";
 /** A stream of the main isolate as a connection of libp2p. */
 export class CarriedConnection extends AbstractMultiaddrConnection {
   #unconsumed = 0;
-  /** Bytes that came while libp2p did not want any; the other isolate is told of them when it does. */
+  /** Bytes that arrived while libp2p was paused. They are acknowledged to the main isolate when it resumes. */
   #held = 0;
   #isPaused = false;
 

@@ -13,7 +13,7 @@ import { createPrivateKey } from "node:crypto";
 import { bridge } from "./bridge.ts";
 import { CarriedConnection } from "./carried_connection.ts";
 
-/** Streams between two members, whichever way they take. What they are for is said on them. */
+/** The libp2p protocol of relayed streams. Each names its kind in its first bytes. */
 const PROTOCOL = "/lux9/stream/1";
 const STREAMS_MAX = 1024;
 const MEMBERS_MAX = 1000;
@@ -22,7 +22,7 @@ const UPGRADE_MS = 15_000;
 const CONNECT_MS = 10_000;
 const SECOND_MS = 2000;
 const KNOWN_MS = 3000;
-/** Connections are carried, so that addresses say nothing; libp2p wants one. */
+/** A placeholder: libp2p needs an address, but its connections are streams that the main isolate has opened. */
 const NOWHERE = "/ip4/127.0.0.1/tcp/1";
 
 interface Inner {
@@ -32,11 +32,11 @@ interface Inner {
 }
 
 /**
- * libp2p with circuits as its only transport. What it runs on are streams whose other end has proven its key already, so no
- * stranger ever speaks to it, and these are not encrypted twice; circuits are, from one end to the other.
+ * libp2p with circuits as its only transport. It runs on streams whose other end has already proven its key, so no stranger
+ * reaches it, and it does not encrypt those streams again. Circuits are encrypted from end to end.
  */
 export class Libp2pNode {
-  /** By key: when libp2p has agreed with the other end on how to use the stream that it was given. */
+  /** By key: resolves when libp2p has upgraded the stream to a connection. */
   readonly #carried = new Map<string, Promise<unknown>>();
   readonly #reserved = new Set<string>();
   #reserving: Promise<void> = Promise.resolve();
@@ -59,7 +59,7 @@ export class Libp2pNode {
       connectionEncrypters: [noise()],
       // The default of 16 MiB a stream makes small things wait behind bulk.
       streamMuxers: [yamux({ streamOptions: { maxStreamWindowSize: 1024 * 1024 } })],
-      // Whoever carries the connection knows whether the other end is there.
+      // The members' own heartbeat detects a dead connection.
       connectionMonitor: { enabled: false },
       // The defaults are for strangers: 5 connections a second from one host, 10 at a time.
       connectionManager: {
@@ -77,7 +77,7 @@ export class Libp2pNode {
           maxOutboundHopStreams: STREAMS_MAX,
           maxOutboundStopStreams: STREAMS_MAX,
         }),
-        // A service is handed what libp2p is made of; what this one returns is never used.
+        // A service is the only way to get at libp2p's components. Its result is not used.
         inner: (components: Inner) => {
           inner = components;
           return {};
@@ -98,7 +98,7 @@ export class Libp2pNode {
       remoteAddr: addressOf(remotePeer),
       direction: isDialler ? "outbound" : "inbound",
       log: this.inner.logger.forComponent("lux9:carried"),
-      // Who is there is known by the heartbeat between the members.
+      // The members' own heartbeat detects an inactive connection.
       inactivityTimeout: 2 ** 31 - 1,
     });
     const options = {
@@ -153,8 +153,8 @@ export class Libp2pNode {
   }
 
   /**
-   * The connection that there is. Where two dial each other at once, libp2p ends both connections: so the greater key gives the
-   * other one some time to dial.
+   * The existing connection, if any. If two nodes dial each other at once, libp2p closes both connections, so the higher key
+   * waits a while for the lower one to dial.
    */
   async #connected(peer: PeerId): Promise<Connection | undefined> {
     const isSecond = keyOf(this.libp2p.peerId) > keyOf(peer);

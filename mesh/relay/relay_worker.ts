@@ -14,7 +14,7 @@ export interface RelayOptions {
   onFail(reason: string): void;
 }
 
-/** What the Worker has not done within this time, it never will, ms. */
+/** The timeout of a request to the Worker. */
 const ANSWER_MS = 20_000;
 
 /** The supervised Worker with libp2p, as the main isolate sees it. It starts when it is first used. */
@@ -47,12 +47,12 @@ export class RelayWorker {
     return true;
   }
 
-  /** Lets others reach this node through `relay`, to whom a stream is carried. Throws EHOSTUNREACH where it does not. */
+  /** Lets others reach this node through `relay`, whose stream was given to `carry`. Throws EHOSTUNREACH if it refuses. */
   async reserve(relay: Key): Promise<void> {
     await this.#ask((id) => ({ type: "reserve", id, relay }));
   }
 
-  /** Opens a stream to `key` through `relay`. libp2p proves the key. Throws EHOSTUNREACH where that is no way. */
+  /** Opens a stream to `key` through `relay`. libp2p proves the key. Throws EHOSTUNREACH if that route fails. */
   async connect(relay: Key, key: Key, signal?: AbortSignal): Promise<PortStream> {
     const asked = this.#ask((id) => ({ type: "connect", id, relay, key }));
     const aborted = Promise.withResolvers<never>();

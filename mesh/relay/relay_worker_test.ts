@@ -74,7 +74,7 @@ Deno.test("RelayWorker: two members reach each other through a third one, and kn
   assertTook(performance.now() - start, 2000, "5 MiB");
   assertBytes(got, sent);
 
-  // The connection to the relay goes, and comes again. That a member has gone, whoever uses this finds out by its heartbeat.
+  // The connection to the relay is lost and made again. In a node, the heartbeat would detect the loss.
   cable.close();
   await assert.rejects(a.worker.connect(relay.key, b.key), /No way/);
   join(b, relay);

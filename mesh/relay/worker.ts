@@ -1,4 +1,4 @@
-/** The Worker's entry: it does what the main isolate asks for, one libp2p node for the life of the Worker. */
+/** The relay Worker's entry: it serves the main isolate's requests with one libp2p node. */
 import { surviveAbandonedPromises } from "../../os/mod.ts";
 import { reasonOf } from "../../os/mod.ts";
 import { supervised } from "../../supervisor/mod.ts";

@@ -5,10 +5,11 @@ import { bits, certificatePem, sequence, tlv } from "../../signing/mod.ts";
 export const SERVER_NAME = "member.lux9.invalid";
 
 /**
- * An X.509 certificate (RFC 5280) of an Ed25519 key, `CN=<key>`, signed by itself.
+ * A self-signed X.509 certificate (RFC 5280) of an Ed25519 key, `CN=<key>`.
  *
- * Whoever expects a key makes the trust anchor from it, with an empty signature: a verifier takes the anchor's name and key,
- * and looks at nothing else of it. So no certificate has to be sent around. The dates say nothing, as membership does.
+ * A client makes the trust anchor from the key that it expects, with an empty signature: a verifier uses only an anchor's
+ * name and key. So no certificates have to be distributed. The dates never expire, because membership decides who is
+ * trusted.
  */
 export function certificate(key: string, sign: (bytes: Uint8Array) => Uint8Array = noSignature): string {
   const name = sequence(tlv(0x31, sequence(COMMON_NAME, tlv(0x0c, Buffer.from(key)))));

@@ -11,16 +11,16 @@ import type { Key } from "../member/mod.ts";
 export type TcpAddress = Address & { net: "tcp" };
 
 /**
- * How long to wait for an answer of the host itself, ms. TCP asks again after 1, 3 and 7 s: whoever is back later than 3 s
- * is found sooner by another attempt.
+ * The timeout of the TCP connect. TCP retransmits after 1, 3 and 7 s, so beyond 3 s a new attempt finds a returning host
+ * sooner.
  */
 const CONNECT_MS = 3500;
 
 /**
- * A direct stream to whoever holds `key` at this address.
+ * Opens a direct stream to the holder of `key` at this address.
  *
- * Throws EACCES where another key answers or this node is let in no more, EPROTO for another version of the protocol,
- * EHOSTUNREACH where nobody answers, and the reason of `signal`.
+ * Throws EACCES if another key answers or this node is refused, EPROTO for another version of the protocol, EHOSTUNREACH if
+ * nothing answers, and the reason of `signal`.
  */
 export async function dialDirect(
   identity: Identity,
@@ -49,7 +49,7 @@ export async function dialDirect(
   }
 }
 
-/** The handshake itself comes later: here only who must be at the other end is settled. */
+/** Connects, and fixes the key that the other end must prove. The handshake follows later. */
 async function startTls(
   { host, port }: TcpAddress,
   text: string,

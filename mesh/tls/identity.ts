@@ -2,14 +2,14 @@ import { type Signer, signerOf } from "../member/mod.ts";
 import { certificate } from "./certificate.ts";
 import type { Key } from "../member/mod.ts";
 
-/** Who this node is on its connections. */
+/** This node's key pair and certificate. */
 export class Identity implements Signer {
   readonly key: Key;
-  /** What it shows as a TLS server. */
+  /** Its certificate as a TLS server. */
   readonly certificate: string;
   readonly #signer: Signer;
 
-  /** Takes the member's secret as PEM, which TLS asks for as well. Throws EINVAL where it is no Ed25519 secret. */
+  /** Takes the member's secret as PEM, which TLS needs too. Throws EINVAL if it is no Ed25519 secret. */
   constructor(readonly pem: string) {
     this.#signer = signerOf(pem);
     this.key = this.#signer.key;

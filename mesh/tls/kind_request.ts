@@ -3,8 +3,8 @@ import { ANSWER_HEAD_BYTES, REFUSAL_ERRNO, REFUSALS } from "./proof.ts";
 import { readExactly, writeAll } from "./tls_stream.ts";
 
 /**
- * Says what a stream is for whose two ends are proven already, `length[1] kind[length]`, and waits for the answer. Throws
- * EACCES and the like where the other end refuses.
+ * Names the kind of a stream whose ends are already proven, `length[1] kind[length]`, and waits for the answer. Throws
+ * EACCES or the like if the other end refuses.
  */
 export async function requestKind(stream: Duplex, kind: string): Promise<void> {
   const text = new TextEncoder().encode(kind);
@@ -17,7 +17,7 @@ export async function readKind(stream: Duplex): Promise<string> {
   return new TextDecoder().decode(await readExactly(stream, length));
 }
 
-/** What the other end says to a request, as proof.ts has it. */
+/** Reads the answer to a request, in the format of proof.ts, and throws a refusal. */
 export async function readAnswer(stream: Duplex, kind: string): Promise<void> {
   const [code, reasonBytes] = await readExactly(stream, ANSWER_HEAD_BYTES);
   await readExactly(stream, reasonBytes);

@@ -17,11 +17,11 @@ import { tuneSocket } from "./sockets.ts";
 import { readExactly, TlsStream, writeAll } from "./tls_stream.ts";
 import type { Key } from "../member/mod.ts";
 
-/** Somebody was refused, or something failed that nobody waits for. */
+/** A refused connection, or a failure in the background. */
 export interface ListenReport {
-  /** One sentence. Text of others in it is escaped. */
+  /** One sentence, with any peer's text escaped. */
   readonly message: string;
-  /** Whom it is about, where that is proven. */
+  /** The key that it concerns, if that is proven. */
   readonly key?: Key;
   /** Where it came from: `tcp!host!port`. */
   readonly address?: string;
@@ -29,16 +29,16 @@ export interface ListenReport {
 
 export interface ListenOptions {
   readonly identity: Identity;
-  /** How long a connection has to prove itself, ms. */
+  /** How long a connection has to prove its key. */
   readonly proofMs: number;
   readonly lobby: Lobby;
-  /** Decides on who has proven `key`. Nothing else is ever asked about strangers. */
+  /** Accepts or refuses a stream. Called only after the client has proven `key`. */
   judge(key: Key, kind: string): Refusal | undefined;
   take(key: Key, kind: string, stream: TlsStream): void;
   report(report: ListenReport): void;
 }
 
-/** How long to wait after an accept that failed, as it does where there are no more descriptors, ms. */
+/** The pause after a failed accept, as when descriptors have run out. */
 const REST_MS = 100;
 
 /** A port at which members connect. */
@@ -93,7 +93,7 @@ export class Listener {
     const leave = this.options.lobby.enter(hostname, () => stream.close());
     if (!leave) return stream.close();
     const late = setTimeout(() => stream.close(), this.options.proofMs);
-    // A flood of connections is no flood of reports: who has proven nothing is not told of.
+    // Connections that prove no key are not reported, or a flood of them would flood the log.
     this.#prove(stream).catch(() => stream.close()).finally(() => {
       clearTimeout(late);
       leave();
@@ -123,7 +123,7 @@ export class Listener {
       return await refuse(stream, refusal);
     }
     await writeAll(stream, answer());
-    // It may have been dropped while the answer left.
+    // The member may have been removed while the answer was sent.
     if (judge(head.key, kind)) stream.close();
     else take(head.key, kind, stream);
   }

@@ -1,4 +1,4 @@
-/** What a listener makes of those who are no members, or behave as none. */
+/** How a listener treats non-members and misbehaving clients. */
 import assert from "node:assert/strict";
 import { fileURLToPath } from "node:url";
 import { amount } from "../../tests/amount.ts";
@@ -24,7 +24,7 @@ interface Door extends AsyncDisposable {
   knock(): Promise<TlsStream>;
 }
 
-/** Lets in whoever has proven any key. */
+/** A listener that accepts any proven key. */
 function openDoor(proofMs = 30_000): Door {
   const identity = new Identity(newSecretKey());
   const lobby = new Lobby({ total: 8, perHost: 4 });
@@ -131,7 +131,7 @@ Deno.test("Listener: hangs up on malformed, cut off and huge first messages, and
   assert.equal(door.taken.length, 1);
 });
 
-Deno.test("Listener: who proves nothing has little time, and few such connections", async () => {
+Deno.test("Listener: unproven connections are limited in time and number", async () => {
   await using door = openDoor(PROOF_MS);
   const start = performance.now();
   const silent = await Promise.all(Array.from({ length: 20 }, () =>

@@ -1,4 +1,4 @@
-/** Connections that have proven nothing yet: each costs some memory and a descriptor until its time is up. */
+/** Limits for connections that have proven no key yet: each costs memory and a descriptor until its timeout. */
 export interface LobbyLimits {
   readonly total: number;
   readonly perHost: number;
@@ -10,8 +10,8 @@ interface Guest {
 }
 
 /**
- * Bounds how many connections are being proven. A host that has its share of them is turned away; where all places are
- * taken, the oldest one goes, as whoever means it is done within moments.
+ * Bounds the connections that are still proving their key. A host at its limit is turned away. At the total limit the oldest
+ * connection is closed, since an honest client finishes within moments.
  */
 export class Lobby {
   readonly #guests = new Set<Guest>();
@@ -23,7 +23,7 @@ export class Lobby {
     return this.#guests.size;
   }
 
-  /** Returns what to call when the connection is proven or gone; undefined where it is turned away. */
+  /** Returns the function to call when the connection is proven or closed; undefined if it is turned away. */
   enter(address: string, close: () => void): (() => void) | undefined {
     const host = hostOf(address);
     if ((this.#perHost.get(host) ?? 0) >= this.limits.perHost) return undefined;
@@ -50,7 +50,7 @@ export class Lobby {
   }
 }
 
-/** One customer has a whole /64 of IPv6, so that is one host here. */
+/** One customer has a whole /64 of IPv6, so that counts as one host. */
 function hostOf(address: string): string {
   if (!address.includes(":") || address.includes(".")) return address;
   const [head, tail] = address.replace(/%.*/, "").split("::");

@@ -11,7 +11,7 @@ import type { Key } from "../member/mod.ts";
  *     client  "lux9" version[1] key[32] signature[64] length[1] kind[length]
  *     server  answer[1] length[1] reason[length]         answer 0 is yes
  *
- * The signature is over the server's key, its nonce, the client's key and the kind. So it is of no use to whoever sees it: not
+ * The signature is over the server's key, its nonce, the client's key and the kind. So it cannot be replayed: not
  * for another server, which has another key, nor for another connection, which has another nonce.
  */
 export const VERSION = 1;
@@ -28,7 +28,7 @@ export function greeting(nonce: Uint8Array): Uint8Array {
   return Buffer.concat([MAGIC, Buffer.of(VERSION), nonce]);
 }
 
-/** The version and nonce, or undefined for what is no greeting. */
+/** The version and nonce; undefined for an invalid greeting. */
 export function readGreeting(bytes: Uint8Array): { version: number; nonce: Uint8Array } | undefined {
   if (bytes.length !== GREETING_BYTES || !MAGIC.equals(bytes.subarray(0, 4))) return undefined;
   return { version: bytes[4], nonce: bytes.slice(5) };
@@ -51,7 +51,7 @@ export interface ProofHead {
   readonly kindBytes: number;
 }
 
-/** Undefined for what is no proof; the kind follows. */
+/** Undefined for an invalid proof. The kind follows the head. */
 export function readProofHead(bytes: Uint8Array): ProofHead | undefined {
   if (bytes.length !== PROOF_HEAD_BYTES || !MAGIC.equals(bytes.subarray(0, 4))) return undefined;
   const kindBytes = bytes[PROOF_HEAD_BYTES - 1];
@@ -60,7 +60,7 @@ export function readProofHead(bytes: Uint8Array): ProofHead | undefined {
   return { version: bytes[4], key, signature: bytes.slice(37, 101), kindBytes };
 }
 
-/** Whether the client holds the key that it names, and says so to this server, now and for this kind. */
+/** Whether the client holds the key that it names, and signed for this server, nonce and kind. */
 export function isProven(server: Key, nonce: Uint8Array, head: ProofHead, kind: Uint8Array): boolean {
   return isSignedBy(head.key, signedBytes(server, nonce, head.key, kind), head.signature);
 }

@@ -1,7 +1,7 @@
 import { c, duplicateSocket, setSocketOption, SHUT_RDWR, SOCKET_OPTION } from "../../os/libc/mod.ts";
 
 const OPTIONS = [
-  // Else a handshake takes 44 ms instead of 1, and so does every second reply that meets no request.
+  // Without it a handshake takes 44 ms instead of 1, and so does a second write that no request precedes.
   [SOCKET_OPTION.TCP_NODELAY, 1],
   // In seconds. A router would forget an idle stream, and neither end would notice.
   [SOCKET_OPTION.SO_KEEPALIVE, 1],

@@ -1,6 +1,6 @@
 import type { Duplex } from "../../9p/mod.ts";
 
-/** Bytes that are taken at once. */
+/** The size of the copy buffer. */
 const CHUNK_BYTES = 256 * 1024;
 
 /** Carries bytes both ways until either end closes; then both are closed. */

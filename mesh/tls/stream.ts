@@ -1,7 +1,7 @@
 import type { Duplex } from "../../9p/mod.ts";
 import type { Subscribers } from "../../os/mod.ts";
 
-/** A stream to a proven key, whichever way it takes. */
+/** A stream to a proven key, direct or relayed. */
 export interface MemberStream extends Duplex {
   /** The other end's address, `tcp!host!port`, or "relayed". */
   readonly address: string;

@@ -11,7 +11,7 @@ export function trustNoAuthority(): void {
   isPinned = true;
   const before = SETTINGS.map((name) => [name, Deno.env.get(name)] as const);
   for (const [name] of before) Deno.env.delete(name);
-  // A list without a store in it.
+  // An empty list of stores.
   Deno.env.set("DENO_TLS_CA_STORE", ",");
   try {
     Deno.createHttpClient({}).close();

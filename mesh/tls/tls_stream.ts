@@ -4,7 +4,7 @@ import { NineError, reasonOf } from "../../os/mod.ts";
 import { hangUp } from "./sockets.ts";
 import type { MemberStream } from "./stream.ts";
 
-/** A direct stream. It ends with null however the other end went: what may be missing, the protocol in it knows. */
+/** A direct stream. `read` returns null however the connection ended: the protocol on top detects truncation. */
 export class TlsStream implements MemberStream {
   readonly isRelayed = false;
   heardAt = performance.now();
@@ -18,7 +18,7 @@ export class TlsStream implements MemberStream {
     this.#ends = [conn.localAddr, conn.remoteAddr];
   }
 
-  /** Must be called first. Throws where the other end does not hold the key that it should. */
+  /** Must be called first. Throws if the other end does not hold the expected key. */
   async handshake(): Promise<void> {
     await this.conn.handshake();
     this.#isEstablished = true;
@@ -55,13 +55,13 @@ export class TlsStream implements MemberStream {
     this.#isClosed = true;
     try {
       this.conn.close();
-    } catch { /* The runtime was faster. */ }
+    } catch { /* Deno has closed it already. */ }
     if (!this.#isEstablished) hangUp(...this.#ends);
     this.closed.emit();
   }
 }
 
-/** Reads exactly so many bytes, and nothing of what follows them. Throws ECONNRESET where the other end goes before. */
+/** Reads exactly `count` bytes. Throws ECONNRESET if the stream ends before. */
 export async function readExactly(from: Duplex, count: number): Promise<Uint8Array> {
   const bytes = new Uint8Array(count);
   for (let at = 0; at < count;) {

@@ -3,7 +3,7 @@ import { type Duplex, NineError } from "../../../9p/mod.ts";
 import { readExactly } from "../../tls/mod.ts";
 
 /**
- * What goes over the one stream that two members hold open: `type[1] length[4] body[length]`, the length little-endian.
+ * The frames of a held link: `type[1] length[4] body[length]`, the length little-endian.
  *
  *     Ping   any 8 bytes                Pong   the same
  *     Hint   what `publish` was given   About  where this member and those that it is connected with can be reached, as JSON
@@ -47,7 +47,7 @@ export function heldFrame(type: Held, body: Uint8Array): Uint8Array {
   return frame;
 }
 
-/** Throws EPROTO for a frame that is none, before anything is allocated for it; ECONNRESET at the end. */
+/** Throws EPROTO for an invalid header, before allocating the body; ECONNRESET at the end of the stream. */
 export async function readHeldFrame(from: Duplex): Promise<HeldFrame> {
   const head = await readExactly(from, HEAD_BYTES);
   const type: Held = head[0];
@@ -67,17 +67,17 @@ const addresses = z.array(z.string().max(300)).max(16);
 export const TWINS_MAX = 16;
 
 const about = z.object({
-  /** Where others may reach the sender. */
+  /** The sender's addresses. */
   addresses,
-  /** The host that the sender sees at the other end: behind a router, the router's. */
+  /** The receiver's host as the sender sees it: behind NAT, the router's. */
   seen: z.string().max(300),
-  /** Whether members who cannot reach each other may do so through the sender. */
+  /** Whether the sender relays. */
   relays: z.boolean(),
-  /** Whom else the sender is directly connected with, and where they are. */
+  /** The other members that the sender is directly connected with, and their addresses. */
   others: z.record(z.string().regex(/^[0-9a-f]{64}$/), addresses),
   /** A random name for the sender's process. The first mesh release sends neither this nor `twins`. */
   run: z.string().max(64).optional(),
-  /** Members of whom the sender sees two runs at once. */
+  /** The members of which the sender sees two runs at once. */
   twins: z.array(z.string().max(64)).max(TWINS_MAX).optional(),
 });
 
@@ -87,7 +87,7 @@ export function writeJson(value: unknown): Uint8Array {
   return new TextEncoder().encode(JSON.stringify(value));
 }
 
-/** Throws EPROTO for what does not say it. Fields that a later version adds are left out. */
+/** Throws EPROTO for an invalid body. Fields of later versions are dropped. */
 export function readAbout(bytes: Uint8Array): About {
   return readJson(about, bytes);
 }

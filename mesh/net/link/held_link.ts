@@ -15,29 +15,29 @@ import {
 export interface HeldLinkOptions {
   onHint(bytes: Uint8Array): void;
   onAbout(about: About): void;
-  /** The ping that left at that time is answered. */
+  /** Called when the ping that left at that time is answered. */
   onPong?(sentAt: number): void;
-  /** Says at which of these addresses, which are the other end's, this node reaches it. */
+  /** Returns those of the other end's addresses at which this node reaches it. */
   onTry(addresses: readonly string[]): Promise<string[]>;
-  /** Opens a stream that the other end asks for. What it throws is told there. */
+  /** Dials back for the other end. An exception is sent there as a `Decline`. */
   onCall(id: string, kind: string): Promise<void>;
   onDecline(id: string, reason: string): void;
   /** Called once, with the reason. */
   onEnd(reason: string): void;
 }
 
-/** Frames that wait for a slow member; of more, the oldest hint is dropped. */
+/** The most frames that wait for a slow member. Beyond it, the oldest hint is dropped. */
 const QUEUE_MAX = 64;
-/** Streams that this node opens at once because the other end has asked for them. */
+/** The most concurrent call-backs for one member. */
 const ANSWERING_MAX = 32;
-/** Frames that are taken of one member within a second; the others wait where they are. */
+/** The rate limit for reading one member's frames. */
 const FRAMES_A_SECOND = 500;
 
-/** The stream that two members hold open: it tells that the other one is there, and carries hints. */
+/** The stream that two members hold open. It carries heartbeats, addresses and hints. */
 export class HeldLink {
   readonly startedAt = performance.now();
   latencyMs: number | undefined;
-  /** What the other end has said of itself. */
+  /** The other end's latest `About`. */
   about: About | undefined;
   readonly #queue: { type: Held; frame: Uint8Array }[] = [];
   #told = "";
@@ -64,7 +64,7 @@ export class HeldLink {
     this.#send(Held.Hint, bytes);
   }
 
-  /** Nothing is sent where the other end has been told the same before. */
+  /** Sends this node's `About`, unless it is unchanged. */
   tell(about: About): void {
     const text = JSON.stringify(about);
     if (text === this.#told) return;
@@ -79,7 +79,7 @@ export class HeldLink {
     this.#send(Held.Call, writeCall(id, kind));
   }
 
-  /** Asks at which of these addresses the other end reaches this node. None where it does not answer in time. */
+  /** Asks at which of these addresses the other end reaches this node. Returns none if it does not answer in time. */
   async askReached(addresses: readonly string[], maxMs: number): Promise<string[]> {
     const reached = this.#reached ??= Promise.withResolvers<string[]>();
     this.#send(Held.Try, writeJson(addresses));
@@ -144,7 +144,7 @@ export class HeldLink {
     else if (body.length === 8) {
       const sentAt = new DataView(body.buffer).getFloat64(0, true);
       const latencyMs = performance.now() - sentAt;
-      // Only a number of this end's own clock makes sense here.
+      // A pong must echo a recent time of this end's clock.
       if (!(latencyMs >= 0 && latencyMs < 60_000)) return;
       this.latencyMs = latencyMs;
       this.options.onPong?.(sentAt);
@@ -161,7 +161,7 @@ export class HeldLink {
     }
   }
 
-  /** One list at a time: what a member makes this node dial is bounded. */
+  /** One list at a time, to bound how much a member can make this node dial. */
   async #try(addresses: readonly string[]): Promise<void> {
     if (this.#isTrying) return;
     this.#isTrying = true;

@@ -1,4 +1,4 @@
-/** What a member may send on the stream that is held, and what it may not. */
+/** Valid and invalid frames on a held link. */
 import assert from "node:assert/strict";
 import { NineError } from "../../../9p/mod.ts";
 import { amount } from "../../../tests/amount.ts";
@@ -23,7 +23,7 @@ function link(): { link: HeldLink; other: PortStream; ends: string[]; asked: str
   return { link, other: new PortStream(port2), ends, asked };
 }
 
-Deno.test("HeldLink: ends where a frame is none, before it allocates anything for it", async () => {
+Deno.test("HeldLink: ends at an invalid header, before allocating the body", async () => {
   const about = { addresses: [], seen: "", relays: true, others: {} };
   const bad: Record<string, Uint8Array> = {
     "4 GiB": new Uint8Array([Held.Hint, 0xff, 0xff, 0xff, 0xff]),
@@ -42,7 +42,7 @@ Deno.test("HeldLink: ends where a frame is none, before it allocates anything fo
   }
 });
 
-Deno.test("HeldLink: whatever comes, it answers or ends", async () => {
+Deno.test("HeldLink: answers or ends on arbitrary input", async () => {
   let seed = 11;
   const random = (below: number) => (seed = seed * 48271 % 0x7fffffff) % below;
   for (let i = 0; i < amount(50, 1000); i++) {
@@ -61,7 +61,7 @@ Deno.test("HeldLink: whatever comes, it answers or ends", async () => {
   }
 });
 
-Deno.test("HeldLink: says why it opens no stream for the other end", async () => {
+Deno.test("HeldLink: says why it does not dial back", async () => {
   const { link: one, other, asked } = link();
   const id = "ab".repeat(16);
   await writeAll(other, heldFrame(Held.Call, new TextEncoder().encode(`${id} 9p`)));

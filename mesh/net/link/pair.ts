@@ -9,7 +9,7 @@ import type { Key, Peer } from "../types.ts";
 export interface PairOptions {
   readonly own: Key;
   readonly beatMs: number;
-  /** Opens the stream that is held; directly, or any way there is. */
+  /** Opens the link: only directly, or by any route. */
   dial(signal: AbortSignal, onlyDirect: boolean): Promise<MemberStream>;
   about(pair: Pair): About;
   onHint(bytes: Uint8Array): void;
@@ -25,28 +25,29 @@ const SILENT_BEATS = 3;
 /** A link may be silent for so many beats while other streams move: its pings may wait behind their bytes. */
 const CROWDED_BEATS = 20;
 const SPARES_MAX = 4;
-/** A link that held for so long was a good one: when it ends, it is made again at once, ms. */
+/** A link that lasted this long is redialled without back-off when it ends. */
 const GOOD_MS = 5000;
 
 /**
- * A member and what connects this node with it: one link that is held, and the streams that are in use.
+ * The connection to one member: one held link, and the streams that are in use.
  *
- * 1. While there is no link, it is dialled for ever. While it is relayed, a direct way is looked for.
- * 2. Of two links at once, both ends keep the one that the lesser key has dialled; of two by the same end, the newer one.
- * 3. When nothing has come on any stream for three beats, all of them end. A link that alone is silent ends after 20.
- * 4. Whatever ended a link, as a router's new address, may have ended the other streams without a word. Those on which nothing comes
- *    for three more beats end, even if there is a new link by then.
+ * 1. Without a link, the member is dialled for ever. While the link is relayed, a direct route is tried.
+ * 2. Of two simultaneous links, both ends keep the one that the lower key dialled; of two from the same end, the newer one.
+ * 3. After three beats without a byte on any stream, all streams are closed. If only the link is silent, it is closed after
+ *    20.
+ * 4. The cause of a lost link, such as a router's new address, may have silently broken the other streams too. Those that
+ *    stay silent for three more beats are closed, even if there is a new link by then.
  */
 export class Pair {
   readonly streams = new Set<MemberStream>();
   #link: HeldLink | undefined;
-  /** Links that have lost against `#link`, and end soon. Their bytes say nothing about that one. */
+  /** Links that lost against `#link`, and are closed soon. Their traffic does not count as its heartbeat. */
   readonly #spares = new Set<HeldLink>();
   /** Streams that have outlived a link, and when that ended. */
   readonly #doubted = new WeakMap<MemberStream, number>();
   readonly #twins = new Twins();
   #toldTwins: readonly Key[] = [];
-  /** Who has dialled `#link`. */
+  /** The key that dialled `#link`. */
   #dialler: Key | undefined;
   #since = Date.now();
   #address: string | undefined;
@@ -68,7 +69,7 @@ export class Pair {
     return this.#link;
   }
 
-  /** Whether the member has dialled the link itself, directly: then it can open further streams. */
+  /** Whether the member dialled the link itself, directly, and so can be asked to dial back. */
   get calls(): boolean {
     return this.#link?.isRelayed === false && this.#dialler === this.key;
   }
@@ -78,7 +79,10 @@ export class Pair {
     return this.#twins.areSeen(performance.now());
   }
 
-  /** Keys that the member says have twins. A twin's own link keeps breaking, so this outlasts the link for a while. */
+  /**
+   * The keys that the member reports as having twins. A twin's own link keeps breaking, so this outlasts the link for a
+   * while.
+   */
   get toldTwins(): readonly Key[] {
     return this.#link || performance.now() - this.#lostAt < GOOD_MS ? this.#toldTwins : [];
   }
@@ -102,7 +106,7 @@ export class Pair {
     if (!this.#dialling) this.#schedule();
   }
 
-  /** Takes a link that the other end has dialled, or this one. */
+  /** Takes a link that either end has dialled. */
   adopt(stream: MemberStream, dialler: Key): void {
     const before = this.#link;
     const link = this.#linkOn(stream);
@@ -126,7 +130,7 @@ export class Pair {
   beat(): void {
     const now = performance.now();
     const deadMs = SILENT_BEATS * this.options.beatMs;
-    // Whoever had no processor for a while has not read what came: silence counts from now.
+    // A process that was not scheduled for a while has not read its sockets, so silence counts from now.
     if (now - this.#beatAt > 2 * this.options.beatMs) this.#awakeAt = now;
     this.#beatAt = now;
     this.#closeStreams((stream) => {
@@ -134,11 +138,11 @@ export class Pair {
       return stream.heardAt <= doubtedAt && now - Math.max(doubtedAt, this.#awakeAt) > deadMs;
     });
     if (!this.#link) {
-      // What is left of a connection that has gone would wait for minutes.
+      // The streams of a lost connection would otherwise hang for minutes.
       if (now - this.#lostAt > deadMs) this.#closeStreams((stream) => now - stream.heardAt > deadMs);
       return;
     }
-    // Whoever uses a detour connects anew, and finds the direct way.
+    // Idle relayed streams are closed, so that their users reconnect by the direct route.
     if (!this.#link.isRelayed) {
       this.#closeStreams((stream) => stream.isRelayed && now - stream.heardAt > this.options.beatMs);
     }
@@ -151,7 +155,7 @@ export class Pair {
     this.#link.ping();
   }
 
-  /** Ends all there is between the two; it is dialled again. */
+  /** Closes the link and all streams. The member is dialled again. */
   cut(reason: string): void {
     for (const link of [this.#link, ...this.#spares]) link?.close(reason);
     this.#closeStreams(() => true);
@@ -188,7 +192,7 @@ export class Pair {
     link.tell(this.options.about(this));
   }
 
-  /** Of two links: the other end may not have the better one yet, and would take this member for away. */
+  /** The losing link is closed after a beat: the other end may not have the better one yet, and would consider this node away. */
   #closeLater(link: HeldLink): void {
     if (this.#spares.size >= SPARES_MAX) return link.close("There is a better link");
     this.#spares.add(link);

@@ -1,4 +1,4 @@
-/** How two members keep at it: links that end, hang or come twice. */
+/** How two members stay connected when links end, hang or are duplicated. */
 import assert from "node:assert/strict";
 import { parseAddress } from "../../../9p/mod.ts";
 import { Subscribers } from "../../../os/mod.ts";
@@ -14,7 +14,7 @@ const BEAT_MS = 50;
 const portOf = (net: Net) => (parseAddress(net.addresses()[0]) as { port: number }).port;
 const wayTo = (net: Net, other: Net) => net.peers().find(({ key }) => key === other.key)?.way;
 
-Deno.test("members are connected without being asked, once, and tell each other of the third", async () => {
+Deno.test("members connect by themselves, once, and tell each other the addresses of a third", async () => {
   const seen: Peer[] = [];
   await using a = await testNet({ beatMs: BEAT_MS, onPeer: (peer) => seen.push(peer) });
   await using b = await testNet({ beatMs: BEAT_MS });
@@ -35,7 +35,7 @@ Deno.test("members are connected without being asked, once, and tell each other 
   assert.equal(seen.filter(({ way }) => way === "direct").length, 2);
 });
 
-Deno.test("hints reach all that are connected, and a member that reads nothing keeps nobody waiting", async () => {
+Deno.test("hints reach all connected members, and one that does not read delays nobody", async () => {
   const heard: string[] = [];
   const onHint = ({ bytes }: { bytes: Uint8Array }) => heard.push(new TextDecoder().decode(bytes));
   // A busy machine is no reason to take a member for away, which would lose hints.
@@ -99,7 +99,7 @@ function silent(isRelayed: boolean): MemberStream {
   return stream;
 }
 
-Deno.test("Pair: the direct way replaces a detour, and who still uses that is moved over when it rests", async () => {
+Deno.test("Pair: a direct link replaces a relayed one, and relayed streams are closed once they are idle", async () => {
   const ways: string[] = [];
   const about = { addresses: [], seen: "", relays: false, others: {} };
   const tried: boolean[] = [];
@@ -128,7 +128,7 @@ Deno.test("Pair: the direct way replaces a detour, and who still uses that is mo
   Object.assign(using, { heardAt: performance.now() - 61_000 });
   pair.beat();
   assert.equal(using.isClosed, true);
-  // A second detour is no better than what there is.
+  // A second relayed link is no better than the current one.
   const late = silent(true);
   pair.adopt(late, "b");
   assert.equal(pair.peer.way, "direct");
@@ -222,7 +222,7 @@ Deno.test("two processes with one key are reported to all members, and to both o
   }
 });
 
-Deno.test("a member that was away is found at its old address, by whoever dials first", async () => {
+Deno.test("a member that was away is found at its old address, whichever side dials first", async () => {
   await using a = await testNet({ beatMs: BEAT_MS });
   const secret = newSecretKey();
   let b = await testNet({ beatMs: BEAT_MS, secret });

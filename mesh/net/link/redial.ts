@@ -2,28 +2,31 @@ import { backOffMs } from "../../../os/mod.ts";
 
 /** What the next attempt to reach a member depends on. */
 export interface Attempts {
-  /** How many have failed in a row. */
+  /** The failed attempts in a row. */
   readonly failures: number;
   /** How long the member has been away, ms. */
   readonly awayMs: number;
-  /** Whether the other one is to dial first, so that two connections at once are rare. */
+  /** Whether the member is to dial first, which makes simultaneous links rare. */
   readonly isSecond: boolean;
-  /** Whether the member is reached through another one meanwhile. */
+  /** Whether the member is reached through a relay meanwhile. */
   readonly isRelayed: boolean;
 }
 
 const FIRST_MS = 250;
 const LONGEST_MS = 30_000;
-/** Whoever was away for a minute is back within 5 s: the wait is at most that part of the time it has been away, or 2 s. */
+/**
+ * The wait is at most 1/32 of the time away, or 2 s if that is more. So a member that was away for a minute is back within 5
+ * s.
+ */
 const AWAY_PART = 32;
 const SHORTLY_MS = 2000;
 const SECOND_MS = 400;
-/** Who has a detour is in no such hurry. */
+/** With a relayed link, looking for a direct one is less urgent. */
 const RELAYED_MS = 1000;
 
 /**
- * How long to wait before the next attempt, ms. It never gives up: after 16 minutes it tries every 15 to 30 s. `random` is
- * from 0 to 1, so that those who lost the same member do not all come back to it at once.
+ * The delay before the next attempt, ms. It never gives up: after 16 minutes it tries every 15 to 30 s. `random`, from 0 to
+ * 1, keeps nodes that lost the same member from dialling it all at once.
  */
 export function redialMs({ failures, awayMs, isSecond, isRelayed }: Attempts, random: number): number {
   if (isRelayed) return backOffMs({ firstMs: RELAYED_MS, lastMs: LONGEST_MS }, Math.max(failures, 1), random);

@@ -3,7 +3,7 @@ import { redialMs } from "./redial.ts";
 
 const away = { failures: 0, awayMs: 3600_000, isSecond: false, isRelayed: false };
 
-Deno.test("redialMs: at once at first, then ever later up to 30 s, and never not at all", () => {
+Deno.test("redialMs: no delay at first, then growing up to 30 s, and never giving up", () => {
   assert.equal(redialMs(away, 0.5), 0);
   assert.ok(redialMs({ ...away, isSecond: true }, 0) > 0);
   let before = 0;
@@ -19,7 +19,7 @@ Deno.test("redialMs: at once at first, then ever later up to 30 s, and never not
   assert.ok(redialMs({ ...away, isRelayed: true, failures: 1e9 }, 0) >= 15_000);
 });
 
-Deno.test("redialMs: who was away for a minute is looked for every few seconds", () => {
+Deno.test("redialMs: a member that was away for a minute is dialled every few seconds", () => {
   assert.ok(redialMs({ ...away, awayMs: 60_000, failures: 20 }, 1) <= 2000);
   assert.ok(redialMs({ ...away, awayMs: 5000, failures: 20 }, 1) <= 2000);
 });

@@ -1,6 +1,6 @@
-/** Runs that are remembered of one key. */
+/** The most runs that are remembered for one key. */
 const RUNS_MAX = 8;
-/** Two runs count as twins for so long after both last answered, ms. */
+/** Two runs count as twins for this long after both last answered. */
 const TWINS_MS = 60_000;
 
 /**
