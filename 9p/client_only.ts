@@ -8,5 +8,3 @@ export { isSameFile } from "./identity.ts";
 export { pathOfBytes } from "./name_bytes.ts";
 export { NONUNAME, Principals } from "./principal.ts";
 export { O, Qt, S } from "./qid.ts";
-export { mapConcurrently } from "../lib/slots.ts";
-export { escapeJson, escapeLines, escapeText } from "../lib/escape.ts";
