@@ -1,6 +1,6 @@
 /** The state Worker: the only writer of a volume's database and packs. */
-import { reasonOf } from "../../9p/mod.ts";
 import { supervised } from "../../supervisor/mod.ts";
+import { reasonOf } from "../../os/mod.ts";
 import { realDisk } from "../disk/mod.ts";
 import { DatabaseGuard } from "../guard/mod.ts";
 import { ExclusiveWork, receiving } from "./exclusive_work.ts";
