@@ -2,8 +2,8 @@ import { errnoName, errnoOf, reasonOf, surviveAbandonedPromises } from "../os/mo
 import { Exit, EXITS } from "./exit.ts";
 import { adviseIfFull } from "./full_disk.ts";
 import { warn } from "./output.ts";
-import { plainCall } from "./plain_call.ts";
-import { readArguments } from "./raw_arguments.ts";
+import { plainCall } from "./command_line/plain_call.ts";
+import { readArguments } from "./command_line/raw_arguments.ts";
 import { progress } from "./terminal/mod.ts";
 
 const loadProgram = (): Promise<typeof import("./program.ts")> => import(import.meta.resolve("./program.ts"));

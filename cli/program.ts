@@ -1,5 +1,5 @@
 import { type Command, CommanderError } from "commander";
-import { commandNamed, usualArguments } from "./arguments.ts";
+import { commandNamed, usualArguments } from "./command_line/arguments.ts";
 import { type CommandRow, COMMANDS } from "./commands.ts";
 import { EXITS, exitsText } from "./exit.ts";
 import { HelpfulCommand } from "./terminal/help.ts";

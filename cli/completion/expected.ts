@@ -1,5 +1,5 @@
 import type { Command, Option } from "commander";
-import { usualArguments } from "../arguments.ts";
+import { usualArguments } from "../command_line/arguments.ts";
 import type { Where } from "../reach.ts";
 
 /** Names that only the node knows. */

@@ -35,9 +35,9 @@ const UNIT_CPU_SEC = 0.5;
 const CPU_SEC: Readonly<Record<string, number>> = {
   "9p/client/tree_test.ts": 3,
   "9p/server/locks_test.ts": 3,
-  "cli/arguments_test.ts": 2,
+  "cli/command_line/arguments_test.ts": 2,
   "cli/cli_test.ts": 19,
-  "cli/run_test.ts": 31,
+  "cli/commands/run_test.ts": 31,
   "mesh/member/simulation_test.ts": 2,
   "mesh/net/detours_test.ts": 3,
   "mesh/relay/relay_worker_test.ts": 5,

@@ -1,4 +1,4 @@
-import { pathOfBytes } from "../9p/client_only.ts";
+import { pathOfBytes } from "../../9p/client_only.ts";
 
 const CMDLINE = "/proc/self/cmdline";
 /** The character that Deno substitutes for bytes that are not UTF-8. */

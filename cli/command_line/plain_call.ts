@@ -4,7 +4,7 @@
  */
 import type { Command } from "commander";
 import { commandNamed, type CommandShape, usualArguments } from "./arguments.ts";
-import { COMMANDS } from "./commands.ts";
+import { COMMANDS } from "../commands.ts";
 
 /** Their `define` uses only the methods of `Definition`. plain_call_test.ts compares each with commander. */
 export const PLAIN_COMMANDS = ["cat", "ls", "stat", "tail", "rm", "mkdir", "status"];

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { Command } from "commander";
 import fc from "fast-check";
 import { usualArguments } from "./arguments.ts";
-import { COMMANDS } from "./commands.ts";
+import { COMMANDS } from "../commands.ts";
 import { PLAIN_COMMANDS, plainCall } from "./plain_call.ts";
 
 const WORDS = ["/a", "b", "", "help", "5", "-", "--", "-5", "-V", "-h", "-la", "-rf", "--home=x", "tcp!h!1"];
