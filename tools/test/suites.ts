@@ -268,7 +268,7 @@ const WATCHED: Readonly<Record<string, readonly string[]>> = {
   "state/": ["state/"],
   "tests/configuration/": ["node/", "namespace/", "cli/configuration/"],
   "tests/agreed/": ["mesh/", "cli/agreed/"],
-  "tests/conformance/": ["9p/", "servers/", "namespace/"],
+  "tests/conformance/": ["9p/", "lib/", "os/libc/", "servers/", "namespace/"],
   "tests/damage/": ["state/"],
   "tests/docs/": ["docs/", "README.md", "cli/"],
   "tests/fuzz/": ["9p/", "servers/"],
@@ -281,8 +281,8 @@ const WATCHED: Readonly<Record<string, readonly string[]>> = {
     "cli/completion/",
     "tools/package/",
   ],
-  "tests/interop/": ["9p/", "servers/", "cli/mount/"],
-  "tests/interop/fuse/": ["faces/fuse/", "cli/in_place/"],
+  "tests/interop/": ["9p/", "os/libc/", "servers/", "cli/mount/"],
+  "tests/interop/fuse/": ["faces/fuse/", "os/libc/", "cli/in_place/"],
   "tests/mcp/": ["faces/mcp/", "faces/files/", "cli/commands/mcp/"],
   "tests/mesh/": ["mesh/", "node/mesh/"],
   "tests/page/": ["faces/page/", "faces/api/"],
@@ -296,7 +296,7 @@ const WATCHED: Readonly<Record<string, readonly string[]>> = {
 };
 
 /** Tests here call no program that `.ci/run` installs, so they run while it installs. */
-const SELF_CONTAINED = ["9p/", "mesh/", "namespace/", "node/", "policies/", "signing/", "state/"];
+const SELF_CONTAINED = ["9p/", "lib/", "mesh/", "namespace/", "node/", "policies/", "signing/", "state/"];
 
 export function cpuSecOf(file: string): number {
   const places = Object.keys(CPU_SEC).filter((place) => file.startsWith(place));
