@@ -216,7 +216,7 @@ export function serve(tree: Tree, guard: Guard, sight: Sight, events: Events): F
     }
   }
   /** The node whose permissions apply to operations on this handle. */
-  function whatIsOpen(node: Node, handle: Handle | undefined): Node {
+  function openedNode(node: Node, handle: Handle | undefined): Node {
     const opened = handle && tree.backing(node, handle);
     return opened ? opened.mount.node(opened.inner) : node;
   }
@@ -233,7 +233,7 @@ export function serve(tree: Tree, guard: Guard, sight: Sight, events: Events): F
     getattr: (node, handle, call) => tree.getattr(node, handle, call),
 
     setattr: (node, wanted, handle, call) =>
-      then(guard.setattr(whatIsOpen(node, handle), wanted, handle?.writes ?? false, call), (change) => {
+      then(guard.setattr(openedNode(node, handle), wanted, handle?.writes ?? false, call), (change) => {
         const { mount, inner } = tree.file(node, handle);
         if (!mount.server.setattr) throw new NineError("EROFS", "The file server cannot change attributes");
         return afterwards(

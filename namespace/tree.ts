@@ -139,7 +139,7 @@ export class Tree {
    * The child of that name, or ENOENT. `ask` checks each member before the lookup. A refused member is
    * skipped, and its error is thrown only if no other member has the name.
    */
-  walk(dir: Node, name: string, call: Call, ask: Ask = NOBODY_ASKS): Later<Node> {
+  walk(dir: Node, name: string, call: Call, ask: Ask = NO_CHECK): Later<Node> {
     if (!dir.point) return this.#walkMember(dir, name, call, ask);
     const child = dir.point.children.get(name);
     const members = this.members(dir);
@@ -147,7 +147,7 @@ export class Tree {
     if (child.members.length > 0) return then(passing(members, ask), () => child.node);
     // An intermediate point keeps showing the directory that it covers, the same for every user.
     return then(
-      this.ifThere(() => this.#walkMembers(dir, name, members, call, NOBODY_ASKS, 0)),
+      this.ifThere(() => this.#walkMembers(dir, name, members, call, NO_CHECK, 0)),
       (found) => {
         child.underlying = found as Backing | undefined;
         const asked = found ? [this.holder(found)] : members;
@@ -261,7 +261,7 @@ export class Tree {
 }
 
 const utf8 = new TextEncoder();
-const NOBODY_ASKS = (): void => {};
+const NO_CHECK = (): void => {};
 
 /** The names in an absolute path. */
 export function namesOf(path: string): string[] {

@@ -29,7 +29,7 @@ interface Pattern<T> {
 }
 
 /** Patterns for one name. They are indexed by their literal start or end, so that a name is tried against few. */
-export class Patterns<T> {
+export class GlobIndex<T> {
   /** By the length of the start, or the negated length of the end; then by that text. */
   readonly #byAffix = new Map<number, Map<string, Pattern<T>[]>>();
 

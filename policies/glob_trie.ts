@@ -1,12 +1,12 @@
-import { literalOf, Patterns, splitPath } from "./glob.ts";
+import { GlobIndex, literalOf, splitPath } from "./glob.ts";
 import type { Rule } from "./rule.ts";
 
 /** A node in the trie of all globs: a state of a nondeterministic automaton over names. */
-export class Branch {
-  readonly literals = new Map<string, Branch>();
-  patterns: Patterns<Branch> | undefined;
+export class TrieNode {
+  readonly literals = new Map<string, TrieNode>();
+  patterns: GlobIndex<TrieNode> | undefined;
   /** The branch for `**`, which is entered without a name. */
-  deep: Branch | undefined;
+  deep: TrieNode | undefined;
   /** The rules with a glob that ends here, and those with a glob that goes on. */
   readonly ending: Rule[] = [];
   readonly passing: Rule[] = [];
@@ -16,20 +16,20 @@ export class Branch {
 }
 
 /** The root of the trie. Every glob gets `**` at its end, since a rule covers all that is below. */
-export function globTrie(rules: readonly Rule[]): Branch {
-  const root = new Branch(0, false);
-  const branches = new Map<string, Branch>();
+export function globTrie(rules: readonly Rule[]): TrieNode {
+  const root = new TrieNode(0, false);
+  const branches = new Map<string, TrieNode>();
 
-  function child(parent: Branch, pattern: string): Branch {
+  function child(parent: TrieNode, pattern: string): TrieNode {
     if (pattern === "**" && parent.stays) return parent;
     const literal = literalOf(pattern);
     const key = `${parent.id}/${literal ?? `/${pattern}`}`;
     let branch = branches.get(key);
     if (branch !== undefined) return branch;
-    branches.set(key, branch = new Branch(branches.size + 1, pattern === "**"));
+    branches.set(key, branch = new TrieNode(branches.size + 1, pattern === "**"));
     if (branch.stays) parent.deep = branch;
     else if (literal !== undefined) parent.literals.set(literal, branch);
-    else (parent.patterns ??= new Patterns()).add(pattern, branch);
+    else (parent.patterns ??= new GlobIndex()).add(pattern, branch);
     return branch;
   }
 

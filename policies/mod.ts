@@ -4,7 +4,7 @@
  * @module
  */
 export { type Export, isLog, isOnTheWay, namesOnTheWay } from "./exported.ts";
-export { literalOf, Patterns, sampleOf, splitPath, stemOf } from "./glob.ts";
+export { GlobIndex, literalOf, sampleOf, splitPath, stemOf } from "./glob.ts";
 export { may } from "./may.ts";
 export { Policy } from "./policy.ts";
 export { Access, accessAt, eventInScopes } from "./scopes.ts";

@@ -1,4 +1,4 @@
-import { type Branch, globTrie } from "./glob_trie.ts";
+import { globTrie, type TrieNode } from "./glob_trie.ts";
 import { Position, Zone, zoneOf } from "./position.ts";
 import type { Roles, Rule } from "./rule.ts";
 
@@ -11,7 +11,7 @@ const AGREED_CONTROL = ["agreed", "dag", "log", "mesh", "policies", "quota", "sy
 
 /** Rules compiled to an automaton over the names of a path. Its states are built when a path first reaches them. */
 export class Policy {
-  readonly #trie: Branch;
+  readonly #trie: TrieNode;
   readonly #positions = new Map<string, Position>();
   #root: Position;
   /** The start of each step that is remembered. */
@@ -52,7 +52,7 @@ export class Policy {
   #step(from: Position, name: string): Position {
     // A rule for "é" holds however the accent is encoded.
     const normal = /[^ -~]/.test(name) ? name.normalize() : name;
-    const entered: Branch[] = [];
+    const entered: TrieNode[] = [];
     for (const { literals, patterns } of from.branches) {
       const literal = literals.get(normal);
       if (literal) entered.push(literal);
@@ -68,7 +68,7 @@ export class Policy {
     return to;
   }
 
-  #position(entered: readonly Branch[], zone: number): Position {
+  #position(entered: readonly TrieNode[], zone: number): Position {
     if (this.#positions.size > POSITIONS_MAX) this.#forget();
     const branches = [...new Set(entered.flatMap((one) => one.deep ? [one, one.deep] : [one]))];
     const key = `${zone} ${branches.sort((a, b) => a.id - b.id).map(({ id }) => id)}`;

@@ -1,4 +1,4 @@
-import type { Branch } from "./glob_trie.ts";
+import type { TrieNode } from "./glob_trie.ts";
 import {
   type Action,
   ACTIONS,
@@ -41,7 +41,7 @@ export class Position {
 
   constructor(
     readonly policy: { readonly rules: readonly Rule[]; readonly roles: Roles },
-    readonly branches: readonly Branch[],
+    readonly branches: readonly TrieNode[],
     readonly zone: number,
   ) {
     this.rules = [...new Set(branches.flatMap(({ ending }) => ending))];

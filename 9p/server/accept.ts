@@ -8,18 +8,18 @@ export async function accept(
   onError: (thrown: unknown) => void,
 ): Promise<void> {
   // Logged once: a node that is out of descriptors gets the same error ten times a second.
-  let isTold = false;
+  let isLogged = false;
   for (;;) {
     try {
       const conn = await listener.accept();
-      isTold = false;
+      isLogged = false;
       // Small replies must not wait for more to come.
       if (conn.localAddr.transport === "tcp") (conn as Deno.TcpConn).setNoDelay();
       serve(conn);
     } catch (thrown) {
       if (thrown instanceof Deno.errors.BadResource || thrown instanceof Deno.errors.Interrupted) return;
-      if (!isTold) onError(thrown);
-      isTold = true;
+      if (!isLogged) onError(thrown);
+      isLogged = true;
       await new Promise((wake) => setTimeout(wake, PAUSE_MS));
     }
   }

@@ -38,7 +38,7 @@ export class LockQueue {
    * many wait already.
    */
   wait(file: U64, lock: Lock, settle: Settle): boolean {
-    if (this.#closesCircle(file, lock)) {
+    if (this.#wouldDeadlock(file, lock)) {
       throw new NineError(
         "EDEADLK",
         "Deadlock: the holder of this lock waits for a lock that this process holds; release that first",
@@ -142,7 +142,7 @@ export class LockQueue {
    * Deadlock detection: whether a conflicting holder waits, directly or through others, for a lock of this
    * owner.
    */
-  #closesCircle(file: U64, wanted: Lock): boolean {
+  #wouldDeadlock(file: U64, wanted: Lock): boolean {
     const all = [...this.#queues].flatMap(([file, queue]) =>
       queue.filter(({ settle }) => settle).map(({ lock }) => ({ file, lock }))
     );

@@ -56,7 +56,7 @@ const ENDING: ReadonlySet<string> = new Set(["Tversion", "Tflush", "Tclunk"]);
 const ATTRIBUTE_BYTES_MAX = 4 * 1024 * 1024;
 
 /** Length limit for an error's path and reason, which may both hold names chosen by a client. */
-const TOLD_CHARS_MAX = 4096;
+const ERROR_CHARS_MAX = 4096;
 
 /** Clients may send requests behind a walk without waiting for it. If there is anything to report, the walk does. */
 const NOT_WALKED = new NineError("EBADF", "The walk to the fid has failed, or is still under way");
@@ -336,5 +336,5 @@ export class Session {
 }
 
 function cut<T extends string | undefined>(text: T): T | string {
-  return text === undefined || text.length <= TOLD_CHARS_MAX ? text : `${text.slice(0, TOLD_CHARS_MAX)}…`;
+  return text === undefined || text.length <= ERROR_CHARS_MAX ? text : `${text.slice(0, ERROR_CHARS_MAX)}…`;
 }

@@ -1,6 +1,6 @@
 /** Symbolic links on the paths of rules and questions. 9P clients follow links themselves, so a rule sees only the path that a link leads to. */
 import { type CopySide, namesOf, S } from "../../9p/mod.ts";
-import { literalOf, Patterns, splitPath } from "../../policies/mod.ts";
+import { GlobIndex, literalOf, splitPath } from "../../policies/mod.ts";
 
 /** path_resolution(7) */
 const LINKS_MAX = 40;
@@ -66,7 +66,7 @@ async function matches(
   part: string,
   signal: AbortSignal,
 ): Promise<string[]> {
-  const patterns = new Patterns<string>();
+  const patterns = new GlobIndex<string>();
   patterns.add(part, part);
   const found: string[] = [];
   for (const dir of dirs) {

@@ -3,7 +3,7 @@ import { c, errno, F_DUPFD_CLOEXEC, failure, OPEN } from "../../os/libc/mod.ts";
 import type { Handle } from "./handle.ts";
 import { stat, statFd } from "./libc/statx.ts";
 import type { Place } from "./place.ts";
-import { descriptorOf, isHungUp, Line } from "./stream.ts";
+import { descriptorOf, isHungUp, WaitQueue } from "./stream.ts";
 import type { Tree } from "./tree.ts";
 
 /** Reads at once from files; from streams, as soon as they have something. */
@@ -31,7 +31,7 @@ export function read(
     );
   }
   const wanted = Math.min(into.length, waited.length);
-  return (handle.reads ??= new Line()).wait(() => {
+  return (handle.reads ??= new WaitQueue()).wait(() => {
     const size = readOnce(tree, place, handle, offset, waited.subarray(0, wanted));
     return size === undefined ? undefined : waited.slice(0, size);
   }, call);
@@ -59,7 +59,7 @@ export function write(
     throw new NineError("EAGAIN", `${tree.pathOf(place)} is full now, and was opened with O_NONBLOCK`);
   }
   const own = data.slice();
-  return (handle.writes ??= new Line()).wait(() => writeOnce(tree, place, handle, offset, own), call);
+  return (handle.writes ??= new WaitQueue()).wait(() => writeOnce(tree, place, handle, offset, own), call);
 }
 
 /**

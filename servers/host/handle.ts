@@ -1,5 +1,5 @@
 import type { Cursor } from "./listing.ts";
-import type { Line } from "./stream.ts";
+import type { WaitQueue } from "./stream.ts";
 import type { Window } from "./windows.ts";
 
 /** An open file: one descriptor of the system. */
@@ -22,8 +22,8 @@ export class Handle {
   unnamed: readonly string[] = [];
 
   /** A stream only: the reads that wait for something to come, and the writes that wait for room. */
-  reads: Line | undefined;
-  writes: Line | undefined;
+  reads: WaitQueue | undefined;
+  writes: WaitQueue | undefined;
 
   constructor(fd: number, flags: number, kind: Handle["kind"], seekable: boolean) {
     this.fd = fd;

@@ -15,7 +15,7 @@ interface Waiter {
 }
 
 /** A FIFO queue of requests that wait for the same condition. One timer retries only the first. */
-export class Line {
+export class WaitQueue {
   readonly #waiters = new Set<Waiter>();
   #timer: ReturnType<typeof setTimeout> | undefined;
   #failures = 1;
@@ -75,7 +75,7 @@ export class Line {
 
 /** Calls `attempt` until it gives something else than undefined. */
 export function untilReady<T>(attempt: () => T | undefined, call: Call): Promise<T> {
-  return new Line().wait(attempt, call);
+  return new WaitQueue().wait(attempt, call);
 }
 
 /** The handle's descriptor; a handle that was closed while its reader slept has none. */

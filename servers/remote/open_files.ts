@@ -163,7 +163,7 @@ export class OpenFiles {
   async #reopened(handle: Handle, signal: AbortSignal | undefined): Promise<void> {
     if (handle.failure !== undefined) throw handle.failure;
     handle.reopening ??= this.#reopen(handle).catch((thrown) => {
-      if (!isPassing(thrown)) handle.failure = thrown;
+      if (!isTransient(thrown)) handle.failure = thrown;
       throw thrown;
     }).finally(() => handle.reopening = undefined);
     await orAborted(handle.reopening, signal);
@@ -234,6 +234,6 @@ function inPlace({ file: { qid } }: Handle): Unanswered {
 }
 
 /** Whether the error is transient, so that a later connection may reopen the file. */
-function isPassing(thrown: unknown): boolean {
+function isTransient(thrown: unknown): boolean {
   return thrown instanceof ConnectionLost || errnoOf(thrown) === Errno.ENOTCONN;
 }

@@ -78,7 +78,7 @@ export function remote(to: Address | string | Client | Connect, options: RemoteO
   /** The root's last known attributes. */
   let rootAttr: Attr | undefined;
   /** Whether the server reports file identities; undefined until it was asked. */
-  let isTelling: boolean | undefined = ownRoot ? true : undefined;
+  let reportsIdentities: boolean | undefined = ownRoot ? true : undefined;
   /** The store name in identities, if the server reports none. */
   const store = crypto.randomUUID();
 
@@ -162,7 +162,7 @@ export function remote(to: Address | string | Client | Connect, options: RemoteO
 
   const server: MountedServer<Place, Handle> = {
     get hasGlobalQids() {
-      return isTelling === true;
+      return reportsIdentities === true;
     },
 
     async attach(aname, { signal }) {
@@ -179,7 +179,7 @@ export function remote(to: Address | string | Client | Connect, options: RemoteO
       }
       const { root } = await link.first(signal);
       known ??= new Places(link, root.qid);
-      isTelling ??= await identity(root, signal) !== undefined;
+      reportsIdentities ??= await identity(root, signal) !== undefined;
       rootAttr ??= await root.getattr(signal);
       return known.root;
     },
@@ -206,7 +206,7 @@ export function remote(to: Address | string | Client | Connect, options: RemoteO
           file: await cloneFor(
             file,
             (clone) => clone.open(flags, call.signal),
-            isTelling === true,
+            reportsIdentities === true,
             call.signal,
           ),
         }),
@@ -221,7 +221,7 @@ export function remote(to: Address | string | Client | Connect, options: RemoteO
       const create = (clone: RemoteFile) => clone.create(name, newFile(what, clone.client), all, call.signal);
       let file!: RemoteFile;
       const { life, found } = await makeName(dir, name, call, async (from) => {
-        file = await cloneFor(from, create, isTelling === true, call.signal);
+        file = await cloneFor(from, create, reportsIdentities === true, call.signal);
       });
       try {
         const place = found?.qid.path === file.qid.path ? found : await made(dir, name, call, file);
@@ -300,7 +300,7 @@ export function remote(to: Address | string | Client | Connect, options: RemoteO
           }),
       );
       known!.move(place, dir, name);
-      if (!isTelling) place.unbindBelow();
+      if (!reportsIdentities) place.unbindBelow();
     },
     async link(place, dir, name, call) {
       await reach.change(

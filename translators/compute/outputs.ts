@@ -13,7 +13,7 @@ import { Output } from "./output.ts";
 import { Patience } from "./patience.ts";
 import { PatientWait } from "./patient_wait.ts";
 import { FILES_MAX, findPlaces, pathOf, type Place } from "./places.ts";
-import { KnownHashes, openStored, type Pins } from "./stored_input.ts";
+import { HashCache, openStored, type Pins } from "./stored_input.ts";
 
 const RECIPES_MAX = 1000;
 /** How many folders and missing names are recorded as a recipe's dependencies, besides its inputs. */
@@ -41,7 +41,7 @@ export interface OutputsOptions {
 
 /** Makes computed files of recipes and of compute paths, and holds what they share. */
 export class Outputs {
-  readonly known = new KnownHashes();
+  readonly known = new HashCache();
   readonly dependents = new Dependents();
   readonly jobs = new HashJobs();
   /** Waits for up to 100 ms at once and half a second in a row, and a tenth of the time in the long run. */

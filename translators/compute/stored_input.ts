@@ -21,7 +21,7 @@ import { orElse } from "./later.ts";
 const HASHES_MAX = 20_000;
 
 /** Hashes of files that have been read, by device, inode, size and times as the qid and the attributes tell them. */
-export class KnownHashes {
+export class HashCache {
   readonly #hashes = new Map<string, string>();
 
   get(identity: string): string | undefined {
@@ -63,7 +63,7 @@ export interface StoredOptions {
   readonly server: Server;
   readonly node: object;
   readonly path: string;
-  readonly known: KnownHashes;
+  readonly known: HashCache;
   readonly jobs: HashJobs;
   /** Who reads; its signal ends slow reads. It must live as long as the input. */
   readonly call: Call;

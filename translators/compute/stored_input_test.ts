@@ -4,7 +4,7 @@ import { type Call, type FileServer, O, S } from "../../9p/mod.ts";
 import { mem } from "../../servers/mem/mod.ts";
 import { HashJobs } from "./hash_jobs.ts";
 import { concatenated, type Input, UNWANTED } from "./input.ts";
-import { KnownHashes, openStored } from "./stored_input.ts";
+import { HashCache, openStored } from "./stored_input.ts";
 
 const MIB = 1024 * 1024;
 const LONG = 3 * MIB;
@@ -51,7 +51,7 @@ async function stored(size: number) {
   const write = (at: number, bytes: Uint8Array) => server.write!(made.node, made.handle, at, bytes, call());
   await write(0, contents);
   await sleep(30);
-  const known = new KnownHashes();
+  const known = new HashCache();
   const jobs = new HashJobs();
   return {
     contents,

@@ -207,7 +207,7 @@ export class Pool {
     while (!this.#isClosed) {
       const job = this.#next();
       if (job === undefined) return;
-      this.#assign(this.#idle.pop() ?? this.#hire(), job);
+      this.#assign(this.#idle.pop() ?? this.#startWorker(), job);
     }
   }
 
@@ -228,7 +228,7 @@ export class Pool {
     return false;
   }
 
-  #hire(): Member {
+  #startWorker(): Member {
     const { library, engines, program } = this.#options;
     const control = newControl();
     const worker = new Worker(program, { type: "module", name: "translator" });

@@ -53,7 +53,7 @@ class Streak {
     return leftMs > OUT_MS_MAX ? 0 : Math.max(0, leftMs);
   }
 
-  keepOut(nowMs: number): void {
+  suspend(nowMs: number): void {
     this.untilMs = nowMs + backOffMs({ firstMs: OUT_MS_FIRST, lastMs: OUT_MS_MAX }, ++this.#timesOut);
   }
 }
@@ -140,12 +140,12 @@ export class Health {
     this.#callers.delete(caller);
     this.#callers.set(caller, own);
     if (this.#callers.size > CALLERS_MAX) this.#callers.delete(this.#callers.keys().next().value!);
-    if (++own.faults >= FAULTS_MAX) own.keepOut(now);
+    if (++own.faults >= FAULTS_MAX) own.suspend(now);
     this.#all.faults++;
     this.#blamers.add(caller);
     const isOfAll = this.#blamers.size >= BLAMERS_MAX || (fault === "module" && own.faults >= FAULTS_MAX);
     if (!isOfAll) return;
-    this.#all.keepOut(now);
+    this.#all.suspend(now);
     // So that one of these users alone cannot suspend it again.
     this.#blamers.clear();
   }

@@ -42,6 +42,6 @@ export async function folders(): Promise<Folders> {
 }
 
 /** The same side of a server that does not say which file is which. */
-export function untelling(side: CopySide): CopySide {
+export function withoutIdentities(side: CopySide): CopySide {
   return { ...side, identity: () => Promise.resolve(undefined), async *identitiesAbove() {} };
 }

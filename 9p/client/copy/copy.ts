@@ -433,7 +433,7 @@ class Copy {
     return isSame === false;
   }
 
-  /** Permission bits for a new file. Setuid and setgid are dropped unless the owner is preserved. */
+  /** Permission bits for a new file. No setuid or setgid: it does not have the owner of its source. */
   #modeOf({ mode }: CopyAttr): number {
     const { umask = 0 } = this.#options;
     if (this.#keeps === true || this.#keeps === "all") return mode & 0o1777;

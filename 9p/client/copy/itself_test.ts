@@ -1,6 +1,6 @@
 /** What is copied or moved onto itself or into itself, by whatever names. */
 import assert from "node:assert/strict";
-import { folders, untelling } from "./_folders.ts";
+import { folders, withoutIdentities } from "./_folders.ts";
 import { errnoName, errnoOf } from "../../../os/mod.ts";
 import { copyTree } from "./copy.ts";
 import { localSide } from "./local_side.ts";
@@ -43,7 +43,7 @@ Deno.test("a symbolic link does not take the place of the file that it leads to"
   await Deno.writeTextFile(`${f.folder}/sub/file`, "kept");
   await Deno.mkdir(`${f.folder}/links`);
   await Deno.symlink("../sub/file", `${f.folder}/links/file`);
-  const untold = untelling(f.side);
+  const untold = withoutIdentities(f.side);
   const pairs = [
     [f.at("/top/links/file"), f.at("/sub/file")],
     [{ side: localSide(), path: `${f.folder}/links/file` }, f.at("/sub/file")],
@@ -63,7 +63,7 @@ Deno.test("a symbolic link does not take the place of the file that it leads to"
 
 Deno.test("where nobody says which file is which, nothing is emptied and no source removed that is the target", async () => {
   await using f = await folders();
-  const side = untelling(f.side);
+  const side = withoutIdentities(f.side);
   await Deno.writeTextFile(`${f.folder}/sub/file`, "kept");
   await Deno.link(`${f.folder}/sub/file`, `${f.folder}/hard`);
   const source = { side, path: "/top/sub/file" };
@@ -98,7 +98,7 @@ Deno.test("a directory is not copied or moved into itself, whatever mount it is 
   assert.equal(f.text("sub/all/sub/dir/in/file"), "kept");
   assert.deepEqual([...Deno.readDirSync(`${f.folder}/sub/all/sub`)].map(({ name }) => name), ["dir"]);
   await Deno.remove(`${f.folder}/sub/all`, { recursive: true });
-  const side = untelling(f.side);
+  const side = withoutIdentities(f.side);
   await copyTree({ side, path: "/top/sub/dir" }, { side, path: "/sub/dir/new" });
   assert.deepEqual([...Deno.readDirSync(`${f.folder}/sub/dir/new`)].map(({ name }) => name), ["in"]);
   assert.equal(

@@ -32,7 +32,8 @@ export async function moveTree(source: Place, target: Place, options: MoveOption
   const { signal, onError } = options;
   await checkTarget(source, target, signal);
   // On a server that reports identities, one sync covers a whole directory.
-  const isTelling = await target.side.identity(splitPath(target.path).dir, true, signal) !== undefined;
+  const reportsIdentities =
+    await target.side.identity(splitPath(target.path).dir, true, signal) !== undefined;
   const copied: Copied[] = [];
   const directories: string[] = [];
   const takeBack = () => removeCopies(source, target, directories, copied);
@@ -40,7 +41,7 @@ export async function moveTree(source: Place, target: Place, options: MoveOption
     ...options,
     preserve: "all",
     replace: true,
-    durable: !isTelling,
+    durable: !reportsIdentities,
     onCopied: (path, attr) => copied.push({ path, attr }),
     onDirectory: (path) => directories.push(path),
   }).catch(async (thrown) => {

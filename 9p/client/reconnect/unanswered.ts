@@ -37,12 +37,12 @@ export function namesToLookAt({ does }: Unanswered): readonly (keyof Found)[] {
 }
 
 /**
- * What becomes of a request whose connection was lost before its answer, once there is a new one: it is done already, or is
- * sent again. Throws what to answer where neither is certain.
+ * Decides after a reconnect whether an unanswered request is done or must be sent again. Throws if neither
+ * is certain.
  *
  * 1. Nothing is done twice: what was done is not sent again.
- * 2. Nothing is said to be done that may be somebody else's: a file that is there may have been made by another client, who
- *    must not share it with who asked for a new one.
+ * 2. Another client's work is never reported as ours: an existing file may be theirs, and must not be given
+ *    to a caller that asked for a new one.
  */
 export function decide(request: Unanswered, found: Found): "done" | "again" {
   switch (request.does) {
