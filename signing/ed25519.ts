@@ -18,7 +18,7 @@ export interface SigningKey {
 
 export const KEY_BYTES = 32;
 export const SIGNATURE_BYTES = 64;
-/** What DER puts before the 32 bytes of a public key, and before those of a private one (RFC 8410). */
+/** The DER prefixes of a 32-byte public key and private key (RFC 8410). */
 const PUBLIC_PREFIX = Buffer.from("302a300506032b6570032100", "hex");
 const PRIVATE_PREFIX = Buffer.from("302e020100300506032b657004220420", "hex");
 
@@ -42,7 +42,7 @@ export function pemOf(secret: Uint8Array): string {
   return privateKey(secret).export({ format: "pem", type: "pkcs8" }) as string;
 }
 
-/** The secret bytes in a PEM. Throws an Error for what is none, or of another kind of key. */
+/** The secret bytes in a PEM. Throws an Error if it is invalid or holds another kind of key. */
 export function secretInPem(pem: string): Uint8Array {
   const key = createPrivateKey(pem);
   if (key.asymmetricKeyType !== "ed25519") throw new Error(`It is of type ${key.asymmetricKeyType}`);
@@ -59,7 +59,7 @@ export function rememberValidSignatures(): void {
   valid ??= new Set();
 }
 
-/** Whether the holder of the key signed these bytes; also false for what is no key and no signature. */
+/** Whether the holder of the key signed these bytes; also false for a malformed key or signature. */
 export function verifySignature(publicKey: Uint8Array, bytes: Uint8Array, signature: Uint8Array): boolean {
   if (publicKey.length !== KEY_BYTES || signature.length !== SIGNATURE_BYTES) return false;
   if (valid === undefined) return isValid(publicKey, bytes, signature);

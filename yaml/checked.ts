@@ -5,7 +5,7 @@ import { NineError } from "../os/mod.ts";
 import { issueText } from "./issue_text.ts";
 import { yamlText } from "./text.ts";
 
-/** What pasting and saving leave in a text, and the parser's errors do not name. */
+/** Characters that pasting and saving leave in a text, and that the parser's errors do not name. */
 const CAUSES: readonly (readonly [RegExp, string])[] = [
   [/(?<=^|[:-])\u00a0/m, "this is a no-break space: type an ordinary blank"],
   [/\r(?!\n)/, "this line ends with CR alone: save the file with LF or CRLF"],
@@ -13,7 +13,7 @@ const CAUSES: readonly (readonly [RegExp, string])[] = [
   [/^```/m, "this is a fence of Markdown: remove the lines with ```"],
 ];
 
-/** What was read, and where in the text each part of it stands. */
+/** The parsed value, and the position of each part in the text. */
 export interface Checked<T> {
   readonly value: T;
   /** `FILE:LINE:COLUMN` of the value at a path, as `["mounts", 2]`. */
@@ -62,13 +62,13 @@ export function checkedYaml<S extends z.ZodType>(
   );
 }
 
-/** A key of the whole text with nothing behind it, as where all of a list is a comment, says nothing. */
+/** Drops top-level keys without a value, as when every item of a list is commented out. */
 function withoutEmpty(value: unknown): unknown {
   if (typeof value !== "object" || value === null || Array.isArray(value)) return value;
   return Object.fromEntries(Object.entries(value).filter(([, one]) => one !== null));
 }
 
-/** `~` is where a path may start, and no other word for nothing. */
+/** A bare `~` is a path here, not YAML's null. */
 function withTilde(tags: Tags): Tags {
   return tags.map((tag) =>
     typeof tag === "object" && tag.tag === "tag:yaml.org,2002:null"
@@ -86,7 +86,7 @@ function plain(document: Document.Parsed, file: string): unknown {
   }
 }
 
-/** Where the value at `path` starts, or its `key`; for what is missing, where that starts which it is missing from. */
+/** The offset of the value at `path`, or of its `key`. For a missing value, that of its nearest parent. */
 function offsetOf(document: Document.Parsed, path: readonly PropertyKey[], key?: string): number {
   for (let depth = path.length; depth >= 0; depth--) {
     const node = document.getIn(path.slice(0, depth), true);

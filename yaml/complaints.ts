@@ -5,7 +5,7 @@ import { keysAt } from "./known_keys.ts";
 /** One thing that is wrong with a value, in words that follow on its place. */
 export interface Complaint {
   readonly path: readonly PropertyKey[];
-  /** The key there that is meant, where it is one that does not belong. */
+  /** The offending key, if the problem is an unknown one. */
   readonly key?: string;
   readonly text: string;
 }
@@ -13,11 +13,11 @@ export interface Complaint {
 type Issue = z.core.$ZodIssue;
 type Path = readonly PropertyKey[];
 
-/** What a schema said of a value, for whoever wrote it: a wrong key or word with what was probably meant. */
+/** Turns a schema's issues into messages for the author, with suggestions for mistyped keys and words. */
 export function complaintsOf(schema: z.ZodType, value: unknown, issues: readonly Issue[]): Complaint[] {
   const reader = new Reader(schema, value);
   return reader.all(issues, []).map(({ path, key, below, message }) => {
-    // `mounts.0: order must be …`: of a value with several forms, what is wrong with it as a whole.
+    // `mounts.0: order must be …`: a problem inside a union is reported for the union as a whole.
     const inEntry = path.findLastIndex((name) => typeof name === "number") + 1;
     const split = key === undefined && below > 0 ? Math.max(path.length - below, inEntry) : path.length;
     const whole = path.slice(0, split).join(".") || "the file";
@@ -34,7 +34,7 @@ interface Found {
   readonly message: string;
   /** The key that was probably meant. */
   readonly meant?: string;
-  /** It is said of all keys of a map together. */
+  /** The problem concerns the whole map, not one key. */
   readonly isOfWhole?: boolean;
 }
 
@@ -44,7 +44,7 @@ class Reader {
   all(issues: readonly Issue[], base: Path): Found[] {
     const found = issues.flatMap((issue) => this.#one(issue, base));
     const meant = found.filter((one) => one.meant !== undefined);
-    // `At:` is one mistake, and not a missing `at` as well, or a map that lacks something.
+    // `At:` is one mistake, so the missing `at` and the incomplete map are not reported too.
     const follows = ({ path, isOfWhole }: Found) =>
       meant.some((key) =>
         isOfWhole
@@ -67,7 +67,7 @@ class Reader {
     return [{ path, below: 0, message: issue.message, isOfWhole: issue.code === "custom" }];
   }
 
-  /** What is wrong in the form that was most probably meant; where that is not clear, what all forms are. */
+  /** The problems of the union's most likely form; if none stands out, a list of all forms. */
   #union({ errors, message }: z.core.$ZodIssueInvalidUnion, path: Path): Found[] {
     const costs = errors.map((issues) => this.#distance(issues, path));
     const least = Math.min(...costs);

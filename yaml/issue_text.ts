@@ -11,7 +11,7 @@ const KINDS: Readonly<Record<string, string>> = {
   record: "a map of keys and values",
 };
 
-/** What is wrong with a value, where its schema has no words of its own. */
+/** The default message for an issue whose schema has none. */
 export function issueText(issue: z.core.$ZodRawIssue): string {
   const { input } = issue;
   switch (issue.code) {

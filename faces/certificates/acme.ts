@@ -156,7 +156,7 @@ class Account {
   }
 }
 
-/** Repeats a request to which a busy authority says so (6.6). Throws any other refusal. */
+/** Retries a request while the authority says that it is busy (6.6). Throws any other refusal. */
 async function patiently(url: string, send: () => Promise<Answer>): Promise<Answer> {
   for (let tries = 1;; tries++) {
     const answer = await send();

@@ -5,7 +5,7 @@ import { type CertifiedKey, newKey, rootCertificate, serverCertificate } from ".
 
 export interface Authority extends CertifiedKey {
   readonly name: string;
-  /** The domains and networks that it can sign for. Whoever steals its key cannot pose as any other site. */
+  /** The domains and networks that it can sign for. A thief of its key cannot pose as any other site. */
   readonly permitted: readonly string[];
 }
 

@@ -47,7 +47,7 @@ async function remove(c: Context<FaceEnv>, path: string): Promise<Response> {
   return c.body(null, 204);
 }
 
-/** Adds to one kind of error what to do. */
+/** Adds a hint to errors with that code. */
 function advise(code: ErrnoName, advice: string): (thrown: unknown) => never {
   return (thrown) => {
     throw errnoOf(thrown) === Errno[code]

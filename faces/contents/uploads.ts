@@ -9,12 +9,12 @@ export interface Progress extends Upload {
 }
 
 const LIFE_MS = 7 * 86_400_000;
-/** Unfinished ones of a user, and finished ones that are remembered. */
+/** Limit for a user's unfinished uploads, and for the finished ones that are remembered. */
 const UPLOADS_MAX = 1000;
-/** An upload that fails so cannot go on. Its hidden part would take room that the user cannot find. */
+/** These errors end an upload. Its hidden part would take room that the user cannot find. */
 const HOPELESS: ReadonlySet<number> = new Set([Errno.ENOSPC, Errno.EDQUOT, Errno.EFBIG, Errno.ENOENT]);
 
-/** Resumable uploads. An upload's offset is the size of its part, so no crash can set the two apart. */
+/** Resumable uploads. An upload's offset is the size of its part, so the two agree after any crash. */
 export class Uploads {
   /** For a client that missed the last answer. */
   readonly #finished = new Map<string, PartNote>();

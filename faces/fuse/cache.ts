@@ -7,14 +7,20 @@ import { UNINTERRUPTED } from "./kernel/request.ts";
 /** How long the kernel keeps names and attributes where the node reports every change, and elsewhere. */
 const WATCHED_SEC = 3600;
 const UNWATCHED_SEC = 1;
-/** The kernel forgets attributes after each read, and those of a directory after each change. So long they are kept here, ms. */
+/**
+ * The kernel forgets attributes after each read, and those of a directory after each change. They are kept
+ * here for this long.
+ */
 const RECENT_MS = 10;
 /** A node gives stored files a qid.path from here on, and computed ones a lower one, with times in whole seconds. */
 export const STORED_PATH_MIN = 2 ** 52;
 /** Invalidations under way: each takes a thread. */
 const INVALIDATING_MAX = 4;
 
-/** Decides how long the kernel may cache what, and takes back what others have changed (decision 34). */
+/**
+ * Decides how long the kernel may cache entries, and invalidates those that other clients change (decision
+ * 34).
+ */
 export class KernelCache {
   /** Counts invalidations. An answer that one has overtaken is not cached. */
   epoch = 0;
@@ -48,7 +54,7 @@ export class KernelCache {
     return this.#watched?.get(dir) ?? 0;
   }
 
-  /** It is another number after anything has happened that may change attributes. */
+  /** Changes whenever attributes may have changed. */
   get stamp(): number {
     return this.epoch + this.#changes;
   }
@@ -56,7 +62,7 @@ export class KernelCache {
   /** A change through this mount has ended. Attributes that came with it are kept, if nothing else has happened since `stamp`. */
   changed(inode: Inode, attr: Attr | undefined, stamp: number): void {
     const isAlone = stamp === this.stamp;
-    // What is done to a file leaves its directory as it is.
+    // A change of a file does not change its directory.
     const dir = inode.isDirectory ? undefined : inode.dentries[0]?.dir;
     if (dir?.stamp === this.stamp) dir.stamp++;
     this.#changes++;

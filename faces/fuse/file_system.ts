@@ -28,7 +28,7 @@ export type Operations = { readonly [name in keyof typeof Opcode]?: Operation };
 
 /** Programs size their buffers by st_blksize, and each write is a round trip. */
 const BLOCK_BYTES = 128 * 1024;
-/** A file may be replaced between the walk to it and the look at it. */
+/** A file may be replaced between the walk and the getattr. */
 const LOOKUP_RETRIES = 5;
 const RETRYING_MAX = 4096;
 
@@ -194,7 +194,7 @@ export class FileSystem {
   }
 }
 
-/** What the kernel has open, by `fh`. */
+/** The kernel's open handles, by `fh`. */
 export class Handles<T> {
   readonly #open = new Map<number, T>();
   #last = 0;

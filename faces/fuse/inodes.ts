@@ -62,9 +62,9 @@ export class Inode {
 }
 
 /**
- * What the kernel knows, by its node IDs, which are never used twice. All names of a file share one inode, and so its pages and
- * locks. A directory has one for each place, since Linux allows it only one name. A computed file has one for each result
- * that is being read, so that their lengths and pages stay apart.
+ * The kernel's inodes by node ID, which is never reused. All names of a file share one inode, and so its
+ * pages and locks. A directory has one for each place, since Linux allows it only one name. A computed file
+ * has one for each result that is being read, so that their lengths and pages stay apart.
  */
 export class Inodes {
   readonly root: Inode;

@@ -75,7 +75,10 @@ export class Moves {
     }
   }
 
-  /** For a directory that the server does not find. Whether it was found, as it or one above it was moved. Never throws. */
+  /**
+   * Searches for a directory that the server no longer finds, as it or an ancestor was moved. Returns whether
+   * it was found. Never throws.
+   */
   async find(dir: Inode, call: Call): Promise<boolean> {
     let isFound = false;
     try {

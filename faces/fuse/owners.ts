@@ -4,8 +4,9 @@ import { NOBODY, type Principal, type Principals } from "../../9p/mod.ts";
 const UID_MIN = 1000;
 
 /**
- * The numbers that owners have in a mount. Users and groups that this machine does not know appear as the mount's owner,
- * as with sshfs's `idmap=user`: the kernel would else forbid him to write to his own files from another machine.
+ * The numbers that owners have in a mount. Users and groups that this machine does not know appear as the
+ * mount's owner, as with sshfs's `idmap=user`: the kernel would otherwise forbid that user to write to their
+ * own files from another machine.
  */
 export class Owners {
   constructor(
@@ -30,7 +31,7 @@ export class Owners {
     return this.#isStranger(this.machine.group(gid), gid, 1) ? this.own.gid : gid;
   }
 
-  /** Root may write anyway, and nobody's file must not pass for root's. */
+  /** Root may write anyway, and a file of the user `nobody` must not appear as root's. */
   #isStranger(name: Principal, number: number, systemBelow: number): boolean {
     const { uid, ownsNode = false } = this.own;
     return uid !== 0 && (number === NOBODY || /^[ug]id:/.test(name) || ownsNode && number < systemBelow);

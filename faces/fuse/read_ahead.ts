@@ -2,7 +2,10 @@ import type { Call } from "../../9p/mod.ts";
 import { orAborted } from "../../lib/or_aborted.ts";
 import type { Inode } from "./inodes.ts";
 
-/** Where a read has taken less, ms, the kernel's reading ahead is enough, and faster: its bytes stay in the processor's cache. */
+/**
+ * Below this latency the kernel's own read-ahead is enough, and faster: its bytes stay in the processor's
+ * cache.
+ */
 const NEAR_MS = 1;
 const BLOCK_BYTES = 256 * 1024;
 const BLOCKS_AHEAD = 8;
@@ -12,7 +15,7 @@ const BLOCKS_MAX = 128;
 const FRESH_MS = 500;
 
 interface Block {
-  /** Undefined where the read failed: who needs the bytes asks again, and learns why. */
+  /** Undefined if the read failed. The reader then asks again and gets the error. */
   readonly bytes: Promise<Uint8Array | undefined>;
   cameAtMs: number;
 }
@@ -60,7 +63,7 @@ export class ReadAhead {
     return piece?.length ? piece : undefined;
   }
 
-  /** A read that was not asked for ahead has taken so long. */
+  /** Records the latency of a read that was not read ahead. */
   took(ms: number): void {
     this.#isNear ||= ms < NEAR_MS;
   }

@@ -233,7 +233,7 @@ export class FuseSession implements Receiver {
   #interrupt(unique: number, graceMs = CHANGE_MS_MAX): void {
     const request = this.#pending.get(unique);
     if (request?.header.opcode === Opcode.SETLKW) return request.abort();
-    // Most requests end by themselves before that, and then nobody has to wonder whether they took effect.
+    // Most requests end before that, which leaves no doubt whether they took effect.
     setTimeout(() => {
       if (!request || !this.#pending.has(unique)) return;
       const stopping = stoppingOf(request.header.pid);

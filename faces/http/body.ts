@@ -3,7 +3,7 @@ import { HttpError } from "./errors.ts";
 
 /** How long a client may keep the node waiting. */
 export const PATIENCE_MS = Number(Deno.env.get("LUX9_HTTP_PATIENCE_MS")) || 60_000;
-/** What a body must bring in that time. */
+/** The least that a body must deliver in that time. */
 const PROGRESS_BYTES_MIN = 1024;
 /** Just below what a 9P connection of the node holds without asking its budget. */
 const PIECE_BYTES = 250 * 1024;

@@ -23,7 +23,7 @@ export class Callers {
     readonly connect: (grant: Grant) => Promise<Files>,
   ) {}
 
-  /** Who has this token. Throws 401 unless it is valid now. */
+  /** The caller with this token. Throws 401 unless it is valid now. */
   async of(text: string): Promise<Caller> {
     const known = this.#known.get(text);
     if (known && this.#isValid(known.token)) return await known.caller;

@@ -50,7 +50,7 @@ export function statusOf(thrown: unknown): number {
   return STATUSES.find((row) => row.includes(code))?.[0] ?? 500;
 }
 
-/** Writes to the node's standard error what no client can be told. */
+/** Logs an error that cannot be sent to a client. */
 export function logFault(thrown: unknown): void {
   const stack = thrown instanceof Error && !(thrown instanceof NineError) && thrown.stack;
   console.error(`lux9: http: ${escapeLines(stack || reasonOf(thrown))}`);

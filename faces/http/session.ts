@@ -8,7 +8,7 @@ type CookieSite = Pick<Site, "isSecure" | "port" | "base">;
 
 export const SESSION_PATH = "/api/v1/session";
 const SESSION_MS = 7 * 86_400_000;
-/** Of one token. The oldest one gives way. */
+/** Per token. The oldest session is dropped first. */
 const SESSIONS_MAX = 16;
 
 /** The token that a request carries: as a bearer token, as a password, or in the cookie. Throws 401 if it has none. */

@@ -11,7 +11,7 @@ export interface Site {
   readonly port: number;
   /** The path below which a proxy shows it, or "". */
   readonly base: string;
-  /** Says whose a connection is. One that is nobody's is closed after a while. */
+  /** Assigns a connection to a token. An unassigned one is closed after a while. */
   assign(peer: Deno.NetAddr, tokenId: string): void;
 }
 

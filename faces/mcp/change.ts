@@ -86,7 +86,7 @@ async function changeable(files: Files, path: string): Promise<Found> {
   throw new NineError("EPERM", `${path} ${reason}`);
 }
 
-/** Makes a change that leaves `after` at the path, and keeps what takes it back. */
+/** Makes a change that leaves `after` at the path, and journals how to undo it. */
 export async function journaled<T>(
   { session, files, journal }: Agent,
   found: Found,

@@ -67,7 +67,7 @@ export interface Server {
   agent(): Agent | Promise<Agent>;
 }
 
-/** The message, or the reply to what is none. */
+/** The message, or the error reply if it is invalid. */
 export function parseMessage(bytes: Uint8Array): Message | Reply {
   try {
     const value = JSON.parse(new TextDecoder("utf-8", { fatal: true }).decode(bytes));

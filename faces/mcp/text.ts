@@ -5,7 +5,9 @@ import { concatenate } from "../../lib/concatenate.ts";
 
 export type Charset = "utf-8" | "windows-1252" | "utf-16le" | "utf-16be" | "utf-32le" | "utf-32be";
 
-/** What the beginning of a file says of all of it. In `utf-8`, a line that is not UTF-8 is windows-1252. */
+/**
+ * The encoding of a file, detected from its beginning. In `utf-8`, a line that is not UTF-8 is windows-1252.
+ */
 export interface Form {
   readonly charset: Exclude<Charset, "windows-1252">;
   /** The byte order mark; empty if there is none. */
@@ -21,7 +23,7 @@ export interface Text {
   readonly runs: readonly { readonly text: string; readonly charset: Charset }[];
 }
 
-/** `formOf` needs so much of a file. */
+/** How much of a file `formOf` needs. */
 export const HEAD_BYTES = 4096;
 const MARKS: readonly (readonly [Form["charset"], ...number[]])[] = [
   ["utf-8", 0xef, 0xbb, 0xbf],

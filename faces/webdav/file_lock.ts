@@ -34,7 +34,7 @@ export class FileLock {
   }
 }
 
-/** The client id of whoever has a 9P lock on a regular file. For a `FileLock`, that is its token. */
+/** The client id of the holder of a 9P lock on a regular file. For a `FileLock`, that is its token. */
 export async function lockHolder(tree: Tree, path: string): Promise<string | undefined> {
   try {
     await using file = await tree.open(path);

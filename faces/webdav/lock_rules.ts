@@ -1,4 +1,4 @@
-/** Which write locks stand in the way of what: RFC 4918, sections 6 and 7. Pure. */
+/** Decides which write locks block which changes: RFC 4918, sections 6 and 7. Pure. */
 
 export interface Lock {
   /** `opaquelocktoken:…`. It is no secret: only its user can submit it. */
@@ -45,7 +45,10 @@ export function protects(lock: Lock, path: string, change: Change): boolean {
     change === "bind" && lock.path === parentOf(path);
 }
 
-/** What a refusal of `path` names. Another user's lock further down may be in a folder that the asker cannot list. */
+/**
+ * The path that a refusal names. Another user's lock further down may be in a folder that the caller cannot
+ * list.
+ */
 export function shownPath(
   lock: Lock,
   path: string,

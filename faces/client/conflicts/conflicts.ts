@@ -30,7 +30,7 @@ export async function conflictsIn(tree: Tree, only?: string): Promise<ShownConfl
   return found;
 }
 
-/** Whether there is still something that a conflict file lost against: it may have been moved away or removed. */
+/** Whether a path exists. The file that a conflict file lost against may have been moved or removed. */
 export async function isThere(tree: Tree, path: string): Promise<boolean> {
   try {
     await tree.stat(path, { follow: false });

@@ -3,7 +3,10 @@ import { NineError } from "../../../os/mod.ts";
 import type { Conflict, Told } from "../../../state/worker/mod.ts";
 import { type End, wordOf } from "./end.ts";
 
-/** The files of a volume that are shown under conflict names; paths from its root on. `all`: also those that have such a name for their own, for which every name is looked at. */
+/**
+ * The files of a volume that are shown under conflict names; paths from its root on. `all` adds files whose
+ * stored name has that form, and scans every name.
+ */
 export async function conflictsOf(
   side: { readonly name: string; end(volume: string): Promise<End> },
   volume: string,

@@ -26,13 +26,13 @@ export async function restoreSnapshot(
   return { inside, before };
 }
 
-/** The path from the volume's root on, of one that may begin with where the volume is mounted. */
+/** Strips the volume's mount point from a path that begins with it. */
 function insideOf(path: string, at: readonly string[]): string {
   const mount = at.find((mount) => path === mount || path.startsWith(`${mount}/`));
   return path.slice(mount?.length ?? 0).split("/").filter((name) => name !== "" && name !== ".").join("/");
 }
 
-/** ENOENT with what there is. */
+/** Throws ENOENT, listing the existing snapshots. */
 export function checkSnapshot(
   volume: string,
   name: string,

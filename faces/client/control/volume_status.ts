@@ -5,7 +5,7 @@ import { ask } from "./order.ts";
 
 const QUERY = "/volumes.query";
 
-/** What the node says of a volume. */
+/** A volume's status, as the node reports it. */
 export interface VolumeStatus {
   readonly name: string;
   /** The same for all copies of it. */
@@ -18,7 +18,7 @@ export interface VolumeStatus {
   /** Bytes of the files that hold them. */
   readonly packBytes: number;
   readonly snapshots: readonly { readonly name: string; readonly time: string; readonly by: string }[];
-  /** When contents come here that other copies have. */
+  /** Whether contents from other replicas are fetched at once or on demand. */
   readonly contents: "whole" | "on-demand";
   /** This copy and the others, as far as it knows of them. */
   readonly copies: readonly CopySeen[];
@@ -41,7 +41,7 @@ export async function volumesOf(tree: Tree): Promise<VolumeStatus[]> {
   return JSON.parse(new TextDecoder().decode(await tree.readFile("/volumes.json")));
 }
 
-/** ENOENT with what there is. */
+/** Throws ENOENT, listing the existing volumes. */
 export async function volumeOf(tree: Tree, name: string): Promise<VolumeStatus> {
   const volumes = await volumesOf(tree);
   const found = volumes.find((one) => one.name === name);
@@ -54,7 +54,7 @@ export async function volumeOf(tree: Tree, name: string): Promise<VolumeStatus> 
   throw new NineError("ENOENT", `The node has no volume ${JSON.stringify(name)}; it has ${names || "none"}`);
 }
 
-/** What a path, from the root of the volume on, takes on the disk. */
+/** The disk usage of a path, given from the volume's root. */
 export async function usageOf(tree: Tree, volume: string, path: string): Promise<UsageReport> {
   return JSON.parse(await ask(tree, ["usage", volume, path], QUERY));
 }

@@ -1,12 +1,12 @@
 import { Errno, errnoOf, namesOf, NineError, pathOf, type RemoteFile, type Tree } from "../../../9p/mod.ts";
 import { type FileVersion, type FileVersions, HISTORY_XATTR } from "../../../servers/volume/mod.ts";
 
-/** Of older ones the number must be known. */
+/** Older versions can be read only by their number. */
 const VERSIONS_MAX = 10_000;
 
 /**
- * The versions of a file in a volume, or of what was at that path where nothing is any more, newest first; whether there are
- * more than these.
+ * The versions of a file, or of the files that had a path that is now empty, newest first, and whether there
+ * are more.
  */
 export async function versionsOf(tree: Tree, path: string): Promise<FileVersions> {
   const versions: FileVersion[] = [];
@@ -39,7 +39,7 @@ async function pageOf(tree: Tree, path: string, before?: number): Promise<FileVe
   }
 }
 
-/** The folder above it that is there knows what was below it; undefined where nothing was. */
+/** Asks the nearest existing folder above for the history of a removed path; undefined if it has none. */
 async function versionsOfGone(
   tree: Tree,
   path: string,

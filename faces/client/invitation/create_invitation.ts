@@ -2,7 +2,7 @@ import { NineError, type Tree } from "../../../9p/mod.ts";
 import { invitationLine, invitationSigner, type Key } from "../../../mesh/member/mod.ts";
 import { order } from "../control/mod.ts";
 
-/** What a mesh takes of one invitation. */
+/** The mesh's limit on the uses of one invitation. */
 export const USES_MAX = 1024;
 const SECRET_BYTES = 16;
 /** More make the line longer, and the first ones are the best. */

@@ -49,7 +49,7 @@ export async function folderOf(tree: Tree, name: string): Promise<string> {
   throw await notThere(tree, name);
 }
 
-/** ENOENT with what to do where there is no such module; EPROTO where a node says what is none of this. */
+/** ENOENT with a hint if there is no such module; EPROTO if the status is malformed. */
 export async function statusOf(tree: Tree, name: string): Promise<Status> {
   return await statusIn(tree, await folderOf(tree, name), name);
 }

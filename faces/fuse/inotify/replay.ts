@@ -20,13 +20,13 @@ import { hasWatchers } from "./watchers.ts";
 
 /** As inotify's own queue by default. More are dropped. */
 const QUEUED_MAX = 16_384;
-/** How often to look for watchers while changes come, and how long one that was found is believed in, ms. */
+/** How often to look for watchers while changes come, and how long a found one is assumed to remain. */
 const LOOK_MS = 2000;
 const WATCHED_MS = 30_000;
 const PAUSE_MS = 50;
 /** Node IDs from here on are no file's. */
 const FIRST_PHANTOM = 2 ** 50;
-/** All that the replayer may really do. */
+/** The only requests of the replayer that reach the server. */
 const PASSED: readonly number[] = [Opcode.GETATTR, Opcode.OPENDIR, Opcode.RELEASEDIR];
 
 interface Changed {
@@ -36,7 +36,7 @@ interface Changed {
   readonly before: Inode | undefined;
   /** The name may have come or gone. */
   readonly isOfName: boolean;
-  /** The name has come, whatever has become of it since. */
+  /** The name was created, even if it was removed again since. */
   readonly isNew: boolean;
 }
 
@@ -84,7 +84,7 @@ export class Replay {
     }
   }
 
-  /** What answers a request of the replayer; undefined for those that are answered as usual. */
+  /** The handler for a request of the replayer; undefined if the usual one applies. */
   operationFor({ header }: Request): Operation | undefined {
     return header.pid === this.#process?.pid && !PASSED.includes(header.opcode) ? this.#answer : undefined;
   }
@@ -127,7 +127,7 @@ export class Replay {
     }
   }
 
-  /** A watcher makes no call that would lead to that question. */
+  /** An inotify watcher makes no call that would renew the node's watches. */
   async #watchAgain(): Promise<void> {
     const { inodes, cache } = this.fs;
     this.#mustWatchAgain = false;
@@ -209,7 +209,7 @@ export class Replay {
     throw new NineError("ENOENT", "The file is about to be made");
   }
 
-  /** An entry that has expired already: whoever uses its name looks it up again. */
+  /** An entry that has already expired, so the next use of its name looks it up again. */
   #phantom(): Reply {
     const { dir, isDirectory } = this.#current!;
     const attr = { ...dir.attr, mode: isDirectory ? S.IFDIR : S.IFIFO, nlink: 1 };

@@ -11,7 +11,7 @@ const LINGER_MS = 1;
 /** Timers and signals have their turn after this time, ms. */
 const ROW_MS_MAX = 5;
 
-/** A descriptor that does not block. */
+/** A non-blocking descriptor. */
 export interface Polled {
   readonly fd: number;
   /** Called before each wait, which `isLong` or ends within a millisecond. Returns the events of poll(2) to wait for. */
@@ -25,7 +25,7 @@ export interface Polled {
  * more than a request. So a busy mount stays in this loop, and threads watch only a quiet one (decision 34).
  */
 export class Poller {
-  /** Who has work under way in Deno's event loop counts it here: this thread does not sleep meanwhile. */
+  /** Counts work under way in Deno's event loop. This thread does not sleep while there is any. */
   elsewhere = 0;
   /** For each descriptor, the `struct pollfd`s that threads wait with, by their events. */
   readonly #sources = new Map<Polled, Map<number, Int32Array>>();

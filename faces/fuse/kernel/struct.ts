@@ -1,7 +1,7 @@
 /** `u64` and `i64` are numbers, exact below 2^53; `bits64` is a bigint, for values that use all bits. */
 const BYTES = { u16: 2, u32: 4, i32: 4, u64: 8, i64: 8, bits64: 8 } as const;
 const LOW = 2 ** 32;
-/** Less is copied faster than the kernel is told where it is. */
+/** Smaller data is cheaper to copy than to pass by writev. */
 const TAIL_BYTES_MIN = 16 * 1024;
 
 type Scalar = keyof typeof BYTES;

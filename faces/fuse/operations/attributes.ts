@@ -147,7 +147,7 @@ function changeOf(wanted: ReturnType<typeof abi.setattr_in.read>, principals: Pr
   return change;
 }
 
-/** Whether the attributes are as the change wants them. Nobody knows what time "now" was. */
+/** Whether the attributes are as the change wants them. A time of "now" cannot be compared. */
 function shows(attr: Attr, { mode, uid = attr.uid, gid = attr.gid, atime, mtime }: Change): boolean {
   const isAt = (time: Change["atime"], sec: number, nsec: number) =>
     time === undefined || (time !== "now" && time.sec === sec && time.nsec === nsec);

@@ -9,7 +9,7 @@ import { type Reply, type Request, UNINTERRUPTED } from "../kernel/request.ts";
 /** A server whose listing never ends must not take all memory. */
 const ENTRIES_MAX = 2_000_000;
 const PAGE_ENTRIES = 2048;
-/** A listing that breaks with its connection starts again so often. */
+/** How often a listing restarts after losing its connection. */
 const RETRIES_MAX = 2;
 /** Lookups for listings that may be under way; a node allows a session 1,024 requests. */
 const LOOKUPS_MAX = 128;
@@ -76,7 +76,10 @@ export function directoryOperations(fs: FileSystem): Operations {
     return flags;
   }
 
-  /** Undefined where the kernel has it, or is to ask by itself: to look at a file without a version may compute it. */
+  /**
+   * Undefined if the kernel has the entry cached or must look it up itself: a getattr may compute a file
+   * without a version.
+   */
   async function lookAhead(
     dir: Inode,
     { name, qid, mode }: Listed,

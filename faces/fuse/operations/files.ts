@@ -38,8 +38,8 @@ export function fileOperations(fs: FileSystem, log: (message: string) => void): 
 
   function opened(file: OpenFile, attr: Attr, isStored: boolean): Reply {
     file.isStream = !isStored && isStream(attr) && !file.fixed;
-    // The server decides where an append lands, and the page cache would split it.
-    // Who only writes needs no copy in it.
+    // The server decides where an append lands, and the page cache would split it. A write-only file needs no
+    // cached pages.
     file.isDirect = !isStored || file.appends || (file.flags & O.ACCMODE) === O.WRONLY;
     const open_flags = (cache.revalidate(file.inode, attr) && !isStream(attr) ? Fopen.KEEP_CACHE : 0) |
       (file.isDirect ? Fopen.DIRECT_IO : 0);
@@ -102,7 +102,8 @@ export function fileOperations(fs: FileSystem, log: (message: string) => void): 
       const flags = request.take(abi.open_in).flags & OPEN_FLAGS;
       const { node, writes } = inode;
       const isQuiet = inode.opens.length === 0;
-      // Opening changes what is truncated or computed. Of other files, all is asked at once.
+      // An open changes the attributes of a truncated or computed file. For other files, all requests go out
+      // at once.
       const isPlain = !(flags & O.TRUNC) && !isMadeUp(inode.attr);
       if (!isPlain) request.seen = undefined;
       if (flags & O.TRUNC) {
@@ -240,7 +241,7 @@ export function fileOperations(fs: FileSystem, log: (message: string) => void): 
     async LSEEK(request, inode) {
       const { fh, offset, whence } = request.take(abi.lseek_in);
       const file = files.get(fh);
-      // What was stored to a mapping would pass for a hole.
+      // Unflushed writes through a mapping would look like a hole.
       if (inode.opens.some(({ flags }) => (flags & O.ACCMODE) === O.RDWR)) {
         await fs.device.invalidatePages(inode.id);
       }

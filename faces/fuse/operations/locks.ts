@@ -34,7 +34,7 @@ export function lockOperations(fs: FileSystem): Operations {
       if (isFlock) await locks.release(inode, range);
       await locks.wait(file, { ...range, type }, request);
     }
-    // The new holder must read what the last one wrote. The lock is taken, whatever becomes of the question.
+    // The new holder must read what the last one wrote. The lock is taken, even if this getattr fails.
     const attr = await fs.getattr(inode, file, request).catch(() => undefined);
     if (attr && attr.size > inode.attr.size) await fs.device.grow(inode.id, attr.size);
     if (attr && fs.cache.revalidate(inode, attr)) return;

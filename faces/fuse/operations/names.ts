@@ -36,7 +36,7 @@ export function nameOperations(fs: FileSystem): Operations {
     }
   }
 
-  /** The kernel takes a directory that it has removed for dead, wherever it may turn up. */
+  /** The kernel treats a directory that it has removed as dead, even if it reappears. */
   function removed(dir: Inode, name: string): void {
     const inode = inodes.unlink(dir, name);
     if (inode) inode.place = undefined;
