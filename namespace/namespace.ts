@@ -41,6 +41,8 @@ export interface MountOptions {
   readonly watch?: Watch;
   /** Where its files come from, so that a rule holds for them through every server that shows them. */
   readonly origin?: Origin;
+  /** The result of an earlier attach that is still mounted. The server is then not asked again. */
+  readonly root?: object;
 }
 
 /**
@@ -101,7 +103,7 @@ export class Namespace {
     aname = "",
   ): Promise<void> {
     // A server may learn its own properties only when it is attached.
-    const root = await server.attach(aname, call);
+    const root = options.root ?? await server.attach(aname, call);
     const isFirst = !this.uses(server);
     const source = this.#source(server, at);
     // A client gets no invalidation for its own changes, so it would miss them at a second mount.
@@ -111,11 +113,12 @@ export class Namespace {
     await this.#add(source, root, at, options, call);
   }
 
-  /** Makes what is at `old` also appear at `at`. */
-  async bind(old: string, at: string, call: Call, options: MountOptions): Promise<void> {
-    const [first] = this.#tree.backings(await this.walkPath(old, call));
+  /** Makes what is at `old` also appear at `at`. Returns the place that it found, which a later bind may pass as `old`. */
+  async bind(old: string | Backing, at: string, call: Call, options: MountOptions): Promise<Backing> {
+    const [first] = typeof old === "string" ? this.#tree.backings(await this.walkPath(old, call)) : [old];
     if (!first) throw new NineError("EINVAL", `Nothing is mounted at ${old}: there is nothing to bind`);
     await this.#add(first.mount.source, first.inner, at, options, call, first.mount);
+    return first;
   }
 
   /** Unmounts everything at a path, or only the member with that label. */

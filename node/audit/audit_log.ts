@@ -59,7 +59,9 @@ export class AuditLog implements Auditor {
   /** The whole log, with all that was recorded so far. */
   open(): Promise<StoredLog> {
     return this.#inTurn(async () => {
-      const { joinedFiles } = await import("./joined_files.ts");
+      const { joinedFiles }: typeof import("./joined_files.ts") = await import(
+        import.meta.resolve("./joined_files.ts")
+      );
       await this.#write();
       return await joinedFiles(auditFiles(this.folder));
     });

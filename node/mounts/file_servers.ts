@@ -32,7 +32,9 @@ export class FileServers {
   /** The tree of another node. */
   async remote(dial: string, aname: string): Promise<Server> {
     // Loaded when first needed: most nodes import nothing.
-    const { remote } = await import("../../servers/remote/mod.ts");
+    const { remote }: typeof import("../../servers/remote/mod.ts") = await import(
+      import.meta.resolve("../../servers/remote/mod.ts")
+    );
     const { principals, owner } = this.users;
     const claim = owner.name.startsWith("uid:") ? processClaim() : { uname: owner.name };
     const address = parseAddress(dial);
@@ -51,7 +53,10 @@ export class FileServers {
   /** Writes what is not written yet, and lets the server go. Does nothing for one that it does not own. */
   async close(server: Server): Promise<void> {
     if (this.remotes.delete(server)) this.remotesChanged.emit();
-    await this.#closing.get(server)?.();
+    const closed = this.#closing.get(server)?.();
+    // A second caller waits for the same end.
+    this.#closing.set(server, () => closed);
+    await closed;
     this.#closing.delete(server);
   }
 

@@ -1,7 +1,8 @@
 import { existsSync } from "node:fs";
 import { join, resolve } from "node:path";
 import type { Call, FileServer } from "../../9p/mod.ts";
-import type { MountOptions, Namespace } from "../../namespace/mod.ts";
+import { type MountOptions, namesOf, type Namespace } from "../../namespace/mod.ts";
+import { Errno, errnoOf } from "../../os/mod.ts";
 import { mem } from "../../servers/mem/mod.ts";
 import { type Change, type Config, type MountConfig, refusal } from "../config/mod.ts";
 import { folderOrigin } from "../policies/origins.ts";
@@ -37,6 +38,7 @@ interface Surroundings {
 interface Opened {
   readonly server: FileServer<object>;
   readonly options: MountOptions;
+  root?: object;
   /** Of a tree in memory, which reads its limit from here. */
   readonly limit?: { bytesMax?: number };
 }
@@ -56,6 +58,8 @@ export class MountPlan {
   #planned: Namespace;
   /** The entries that were mounted without an error. */
   #running: readonly Entry[] = [];
+  /** Where each running bind has found its source. */
+  readonly #bound = new Map<string, Awaited<ReturnType<Namespace["bind"]>>>();
   readonly #opened = new Map<string, Opened>();
 
   constructor(node: Surroundings, stored: VolumeMounts) {
@@ -71,14 +75,18 @@ export class MountPlan {
     return existsSync(folder) ? { folder } : { volume: DATA };
   }
 
-  isCurrent(config: Config): boolean {
-    return entryChanges(this.#running, entriesOf(config.mounts)).size + this.#missing(config).length === 0;
+  isCurrent(config: Config, isEdit = false): boolean {
+    const changes = entryChanges(this.#running, entriesOf(config.mounts));
+    return changes.size + this.#missing(config).length === 0 && (isEdit || this.#unmounted().length === 0);
   }
 
   /** Tries the mounts in a draft, without creating a volume. */
-  async verify(next: Config): Promise<Change[]> {
-    if (this.isCurrent(next)) return [];
+  async verify(next: Config, isEdit = false): Promise<Change[]> {
+    if (this.isCurrent(next, isEdit)) return [];
     const changes = entryChanges(this.#running, entriesOf(next.mounts));
+    for (const { id, text } of this.#unmounted()) {
+      if (!changes.has(id)) changes.set(id, { key: "mounts", action: "add", text: `mount ${text} again` });
+    }
     const { draft, failures } = await this.#draft(next, true);
     for (const { id, text } of this.#running) {
       const { server, limit } = this.#opened.get(id) ?? {};
@@ -113,10 +121,14 @@ export class MountPlan {
     const { draft, mounted, failures } = await this.#draft(config, false);
     // Services that started later have added theirs since the last draft.
     await this.#mountDefaults(this.#planned);
+    for (const path of new Set(this.#unmounted().map(({ mount }) => pathOf(mount)))) {
+      this.#planned.unmount(path, call);
+    }
     await this.#mountDefaults(draft);
     namespace.merge(this.#planned, draft, call);
     this.#planned.clear();
     [this.#planned, this.#running] = [draft, mounted];
+    for (const id of this.#bound.keys()) if (!mounted.some((one) => one.id === id)) this.#bound.delete(id);
     const isTaken = (name: string) =>
       paths.defaults.has(name)
         ? !draft.uses(paths.defaults.get(name)!)
@@ -177,7 +189,18 @@ export class MountPlan {
   async #mount(draft: Namespace, id: string, mount: MountConfig, isTrial: boolean): Promise<void> {
     const { call, owned } = this.#node;
     const { at, order, create } = mount;
-    if ("bind" in mount) return await draft.bind(mount.bind, at, call, { order, create, label: mount.bind });
+    if ("bind" in mount) {
+      const options = { order, create, label: mount.bind };
+      const found = await draft.bind(mount.bind, at, call, options).catch((thrown) => {
+        // An import whose other side is away must neither lose its binds nor block other changes.
+        const last = this.#bound.get(id);
+        const isAway = errnoOf(thrown) === Errno.ENOTCONN && last && draft.uses(last.mount.server);
+        if (!isAway) throw thrown;
+        return draft.bind(last, at, call, options);
+      });
+      if (!isTrial) this.#bound.set(id, found);
+      return;
+    }
     if ("volume" in mount) {
       return isTrial && !this.#exists(mount.volume)
         ? await draft.mount(mem(owned) as FileServer<object>, at, call, { order, create, label: "new" })
@@ -186,7 +209,8 @@ export class MountPlan {
     const opened = this.#opened.get(id) ?? await this.#open(mount);
     this.#opened.set(id, opened);
     if ("mem" in mount && !isTrial) opened.limit!.bytesMax = mount.mem.bytesMax;
-    await draft.mount(opened.server, at, call, { ...opened.options, order, create });
+    const root = opened.root ??= await opened.server.attach("", call);
+    await draft.mount(opened.server, at, call, { ...opened.options, order, create, root });
   }
 
   async #open(mount: Exclude<MountConfig, { bind: string } | { volume: string }>): Promise<Opened> {
@@ -220,6 +244,15 @@ export class MountPlan {
     }
   }
 
+  /** The entries at the paths where `/ctl` has taken a mount away. */
+  #unmounted(): Entry[] {
+    const present = new Map(this.#node.namespace.mounts().map(({ path, members }) => [path, members]));
+    const paths = this.#planned.mounts().flatMap(({ path, members }) =>
+      members.every(({ label }) => present.get(path)?.some((one) => one.label === label)) ? [] : [path]
+    );
+    return this.#running.filter(({ mount }) => paths.includes(pathOf(mount)));
+  }
+
   #exists(volume: string): boolean {
     const { volumes } = this.#stored;
     return volumes.served().includes(volume) || volumes.names().includes(volume);
@@ -243,6 +276,10 @@ export async function mountDefault(
   if (await namespace.walkPath(`/${name}`, call).then(() => true, () => false)) return false;
   await namespace.mount(server, `/${name}`, call, { label: name });
   return true;
+}
+
+function pathOf({ at }: MountConfig): string {
+  return `/${namesOf(at).join("/")}`;
 }
 
 function isComputed(mount: MountConfig): boolean {

@@ -71,7 +71,9 @@ export class NodePolicies {
     const entries = [...texts];
     const done = this.#agreeing.then(async () => {
       if (entries.length === 0 && this.#agreed.size === 0) return;
-      const { isPolicyName, parsePolicy } = await import("../../policies/text/mod.ts");
+      const { isPolicyName, parsePolicy }: typeof import("../../policies/text/mod.ts") = await import(
+        import.meta.resolve("../../policies/text/mod.ts")
+      );
       const before = this.#agreed;
       this.#agreed = new Map(
         entries.filter(([name]) => isPolicyName(name)).map((

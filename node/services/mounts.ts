@@ -22,19 +22,19 @@ export const mounts = declareService({
     await plan.apply(node.config);
     return {
       data: plan.dataPlace(node.config),
-      verify(next) {
+      verify(next, isEdit) {
         const known = new Set(node.config.mounts.map(({ at }) => at));
         const i = next.mounts.findIndex((mount) => !known.has(mount.at) && isBelow(mount, "mesh"));
-        if (i === -1 || !isInMesh(node.home)) return plan.verify(next);
+        if (i === -1 || !isInMesh(node.home)) return plan.verify(next, isEdit);
         throw refusal(
           next,
           ["mounts", i],
           new NineError("EBUSY", "/mesh shows the mesh: choose another path"),
         );
       },
-      async apply(config) {
+      async apply(config, isEdit) {
         // A name may have become a user's, or a service's again.
-        if (!plan.isCurrent(config)) await plan.apply(config).finally(() => node.policies.renew());
+        if (!plan.isCurrent(config, isEdit)) await plan.apply(config).finally(() => node.policies.renew());
       },
     };
   },

@@ -69,6 +69,14 @@ Deno.test("mounts: open files, memory and binds of /ctl outlast changes beside, 
   await node.write("/ctl", "unmount /by-hand\n");
   await node.write("/ctl", "unmount /s\n");
   await node.write("/ctl", "unmount /u\n");
+  const same = mounts(kept[0], "at: /u/m, mem: {bytesMax: 100000}", kept[2]);
+  await node.tree.services.apply(node.parse(same), true);
+  await assert.rejects(node.read("/u/name"));
+  assert.deepEqual(await node.apply(same), [
+    "mount the folder a at /u again",
+    "mount a bind of /u/sub at /s again",
+  ]);
+  assert.deepEqual([await node.read("/s/name"), await node.plan(same)], ["z", []]);
   await node.apply(mounts("at: /u, host: b"));
   assert.equal(await node.read("/u/name"), "b");
 });
@@ -112,4 +120,22 @@ Deno.test("volumes: are created, moved and kept, and take their settings while t
   assert.ok((await node.plan("")).every(({ irreversible }) => !irreversible));
   await node.apply("");
   assert.deepEqual([await node.read("/vol/work/file"), (await work()).retention.daily], ["kept", 180]);
+});
+
+Deno.test("mounts: an import whose other side is away keeps its bind, and blocks no other change", async () => {
+  await using other = await liveNode();
+  const socket = `unix!${other.home}/more`;
+  const serving = `listen: ["${socket}"]\n${mounts("at: /a, host: a")}`;
+  await other.apply(serving);
+  const kept = [`at: /far, import: "${socket}"`, "at: /near, bind: /far/a/sub"];
+  await using node = await liveNode(mounts(...kept));
+  await other.apply(mounts("at: /a, host: a"));
+  while (await node.read("/near/name").then(() => true, () => false));
+  await node.apply(mounts(...kept, "at: /b, host: b"));
+  assert.equal(await node.read("/b/name"), "b");
+  await other.apply(serving);
+  for (let tries = 0; await node.read("/near/name").catch(() => "") !== "a"; tries++) {
+    assert.ok(tries < 1000);
+    await new Promise((done) => setTimeout(done, 50));
+  }
 });

@@ -6,6 +6,9 @@ import { mountOnDemand } from "./mount_on_demand.ts";
 import { mounts } from "./mounts.ts";
 import { declareService, type Server } from "./service.ts";
 
+const loadPolicies = (): Promise<typeof import("../policies/mod.ts")> =>
+  import(import.meta.resolve("../policies/mod.ts"));
+
 /** So many warnings about one file are logged. `lux9 policy test` lists all. */
 const WARNINGS_MAX = 20;
 
@@ -23,7 +26,7 @@ export const policyFiles = declareService({
 
     let loaded: Promise<Server> | undefined;
     const load = () =>
-      loaded ??= import("../policies/mod.ts").then(({ Adviser, policyFolder, StoredPolicies }) =>
+      loaded ??= loadPolicies().then(({ Adviser, policyFolder, StoredPolicies }) =>
         policyFolder(new StoredPolicies(folder, policies, new Adviser(node, exports)), node, warn)
       );
 
@@ -31,7 +34,7 @@ export const policyFiles = declareService({
       log.error({ user, request: "sync", path, code: "EACCES", reason })
     );
     policies.written.subscribe(async (rules) => {
-      const { Adviser } = await import("../policies/mod.ts");
+      const { Adviser } = await loadPolicies();
       const warnings = await new Adviser(node, exports).warnings(rules, policies.policy);
       const more = warnings.splice(WARNINGS_MAX).length;
       if (more > 0) warnings.push(`${more} more: lux9 policy test lists them`);

@@ -7,6 +7,9 @@ import { mounts } from "./mounts.ts";
 import { declareService } from "./service.ts";
 import { volumes } from "./volumes.ts";
 
+const loadQuotas = (): Promise<typeof import("../quotas/mod.ts")> =>
+  import(import.meta.resolve("../quotas/mod.ts"));
+
 /** `/quota`: what volumes and users take, and their limits. */
 export const quota = declareService({
   name: "quota",
@@ -17,12 +20,11 @@ export const quota = declareService({
     const file = join(node.home, "quotas.json");
     let declared = node.config.quotas;
     let loaded: Promise<Quotas> | undefined;
-    const load = () =>
-      loaded ??= import("../quotas/mod.ts").then(({ Quotas }) => Quotas.open(file, volumes, declared));
+    const load = () => loaded ??= loadQuotas().then(({ Quotas }) => Quotas.open(file, volumes, declared));
 
     if (declared !== undefined || existsSync(file)) await load();
     await mountOnDemand(node, "quota", 0o555, async () => {
-      const { quotaFiles } = await import("../quotas/mod.ts");
+      const { quotaFiles } = await loadQuotas();
       return quotaFiles(await load(), node);
     });
     return {

@@ -53,15 +53,15 @@ export class RunningServices implements Services {
     }));
   }
 
-  async verify(next: Config): Promise<Change[]> {
+  async verify(next: Config, isEdit = false): Promise<Change[]> {
     const changes: Change[] = [];
-    for (const service of this.all) changes.push(...await service.verify?.(next) ?? []);
+    for (const service of this.all) changes.push(...await service.verify?.(next, isEdit) ?? []);
     return changes;
   }
 
-  async apply(config: Config): Promise<void> {
+  async apply(config: Config, isEdit = false): Promise<void> {
     this.config = config;
-    await runAll(this.all.map((service) => () => service.apply?.(config)));
+    await runAll(this.all.map((service) => () => service.apply?.(config, isEdit)));
   }
 
   serve(duplex: Duplex, who: Listener): void {

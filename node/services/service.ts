@@ -53,13 +53,16 @@ export interface Service<Keys = ConfigKeys> {
   readonly tree?: FileServer<object, unknown>;
   /** Its entries in `/status`. */
   status?(): Record<string, unknown>;
-  /** Compares `next` with what runs, and changes nothing. Refuses it by throwing `refusal(…)`. */
-  verify?(next: ConfigWith<Keys>): Later<readonly Change[]>;
+  /**
+   * Compares `next` with what runs, and changes nothing. Refuses it by throwing `refusal(…)`. With `isEdit`, here and in
+   * `apply`, a command changes one setting, and what was changed through `/ctl` is no difference.
+   */
+  verify?(next: ConfigWith<Keys>, isEdit?: boolean): Later<readonly Change[]>;
   /**
    * Goes to `config` from any state, including the one that a failed `apply` left, and touches only what differs. Skips
    * the changes that need a restart. Never deletes data.
    */
-  apply?(config: ConfigWith<Keys>): Later<void>;
+  apply?(config: ConfigWith<Keys>, isEdit?: boolean): Later<void>;
   /** Serves the tree to a client that came by no listener. */
   serve?(duplex: Duplex, who: Listener): void;
   /** Called for each request that failed. */
@@ -85,9 +88,9 @@ export interface Services {
   readonly tree: FileServer<object, unknown>;
   states(): ServiceState[];
   /** The changes of all services, or the first refusal. */
-  verify(next: Config): Promise<Change[]>;
+  verify(next: Config, isEdit?: boolean): Promise<Change[]>;
   /** Applies to all in the order of starting, and then throws the first failure. To go back, apply the earlier configuration. */
-  apply(config: Config): Promise<void>;
+  apply(config: Config, isEdit?: boolean): Promise<void>;
   onError(report: ErrorReport): void;
 }
 

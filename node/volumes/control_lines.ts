@@ -108,7 +108,9 @@ export async function answerQuery(volumes: Volumes, line: string): Promise<unkno
 
 /** Words such as `daily=30` and `size=2GB`. */
 async function boundsOf(words: readonly string[]): Promise<RetentionConfig> {
-  const { parseLimit } = await import("../quotas/mod.ts");
+  const { parseLimit }: typeof import("../quotas/mod.ts") = await import(
+    import.meta.resolve("../quotas/mod.ts")
+  );
   return Object.fromEntries(words.map((word) => {
     if (word.startsWith("size=")) {
       return ["bytesMax", parseLimit(word.slice("size=".length), "bytes") ?? null];

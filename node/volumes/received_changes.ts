@@ -7,7 +7,9 @@ import type { VolumeStore } from "../../state/volume/mod.ts";
 /** What other copies changed in a volume between two records, in the order of paths. It waits now and then, so that clients have their turn. */
 export async function receivedChanges({ index }: VolumeStore, span: Span): Promise<Difference[]> {
   // A node without copies does without it.
-  const { differences } = await import("../../state/store/mod.ts");
+  const { differences }: typeof import("../../state/store/mod.ts") = await import(
+    import.meta.resolve("../../state/store/mod.ts")
+  );
   const slice = new Slice();
   // A mount has to forget a name that leads to another file.
   const steps = differences(index.past, index.changes, span, true);

@@ -1,5 +1,8 @@
 import { type Change, type Config, retentionOf } from "../config/mod.ts";
 
+const loadDefaults = (): Promise<typeof import("../../state/volume/mod.ts")> =>
+  import(import.meta.resolve("../../state/volume/mod.ts"));
+
 /** The globs of the folders of a volume that stay on this node. */
 export function localGlobsOf({ local = [] }: Config, volume: string): string[] {
   return local.flatMap((one) => one.volume === volume ? one.folders : []);
@@ -27,7 +30,7 @@ export async function settingChanges(
     names: readonly string[],
   ) {
     if (boundsText(before) === boundsText(after)) return;
-    const { RETENTION } = await import("../../state/volume/mod.ts");
+    const { RETENTION } = await loadDefaults();
     const losing = names.filter((name) => {
       const [was, is] = [running, next].map((config) => ({ ...RETENTION, ...retentionOf(config, name) }));
       return is.everything < was.everything || is.hourly < was.hourly || is.daily < was.daily ||
@@ -63,7 +66,7 @@ export async function settingChanges(
     }
   }
   if (running.copies?.days !== next.copies?.days) {
-    const { COPY_DAYS } = await import("../../state/volume/mod.ts");
+    const { COPY_DAYS } = await loadDefaults();
     const [was, is] = [running, next].map(({ copies }) => copies?.days ?? COPY_DAYS);
     changes.push({
       ...{ key: "copies", action: "change", text: `wait ${is} days for a silent copy` },

@@ -259,7 +259,9 @@ export class Volumes {
   }
 
   async #localRule(name: string): Promise<LocalRule | undefined> {
-    const { localRule } = await import("../local_folders/mod.ts");
+    const { localRule }: typeof import("../local_folders/mod.ts") = await import(
+      import.meta.resolve("../local_folders/mod.ts")
+    );
     return await localRule(this.options.localGlobs?.(name) ?? []);
   }
 
@@ -279,11 +281,16 @@ export class Volumes {
   async #start(name: string): Promise<Open> {
     const { owned, retention, settings, onTrouble, onRested, restMs, isDurableAtClunk } = this.options;
     // A node without volumes does without all that they need, some 15 MB of memory.
-    const { VolumeStore } = await import("../../state/volume/mod.ts");
-    const { presentPaths, snapshots, Usage, volume, withDifferences } = await import(
-      "../../servers/volume/mod.ts"
+    const { VolumeStore }: typeof import("../../state/volume/mod.ts") = await import(
+      import.meta.resolve("../../state/volume/mod.ts")
     );
-    const { Annexes, withLocalFolders } = await import("../local_folders/mod.ts");
+    const { presentPaths, snapshots, Usage, volume, withDifferences }:
+      typeof import("../../servers/volume/mod.ts") = await import(
+        import.meta.resolve("../../servers/volume/mod.ts")
+      );
+    const { Annexes, withLocalFolders }: typeof import("../local_folders/mod.ts") = await import(
+      import.meta.resolve("../local_folders/mod.ts")
+    );
     const rule = await this.#localRule(name);
     const store: VolumeStore = await VolumeStore.open(volumeFolder(this.options.home, name), {
       owned,
