@@ -19,7 +19,7 @@ Deno.test("may: another node reads at and below what is exported, and nothing el
   for (const action of ["write", "create", "remove", "setattr", "compute", "bind"] as const) {
     assert.ok(!allows(exports, action, "/data/pub/a"), action);
   }
-  // Who is let in later finds it there.
+  // A node that gets an export later must find the root there.
   assert.ok(allows([], "walk", "/") && !allows([], "read", "/"));
 });
 

@@ -312,7 +312,7 @@ export class Connection implements Outlet {
     else release(before);
   }
 
-  /** Waits for so many bytes of the budget; false where the client goes or is closed meanwhile. */
+  /** Waits for `wanted` bytes of the budget; false where the client goes or is closed meanwhile. */
   #take(wanted: number): Promise<boolean> {
     const { engine: { budget, stallMs } } = this;
     if (budget.take(wanted)) return Promise.resolve(true);

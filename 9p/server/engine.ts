@@ -43,8 +43,9 @@ export interface ErrorReport {
 }
 
 /**
- * While Linux waits for the answer, a process hears only signals that end it, so that `flock -w 1` takes as long as this.
- * Once told to ask again, it sleeps for 30 s (mount option `locktimeout`), whoever gives the lock back meanwhile.
+ * While Linux waits for the answer, a process hears only signals that end it, so that `flock -w 1` takes as
+ * long as this. Once told to ask again, it sleeps for 30 s (mount option `locktimeout`), even if the lock is
+ * released meanwhile.
  */
 const LOCK_WAIT_MS = 5_000;
 const FIDS_MAX = 1 << 20;

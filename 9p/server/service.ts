@@ -37,7 +37,7 @@ export class Service {
   }
 
   /**
-   * Listens, and serves whoever comes until `stop`. Returns the address, with the port that was found for port 0.
+   * Listens, and serves clients until `stop`. Returns the address, with the port that was found for port 0.
    * Throws EBUSY, EACCES or EINVAL with what to do.
    */
   listen(wanted: Address, who: Omit<Listener, "address">): Address {

@@ -16,7 +16,7 @@ export function delegatedUname({ user, scopes }: Delegation): string {
   return PREFIX + JSON.stringify({ user, scopes });
 }
 
-/** Who such a uname stands for; undefined for any other. Only the owner may be believed in this. */
+/** The user that such a uname stands for; undefined for any other uname. Only the owner may delegate. */
 export function delegatedUser(uname: string, users: Users): User | undefined {
   if (!uname.startsWith(PREFIX)) return undefined;
   const { user, scopes }: Delegation = JSON.parse(uname.slice(PREFIX.length));

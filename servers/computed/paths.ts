@@ -73,8 +73,8 @@ export function pathTarget(node: object): object | undefined {
 const SWEEP_MIN = 1000;
 
 /**
- * Compute paths: `/NAME[:ARGS][,NAME…]/PATH` is what the pipeline makes of the file at PATH, seen and read as whoever
- * asks. Directories can be walked and list nothing, so that `find` ends.
+ * Compute paths: `/NAME[:ARGS][,NAME…]/PATH` is what the pipeline makes of the file at PATH, seen and read as
+ * the calling user. Directories can be walked and list nothing, so that `find` ends.
  */
 export function paths(options: PathsOptions): FileServer<object, unknown> {
   const { files } = options;

@@ -1,5 +1,5 @@
 /**
- * Exchanges between copies of volumes, as files: whoever opens one speaks to the copy that the node has.
+ * Exchanges between replicas of volumes, as files: each open talks to this node's replica.
  *
  * @module
  */

@@ -15,7 +15,7 @@ export class FairQueue<T> {
   readonly #bounds: QueueBounds;
   /** In the order of turns: the first is next, and goes last after it. */
   readonly #waiting = new Map<string, T[]>();
-  /** Who waits for each. */
+  /** The callers of each item. */
   readonly #callers = new Map<T, Set<string>>();
 
   constructor(bounds: QueueBounds) {

@@ -15,7 +15,7 @@ const ENTRY_BYTES = 80;
 /** The owner shown for a file whose stat fails. */
 const NOBODY = 65534;
 
-/** Which part of a listing: what was asked for ends at `end`, and the reply has `room` for so many bytes of it. */
+/** The requested range of a listing, and the `room` in bytes that the reply has for it. */
 interface Part {
   readonly offset: number;
   readonly end: number;

@@ -23,8 +23,9 @@ import { type OpenFile, OpenFiles } from "./open_files.ts";
 /** Disposing of it closes all that is open and lets go of all that is held, as the end of a connection does. */
 export interface DirectSession extends AsyncDisposable {
   /**
-   * The engine's tree, with every operation. All is done as the session's user, whoever a call names. A node may be used only
-   * while it is held. The caller is the kernel or as careful: it does not read a directory, or write what it opened to read.
+   * The engine's tree, with every operation. All is done as the session's user, whichever user a call names.
+   * A node may be used only while it is held. The caller is the kernel or as careful: it does not read a
+   * directory, or write what it opened to read.
    */
   readonly server: FileServer<object>;
 }

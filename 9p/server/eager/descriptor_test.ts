@@ -82,7 +82,7 @@ Deno.test({
     descriptor.close();
     server.close();
 
-    // Who is killed with bytes unread resets at once.
+    // A client that is killed with unread bytes resets the connection at once.
     using listener = Deno.listen({ hostname: "127.0.0.1", port: 0 });
     const child = hammer(listener.addr.port, 60_000);
     const other = await listener.accept();

@@ -43,7 +43,7 @@ Deno.test("a mount of the node's own tree is found by a name that comes back, an
     watch: table.watch,
     ask(path) {
       asked.push(path);
-      // What the kernel does: whoever serves the mount is asked, here the node itself.
+      // As the kernel does, this asks the mount's server, which is the node itself.
       if (path.includes("/own/")) {
         assert.throws(() => node.walk({}, path.split("/").at(-1)!, owner), { code: "ENOENT" });
       }
