@@ -23,7 +23,7 @@ export interface AgreementOptions {
   readonly replica: Replica;
   readonly journal: Journal;
   send(messages: Output["send"]): void;
-  /** Called when news are on disk, before anybody is answered. */
+  /** Called when new entries are on disk, before any client is answered. */
   onProgress(final: Final): Later<void>;
   onTrouble(thrown: unknown): void;
 }
@@ -148,7 +148,7 @@ export class Agreement {
       else if (output.write.length > 0) await journal.append(output.write);
       this.#diskError = undefined;
     } catch (thrown) {
-      // Nothing leaves. The replica repeats it once a whole journal could be written.
+      // Nothing is sent. The replica repeats its messages once a whole journal has been written.
       onTrouble(
         this.#diskError = new NineError(errnoOf(thrown), `/agreed cannot be written: ${reasonOf(thrown)}`),
       );

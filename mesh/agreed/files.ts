@@ -211,7 +211,7 @@ export function agreedFiles(
       if (handle.rpc) return handle.rpc.write(data);
       const [draft, count, appends] = [handle.draft!, data.length, (handle.flags & O.APPEND) !== 0];
       if (appends && draft.state === "clean" && !place.isRemoved) draft.load(folder.fileAt(place));
-      // What is written now is newer than every draft that was saved before.
+      // This write is newer than every draft that was saved before.
       draft.serial = Math.max(draft.serial, place.submitted);
       draft.write(appends ? draft.bytes.length : offset, data);
       return handle.flags & O.DSYNC ? fsync(place, handle, call).then(() => count) : count;
@@ -255,7 +255,7 @@ export function agreedFiles(
     // The state is in no list, so that cp -a and tar do not carry it along.
     listxattr: () => [],
     getxattr(place, name) {
-      // A mount then syncs at close, so an editor hears that a policy is refused.
+      // A mount then syncs at close, so an editor learns that a policy is refused.
       if (name === DURABLE_XATTR && place.path === "policies") return new Uint8Array();
       if (name !== STATE_XATTR) throw new NineError("ENODATA", `There is no attribute ${name}`);
       const { height } = folder.fileAt(place) ?? folder.agreement.replica.final;

@@ -17,7 +17,7 @@ export interface FolderOptions {
   onRefused(path: string, error: NineError): void;
 }
 
-/** Turns what clients do with files into changes, and tells how each file stands. */
+/** Turns clients' file operations into changes, and reports whether each file is final. */
 export class Folder {
   readonly places = new Places();
   readonly #options: FolderOptions;
@@ -68,7 +68,7 @@ export class Folder {
     return !this.changedDraft(place) && this.fileAt(place) === final.ledger.get("files", place.path);
   }
 
-  /** Throws what close would find out too late for most programs. */
+  /** Throws the errors that close would report too late for most programs. */
   checkWritable(path: string): void {
     check(this.agreement.replica.forbids({ kind: "setattr", id: "", path }));
     if (this.#drafts >= DRAFTS_MAX) {

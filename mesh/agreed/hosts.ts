@@ -15,7 +15,7 @@ import { newSecret } from "../../signing/mod.ts";
 import type { StoredMembership } from "../membership/mod.ts";
 
 const ALONE = "alone";
-/** Of the membership operations in one change. */
+/** The most characters of membership operations in one change. */
 const GROUP_LENGTH = 48 * 1024;
 
 const endorsements = memo<boolean>(256);
@@ -136,7 +136,7 @@ function textSigner({ key, sign }: ByteSigner): Signer {
   return { key, sign: (text) => Buffer.from(sign(Buffer.from(text))).toString("base64") };
 }
 
-/** Remembers up to so many results. */
+/** Memoizes a bounded number of results. */
 function memo<T>(max: number): (key: string, compute: () => T) => T {
   const results = new Map<string, T>();
   return (key, compute) => {

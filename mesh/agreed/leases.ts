@@ -20,7 +20,7 @@ export function leasesNamed(ledger: Ledger, prefix: string): (LeaseStatus & { na
     .map(([name, lease]) => ({ name, ...statusOf(lease, ledger) }));
 }
 
-/** `holder` is there where the request got the lease. */
+/** `holder` is set if the request got the lease. */
 export async function takeLease(
   agreement: Agreement,
   take: Extract<Unnamed, { kind: "take" }>,

@@ -38,7 +38,7 @@ export class NodeAgreed {
   readonly #options: NodeAgreedOptions;
   #agreement: Agreement | undefined;
   #links: Links | undefined;
-  /** The final state that the node was last told of. */
+  /** The last final state that was reported to the node. */
   #told = Ledger.EMPTY;
 
   /** `open` has to follow. */

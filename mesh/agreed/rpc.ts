@@ -52,14 +52,14 @@ export interface Deed {
 export interface Answers {
   read: { readonly data: string; readonly version: number; readonly height: number };
   write: { readonly height: number };
-  /** `holder` is there where the request got the lease. */
+  /** `holder` is set if the request got the lease. */
   take: { readonly holder?: string; readonly lease?: LeaseStatus | undefined };
   renew: { readonly height: number };
   release: { readonly height: number };
   show: { readonly lease?: LeaseStatus | undefined };
   list: { readonly leases: readonly (LeaseStatus & { readonly name: string })[] };
   drop: { readonly isGone: boolean };
-  /** `trouble` is there while an earlier request of this node is overdue. */
+  /** `trouble` is set while an earlier request of this node is overdue. */
   wait: { readonly lease?: LeaseStatus | undefined; readonly trouble?: string | undefined };
 }
 

@@ -14,7 +14,7 @@ export interface VotersStatus {
   readonly tolerates: { readonly away: number; readonly lying: number };
   /** Why nothing becomes final, or why this voter does not vote. */
   readonly trouble?: string;
-  /** Where all other members depend on a single voter. */
+  /** Set if all other members depend on a single voter. */
   readonly warning?: string;
 }
 

@@ -46,7 +46,7 @@ export function endorsementText(key: string): string {
   return `lux9 signing key ${key}`;
 }
 
-/** Why no node takes this block; undefined for a good one. */
+/** Why a block is invalid on every node; undefined for a valid one. */
 export function blockFault(block: Block, era: string, crypto: Crypto): string | undefined {
   const { key, number, parents, payload } = block;
   if (parents.length > PARENTS_MAX) return `has ${parents.length} parents; the limit is ${PARENTS_MAX}`;

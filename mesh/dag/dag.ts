@@ -4,7 +4,7 @@ import { Ghostdag, type Vertex } from "./ghostdag.ts";
 /** With 10 blocks under way at once, the anticone of an honest block is larger in less than 1 % of cases. */
 const K = 18;
 
-/** What one account may hold that is not final. It is the rate of an author: so much for each checkpoint. */
+/** The most non-final blocks and characters of one account. This limits an author's rate: so much for each checkpoint. */
 export const ALLOWANCE = { blocks: 1024, length: 8 * 1024 * 1024 } as const;
 
 export interface Ordered {

@@ -75,8 +75,8 @@ function applyBlock(ledger: Ledger, block: Block, withdrawn: ReadonlySet<string>
 }
 
 /**
- * Why a block with this change does not count. The last checkpoint decides. Only a newcomer, whom that does not know, is judged
- * by the membership operations that the next one covers.
+ * Why a block with this change does not count, judged by the last checkpoint. Only a newcomer that this checkpoint does not
+ * know is judged by the membership operations that the next one covers.
  */
 export function forbidden(
   ledger: Ledger,

@@ -1,4 +1,4 @@
-/** The forms of what is signed, for everything that comes from a peer. */
+/** The schemas of signed data, for everything that comes from a peer. */
 import { z } from "zod";
 import { PARENTS_MAX } from "../dag/mod.ts";
 import { VOTERS_MAX } from "../finality/mod.ts";

@@ -79,7 +79,7 @@ export function sizeOf(file: File | undefined): number {
   return Buffer.byteLength(file?.data ?? "", "base64");
 }
 
-/** The version shown until a file is final. Its place in the count is open until then, and may go to another text. */
+/** The version shown until a file is final. Its real version is open until then, and that number may go to another write. */
 export function provisionalVersion({ stamp }: Pick<File, "stamp">): number {
   return (fnv(stamp) | 1 << 31) >>> 0;
 }

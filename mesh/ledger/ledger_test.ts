@@ -5,7 +5,7 @@ import { applyChange, type Context, firstLedger, Ledger } from "./mod.ts";
 
 const crypto = { hash: (text: string) => hash("sha256", text), verify: () => false };
 
-Deno.test("Ledger: rows, differences and hash are those of a Map, whatever the way there", () => {
+Deno.test("Ledger: rows, differences and hash are those of a Map, in any order of changes", () => {
   const [random, model] = [seeded(1), new Map<string, number>()];
   let ledger = Ledger.EMPTY;
   for (let round = 0; round < 40; round++) {

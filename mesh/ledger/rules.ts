@@ -13,7 +13,7 @@ export interface Rules {
   policyFault(path: string, data: string): string | undefined;
 }
 
-/** Where a change is applied. */
+/** The context in which a change is applied. */
 export interface Context {
   readonly rules: Rules;
   readonly era: string;

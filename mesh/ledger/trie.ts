@@ -62,7 +62,7 @@ export function itemsOf(trie: Trie, into: Item[] = []): Item[] {
   return into;
 }
 
-/** Tells each key that was set between two versions, with undefined for one that is gone. */
+/** Reports each key that was set between two versions, with undefined for a removed one. */
 export function difference(from: Trie, to: Trie, tell: (key: string, value: unknown) => void): void {
   if (from === to) return;
   if (from.children && to.children) {

@@ -11,7 +11,7 @@ import type { Host } from "./types.ts";
 
 const REPEAT_MS_MIN = 1000;
 const REPEAT_MS_MAX = 60_000;
-/** Of one peer's votes that wait for a step. */
+/** The most votes of one peer that wait for a step. */
 const INBOX_MAX = 1024;
 /** Each key leaves a row in the ledger. */
 const KEYS_PER_MEMBER_MAX = 1024;
@@ -22,8 +22,8 @@ export interface GossipListener {
 }
 
 /**
- * What a replica tells its peers and takes from them. News are pushed once. Whatever is lost is found by `hello`, which goes to
- * each peer met, a second after the last news, and less and less often while something is not final.
+ * A replica's messages to and from its peers. New blocks and votes are pushed once. Lost ones are found by `hello`, which
+ * goes to each new peer, to all a second after the last change, and with back-off while something is not final.
  */
 export class Gossip {
   readonly #host: Host;
@@ -60,20 +60,20 @@ export class Gossip {
     this.peers.delete(peer);
   }
 
-  /** The era has changed: what peers said before is void. */
+  /** The era has changed, so the peers' earlier messages are void. */
   restart(): void {
     this.#inbox = [];
     this.heard.clear();
     for (const peer of this.peers) this.met(peer);
   }
 
-  /** There are news. */
+  /** Something is new, so `hello` is repeated soon. */
   stir(): void {
     this.#repeats = 0;
     this.#repeatAt = Math.min(this.#repeatAt, this.#host.now() + REPEAT_MS_MIN);
   }
 
-  /** Repeats if it is time. Returns when it is time again. */
+  /** Repeats `hello` if that is due. Returns when it is due next. */
   repeat(now: number): number {
     if (this.peers.size === 0) return Infinity;
     if (now < this.#repeatAt) return this.#repeatAt;
@@ -197,8 +197,8 @@ export class Gossip {
   }
 
   /**
-   * Whose allowance a block takes. Honest blocks can rest on those of a liar or of a member that was just removed, so a peer
-   * has a second allowance for what it passes on.
+   * The account whose allowance a block uses. Honest blocks can rest on those of a liar or of a member that was just
+   * removed, so a peer has a second allowance for the blocks that it passes on.
    */
   #accountOf({ author, number }: Block, peer: string): string {
     const [{ dag, sealed }, standing] = [this.#store, this.#host.standing(author)];

@@ -1,6 +1,6 @@
 /**
- * One node's part in agreeing: it joins DAG, finality and ledger, and says what to write and send. Pure: clock, keys, disk and
- * network belong to whoever drives it, a node or the simulator.
+ * One node's part in agreeing: it joins DAG, finality and ledger, and says what to write and send. Pure: clock, keys, disk
+ * and network belong to its driver, a node or the simulator.
  *
  * @module
  */

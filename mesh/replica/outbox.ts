@@ -17,7 +17,7 @@ const UNKNOWN: Refusal = {
   reason: "Another copy of this home has used its key: look whether the change was made",
 };
 
-/** Whether somebody acts on the change's answer, so that it is withdrawn where nobody gets that. */
+/** Whether a client acts on the change's answer. Such a change is withdrawn if no client receives the answer. */
 export function isConditional(change: Change): boolean {
   return change.kind === "take" || change.kind === "nominate" ||
     change.kind === "mark" && change.drop !== undefined ||
@@ -100,7 +100,7 @@ export class Outbox {
     return block;
   }
 
-  /** Tells how the changes came out that a final ledger covers. */
+  /** Reports the outcomes of the changes that a final ledger covers. */
   settle(ledger: Ledger, settled: Settled[]): void {
     const blocks = this.#blocks;
     this.#blocks = blocks.filter((block) => {

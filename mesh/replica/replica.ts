@@ -27,7 +27,7 @@ const PENDING_MAX = 1024;
 const SINGLE_VOTER_WAIT_MS = 3000;
 const DRAWN_MAX = 64;
 
-/** Tell it what happens, then call `drain` and do what that says. */
+/** One node's replica of `/agreed`. Pass it events, then call `drain` and carry out its output. */
 export class Replica {
   readonly #host: Host;
   readonly #store: Store;
@@ -49,8 +49,8 @@ export class Replica {
       onEquivocation: (a, b) =>
         this.#accuse(a.key, { kind: "equivocation", headers: [headerOf(a), headerOf(b)] }),
     });
-    // Whoever waited for an answer has gone with the last process. Nothing is given back: in a journal from a backup,
-    // the change may have been answered since.
+    // The clients that waited for answers ended with the last process. Locks are not released: in a journal from a backup, the
+    // change may have been answered since.
     const { changes } = this.#store.outbox;
     const withdrawn = new Set(changes.map((change) => change.kind === "withdraw" && change.change));
     for (const { id } of changes.filter(isConditional)) {
@@ -181,7 +181,7 @@ export class Replica {
     return forbidden(this.provisional, change, this.#host.identity.key, this.#store.context);
   }
 
-  /** Takes back a conditional change. If a checkpoint has it already, what it took is given back. */
+  /** Withdraws a conditional change. If a checkpoint already has it, its lock is released or its empty file removed. */
   withdraw(change: Change): void {
     const { id } = change;
     this.#say({ kind: "withdraw", change: id });
@@ -212,7 +212,7 @@ export class Replica {
     return output;
   }
 
-  /** What a voter or nominee writes without being asked. */
+  /** Writes the changes that a voter or nominee owes without a client's request. */
   #doDuties(now: number): void {
     const { sealed: { ledger, height }, deciding: { voters }, outbox, dag, leases, clockOffset } =
       this.#store;

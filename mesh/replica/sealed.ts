@@ -24,7 +24,7 @@ export function advanced(from: Sealed, certificates: readonly Certificate[], led
   return { era: from.era, height: certificate?.checkpoint.height ?? from.height, ledger, terms, certificate };
 }
 
-/** What proves the state to somebody who is at this height. */
+/** The certificates that prove the state to a peer at this height. */
 export function proofAfter({ terms, certificate }: Sealed, height: number): Certificate[] {
   const all = !certificate || certificate.checkpoint.voters ? terms : [...terms, certificate];
   return all.filter(({ checkpoint }) => checkpoint.height > height);

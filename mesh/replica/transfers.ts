@@ -14,7 +14,7 @@ const SHUN_MS = 30_000;
 
 interface Incoming {
   readonly peer: string;
-  /** Has the ledger that the node asked with, and the certificates that came since. */
+  /** The ledger that the node asked with, and the certificates that came since. */
   proven: Sealed;
   ledger: Ledger | undefined;
   length: number;

@@ -1,0 +1,20 @@
+import assert from "node:assert/strict";
+import type { Call } from "../../9p/mod.ts";
+import { twoMembers } from "../membership/_members.ts";
+import type { RunningMesh } from "../membership/mod.ts";
+import type { MeshVolumes } from "../volumes/mod.ts";
+import { runCommand } from "./commands.ts";
+import { ControlLine } from "./control_line.ts";
+
+Deno.test("runCommand: an invitation with a wrong option does not remove the member that it would replace", async () => {
+  const [kept] = twoMembers();
+  const volumes = { countsOf: () => [] } as unknown as MeshVolumes;
+  const invite = (uses: string) => {
+    const line = ControlLine.of(`invite ${"ab".repeat(32)} expires=4000000000 uses=${uses} replaces=beta`);
+    return runCommand(line, { kept } as RunningMesh, volumes, {} as Call);
+  };
+  await assert.rejects(invite("many"), /uses is "many"/);
+  assert.deepEqual(kept.members.map(({ name }) => name), ["alpha", "beta"]);
+  await invite("1");
+  assert.deepEqual(kept.members.map(({ name }) => name), ["alpha"]);
+});
