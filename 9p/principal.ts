@@ -1,4 +1,5 @@
-import type { Principal } from "./server/file_server.ts";
+/** A user or group in storage: `alice`, `uid:1000`, `gid:100`, `node:alpha`, `none`. Numbers exist at the wire only. */
+export type Principal = string;
 
 /** What an unmapped principal is at the wire, and what a number that means nobody is called. */
 export const NOBODY = 65534;

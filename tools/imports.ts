@@ -5,6 +5,7 @@
  */
 import { dirname, join } from "node:path";
 import { fileURLToPath, pathToFileURL } from "node:url";
+import { cyclesBetweenFolders } from "./import_cycles.ts";
 import { IMPORT_RULES, type ImportRule, SIDE_DOORS } from "./import_rules.ts";
 import { sourceFiles } from "./source_files.ts";
 
@@ -36,8 +37,19 @@ if (import.meta.main) {
   for (const { file, line, column, specifier, reason } of violations) {
     console.error(`${file}:${line}:${column}: import of "${specifier}": ${reason}`);
   }
-  console.error(`${files.length} files, ${violations.length} imports that point the wrong way`);
-  Deno.exit(violations.length === 0 ? 0 : 1);
+  const cycles = checkCycles(imports);
+  for (const cycle of cycles) {
+    console.error(
+      "These imports form a cycle between folders; move what both need below them, or pass it in:",
+    );
+    for (const { file, line, column, target } of cycle) {
+      console.error(`  ${file}:${line}:${column}: ${target}`);
+    }
+  }
+  console.error(
+    `${files.length} files, ${violations.length} imports that point the wrong way, ${cycles.length} cycles between folders`,
+  );
+  Deno.exit(violations.length + cycles.length === 0 ? 0 : 1);
 }
 
 /** The imports that a rule forbids, each with the reason. */
@@ -46,6 +58,16 @@ export function check(imports: readonly Import[], rules: readonly ImportRule[] =
     const reason = reasonAgainst(found, rules);
     return reason === undefined ? [] : [{ ...found, reason }];
   });
+}
+
+/** The cycles between folders of the product. Tests, benchmarks and tools may import anything. */
+export function checkCycles(
+  imports: readonly Import[],
+  rules: readonly ImportRule[] = IMPORT_RULES,
+): Import[][] {
+  return cyclesBetweenFolders(
+    imports.filter(({ file }) => !isTest(file) && !partOf(file, rules)?.rule.pastDoors),
+  );
 }
 
 function reasonAgainst(

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { IMPORT_RULES } from "./import_rules.ts";
-import { check, type Import, importsOf } from "./imports.ts";
+import { check, checkCycles, type Import, importsOf } from "./imports.ts";
 
 const at = (file: string, target: string | undefined, specifier = `./${target}`): Import => ({
   file,
@@ -26,6 +26,20 @@ Deno.test("check allows what points the right way", () => {
     ]),
     [],
   );
+});
+
+Deno.test("checkCycles finds a cycle between sibling folders, also through a file beside them", () => {
+  const filesOf = (...imports: Import[]) =>
+    checkCycles(imports).map((cycle) => cycle.map(({ file }) => file));
+  const there = at("node/a/deep/x.ts", "node/b/y.ts");
+  assert.deepEqual(filesOf(there, at("node/b/z.ts", "node/a/mod.ts")), [["node/a/deep/x.ts", "node/b/z.ts"]]);
+  assert.deepEqual(
+    filesOf(there, at("node/b/z.ts", "node/tree.ts"), at("node/tree.ts", "node/a/mod.ts")),
+    [["node/a/deep/x.ts", "node/b/z.ts", "node/tree.ts"]],
+  );
+  assert.deepEqual(filesOf(at("mesh/net/a.ts", "node/b/y.ts"), at("node/c.ts", "mesh/dag/d.ts")).length, 1);
+  assert.deepEqual(filesOf(there, at("node/b/z_test.ts", "node/a/mod.ts")), []);
+  assert.deepEqual(filesOf(at("node/a/x.ts", "node/tree.ts"), at("node/tree.ts", "node/a/x.ts")), []);
 });
 
 Deno.test("check names what points the wrong way, with the reason", () => {

@@ -13,13 +13,13 @@
  * is walked to while somebody holds it, it follows its file through renames, and after its removal it goes on serving
  * those who hold it (rules R39, R45).
  */
+import type { Principal } from "../principal.ts";
 import { type Qid, Qt, type U64 } from "../qid.ts";
 import type { Lent } from "./lent.ts";
 
 export type Later<T> = T | Promise<T>;
 
-/** A user or group in storage: `alice`, `uid:1000`, `gid:100`, `node:alpha`, `none`. Numbers exist at the wire only. */
-export type Principal = string;
+export type { Principal };
 
 /** A subtree that another node may read, and its further rights there. */
 export interface Export {

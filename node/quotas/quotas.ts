@@ -1,11 +1,19 @@
 import { NineError, reasonOf, type StatFs } from "../../9p/mod.ts";
+import type { Subscribers } from "../../os/mod.ts";
 import type { Amount, Usage } from "../../servers/volume/mod.ts";
-import type { Volumes } from "../volumes/volumes.ts";
 import { type Declared, withDeclared } from "./declared.ts";
 import { type Kind, type Limits, readLimits, type Unit, UNITS, writeLimits } from "./limits.ts";
 
 /** A volume that no limit concerns is counted for so long after somebody asked, ms. */
 const LINGER_MS = 30_000;
+
+/** What quotas need of the node's volumes. */
+interface Volumes {
+  readonly opening: Subscribers<[name: string, usage: Usage]>;
+  readonly options: { onTrouble(name: string, reason: string): void };
+  served(): string[];
+  usage(name: string): Promise<Usage>;
+}
 
 /** Holds volumes and users to their limits. A user's files count in all volumes together. */
 export class Quotas {
