@@ -87,6 +87,17 @@ Deno.test("after an uncaught error, requests to the Worker fail, and changes go 
       assert.equal(child.state.restarts, 1);
       assert.match(child.state.death!.reason, /^Uncaught TypeError/);
 
+      // In a crash loop, waiters get the reason instead of hanging.
+      while (child.trouble === undefined) {
+        await runs(child);
+        const { death } = child.state;
+        store.state.worker!.postMessage(null);
+        await until("it has died", () => child.state.death !== death, 60_000);
+      }
+      assert.throws(() => store.behind(), /no changes until its Worker starts: Uncaught TypeError/);
+      await runs(child);
+      assert.equal(store.behind(), undefined);
+
       child.send("stop");
       await child.stopped();
       assert.throws(() => store.behind(), /it is stopped; write start to \/proc\/state-.*\/ctl/);
