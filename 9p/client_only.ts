@@ -1,6 +1,6 @@
 /** The part of mod.ts that a short command needs: the client, without the server, copying, or any `node:` module. */
 export { formatAddress, parseAddress } from "./address.ts";
-export { RemoteFile } from "./client/file.ts";
+export { RemoteFile } from "./client/remote_file.ts";
 export { namesOf, pathOf } from "./client/path.ts";
 export { pieces } from "./client/reading.ts";
 export { Tree } from "./client/tree.ts";

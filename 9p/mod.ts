@@ -37,7 +37,7 @@ export {
   seekXattr,
   type Whence,
 } from "./xattrs.ts";
-export { type Lock, LockTable, LockType } from "./server/locks.ts";
+export { type Lock, LockTable, LockType } from "./server/lock_table.ts";
 export { NOBODY, NONUNAME, Principals } from "./principal.ts";
 export { canRead, canWrite, O, pathOfText, type Qid, Qt, S, type U64 } from "./qid.ts";
 export type {

@@ -16,7 +16,7 @@ import {
 } from "../9p/mod.ts";
 import { afterwards, type ChangeEvent, type Events } from "./events.ts";
 import type { Guard } from "./guard.ts";
-import { type Part, pointQid, UnionListing } from "./listing.ts";
+import { type Part, pointQid, UnionListing } from "./union_listing.ts";
 import { attempt, passing } from "./members.ts";
 import type { Backing, Node } from "./node.ts";
 import { Want } from "./permission.ts";

@@ -12,7 +12,7 @@ import {
   S,
   then,
 } from "../9p/mod.ts";
-import { pointQid } from "./listing.ts";
+import { pointQid } from "./union_listing.ts";
 import { type Ask, attempt, passing } from "./members.ts";
 import type { Mount } from "./mount.ts";
 import type { Backing, Node } from "./node.ts";

@@ -3,7 +3,7 @@ import { Qt } from "../qid.ts";
 import { Errno, errnoOf, type NineError } from "../../os/mod.ts";
 import { Scripted } from "./_scripted.ts";
 import { Client } from "./client.ts";
-import { RemoteFile } from "./file.ts";
+import { RemoteFile } from "./remote_file.ts";
 import { readPage } from "./listing.ts";
 
 async function start(msize?: number): Promise<{ peer: Scripted; client: Client }> {

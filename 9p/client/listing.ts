@@ -3,7 +3,7 @@ import { NineError } from "../../os/mod.ts";
 import { checkName } from "../server/dialects/names.ts";
 import type { Page, RemoteEntry } from "./dialects/verbs.ts";
 import { verbsOf } from "./dialects/verbs_of.ts";
-import type { RemoteFile } from "./file.ts";
+import type { RemoteFile } from "./remote_file.ts";
 
 /** What one request of a listing asks for at most, bytes. */
 const PAGE_BYTES = 64 * 1024;

@@ -1,4 +1,4 @@
-import type { RemoteFile } from "./file.ts";
+import type { RemoteFile } from "./remote_file.ts";
 
 /** Read-ahead, in bytes and requests. */
 const AHEAD_BYTES = 4 * 1024 * 1024;

@@ -1,6 +1,6 @@
 import { verbsOf } from "./dialects/verbs_of.ts";
 import { Errno, errnoOf, NineError } from "../../os/mod.ts";
-import type { RemoteFile } from "./file.ts";
+import type { RemoteFile } from "./remote_file.ts";
 
 /**
  * Moves a name, replacing what is there where the server does so: by Trenameat, by Trename where the server lacks that,

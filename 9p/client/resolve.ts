@@ -1,6 +1,6 @@
 import { Qt } from "../qid.ts";
 import { NineError } from "../../os/mod.ts";
-import { RemoteFile } from "./file.ts";
+import { RemoteFile } from "./remote_file.ts";
 import { namesOf } from "./path.ts";
 import { walkUntilLink } from "./walk.ts";
 

@@ -9,7 +9,7 @@ import { NOFID } from "../wire/codec.ts";
 import type { RemoteAttr } from "./attr.ts";
 import { Client, type ClientOptions } from "./client.ts";
 import type { NewFile, RemoteEntry } from "./dialects/verbs.ts";
-import { RemoteFile } from "./file.ts";
+import { RemoteFile } from "./remote_file.ts";
 import { namesOf, splitPath } from "./path.ts";
 import { pieces } from "./reading.ts";
 import { rename } from "./rename.ts";

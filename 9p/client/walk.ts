@@ -3,7 +3,7 @@ import { Errno, errnoOf, NineError } from "../../os/mod.ts";
 import { type Qid, Qt } from "../qid.ts";
 import { MAXWELEM } from "../wire/messages.ts";
 import type { Client } from "./client.ts";
-import { RemoteFile } from "./file.ts";
+import { RemoteFile } from "./remote_file.ts";
 
 /** A walk that met a symbolic link before its end: `names[at]` is it. */
 export interface Stopped {

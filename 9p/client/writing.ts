@@ -1,5 +1,5 @@
 import { ioBuffer } from "../../lib/io_buffer.ts";
-import type { RemoteFile } from "./file.ts";
+import type { RemoteFile } from "./remote_file.ts";
 import { requestsAhead } from "./reading.ts";
 
 /** Where bytes come from, as `Deno.stdin` and open files have it: null is the end. */

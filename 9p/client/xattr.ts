@@ -1,4 +1,4 @@
-import { RemoteFile } from "./file.ts";
+import { RemoteFile } from "./remote_file.ts";
 import { NineError } from "../../os/mod.ts";
 import { verbsOf } from "./dialects/verbs_of.ts";
 import { abandon } from "./walk.ts";

@@ -1,6 +1,6 @@
 import type { U64 } from "../qid.ts";
 import { NineError } from "../../os/mod.ts";
-import { excludes, type Lock, type LockOwner, LockTable, LockType, sameOwner } from "./locks.ts";
+import { excludes, type Lock, type LockOwner, LockTable, LockType, sameOwner } from "./lock_table.ts";
 
 /** A request for a lock that others hold. */
 interface Waiter {

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { LockQueue } from "./lock_queue.ts";
 import { Errno, errnoOf } from "../../os/mod.ts";
-import { type Lock, type LockOwner, LockType } from "./locks.ts";
+import { type Lock, type LockOwner, LockType } from "./lock_table.ts";
 
 const [FILE, OTHER] = [7, 8];
 const session = { name: "a session" };

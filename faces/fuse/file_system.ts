@@ -9,7 +9,7 @@ import {
   NineError,
   S,
 } from "../../9p/mod.ts";
-import { KernelCache } from "./cache.ts";
+import { KernelCache } from "./kernel_cache.ts";
 import { type Dentry, type Inode, type Inodes, isSameFile } from "./inodes.ts";
 import { abi, type Opcode } from "./kernel/abi.ts";
 import type { Device } from "./kernel/device.ts";

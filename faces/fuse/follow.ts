@@ -7,7 +7,7 @@ import {
   O,
   parseInvalidation,
 } from "../../9p/mod.ts";
-import type { KernelCache } from "./cache.ts";
+import type { KernelCache } from "./kernel_cache.ts";
 import { walkPath } from "./file_system.ts";
 import { UNINTERRUPTED } from "./kernel/request.ts";
 

@@ -27,7 +27,7 @@ const OPERATIONS = [
 
 const SEEDED_TESTS = [
   "9p/wire/codec_test.ts",
-  "9p/server/locks_test.ts",
+  "9p/server/lock_table_test.ts",
   "servers/host/descriptors_test.ts",
   "servers/volume/restore_random_test.ts",
   "state/log/recovery_test.ts",

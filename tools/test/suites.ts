@@ -34,7 +34,7 @@ const UNIT_CPU_SEC = 0.5;
  */
 const CPU_SEC: Readonly<Record<string, number>> = {
   "9p/client/tree_test.ts": 3,
-  "9p/server/locks_test.ts": 3,
+  "9p/server/lock_table_test.ts": 3,
   "cli/command_line/arguments_test.ts": 2,
   "cli/cli_test.ts": 19,
   "cli/commands/run_test.ts": 31,

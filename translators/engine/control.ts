@@ -30,7 +30,7 @@ export interface Answer {
 }
 
 /** The main isolate's side. */
-export class ControlDesk {
+export class MainControl {
   readonly #words: Int32Array<SharedArrayBuffer>;
   readonly #data: Uint8Array<SharedArrayBuffer>;
 
@@ -79,7 +79,7 @@ export class ControlDesk {
 }
 
 /** The Worker's side. */
-export class ControlLine {
+export class WorkerControl {
   readonly #words: Int32Array<SharedArrayBuffer>;
   readonly #data: Uint8Array<SharedArrayBuffer>;
   #call = 0;

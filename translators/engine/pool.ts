@@ -1,7 +1,7 @@
 import { callersOf } from "./callers.ts";
 import { NineError, reasonOf } from "../../os/mod.ts";
 import type { Clockwork } from "./clockwork.ts";
-import { ANSWER_BYTES_MAX, ControlDesk, newControl } from "./control.ts";
+import { ANSWER_BYTES_MAX, MainControl, newControl } from "./control.ts";
 import { FairQueue, type QueueBounds } from "./fair_queue.ts";
 import { FilesDesk } from "./files_desk.ts";
 import type { Engines, FromWorker, HostAsk, Outcome, ToWorker } from "./messages.ts";
@@ -63,7 +63,7 @@ interface Job {
 
 interface Member {
   readonly worker: Worker;
-  readonly desk: ControlDesk;
+  readonly desk: MainControl;
   readonly scratch: Uint8Array;
   isReady: boolean;
   current?: {
@@ -234,7 +234,7 @@ export class Pool {
     const worker = new Worker(program, { type: "module", name: "translator" });
     const member: Member = {
       worker,
-      desk: new ControlDesk(control),
+      desk: new MainControl(control),
       scratch: new Uint8Array(ANSWER_BYTES_MAX),
       isReady: false,
     };

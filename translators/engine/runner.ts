@@ -1,7 +1,7 @@
 import { reasonOf } from "../../os/mod.ts";
 import { type Input, RunClock, WasiExit, WasiProcess } from "../wasi/mod.ts";
 import { ChaCha20, type Preopen } from "../wasi/mod.ts";
-import { type Answer, ControlLine } from "./control.ts";
+import { type Answer, WorkerControl } from "./control.ts";
 import {
   enter,
   Host,
@@ -35,7 +35,7 @@ type Post = (message: FromWorker) => void;
 export class Runner {
   readonly #native: Native;
   readonly #engines: readonly [Pointer, Pointer];
-  readonly #line: ControlLine;
+  readonly #line: WorkerControl;
   readonly #post: Post;
   readonly #host: Host;
   readonly #modules: LoadedModules;
@@ -64,7 +64,7 @@ export class Runner {
     const native = library.symbols;
     this.#native = native;
     this.#engines = engines;
-    this.#line = new ControlLine(control);
+    this.#line = new WorkerControl(control);
     this.#post = post;
     this.#host = new Host(native);
     this.#modules = new LoadedModules(native, engines, [

@@ -1,7 +1,7 @@
 import { O, Qt, S } from "../../qid.ts";
 import { Errno, errnoOf } from "../../../os/mod.ts";
 import { DISK_FREE_XATTR } from "../../xattrs.ts";
-import type { RemoteFile } from "../file.ts";
+import type { RemoteFile } from "../remote_file.ts";
 import { pieces } from "../reading.ts";
 import type { Tree } from "../tree.ts";
 import { type Source, writeFrom } from "../writing.ts";

@@ -3,7 +3,7 @@ import { Errno, errnoOf, NineError } from "../../../os/mod.ts";
 import { type Random, seeded } from "../../../state/disk/mod.ts";
 import { amount } from "../../../tests/amount.ts";
 import { O, Qt } from "../../qid.ts";
-import { ConnectionLost } from "../lost.ts";
+import { ConnectionLost } from "../connection_lost.ts";
 import { attemptFailed, connectionLost, patienceMs } from "./away.ts";
 import { reopening, withLock } from "./reopen.ts";
 import type { Unanswered } from "./unanswered.ts";

@@ -1,4 +1,4 @@
-import { ConnectionLost } from "../lost.ts";
+import { ConnectionLost } from "../connection_lost.ts";
 import { Errno, errnoOf, NineError } from "../../../os/mod.ts";
 import { decide, type Found, namesToLookAt, type Unanswered } from "./unanswered.ts";
 

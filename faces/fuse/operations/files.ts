@@ -13,7 +13,7 @@ import {
 } from "../../../9p/mod.ts";
 import { Buffers } from "../buffers.ts";
 import { orAborted } from "../../../lib/or_aborted.ts";
-import { isMadeUp, isStream } from "../cache.ts";
+import { isMadeUp, isStream } from "../kernel_cache.ts";
 import { type FileSystem, isGone, type Operations, stale } from "../file_system.ts";
 import { type Inode, isSameFile } from "../inodes.ts";
 import { abi, Fopen, Fuse } from "../kernel/abi.ts";

@@ -20,7 +20,7 @@ export function putFilestat(memory: GuestMemory, at: number, device: bigint, att
   view.setBigUint64(at + 56, timestamp(attr.ctimeSec, attr.ctimeNsec), true);
 }
 
-/** A stream's filestat has only its number and type. */
+/** A stream's filestat: its descriptor as the inode, its type and one link. */
 export function putStreamFilestat(memory: GuestMemory, at: number, fd: number): void {
   checkInside(memory, at, Size.FILESTAT);
   memory.bytes.fill(0, at, at + Size.FILESTAT);

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { NineError } from "../../os/mod.ts";
-import { type Lock, type LockOwner, LockTable, LockType } from "./locks.ts";
+import { type Lock, type LockOwner, LockTable, LockType } from "./lock_table.ts";
 
 const FILE = 7;
 const fid = { name: "a fid" };

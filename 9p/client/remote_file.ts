@@ -4,7 +4,7 @@ import { O, type Qid, Qt } from "../qid.ts";
 import type { Change, LockRequest, StatFs } from "../server/file_server.ts";
 import type { RemoteAttr } from "./attr.ts";
 import type { Client } from "./client.ts";
-import { isLost } from "./lost.ts";
+import { isLost } from "./connection_lost.ts";
 import type { NewFile, Opened, RemoteEntry } from "./dialects/verbs.ts";
 import { verbsOf } from "./dialects/verbs_of.ts";
 import { list } from "./listing.ts";

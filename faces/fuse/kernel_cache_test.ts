@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { plainAttr, S } from "../../9p/mod.ts";
 import { computedAttr, computedPath, computedQid, UNKNOWN } from "../../servers/computed/computed.ts";
-import { isMadeUp } from "./cache.ts";
+import { isMadeUp } from "./kernel_cache.ts";
 import { isSameFile } from "./inodes.ts";
 
 Deno.test("isMadeUp knows a computed file before and after its run, which stays the same file", () => {
