@@ -81,7 +81,7 @@ Deno.test("audit: records wait while they cannot be written, and what is dropped
   using folder = tempFolder();
   const log = new AuditLog(`${folder.path}/later/log`);
   const troubles: string[] = [];
-  log.onTrouble = (code) => troubles.push(code);
+  log.troubled.subscribe((code) => troubles.push(code));
   for (let i = 0; i < 150; i++) log.record({ ...ENTRY, effect: "deny" });
   for (let i = 0; i < 10; i++) log.record({ ...ENTRY, path: "x".repeat(2 ** 20) });
   await batch(log, 0);
