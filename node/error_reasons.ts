@@ -2,9 +2,9 @@ import { type Call, type ErrorReport, NineError, type Principal } from "../9p/mo
 
 /** `user.lux9.reason.N` of `/log/errors` is the reason behind the Nth error reply of the session that asks. */
 const REASON_XATTR = /^user\.lux9\.reason\.(\d{1,15})$/;
-/** Of all reasons together, in characters. */
+/** Limit for all reasons together, in characters. */
 const LENGTH_MAX = 256 * 1024;
-/** What a reason counts beside its text. */
+/** A reason's overhead besides its text. */
 const ENTRY_LENGTH = 64;
 
 /** The reasons of the last error replies. The lines of `/log/errors` cannot tell requests apart that fail at the same time. */

@@ -15,12 +15,12 @@ export function returnLargeBuffers(): void {
   c.mallopt(M_MMAP_THRESHOLD, OWN_PAGES_BYTES);
 }
 
-/** In a larger heap nobody asks for garbage to be looked for: it would take more than some 50 ms, and V8 does so by itself. */
+/** A larger heap is left to V8: forcing a collection would take more than some 50 ms. */
 const HEAP_BYTES_MAX = 32 * 1024 * 1024;
-/** What has just ended is not gone at once. */
+/** A Worker's memory is freed only some time after it has exited. */
 const ENDED_MS = 1000;
 
-/** Gives back to the system what a Worker that has just ended, and what was asked of it, left in memory. */
+/** Returns to the system the memory that an exited Worker and its requests have left. */
 export function returnMemory(): void {
   setTimeout(() => {
     if (Deno.memoryUsage().heapUsed > HEAP_BYTES_MAX) return;

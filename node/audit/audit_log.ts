@@ -10,10 +10,10 @@ export interface AuditOptions extends Rotation {
   readonly owner?: boolean;
 }
 
-/** A batch is written after so long, or when it has so many characters. */
+/** A batch is written after this time, or at this many characters. */
 const BATCH_MS = 1000;
 const BATCH_CHARS = 128 * 1024;
-/** What waits in memory while the disk takes nothing. Further records are only counted. */
+/** The most that is buffered while the disk refuses writes. Further records are only counted. */
 const WAITING_CHARS_MAX = 8 * 1024 * 1024;
 /** Refusals of one user in a second. More are only counted, or a stranger could rotate the whole log away in a minute. */
 const REFUSALS_MAX = 100;

@@ -13,9 +13,9 @@ const RESERVE_PART = 1 / 16;
 export const AUDIT_FILES = 8;
 
 export interface Rotation {
-  /** A file of so many bytes is followed by a new one; 16 MiB. */
+  /** The size at which a new file is started; 16 MiB. */
   readonly fileBytes?: number;
-  /** So many files are kept; 8. */
+  /** How many files are kept; 8. */
   readonly files?: number;
 }
 

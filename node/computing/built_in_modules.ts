@@ -6,7 +6,7 @@ type Server = FileServer<object, unknown>;
 
 const names: ReadonlySet<string> = new Set(GALLERY);
 
-/** Where all of them are, among other things. */
+/** The folder that contains the built-in modules, among other things. */
 export const BUILT_IN_FOLDER = dirname(galleryFolder(GALLERY[0]));
 
 /** The folder of a module that comes with the program. */
@@ -30,7 +30,7 @@ export function builtInModules(folder: Server): Server {
     if (!isRoot(dir)) return listed;
     return then(listed, (entries): Later<Entry[]> => {
       const shown = entries.filter(({ name }) => names.has(name));
-      // Nothing would be the end of the listing.
+      // An empty page would end the listing.
       if (shown.length > 0 || entries.length === 0) return shown;
       return list(dir, handle, entries[entries.length - 1].cookie, max, withAttr, call);
     });

@@ -21,7 +21,7 @@ type Server = FileServer<object, unknown>;
 export interface ComputedFilesOptions {
   readonly home: string;
   readonly owned: CtlOptions;
-  /** The tree without what is computed, and its root. */
+  /** The tree without computed files, and its root. */
   readonly tree: Server;
   readonly root: () => object;
   /** Whether a directory of that tree is a union of several. */
@@ -37,9 +37,9 @@ export interface ComputedFilesOptions {
 }
 
 export interface ComputedFiles {
-  /** The tree, with what recipes make. */
+  /** The tree with the outputs of recipes. */
   readonly server: Server;
-  /** The same without that, for who may not have anything computed. */
+  /** The tree without outputs, for callers that may not compute. */
   readonly stored: Pick<Server, "walk" | "list">;
   isComputed(node: object): boolean;
   /** For `/translators`: the installed modules, with their status, counters and logs. */
@@ -50,16 +50,16 @@ export interface ComputedFiles {
   readonly paths: Server;
   /** The stored file that a node of `paths` is computed from, if it is one. */
   targetOf(node: object): object | undefined;
-  /** The outputs that a change at a path makes stale, as far as anybody has looked at them. */
+  /** The outputs that a change at a path makes stale, among those that were accessed. */
   staleBy(path: string): readonly string[];
-  /** Ends what computes. */
+  /** Stops the engine and closes the cache. */
   close(): Promise<void>;
 }
 
-/** What stands in a module's folder beside its own files. */
+/** The status files in a module's folder. */
 const BESIDE = ["status", "status.json", "stats", "stats.json", "log"] as const;
 
-/** What a node shows of computing. What computes is loaded when somebody first looks at a computed file. */
+/** A node's computed files. The code that computes is loaded when one of them is first accessed. */
 export function computedFiles(
   { home, owned, tree, root, isUnion, modules, builtIn, placesOf, checkRules, closed }: ComputedFilesOptions,
 ): ComputedFiles {
@@ -86,13 +86,13 @@ export function computedFiles(
   }
   const computing = (): Promise<Computing> => loading ??= load();
 
-  /** Stands for an output until somebody looks at it. */
+  /** A placeholder for an output until it is first accessed. */
   class LaterOutput implements Computed {
     #output: Output | undefined;
 
     constructor(readonly make: (computing: Computing) => Output) {}
 
-    /** Whoever asks for it computes already. */
+    /** Only for callers that run after the computing code was loaded. */
     get output(): Output {
       return this.#output ??= this.make(loaded!);
     }
@@ -126,7 +126,7 @@ export function computedFiles(
     mode: 0o600,
   };
 
-  /** What stands beside the files of a module that is in use. */
+  /** The status files of a module that is in use. */
   function filesOf(server: Server, dir: object, isUsed: (name: string) => boolean): Record<string, CtlFile> {
     const above = server.parent(dir);
     const name = server.name(dir);
@@ -153,7 +153,7 @@ export function computedFiles(
     ),
     builtIn: besides(
       builtInModules(builtIn),
-      // One that is installed is used in its place.
+      // An installed module overrides a built-in one.
       (dir) => filesOf(builtIn, dir, (name) => !isInstalled(folder, name)),
       owned,
     ),
@@ -179,7 +179,7 @@ export function computedFiles(
 
 function isInstalled(folder: string, name: string): boolean {
   try {
-    // A path is made on the way of every walk to a compute path: the name is one, so nothing is to be joined.
+    // This runs on every walk below /x. The name is a single component, so `join` is not needed.
     return Deno.statSync(`${folder}/${name}/module.wasm`).isFile;
   } catch {
     return false;
@@ -187,8 +187,8 @@ function isInstalled(folder: string, name: string): boolean {
 }
 
 /**
- * All kinds of names are looked for below /x; only what begins with a module is there. What is wrong behind
- * that is said when the file is opened.
+ * Programs probe all kinds of names below /x, so only a name that begins with a module exists. Mistakes after
+ * that are reported at open.
  */
 function checkPipeline(folder: string, text: string): void {
   const [name] = /^[a-z][a-z0-9-]{0,31}/.exec(text) ?? [];

@@ -18,7 +18,7 @@ export interface ComputingOptions {
   readonly home: string;
   /** Where modules are installed. */
   readonly modules: string;
-  /** The tree with what recipes make, and its root. */
+  /** The tree with the outputs of recipes, and its root. */
   readonly files: Server;
   readonly root: object;
   /** The tree as modules with a grant see it; its root is the same. */
@@ -30,7 +30,7 @@ export interface ComputingOptions {
   readonly inputPath: (recipe: string, path: string) => string;
 }
 
-/** All that a node computes with; the engine starts with the first run. */
+/** A node's library, cache and engine. The engine starts with the first run. */
 export class Computing {
   readonly outputs: Outputs;
   readonly pipes: Pipes;

@@ -1,6 +1,6 @@
 /**
- * Where a recipe is to look for an absolute path: one in a snapshot, for what is in the same volume, in that snapshot; every other where it is.
- * `placesOf`: where a volume is mounted.
+ * Maps an absolute path in a recipe. A recipe in a snapshot reads files of its own volume from that snapshot;
+ * other paths are unchanged. `placesOf`: where a volume is mounted.
  */
 export function pathInSnapshot(
   recipe: string,

@@ -3,9 +3,9 @@ import { type Call, type Entry, type FileServer, type Later, NineError, then } f
 type Server = FileServer<object, unknown>;
 
 /**
- * The tree as modules with a grant see it: stored files only. A guest holds its Worker while it reads, so what it reads
- * must not wait for a Worker, as a computed file may; nor may it be what blocks or commands. `beyond` are names at the
- * top of the tree.
+ * The tree as modules with a grant see it: stored files only. A guest holds its Worker while it reads, so it
+ * must not read computed files, which may need a Worker, nor blocking or control files. `beyond` are names at
+ * the top of the tree.
  */
 export function storedFilesOnly(tree: Server, root: object, beyond: ReadonlySet<string>): Server {
   function list(
@@ -20,7 +20,7 @@ export function storedFilesOnly(tree: Server, root: object, beyond: ReadonlySet<
     if (dir !== root) return listed;
     return then(listed, (entries): Later<Entry[]> => {
       const shown = entries.filter(({ name }) => !beyond.has(name));
-      // Nothing would be the end of the listing.
+      // An empty page would end the listing.
       if (shown.length > 0 || entries.length === 0) return shown;
       return list(dir, handle, entries[entries.length - 1].cookie, max, withAttr, call);
     });

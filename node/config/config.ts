@@ -79,7 +79,7 @@ const mesh = z.strictObject({
   announce: z.array(dial).max(16).optional(),
   relay: z.boolean().optional(),
   discover: z.boolean().optional(),
-  /** Of copies, for each connection to a peer. With less a message would take longer than anybody waits. */
+  /** Limits the sync traffic of each connection to a peer. Below the minimum, messages would time out. */
   bytesPerSecond: z.number().int().min(50_000, "must be at least 50000").optional(),
 });
 
@@ -140,7 +140,7 @@ export type ConfigWith<Keys> =
     readonly [Key in keyof Keys as string extends Key ? never : Key extends keyof Config ? never : Key]:
       z.output<Keys[Key]>;
   };
-/** `place` is where it stands, `FILE:LINE:COLUMN`, for what turns out wrong only later. */
+/** `place` is its `FILE:LINE:COLUMN`, for errors that are found later. */
 export type MountConfig = z.infer<typeof mount> & { readonly place: string };
 /** What members of the mesh may do below a path of this node's tree. */
 export type ExportConfig = Readonly<z.infer<typeof exported>>;
@@ -185,8 +185,8 @@ export function refusal(
 }
 
 /**
- * What the `lux9.yaml` of a home says; all defaults where there is none. Without the `keys` of all services, other keys than
- * `KEYS` are passed over, so that a command need not load the services.
+ * Reads a home's `lux9.yaml`; all defaults if there is none. Without the `keys` of all services, other keys
+ * than `KEYS` are passed over, so that a command need not load the services.
  */
 export function readConfig(home: string, keys?: ConfigKeys): Config {
   const file = configFileOf(home);
@@ -202,7 +202,7 @@ function isTcp(text: string): boolean {
   }
 }
 
-/** A text that `parse` takes. What that throws is the problem. */
+/** A string that `parse` accepts. Its exception becomes the message. */
 function textFor(parse: (text: string) => unknown): z.ZodString {
   return z.string().max(4096).superRefine((text, context) => {
     try {

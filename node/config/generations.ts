@@ -4,7 +4,7 @@ import { z } from "zod";
 import { NineError, replaceFile } from "../../os/mod.ts";
 import { readConfigFile } from "./config_file.ts";
 
-/** So many generations are kept. */
+/** How many generations are kept. */
 export const GENERATIONS_MAX = 50;
 
 const number = z.number().int().positive();

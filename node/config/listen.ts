@@ -1,7 +1,7 @@
 import { type Address, formatAddress, NineError, parseAddress } from "../../9p/mod.ts";
 import { type Believes, withUserFolder } from "../users/mod.ts";
 
-/** A way in: where, and what it makes of those who come. */
+/** A listening address, and how it identifies its clients. */
 export interface Listen {
   readonly address: Address;
   readonly users: Believes;

@@ -1,7 +1,7 @@
 import { errnoOf, NineError, reasonOf } from "../../os/mod.ts";
 import { join } from "node:path";
 
-/** Holds a home for one process. The kernel lets go of it when the process ends, however it ends. */
+/** Holds a home for one process. The kernel releases the lock when the process ends, however it ends. */
 export interface HomeLock {
   release(): void;
 }
@@ -23,8 +23,8 @@ export function lockHome(home: string, advice: string): HomeLock | undefined {
 }
 
 /**
- * The process that has the home, for a message: `(process 123)`. Nothing where it could not write its number, or where
- * that is none of this machine's: a container numbers its own processes.
+ * Describes the lock's holder for a message: `(process 123)`. The pid is left out if it could not be written,
+ * or belongs to a container.
  */
 export function holderText(home: string): string {
   const pid = Deno.readTextFileSync(pathOf(home)).trim();
@@ -50,7 +50,7 @@ export function isHeldBy(home: string, pid: number): boolean {
       }
     });
   } catch (thrown) {
-    // Those of another user are there and cannot be looked at.
+    // Another user's process exists, but cannot be inspected.
     return !(thrown instanceof Deno.errors.NotFound);
   }
 }

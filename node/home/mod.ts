@@ -1,5 +1,5 @@
 /**
- * The folder of a node on this machine: what stands where in it, and who has it. Commands look at it where no node runs.
+ * A node's home: its layout and its lock. Commands use it while no node runs.
  *
  * @module
  */

@@ -2,13 +2,16 @@ import { socketOf } from "./folder.ts";
 import { NineError } from "../../os/mod.ts";
 import { holderText, type HomeLock, lockHome } from "./lock.ts";
 
-/** Who has a home: nobody, and now it is held for whoever asked; a node; or another command, as a sync without a node. */
+/**
+ * The home's holder: nobody, so the caller now has the lock; a node; or another command, such as a sync
+ * without a node.
+ */
 export type Taken =
   | { readonly by: "nobody"; readonly lock: HomeLock }
   | { readonly by: "node"; readonly busy: NineError }
   | { readonly by: "command"; readonly busy: NineError };
 
-/** Holds a home unless somebody else does. `busy` says who that is, to throw. */
+/** Locks a home unless it is in use. Then `busy` is an error that names the holder. */
 export async function takeHome(home: string, advice = "choose another home with --home DIR"): Promise<Taken> {
   const lock = lockHome(home, advice);
   if (lock !== undefined) return { by: "nobody", lock };

@@ -10,7 +10,7 @@ export const VOLUME_NAME_PROBLEM =
 export function volumesIn(home: string): string[] {
   try {
     return [...Deno.readDirSync(join(home, "volumes"))]
-      // Other names are no volumes, as those of what is left of one that was removed.
+      // Other names, such as the remains of a removed volume, are no volumes.
       .filter(({ isDirectory, name }) => isDirectory && VOLUME_NAME.test(name)).map(({ name }) => name)
       .sort();
   } catch (thrown) {
@@ -30,7 +30,10 @@ export function keyFileOf(home: string): string {
   return join(home, "key");
 }
 
-/** Removes a volume that nobody has open, or where there is none what is there of a clone that is not whole. It is gone at once, even if not all of its files are. */
+/**
+ * Removes a volume that is not open or, if there is none, an incomplete clone of that name. The volume
+ * disappears at once, even if not all of its files do.
+ */
 export async function removeVolume(home: string, name: string): Promise<void> {
   const folder = volumeFolder(home, name);
   if (existsSync(folder)) return removeFolder(home, name, folder);
@@ -38,7 +41,9 @@ export async function removeVolume(home: string, name: string): Promise<void> {
   throw new NineError("ENOENT", `The home ${home} has no volume ${JSON.stringify(name)}`);
 }
 
-/** Removes what is there of a clone that was to be that volume; whether there was something. EBUSY while it is made. */
+/**
+ * Removes an incomplete clone of that name, and returns whether there was one. EBUSY while it is being made.
+ */
 export async function removeCloning(home: string, name: string): Promise<boolean> {
   const { cloningFolder, lockFolder } = await import("../../state/volume/mod.ts");
   const folder = cloningFolder(volumeFolder(home, name));
@@ -61,7 +66,7 @@ export async function removeCloning(home: string, name: string): Promise<boolean
 function removeFolder(home: string, name: string, folder: string): void {
   const volumes = join(home, "volumes");
   Deno.renameSync(folder, join(volumes, `.removed-${name}-${crypto.randomUUID().slice(0, 8)}`));
-  // Also what is left of those whose removal was cut short.
+  // Also removes the remains of interrupted removals.
   for (const { name } of Deno.readDirSync(volumes)) {
     if (name.startsWith(".removed-")) Deno.removeSync(join(volumes, name), { recursive: true });
   }

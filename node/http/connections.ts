@@ -10,7 +10,7 @@ import {
   socketsAt,
 } from "../../os/libc/mod.ts";
 
-/** For each token, and for all who have shown none. */
+/** The limit for each token, and for all connections without one together. */
 const CONNECTIONS_MAX = Math.min(512, c.getdtablesize() >> 2);
 const SWEEP_MS = PATIENCE_MS / 4;
 

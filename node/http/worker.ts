@@ -16,7 +16,7 @@ const port = self as unknown as {
 
 /** How long requests that are under way may take when the node stops. */
 const DRAIN_MS = 1000;
-/** After so long without a request, V8 has collected the Worker's garbage, and libc can give it back. */
+/** After this idle time, V8 has collected the Worker's garbage, and libc can give it back. */
 const REST_MS = 30_000;
 const REST_CHECK_MS = 5000;
 

@@ -10,10 +10,11 @@ const ROOT_INO = 1;
 const ENTRIES_AT_ONCE = 1024;
 
 /**
- * Where the local files of a volume are kept. A directory of the volume that has local entries has an annex: a folder
- * of the machine, `local/INODE` in the volume's folder. So local files follow their directory wherever any copy moves it.
+ * Where the local files of a volume are kept. A directory of the volume that has local entries has an annex:
+ * a folder of the machine, `local/INODE` in the volume's folder. So local files follow their directory
+ * wherever any copy moves it.
  *
- * A host server that watches no mounts answers all that is asked here at once.
+ * All calls here are synchronous, as the host server watches no mounts.
  */
 export class Annexes implements Disposable {
   readonly #folder: string;

@@ -17,7 +17,7 @@ import { Place } from "../../servers/volume/mod.ts";
 import type { Annexes } from "./annexes.ts";
 import type { LocalRule } from "./local_rule.ts";
 
-/** What a new local file takes of the disk, at least. */
+/** The least disk space that a new local file takes. */
 const FILE_BYTES = 4096;
 
 /** A file of the volume, or a local one. */

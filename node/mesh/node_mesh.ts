@@ -35,7 +35,7 @@ import { isInMesh } from "../home/mod.ts";
 import type { NodePolicies } from "../policies/node_policies.ts";
 import { type MountedVolumes, volumeHost } from "./volume_host.ts";
 
-/** What it needs of the node. */
+/** The parts of the node that the mesh needs. */
 export interface MeshHost extends PeerHost {
   readonly home: string;
   readonly config: Config;
@@ -44,7 +44,7 @@ export interface MeshHost extends PeerHost {
   status(): Record<string, unknown>;
 }
 
-/** What it needs of other services. */
+/** The services that the mesh needs. */
 export interface NodeMeshParts {
   readonly volumes: MountedVolumes;
   readonly log: {

@@ -23,7 +23,7 @@ export async function dialImport(address: Address, signal: AbortSignal): Promise
   return await dial(address, signal);
 }
 
-/** The real path of the last folder that is there, on the way to something that is not. */
+/** The real path of the nearest existing ancestor of a missing path. */
 function nearestFolder(path: string): Promise<string> {
   const above = dirname(path);
   return Deno.realPath(above).catch(() => above === path ? above : nearestFolder(above));

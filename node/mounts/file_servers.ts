@@ -50,7 +50,7 @@ export class FileServers {
     return server as Server;
   }
 
-  /** Writes what is not written yet, and lets the server go. Does nothing for one that it does not own. */
+  /** Flushes and closes a server. Does nothing if it does not own that server. */
   async close(server: Server): Promise<void> {
     if (this.remotes.delete(server)) this.remotesChanged.emit();
     const closed = this.#closing.get(server)?.();

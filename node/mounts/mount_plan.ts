@@ -158,7 +158,7 @@ export class MountPlan {
 
     const data = this.dataPlace(config);
     if (data && "volume" in data) {
-      // A node that nobody asks for files is ready sooner without them, and takes less memory.
+      // Deferring the volume lets an unused node start sooner and take less memory.
       if (!isTrial && !volumes.served().includes(DATA)) volumes.defer(DATA);
       await mountVolume(DATA, "/data");
       if (volumes.served().includes(DATA)) await stored.showPast(DATA, draft);

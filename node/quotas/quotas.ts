@@ -4,7 +4,7 @@ import type { Amount, Usage } from "../../servers/volume/mod.ts";
 import { type Declared, withDeclared } from "./declared.ts";
 import { type Kind, type Limits, readLimits, type Unit, UNITS, writeLimits } from "./limits.ts";
 
-/** A volume that no limit concerns is counted for so long after somebody asked, ms. */
+/** How long a volume without limits is still counted after a query. */
 const LINGER_MS = 30_000;
 
 /** What quotas need of the node's volumes. */

@@ -109,7 +109,7 @@ export function configurationFiles(
   const server: typeof files = {
     ...files,
     open(node, flags, call) {
-      // Whoever may change the configuration can mount any folder of the machine, so no policy can grant it.
+      // Changing the configuration can mount any folder of the machine, so no policy can grant it.
       if (
         call.user.standing !== "owner" && call.user.name !== owned.uid && files.name(node) !== "/" &&
         files.name(node) !== "texts"

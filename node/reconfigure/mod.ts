@@ -1,5 +1,5 @@
 /**
- * What a node needs only when somebody looks at or changes its configuration.
+ * Loaded only when the configuration is inspected or changed.
  *
  * @module
  */

@@ -1,7 +1,7 @@
 import { errnoOf, NineError, reasonOf } from "../../os/mod.ts";
 import type { Volumes } from "../volumes/volumes.ts";
 
-/** So many of these snapshots stay in a volume: each keeps the contents of its moment from being collected. */
+/** How many of these snapshots a volume keeps: each keeps the contents of its moment from being collected. */
 const SNAPSHOTS_MAX = 10;
 const AUTOMATIC = /^before-apply-\d{4}-\d\d-\d\dT\d\d\.\d\d\.\d\d\.\d{3}$/;
 

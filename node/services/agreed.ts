@@ -109,7 +109,7 @@ export const agreed = declareService({
   },
 });
 
-/** Stands for a server until somebody does more than look at its root. */
+/** A placeholder that loads the server at the first request beyond the root's attributes. */
 function lazyServer(load: () => Promise<Server>, { owned, call }: ServiceContext): Server {
   const root = {};
   const rootQid = { type: Qt.DIR, version: 0, path: 0 };

@@ -75,7 +75,8 @@ export const log = declareService({
       apply: (config) => void (audit.options = config.audit ?? {}),
       onError(report) {
         const { user, request, path, errno, reason } = report;
-        // That a file lacks an attribute is an answer: Linux asks before each write, and would push out all else.
+        // ENODATA is a normal answer. Linux asks before each write, which would push all other errors out of
+        // the log.
         if (request === "Txattrwalk" && errno === Errno.ENODATA) return;
         if (errno !== Errno.ENOENT) reasons.add(report);
         logs.error(

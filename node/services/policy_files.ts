@@ -9,7 +9,7 @@ import { declareService, type Server } from "./service.ts";
 const loadPolicies = (): Promise<typeof import("../policies/mod.ts")> =>
   import(import.meta.resolve("../policies/mod.ts"));
 
-/** So many warnings about one file are logged. `lux9 policy test` lists all. */
+/** The most warnings that are logged for one file. `lux9 policy test` lists all. */
 const WARNINGS_MAX = 20;
 
 /** `/policies`: who may do what where. */

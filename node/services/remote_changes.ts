@@ -2,7 +2,7 @@ import { FollowedChanges } from "../../mesh/peers/mod.ts";
 import { log } from "./log.ts";
 import { declareService } from "./service.ts";
 
-/** What changes on other nodes, in `/log/events` under its path here, as long as somebody reads that. */
+/** Reports other nodes' changes in `/log/events`, under their local paths, while it has a reader. */
 export const remoteChanges = declareService({
   name: "remote-changes",
   needs: { log },

@@ -49,7 +49,7 @@ export interface Service<Keys = ConfigKeys> {
   readonly commands?: Readonly<Record<string, (line: string, by: Call) => Later<void>>>;
   /** The syntax of these lines, for error messages. */
   readonly usage?: string;
-  /** What clients see in place of the namespace: a file server around it. */
+  /** A file server around the namespace, which clients see instead. */
   readonly tree?: FileServer<object, unknown>;
   /** Its entries in `/status`. */
   status?(): Record<string, unknown>;
@@ -67,7 +67,7 @@ export interface Service<Keys = ConfigKeys> {
   serve?(duplex: Duplex, who: Listener): void;
   /** Called for each request that failed. */
   onError?(report: ErrorReport): void;
-  /** Writes what is not written yet, and ends what it has started. */
+  /** Flushes its data, and stops everything that it started. */
   stop?(): Later<void>;
 }
 

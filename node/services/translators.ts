@@ -6,7 +6,10 @@ import { log } from "./log.ts";
 import { declareService, DESCRIPTION, type Server } from "./service.ts";
 import { volumes } from "./volumes.ts";
 
-/** `/translators`: the modules that compute; `/x`: what they make of any file; and what recipes make, all over the tree. */
+/**
+ * `/translators`: the modules; `/x`: their output for any file; and the outputs of recipes, all over the
+ * tree.
+ */
 export const translators = declareService({
   name: "translators",
   needs: { volumes, log },
@@ -31,7 +34,7 @@ export const translators = declareService({
     log.changed.subscribe((event, view) => {
       for (const path of computed.staleBy(event.path)) {
         const stale = { event: "stale", path, from: event.path, user: event.user };
-        // Whoever sees a folder's changes sees those of what is computed in it.
+        // A user who sees a folder's changes also sees those of its outputs.
         log.event(stale, (user) => dirname(path) === dirname(event.path) && view(user) ? stale : undefined);
       }
     });

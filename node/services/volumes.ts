@@ -16,8 +16,8 @@ export interface VolumeService extends Service, VolumeMounts {
   /** Removes a volume with its history, wherever it is mounted. */
   drop(name: string, by: Call): Promise<void>;
   /**
-   * Makes room for another volume of that name: removes one that was never written to, and gives any other one the name `to`,
-   * where it is mounted at /vol. Says where it was mounted. EEXIST, with nothing changed, without `to`.
+   * Makes room for another volume of that name: removes one that was never written to, and gives any other
+   * one the name `to`, under /vol. Returns where it was mounted. EEXIST, with nothing changed, without `to`.
    */
   makeRoom(name: string, to: string | undefined, by: Call): Promise<string[]>;
 }
@@ -40,7 +40,7 @@ export const volumes = declareService({
   },
   start(node, { log }): VolumeService {
     const { home, users, namespace, owned, call, configuration, onRested, restMs } = node;
-    /** What other copies changed is told in the order in which it came. */
+    /** Keeps the events of other replicas' changes in arrival order. */
     let telling = Promise.resolve();
     let running = node.config;
     const volumes = new Volumes({
@@ -171,7 +171,7 @@ export const volumes = declareService({
       },
       async serve(name, by) {
         if (!volumes.names().includes(name)) throw new NineError("ENOENT", `The home has no volume ${name}`);
-        // One that is opened when it is first used has its place from the start.
+        // A deferred volume is mounted from the start.
         if (placesOf(name).length === 0) await mountAtVol(name, await volumes.server(name), by);
       },
       hide: (name, by) => namespace.unmount(`/snap/${name}`, by, pastLabel(name)),

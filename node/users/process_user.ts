@@ -15,8 +15,8 @@ export interface ProcessUser {
 }
 
 /**
- * Who runs this process, by the system's own tables (getpwuid(3)), and not by $USER: containers, cron and systemd do not
- * set that, and su(1) and setpriv(1) leave what it was.
+ * Who runs this process, by the system's own tables (getpwuid(3)), and not by $USER: containers, cron and
+ * systemd do not set that, and su(1) and setpriv(1) leave the old value.
  */
 export function processUser(): ProcessUser {
   const uid = Deno.uid() ?? 0;
@@ -36,7 +36,7 @@ export function processUser(): ProcessUser {
   return { uid, name: undefined, home: undefined };
 }
 
-/** What this process claims to be to a 9P server: its user's name, or the number of one that has none. */
+/** The identity that this process claims to a 9P server: its user's name, or the uid if it has none. */
 export function processClaim({ uid, name } = processUser()): { uname: string; nUname?: number } {
   return name === undefined ? { uname: String(uid), nUname: uid } : { uname: name };
 }

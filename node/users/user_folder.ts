@@ -8,8 +8,8 @@ export function userFolder(): string | undefined {
 }
 
 /**
- * A path of this machine, or a dial string with one, where `~` stands for the user's folder, as in a shell: that leaves
- * `--home=~/x` and `unix!~/x` as they are, and nobody else reads a file's or a service's words.
+ * Expands `~` to the user's folder in a path or dial string. A shell does not expand `--home=~/x` or
+ * `unix!~/x`, and no shell reads configuration or unit files.
  */
 export function withUserFolder(text: string): string {
   const [, net, rest] = /^(unix!)?~(|\/.*)$/s.exec(text) ?? [];

@@ -10,7 +10,7 @@ export interface Users {
   readonly principals: Principals;
   /** The user that the node's own process runs as. */
   readonly owner: User;
-  /** Who a session is that claims this name and number. */
+  /** The user of a session that claims this name and number. */
   identify(believes: Believes, uname: string, nUname: number): User;
 }
 

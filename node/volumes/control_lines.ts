@@ -18,7 +18,7 @@ export interface VolumeLinesOptions {
   show(name: string, by: Call): Promise<void>;
   /** Mounts a volume that is new in the home, unless it has a place already. */
   serve(name: string, by: Call): Promise<void>;
-  /** Takes away the past of a volume that is mounted nowhere. */
+  /** Unmounts the snapshots of a volume that is mounted nowhere. */
   hide(name: string, by: Call): void;
   /** Takes a volume that is gone out of `lux9.yaml`. */
   removed(name: string): Promise<void>;
@@ -26,11 +26,11 @@ export interface VolumeLinesOptions {
   changeLocal(name: string, change: (globs: readonly string[]) => string[]): Promise<void>;
   /** Changes the bounds that a volume's history has of its own, also in `lux9.yaml`. */
   changeRetention(name: string, change: (before: RetentionConfig) => RetentionConfig): Promise<void>;
-  /** Tells that files at a path became what they were. */
+  /** Reports that the files at a path were restored. */
   restored(path: string, by: Call): Promise<void>;
 }
 
-/** What the lines of `/ctl` do that begin with `volume` and `snapshot`. */
+/** Handles the lines of `/ctl` that begin with `volume` and `snapshot`. */
 export function volumeLines(options: VolumeLinesOptions): (line: string, by: Call) => Promise<void> {
   const { volumes } = options;
 

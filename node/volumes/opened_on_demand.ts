@@ -17,8 +17,8 @@ interface Begun {
 }
 
 /**
- * A file server that begins when something below its root is first asked for; requests wait until then, and fail as its
- * beginning does, which the next one tries again. The root is one node all along.
+ * A file server that is opened at the first request below its root. Requests wait for that and share its
+ * failure; the next request tries again. The root stays the same node throughout.
  */
 export function openedOnDemand(begin: () => Promise<Server>, options: OnDemandOptions): Server {
   const root = {};
@@ -28,12 +28,12 @@ export function openedOnDemand(begin: () => Promise<Server>, options: OnDemandOp
   async function start(): Promise<Begun> {
     const server = await begin();
     const found = await server.attach("", { user: NOBODY, signal: new AbortController().signal });
-    // It stays, whoever holds it.
+    // The root is held for good.
     server.hold?.(found);
     return begun = { server, root: found };
   }
 
-  /** Other nodes than the root are of a file server that has begun. */
+  /** Any node but the root implies that the server is open. */
   function on<T>(node: object, act: (server: Server, node: object) => Later<T>): Later<T> {
     if (begun !== undefined) return act(begun.server, inner(node));
     beginning ??= start().finally(() => beginning = undefined);

@@ -4,9 +4,12 @@ import { Slice } from "../../lib/turns.ts";
 import type { Difference, Span } from "../../state/store/mod.ts";
 import type { VolumeStore } from "../../state/volume/mod.ts";
 
-/** What other copies changed in a volume between two records, in the order of paths. It waits now and then, so that clients have their turn. */
+/**
+ * The changes that other replicas made between two records, in path order. Yields now and then, so that
+ * clients are served.
+ */
 export async function receivedChanges({ index }: VolumeStore, span: Span): Promise<Difference[]> {
-  // A node without copies does without it.
+  // Loaded late: a node without replicas does not need it.
   const { differences }: typeof import("../../state/store/mod.ts") = await import(
     import.meta.resolve("../../state/store/mod.ts")
   );
@@ -20,7 +23,7 @@ export async function receivedChanges({ index }: VolumeStore, span: Span): Promi
   }
 }
 
-/** The same change as the tree's events tell it, where the volume is mounted at `place`. */
+/** The change as an event of the tree, for a volume that is mounted at `place`. */
 export function changeAt(place: string, difference: Difference, user: Principal): ChangeEvent {
   const at = place.replace(/\/$/, "");
   const path = (at + difference.path).replace(/(.)\/$/, "$1");

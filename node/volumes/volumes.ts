@@ -48,7 +48,10 @@ export interface VolumesOptions {
 /** How long a volume's status waits for the index to catch up with the log, ms. */
 const LAG_MS = 2000;
 
-/** The roots of a volume and of its past, as servers/volume has them, which costs memory and is loaded with the first volume. */
+/**
+ * The qid.paths of the roots of a volume and of its snapshots. Copied from servers/volume, which costs memory
+ * and is loaded only with the first volume.
+ */
 const ROOT_PATH = 0x10_0000_0000_0001;
 const PAST_PATH = 1;
 
@@ -138,7 +141,7 @@ export class Volumes {
     return (await this.#opened(name)).store;
   }
 
-  /** What counts the bytes and files of a volume that is served; ENOENT where there is none. */
+  /** The usage counter of a served volume; ENOENT if there is none. */
   async usage(name: string): Promise<Usage> {
     await this.store(name);
     return (await this.#opened(name)).usage;
@@ -189,7 +192,7 @@ export class Volumes {
     }
   }
 
-  /** Removes a volume that is open, with its history, or what is there of a clone that is not whole. `hide` takes away its past from the tree. */
+  /** Removes an open volume with its history, or an incomplete clone. `hide` unmounts its snapshots. */
   async remove(name: string, hide: () => void): Promise<void> {
     if (!this.served().includes(name) && await removeCloning(this.options.home, name)) return;
     await this.#close(name, hide);
@@ -280,7 +283,7 @@ export class Volumes {
 
   async #start(name: string): Promise<Open> {
     const { owned, retention, settings, onTrouble, onRested, restMs, isDurableAtClunk } = this.options;
-    // A node without volumes does without all that they need, some 15 MB of memory.
+    // Loaded late, which saves a node without volumes some 15 MB.
     const { VolumeStore }: typeof import("../../state/volume/mod.ts") = await import(
       import.meta.resolve("../../state/volume/mod.ts")
     );
