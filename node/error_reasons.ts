@@ -8,7 +8,7 @@ const LENGTH_MAX = 256 * 1024;
 const ENTRY_LENGTH = 64;
 
 /** The reasons of the last error replies. The lines of `/log/errors` cannot tell requests apart that fail at the same time. */
-export class Reasons {
+export class ErrorReasons {
   readonly #sessions = new WeakMap<object, number>();
   readonly #kept = new Map<string, { readonly user: Principal; readonly reason: string }>();
   #sessionCount = 0;

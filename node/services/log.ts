@@ -4,7 +4,7 @@ import { eventInScopes } from "../../policies/mod.ts";
 import { type Log, log as logServer } from "../../servers/log/mod.ts";
 import { AUDIT_FILES } from "../audit/mod.ts";
 import { KEYS } from "../config/mod.ts";
-import { Reasons } from "../error_reasons.ts";
+import { ErrorReasons } from "../error_reasons.ts";
 import { valueChanges } from "./changes.ts";
 import { declareService, type Server, type Service } from "./service.ts";
 
@@ -44,7 +44,7 @@ export const log = declareService({
       onWatchedHere: (isWatched) => watched.emit(isWatched),
     });
 
-    const reasons = new Reasons();
+    const reasons = new ErrorReasons();
     const files = logs.server as Server;
     const server: Server = {
       ...files,
