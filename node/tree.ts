@@ -43,8 +43,8 @@ export async function buildTree(options: TreeOptions): Promise<Tree> {
   const policies = new NodePolicies(namespace, audit, owner, (name) => paths.isControl(name));
   const configuration = new Configuration(options.home, {
     keys: services.keys,
-    verify: (next, isEdit?: boolean) => services.verify(next, isEdit),
-    apply: (config, isEdit?: boolean) => services.apply(config, isEdit),
+    verify: (next, isEdit) => services.verify(next, isEdit),
+    apply: (config, isEdit) => services.apply(config, isEdit),
     snapshot: () => services.get(configurationService).snapshot(),
     report: (message) => services.get(configurationService).report(message),
   }, options.config);

@@ -13,6 +13,8 @@ interface Step {
   readonly file?: string;
   /** `file` contains the hand edits that `lux9.yaml` has. Otherwise they are saved as a generation. */
   readonly keepsEdits?: boolean;
+  /** As in `Configured`. */
+  readonly isEdit?: boolean;
   /** The earlier generation that this returns to. */
   readonly returnsTo?: number;
   /** The generation to go back to, if this is on trial. */
@@ -183,8 +185,13 @@ export class Configuration {
    * A command's change: `edit` maps a text of `lux9.yaml` to the next one, or to undefined to leave it. It is made to the
    * configuration in force, and separately to a file with hand edits, which stay unapplied. It outlasts a trial that goes
    * back. Resolves to undefined if there was nothing to change. A service must not await this in its `apply`.
+   * Entries that were unmounted through `/ctl` stay so, unless `remounts` is set.
    */
-  edit(reason: string, edit: (text: string) => string | undefined): Promise<Outcome | undefined> {
+  edit(
+    reason: string,
+    edit: (text: string) => string | undefined,
+    { remounts = false } = {},
+  ): Promise<Outcome | undefined> {
     return this.#enqueue(async () => {
       const { generations } = this;
       const edited = (text: string) => {
@@ -192,7 +199,9 @@ export class Configuration {
         return edit(text) ?? text;
       };
       const config = this.parse(edited(this.#text));
-      const changes = textOf(config) === this.#text ? [] : await this.#target.verify(config);
+      const changes = textOf(config) === this.#text && !remounts
+        ? []
+        : await this.#target.verify(config, !remounts);
       const written = this.#written();
       let file = written;
       try {
@@ -207,10 +216,16 @@ export class Configuration {
         const text = textOf(this.parse(edited(back)));
         trial = { ...trial, back: generations.add(text, `${reason}, without the trial`, trial.back) };
       }
-      if (textOf(config) === this.#text && file === written && trial === generations.index.trial) {
-        return undefined;
-      }
-      const warnings = await this.#commit({ config, reason, file, keepsEdits: true, trial });
+      const isSame = textOf(config) === this.#text && file === written && trial === generations.index.trial;
+      if (isSame && changes.length === 0) return undefined;
+      const warnings = await this.#commit({
+        config,
+        reason,
+        file,
+        keepsEdits: true,
+        isEdit: !remounts,
+        trial,
+      });
       return { generation: generations.index.current, changes, warnings };
     });
   }
@@ -258,11 +273,11 @@ export class Configuration {
         (!!step.trial || step.file !== yamlText(file ?? new Uint8Array()));
       if (isWritten) await replaceFile(this.#file, step.file!);
       isApplying = true;
-      await this.#target.apply(step.config);
+      await this.#target.apply(step.config, step.isEdit);
     } catch (thrown) {
       const troubles = await failuresOf([
         () => isWritten && this.#restoreFile(file),
-        () => isApplying && this.#target.apply(this.parse(this.#text)),
+        () => isApplying && this.#target.apply(this.parse(this.#text), step.isEdit),
         () => (generations.update({ trial }), step.trial && generations.save()),
       ]);
       const left = troubles.length === 0

@@ -106,5 +106,5 @@ function serve(configuration: Configuration, host: string, path: string): Promis
         there[0].place
       }: something else is mounted at ${at}: choose another path, or change that line and run lux9 apply`,
     );
-  });
+  }, { remounts: true });
 }

@@ -18,8 +18,9 @@ export interface Change {
 export interface Configured {
   readonly keys: ConfigKeys;
   readonly isStopped?: boolean;
-  verify(next: Config): Later<readonly Change[]>;
-  apply(config: Config): Later<void>;
+  /** With `isEdit`, here and in `apply`, entries that were unmounted through `/ctl` stay unmounted. */
+  verify(next: Config, isEdit?: boolean): Later<readonly Change[]>;
+  apply(config: Config, isEdit?: boolean): Later<void>;
   /** Takes a snapshot of every volume before a generation is applied. Returns its name, if there was a volume. */
   snapshot?(): Promise<string | undefined>;
   /** Tells of something that happened without a command, such as the end of a trial. */

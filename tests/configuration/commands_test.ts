@@ -89,6 +89,21 @@ Deno.test("lux9 plan, apply, rollback and serve on a running node", async (t) =>
     },
   );
 
+  await t.step(
+    "serve and apply bring back a folder that was unmounted by hand; other commands do not",
+    async () => {
+      Deno.mkdirSync(`${home}/photos`);
+      await write(`serve ${home}/photos /photos`);
+      for (const line of [`serve ${home}/photos /photos`, "apply"]) {
+        await tree.writeFile("/ctl", `unmount /photos\nvolume local kept ${line.length}\n`);
+        await assert.rejects(tree.stat("/photos"), /no such/i);
+        await write(line);
+        await tree.stat("/photos");
+      }
+      await write("apply", "# nothing\n");
+    },
+  );
+
   await t.step("only the owner gets in, and what the owner does is audited", async () => {
     await using stranger = await dial(home, others);
     for (const name of ["ctl", "running.yaml", "plan", "texts/1.yaml"]) {
