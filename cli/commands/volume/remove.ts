@@ -17,8 +17,8 @@ export function defineRemove(command: Command): void {
     .addHelpText(
       "after",
       `
-A volume in use cannot be deleted: unmount it first, or stop the node. A volume that lux9.yaml names is created again,
-empty, at the next start.
+A volume in use cannot be deleted: unmount it first, or stop the node. Its entry under "volumes" in lux9.yaml goes too.
+One that "mounts" there names is created again, empty, at the next start or lux9 apply.
 
 Examples:
   lux9 unmount /vol/notes && lux9 volume rm notes --yes`,
