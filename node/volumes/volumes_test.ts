@@ -24,8 +24,8 @@ Deno.test("Volumes.names: folders with other names, such as lost+found, are no v
 Deno.test("Volumes.server: those that are to be durable at clunk close a new file later, others at once", async () => {
   const home = await Deno.makeTempDir({ prefix: "lux9-volumes-" });
   const owned = { uid: "me", gid: "us" };
-  const durableAtClunk = new Set(["safe"]);
-  const volumes = new Volumes({ home, owned, durableAtClunk, onTrouble: assert.fail });
+  const isDurableAtClunk = (name: string) => name === "safe";
+  const volumes = new Volumes({ home, owned, isDurableAtClunk, onTrouble: assert.fail });
   try {
     const user = { name: "me", groups: new Set(["us"]), standing: "owner" as const };
     const call: Call = { user, signal: new AbortController().signal };
