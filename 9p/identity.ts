@@ -78,10 +78,7 @@ export interface MachineFile {
 
 const stores = new Map<string, Promise<string>>();
 
-/**
- * A file's identity for all programs on the machine, also in containers. It contains only a hash of the boot
- * id.
- */
+/** A file's identity for all programs on the machine, also in containers. It contains only a hash of the boot id. */
 export async function machineIdentity({ device, magic, inode }: MachineFile): Promise<Identity> {
   let store = stores.get(device);
   if (store === undefined) stores.set(device, store = hashed(device));

@@ -1,7 +1,4 @@
-/**
- * How a node reports other clients' changes to a caching client. Both are ordinary 9P: a file and an
- * attribute.
- */
+/** How a node reports other clients' changes to a caching client. Both are ordinary 9P: a file and an attribute. */
 import type { U64 } from "./qid.ts";
 import type { Attr, Call, FileServer, Later } from "./server/file_server.ts";
 
@@ -17,9 +14,7 @@ export const WATCHED_XATTR = "user.lux9.watched";
 /** A directory has this attribute, likewise, where a file is durable once it is closed. */
 export const DURABLE_XATTR = "user.lux9.durable";
 
-/**
- * A stale cache entry, by qid.path, which survives renames and binds. With no fields, everything is stale.
- */
+/** A stale cache entry, by qid.path, which survives renames and binds. With no fields, everything is stale. */
 export interface Invalidation {
   /** Its contents or attributes. */
   readonly file?: U64;
@@ -55,10 +50,7 @@ export function parseInvalidation(line: string): Invalidation {
 
 /** A call to a remote node by a client that caches attributes. */
 export interface CachingCall extends Call {
-  /**
-   * If set, collects the attributes of the files that the call finds or changes, when they cost no round
-   * trip.
-   */
+  /** If set, collects the attributes of the files that the call finds or changes, when they cost no round trip. */
   readonly seen?: Map<object, Attr>;
   /** The buffer of a read or write is left alone until that has ended, and needs no copy. */
   readonly keepsData?: boolean;

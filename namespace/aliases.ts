@@ -52,10 +52,7 @@ export class Aliases {
     return target ? [...paths, ...this.ofNode(target as Node, below)] : paths;
   }
 
-  /**
-   * All paths of the file at this path, which need not exist. No server is asked, so every member of a union
-   * counts.
-   */
+  /** All paths of the file at this path, which need not exist. No server is asked, so every member of a union counts. */
   ofPath(names: Names, followsMirrors = true): Names[] {
     let [point, depth] = [this.tree.root, 0];
     let at = point;

@@ -15,9 +15,7 @@ export interface ChangeEvent {
   readonly via?: string;
 }
 
-/**
- * Filters the change for a user, who may see all, part or none of it. Call it before the listener returns.
- */
+/** Filters the change for a user, who may see all, part or none of it. Call it before the listener returns. */
 export type View = (user: User) => ChangeEvent | undefined;
 
 type Listener = (event: ChangeEvent, view: View) => void;
@@ -39,9 +37,7 @@ export class Events {
     return this.#caches.size > 0;
   }
 
-  /**
-   * Reports every change, even a single write, at once to a caching client. Returns the unsubscribe function.
-   */
+  /** Reports every change, even a single write, at once to a caching client. Returns the unsubscribe function. */
   listenForCache(listener: CacheListener): () => void {
     this.#caches.add(listener);
     return () => {

@@ -31,10 +31,7 @@ function passingFrom(
   );
 }
 
-/**
- * Calls `succeeded` or `failed` after an action that may be asynchronous. Their own exceptions are not
- * caught.
- */
+/** Calls `succeeded` or `failed` after an action that may be asynchronous. Their own exceptions are not caught. */
 export function attempt<T, R>(
   action: () => Later<T>,
   succeeded: (value: T) => Later<R>,

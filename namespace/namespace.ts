@@ -32,10 +32,7 @@ export interface MountOptions {
   readonly label: string;
   /** Whether it can be exported. False for this node's control files and for other nodes' exports. */
   readonly isExportable?: boolean;
-  /**
-   * Whether the namespace sees every change of the server's files, so clients may cache them until
-   * invalidated.
-   */
+  /** Whether the namespace sees every change of the server's files, so clients may cache them until invalidated. */
   readonly isExclusive?: boolean;
   /** Reports changes that do not go through the server. Those that do must all come through the namespace. */
   readonly watch?: Watch;

@@ -36,10 +36,7 @@ export interface Handle {
 /** Interval between the events of a long write. */
 const WRITE_EVENT_MS = 1000;
 
-/**
- * The tree as a file server: each operation passes the guard, goes to the server behind it, and is reported
- * as an event.
- */
+/** The tree as a file server: each operation passes the guard, goes to the server behind it, and is reported as an event. */
 export function serve(tree: Tree, guard: Guard, sight: Sight, events: Events): FileServer<Node, Handle> {
   /** An aname is a path, and each step of it needs what a walk needs (rule R11). */
   async function attach(aname: string, call: Call): Promise<Node> {

@@ -12,10 +12,7 @@ import {
   type Subject,
 } from "./rule.ts";
 
-/**
- * Parts of the tree, in order of how much they restrict an allow. A file with several paths is in the highest
- * of their zones.
- */
+/** Parts of the tree, in order of how much they restrict an allow. A file with several paths is in the highest of their zones. */
 export const Zone = { FILES: 0, ROOT: 1, PEERS: 2, CONTROL: 3, CTL: 4 } as const;
 
 /** The zone below a name at the top of the tree. To override the permission bits of a control path is to be the owner. */

@@ -2,10 +2,7 @@ import { type Export, isWithin } from "./exported.ts";
 
 type Scopes = readonly Pick<Export, "path" | "write">[];
 
-/**
- * The access that scopes give to a file. Each level includes the lower ones. `PASS` is for directories that
- * lead to a scope.
- */
+/** The access that scopes give to a file. Each level includes the lower ones. `PASS` is for directories that lead to a scope. */
 export const Access = { NONE: 0, PASS: 1, READ: 2, WRITE: 3 } as const;
 
 /** The `Access` that scopes give at an absolute path. */

@@ -20,10 +20,7 @@ const OWNER_OR_NONE: Listener["identify"] = (uname) =>
     ? { name: "none", groups: new Set(), standing: "none" }
     : { name: "owner", groups: new Set(["owner"]), standing: "owner" };
 
-/**
- * Serves every session until it is disposed of: as the owner, unless a client attaches as `none`, or as
- * `identify` says.
- */
+/** Serves every session until it is disposed of: as the owner, unless a client attaches as `none`, or as `identify` says. */
 export async function served<N, H>(
   server: FileServer<N, H>,
   options: Partial<EngineOptions> = {},

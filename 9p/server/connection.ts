@@ -64,9 +64,7 @@ export class Connection implements Outlet {
   /** The buffer of the last large frame, with its bytes of the budget: another one is likely to follow. */
   #parked: Uint8Array<ArrayBuffer> | undefined;
   #inTaken = 0;
-  /**
-   * Budget held for `out`, the part of that for the last `room`, and budget held for the write in progress.
-   */
+  /** Budget held for `out`, the part of that for the last `room`, and budget held for the write in progress. */
   #outTaken = 0;
   #roomTaken = 0;
   #leavingTaken = 0;

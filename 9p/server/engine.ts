@@ -51,10 +51,7 @@ const LOCK_WAIT_MS = 5_000;
 const FIDS_MAX = 1 << 20;
 /** The part of the fids that only the owner's sessions may have. */
 const OWNER_SHARE = 1 / 16;
-/**
- * The share of the remaining fids that a non-owner's session may take, so that one client never takes them
- * all.
- */
+/** The share of the remaining fids that a non-owner's session may take, so that one client never takes them all. */
 const SESSION_SHARE = 1 / 4;
 
 /** What all connections together may hold without asking the budget, bytes each way. */

@@ -42,10 +42,7 @@ export interface User {
    * permissions that bits give to others.
    */
   readonly standing: "owner" | "claimed" | "none";
-  /**
-   * For another node: the exports that it may use, whatever the permission bits say. They change, so read
-   * them each time.
-   */
+  /** For another node: the exports that it may use, whatever the permission bits say. They change, so read them each time. */
   readonly exports?: readonly Export[];
   /** Confines the session, also one of the owner. A scope never adds to what the user may do. */
   readonly scopes?: readonly Scope[];

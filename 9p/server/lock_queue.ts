@@ -138,10 +138,7 @@ export class LockQueue {
     return !isBehind || this.#held.isHolding(lock, STEPS_MAX);
   }
 
-  /**
-   * Deadlock detection: whether a conflicting holder waits, directly or through others, for a lock of this
-   * owner.
-   */
+  /** Deadlock detection: whether a conflicting holder waits, directly or through others, for a lock of this owner. */
   #wouldDeadlock(file: U64, wanted: Lock): boolean {
     const all = [...this.#queues].flatMap(([file, queue]) =>
       queue.filter(({ settle }) => settle).map(({ lock }) => ({ file, lock }))

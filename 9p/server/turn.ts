@@ -1,7 +1,4 @@
-/**
- * Bytes that reads may copy in one turn of the event loop, unless the first alone is larger: a few ms of
- * work.
- */
+/** Bytes that reads may copy in one turn of the event loop, unless the first alone is larger: a few ms of work. */
 const TURN_BYTES = 8 * 1024 * 1024;
 /** What every read may have, bytes. */
 const SHORT_BYTES = 64 * 1024;

@@ -7,20 +7,14 @@ import { UNINTERRUPTED } from "./kernel/request.ts";
 /** How long the kernel keeps names and attributes where the node reports every change, and elsewhere. */
 const WATCHED_SEC = 3600;
 const UNWATCHED_SEC = 1;
-/**
- * The kernel forgets attributes after each read, and those of a directory after each change. They are kept
- * here for this long.
- */
+/** The kernel forgets attributes after each read, and those of a directory after each change. They are kept here for this long. */
 const RECENT_MS = 10;
 /** A node gives stored files a qid.path from here on, and computed ones a lower one, with times in whole seconds. */
 export const STORED_PATH_MIN = 2 ** 52;
 /** Invalidations under way: each takes a thread. */
 const INVALIDATING_MAX = 4;
 
-/**
- * Decides how long the kernel may cache entries, and invalidates those that other clients change (decision
- * 34).
- */
+/** Decides how long the kernel may cache entries, and invalidates those that other clients change (decision 34). */
 export class KernelCache {
   /** Counts invalidations. An answer that one has overtaken is not cached. */
   epoch = 0;

@@ -2,10 +2,7 @@ import type { Call } from "../../9p/mod.ts";
 import { orAborted } from "../../lib/or_aborted.ts";
 import type { Inode } from "./inodes.ts";
 
-/**
- * Below this latency the kernel's own read-ahead is enough, and faster: its bytes stay in the processor's
- * cache.
- */
+/** Below this latency the kernel's own read-ahead is enough, and faster: its bytes stay in the processor's cache. */
 const NEAR_MS = 1;
 const BLOCK_BYTES = 256 * 1024;
 const BLOCKS_AHEAD = 8;

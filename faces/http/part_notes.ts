@@ -64,10 +64,7 @@ export class PartNotes {
     };
   }
 
-  /**
-   * Removes expired uploads, and parts that nobody writes any more. Unreachable ones are retried at the next
-   * sweep.
-   */
+  /** Removes expired uploads, and parts that nobody writes any more. Unreachable ones are retried at the next sweep. */
   async sweep(connect: (grant: Grant) => Promise<Files>): Promise<void> {
     for (const [id, { part, grant, upload }] of this.#notes) {
       if (upload ? upload.expiresMs > Date.now() : !this.#abandoned.has(id)) continue;

@@ -16,10 +16,7 @@ import {
   STATELESS_REVISION,
 } from "./protocol.ts";
 
-/**
- * Revision 2026-07-28 has no sessions, so the requests of one token and client count as one session until
- * this long a pause.
- */
+/** Revision 2026-07-28 has no sessions, so the requests of one token and client count as one session until this long a pause. */
 const PAUSE_MS = 30 * 60 * 1000;
 
 /** The face at /mcp. */

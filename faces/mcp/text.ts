@@ -5,9 +5,7 @@ import { concatenate } from "../../lib/concatenate.ts";
 
 export type Charset = "utf-8" | "windows-1252" | "utf-16le" | "utf-16be" | "utf-32le" | "utf-32be";
 
-/**
- * The encoding of a file, detected from its beginning. In `utf-8`, a line that is not UTF-8 is windows-1252.
- */
+/** The encoding of a file, detected from its beginning. In `utf-8`, a line that is not UTF-8 is windows-1252. */
 export interface Form {
   readonly charset: Exclude<Charset, "windows-1252">;
   /** The byte order mark; empty if there is none. */

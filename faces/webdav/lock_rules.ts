@@ -45,10 +45,7 @@ export function protects(lock: Lock, path: string, change: Change): boolean {
     change === "bind" && lock.path === parentOf(path);
 }
 
-/**
- * The path that a refusal names. Another user's lock further down may be in a folder that the caller cannot
- * list.
- */
+/** The path that a refusal names. Another user's lock further down may be in a folder that the caller cannot list. */
 export function shownPath(
   lock: Lock,
   path: string,

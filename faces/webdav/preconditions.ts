@@ -42,10 +42,7 @@ export function checkHttpConditions({ raw, resource: { path, info } }: DavReques
   checkCondition(conditionOf(raw), path, info);
 }
 
-/**
- * The condition that `Files` rechecks at the moment of the change, so that only one of two requests with one
- * ETag wins.
- */
+/** The condition that `Files` rechecks at the moment of the change, so that only one of two requests with one ETag wins. */
 export function commitCondition({ raw, ifLists, resource: { info } }: DavRequest): Condition {
   const etag = ifLists.flatMap(({ conditions }) => conditions).find(({ not, value }) =>
     !not && value === info?.etag

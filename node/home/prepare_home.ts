@@ -5,9 +5,7 @@ import { socketOf } from "./folder.ts";
 /** sockaddr_un has room for this many bytes. */
 const SOCKET_BYTES_MAX = 107;
 
-/**
- * Creates the missing parts of a home, for its owner only. Throws with a hint if the folder cannot be a home.
- */
+/** Creates the missing parts of a home, for its owner only. Throws with a hint if the folder cannot be a home. */
 export function prepareHome(home: string): void {
   const bytes = new TextEncoder().encode(socketOf(home)).byteLength;
   if (bytes > SOCKET_BYTES_MAX) {

@@ -2,10 +2,7 @@ import { socketOf } from "./folder.ts";
 import { NineError } from "../../os/mod.ts";
 import { holderText, type HomeLock, lockHome } from "./lock.ts";
 
-/**
- * The home's holder: nobody, so the caller now has the lock; a node; or another command, such as a sync
- * without a node.
- */
+/** The home's holder: nobody, so the caller now has the lock; a node; or another command, such as a sync without a node. */
 export type Taken =
   | { readonly by: "nobody"; readonly lock: HomeLock }
   | { readonly by: "node"; readonly busy: NineError }

@@ -41,9 +41,7 @@ export async function removeVolume(home: string, name: string): Promise<void> {
   throw new NineError("ENOENT", `The home ${home} has no volume ${JSON.stringify(name)}`);
 }
 
-/**
- * Removes an incomplete clone of that name, and returns whether there was one. EBUSY while it is being made.
- */
+/** Removes an incomplete clone of that name, and returns whether there was one. EBUSY while it is being made. */
 export async function removeCloning(home: string, name: string): Promise<boolean> {
   const { cloningFolder, lockFolder } = await import("../../state/volume/mod.ts");
   const folder = cloningFolder(volumeFolder(home, name));

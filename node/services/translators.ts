@@ -6,10 +6,7 @@ import { log } from "./log.ts";
 import { declareService, DESCRIPTION, type Server } from "./service.ts";
 import { volumes } from "./volumes.ts";
 
-/**
- * `/translators`: the modules; `/x`: their output for any file; and the outputs of recipes, all over the
- * tree.
- */
+/** `/translators`: the modules; `/x`: their output for any file; and the outputs of recipes, all over the tree. */
 export const translators = declareService({
   name: "translators",
   needs: { volumes, log },

@@ -4,10 +4,7 @@ import { Slice } from "../../lib/turns.ts";
 import type { Difference, Span } from "../../state/store/mod.ts";
 import type { VolumeStore } from "../../state/volume/mod.ts";
 
-/**
- * The changes that other replicas made between two records, in path order. Yields now and then, so that
- * clients are served.
- */
+/** The changes that other replicas made between two records, in path order. Yields now and then, so that clients are served. */
 export async function receivedChanges({ index }: VolumeStore, span: Span): Promise<Difference[]> {
   // Loaded late: a node without replicas does not need it.
   const { differences }: typeof import("../../state/store/mod.ts") = await import(

@@ -101,9 +101,7 @@ export function withOutputs(inner: Server, options: OutputsOptions): WithOutputs
     );
   }
 
-  /**
-   * Removes or renames a stored file. An output that it hid stays hidden briefly, so the name can be reused.
-   */
+  /** Removes or renames a stored file. An output that it hid stays hidden briefly, so the name can be reused. */
   function takeAway(node: object, call: Call, act: () => Later<void>): Later<void> {
     if (inner.qid(node).type & Qt.DIR) return act();
     return then(recipeOf(inner.parent(node), inner.name(node), call), (recipe) =>

@@ -12,14 +12,9 @@ export interface CtlFile {
   stream?(call: Call): Stream;
   /** Permission bits; absent: 0444, 0200 or 0644 as the functions above say. */
   readonly mode?: number;
-  /**
-   * For a file beside another server's: it vanishes with its directory, so removing it succeeds and does
-   * nothing.
-   */
+  /** For a file beside another server's: it vanishes with its directory, so removing it succeeds and does nothing. */
   readonly goesAlong?: boolean;
-  /**
-   * False for a file whose reads block, so that `grep -r` ends. Not supported beside another server's files.
-   */
+  /** False for a file whose reads block, so that `grep -r` ends. Not supported beside another server's files. */
   readonly isListed?: boolean;
 }
 

@@ -150,10 +150,7 @@ function writeOnce(
   }
 }
 
-/**
- * Clears setuid and setgid, as the kernel does when an unprivileged user writes. The node's process may be
- * privileged.
- */
+/** Clears setuid and setgid, as the kernel does when an unprivileged user writes. The node's process may be privileged. */
 function clearSetid(tree: Tree, place: Place, handle: Handle): void {
   handle.clearSetid = false;
   if (!statFd(handle.fd) || c.fchmod(handle.fd, stat.mode & 0o7777 & ~(S.ISUID | S.ISGID)) < 0) {

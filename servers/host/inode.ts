@@ -69,10 +69,7 @@ export class Inode {
     this.#version = Math.max(this.#version + 1, ticks(sec, nsec));
   }
 
-  /**
-   * Call after a stat of this file. The result, called after the next stat, restores the version if only
-   * ctime changed.
-   */
+  /** Call after a stat of this file. The result, called after the next stat, restores the version if only ctime changed. */
   keepVersion(): () => void {
     const version = this.#version;
     const contents = () => `${stat.size} ${stat.mtimeSec} ${stat.mtimeNsec}`;

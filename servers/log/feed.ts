@@ -9,9 +9,7 @@ export interface FeedOptions {
   readonly waitingBytesMax?: number;
 }
 
-/**
- * Broadcasts lines to the current readers. A slow reader loses lines and is told how many; it delays no one.
- */
+/** Broadcasts lines to the current readers. A slow reader loses lines and is told how many; it delays no one. */
 export class Feed {
   readonly #readers = new Set<Reader>();
   readonly #waitingBytesMax: number;

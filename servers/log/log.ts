@@ -59,9 +59,7 @@ export interface LogOptions extends FeedOptions {
   readonly onWatched?: (watched: boolean) => void;
   /** The same without readers that are other nodes. */
   readonly onWatchedHere?: (watched: boolean) => void;
-  /**
-   * Where `invalidations` come from, each with the session that caused it. Returns the unsubscribe function.
-   */
+  /** Where `invalidations` come from, each with the session that caused it. Returns the unsubscribe function. */
   readonly invalidations?: (listener: (line: Invalidation, origin: object | undefined) => void) => () => void;
 }
 

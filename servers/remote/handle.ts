@@ -35,10 +35,7 @@ export function appendsHere({ flags, life }: Handle): boolean {
   return (flags & O.APPEND) !== 0 && life.client.dialect !== "9P2000.L";
 }
 
-/**
- * In 9P2000 a listing continues only where the last request ended, so entries are kept to serve other
- * cookies.
- */
+/** In 9P2000 a listing continues only where the last request ended, so entries are kept to serve other cookies. */
 interface Listing {
   readonly entries: RemoteEntry[];
   next: U64;

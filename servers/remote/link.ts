@@ -92,10 +92,7 @@ export class Link implements AsyncDisposable {
     return this.#life !== undefined && this.#life.client.end === undefined;
   }
 
-  /**
-   * When the connection began; while there is none, when the last one ended, else when the link was created.
-   * In ms since 1970.
-   */
+  /** When the connection began; while there is none, when the last one ended, else when the link was created. In ms since 1970. */
   get sinceMs(): number {
     return this.#sinceMs;
   }
@@ -140,10 +137,7 @@ export class Link implements AsyncDisposable {
     look();
   }
 
-  /**
-   * The current connection, or the next if it begins within `waitMs` of the last one's end. Otherwise
-   * ENOTCONN.
-   */
+  /** The current connection, or the next if it begins within `waitMs` of the last one's end. Otherwise ENOTCONN. */
   life(signal?: AbortSignal, waitMs = this.#options.waitMs ?? WAIT_MS): Life | Promise<Life> {
     const life = this.#life;
     if (life && !life.client.end) {

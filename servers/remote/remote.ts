@@ -118,10 +118,7 @@ export function remote(to: Address | string | Client | Connect, options: RemoteO
     return place;
   }
 
-  /**
-   * Creates a name by `send`, exactly once. Returns the connection used, and the new place if it came with
-   * the reply.
-   */
+  /** Creates a name by `send`, exactly once. Returns the connection used, and the new place if it came with the reply. */
   async function makeName(dir: Place, name: string, call: Call, send: (dir: RemoteFile) => Promise<unknown>) {
     const done = await reach.change(
       { does: "make" },

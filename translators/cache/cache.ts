@@ -14,9 +14,7 @@ export interface CacheOptions {
   readonly bytesMax?: number;
   /** Files that are kept; 100,000. */
   readonly filesMax?: number;
-  /**
-   * Bytes of uncached files (spools, and evicted files still open), of which one user may have half; 2 GiB.
-   */
+  /** Bytes of uncached files (spools, and evicted files still open), of which one user may have half; 2 GiB. */
   readonly besideBytesMax?: number;
   /** Reserves disk space, or returns the error if there is none. */
   takeRoom?(bytes: number): NineError | undefined;
@@ -25,9 +23,7 @@ export interface CacheOptions {
 /** Results up to this size also stay in memory. */
 const SMALL_BYTES = 64 * 1024;
 export const SMALL_TOTAL_MAX = 16 * 1024 * 1024;
-/**
- * A result up to this size is verified synchronously at its first use after a start; a longer one in pieces.
- */
+/** A result up to this size is verified synchronously at its first use after a start; a longer one in pieces. */
 const CHECKED_BYTES = 1024 * 1024;
 const TRAILER_BYTES = 160;
 /** The shortest file takes a block of the disk. */
@@ -174,9 +170,7 @@ export class ResultCache {
     return result;
   }
 
-  /**
-   * A spool for a run's output, in case it is long. `inputBytes` is the uncached disk space of its inputs.
-   */
+  /** A spool for a run's output, in case it is long. `inputBytes` is the uncached disk space of its inputs. */
   spool(user: string, inputBytes = 0): Spool {
     const path = join(this.folder, `tmp.${Deno.pid}.${++this.#spools}`);
     return new Spool(path, user, this.#beside, inputBytes, (bytes) => this.takeRoom(bytes));

@@ -57,9 +57,7 @@ class Attempt {
     return this.#ended.promise;
   }
 
-  /**
-   * Called when the listing stops waiting: a queued attempt never starts, and a started one uses up its time.
-   */
+  /** Called when the listing stops waiting: a queued attempt never starts, and a started one uses up its time. */
   leave(): void {
     this.isLeft = true;
     this.onLeave(this);

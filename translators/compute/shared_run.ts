@@ -61,10 +61,7 @@ export class SharedRun {
     return !this.#result && !this.#failure;
   }
 
-  /**
-   * Whether it failed for a reason specific to the first user: module suspended, queue full, or quota
-   * exceeded.
-   */
+  /** Whether it failed for a reason specific to the first user: module suspended, queue full, or quota exceeded. */
   get isRefused(): boolean {
     if (this.#failure === undefined) return false;
     const errno = errnoOf(this.#failure.thrown);

@@ -75,10 +75,7 @@ export interface StoredOptions {
   readonly bytesMax?: number;
 }
 
-/**
- * Opens and hashes a stored file as the calling user. With `start` false, undefined if that means reading a
- * long file.
- */
+/** Opens and hashes a stored file as the calling user. With `start` false, undefined if that means reading a long file. */
 export function openStored(options: StoredOptions): Later<Input | undefined> {
   return new StoredInput(options).open();
 }

@@ -44,9 +44,7 @@ export function failedResult(failure: RunFailure): RunResult {
   };
 }
 
-/**
- * Turns the Worker's outcome into a result whose error names the limit and quotes the guest's standard error.
- */
+/** Turns the Worker's outcome into a result whose error names the limit and quotes the guest's standard error. */
 export function resultOf(outcome: Outcome, { limits, output }: RunRequest): RunResult {
   const { exitCode, stderr, trap, fuel, wallUs, memoryBytes } = outcome;
   return {

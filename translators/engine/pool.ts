@@ -10,10 +10,7 @@ import type { FailureReason, RunRequest } from "./run.ts";
 
 /** Input up to that size goes along with the order. */
 const STDIN_INLINE_BYTES_MAX = 1024 * 1024;
-/**
- * A run normally stops itself at its deadline. After LATE_MS it is told to stop; after LOST_MS its Worker is
- * abandoned.
- */
+/** A run normally stops itself at its deadline. After LATE_MS it is told to stop; after LOST_MS its Worker is abandoned. */
 const LATE_MS = 500;
 const LOST_MS = 5000;
 const LOOK_MS = 250;
@@ -372,10 +369,7 @@ export class Pool {
     }
   }
 
-  /**
-   * The watchdog for runs past their deadline. It lingers, as a new timer is a noticeable part of a small
-   * run.
-   */
+  /** The watchdog for runs past their deadline. It lingers, as a new timer is a noticeable part of a small run. */
   #look(): void {
     if (this.busy === 0) {
       clearInterval(this.#watch);

@@ -9,10 +9,7 @@ const schema = z.record(
 );
 const GRANTS_BYTES_MAX = 1024 * 1024;
 
-/**
- * The owner's grants by module hash, so a changed or foreign module has none. Stored as one JSON file in the
- * home.
- */
+/** The owner's grants by module hash, so a changed or foreign module has none. Stored as one JSON file in the home. */
 export class Grants {
   readonly #file: string;
   #granted: Map<string, readonly Capability[]>;

@@ -3,9 +3,7 @@ import { backOffMs } from "../../os/mod.ts";
 
 /** How many faults in a row suspend a module. */
 const FAULTS_MAX = 3;
-/**
- * How many users have to see a fault, without a good run between them, for a module to be suspended for all.
- */
+/** How many users have to see a fault, without a good run between them, for a module to be suspended for all. */
 const BLAMERS_MAX = 3;
 /** Users whose runs are remembered. */
 const CALLERS_MAX = 1000;

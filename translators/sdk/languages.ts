@@ -15,10 +15,7 @@ export interface Tool {
   readonly name: string;
   /** The command that says whether it is there. */
   readonly probe: readonly [string, ...string[]];
-  /**
-   * A pattern for its output, with the version as the first group, or `folder` if the output must name an
-   * existing folder.
-   */
+  /** A pattern for its output, with the version as the first group, or `folder` if the output must name an existing folder. */
   readonly answer: RegExp | "folder";
   /** The version that the templates and the gallery are tested with. Others may do. */
   readonly tested: string;

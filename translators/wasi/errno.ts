@@ -73,10 +73,7 @@ export class WasiError extends Error {
 /** Linux's name where the witx document has another. */
 const OTHER_NAMES: Readonly<Record<string, number>> = { EOPNOTSUPP: Errno.NOTSUP };
 
-/**
- * The errno for an exception: a NineError keeps its meaning, and anything unexpected is IO. A WasiStop is
- * rethrown.
- */
+/** The errno for an exception: a NineError keeps its meaning, and anything unexpected is IO. A WasiStop is rethrown. */
 export function errnoOfThrown(thrown: unknown): number {
   if (thrown instanceof WasiError) return thrown.errno;
   if (thrown instanceof WasiStop) throw thrown;

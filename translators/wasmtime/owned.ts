@@ -2,10 +2,7 @@ import { collectGarbage } from "./garbage.ts";
 
 export type Pointer = NonNullable<Deno.PointerValue>;
 
-/**
- * Owns one native object. `close` twice is harmless, `ptr` after `close` throws, `consume` gives ownership
- * away.
- */
+/** Owns one native object. `close` twice is harmless, `ptr` after `close` throws, `consume` gives ownership away. */
 export class Owned implements Disposable {
   readonly #what: string;
   readonly #free: (pointer: Pointer) => void;

@@ -36,9 +36,7 @@ export interface CopyOptions {
   readonly onCopied?: (path: string, attr: CopyAttr) => void;
   /** Called for each directory created in the target, while it is empty. */
   readonly onDirectory?: (path: string) => void;
-  /**
-   * Called for each file that could not be copied; the others go on. Absent: the first failure ends the copy.
-   */
+  /** Called for each file that could not be copied; the others go on. Absent: the first failure ends the copy. */
   readonly onError?: (path: string, thrown: unknown) => void;
   /** Called for each attribute that could not be preserved, such as `its owner alice`. */
   readonly onLost?: (path: string, what: string, reason: string) => void;

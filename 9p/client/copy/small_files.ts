@@ -46,10 +46,7 @@ export class SmallFiles {
 
   constructor(readonly from: CopySide, readonly to: CopySide, readonly signal: AbortSignal | undefined) {}
 
-  /**
-   * Holds a directory of each side. Undefined where a side has no fast path, or its directory cannot be
-   * opened.
-   */
+  /** Holds a directory of each side. Undefined where a side has no fast path, or its directory cannot be opened. */
   async open(source: string, target: string): Promise<FolderPair | undefined> {
     const [openSource, openTarget] = [openers.get(this.from), openers.get(this.to)];
     if (!openSource || !openTarget) return undefined;

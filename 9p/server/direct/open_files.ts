@@ -19,10 +19,7 @@ export interface OpenFile {
 /** What a direct session has open. Exclusive use and locks hold between it and all other sessions of the engine. */
 export class OpenFiles {
   readonly #all = new Set<OpenFile>();
-  /**
-   * Goes into the client id of locks, as another server sees all our clients as one. 9P sessions use their
-   * number.
-   */
+  /** Goes into the client id of locks, as another server sees all our clients as one. 9P sessions use their number. */
   readonly #name = crypto.randomUUID();
 
   constructor(readonly engine: Engine, readonly calls: Calls) {}

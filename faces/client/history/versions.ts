@@ -4,10 +4,7 @@ import { type FileVersion, type FileVersions, HISTORY_XATTR } from "../../../ser
 /** Older versions can be read only by their number. */
 const VERSIONS_MAX = 10_000;
 
-/**
- * The versions of a file, or of the files that had a path that is now empty, newest first, and whether there
- * are more.
- */
+/** The versions of a file, or of the files that had a path that is now empty, newest first, and whether there are more. */
 export async function versionsOf(tree: Tree, path: string): Promise<FileVersions> {
   const versions: FileVersion[] = [];
   for (;;) {

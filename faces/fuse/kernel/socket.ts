@@ -15,10 +15,7 @@ import { Packet } from "./struct.ts";
 
 /** Small requests are gathered up to this, bytes. */
 const GATHERED_BYTES_MAX = 64 * 1024;
-/**
- * A Tclunk is held back for up to this many short waits, to leave with the next request: waking the node
- * costs more.
- */
+/** A Tclunk is held back for up to this many short waits, to leave with the next request: waking the node costs more. */
 const CLUNK_WAITS_MAX = 4;
 const TCLUNK = 120;
 const TCLUNK_BYTES = 11;

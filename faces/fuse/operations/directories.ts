@@ -76,10 +76,7 @@ export function directoryOperations(fs: FileSystem): Operations {
     return flags;
   }
 
-  /**
-   * Undefined if the kernel has the entry cached or must look it up itself: a getattr may compute a file
-   * without a version.
-   */
+  /** Undefined if the kernel has the entry cached or must look it up itself: a getattr may compute a file without a version. */
   async function lookAhead(
     dir: Inode,
     { name, qid, mode }: Listed,

@@ -23,10 +23,7 @@ export function statAt(dirfd: number, name: Uint8Array<ArrayBuffer>): boolean {
   return c.statx(SYS.statx, dirfd, name, AT.SYMLINK_NOFOLLOW, MASK, bytes) === 0;
 }
 
-/**
- * The raw statx words of an absolute path, following symlinks; undefined on failure. Valid until the next
- * stat.
- */
+/** The raw statx words of an absolute path, following symlinks; undefined on failure. Valid until the next stat. */
 export function wordsOf(path: Uint8Array<ArrayBuffer>): Uint32Array | undefined {
   return c.statx(SYS.statx, AT.FDCWD, path, 0, MASK, bytes) === 0 ? word : undefined;
 }
