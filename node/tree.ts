@@ -108,7 +108,7 @@ function control(services: RunningServices, { policies, audit }: ServiceContext)
   };
 }
 
-/** What no other home has, as long as it stays where it is. */
+/** A name that is unique to this home, as long as it is not moved. */
 function nameOf(home: string): string {
   const { dev, ino, birthtime } = Deno.statSync(home);
   return `${dev} ${ino} ${birthtime?.getTime()} `;

@@ -14,7 +14,7 @@ export interface Change {
   readonly irreversible?: string;
 }
 
-/** What a configuration is for: the services of a node, or a home where none runs. */
+/** The target of a configuration: the services of a node, or a home where none runs. */
 export interface Configured {
   readonly keys: ConfigKeys;
   readonly isStopped?: boolean;
