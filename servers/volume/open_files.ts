@@ -90,9 +90,11 @@ export class OpenFiles {
   }
 
   /** Call before the file is written or truncated. */
-  beforeWriting({ inode }: Place, by: Principal): void {
-    const open = this.#open.get(inode);
+  beforeWriting(place: Place, by: Principal): void {
+    const open = this.#open.get(place.inode);
     if (open === undefined) return;
+    // A mount may have reopened the journal before it took the database's lock again.
+    if (!place.removed && place.name.endsWith("-journal")) this.checkJournal(place.parent, place.name);
     open.isWritten = true;
     // SQLite writes its shared memory for reading too.
     if (open.stranded && splitCompanion(open.former!.name).suffix !== "-shm") this.#rescue(open.stranded, by);

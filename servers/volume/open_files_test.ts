@@ -173,7 +173,10 @@ Deno.test("open files: a connection whose database lost its name cannot use or r
     assert.equal(idle.read(), ROLLBACK + "a");
     // After a restart of the node, a mount opens the file again by its conflict name.
     for (const open of [() => idle, () => new Descriptor(a, idle.path)]) {
+      const early = new Descriptor(a, "db-journal");
       const connection = open().lock();
+      assert.throws(() => early.write("hot"), { code: "EACCES" });
+      early.close();
       for (const name of ["db-journal", "db-wal"]) {
         assert.throws(() => new Descriptor(a, name), { code: "EACCES" });
       }

@@ -14,6 +14,7 @@ import { type Author, conflictName, creatorOf, lostName, type NodeId, ROOT } fro
 import type { Applier, Place } from "./applier.ts";
 
 const ROOT_INO = 1;
+const MAGIC_BYTES = 8;
 const SUFFIXES = ["", ...COMPANIONS] as const;
 type Suffix = Companion | "";
 /** Makes one batch of the operations that `act` applies. */
@@ -67,6 +68,7 @@ export function databasesAmong(options: DatabaseOptions, nodes: Iterable<NodeId>
  *    unlinked until the program writes to them. They keep their names unless another replica's hot
  *    journal or WAL is shown there. Every replica decides this from the same tree, so at most one of
  *    them claims the names.
+ * 3. No journal or WAL that this replica began is left beside a database that the merge changed.
  */
 export class SqliteDatabase {
   readonly #options: DatabaseOptions;
@@ -75,6 +77,8 @@ export class SqliteDatabase {
   /** The files that had the names before the change. */
   readonly #before = new Map<Suffix, number>();
   readonly #nodesBefore = new Map<Suffix, NodeId | undefined>();
+  /** The version of the database before the change. */
+  readonly #versionBefore: number | undefined;
   readonly #isLocked: boolean;
   /** The hot journal or WAL among them, if this replica wrote it. */
   readonly #ownHot: Suffix | undefined;
@@ -89,6 +93,7 @@ export class SqliteDatabase {
       this.#nodesBefore.set(suffix, this.#nodeOf(ino));
     }
     const database = this.#before.get("");
+    this.#versionBefore = database && options.index.node(database)!.version;
     this.#isLocked = database !== undefined && options.held.uses?.get(database) === "database";
     this.#ownHot = database === undefined
       ? undefined
@@ -117,8 +122,27 @@ export class SqliteDatabase {
       const ino = this.#shown(suffix)!;
       write(() => this.#move(ino, this.#conflictName(this.#name + suffix, ino)));
     }
-    const useless = this.#uselessConflicts();
+    const useless = [...this.#begunForOldDatabase(), ...this.#uselessConflicts()];
     if (useless.length > 0) write(() => useless.forEach((ino) => this.#remove(ino)));
+  }
+
+  /**
+   * This replica's journal or WAL if it is not hot yet, and the merge has changed the database. Its program may be
+   * waiting, without its locks, for a node that was restarted. It would go on to make the journal hot, and the next
+   * connection would apply it to the wrong database. SQLite ignores a journal that is empty or begins with zeros.
+   */
+  #begunForOldDatabase(): number[] {
+    const { index, headOf } = this.#options;
+    const database = this.#shown("");
+    if (database === undefined || this.#isLocked || this.#ownHot) return [];
+    const row = index.node(database)!;
+    const isSame = database === this.#before.get("") && row.version === this.#versionBefore;
+    if (isSame || !journalModeOf(headOf(row) ?? new Uint8Array())) return [];
+    return (["-journal", "-wal"] as const).flatMap((suffix) => {
+      const ino = this.#shown(suffix);
+      if (ino === undefined || ino !== this.#before.get(suffix) || !this.#isOwn(ino)) return [];
+      return headOf(index.node(ino)!)?.subarray(0, MAGIC_BYTES).every((byte) => byte === 0) ? [ino] : [];
+    });
   }
 
   /** Conflict copies of the -shm file, which SQLite rebuilds, and of an empty journal or WAL. */

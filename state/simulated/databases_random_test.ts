@@ -27,3 +27,27 @@ Deno.test("an old version of a log, which another copy kept as a conflict file, 
     meet([a, b]);
     assert.deepEqual(databasesOf(a), ["a1,b1,b2,b3,b4,b5,b6,b7,b8,", "a1,a2,a3,a4,a5,"]);
   }, (copy) => void copy.write("db", DATABASE)));
+
+// A mount takes its locks again only after its node is back, and the program then makes the journal hot.
+for (const [suffix, text] of [["-journal", "\0".repeat(28)], ["-wal", ""]]) {
+  Deno.test(`a ${suffix} that is not hot yet loses its name when another copy's database arrives`, () =>
+    World.with(2, ([a, b]) => {
+      a.writeNew(`db${suffix}`, text);
+      b.write("other", "x");
+      a.receive(b);
+      assert.equal(a.read(`db${suffix}`), text);
+      b.write("db", `${DATABASE}b1,`);
+      a.receive(b);
+      assert.equal(a.find(`db${suffix}`), undefined);
+      meet([a, b]);
+    }, (copy) => void copy.write("db", DATABASE)));
+}
+
+Deno.test("a file that only has the name of a journal stays", () =>
+  World.with(2, ([a, b]) => {
+    a.writeNew("db-journal", "Dear diary");
+    a.writeNew("notes-journal", "");
+    for (const name of ["db", "notes"]) b.write(name, name === "db" ? `${DATABASE}b1,` : "text");
+    a.receive(b);
+    assert.deepEqual([a.read("db-journal"), a.read("notes-journal")], ["Dear diary", ""]);
+  }, (copy) => ["db", "notes"].forEach((name) => copy.write(name, name === "db" ? DATABASE : "old"))));
