@@ -74,6 +74,8 @@ export async function up(options: UpOptions): Promise<void> {
     if (stopping === undefined) await mount?.mount(node);
     if (stopping === undefined) await (placing = inPlace("mountPlacements", home));
     progress.end();
+    // Loading and starting leave garbage that an idle node would never collect.
+    returnMemory();
     console.log(welcome(home, node, mount?.folder, detached?.log));
     detached?.ready();
   } catch (thrown) {
