@@ -1,10 +1,15 @@
 /** The README's sessions, run with whichever `lux9` is first on a PATH. */
 import { join } from "node:path";
 import { findFusermount, fuseMissing } from "../../cli/mount/fuse_missing.ts";
+import { missingTool } from "../../translators/sdk/mod.ts";
 import { WASMTIME } from "../scenarios/skip.ts";
 import { checkPage, type Need, type PageOptions } from "./page.ts";
 
-const needsOf = (uid: number | undefined): Need[] => [
+const needsOf = ({ uid, env }: ReadmeOptions): Need[] => [
+  {
+    pattern: /--lang rust/,
+    missing: () => env.RUSTUP_HOME ? missingTool("rust") : "this user has no Rust",
+  },
   {
     pattern: /lux9 mount/,
     missing: () => fuseMissing() ?? (uid && !isFuseForAll() ? "only root may use /dev/fuse" : undefined),
@@ -18,7 +23,7 @@ export interface ReadmeOptions extends Pick<PageOptions, "cwd" | "uid"> {
 
 export async function checkReadme(t: Deno.TestContext, options: ReadmeOptions): Promise<void> {
   try {
-    await checkPage(t, { ...options, page: "README.md", needs: needsOf(options.uid) });
+    await checkPage(t, { ...options, page: "README.md", needs: needsOf(options) });
   } finally {
     // Where a step failed between mount and umount.
     await new Deno.Command("umount", { args: [join(options.env.HOME, "tree")], stderr: "null" }).output();
