@@ -141,6 +141,7 @@ const CPU_SEC: Readonly<Record<string, number>> = {
   "tests/docs/agreed_test.ts": 12,
   "tests/docs/copies_test.ts": 8,
   "tests/docs/http_test.ts": 6,
+  "tests/docs/links_test.ts": 1,
   "tests/docs/mcp_test.ts": 5,
   "tests/docs/mesh_test.ts": 19,
   "tests/docs/policies_test.ts": 11,
@@ -271,7 +272,7 @@ const WATCHED: Readonly<Record<string, readonly string[]>> = {
   "tests/agreed/": ["mesh/", "cli/agreed/"],
   "tests/conformance/": ["9p/", "lib/", "os/libc/", "servers/", "namespace/"],
   "tests/damage/": ["state/"],
-  "tests/docs/": ["docs/", "README.md", "cli/"],
+  "tests/docs/": ["docs/", "README.md", "CONTRIBUTING.md", "cli/"],
   "tests/fuzz/": ["9p/", "servers/"],
   "tests/http/": ["faces/", "node/http/", "node/certificates/"],
   "tests/install/": [
