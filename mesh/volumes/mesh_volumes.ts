@@ -264,7 +264,7 @@ export class MeshVolumes implements MeshPart {
     }
   }
 
-  /** A declaration never frees contents. Its `as` and `at` count only for a new replica. */
+  /** A declaration never frees contents. Its `as` counts only for a new replica. */
   async #fulfil(subscription: Subscription): Promise<void> {
     const { volume, contents } = subscription;
     const own = this.#mesh.settings.copies[this.#named(volume).id];

@@ -46,11 +46,12 @@ export function volumeHost(
     makeRoom: (name, to, by = call) => service.makeRoom(name, to, by),
     async mount(name, at) {
       const isMounted = () => service.placesOf(name).length > 0;
-      if (!isMounted() && at !== undefined && at !== DATA) {
+      const declared = node.config.subscriptions?.find(({ volume, as = volume }) => as === name)?.at;
+      if (!isMounted() && declared === undefined && at !== undefined && at !== DATA) {
         // The line in lux9.yaml keeps the mount point across restarts.
         await node.configuration.edit(`subscribe ${name}`, (text) => mountedIn(text, name, at));
       }
-      if (!isMounted()) await service.mount(name, at ?? `/vol/${name}`);
+      if (!isMounted()) await service.mount(name, declared ?? at ?? `/vol/${name}`);
       await service.showPast(name);
     },
     async drop(name, by) {
@@ -61,10 +62,21 @@ export function volumeHost(
       });
     },
     async redeclare(volume, contents) {
-      if (!node.config.subscriptions?.some((one) => one.volume === volume)) return;
-      await (contents === undefined
-        ? node.configuration.edit(`unsubscribe ${volume}`, (text) => unsubscribedIn(text, volume))
-        : node.configuration.edit(`contents ${volume}`, (text) => contentsIn(text, volume, contents)));
+      const declared = node.config.subscriptions?.find((one) => one.volume === volume);
+      if (declared === undefined) return;
+      if (contents !== undefined) {
+        return void await node.configuration.edit(
+          `contents ${volume}`,
+          (text) => contentsIn(text, volume, contents),
+        );
+      }
+      const { as: name = volume, at = DATA } = declared;
+      // A copy that stays keeps its mount point.
+      const staysAt = at !== DATA && service.placesOf(name).includes(at);
+      await node.configuration.edit(`unsubscribe ${volume}`, (text) => {
+        const without = unsubscribedIn(text, volume) ?? text;
+        return staysAt && mountedIn(without, name, at) || without;
+      });
     },
     maySync: (node, name) => policies.maySync(node, name),
     setMesh: (facts) => policies.setMesh(facts),

@@ -60,6 +60,7 @@ export class MountPlan {
   #running: readonly Entry[] = [];
   /** Where each running bind has found its source. */
   readonly #bound = new Map<string, Awaited<ReturnType<Namespace["bind"]>>>();
+  #subscribed = new Map<string, string>();
   readonly #opened = new Map<string, Opened>();
 
   constructor(node: Surroundings, stored: VolumeMounts) {
@@ -76,6 +77,7 @@ export class MountPlan {
   }
 
   isCurrent(config: Config, isEdit = false): boolean {
+    if (JSON.stringify([...subscribedPlaces(config)]) !== JSON.stringify([...this.#subscribed])) return false;
     const changes = entryChanges(this.#running, entriesOf(config.mounts));
     return changes.size + this.#missing(config).length === 0 && (isEdit || this.#unmounted().length === 0);
   }
@@ -121,6 +123,14 @@ export class MountPlan {
     const { draft, mounted, failures } = await this.#draft(config, false);
     // Services that started later have added theirs since the last draft.
     await this.#mountDefaults(this.#planned);
+    // So has the mesh, when a first copy arrived.
+    for (const [name, at] of this.#subscribed) {
+      const [isMounted, isPlanned] = [namespace, this.#planned].map((tree) =>
+        this.#stored.placesOf(name, tree).includes(at)
+      );
+      if (isMounted && !isPlanned) await this.#stored.mount(name, at, {}, this.#planned);
+    }
+    this.#subscribed = subscribedPlaces(config);
     for (const path of new Set(this.#unmounted().map(({ mount }) => pathOf(mount)))) {
       this.#planned.unmount(path, call);
     }
@@ -166,9 +176,11 @@ export class MountPlan {
       if (!isTrial && !volumes.names().includes(DATA)) volumes.undefer(DATA);
       if (data) await mount(DATA, { at: "/data", order: "replace", host: data.folder, place: home });
     }
+    const subscribed = subscribedPlaces(config);
     for (const name of [...volumes.names(), ...this.#missing(config)].sort()) {
       if (config.mounts.some((one) => "volume" in one && one.volume === name)) continue;
-      if (stored.placesOf(name, draft).length === 0) await mountVolume(name, `/vol/${name}`);
+      const [at, places] = [subscribed.get(name), stored.placesOf(name, draft)];
+      if (at ? !places.includes(at) : places.length === 0) await mountVolume(name, at ?? `/vol/${name}`);
     }
 
     const mounted: Entry[] = [];
@@ -284,4 +296,9 @@ function pathOf({ at }: MountConfig): string {
 
 function isComputed(mount: MountConfig): boolean {
   return "bind" in mount && mount.bind.startsWith("/x/");
+}
+
+/** The mount points that `subscriptions` gives, by the volume's local name. They count once the volume exists. */
+function subscribedPlaces({ subscriptions = [] }: Config): Map<string, string> {
+  return new Map(subscriptions.flatMap(({ volume, as = volume, at }) => at ? [[as, at]] : []));
 }

@@ -31,8 +31,12 @@ interopTest(
     assert.deepEqual((await here())?.at, ["/notes"]);
     assert.equal((await beta.status()).waiting, undefined);
 
-    const onDemand = (await Deno.readTextFile(file)).replace("as: notes", "as: notes, contents: on-demand");
-    await apply(`${onDemand}mesh: {listen: [tcp!0.0.0.0!5777]}\n`);
+    assert.doesNotMatch(await Deno.readTextFile(file), /mounts/);
+
+    await apply(
+      "subscriptions:\n  - {volume: data, as: notes, at: /team, contents: on-demand}\nmesh: {listen: [tcp!0.0.0.0!5777]}\n",
+    );
+    assert.deepEqual((await here())?.at, ["/team"]);
     await until("the copy is on demand", async () => (await here())?.contents === "on-demand");
     const { addresses } = await beta.status();
     assert.ok(
@@ -40,11 +44,12 @@ interopTest(
       `${addresses}`,
     );
     await alpha.run("mkdir", "/data/later");
-    await until("a change arrives", async () => (await beta.try("stat", "/notes/later")).code === 0);
+    await until("a change arrives", async () => (await beta.try("stat", "/team/later")).code === 0);
 
     // Otherwise the next start would subscribe again.
     await beta.run("unsubscribe", "data");
     assert.doesNotMatch(await Deno.readTextFile(file), /volume: data/);
     assert.equal(await here(), undefined);
+    await beta.run("stat", "/team/later");
   },
 );
