@@ -255,12 +255,7 @@ export class MeshVolumes implements MeshPart {
   removed(name: string): void {
     for (const [id, own] of this.#volumesHere) {
       // An unrelated volume of that name may be making room for a pending replica.
-      if (own.name !== name || !this.#open.has(id)) continue;
-      const shared = this.#mesh.kept.membership.volumes.get(id);
-      this.#release(id);
-      if (shared === undefined) continue;
-      this.#host.redeclare(shared.name, undefined)
-        .catch((thrown) => this.#options.onTrouble("mesh", reasonOf(thrown)));
+      if (own.name === name && this.#open.has(id)) this.#release(id);
     }
   }
 

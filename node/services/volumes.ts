@@ -1,6 +1,6 @@
 import { type Call, Errno, errnoName, errnoOf, NineError, reasonOf } from "../../9p/mod.ts";
 import type { MountOptions, Namespace } from "../../namespace/mod.ts";
-import { KEYS, localIn, retentionIn, retentionOf, undeclaredIn } from "../config/mod.ts";
+import { KEYS, localIn, retentionIn, retentionOf, undeclaredIn, unsubscribedIn } from "../config/mod.ts";
 import type { VolumeMounts } from "../mounts/mod.ts";
 import { snapshotsOrigin, volumeOrigin } from "../policies/origins.ts";
 import { answerQuery, VOLUME_USAGE, volumeLines } from "../volumes/control_lines.ts";
@@ -176,7 +176,9 @@ export const volumes = declareService({
       },
       hide: (name, by) => namespace.unmount(`/snap/${name}`, by, pastLabel(name)),
       async removed(name) {
-        // Else the next start would create it again.
+        // Else the next start would subscribe to it, or create it, again.
+        const shared = running.subscriptions?.find(({ volume, as = volume }) => as === name)?.volume;
+        if (shared) await configuration.edit(`volume rm ${name}`, (text) => unsubscribedIn(text, shared));
         if (!running.volumes?.some(({ volume }) => volume === name)) return;
         await configuration.edit(`volume rm ${name}`, (text) => undeclaredIn(text, name));
       },
