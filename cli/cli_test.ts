@@ -132,8 +132,13 @@ Deno.test("lux9 copies, moves, makes and removes in the tree", async () => {
   await run("mv", ["/copy/b/c/file", "/copy"]);
   assert.equal(await text(tree, "/copy/file"), "x");
   assert.match(await fail(1, "rm", ["/copy"]), /add -r/);
+  assert.match(
+    await fail(1, "rm", ["-r", "", "/", ".", "/a/b/.."]),
+    /"": No such file.*\n.*\/: It is the root.*\n.*\.: It is the root.*\n.*\/a\/b\/\.\.: It ends in \.\./,
+  );
+  await run("rm", ["-rf", "/none", ""]);
+  assert.equal(await run("ls", ["/a/b"]), "c/\n");
   await run("rm", ["-r", "/copy", "/a"]);
-  await run("rm", ["-f", "/none"]);
   assert.equal(await run("ls", ["/"]), "");
 });
 

@@ -35,7 +35,13 @@ async function rm(paths: string[], options: Options): Promise<void> {
     failed++;
     warn(`${visible(path)}: ${reasonOf(thrown)}`);
   };
-  for (const path of paths.map(cleanPath)) {
+  for (const given of paths) {
+    const refusal = refusalOf(given);
+    if (refusal !== undefined) {
+      if (given !== "" || !options.force) fail(given || '""', new Exit("failed", refusal));
+      continue;
+    }
+    const path = cleanPath(given);
     try {
       if (options.recursive) {
         if (!await removeTree(tree, path, fail)) continue;
@@ -49,4 +55,13 @@ async function rm(paths: string[], options: Options): Promise<void> {
     }
   }
   if (failed > 0) throw new Exit("failed", "");
+}
+
+/** As rm(1). An empty variable in a script would otherwise name the root, with every volume and served folder below it. */
+function refusalOf(given: string): string | undefined {
+  if (given === "") return "No such file or directory";
+  if (cleanPath(given) === "/") {
+    return "It is the root of the tree: name the files to remove by their paths from /";
+  }
+  if (/\/\.\.\/*$/.test(given)) return "It ends in ..: name the directory itself";
 }

@@ -1,5 +1,6 @@
 import type { Command } from "commander";
 import { restoreSnapshot, volumeOf } from "../../../faces/client/control/mod.ts";
+import { Exit } from "../../exit.ts";
 import { momentText } from "../../text/field_text.ts";
 import { print, shellWord, visible } from "../../output.ts";
 import { reach, type Where, withWhere } from "../../reach.ts";
@@ -32,6 +33,7 @@ Examples:
 }
 
 async function restore(volume: string, name: string, path: string | undefined, where: Where): Promise<void> {
+  if (path === "") throw new Exit("usage", "The path is empty: leave it out to restore the whole volume");
   await using tree = await reach(where);
   const { snapshots } = await volumeOf(tree, volume);
   const moment = await findMoment(tree, volume, name, snapshots);
