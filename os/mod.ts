@@ -11,6 +11,7 @@ export { errnoOf, NineError, reasonOf, withoutStack } from "./error.ts";
 export { exists } from "./exists.ts";
 export { joinPath, resolvePath } from "./path.ts";
 export { replaceFile, replaceFileSync, syncFile } from "./replace_file.ts";
+export { leaveRemovedDirectory, startWorker } from "./start_worker.ts";
 export { Subscribers } from "./subscribers.ts";
 
 /** Flags for `deno run`, so that SIGUSR1 does not open the inspector. The launcher has the same. */

@@ -1,5 +1,6 @@
 import { existsSync } from "node:fs";
 import { c } from "../os/libc/mod.ts";
+import { startWorker } from "../os/mod.ts";
 import type { Instance } from "./child.ts";
 import { DESCRIPTORS, HEAP_KIB, IS_KILLED, SHARED_BYTES, type Supervision, THREAD_ID } from "./shared.ts";
 
@@ -25,7 +26,7 @@ export class WorkerThread<To, From> implements Instance {
 
   constructor(module: URL, { name, onMessage, onExit }: WorkerThreadOptions<From>) {
     this.#onExit = onExit;
-    this.worker = new Worker(module, { type: "module", name });
+    this.worker = startWorker(module, name);
     this.worker.onmessage = ({ data }) => this.#isEnding || onMessage(data);
     this.worker.onerror = (event) => {
       // Deno has printed the stack.

@@ -1,5 +1,5 @@
 import type { Reached } from "./contents_check.ts";
-import { NineError } from "../../os/mod.ts";
+import { NineError, startWorker } from "../../os/mod.ts";
 import type { FoundWrong, FromCheck, ToCheck } from "./rows_check_worker.ts";
 import { wrongRows } from "../verify/mod.ts";
 
@@ -21,7 +21,7 @@ export class RowsCheck implements Disposable {
    */
   constructor(port?: MessagePort) {
     this.#worker = port === undefined
-      ? new Worker(new URL("./rows_check_worker.ts", import.meta.url), { type: "module", name: "check" })
+      ? startWorker(new URL("./rows_check_worker.ts", import.meta.url), "check")
       : undefined;
     this.#port = port ?? this.#worker!;
     // `free` and `found` report failures.

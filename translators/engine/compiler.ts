@@ -1,7 +1,6 @@
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
-import { NO_INSPECTOR } from "../../os/mod.ts";
-import { reasonOf } from "../../os/mod.ts";
+import { leaveRemovedDirectory, NO_INSPECTOR, reasonOf } from "../../os/mod.ts";
 import { type CompileAnswer, type CompileOrder, COMPILING } from "./compile_process.ts";
 import { FairQueue } from "./fair_queue.ts";
 import { failure } from "./failure.ts";
@@ -111,6 +110,7 @@ export class Compiler {
   async #run(order: CompileOrder, bytes: Uint8Array | undefined): Promise<void> {
     if (this.#isClosed) throw refusal("unavailable", "The engine is closed");
     const { compileMsMax } = this.#options;
+    leaveRemovedDirectory();
     const child = new Deno.Command(Deno.execPath(), {
       args: [
         "run",

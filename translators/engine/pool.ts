@@ -1,5 +1,5 @@
 import { callersOf } from "./callers.ts";
-import { NineError, reasonOf } from "../../os/mod.ts";
+import { NineError, reasonOf, startWorker } from "../../os/mod.ts";
 import type { Clockwork } from "./clockwork.ts";
 import { ANSWER_BYTES_MAX, MainControl, newControl } from "./control.ts";
 import { FairQueue, type QueueBounds } from "./fair_queue.ts";
@@ -228,7 +228,7 @@ export class Pool {
   #startWorker(): Member {
     const { library, engines, program } = this.#options;
     const control = newControl();
-    const worker = new Worker(program, { type: "module", name: "translator" });
+    const worker = startWorker(program, "translator");
     const member: Member = {
       worker,
       desk: new MainControl(control),

@@ -1,5 +1,5 @@
 import { callersOf } from "./callers.ts";
-import { errnoOf, NineError, reasonOf } from "../../os/mod.ts";
+import { errnoOf, NineError, reasonOf, startWorker } from "../../os/mod.ts";
 import { Clockwork, CLOCKWORK_BYTES } from "./clockwork.ts";
 import { CompileFailure } from "./compiler.ts";
 import { failedResult, failure, resultOf } from "./failure.ts";
@@ -205,7 +205,7 @@ export class WasmEngine {
 /** The keeper's isolate lives as long as the clockwork is not ended. */
 function startKeeper(library: string, clockwork: SharedArrayBuffer): Promise<Engines> {
   const { promise, resolve, reject } = Promise.withResolvers<Engines>();
-  const keeper = new Worker(new URL("./keeper.ts", import.meta.url), { type: "module", name: "wasm clock" });
+  const keeper = startWorker(new URL("./keeper.ts", import.meta.url), "wasm clock");
   keeper.onmessage = ({ data }: MessageEvent<FromKeeper>) => {
     if ("failed" in data) return reject(new NineError(data.errno, data.failed));
     engines.set(library, data.engines);

@@ -1,4 +1,5 @@
 import { type Duplex, NineError } from "../../../9p/mod.ts";
+import { startWorker } from "../../../os/mod.ts";
 import type { Cloned, CloneProgress, ContentsChoice } from "../../../state/worker/mod.ts";
 import type { FromCopyWorker, ToCopyWorker } from "./first_copy_messages.ts";
 import { type CopyHolder, HolderLink } from "./holder_link.ts";
@@ -41,15 +42,9 @@ export async function firstCopy(stream: Duplex, options: FirstCopyOptions): Prom
   const { volume, signal, onProgress, folder, contents = "whole", keyFile, holders = [] } = options;
   const { stallMs = STALL_MS } = options;
   const link = new PeerLink(stream);
-  const worker = new Worker(new URL("./first_copy_worker.ts", import.meta.url), {
-    type: "module",
-    name: "first copy",
-  });
+  const worker = startWorker(new URL("./first_copy_worker.ts", import.meta.url), "first copy");
   // In a Worker, Deno 2.9 takes a second to start another one.
-  const check = new Worker(new URL("../../../state/clone/rows_check_worker.ts", import.meta.url), {
-    type: "module",
-    name: "check",
-  });
+  const check = startWorker(new URL("../../../state/clone/rows_check_worker.ts", import.meta.url), "check");
   const { port1: checkPort, port2 } = new MessageChannel();
   check.postMessage({ kind: "listen", port: port2 }, [port2]);
   const say = (message: ToCopyWorker) => worker.postMessage(message);
