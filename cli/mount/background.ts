@@ -1,4 +1,5 @@
 import { type Address, formatAddress } from "../../9p/mod.ts";
+import { closeInheritedOnExec } from "../../os/libc/mod.ts";
 import { Exit } from "../exit.ts";
 import { LAUNCHER } from "../launcher.ts";
 import type { MountOptions } from "./options.ts";
@@ -20,6 +21,7 @@ export async function mountInBackground(
   folder: string,
   options: MountOptions,
 ): Promise<void> {
+  closeInheritedOnExec();
   const child = new Deno.Command("/bin/sh", {
     args: fuseCommand(address, folder, { ...options, foreground: true }),
     stdin: "null",

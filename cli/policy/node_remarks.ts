@@ -2,7 +2,7 @@ import type { Tree } from "../../9p/mod.ts";
 import { type LoggedError, readErrors } from "../../faces/client/control/mod.ts";
 import { warn } from "../output.ts";
 
-const CHECKED = /^\/(policies|agreed\/policies|quota)(\/|$)/;
+const CHECKED = /^\/(policies|agreed\/policies|quota|proc)(\/|$)/;
 
 /**
  * 9P carries an errno only. For a target whose text the node checks, this prints the reasons and warnings that the node

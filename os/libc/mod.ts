@@ -3,6 +3,7 @@
  *
  * @module
  */
+export { closeInheritedOnExec, closeOnExec } from "./close_on_exec.ts";
 export * from "./constants.ts";
 export { endpointOf, isAtEndpoint } from "./endpoint.ts";
 export { c, errno, failure, hasLibc, interrupted } from "./libc.ts";

@@ -6,7 +6,7 @@ import type { ProcStatus } from "../../node/mod.ts";
 import { amount } from "../amount.ts";
 import { outcome, ruledNode } from "../policies/ruled_node.ts";
 import { until } from "../slowness.ts";
-import { inFolder, lux9, ok } from "./lux9_command.ts";
+import { inFolder, LAUNCHER, lux9, ok } from "./lux9_command.ts";
 import { openDescriptors } from "./process.ts";
 
 const WAIT_MS = 60_000;
@@ -14,7 +14,13 @@ const WAIT_MS = 60_000;
 Deno.test("up --detach, kills of Workers under load, ps and down", (t) =>
   inFolder(async (home) => {
     const at = ["--home", home];
-    const welcome = await ok("up", "--detach", "--http", "127.0.0.1:0", ...at);
+    // Started from a script that holds a file open, in a folder that is then removed: every Worker starts without it.
+    const script = 'mkdir start && cd start && "$@" 9>../held && rmdir ../start';
+    const welcome = await new Deno.Command("/bin/sh", {
+      args: ["-c", script, "sh", LAUNCHER, "up", "--detach", "--http", "127.0.0.1:0", ...at],
+      cwd: home,
+      stdout: "piped",
+    }).spawn().stdout.text();
     await using tree = await Tree.dial(`unix!${home}/run/9p`);
     const text = async (path: string) => new TextDecoder().decode(await tree.readFile(path));
     const status = async (name: string): Promise<ProcStatus> =>
@@ -43,6 +49,19 @@ Deno.test("up --detach, kills of Workers under load, ps and down", (t) =>
       assert.deepEqual([code, out], [1, ""]);
       assert.match(err, new RegExp(`^lux9: Another node \\(process ${pid}\\)`));
     });
+
+    await t.step(
+      "the node has none of its caller's files open, logs its start, and ignores SIGHUP",
+      async () => {
+        assert.notEqual(await Deno.readLink(`/proc/${pid}/fd/9`).catch(() => ""), `${home}/held`);
+        await until(
+          "it logs",
+          () => Deno.readTextFileSync(`${home}/lux9.log`).includes(`Z Started (process ${pid})`),
+        );
+        Deno.kill(pid, "SIGHUP");
+        assert.equal((await status("node")).pid, pid);
+      },
+    );
 
     await t.step("no acknowledged write is lost, and 9P clients see no error", async () => {
       const written: string[] = [];
@@ -124,6 +143,9 @@ Deno.test("up --detach, kills of Workers under load, ps and down", (t) =>
     await t.step("a crash loop is in the status, and ends with its cause", async () => {
       await tree.writeFile("/proc/http/ctl", "stop");
       assert.match(await text("/status"), /http is stopped: see lux9 ps/);
+      assert.match((await lux9("open", "--print", ...at)).err, /HTTP is stopped: see lux9 ps/);
+      Deno.writeTextFileSync(`${home}/word`, "kill");
+      assert.match((await lux9("put", `${home}/word`, "/proc/http/ctl", ...at)).err, /nothing to kill/);
       {
         using _squatter = Deno.listen({ hostname: "127.0.0.1", port });
         await tree.writeFile("/proc/http/ctl", "start");
@@ -161,8 +183,10 @@ Deno.test("up --detach, kills of Workers under load, ps and down", (t) =>
       assert.ok(existsSync(`${home}/lux9.log.1`));
     });
 
-    await t.step("down returns when the home is free", async () => {
+    await t.step("down returns when the home is free, also after ^Z", async () => {
       await tree.writeFile("/data/last", "written");
+      assert.equal((await lux9("snapshot", "restore", "data", "now", "", ...at)).code, 2);
+      Deno.kill(pid, "SIGSTOP");
       assert.equal(await ok("down", ...at), `Stopped the node (process ${pid})\n`);
       using lock = Deno.openSync(`${home}/lock`);
       assert.ok(lock.tryLockSync(true));

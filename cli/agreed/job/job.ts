@@ -1,12 +1,12 @@
 import { Buffer } from "node:buffer";
-import { AF_UNIX, c, SIG_DFL, SIG_IGN, SOCK_STREAM } from "../../../os/libc/mod.ts";
+import { AF_UNIX, c, closeOnExec, SIG_DFL, SIG_IGN, SOCK_STREAM } from "../../../os/libc/mod.ts";
 import { errnoName, NineError, NO_INSPECTOR } from "../../../os/mod.ts";
 import { note, visible, warn } from "../../output.ts";
 import { isForeground, progress } from "../../terminal/mod.ts";
 import { callerOf, hasSignal, lastArguments } from "./caller.ts";
 import { Channel, type Order, type Plan, type Report } from "./channel.ts";
 import { descendants, killDescendants, type Process } from "./descendants.ts";
-import { adoptOrphans, closeOnExec, SIGNALS } from "./libc.ts";
+import { adoptOrphans, SIGNALS } from "./libc.ts";
 
 const PASSED_ON = ["SIGINT", "SIGTERM", "SIGHUP", "SIGQUIT", "SIGWINCH"] as const;
 const FLAGS = ["--quiet", "-A", "--no-config", "--no-lock", "--node-modules-dir=none", ...NO_INSPECTOR];

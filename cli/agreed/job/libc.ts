@@ -1,4 +1,4 @@
-import { c, F_SETFD } from "../../../os/libc/mod.ts";
+import { c } from "../../../os/libc/mod.ts";
 
 /** The same on x86_64 and aarch64. */
 export const SIGNALS = {
@@ -12,12 +12,7 @@ export const SIGNALS = {
   SIGWINCH: 28,
 } as const;
 
-const FD_CLOEXEC = 1;
 const PR_SET_CHILD_SUBREAPER = 36;
-
-export function closeOnExec(fd: number): void {
-  c.fcntl(fd, F_SETFD, FD_CLOEXEC);
-}
 
 /** A descendant whose parent ends becomes a child of this process from now on, and not of init. */
 export function adoptOrphans(): void {

@@ -1,6 +1,7 @@
 import type { Command } from "commander";
 import { Tokens } from "../../../faces/access/mod.ts";
 import { httpFolder } from "../../../node/home/mod.ts";
+import type { ProcStatus } from "../../../node/mod.ts";
 import { NineError } from "../../../os/mod.ts";
 import { homeOf } from "../../home.ts";
 import { note, print } from "../../output.ts";
@@ -38,6 +39,12 @@ async function open(options: Options): Promise<void> {
   const url = http.find((url) => url.startsWith("http:")) ?? http[0];
   if (url === undefined) {
     throw new NineError("ENOENT", "The node serves no HTTP: start it with lux9 up --http 127.0.0.1:8090");
+  }
+  // Another program may have the port now, and would get the ticket. Older nodes have no such file.
+  const row = await tree.readFile("/proc/http/status.json")
+    .then((bytes): ProcStatus => JSON.parse(new TextDecoder().decode(bytes))).catch(() => undefined);
+  if (row?.trouble && row.state !== "running") {
+    throw new NineError("ECONNREFUSED", `The Worker for HTTP ${row.trouble}: see lux9 ps`);
   }
   const expires = new Date(Date.now() + TICKET_MS).toISOString();
   const tokens = new Tokens(httpFolder(homeOf(options.home)));

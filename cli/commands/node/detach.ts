@@ -1,6 +1,7 @@
 /** `lux9 up --detach`: the command starts itself again in a session of its own, with its errors going to a log. */
 import { copyFileSync, readFileSync, statSync, truncateSync, watch, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { closeInheritedOnExec } from "../../../os/libc/mod.ts";
 import { reasonOf } from "../../../os/mod.ts";
 import { EXITS } from "../../exit.ts";
 import { LAUNCHER } from "../../launcher.ts";
@@ -11,6 +12,8 @@ import { progress } from "../../terminal/mod.ts";
 const DETACHED = "LUX9_DETACHED";
 /** Ends the node's standard output when it is ready. */
 const READY = "\0";
+/** The line that `ready` logs. */
+const STARTED = /^\S+ Started \(process \d+\)\n/m;
 /** A longer log replaces `lux9.log.1`. */
 const LOG_BYTES_MAX = 1024 * 1024;
 
@@ -30,9 +33,11 @@ export async function detach(home: string): Promise<Detached> {
   if (Deno.env.has(DETACHED)) return asNode(logOf(home));
   const log = createdLog(home);
   const from = statSync(log).size;
+  closeInheritedOnExec();
   const node = new Deno.Command("/bin/sh", {
-    args: ["-c", 'exec /bin/sh "$@" 2>>"$0"', log, LAUNCHER, ...Deno.args],
-    env: { [DETACHED]: "1" },
+    // Tools that rotate logs send SIGHUP.
+    args: ["-c", 'trap "" HUP; exec /bin/sh "$@" 2>>"$0"', log, LAUNCHER, ...Deno.args],
+    env: { [DETACHED]: "1", NO_COLOR: "1" },
     stdin: "null",
     stdout: "piped",
     stderr: "null",
@@ -51,8 +56,8 @@ export async function detach(home: string): Promise<Detached> {
   }
   const status = output.includes(READY) && !isInterrupted ? undefined : await node.status;
   progress.end();
-  const errors = readFileSync(log).subarray(from);
-  if (errors.length > 0) console.error(errors.toString().trimEnd());
+  const errors = readFileSync(log).subarray(from).toString().replace(STARTED, "").trimEnd();
+  if (errors.length > 0) console.error(errors);
   if (isInterrupted) Deno.exit(EXITS.interrupted.code);
   writeOutput(new TextEncoder().encode(output.split(READY)[0]));
   if (status && errors.length === 0) {
@@ -87,8 +92,9 @@ function asNode(log: string): Detached {
   return {
     log,
     ready() {
-      print(READY);
       console.log = console.error = (...words) => error(new Date().toISOString(), ...words);
+      console.log(`Started (process ${Deno.pid})`);
+      print(READY);
       try {
         watch(log, () => rotate(log)).on("error", () => {});
       } catch {

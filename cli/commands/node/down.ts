@@ -3,10 +3,12 @@ import { existsSync } from "node:fs";
 import { holderOf, isHeldBy, socketOf, takeHome } from "../../../node/home/mod.ts";
 import { Exit } from "../../exit.ts";
 import { homeOf } from "../../home.ts";
-import { print } from "../../output.ts";
+import { note, print } from "../../output.ts";
 import { reach } from "../../reach.ts";
 
 const POLL_MS = 20;
+/** After this long, the command says which process it waits for. */
+const SILENT_MS = 30_000;
 
 export function define(command: Command): void {
   command
@@ -40,8 +42,18 @@ async function stop(home: string): Promise<void> {
   }
   // The socket opens a moment before the node handles signals.
   while (isAlive(pid) && !handlesSigterm(pid)) await pause();
+  // A node that was suspended by ^Z would never handle the signal.
+  Deno.kill(pid, "SIGCONT");
   Deno.kill(pid, "SIGTERM");
+  const timer = setTimeout(
+    () =>
+      note(
+        `Still waiting for the node (process ${pid}). After kill -9, its next start recovers from the log`,
+      ),
+    SILENT_MS,
+  );
   while (isAlive(pid)) await pause();
+  clearTimeout(timer);
   if (existsSync(socketOf(home)) && holderOf(home) === undefined) {
     throw new Exit(
       "failed",
