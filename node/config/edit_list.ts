@@ -12,6 +12,7 @@ import {
   YAMLSeq,
 } from "yaml";
 import { NineError } from "../../os/mod.ts";
+import { requireOthersKept, unshare } from "./edit_aliases.ts";
 
 const STYLE = { flowCollectionPadding: false, lineWidth: 0, verifyAliasOrder: false };
 
@@ -32,9 +33,14 @@ export class EditedList {
     }
   }
 
-  /** The entries that have this value at a field. */
+  /** The entries that have this value at a field, ready to be changed. */
   where(field: string, value: string): YAMLMap[] {
-    return this.#list.items.filter(isMap).filter((entry) => entry.get(field) === value);
+    const entries = this.#list.items.filter(isMap).filter((entry) => {
+      const found = entry.get(field);
+      return (isAlias(found) ? found.resolve(this.#document)?.toJSON() : found) === value;
+    });
+    unshare(this.#document, this.#list, entries);
+    return entries;
   }
 
   add(entry: object): void {
@@ -65,6 +71,17 @@ export class EditedList {
  * file is in flow style, is indented or has document markers. No comment is lost: those of removed entries move to the end of the section.
  */
 export function withSection(
+  text: string,
+  document: Document.Parsed,
+  name: string,
+  value: YAMLSeq | YAMLMap | undefined,
+): string {
+  const edited = rewritten(text, document, name, value);
+  requireOthersKept(text, edited, name);
+  return edited;
+}
+
+function rewritten(
   text: string,
   document: Document.Parsed,
   name: string,

@@ -1,4 +1,5 @@
-import { parseDocument, type YAMLMap } from "yaml";
+import { isMap, parseDocument } from "yaml";
+import { unshare } from "./edit_aliases.ts";
 import { withSection } from "./edit_list.ts";
 
 /** The text of a `lux9.yaml` with another limit at `path`, as `["users", "ann", "bytes"]`; undefined if it declares none there. */
@@ -8,7 +9,10 @@ export function quotaIn(
   limit: number | undefined,
 ): string | undefined {
   const document = parseDocument(text, { stringKeys: true });
+  const quotas = document.get("quotas");
+  if (!isMap(quotas)) return undefined;
+  unshare(document, quotas, [quotas]);
   if (!document.hasIn(["quotas", ...path])) return undefined;
   document.setIn(["quotas", ...path], limit ?? "none");
-  return withSection(text, document, "quotas", document.get("quotas") as YAMLMap);
+  return withSection(text, document, "quotas", quotas);
 }

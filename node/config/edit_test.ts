@@ -76,3 +76,24 @@ Deno.test("mountedIn: a key with nothing behind it gets its list", () => {
     "mounts:\n  - {at: /notes, volume: notes}\ncopies: {days: 3}\n",
   );
 });
+
+Deno.test("an edit changes only its own entry, whatever shares a value with it by an alias", () => {
+  const rules = "export:\n  - {path: /a, to: &friends [b]}\n  - {path: /secret, to: *friends}\n";
+  const nodes = (text?: string) => parse(text!).export.map(({ to }: { to: string[] }) => to.join());
+  const read = { write: false, compute: false };
+  assert.deepEqual(nodes(allowedIn(rules, "c", "/a", read)), ["b,c", "b"]);
+  assert.deepEqual(nodes(allowedIn(rules, "c", "/secret", read)), ["b", "b,c"]);
+  for (const path of ["/a", "/secret"]) assert.deepEqual(nodes(deniedIn(rules, "b", path)), ["b"]);
+  assert.ok(allowedIn(rules, "c", "/other", read).startsWith(rules));
+  const named = "export:\n  - {path: &p /a, to: [&n b], write: true}\n  - {path: *p, to: [*n, c]}\n";
+  assert.deepEqual(nodes(deniedIn(named, "b", "/a")), ["c"]);
+
+  const quotas = "quotas:\n  users: {a: &q {bytes: 1}, b: *q}\n";
+  const users = (name: string) => parse(quotaIn(quotas, ["users", name, "bytes"], 2)!).quotas.users;
+  assert.deepEqual(users("a"), { a: { bytes: 2 }, b: { bytes: 1 } });
+  assert.deepEqual(users("b"), { a: { bytes: 1 }, b: { bytes: 2 } });
+
+  const shared = "volumes: [{volume: a, retention: &r {daily: 3}}]\nretention: *r\n";
+  assert.throws(() => retentionIn(shared, "a", { daily: 4 }), /alias.*edit it by hand/);
+  assert.deepEqual(parse(retentionIn(shared, "b", { daily: 4 })).retention, { daily: 3 });
+});
