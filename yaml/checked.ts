@@ -44,7 +44,8 @@ export function checkedYaml<S extends z.ZodType>(
   if (wrong >= 0) {
     throw new NineError("EINVAL", `${at(wrong)}: this character is not UTF-8: save the file as UTF-8`);
   }
-  if (document.errors.length > 0) {
+  // The parser does not end a line at CR, so a first comment would swallow the whole text.
+  if (document.errors.length > 0 || /^\s*#[^\r\n]*\r[\r \t]*\S/.test(text)) {
     const errors = document.errors.map(({ pos, message }) => `${at(pos[0])}: ${message}`);
     const causes = CAUSES.filter(([sign]) => sign.test(text)).map(([sign, cause]) =>
       `${at(text.search(sign))}: ${cause}`

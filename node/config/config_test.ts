@@ -129,3 +129,7 @@ Deno.test("parseConfig: takes what editors of Windows write, and a key whose lis
   const latin1 = Uint8Array.from("listen: []\nmerge: [gr\xfc\xdfe]\n", (c) => c.charCodeAt(0));
   assert.throws(() => parseConfig(latin1), /lux9\.yaml:2:11: this character is not UTF-8/);
 });
+
+Deno.test("parseConfig: lines that end with CR alone do not vanish in a first comment", () => {
+  assert.match(problem("# mine\rcopies: {days: 3}\r"), /CR alone/);
+});
