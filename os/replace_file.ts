@@ -1,4 +1,5 @@
 import { errnoOf, NineError, reasonOf } from "./error.ts";
+import { Errno } from "./errno.ts";
 
 /** As in Linux. */
 const SYMLINKS_MAX = 40;
@@ -94,5 +95,8 @@ function folderOf(path: string): string {
 }
 
 function notWritten(path: string, thrown: unknown): NineError {
-  return new NineError(errnoOf(thrown), `${path} cannot be written: ${reasonOf(thrown)}`);
+  const reason = errnoOf(thrown) === Errno.EBUSY
+    ? "a file that is a mount point cannot be replaced: mount its folder instead, and link to the file"
+    : reasonOf(thrown);
+  return new NineError(errnoOf(thrown), `${path} cannot be written: ${reason}`);
 }

@@ -3,7 +3,10 @@ import { yamlText } from "../../yaml/mod.ts";
 import { type Config, type ConfigKeys, parseConfig, readConfig, textOf } from "./config.ts";
 import { configFileOf, readConfigFile } from "./config_file.ts";
 import { Generations } from "./generations.ts";
-import type { Candidate, ConfigurationStatus, Configured, Outcome } from "./types.ts";
+import type { Candidate, Change, ConfigurationStatus, Configured, Outcome } from "./types.ts";
+
+const HAND_EDIT = "hand edit, never applied";
+const RESTORE_RETRY_MS = 10_000;
 
 /** One step from the configuration in force to the next. */
 interface Step {
@@ -41,6 +44,8 @@ export class Configuration {
   #queue: Promise<unknown> = this.#started.promise;
   #isStopping = false;
   #deadline: ReturnType<typeof setTimeout> | undefined;
+  /** While `lux9.yaml` could not be restored after a trial: its text, which a generation has, and the reason. */
+  #unrestored: { text: string; reason: string; errno?: number } | undefined;
 
   /** `running` is what `target` was started with; without it, the generation that was in force last. */
   constructor(readonly home: string, target: Configured, running?: Config) {
@@ -64,7 +69,7 @@ export class Configuration {
     const { generations } = this;
     const recover = async () => {
       if (generations.contentsOf(generations.index.trial?.back) !== undefined) {
-        return await this.#abandonTrial("the node stopped during the trial");
+        return void await this.#abandonTrial("the node stopped during the trial");
       }
       const { current } = generations.index;
       if (this.#textOf(current) === this.#text) return;
@@ -91,7 +96,9 @@ export class Configuration {
 
   status(): ConfigurationStatus {
     const { current, trial } = this.generations.index;
-    return { generation: current, isEdited: this.#written() !== this.#text, ...trial && { trial } };
+    const unrestored = this.#unrestored?.reason;
+    const isEdited = this.#written() !== this.#text;
+    return { generation: current, isEdited, ...trial && { trial }, ...unrestored && { unrestored } };
   }
 
   /** What `apply` would do. */
@@ -122,6 +129,12 @@ export class Configuration {
         );
       }
       const config = this.parse(candidate?.contents ?? this.#written(), candidate?.name);
+      if (candidate && textOf(config).trim() === "") {
+        throw new NineError(
+          "EINVAL",
+          `${candidate.name} is empty: to remove all settings, apply the text {}`,
+        );
+      }
       const reason = ["apply", trialMs && `--try ${trialMs / 1000}s`, candidate?.name].filter(Boolean).join(
         " ",
       );
@@ -172,11 +185,12 @@ export class Configuration {
       const returnsTo = number ?? trial?.back ?? (isBehindFile ? current : generations.find(current)?.parent);
       if (returnsTo === undefined) throw new NineError("ENOENT", "There is no earlier generation");
       const config = this.parse(generations.required(returnsTo), generations.fileOf(returnsTo));
-      return await this.#verified({
-        config,
-        reason: `rollback to ${returnsTo}`,
-        file: textOf(config),
-        returnsTo,
+      const step = { config, reason: `rollback to ${returnsTo}`, file: textOf(config), returnsTo };
+      return await this.#verified(step).catch(async (thrown) => {
+        if (returnsTo !== trial?.back) throw thrown;
+        // The deadline would go back in spite of this failure, so there is no reason to wait for it.
+        const warnings = await this.#abandonTrial("rollback");
+        return { generation: generations.index.current, changes: [endOfTrial(returnsTo)], warnings };
       });
     });
   }
@@ -231,8 +245,9 @@ export class Configuration {
   }
 
   #enqueue<T>(job: () => Promise<T>): Promise<T> {
-    const done = this.#queue.then(() => {
+    const done = this.#queue.then(async () => {
       if (this.#isStopping) throw new NineError("EBADF", "The node is stopping: nothing was changed");
+      for (const message of await this.#restoreAfterTrial()) this.#target.report?.(message);
       return job();
     });
     this.#queue = done.catch(() => {});
@@ -240,6 +255,7 @@ export class Configuration {
   }
 
   async #verified(step: Step): Promise<Outcome> {
+    this.#requireRestored();
     const changes = await this.#target.verify(step.config);
     const warnings: string[] = [];
     let snapshot: string | undefined;
@@ -259,6 +275,7 @@ export class Configuration {
 
   /** Writes and applies a step, all or nothing. Returns warnings. */
   async #commit(step: Step): Promise<string[]> {
+    this.#requireRestored();
     const { generations } = this;
     const { trial } = generations.index;
     const file = readConfigFile(this.#file);
@@ -283,7 +300,7 @@ export class Configuration {
       const left = troubles.length === 0
         ? "Nothing was changed"
         : `Undoing it failed too: ${troubles.join("; ")}`;
-      throw new NineError(errnoOf(thrown), `${reasonOf(thrown)}\n${left}`);
+      throw new NineError(errnoOf(thrown), `${reasonOf(thrown)}. ${left}`);
     }
     if (!step.trial) clearTimeout(this.#deadline);
     this.#record(step);
@@ -300,7 +317,7 @@ export class Configuration {
     if (file === undefined || keepsEdits || !written || !this.#wouldLoseEdits(yamlText(written), file)) {
       return undefined;
     }
-    return this.generations.add(written, "hand edit, never applied", this.generations.index.current);
+    return this.generations.add(written, HAND_EDIT, this.generations.index.current);
   }
 
   #wouldLoseEdits(written: string, next: string): boolean {
@@ -338,38 +355,85 @@ export class Configuration {
       }).catch((thrown) => this.#isStopping || this.#target.report?.(reasonOf(thrown))), ms);
   }
 
-  /** Goes back as far as it can, unverified: nobody may be there to answer a refusal. */
-  async #abandonTrial(why: string): Promise<void> {
+  /** Goes back as far as it can, unverified: nobody may be there to answer a refusal. Returns warnings. */
+  async #abandonTrial(why: string): Promise<string[]> {
     const { generations } = this;
-    const { back } = generations.index.trial!;
+    const { trial, current } = generations.index;
+    const { back } = trial!;
     const config = this.parse(generations.required(back));
-    const step = { config, reason: `back to ${back}: ${why}`, file: textOf(config), returnsTo: back };
+    clearTimeout(this.#deadline);
     // After a restart the services already run with `back`.
-    this.#text = this.#textOf(generations.index.current) ?? this.#text;
-    let kept: number | undefined;
-    const troubles = await failuresOf([() => this.#target.apply(config), async () => {
-      kept = this.#keepEdits(step, readConfigFile(this.#file));
-      if (kept !== undefined) await generations.save();
-      await replaceFile(this.#file, step.file);
-      // Until the file is restored, the trial stays recorded, so that a restart goes back too.
-      generations.update({ trial: undefined });
-    }]);
-    this.#record(step);
-    troubles.push(...await failuresOf([() => generations.save()]));
-    if (kept !== undefined) troubles.push(this.#keptText(kept));
+    const tried = this.#text = this.#textOf(current) ?? this.#text;
+    const troubles = await failuresOf([() => this.#target.apply(config)]);
+    this.#record({ config, reason: `back to ${back}: ${why}`, returnsTo: back });
+    generations.update({ trial: undefined });
+    generations.endedTrial = trial;
+    this.#unrestored = { text: tried, reason: "" };
+    troubles.push(...await this.#restoreAfterTrial());
+    if (this.#unrestored) troubles.push(this.#unrestored.reason);
     this.#target.report?.(
       [`The configuration went back to generation ${back}: ${why}`, ...troubles].join(". "),
     );
+    return troubles;
   }
 
+  /** Writes the configuration in force to `lux9.yaml` after a trial. If that fails, it is tried again later. Returns warnings. */
+  async #restoreAfterTrial(): Promise<string[]> {
+    const { generations } = this;
+    const unrestored = this.#unrestored;
+    if (unrestored === undefined) return [];
+    const warnings: string[] = [];
+    clearTimeout(this.#deadline);
+    try {
+      const file = readConfigFile(this.#file);
+      if (file && yamlText(file) !== unrestored.text && this.#wouldLoseEdits(yamlText(file), this.#text)) {
+        warnings.push(this.#keptText(generations.add(file, HAND_EDIT, generations.index.current)));
+        unrestored.text = yamlText(file);
+      }
+      await generations.save();
+      await replaceFile(this.#file, this.#text);
+      const { endedTrial } = generations;
+      generations.endedTrial = undefined;
+      await generations.save().catch((thrown) => {
+        generations.endedTrial = endedTrial;
+        throw thrown;
+      });
+      this.#unrestored = undefined;
+    } catch (thrown) {
+      unrestored.reason =
+        `lux9.yaml still has the text of a trial that went back, until it can be restored: ${
+          reasonOf(thrown)
+        }`;
+      unrestored.errno = errnoOf(thrown);
+      if (this.#target.isStopped) return warnings;
+      // Every job of the queue tries it first.
+      this.#deadline = setTimeout(
+        () => this.#enqueue(() => Promise.resolve()).catch(() => {}),
+        RESTORE_RETRY_MS,
+      );
+    }
+    return warnings;
+  }
+
+  #requireRestored(): void {
+    if (this.#unrestored) throw new NineError(this.#unrestored.errno ?? "EBUSY", this.#unrestored.reason);
+  }
+
+  /** The text of `lux9.yaml`. That of a trial that went back is no hand edit, and counts as restored. */
   #written(): string {
-    return yamlText(readConfigFile(this.#file) ?? new Uint8Array());
+    const text = yamlText(readConfigFile(this.#file) ?? new Uint8Array());
+    return text === this.#unrestored?.text ? this.#text : text;
   }
 
   #textOf(generation: number | undefined): string | undefined {
     const contents = this.generations.contentsOf(generation);
     return contents instanceof Uint8Array ? yamlText(contents) : contents;
   }
+}
+
+/** Stands for the changes of a way back that was not verified. */
+export function endOfTrial(back: number): Change {
+  return { key: "trial", action: "remove", text: `go back to generation ${back}` };
 }
 
 /** Runs every step, and returns the reasons of those that failed. */

@@ -104,11 +104,11 @@ Deno.test("Configuration: an invalid, refused, unwritable or failing configurati
     /new\.yaml:2:16/,
   );
   await assert.rejects(node.owner.apply(file(REFUSED)), /refused/);
-  await assert.rejects(node.owner.apply(file(FAILING)), /failed\nNothing was changed/);
-  await assert.rejects(node.owner.apply(file(FAILING), HOUR_MS), /failed\nNothing was changed/);
+  await assert.rejects(node.owner.apply(file(FAILING)), /failed\. Nothing was changed/);
+  await assert.rejects(node.owner.apply(file(FAILING), HOUR_MS), /failed\. Nothing was changed/);
   {
     using _ = fullDisk();
-    await assert.rejects(node.owner.apply(file(2)), /No space left.*\nNothing was changed/);
+    await assert.rejects(node.owner.apply(file(2)), /No space left.*\. Nothing was changed/);
   }
   node.assertAt(1);
   assert.deepEqual((await node.start()).owner.status(), { generation: 1, isEdited: false });
@@ -183,6 +183,45 @@ Deno.test("Configuration: a trial goes back on a full disk, and stays back after
   }
   (await node.start()).assertAt(1);
   assert.equal(node.owner.status().trial, undefined);
+});
+
+Deno.test("Configuration: a trial that went back on a full disk is over, and its file is restored later", async () => {
+  await using node = await Node.with(1);
+  await node.owner.apply(file(2), 1);
+  {
+    using _ = fullDisk();
+    await node.reported.promise;
+    const { trial, isEdited, unrestored } = node.owner.status();
+    assert.deepEqual([trial, isEdited], [undefined, false]);
+    assert.match(unrestored!, /No space left/);
+    assert.deepEqual((await node.owner.plan()).changes, []);
+    await assert.rejects(node.owner.apply(), /still has the text of a trial/);
+  }
+  await assert.rejects(node.owner.confirm(), /Nothing is on trial/);
+  node.assertAt(1);
+  (await node.start()).assertAt(1);
+  assert.deepEqual(node.owner.status(), { generation: 3, isEdited: false });
+});
+
+Deno.test("Configuration: rollback ends a trial on a full disk, and goes only one step on a stopped node", async () => {
+  await using node = await Node.with(1);
+  await node.owner.apply(file(2));
+  await node.owner.apply(file(3), HOUR_MS);
+  {
+    using _ = fullDisk();
+    assert.match((await node.owner.rollback()).warnings.join(), /No space left/);
+    assert.equal(node.days, 2);
+  }
+  await node.owner.apply(file(4), HOUR_MS);
+  await node.owner.stop();
+  assert.equal((await answerWithoutNode(node.home, KEYS, { verb: "rollback" })).changes.length, 1);
+  (await node.start()).assertAt(2);
+});
+
+Deno.test("Configuration: an empty input, as from a failed pipe, is not applied", async () => {
+  await using node = await Node.with(1);
+  await assert.rejects(node.owner.apply({ contents: "\n", name: "stdin" }), /stdin is empty/);
+  node.assertAt(1);
 });
 
 Deno.test("Configuration: a command's edit outlasts a trial, and neither loses nor applies a hand edit", async () => {
@@ -291,4 +330,8 @@ Deno.test("answerWithoutNode: plans, applies and serves, and rolls back a file t
   assert.equal(node.written, text(2));
   await ask("rollback");
   assert.equal(node.written, text(1));
+  Deno.mkdirSync(`${node.home}/gone`);
+  await ask("serve gone /x");
+  Deno.removeSync(`${node.home}/gone`);
+  assert.match((await ask("plan")).warnings[0], /:4:5: .*no folder .*gone.*does not start/);
 });

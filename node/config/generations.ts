@@ -31,6 +31,8 @@ export class Generations {
   readonly #folder: string;
   readonly #unsaved = new Map<number, string | Uint8Array>();
   index: GenerationIndex;
+  /** A trial that has gone back while `lux9.yaml` still has its text. It stays on disk, so that a restart goes back too. */
+  endedTrial: GenerationIndex["trial"];
 
   constructor(home: string) {
     this.#folder = join(home, "generations");
@@ -90,7 +92,8 @@ export class Generations {
       if (this.find(number)) await replaceFile(this.fileOf(number), contents);
       this.#unsaved.delete(number);
     }
-    await replaceFile(join(this.#folder, "index.json"), `${JSON.stringify(this.index, null, 2)}\n`);
+    const index = { ...this.index, trial: this.index.trial ?? this.endedTrial };
+    await replaceFile(join(this.#folder, "index.json"), `${JSON.stringify(index, null, 2)}\n`);
     for (const number of this.#stored()) if (!this.find(number)) await Deno.remove(this.fileOf(number));
   }
 

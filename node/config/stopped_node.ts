@@ -1,9 +1,8 @@
-import { statSync } from "node:fs";
 import { resolve } from "node:path";
 import { NineError } from "../../os/mod.ts";
 import { withUserFolder } from "../users/mod.ts";
 import { type Config, type ConfigKeys, refusal } from "./config.ts";
-import { Configuration, startingConfig } from "./configuration.ts";
+import { Configuration, endOfTrial, startingConfig } from "./configuration.ts";
 import { type Answer, answerRequest, type Request } from "./requests.ts";
 import type { Change } from "./types.ts";
 
@@ -28,13 +27,24 @@ export async function answerWithoutNode(
   } catch {
     // An invalid file is kept as a generation when it is replaced.
   }
-  const verify = (next: Config): Change[] => differences(home, configuration.parse(configuration.text), next);
+  const warnings: string[] = [];
+  function verify(next: Config): Change[] {
+    const before = configuration.parse(configuration.text);
+    warnings.push(...missingFolders(home, before, next));
+    return differences(before, next);
+  }
   const configuration = new Configuration(home, { keys, isStopped: true, verify, apply() {} }, running);
+  const { trial } = configuration.generations.index;
   if (request.verb !== "plan") await configuration.start();
-  return await answerRequest(configuration, request, contents);
+  // Starting has ended the trial, which is the step back that was asked for.
+  const isDone = trial && request.verb === "rollback" && request.generation === undefined;
+  const generation = configuration.generations.index.current;
+  const answer = await answerRequest(configuration, isDone ? { ...request, generation } : request, contents);
+  const changes = isDone ? [endOfTrial(trial.back)] : answer.changes;
+  return { ...answer, changes, warnings: [...answer.warnings, ...warnings] };
 }
 
-function differences(home: string, before: Config, next: Config): Change[] {
+function differences(before: Config, next: Config): Change[] {
   const changes: Change[] = [];
   for (const key of new Set([...Object.keys(before), ...Object.keys(next)]) as Set<keyof Config>) {
     const [old, now] = [entriesOf(before[key]), entriesOf(next[key])];
@@ -44,17 +54,28 @@ function differences(home: string, before: Config, next: Config): Change[] {
     for (const entry of now) if (!old.includes(entry)) add("add", entry);
     if (changes.at(-1)?.key !== key && String(old) !== String(now)) add("change", "the order");
   }
-  for (const [i, mount] of next.mounts.entries()) {
-    if (!("host" in mount) || before.mounts.some((old) => "host" in old && old.host === mount.host)) continue;
-    const folder = resolve(home, withUserFolder(mount.host));
-    if (statSync(folder, { throwIfNoEntry: false })?.isDirectory()) continue;
-    throw refusal(
-      next,
-      ["mounts", i],
-      new NineError("ENOENT", `the mount at ${mount.at}: there is no folder ${folder}`),
-    );
-  }
   return changes;
+}
+
+/** Refuses a new mount of a missing folder. Older ones get warnings, so that they block no other change. */
+function missingFolders(home: string, before: Config, next: Config): string[] {
+  return next.mounts.flatMap((mount, i) => {
+    if (!("host" in mount)) return [];
+    const folder = resolve(home, withUserFolder(mount.host));
+    if (isFolder(folder)) return [];
+    const missing = new NineError("ENOENT", `the mount at ${mount.at}: there is no folder ${folder}`);
+    const refused = refusal(next, ["mounts", i], missing);
+    if (!before.mounts.some((old) => "host" in old && old.host === mount.host)) throw refused;
+    return [`${refused.message}, so the node does not start: make the folder, or remove the mount`];
+  });
+}
+
+function isFolder(path: string): boolean {
+  try {
+    return Deno.statSync(path).isDirectory;
+  } catch {
+    return false;
+  }
 }
 
 /** The items of a list, or the fields of a map, as JSON. */

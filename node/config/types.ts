@@ -3,7 +3,7 @@ import type { Config, ConfigKeys } from "./config.ts";
 
 /** One difference between a configuration and what runs. */
 export interface Change {
-  /** The top-level key of `lux9.yaml`. */
+  /** The top-level key of `lux9.yaml`, or `trial`. */
   readonly key: string;
   readonly action: "add" | "remove" | "change";
   /** For `lux9 plan`, as "mount the folder /srv/photos at /photos". */
@@ -47,4 +47,6 @@ export interface ConfigurationStatus {
   /** Whether `lux9.yaml` has edits that are not applied. */
   readonly isEdited: boolean;
   readonly trial?: { readonly back: number; readonly until: string };
+  /** Why `lux9.yaml` still has the text of a trial that went back. */
+  readonly unrestored?: string;
 }

@@ -30,11 +30,12 @@ export const configuration = declareService({
       },
       status() {
         try {
-          const { generation, trial, isEdited } = node.configuration.status();
+          const { generation, trial, isEdited, unrestored } = node.configuration.status();
           return {
             ...trial &&
               { trial: `generation ${generation} goes back at ${trial.until}, unless it is confirmed` },
             ...isEdited && { configuration: "lux9.yaml has edits that are not applied: see lux9 plan" },
+            ...unrestored && { configuration: unrestored },
           };
         } catch (thrown) {
           return { configuration: reasonOf(thrown) };
