@@ -2,6 +2,7 @@
 import assert from "node:assert/strict";
 import { appendFileSync, existsSync, statSync } from "node:fs";
 import { Tree } from "../../9p/mod.ts";
+import { holderOf } from "../../node/home/mod.ts";
 import type { ProcStatus } from "../../node/mod.ts";
 import { amount } from "../amount.ts";
 import { outcome, ruledNode } from "../policies/ruled_node.ts";
@@ -27,7 +28,7 @@ Deno.test("up --detach, kills of Workers under load, ps and down", (t) =>
       JSON.parse(await text(`/proc/${name}/status.json`));
     const pid = (await status("node")).pid!;
     using cleanUp = new DisposableStack();
-    cleanUp.defer(() => existsSync(`${home}/run/9p`) && Deno.kill(pid, "SIGKILL"));
+    cleanUp.defer(() => holderOf(home) === pid && Deno.kill(pid, "SIGKILL"));
     const port = Number(/http:\/\/\S+:(\d+)/.exec(welcome)![1]);
     const token = (await ok("token", "create", ...at)).trim();
     const request = (path: string, init: RequestInit & { headers?: Record<string, string> } = {}) =>
@@ -183,10 +184,11 @@ Deno.test("up --detach, kills of Workers under load, ps and down", (t) =>
       assert.ok(existsSync(`${home}/lux9.log.1`));
     });
 
-    await t.step("down returns when the home is free, also after ^Z", async () => {
+    await t.step("down returns when the home is free, also after ^Z and without the socket", async () => {
       await tree.writeFile("/data/last", "written");
       assert.equal((await lux9("snapshot", "restore", "data", "now", "", ...at)).code, 2);
       Deno.kill(pid, "SIGSTOP");
+      Deno.removeSync(`${home}/run/9p`);
       assert.equal(await ok("down", ...at), `Stopped the node (process ${pid})\n`);
       using lock = Deno.openSync(`${home}/lock`);
       assert.ok(lock.tryLockSync(true));

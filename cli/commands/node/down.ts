@@ -1,6 +1,8 @@
 import type { Command } from "commander";
 import { existsSync } from "node:fs";
 import { holderOf, isHeldBy, socketOf, takeHome } from "../../../node/home/mod.ts";
+import { Errno, errnoOf } from "../../../os/mod.ts";
+import { commandNamed } from "../../command_line/arguments.ts";
 import { Exit } from "../../exit.ts";
 import { homeOf } from "../../home.ts";
 import { note, print } from "../../output.ts";
@@ -23,28 +25,39 @@ export function define(command: Command): void {
 
 async function down(options: { home?: string }): Promise<void> {
   const home = homeOf(options.home);
-  // A node that holds the home and does not answer is starting or stopping.
-  while (existsSync(`${home}/lock`)) {
+  while (mayHaveLock(home)) {
     const taken = await takeHome(home, "run lux9 down as the user of the node");
-    if (taken.by === "node") return await stop(home);
+    // On a full disk the lock file is empty.
+    if (taken.by === "node") return await stop(home, holderOf(home) ?? await reportedPid(home));
     if (taken.by === "nobody") taken.lock.release();
-    if (taken.by === "nobody" || !argumentsOf(holderOf(home)).includes("up")) break;
+    const pid = taken.by === "nobody" ? undefined : holderOf(home);
+    if (pid === undefined || commandOf(pid) !== "up") break;
+    // A node that does not answer is starting, is stopping, or has lost its socket.
+    if (handlesSigterm(pid)) return await stop(home, pid);
     await pause();
   }
   print(`No node runs in ${home}`);
 }
 
-async function stop(home: string): Promise<void> {
-  // On a full disk the lock file is empty.
-  const pid = holderOf(home) ?? await reportedPid(home);
-  if (!isHeldBy(home, pid)) {
-    throw new Exit("failed", `The node of ${home} runs in another container: run lux9 down there`);
+/** True also for another user's home, so that taking it reports the error. */
+function mayHaveLock(home: string): boolean {
+  try {
+    return Deno.statSync(`${home}/lock`).isFile;
+  } catch (thrown) {
+    return errnoOf(thrown) === Errno.EACCES;
   }
+}
+
+async function stop(home: string, pid: number): Promise<void> {
   // The socket opens a moment before the node handles signals.
   while (isAlive(pid) && !handlesSigterm(pid)) await pause();
-  // A node that was suspended by ^Z would never handle the signal.
-  Deno.kill(pid, "SIGCONT");
-  Deno.kill(pid, "SIGTERM");
+  try {
+    // A node that was suspended by ^Z would never handle SIGTERM.
+    Deno.kill(pid, "SIGCONT");
+    Deno.kill(pid, "SIGTERM");
+  } catch (thrown) {
+    if (isAlive(pid)) throw thrown;
+  }
   const timer = setTimeout(
     () =>
       note(
@@ -65,7 +78,9 @@ async function stop(home: string): Promise<void> {
 
 async function reportedPid(home: string): Promise<number> {
   await using tree = await reach({ home });
-  return JSON.parse(new TextDecoder().decode(await tree.readFile("/status.json"))).pid;
+  const { pid } = JSON.parse(new TextDecoder().decode(await tree.readFile("/status.json")));
+  if (isHeldBy(home, pid)) return pid;
+  throw new Exit("failed", `The node of ${home} runs in another container: run lux9 down there`);
 }
 
 /** The first thread becomes a zombie before the others have exited, and the last one closes the files. */
@@ -80,8 +95,9 @@ function handlesSigterm(pid: number): boolean {
   return (parseInt(mask, 16) & 1 << 14) !== 0;
 }
 
-function argumentsOf(pid: number | undefined): string[] {
-  return pid === undefined ? [] : procFile(pid, "cmdline").split("\0");
+function commandOf(pid: number): string | undefined {
+  const words = procFile(pid, "cmdline").split("\0");
+  return commandNamed(words.slice(words.findIndex((word) => word.endsWith("/cli/main.ts")) + 1));
 }
 
 function procFile(pid: number, name: string): string {
