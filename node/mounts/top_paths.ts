@@ -11,6 +11,8 @@ export interface TopPath {
   readonly openTo?: readonly ("peers" | "translators")[];
   /** The declaration holds whatever `lux9.yaml` mounts there. Never for a new name, which users may have taken. */
   readonly isReserved?: boolean;
+  /** It shows other files of the tree, so a policy's `allow` holds here as it does for these. */
+  readonly isView?: boolean;
 }
 
 /** The declared paths of all services. Every rule about top-level names is derived from this. */
@@ -35,7 +37,8 @@ export class TopPaths {
   }
 
   isControl(name: string): boolean {
-    return (this.of(name)?.kind ?? "stored") !== "stored";
+    const { kind = "stored", isView } = this.of(name) ?? {};
+    return kind !== "stored" && !isView;
   }
 
   /** At these names the tree shows the user's mounts in place of a service. */

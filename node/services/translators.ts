@@ -10,7 +10,7 @@ import { volumes } from "./volumes.ts";
 export const translators = declareService({
   name: "translators",
   needs: { volumes, log },
-  paths: { translators: DESCRIPTION, x: { kind: "blocking", isReserved: true } },
+  paths: { translators: DESCRIPTION, x: { kind: "blocking", isReserved: true, isView: true } },
   async start({ home, namespace, owned, call, servers, paths }, { volumes: { placesOf }, log }) {
     const modules = modulesFolder(home);
     Deno.mkdirSync(modules, { recursive: true, mode: 0o755 });
