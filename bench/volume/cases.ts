@@ -88,7 +88,7 @@ export const CASES: readonly Case[] = [
   {
     name: "write1g",
     what: "1 GiB written, cut and hashed (MB/s)",
-    target: 0.4,
+    target: 0.6,
 
     measure: async (subject, folder) => {
       const begun = performance.now();
