@@ -150,7 +150,7 @@ function versionsOf(
   isVisible: (node: NodeRow) => boolean,
 ): Omit<FileVersions, "volume"> {
   const { past } = store.index;
-  const names = store.nodeNames();
+  const names = store.nodeNames?.() ?? new Map<string, string>();
   const versions = new Map<string, FileVersion>();
   /** Versions below this one may be incomplete, because some file hit ROWS_MAX. */
   let oldest = 0;

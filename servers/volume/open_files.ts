@@ -71,14 +71,14 @@ export class OpenFiles {
     const open = this.#open.get(inode);
     if (!open?.descriptors.delete(descriptor) || open.descriptors.size > 0) return;
     this.#open.delete(inode);
-    if (open.isLocked) this.#tree.store.openWrites.unlocked(inode.ino);
+    if (open.isLocked) this.#tree.store.openWrites?.unlocked(inode.ino);
   }
 
   /** A lock on the file is about to be taken or released. */
   locking(place: Place, descriptor: Descriptor, isLocked: () => boolean): void {
     if (place.inode.contents === undefined) return;
     this.#track(place, descriptor).isLocked = isLocked;
-    if (!isLocked()) this.#tree.store.openWrites.unlocked(place.inode.ino);
+    if (!isLocked()) this.#tree.store.openWrites?.unlocked(place.inode.ino);
   }
 
   /**
@@ -86,7 +86,7 @@ export class OpenFiles {
    * the file.
    */
   beforeReading({ inode }: Place): Promise<void> | undefined {
-    return this.#open.get(inode)?.isLocked?.() ? this.#tree.store.paused() : undefined;
+    return this.#open.get(inode)?.isLocked?.() ? this.#tree.store.paused?.() : undefined;
   }
 
   /** Call before the file is written or truncated. */

@@ -17,9 +17,9 @@ export interface StoredContent {
   read(offset: number, into: Uint8Array): number;
   /**
    * As SEEK_DATA and SEEK_HOLE: the first offset from `offset` on that is in data or in a hole, or else the
-   * size.
+   * size. Without it, the contents have no holes.
    */
-  seek(whence: "data" | "hole", offset: number): number;
+  seek?(whence: "data" | "hole", offset: number): number;
   /**
    * The memory addresses of these bytes, valid for this turn of the event loop: address, length, address,
    * length, …
@@ -65,7 +65,7 @@ export interface OpenWrites {
 
 /**
  * The part of a volume's store that the file server needs. Every method is synchronous unless it returns a
- * promise.
+ * promise. The optional members came after the first releases, so a program's own store may lack them.
  */
 export interface VolumeStore {
   readonly index: IndexReader;
@@ -98,26 +98,31 @@ export interface VolumeStore {
   /** A promise that changes must wait for, if the index is too far behind the log. */
   behind(): Promise<void> | undefined;
   /** Resolves when the running merge of other replicas' changes is visible. Undefined if none is running. */
-  paused(): Promise<void> | undefined;
-  readonly openWrites: OpenWrites;
+  paused?(): Promise<void> | undefined;
+  readonly openWrites?: OpenWrites;
   /** The name of the node behind each author of versions. Empty if the volume has no other replica. */
-  nodeNames(): ReadonlyMap<string, string>;
+  nodeNames?(): ReadonlyMap<string, string>;
   /** Resolves when the index has all operations so far. */
   caughtUp(): Promise<void>;
   /** Resolves when the index has caught up or is stuck. Undefined if it already has all operations. */
   lag(): Promise<void> | undefined;
   /** See `VolumeEvents` in state/volume. */
-  readonly events: {
+  readonly events?: {
     readonly renewed: Subscribers;
     readonly snapshot: Subscribers;
     readonly restored: Subscribers<[changed?: ReadonlySet<number>]>;
     readonly lost: Subscribers<[ino: number, number: number, reason: string]>;
   };
+  // A store without `events` gets the file server's listeners here.
+  onRenewed?: () => void;
+  onSnapshot?: () => void;
+  onRestored?: (changed?: ReadonlySet<number>) => void;
+  onLost?: (ino: number, number: number, reason: string) => void;
   /** The index may show changes from elsewhere that `events.restored` has not announced yet. */
   readonly isAhead: boolean;
   heldFiles: (() => number[]) | undefined;
   /** Counts the files whose changes are in no record yet, and the bytes written to them. */
-  unrecorded: (() => { files: number; bytes: number }) | undefined;
+  unrecorded?: () => { files: number; bytes: number };
   /** The total and the free space for contents, in bytes. */
   space(): { readonly bytes: number; readonly free: number };
 }

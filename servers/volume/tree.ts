@@ -80,28 +80,38 @@ export class Tree {
       throw new NineError("EIO", "The volume has no root directory: run lux9 volume verify");
     }
     this.root = this.places.addRoot(new Inode(row));
-    store.openWrites.files = {
-      settle: (inos) => {
-        for (const ino of inos) this.settle(this.#written.get(this.places.inode(ino)!)!.place);
-      },
-      inTransaction: () => this.open.inTransaction(),
-      uses: () => this.open.uses(),
-    };
+    if (store.openWrites) {
+      store.openWrites.files = {
+        settle: (inos) => {
+          for (const ino of inos) this.settle(this.#written.get(this.places.inode(ino)!)!.place);
+        },
+        inTransaction: () => this.open.inTransaction(),
+        uses: () => this.open.uses(),
+      };
+    }
     for (const left of store.left) this.#resumeUnsettled(left);
-    store.events.renewed.subscribe(() => this.#renewed());
-    store.events.snapshot.subscribe(() => this.#settleAll());
     this.#usage = options.usage?.of(this);
-    store.events.restored.subscribe((changed) => {
-      if (changed === undefined) reload(this);
-      else this.open.during(() => reload(this, changed));
-      this.#usage?.reloaded(changed);
-    });
-    store.events.lost.subscribe((ino, number, reason) =>
-      this.places.inode(ino)?.contents?.lose(number, reason)
-    );
+    this.#listen(store);
     store.unrecorded = () => this.#unrecorded();
     store.heldFiles = () =>
       [...this.places.inodes()].flatMap(({ ino, holds }) => holds > 0 && ino !== ROOT_INO ? [ino] : []);
+  }
+
+  #listen(store: VolumeStore): void {
+    const onRenewed = () => this.#renewed();
+    const onSnapshot = () => this.#settleAll();
+    const onRestored = (changed?: ReadonlySet<number>) => {
+      if (changed === undefined) reload(this);
+      else this.open.during(() => reload(this, changed));
+      this.#usage?.reloaded(changed);
+    };
+    const onLost = (ino: number, number: number, reason: string) =>
+      this.places.inode(ino)?.contents?.lose(number, reason);
+    if (!store.events) return void Object.assign(store, { onRenewed, onSnapshot, onRestored, onLost });
+    store.events.renewed.subscribe(onRenewed);
+    store.events.snapshot.subscribe(onSnapshot);
+    store.events.restored.subscribe(onRestored);
+    store.events.lost.subscribe(onLost);
   }
 
   now(): Timestamp {
@@ -131,7 +141,7 @@ export class Tree {
     if (this.#written.has(place.inode)) return;
     this.places.pin(place);
     this.#written.set(place.inode, { place, since: this.#loggedBytes });
-    this.store.openWrites.wrote(place.inode.ino);
+    this.store.openWrites?.wrote(place.inode.ino);
   }
 
   /** Pins a place until the index has operation `number`. */
@@ -254,7 +264,7 @@ export class Tree {
     const written = this.#written.get(inode);
     if (written === undefined) return;
     this.#written.delete(inode);
-    this.store.openWrites.settled(inode.ino);
+    this.store.openWrites?.settled(inode.ino);
     this.places.unpin(written.place);
   }
 

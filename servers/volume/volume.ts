@@ -108,7 +108,7 @@ export function volume(
 
   function fsync({ inode }: Place): Promise<void> {
     // A file without a name never reaches another replica.
-    if (inode.nlink > 0) store.openWrites.synced(inode.ino);
+    if (inode.nlink > 0) store.openWrites?.synced(inode.ino);
     return store.sync();
   }
 
