@@ -351,6 +351,18 @@ export const IMPORT_RULES: readonly ImportRule[] = [
   },
   { part: "state/simulated", mayImport: ["**"], reason: "", pastDoors: true },
   {
+    part: "sdk",
+    mayImport: ["9p", "servers/ctl"],
+    reason: "every server's process loads the module lux9, so it stays small and imports no package",
+  },
+  {
+    part: "sdk/*",
+    mayImport: ["9p", "sdk", "sdk/control", "supervisor/pages"],
+    reason: "a server's process knows the node only by its descriptors",
+  },
+  { part: "servers/kv", mayImport: ["sdk"], reason: "it is written on the public interface alone" },
+  { part: "servers/queue", mayImport: ["sdk"], reason: "it is written on the public interface alone" },
+  {
     part: "servers/volume",
     mayImport: ["9p", "state/operation", "state/store"],
     reason: "the file server reads the index and logs operations; the store itself is handed to it",
@@ -515,6 +527,7 @@ export const IMPORT_RULES: readonly ImportRule[] = [
       "policies",
       "policies/text",
       "namespace",
+      "sdk/*",
       "servers/*",
       "translators/*",
       "state/*",
@@ -544,7 +557,7 @@ export const IMPORT_RULES: readonly ImportRule[] = [
   },
   {
     part: "examples",
-    mayImport: ["9p", "servers/*", "namespace"],
+    mayImport: ["9p", "sdk", "servers/*", "namespace"],
     reason: "an example uses what the public API offers",
   },
   { part: "tests", mayImport: ["**"], reason: "", pastDoors: true },

@@ -1,0 +1,44 @@
+/** The descriptors that a server's process inherits. 1 and 2 go to its log. */
+export const FD = {
+  /** The node is the 9P client here. */
+  served: 3,
+  control: 4,
+  /** The server is the 9P client of the node's tree here. */
+  tree: 5,
+  pages: 6,
+} as const;
+
+/** Says which server the process is to be. It comes once, at any time after the start, so that a spare can wait for it. */
+export interface Load {
+  readonly kind: "load";
+  /** A `file:` URL. */
+  readonly module: string;
+  readonly name: string;
+  readonly stateFolder: string;
+  readonly secrets: Readonly<Record<string, string>>;
+  readonly options: Readonly<Record<string, unknown>>;
+  /** The node's owner. The node attaches once for each user who asks, with that user's name. */
+  readonly owner: {
+    readonly name: string;
+    readonly uid: number;
+    readonly group: string;
+    readonly gid: number;
+  };
+  /** Only for Lux9's own servers that call libc, such as `host`. Others lose FFI before their module is imported. */
+  readonly keepsFfi?: boolean;
+}
+
+/** From the node to the process. The process also exits when the channel ends. */
+export type Order =
+  | Load
+  /** Finish the requests under way, close all files, call the module's `stop`, and exit with 0. */
+  | { readonly kind: "stop" };
+
+/** From the process to the node, which must check it: the server's code can send anything. */
+export type Report =
+  /** The runtime is loaded, and waits for `load`. */
+  | { readonly kind: "started" }
+  /** The module has made its file server, which now answers 9P. */
+  | { readonly kind: "loaded" }
+  /** Loading failed, or the server threw outside a request. One line, with the place in the source. The process exits with 1. */
+  | { readonly kind: "failed"; readonly reason: string };

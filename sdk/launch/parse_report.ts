@@ -1,0 +1,16 @@
+import { z } from "zod";
+import { NineError } from "../../os/mod.ts";
+import type { Report } from "../control/mod.ts";
+
+const REPORT = z.discriminatedUnion("kind", [
+  z.object({ kind: z.literal("started") }),
+  z.object({ kind: z.literal("loaded") }),
+  z.object({ kind: z.literal("failed"), reason: z.string().max(2000) }),
+]);
+
+/** Checks a message from a server's process. Throws EPROTO. */
+export function parseReport(json: unknown): Report {
+  const { data } = REPORT.safeParse(json);
+  if (data === undefined) throw new NineError("EPROTO", "The server sent an invalid control message");
+  return data;
+}

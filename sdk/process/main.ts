@@ -1,0 +1,41 @@
+/** The entry point of a TypeScript server's process. It loads the runtime, and then obeys the node's orders. */
+import "../mod.ts";
+import { DescriptorStream } from "../../lib/descriptor_stream.ts";
+import { ControlChannel, FD, type Order, type Report } from "../control/mod.ts";
+import { describeFault, logFault } from "./fault.ts";
+import { loadServer } from "./load_server.ts";
+import { serve, type Served } from "./serve.ts";
+
+const channel = new ControlChannel<Order, Report>(new DescriptorStream(FD.control), (json) => json as Order);
+let served: Served | undefined;
+
+addEventListener("error", (event) => {
+  event.preventDefault();
+  void fail(event.error);
+});
+addEventListener("unhandledrejection", (event) => {
+  event.preventDefault();
+  void fail(event.reason);
+});
+
+void channel.send({ kind: "started" });
+// Orders are not awaited: a module that never finishes loading must not keep the process alive after the node has gone.
+for await (const { message } of channel.messages()) obey(message).catch(fail);
+Deno.exit(0);
+
+async function obey(order: Order): Promise<void> {
+  switch (order.kind) {
+    case "load":
+      served = serve(await loadServer(order), new DescriptorStream(FD.served));
+      return await channel.send({ kind: "loaded" });
+    case "stop":
+      await served?.stop();
+      return Deno.exit(0);
+  }
+}
+
+async function fail(thrown: unknown): Promise<never> {
+  logFault(thrown);
+  await channel.send({ kind: "failed", reason: describeFault(thrown) });
+  Deno.exit(1);
+}

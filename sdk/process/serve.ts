@@ -1,0 +1,36 @@
+import { type Duplex, Engine, type ErrorReport, NineError, Principals, Service } from "../../9p/mod.ts";
+import { logFault } from "./fault.ts";
+import type { Loaded } from "./load_server.ts";
+
+export interface Served extends Loaded {
+  stop(): Promise<void>;
+}
+
+/** Serves the node's 9P connection. */
+export function serve(loaded: Loaded, duplex: Duplex): Served {
+  const { name, owner } = loaded.order;
+  const principals = new Principals([[owner.name, owner.uid]], [[owner.group, owner.gid]]);
+  const engine = new Engine(loaded.server, { principals, onError });
+  const service = new Service(engine, { poll: false });
+  service.serve(duplex, {
+    address: `srv:${name}`,
+    strict: false,
+    // The node's guard has decided before a request comes here.
+    identify: (uname) =>
+      uname === owner.name
+        ? { name: uname, groups: new Set([owner.group]), standing: "owner" }
+        : { name: uname, groups: new Set(), standing: "claimed" },
+  });
+  return {
+    ...loaded,
+    async stop() {
+      await service.stop();
+      await loaded.module.stop?.();
+    },
+  };
+}
+
+/** A NineError is an answer. Anything else is a fault of the server, and belongs in its log. */
+function onError({ thrown, request, path }: ErrorReport): void {
+  if (!(thrown instanceof NineError)) logFault(thrown, `${request}${path ? ` ${path}` : ""}: `);
+}

@@ -1,0 +1,31 @@
+import type { FileServer, Later, Tree } from "../9p/mod.ts";
+
+/** What the node gives to a server. */
+export interface Context {
+  /** In the node's tree, the server is the user `srv:NAME`. */
+  readonly name: string;
+  /** A folder of the machine that only this server can use. It outlives restarts and swaps. */
+  readonly stateFolder: string;
+  /** The node's tree, as far as `grants` in lux9.yaml and the policies allow. It connects at the first call. */
+  tree(): Promise<Tree>;
+  /** The node's owner: the `uid` and `gid` to give to files. */
+  readonly owner: { readonly name: string; readonly group: string };
+  /** The secrets that `grants` names, by name. */
+  readonly secrets: Readonly<Record<string, string>>;
+  /** The server's `options` in lux9.yaml. */
+  readonly options: Readonly<Record<string, unknown>>;
+}
+
+// deno-lint-ignore no-explicit-any -- A server chooses its own types of node and handle.
+type AnyFileServer = FileServer<any, any>;
+
+/** The exports of a server's module. */
+export interface ServerModule {
+  readonly default: AnyFileServer | ((context: Context) => Later<AnyFileServer>);
+  /** In a swap, returns the state that the next version gets. */
+  save?(): Later<unknown>;
+  /** In a swap, takes the state that the previous version saved. */
+  restore?(state: never): Later<void>;
+  /** Called before an orderly exit, after the last request. */
+  stop?(): Later<void>;
+}
