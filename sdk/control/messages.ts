@@ -31,6 +31,8 @@ export interface Load {
 /** From the node to the process. The process also exits when the channel ends. */
 export type Order =
   | Load
+  /** Make the file server and serve it. Until then the server has not touched its state folder. It may follow `load` at once. */
+  | { readonly kind: "start" }
   /** Finish the requests under way, close all files, call the module's `stop`, and exit with 0. */
   | { readonly kind: "stop" };
 
@@ -38,7 +40,9 @@ export type Order =
 export type Report =
   /** The runtime is loaded, and waits for `load`. */
   | { readonly kind: "started" }
-  /** The module has made its file server, which now answers 9P. */
+  /** The module is imported, and waits for `start`. */
   | { readonly kind: "loaded" }
+  /** The module has made its file server, which now answers 9P. */
+  | { readonly kind: "serving" }
   /** Loading failed, or the server threw outside a request. One line, with the place in the source. The process exits with 1. */
   | { readonly kind: "failed"; readonly reason: string };

@@ -5,6 +5,7 @@ import type { Report } from "../control/mod.ts";
 const REPORT = z.discriminatedUnion("kind", [
   z.object({ kind: z.literal("started") }),
   z.object({ kind: z.literal("loaded") }),
+  z.object({ kind: z.literal("serving") }),
   z.object({ kind: z.literal("failed"), reason: z.string().max(2000) }),
 ]);
 

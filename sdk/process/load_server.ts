@@ -6,30 +6,35 @@ import type { Context, ServerModule } from "../mod.ts";
 export interface Loaded {
   readonly order: Load;
   readonly module: ServerModule;
-  readonly server: FileServer;
 }
 
 const REQUIRED = ["attach", "qid", "name", "parent", "walk", "getattr"] as const;
 
-/** Imports the server's module, and makes its file server. */
-export async function loadServer(order: Load): Promise<Loaded> {
+/** Imports the server's module. */
+export async function loadModule(order: Load): Promise<Loaded> {
   // Code that may call native functions is not held by any other permission.
   if (!order.keepsFfi) Deno.permissions.revokeSync({ name: "ffi" });
   const module: ServerModule = await import(order.module);
-  const server = typeof module.default === "function"
-    ? await module.default(contextOf(order))
-    : module.default;
+  if (typeof module.default !== "function") checkServer(module.default, "The module's default export");
+  return { order, module };
+}
+
+/** Calls the module's default export, if that is a function. */
+export async function makeServer({ order, module }: Loaded): Promise<FileServer> {
+  if (typeof module.default !== "function") return module.default;
+  return checkServer(await module.default(contextOf(order)), "The result of the module's default function");
+}
+
+function checkServer(server: FileServer | undefined, subject: string): FileServer {
   const missing = REQUIRED.filter((name) => typeof server?.[name] !== "function");
-  if (missing.length > 0) {
-    const fault = server === undefined
-      ? "gives no file server"
-      : `gives an object without ${missing.join(", ")}`;
-    throw new NineError(
-      "EINVAL",
-      `The module ${fault}: write \`export default files({ … })\`, or export a FileServer or a function that returns one`,
-    );
-  }
-  return { order, module, server };
+  if (missing.length === 0) return server!;
+  throw new NineError(
+    "EINVAL",
+    `${subject} ${
+      server === undefined ? "is missing" : `is no file server, as it lacks ${missing.join(", ")}`
+    }: ` +
+      "write `export default files({ … })`, or export a FileServer or a function that returns one",
+  );
 }
 
 function contextOf({ name, stateFolder, owner, secrets, options }: Load): Context {

@@ -3,10 +3,11 @@ import "../mod.ts";
 import { DescriptorStream } from "../../lib/descriptor_stream.ts";
 import { ControlChannel, FD, type Order, type Report } from "../control/mod.ts";
 import { describeFault, logFault } from "./fault.ts";
-import { loadServer } from "./load_server.ts";
+import { type Loaded, loadModule, makeServer } from "./load_server.ts";
 import { serve, type Served } from "./serve.ts";
 
 const channel = new ControlChannel<Order, Report>(new DescriptorStream(FD.control), (json) => json as Order);
+let loading: Promise<Loaded> | undefined;
 let served: Served | undefined;
 
 addEventListener("error", (event) => {
@@ -26,8 +27,15 @@ Deno.exit(0);
 async function obey(order: Order): Promise<void> {
   switch (order.kind) {
     case "load":
-      served = serve(await loadServer(order), new DescriptorStream(FD.served));
+      await (loading = loadModule(order));
       return await channel.send({ kind: "loaded" });
+    case "start": {
+      // A failure to load is reported once, by `load`.
+      const loaded = await loading!.catch(() => undefined);
+      if (loaded === undefined) return;
+      served = serve(loaded, await makeServer(loaded), new DescriptorStream(FD.served));
+      return await channel.send({ kind: "serving" });
+    }
     case "stop":
       await served?.stop();
       return Deno.exit(0);

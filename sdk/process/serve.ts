@@ -1,16 +1,27 @@
-import { type Duplex, Engine, type ErrorReport, NineError, Principals, Service } from "../../9p/mod.ts";
+import {
+  type Connection,
+  type Duplex,
+  Engine,
+  type ErrorReport,
+  type FileServer,
+  NineError,
+  Principals,
+  Service,
+} from "../../9p/mod.ts";
 import { logFault } from "./fault.ts";
 import type { Loaded } from "./load_server.ts";
 
 export interface Served extends Loaded {
+  readonly engine: Engine;
+  readonly session: Connection["session"];
   stop(): Promise<void>;
 }
 
 /** Serves the node's 9P connection. */
-export function serve(loaded: Loaded, duplex: Duplex): Served {
+export function serve(loaded: Loaded, server: FileServer, duplex: Duplex): Served {
   const { name, owner } = loaded.order;
   const principals = new Principals([[owner.name, owner.uid]], [[owner.group, owner.gid]]);
-  const engine = new Engine(loaded.server, { principals, onError });
+  const engine = new Engine(server, { principals, onError });
   const service = new Service(engine, { poll: false });
   service.serve(duplex, {
     address: `srv:${name}`,
@@ -21,8 +32,11 @@ export function serve(loaded: Loaded, duplex: Duplex): Served {
         ? { name: uname, groups: new Set([owner.group]), standing: "owner" }
         : { name: uname, groups: new Set(), standing: "claimed" },
   });
+  const [{ session }] = service.connections;
   return {
     ...loaded,
+    engine,
+    session,
     async stop() {
       await service.stop();
       await loaded.module.stop?.();
