@@ -7,6 +7,7 @@ import {
   type RemoteEntry,
   type RemoteFile,
   type U64,
+  type User,
 } from "../../9p/mod.ts";
 import type { Life } from "./link.ts";
 import type { Place } from "./place.ts";
@@ -15,6 +16,8 @@ import type { Place } from "./place.ts";
 export interface Handle {
   readonly place: Place;
   readonly flags: number;
+  /** Who opened it. */
+  readonly user: User;
   life: Life;
   file: RemoteFile;
   /** Locks as they were taken and given back. */

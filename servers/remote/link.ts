@@ -16,6 +16,7 @@ import {
   reasonOf,
   type RemoteFile,
   Tree,
+  type User,
 } from "../../9p/mod.ts";
 import { orAborted } from "../../lib/or_aborted.ts";
 import { Pulse } from "./pulse.ts";
@@ -28,8 +29,14 @@ export interface Life {
   readonly era: number;
 }
 
-/** Connects to the other side; throws why it cannot. */
-export type Connect = (signal: AbortSignal) => Promise<Duplex>;
+/** Connects to the other side; throws why it cannot. A client has its dialect already, and then belongs to the link. */
+export type Connect = (signal: AbortSignal) => Promise<Duplex | Client>;
+
+/** The user of a Tattach. */
+export interface Claim {
+  readonly uname: string;
+  readonly nUname: number;
+}
 
 export interface LinkOptions extends ClientOptions, AttachOptions {
   /** What messages call the other side. Default: its address. */
@@ -40,6 +47,12 @@ export interface LinkOptions extends ClientOptions, AttachOptions {
   readonly silentMs?: number;
   /** Called for each new connection, once it is attached. */
   readonly onConnected?: () => void;
+  /** False: only `renew` connects, for a caller that knows when the server is there. */
+  readonly redials?: boolean;
+  /** The server's writes outlive it, as those to a file system of this machine do. So an fsync after a reconnection succeeds. */
+  readonly keepsWrites?: boolean;
+  /** Whom to attach as for a user's requests, so that the server learns who asks. Undefined: as `uname`. */
+  readonly claimOf?: (user: User) => Claim | undefined;
 }
 
 /** How long the server has to answer a flush. */
@@ -50,6 +63,8 @@ const DIAL_MS_MAX = 10_000;
 const DRAIN_MS = 1000;
 const WAIT_MS = 2000;
 const SILENT_MS = 30_000;
+/** Users whose attach is kept on one connection. */
+const ROOTS_MAX = 256;
 
 /**
  * The connection to the other side: made when first needed, and from then on made again whenever it has died, until it is
@@ -72,6 +87,8 @@ export class Link implements AsyncDisposable {
   /** Replaced connections that are still draining. */
   readonly #old = new Map<Life, ReturnType<typeof setTimeout>>();
   #pulse: Pulse | undefined;
+  /** The roots of the users that `claimOf` names, by uname, the least recently used first. */
+  readonly #roots = new WeakMap<Life, Map<string, Promise<RemoteFile>>>();
   readonly #closing = new AbortController();
 
   /** A link that is given a client instead of an address cannot reconnect. */
@@ -103,6 +120,29 @@ export class Link implements AsyncDisposable {
     return orAborted(this.#begin(), signal);
   }
 
+  claimOf(user: User | undefined): Claim | undefined {
+    return user && this.#options.claimOf?.(user);
+  }
+
+  /** The root of a user on a connection. The first call attaches. */
+  rootOf(life: Life, claim: Claim, signal?: AbortSignal): Promise<RemoteFile> {
+    const roots = this.#roots.get(life) ?? new Map<string, Promise<RemoteFile>>();
+    this.#roots.set(life, roots);
+    const root = roots.get(claim.uname) ??
+      Tree.attach(life.client, { ...this.#options, ...claim }).then(({ root }) => root, (thrown) => {
+        roots.delete(claim.uname);
+        throw this.explain(life, thrown);
+      });
+    roots.delete(claim.uname);
+    roots.set(claim.uname, root);
+    if (roots.size > ROOTS_MAX) {
+      const [[uname, oldest]] = roots;
+      roots.delete(uname);
+      oldest.then((file) => file.letGo(), () => {});
+    }
+    return orAborted(root, signal);
+  }
+
   /** Starts connecting in the background. */
   start(): void {
     if (!this.#life && !this.#away) this.#lose("there was no connection yet");
@@ -119,7 +159,9 @@ export class Link implements AsyncDisposable {
    */
   async renew(isNeeded: (life: Life) => boolean): Promise<void> {
     const before = this.#life;
-    if (!before || !this.isConnected) return this.retry();
+    if (!before || !this.isConnected) {
+      return this.#options.redials === false ? void await this.#begin() : this.retry();
+    }
     if (!this.#connect) return;
     try {
       await this.#begin();
@@ -177,6 +219,9 @@ export class Link implements AsyncDisposable {
       );
     }
     const { reason, nextMs } = this.#away ?? connectionLost("it has just gone", performance.now());
+    if (this.#options.redials === false) {
+      return new NineError("ENOTCONN", `${this.name} is disconnected (${reason})`);
+    }
     const ms = Math.max(0, Math.ceil(nextMs - performance.now()));
     return new NineError(
       "ENOTCONN",
@@ -185,10 +230,10 @@ export class Link implements AsyncDisposable {
   }
 
   #lose(reason: string, sinceMs = performance.now()): void {
-    this.#era++;
+    if (!this.#options.keepsWrites) this.#era++;
     if (this.#life) this.#sinceMs = Date.now() - (performance.now() - sinceMs);
     this.#away = connectionLost(reason, sinceMs);
-    if (this.#connect) this.#come(0);
+    if (this.#connect && this.#options.redials !== false) this.#come(0);
   }
 
   /** Connects in a while, and again until it works. */
@@ -209,8 +254,8 @@ export class Link implements AsyncDisposable {
   async #attempt(): Promise<Life> {
     const signal = AbortSignal.any([AbortSignal.timeout(DIAL_MS_MAX), this.#closing.signal]);
     try {
-      const client = this.#given ??
-        await Client.start(await this.#connect!(signal), { ...this.#options, signal });
+      const to = this.#given ?? await this.#connect!(signal);
+      const client = to instanceof Client ? to : await Client.start(to, { ...this.#options, signal });
       this.#given = undefined;
       try {
         const { root } = await Tree.attach(client, { ...this.#options, signal });

@@ -4,4 +4,4 @@
  * @module
  */
 export { type Remote, remote, type RemoteOptions } from "./remote.ts";
-export type { Connect } from "./link.ts";
+export type { Claim, Connect } from "./link.ts";

@@ -34,7 +34,7 @@ export class OpenFiles {
     this.link = reach.link;
   }
 
-  opened(handle: Pick<Handle, "life" | "file" | "place" | "flags">): Handle {
+  opened(handle: Pick<Handle, "life" | "file" | "place" | "flags" | "user">): Handle {
     const opened = { ...handle, locks: [] };
     this.#open.add(opened);
     return opened;
@@ -172,7 +172,7 @@ export class OpenFiles {
   async #reopen(handle: Handle): Promise<void> {
     const { flags, locks } = reopening({ ...handle, qid: handle.file.qid });
     // Not the caller's signal: other requests for the file share this attempt.
-    const call = { signal: this.link.closing };
+    const call = { signal: this.link.closing, user: handle.user };
     Object.assign(
       handle,
       await this.reach.once(handle.place, call, async ({ life, file: from }) => {

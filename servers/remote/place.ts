@@ -1,4 +1,4 @@
-import { Errno, errnoOf, NineError, type Qid, type RemoteFile } from "../../9p/mod.ts";
+import { Errno, errnoOf, NineError, type Qid, type RemoteFile, type User } from "../../9p/mod.ts";
 import type { Life, Link } from "./link.ts";
 
 /** Unheld places whose fids are kept, so that a path that is used again and again costs no new walk. */
@@ -8,6 +8,8 @@ const IDLE_MAX = 256;
 export interface Bound {
   readonly life: Life;
   readonly file: RemoteFile;
+  /** The user whose attach the fid comes from, unless that is the link's own. */
+  readonly uname?: string | undefined;
 }
 
 /** A name of a remote file, with a fid of it while one is needed. It follows renames that are made through us. */
@@ -63,21 +65,27 @@ export class Places {
 
   /**
    * A fid of the place, on the current connection. After a lost connection it is walked to by its path:
-   * ESTALE where another file is there now, or none.
+   * ESTALE where another file is there now, or none. So it is when the fid is another user's.
    */
-  async bound(place: Place, signal?: AbortSignal, waitMs?: number): Promise<Bound> {
+  async bound(place: Place, signal?: AbortSignal, waitMs?: number, user?: User): Promise<Bound> {
     const life = await this.link.life(signal, waitMs);
-    if (place.bound?.life === life) return place.bound;
+    const claim = this.link.claimOf(user);
+    const uname = claim?.uname;
+    if (place.bound?.life === life && place.bound.uname === uname) return place.bound;
     // No walk reaches a detached place, but its fid on the old connection may still work.
-    if (place.isDetached && place.bound && !place.bound.life.client.end) return place.bound;
+    if (place.isDetached && place.bound && place.bound.uname === uname && !place.bound.life.client.end) {
+      return place.bound;
+    }
+    const root = claim ? await this.link.rootOf(life, claim, signal) : life.root;
     if (place === this.root) {
+      if (claim) return { life, file: root, uname };
       if (!this.keepsQid) place.qid = life.root.qid;
       return place.bound = { life, file: life.root };
     }
     const names = place.path();
     if (!names) throw stale(place, "its name was removed");
-    const file = await this.#walk(place, life, names, signal);
-    if (place.bound?.life === life) {
+    const file = await this.#walk(place, { life, file: root }, names, signal);
+    if (place.bound?.life === life && place.bound.uname === uname) {
       // A concurrent request has bound the place.
       file.letGo();
       return place.bound;
@@ -87,16 +95,20 @@ export class Places {
       throw stale(place, "another file has its name");
     }
     place.qid = file.qid;
-    // The connection before may live on for a while.
-    if (place.bound && !place.bound.life.client.end) place.bound.file.letGo();
-    const bound = place.bound = { life, file };
+    const bound = { life, file, uname };
+    place.rebind(bound);
     this.#touch(place);
     return bound;
   }
 
-  async #walk(place: Place, life: Life, names: string[], signal?: AbortSignal): Promise<RemoteFile> {
+  async #walk(
+    place: Place,
+    { life, file: root }: Bound,
+    names: string[],
+    signal?: AbortSignal,
+  ): Promise<RemoteFile> {
     try {
-      return await life.root.walk(names, signal);
+      return await root.walk(names, signal);
     } catch (thrown) {
       if (errnoOf(thrown) === Errno.ENOENT) throw stale(place, "no file has its name");
       throw this.link.explain(life, thrown);
@@ -104,18 +116,18 @@ export class Places {
   }
 
   /** The place of that name, whose file was just walked to: the one that is known, where it is the same file. */
-  arrived(dir: Place, name: string, file: RemoteFile, life: Life): Place {
+  arrived(dir: Place, name: string, file: RemoteFile, { life, uname }: Bound): Place {
     const known = dir.children.get(name);
     if (known && known.qid.path === file.qid.path) {
       known.qid = file.qid;
       // The old fid may stand for another name of the file by now, or lack what was bound there since.
-      known.rebind({ life, file });
+      known.rebind({ life, file, uname });
       this.#touch(known);
       return known;
     }
     if (known) this.detach(known);
     const place = new Place(dir, name, file.qid);
-    place.bound = { life, file };
+    place.bound = { life, file, uname };
     dir.children.set(name, place);
     this.#touch(place);
     return place;

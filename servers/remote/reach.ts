@@ -18,6 +18,9 @@ export interface Name {
   readonly name: string;
 }
 
+/** Without a user, the request is made as the link's own. */
+type Asking = Pick<Call, "signal"> & Partial<Pick<Call, "user">>;
+
 export const SAME: Unanswered = { does: "same" };
 /** For requests whose outcome cannot be seen from a name. */
 export const nowhere = (): Promise<Found> => Promise.resolve({});
@@ -29,7 +32,7 @@ export class Reach {
   /** Does something with a fid of the place, which is kept meanwhile. Throws `ConnectionLost`. */
   async once<T>(
     place: Place,
-    { signal }: Pick<Call, "signal">,
+    { signal, user }: Asking,
     action: (bound: Bound) => Promise<T>,
     waitMs?: number,
   ): Promise<T> {
@@ -37,7 +40,7 @@ export class Reach {
     places.hold(place);
     place.requests++;
     try {
-      const bound = await places.bound(place, signal, waitMs);
+      const bound = await places.bound(place, signal, waitMs, user);
       try {
         return await action(bound);
       } catch (thrown) {
@@ -54,7 +57,7 @@ export class Reach {
   onceWithBoth<T>(
     dir: Place,
     place: Place,
-    call: Pick<Call, "signal">,
+    call: Asking,
     action: (dir: RemoteFile, file: RemoteFile) => Promise<T>,
   ): Promise<T> {
     return this.once(dir, call, ({ life, file: to }) =>

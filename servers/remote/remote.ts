@@ -28,9 +28,9 @@ import {
 import { afterChange, cloneFor, type Walked, walkWithAttr } from "./chained.ts";
 import { newFile } from "./creation.ts";
 import { type Handle, listFrom } from "./handle.ts";
-import { type Connect, type Life, Link, type LinkOptions } from "./link.ts";
+import { type Connect, Link, type LinkOptions } from "./link.ts";
 import { OpenFiles } from "./open_files.ts";
-import { type Place, Places } from "./place.ts";
+import { type Bound, type Place, Places } from "./place.ts";
 import { nowhere, Reach, SAME } from "./reach.ts";
 import { reprieved } from "./reprieve.ts";
 
@@ -61,7 +61,7 @@ const ROOT_WAIT_MS = 300;
 
 /**
  * The tree behind a 9P connection, in any dialect. Everything is done as the one user that attached
- * (`uname`): who may do what here is decided before it gets this far.
+ * (`uname`), unless `claimOf` names others: who may do what here is decided before it gets this far.
  *
  * `to` is an address, a dial string, a function that connects, or a client, which then belongs to this
  * server. When the connection dies, it is made again. Places are found again by their paths and checked by
@@ -98,11 +98,12 @@ export function remote(to: Address | string | Client | Connect, options: RemoteO
   async function child(dir: Place, name: string, call: CachingCall): Promise<Place> {
     const before = dir.children.get(name);
     try {
-      return await reach.by(dir, call, async ({ life, file }) => {
+      return await reach.by(dir, call, async (from) => {
+        const { file } = from;
         const walked = call.seen
           ? await walkWithAttr(file, name, call.signal)
           : { file: await file.walk([name], call.signal) };
-        return arrived(dir, name, walked, life, call);
+        return arrived(dir, name, walked, from, call);
       });
     } catch (thrown) {
       // Also where its directory has gone: its fid would keep the space of a removed file.
@@ -112,8 +113,8 @@ export function remote(to: Address | string | Client | Connect, options: RemoteO
     }
   }
 
-  function arrived(dir: Place, name: string, { file, attr }: Walked, life: Life, call: CachingCall): Place {
-    const place = known!.arrived(dir, name, file, life);
+  function arrived(dir: Place, name: string, { file, attr }: Walked, from: Bound, call: CachingCall): Place {
+    const place = known!.arrived(dir, name, file, from);
     if (attr) call.seen?.set(place, attr);
     return place;
   }
@@ -125,9 +126,10 @@ export function remote(to: Address | string | Client | Connect, options: RemoteO
       { new: { dir, name } },
       call,
       () =>
-        reach.once(dir, call, async ({ life, file }) => {
+        reach.once(dir, call, async (from) => {
+          const { life, file } = from;
           const walked = await afterChange(send(file), { place: dir, file }, name, call);
-          return { life, found: walked && arrived(dir, name, walked, life, call) };
+          return { life, found: walked && arrived(dir, name, walked, from, call) };
         }),
     );
     return done!;
@@ -209,7 +211,7 @@ export function remote(to: Address | string | Client | Connect, options: RemoteO
         }),
         waitMs,
       );
-      return files.opened({ ...opened, place, flags });
+      return files.opened({ ...opened, place, flags, user: call.user });
     },
 
     async create(dir, name, what, flags, call: CachingCall): Promise<Created<Place, Handle>> {
@@ -222,7 +224,7 @@ export function remote(to: Address | string | Client | Connect, options: RemoteO
       });
       try {
         const place = found?.qid.path === file.qid.path ? found : await made(dir, name, call, file);
-        return { node: place, handle: files.opened({ life, file, place, flags }) };
+        return { node: place, handle: files.opened({ life, file, place, flags, user: call.user }) };
       } catch (thrown) {
         file.letGo();
         throw thrown;

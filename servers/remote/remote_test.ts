@@ -300,3 +300,30 @@ Deno.test("remote says ENOTCONN while the other side is away, and dials at most 
   assert.equal((await server.getattr(root, undefined, CALL)).qid.path, root.qid.path, "the root is known");
   assert.ok(!through.isConnected);
 });
+
+Deno.test("with claimOf, the server sees each request as the user who asks", async () => {
+  const inner = mem() as FileServer<object>;
+  const openers: string[] = [];
+  const server: FileServer<object> = {
+    ...inner,
+    open: (node, flags, call) => (openers.push(call.user.name), inner.open!(node, flags, call)),
+  };
+  await using behind = await served(server as FileServer, {}, (name) => ({ ...CALL.user, name }));
+  await using through = remote(behind.address, {
+    uname: "owner",
+    claimOf: ({ name }) => name === "owner" ? undefined : { uname: name, nUname: 0xffffffff },
+  });
+  const as = (name: string): Call => ({ ...CALL, user: { ...CALL.user, name } });
+  const root = await through.server.attach("", CALL);
+  await through.server.make!(root, "d", { mode: S.IFDIR | 0o777, uid: "owner" }, CALL);
+  const dir = await through.server.walk(root, "d", as("ann"));
+  const users = ["ann", "owner", "bob", "ann"];
+  for (const place of [root, dir]) {
+    for (const name of users) await through.server.open!(place, O.RDONLY, as(name));
+    assert.deepEqual(openers.splice(0), users);
+  }
+  const handle = await through.server.open!(dir, O.RDONLY, as("bob"));
+  behind.cut();
+  await through.server.getattr(dir, handle, CALL);
+  assert.deepEqual(openers, ["bob", "bob"]);
+});
