@@ -1,4 +1,5 @@
 import { errnoName, errnoOf, Tree } from "../../9p/mod.ts";
+import { ask } from "../../cli/policy/ask.ts";
 import { socketOf } from "../../node/home/mod.ts";
 import { processClaim } from "../../node/users/mod.ts";
 import { PLACES } from "./random_config.ts";
@@ -35,7 +36,31 @@ export async function observe(home: string): Promise<Record<string, unknown>> {
       seen[`quota ${holder} ${unit}`] = (await json(`/quota/${holder}/${unit}.json`)).limit;
     }
   }
+  for (const path of ["/a", "/data"]) {
+    for (const may of ["read", "write"]) {
+      seen[`beta may ${may} ${path}`] = await ask({ explain: { who: "node:beta", may, path } }, { home });
+    }
+  }
+  // 9P2000.L sets owners by number, and 9P2000 shows them by name.
+  await using classic = await Tree.dial(`unix!${socketOf(home)}`, {
+    ...processClaim(),
+    dialects: ["9P2000"],
+  });
+  for (const id of [4000, 4001]) {
+    await tree.writeFile("/memory/owned", new Uint8Array());
+    await tree.setattr("/memory/owned", { uid: `uid:${id}`, gid: `gid:${id}` });
+    const { uid, gid } = await classic.stat("/memory/owned");
+    seen[`names of ${id}`] = [uid, gid];
+  }
+  seen.isAudited = await isAudited(tree);
   return seen;
+}
+
+/** Whether the audit log records a change that the owner makes now. */
+async function isAudited(tree: Tree): Promise<boolean> {
+  const path = `/memory/${crypto.randomUUID()}`;
+  await tree.mkdir(path);
+  return new TextDecoder().decode(await tree.readFile("/log/audit")).includes(path);
 }
 
 function failure(thrown: unknown): string {

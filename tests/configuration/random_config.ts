@@ -4,8 +4,8 @@ import type { Random } from "../fuzz/random.ts";
 export const FOLDERS = ["f0", "f1", "f2"];
 export const VOLUMES = ["v0", "v1", "data"];
 export const PLACES = ["/a", "/b", "/a/sub", "/c/deep", "/data", "/vol/v0"];
-/** Every configuration has this mount, so a file that is open in it must never be disturbed. */
-const FIXED = { at: "/fixed", host: "fixed" };
+/** Every configuration has these mounts, so a file that is open in them must never be disturbed. */
+const FIXED = [{ at: "/fixed", host: "fixed" }, { at: "/memory", mem: {} }];
 
 export type Keys = Record<string, unknown>;
 
@@ -29,12 +29,12 @@ export function nextConfig(random: Random, before: Keys): Keys {
     ]);
   const draw: Record<string, () => unknown> = {
     mounts() {
-      const mounts = ((before.mounts ?? []) as object[]).slice(1).filter(() => !random.once(3));
+      const mounts = ((before.mounts ?? []) as object[]).slice(FIXED.length).filter(() => !random.once(3));
       for (let more = random.below(3); more > 0; more--) {
         const order = random.weighted({ replace: 3, before: 1, after: 1 });
         mounts.splice(random.below(mounts.length + 1), 0, { at: random.pick(PLACES), ...source(), order });
       }
-      return [FIXED, ...mounts];
+      return [...FIXED, ...mounts];
     },
     listen: () =>
       some(["s0", "s1"]).map((name) => `unix!HOME/${name},users=${random.pick(["owner", "none"])}`),
@@ -57,11 +57,11 @@ export function nextConfig(random: Random, before: Keys): Keys {
   };
   const next = { ...before, mounts: draw.mounts() } as Keys;
   for (const key of Object.keys(draw).slice(1)) {
-    if (random.once(4)) next[key] = random.once(4) ? undefined : draw[key]();
+    if (random.once(2)) next[key] = random.once(6) ? undefined : draw[key]();
   }
   return next;
 }
 
 export function textOf(keys: Keys): string {
-  return `# drawn at random\n${stringify({ mounts: [FIXED], ...keys }, { aliasDuplicateObjects: false })}`;
+  return `# drawn at random\n${stringify({ mounts: FIXED, ...keys }, { aliasDuplicateObjects: false })}`;
 }
