@@ -1,8 +1,8 @@
-import { fileURLToPath } from "node:url";
+import { installed, PLAIN_ENV, PLAIN_FLAGS } from "./installation.ts";
 
 /** What Deno lets the server's code do. The kernel's fences are the first line; these are the second. */
 export interface Permissions {
-  /** Files and folders of the machine: the server's code, and grants. */
+  /** Files and folders of the machine: the server's code and packages, and grants. */
   readonly read: readonly string[];
   /** To read and write: the state folder, and grants. */
   readonly write: readonly string[];
@@ -21,32 +21,34 @@ export interface DenoCommand {
   readonly runtime: readonly string[];
 }
 
-const pathOf = (relative: string) => fileURLToPath(new URL(relative, import.meta.url));
-const RUNTIME = ["9p", "lib", "os", "sdk", "servers", "supervisor"].map((name) => pathOf(`../../${name}`));
+const RUNTIME = ["9p", "lib", "os", "sdk", "servers", "supervisor"].map(installed);
 
 /**
- * The command that starts a server's process, which then waits for `load`. `cacheFolder` is the server's own DENO_DIR: the
- * process must be able to write there, and starts several times faster when it finds the folder as its predecessor left it.
+ * The command that starts a server's process, which then waits for `load`. `cacheFolder` is the `cache` of `copyCode`.
  */
 export function denoCommand(cacheFolder: string, permissions: Permissions): DenoCommand {
   return {
     words: [
       Deno.execPath(),
       "run",
-      "--quiet",
+      ...PLAIN_FLAGS,
       "--no-prompt",
-      "--no-config",
-      "--no-lock",
       "--cached-only",
-      `--import-map=${pathOf("./import_map.json")}`,
+      `--import-map=${installed("sdk/launch/import_map.json")}`,
       "--v8-flags=--max-semi-space-size=4",
       ...flagsOf(permissions),
-      `--preload=${pathOf("../../os/no_inspector.ts")}`,
-      pathOf("../process/main.ts"),
+      `--preload=${installed("os/no_inspector.ts")}`,
+      installed("sdk/process/main.ts"),
     ],
-    env: { DENO_DIR: cacheFolder, DENO_NO_PACKAGE_JSON: "1", DENO_NO_UPDATE_CHECK: "1", NO_COLOR: "1" },
+    env: { ...PLAIN_ENV, ...registryEnv(), DENO_DIR: cacheFolder },
     runtime: RUNTIME,
   };
+}
+
+/** Deno keeps packages below the name of their registry. A password in its URL is not for the server. */
+function registryEnv(): Record<string, string> {
+  const registry = URL.parse(Deno.env.get("NPM_CONFIG_REGISTRY") ?? "");
+  return registry ? { NPM_CONFIG_REGISTRY: registry.origin + registry.pathname } : {};
 }
 
 function flagsOf({ read, write, net = [], isTrusted }: Permissions): string[] {
