@@ -27,6 +27,12 @@ export const SYMBOLS = {
   closeInThread: { name: "close", parameters: ["i32"], result: "i32", nonblocking: true },
   /** `int fcntl(int fd, int cmd, ... int arg);` */
   fcntl: { parameters: ["i32", "i32", "i32"], result: "i32" },
+  /** `int ioctl(int fd, unsigned long request, ... void *arg);` */
+  ioctl: { parameters: ["i32", "usize", "buffer"], result: "i32" },
+  /** `int pipe2(int pipefd[2], int flags);` */
+  pipe2: { parameters: ["buffer", "i32"], result: "i32" },
+  /** `long syscall(long number, ...);` for calls that take up to three integers. */
+  syscall: { parameters: ["i64", "i64", "i64", "i64"], result: "i32" },
 
   /** `syscall(SYS_statx, int dirfd, const char *pathname, int flags, unsigned mask, struct statx *statxbuf);` */
   statx: { name: "syscall", parameters: ["i32", "i32", "buffer", "i32", "u32", "buffer"], result: "i32" },
@@ -82,8 +88,18 @@ export const SYMBOLS = {
 
   /** `int ftruncate(int fd, off_t length);` */
   ftruncate: { parameters: ["i32", "i64"], result: "i32" },
+  /** `int truncate(const char *path, off_t length);` */
+  truncate: { parameters: ["buffer", "i64"], result: "i32" },
   /** `int fallocate(int fd, int mode, off_t offset, off_t len);` */
   fallocate: { parameters: ["i32", "i32", "i64", "i64"], result: "i32" },
+  fallocateInThread: {
+    name: "fallocate",
+    parameters: ["i32", "i32", "i64", "i64"],
+    result: "i32",
+    nonblocking: true,
+  },
+  /** `int memfd_create(const char *name, unsigned flags);` */
+  memfd_create: { parameters: ["buffer", "u32"], result: "i32" },
   /** `int faccessat(int dirfd, const char *pathname, int mode, int flags);` */
   faccessat: { parameters: ["i32", "buffer", "i32", "i32"], result: "i32" },
   /** `int fchmod(int fd, mode_t mode);` */
@@ -144,6 +160,12 @@ export const SYMBOLS = {
   socketpair: { parameters: ["i32", "i32", "i32", "buffer"], result: "i32" },
   /** `int connect(int sockfd, const struct sockaddr *addr, socklen_t addrlen);` */
   connect: { parameters: ["i32", "buffer", "u32"], result: "i32" },
+  /** `int bind(int sockfd, const struct sockaddr *addr, socklen_t addrlen);` */
+  bind: { parameters: ["i32", "buffer", "u32"], result: "i32" },
+  /** `int listen(int sockfd, int backlog);` */
+  listen: { parameters: ["i32", "i32"], result: "i32" },
+  /** `int getsockopt(int sockfd, int level, int optname, void *optval, socklen_t *optlen);` */
+  getsockopt: { parameters: ["i32", "i32", "i32", "buffer", "buffer"], result: "i32" },
   /** `int getsockname(int sockfd, struct sockaddr *addr, socklen_t *addrlen);` */
   getsockname: { parameters: ["i32", "buffer", "buffer"], result: "i32" },
   /** `int getpeername(int sockfd, struct sockaddr *addr, socklen_t *addrlen);` */
@@ -163,6 +185,18 @@ export const SYMBOLS = {
 
   /** `int posix_spawn(pid_t *pid, const char *path, const void *actions, const void *attr, char *argv[], char *envp[]);` */
   posix_spawn: { parameters: ["buffer", "buffer", "pointer", "buffer", "buffer", "buffer"], result: "i32" },
+  posix_spawnInThread: {
+    name: "posix_spawn",
+    parameters: ["buffer", "buffer", "buffer", "buffer", "buffer", "buffer"],
+    result: "i32",
+    nonblocking: true,
+  },
+  /** `int posix_spawn_file_actions_init(posix_spawn_file_actions_t *actions);` */
+  posix_spawn_file_actions_init: { parameters: ["buffer"], result: "i32" },
+  /** `int posix_spawn_file_actions_adddup2(posix_spawn_file_actions_t *actions, int fd, int newfd);` */
+  posix_spawn_file_actions_adddup2: { parameters: ["buffer", "i32", "i32"], result: "i32" },
+  /** `int posix_spawn_file_actions_destroy(posix_spawn_file_actions_t *actions);` */
+  posix_spawn_file_actions_destroy: { parameters: ["buffer"], result: "i32" },
   /** `int posix_spawnattr_init(posix_spawnattr_t *attr);` */
   posix_spawnattr_init: { parameters: ["buffer"], result: "i32" },
   /** `int posix_spawnattr_setflags(posix_spawnattr_t *attr, short flags);` */

@@ -1,0 +1,11 @@
+/**
+ * Starts a program in a process that has only the descriptors, files and addresses that it was given, and that ends with the
+ * node. docs/isolation.md says what holds it.
+ *
+ * @module
+ */
+export { type Confined, type ConfinedOptions, startConfined } from "./confined.ts";
+export { socketPair } from "./descriptors.ts";
+export { type Fence, type Fences, fencesText } from "./fences.ts";
+export { checkGrants } from "./grants.ts";
+export type { Grants, Limits } from "./schema.ts";

@@ -1,0 +1,47 @@
+/** `grants` and `limits` of a server in lux9.yaml. Every node loads this file, so it imports nothing else of the folder. */
+import { z } from "zod";
+
+const PATHS = z.array(z.string().min(1).max(4095).regex(/^[^\0]*$/, "A path has no NUL")).max(100).optional();
+
+const ADDRESSES = z.array(
+  z.string().max(300).refine(
+    (text) => parseAddress(text) !== undefined,
+    "An address is HOST:PORT, such as example.org:443, 127.0.0.1:8080 or [::1]:8080",
+  ),
+).max(100).optional();
+
+export const GRANTS = z.strictObject({
+  /** Folders or files of the machine. */
+  read: PATHS,
+  write: PATHS,
+  devices: PATHS,
+  /** TCP. The host `*` is any host. */
+  connect: ADDRESSES,
+  listen: ADDRESSES,
+  /** Runs without Landlock and seccomp, and with the node's capabilities. */
+  unconfined: z.boolean().optional(),
+});
+
+export const LIMITS = z.strictObject({
+  memory: z.string().refine((text) => bytesOf(text) >= 2 ** 20, "A limit on memory is like 256M or 2G")
+    .optional(),
+  /** Threads count. */
+  processes: z.int().min(1).max(100_000).optional(),
+  /** Percent of one core. */
+  cpu: z.int().min(1).max(100_000).optional(),
+});
+
+export type Grants = z.infer<typeof GRANTS>;
+export type Limits = z.infer<typeof LIMITS>;
+
+export function parseAddress(text: string): { host: string; port: number } | undefined {
+  const [, name, ipv6, digits] = /^(?:(\*|[\w.-]+)|\[([\da-f:.]+)\]):(\d{1,5})$/i.exec(text) ?? [];
+  const port = Number(digits);
+  return port >= 1 && port <= 65535 ? { host: name ?? ipv6, port } : undefined;
+}
+
+/** NaN if the text is no size. */
+export function bytesOf(text: string): number {
+  const [, digits, prefix] = /^(\d{1,6}(?:\.\d{1,2})?) ?([MG])(?:iB)?$/i.exec(text) ?? [];
+  return Math.floor(Number(digits) * 2 ** (prefix?.toUpperCase() === "G" ? 30 : 20));
+}
