@@ -1,13 +1,21 @@
-import { NineError, withoutStack } from "../../os/mod.ts";
+import { Errno, NineError, withoutStack } from "../../os/mod.ts";
 import { escapeJson } from "../../lib/escape.ts";
 import { errnoOfPhrase, phraseOf } from "../phrases.ts";
 import { Principals } from "../principal.ts";
 import type { Duplex } from "../server/connection.ts";
 import { type Codec, codecOf, IOHDRSZ, NOTAG, typeName } from "../wire/codec.ts";
 import { type Dialect, DIALECTS } from "../wire/field.ts";
-import { type Body, type Message, MESSAGES, type RName, type TName } from "../wire/messages.ts";
+import {
+  type Body,
+  type Message,
+  type MessageName,
+  MESSAGES,
+  type RName,
+  type TName,
+} from "../wire/messages.ts";
 import type { Reader } from "../wire/reader.ts";
 import { Aborts } from "./aborts.ts";
+import { RECALLED } from "./connection_lost.ts";
 import { FidNumbers } from "./fid_numbers.ts";
 import { Frames, type FrameSink } from "./frames.ts";
 import { orAborted } from "../../lib/or_aborted.ts";
@@ -162,6 +170,21 @@ export class Client implements AsyncDisposable {
     if (!this.end) this.#send("Tflush", PING_TAG, { oldtag: PING_TAG });
   }
 
+  /** The requests that have no reply yet, by the name of the reply that they expect. */
+  get awaited(): MessageName[] {
+    return this.#requests.all().map(([, { expected }]) => expected);
+  }
+
+  /**
+   * Flushes the requests that expect one of these replies. Each settles as flush(5) says: with its reply if that comes
+   * first, else with `RECALLED`.
+   */
+  recall(replies: ReadonlySet<MessageName>): void {
+    for (const [tag, { expected }] of this.#requests.all()) {
+      if (replies.has(expected)) this.#flush(tag, RECALLED);
+    }
+  }
+
   /** Ends the connection for a reason; what is under way is rejected with ECONNRESET. */
   breakOff(reason: NineError): void {
     this.#frames.close(reason);
@@ -299,11 +322,14 @@ export class Client implements AsyncDisposable {
 
   #flush(tag: number, reason: unknown): void {
     const waiting = this.#requests.get(tag);
-    if (!waiting || waiting.cancelled || this.end) return;
-    const ms = this.#flushMs;
+    if (!waiting || this.end) return;
+    const { cancelled } = waiting;
+    // A recalled request is still wanted, so it is not given up until its caller aborts it too.
+    if (cancelled && (cancelled.reason !== RECALLED || reason === RECALLED)) return;
+    const ms = reason === RECALLED ? undefined : this.#flushMs;
     const timer = ms === undefined ? undefined : setTimeout(() => this.#giveUp(waiting, ms), ms);
     waiting.cancelled = { reason, timer };
-    this.#send("Tflush", FLUSH_TAG + tag, { oldtag: tag });
+    if (!cancelled) this.#send("Tflush", FLUSH_TAG + tag, { oldtag: tag });
   }
 
   /** Abandons a request. Its tag and fids stay reserved until the reply or the Rflush comes. */
@@ -356,7 +382,8 @@ export class Client implements AsyncDisposable {
     if (waiting.owed) return;
     if (reply.kind === waiting.expected) waiting.take(reply);
     else if (reply.kind === "Rerror" || reply.kind === "Rlerror") {
-      waiting.fail(Object.assign(errorOf(reply, waiting), { replyNumber: this.#errorReplies }));
+      const error = Object.assign(errorOf(reply, waiting), { replyNumber: this.#errorReplies });
+      waiting.fail(waiting.cancelled?.reason === RECALLED && error.errno === Errno.EINTR ? RECALLED : error);
     } else this.#broken(`${reply.kind} instead of ${waiting.expected}`, waiting);
   }
 

@@ -1,4 +1,4 @@
-import { Errno, NineError } from "../../os/mod.ts";
+import { Errno, NineError, withoutStack } from "../../os/mod.ts";
 import type { Client } from "./client.ts";
 
 /** Whether a request failed because its connection is gone, and not by the server's answer. */
@@ -12,3 +12,9 @@ export class ConnectionLost extends NineError {
     super("EIO", `The connection to ${name} broke during the request: ${end.message}`);
   }
 }
+
+/** The rejection of a request that `Client.recall` took back: it had no effect, and may be sent again. */
+export const RECALLED: NineError = withoutStack(
+  Errno.EINTR,
+  "The request was taken back before it had an effect",
+);

@@ -10,7 +10,7 @@ export type { NewFile, Opened, Page, RemoteEntry } from "./dialects/verbs.ts";
 export { RemoteFile } from "./remote_file.ts";
 export { dial } from "../net.ts";
 export { readPage } from "./listing.ts";
-export { ConnectionLost, isLost } from "./connection_lost.ts";
+export { ConnectionLost, isLost, RECALLED } from "./connection_lost.ts";
 export { namesOf, pathOf, splitPath } from "./path.ts";
 export { pieces, readInto, type ReadOptions } from "./reading.ts";
 export { move, rename } from "./rename.ts";

@@ -71,6 +71,11 @@ export class Requests {
     return tag;
   }
 
+  /** The requests that are under way, with their tags. */
+  all(): [number, Waiting][] {
+    return this.#byTag.flatMap((waiting, tag) => waiting ? [[tag, waiting]] : []);
+  }
+
   get(tag: number): Waiting | undefined {
     return this.#byTag[tag];
   }

@@ -156,7 +156,17 @@ Deno.test("an open file comes back as it was opened, with its locks, and a strea
   let locks = withLock(withLock([], lock), { ...lock, start: 20, waits: true });
   assert.deepEqual(locks.map(({ start, waits }) => [start, waits]), [[0, false], [20, false]]);
   locks = withLock(locks, { ...lock, type: "unlock", start: 5 });
-  assert.equal(locks.length, 3, "a part of a lock is given back");
+  const ranges = (held: typeof locks) => held.map(({ type, start, length }) => `${type} ${start}+${length}`);
+  assert.deepEqual(
+    ranges(locks),
+    ["write 0+5", "write 20+10"],
+    "a part that was given back is not taken again",
+  );
+  assert.deepEqual(ranges(withLock([{ ...lock, length: 0 }], { ...lock, type: "read", start: 5 })), [
+    "write 0+5",
+    "write 15+0",
+    "read 5+10",
+  ]);
   assert.deepEqual(withLock(locks, { ...lock, type: "unlock", length: 0 }), []);
-  assert.equal(withLock(locks, { ...lock, type: "unlock", length: 0, procId: 2 }).length, 4);
+  assert.equal(withLock(locks, { ...lock, type: "unlock", length: 0, procId: 2 }).length, 2);
 });

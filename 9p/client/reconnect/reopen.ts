@@ -6,7 +6,7 @@ import type { LockRequest } from "../../server/file_server.ts";
 export interface WasOpen {
   readonly qid: Qid;
   readonly flags: number;
-  /** Locks as they were taken and given back, in order. */
+  /** The locks that it holds. */
   readonly locks: readonly LockRequest[];
 }
 
@@ -28,14 +28,17 @@ export function reopening({ qid, flags, locks }: WasOpen): Reopening {
   return { flags: flags & ~(O.CREAT | O.EXCL | O.TRUNC), locks };
 }
 
-/** Records a lock or unlock, and drops the records that it covers. */
+/** The locks that are held after a lock or unlock. None overlaps another of its owner, so they can be taken in any order. */
 export function withLock(locks: readonly LockRequest[], next: LockRequest): LockRequest[] {
-  const rest = locks.filter((lock) => !isCovered(lock, next));
-  return next.type === "unlock" && rest.length === 0 ? [] : [...rest, { ...next, waits: false }];
+  const rest = locks.flatMap((lock) => outside(lock, next));
+  return next.type === "unlock" ? rest : [...rest, { ...next, waits: false }];
 }
 
-function isCovered(lock: LockRequest, by: LockRequest): boolean {
+/** The parts of `lock` that `next` leaves as they are. */
+function outside(lock: LockRequest, next: LockRequest): LockRequest[] {
+  if (lock.procId !== next.procId || lock.clientId !== next.clientId) return [lock];
   const end = ({ start, length }: LockRequest) => length === 0 ? Infinity : start + length;
-  return lock.procId === by.procId && lock.clientId === by.clientId && lock.start >= by.start &&
-    end(lock) <= end(by);
+  return [[lock.start, Math.min(end(lock), next.start)], [Math.max(lock.start, end(next)), end(lock)]]
+    .filter(([from, to]) => from < to)
+    .map(([from, to]) => ({ ...lock, start: from, length: to === Infinity ? 0 : to - from }));
 }
