@@ -5,4 +5,14 @@
  */
 export * from "../9p/mod.ts";
 export { quoteWord, splitWords } from "../servers/ctl/mod.ts";
+export { connect } from "./connect.ts";
+export {
+  type Contents,
+  type FileFunctions,
+  files,
+  type Folder,
+  folder,
+  type Item,
+  type Items,
+} from "./files/mod.ts";
 export type { Context, ServerModule } from "./server_module.ts";

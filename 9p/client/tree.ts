@@ -144,6 +144,11 @@ export class Tree implements AsyncDisposable {
     return concatenate(parts);
   }
 
+  /** The whole contents as UTF-8. EFBIG beyond `bytesMax`. */
+  async readText(path: string, bytesMax?: number, signal?: AbortSignal): Promise<string> {
+    return new TextDecoder().decode(await this.readFile(path, bytesMax, signal));
+  }
+
   /** Replaces the contents, or makes the file. */
   async writeFile(
     path: string,

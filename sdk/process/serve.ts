@@ -8,6 +8,7 @@ import {
   Principals,
   Service,
 } from "../../9p/mod.ts";
+import { OWNER } from "../files/mod.ts";
 import { logFault } from "./fault.ts";
 import type { Loaded } from "./load_server.ts";
 
@@ -20,7 +21,10 @@ export interface Served extends Loaded {
 /** Serves the node's 9P connection. */
 export function serve(loaded: Loaded, server: FileServer, duplex: Duplex): Served {
   const { name, owner } = loaded.order;
-  const principals = new Principals([[owner.name, owner.uid]], [[owner.group, owner.gid]]);
+  const principals = new Principals([[owner.name, owner.uid], [OWNER, owner.uid]], [
+    [owner.group, owner.gid],
+    [OWNER, owner.gid],
+  ]);
   const engine = new Engine(server, { principals, onError });
   const service = new Service(engine, { poll: false });
   service.serve(duplex, {

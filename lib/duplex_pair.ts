@@ -1,5 +1,3 @@
-import type { Duplex } from "../../../9p/mod.ts";
-
 /** Bytes buffered in one direction before a write waits. */
 const HELD_BYTES_MAX = 256 * 1024;
 
@@ -47,8 +45,10 @@ class Pipe {
   }
 }
 
-/** Both ends of a stream in memory. */
-export function duplexPair(): [Duplex, Duplex] {
+type End = Pick<Pipe, "read" | "write" | "close">;
+
+/** Both ends of a stream in memory, each a `Duplex` of 9p/. */
+export function duplexPair(): [End, End] {
   const [there, back] = [new Pipe(), new Pipe()];
   const close = () => {
     there.close();
