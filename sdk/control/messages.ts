@@ -8,6 +8,9 @@ export const FD = {
   pages: 6,
 } as const;
 
+/** The limit of the state that one version saves for the next. The node keeps it in memory during the probation. */
+export const SAVED_BYTES_MAX = 256 * 1024 * 1024;
+
 /** Says which server the process is to be. It comes once, at any time after the start, so that a spare can wait for it. */
 export interface Load {
   readonly kind: "load";
@@ -33,6 +36,14 @@ export type Order =
   | Load
   /** Make the file server and serve it. Until then the server has not touched its state folder. It may follow `load` at once. */
   | { readonly kind: "start" }
+  /** Get ready for a swap, as the old version or the new. The orders below come only after the report `prepared`. */
+  | { readonly kind: "prepare" }
+  /** No request is under way: send the state. */
+  | { readonly kind: "save" }
+  /** Before `start`: its data is a piece of the previous version's state. */
+  | { readonly kind: "state" }
+  /** The clients' files are open again. Its data has their old and new fids. */
+  | { readonly kind: "adopt" }
   /** Finish the requests under way, close all files, call the module's `stop`, and exit with 0. */
   | { readonly kind: "stop" };
 
@@ -44,5 +55,11 @@ export type Report =
   | { readonly kind: "loaded" }
   /** The module has made its file server, which now answers 9P. */
   | { readonly kind: "serving" }
+  | { readonly kind: "prepared" }
+  /** Its data is a piece of the state. `hasHandles`: open files have state, so the next version needs `adopt`. */
+  | { readonly kind: "saved"; readonly isLast: boolean; readonly hasHandles: boolean }
+  /** `save` failed. The server goes on. */
+  | { readonly kind: "unsaved"; readonly reason: string }
+  | { readonly kind: "adopted" }
   /** Loading failed, or the server threw outside a request. One line, with the place in the source. The process exits with 1. */
   | { readonly kind: "failed"; readonly reason: string };

@@ -4,4 +4,4 @@
  * @module
  */
 export { ControlChannel, DATA_BYTES_MAX, type Received } from "./channel.ts";
-export { FD, type Load, type Order, type Report } from "./messages.ts";
+export { FD, type Load, type Order, type Report, SAVED_BYTES_MAX } from "./messages.ts";

@@ -9,6 +9,7 @@ import { serve, type Served } from "./serve.ts";
 const channel = new ControlChannel<Order, Report>(new DescriptorStream(FD.control), (json) => json as Order);
 let loading: Promise<Loaded> | undefined;
 let served: Served | undefined;
+let handOver: typeof import("./hand_over.ts") | undefined;
 
 addEventListener("error", (event) => {
   event.preventDefault();
@@ -21,10 +22,10 @@ addEventListener("unhandledrejection", (event) => {
 
 void channel.send({ kind: "started" });
 // Orders are not awaited: a module that never finishes loading must not keep the process alive after the node has gone.
-for await (const { message } of channel.messages()) obey(message).catch(fail);
+for await (const { message, data } of channel.messages()) obey(message, data).catch(fail);
 Deno.exit(0);
 
-async function obey(order: Order): Promise<void> {
+async function obey(order: Order, data: Uint8Array): Promise<void> {
   switch (order.kind) {
     case "load":
       await (loading = loadModule(order));
@@ -33,9 +34,21 @@ async function obey(order: Order): Promise<void> {
       // A failure to load is reported once, by `load`.
       const loaded = await loading!.catch(() => undefined);
       if (loaded === undefined) return;
-      served = serve(loaded, await makeServer(loaded), new DescriptorStream(FD.served));
+      const server = await makeServer(loaded);
+      await handOver?.restore(loaded);
+      served = serve(loaded, server, new DescriptorStream(FD.served));
       return await channel.send({ kind: "serving" });
     }
+    case "prepare":
+      handOver = await import(import.meta.resolve("./hand_over.ts"));
+      return await channel.send({ kind: "prepared" });
+    case "save":
+      return await handOver!.save(served!, channel);
+    case "state":
+      return handOver!.receive(data);
+    case "adopt":
+      await handOver!.adopt(served!, data);
+      return await channel.send({ kind: "adopted" });
     case "stop":
       await served?.stop();
       return Deno.exit(0);

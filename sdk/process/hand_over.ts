@@ -1,0 +1,84 @@
+/** The process's part in a swap. It is loaded by the order `prepare`, before clients have to wait. */
+import { Buffer } from "node:buffer";
+import { deserialize, serialize } from "node:v8";
+import { NineError } from "../../os/mod.ts";
+import {
+  type ControlChannel,
+  DATA_BYTES_MAX,
+  type Order,
+  type Report,
+  SAVED_BYTES_MAX,
+} from "../control/mod.ts";
+import { describeFault, logFault } from "./fault.ts";
+import type { Loaded } from "./load_server.ts";
+import type { Served } from "./serve.ts";
+
+interface Saved {
+  readonly state: unknown;
+  /** The results of `saveHandle`, by fid. */
+  readonly handles: Map<number, unknown>;
+}
+
+const pieces: Uint8Array[] = [];
+let handles: Saved["handles"] = new Map();
+
+/** Sends the state of the module and of its open files. A fault here fails the swap, and the server goes on. */
+export async function save(served: Served, channel: ControlChannel<Order, Report>): Promise<void> {
+  let saved: Saved;
+  let bytes: Uint8Array;
+  try {
+    saved = { state: await served.module.save?.(), handles: savedHandles(served) };
+    bytes = saved.state === undefined && saved.handles.size === 0 ? new Uint8Array() : serialize(saved);
+    if (bytes.byteLength > SAVED_BYTES_MAX) {
+      throw new NineError(
+        "EFBIG",
+        `The state has ${bytes.byteLength} bytes, the limit is ${SAVED_BYTES_MAX}: keep it in the state folder`,
+      );
+    }
+  } catch (thrown) {
+    logFault(thrown, "save: ");
+    return await channel.send({ kind: "unsaved", reason: describeFault(thrown) });
+  }
+  for (let at = 0; at === 0 || at < bytes.byteLength; at += DATA_BYTES_MAX) {
+    const isLast = at + DATA_BYTES_MAX >= bytes.byteLength;
+    const piece = bytes.subarray(at, at + DATA_BYTES_MAX);
+    await channel.send({ kind: "saved", isLast, hasHandles: saved.handles.size > 0 }, piece);
+  }
+}
+
+function savedHandles({ engine: { server }, session }: Served): Saved["handles"] {
+  const all = new Map<number, unknown>();
+  for (const [number, { isOpen, node, handle }] of session.fids) {
+    const saved = isOpen ? server.saveHandle?.(node, handle) : undefined;
+    if (saved !== undefined) all.set(number, saved);
+  }
+  return all;
+}
+
+/** Takes a piece of the previous version's state. */
+export function receive(piece: Uint8Array): void {
+  pieces.push(piece);
+}
+
+/** Gives the module the state that has arrived, if any has. */
+export async function restore({ module }: Loaded): Promise<void> {
+  if (pieces.length === 0) return;
+  const saved: Saved = deserialize(Buffer.concat(pieces.splice(0)));
+  handles = saved.handles;
+  if (saved.state === undefined) return;
+  if (module.restore) await module.restore(saved.state as never);
+  else {console.error(
+      "The state that the previous version saved is dropped: this version exports no `restore`",
+    );}
+}
+
+/** Gives reopened files their state. `pairs` has each file's fid on the old connection and on this one: `(old[4] new[4])*`. */
+export async function adopt({ engine: { server }, session }: Served, pairs: Uint8Array): Promise<void> {
+  const view = new DataView(pairs.buffer, pairs.byteOffset, pairs.byteLength);
+  for (let at = 0; at < pairs.byteLength; at += 8) {
+    const saved = handles.get(view.getUint32(at, true));
+    const { node, handle } = session.fids.get(view.getUint32(at + 4, true))!;
+    if (saved !== undefined) await server.restoreHandle?.(node, handle, saved);
+  }
+  handles = new Map();
+}
