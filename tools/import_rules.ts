@@ -25,6 +25,7 @@ export const SIDE_DOORS: readonly string[] = [
   "node/home/folder.ts",
   "servers/computed/xattrs.ts",
   "servers/host/mounts/mount_table.ts",
+  "supervisor/confine/schema.ts",
 ];
 
 export const IMPORT_RULES: readonly ImportRule[] = [
@@ -48,6 +49,16 @@ export const IMPORT_RULES: readonly ImportRule[] = [
     part: "os",
     mayImport: [],
     reason: "a process sets itself up before anything else is loaded",
+  },
+  {
+    part: "supervisor/confine",
+    mayImport: [],
+    reason: "it confines a process, and knows nothing of its work",
+  },
+  {
+    part: "supervisor/pages",
+    mayImport: [],
+    reason: "a pool is memory and its owners; the messages that move pages are the protocol's",
   },
   {
     part: "supervisor",
@@ -351,14 +362,14 @@ export const IMPORT_RULES: readonly ImportRule[] = [
   },
   { part: "state/simulated", mayImport: ["**"], reason: "", pastDoors: true },
   {
-    part: "sdk",
-    mayImport: ["9p", "servers/ctl"],
-    reason: "every server's process loads the module lux9, so it stays small and imports no package",
+    part: "sdk/*",
+    mayImport: ["9p", "sdk", "sdk/control", "sdk/files", "supervisor/pages"],
+    reason: "a server's process knows the node only by its descriptors",
   },
   {
-    part: "sdk/*",
-    mayImport: ["9p", "sdk", "sdk/control", "supervisor/pages"],
-    reason: "a server's process knows the node only by its descriptors",
+    part: "sdk",
+    mayImport: ["9p", "servers/ctl", "sdk/files"],
+    reason: "every server's process loads the module lux9, so it stays small and imports no package",
   },
   { part: "servers/kv", mayImport: ["sdk"], reason: "it is written on the public interface alone" },
   { part: "servers/queue", mayImport: ["sdk"], reason: "it is written on the public interface alone" },
@@ -523,6 +534,7 @@ export const IMPORT_RULES: readonly ImportRule[] = [
     mayImport: [
       "9p",
       "supervisor",
+      "supervisor/*",
       "yaml",
       "policies",
       "policies/text",
@@ -552,6 +564,7 @@ export const IMPORT_RULES: readonly ImportRule[] = [
       "faces/client/*",
       "node",
       "node/*",
+      "sdk/*",
     ],
     reason: "a command speaks to a node or starts one; node/ wires the parts together",
   },
