@@ -22,6 +22,8 @@ export const SYMBOLS = {
   open: { parameters: ["buffer", "i32", "u32"], result: "i32" },
   /** `int openat(int dirfd, const char *pathname, int flags, ... mode_t mode);` */
   openat: { parameters: ["i32", "buffer", "i32", "u32"], result: "i32" },
+  /** `syscall(SYS_openat2, int dirfd, const char *pathname, struct open_how *how, size_t size);` */
+  openat2: { name: "syscall", parameters: ["i32", "i32", "buffer", "buffer", "usize"], result: "i32" },
   /** `int close(int fd);` */
   close: { parameters: ["i32"], result: "i32" },
   closeInThread: { name: "close", parameters: ["i32"], result: "i32", nonblocking: true },
@@ -164,8 +166,6 @@ export const SYMBOLS = {
   bind: { parameters: ["i32", "buffer", "u32"], result: "i32" },
   /** `int listen(int sockfd, int backlog);` */
   listen: { parameters: ["i32", "i32"], result: "i32" },
-  /** `int getsockopt(int sockfd, int level, int optname, void *optval, socklen_t *optlen);` */
-  getsockopt: { parameters: ["i32", "i32", "i32", "buffer", "buffer"], result: "i32" },
   /** `int getsockname(int sockfd, struct sockaddr *addr, socklen_t *addrlen);` */
   getsockname: { parameters: ["i32", "buffer", "buffer"], result: "i32" },
   /** `int getpeername(int sockfd, struct sockaddr *addr, socklen_t *addrlen);` */
