@@ -16,3 +16,5 @@ export {
   type Items,
 } from "./files/mod.ts";
 export type { Context, ServerModule } from "./server_module.ts";
+export { Database } from "./database.ts";
+export { numberOptions } from "./number_options.ts";

@@ -1,0 +1,26 @@
+/** The server `kv`: keys as files, with transactions, a log and rollback. docs/kv.md describes its files. */
+import { type Context, type FileServer, numberOptions } from "lux9";
+import { kvFiles } from "./files.ts";
+import { LIMITS } from "./limits.ts";
+import { type NewKey, OpenFiles } from "./open_files.ts";
+import { Store } from "./store.ts";
+
+let opens: OpenFiles;
+
+export default function kv({ stateFolder, owner, options }: Context): FileServer {
+  opens = new OpenFiles(new Store(stateFolder, numberOptions(options, LIMITS)));
+  return kvFiles(opens, owner) as FileServer;
+}
+
+/** All other state is on the disk, or belongs to an open file. */
+export function save(): NewKey[] {
+  return [...opens.newKeys];
+}
+
+export function restore(newKeys: NewKey[]): void {
+  for (const key of newKeys) opens.newKeys.add(key);
+}
+
+export function stop(): void {
+  opens.store[Symbol.dispose]();
+}

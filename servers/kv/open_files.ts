@@ -1,0 +1,175 @@
+import { canWrite, NineError, O } from "lux9";
+import type { Key } from "./history.ts";
+import { OPEN_BYTES_MAX, OPENS_MAX, VALUE_BYTES_MAX } from "./limits.ts";
+import { randomId, type Store } from "./store.ts";
+
+/** Names a key in the present store or in a transaction. */
+export interface KeyAddress {
+  readonly view: number;
+  readonly file: number;
+  name: string;
+}
+
+/** A key that was created, and whose first value is still being written. */
+export type NewKey = KeyAddress & Key;
+
+/** The contents of one open file. A swap carries them over. */
+export interface Contents {
+  bytes: Uint8Array;
+  /** After a failed write nothing is stored, since the value would have a gap. */
+  state: "stored" | "draft" | "failed";
+  /** With O_APPEND: the bytes from here on are added to the value that the key has by then. */
+  appendedAt: number | undefined;
+}
+
+export interface OpenFile {
+  /** Absent for a status file. */
+  readonly key: KeyAddress | undefined;
+  readonly flags: number;
+  contents: Contents;
+}
+
+const EMPTY = new Uint8Array();
+
+/** Each open file has its own copy of a value. Writes change the copy, which is stored whole at close or fsync. */
+export class OpenFiles {
+  readonly newKeys = new Set<NewKey>();
+  readonly #files = new Set<OpenFile>();
+
+  constructor(readonly store: Store) {}
+
+  find(view: number, name: string, user: string): Key | undefined {
+    return this.store.view(view, user).find("name", name) ??
+      [...this.newKeys].find((key) => key.view === view && key.name === name);
+  }
+
+  /** Follows a rename. A key that was replaced leads to its successor, so that it never seems to be missing. */
+  locate({ view, file, name }: KeyAddress, user: string): Key | undefined {
+    return this.store.view(view, user).find("file", file) ??
+      [...this.newKeys].find((key) => key.view === view && key.file === file) ?? this.find(view, name, user);
+  }
+
+  isNew(key: Key): key is NewKey {
+    return this.newKeys.has(key as NewKey);
+  }
+
+  hasDraft(view: number): boolean {
+    return [...this.#files].some(({ key, contents }) => key?.view === view && contents.state !== "stored");
+  }
+
+  /** The caller opens the key next. */
+  create(view: number, name: string, flags: number, user: string): KeyAddress {
+    const key = { view, name, file: randomId(), size: 0, timeMs: this.store.now() };
+    this.#checkRoom(1, 0);
+    if (canWrite(flags)) this.newKeys.add(key);
+    else this.store.view(view, user).update([{ ...key, value: EMPTY }], { user, action: "write" });
+    return key;
+  }
+
+  open(address: KeyAddress, flags: number, user: string): OpenFile {
+    const key = this.locate(address, user);
+    if (!key || this.isNew(key) && !canWrite(flags)) {
+      throw new NineError("ENOENT", `The key ${JSON.stringify(address.name)} has no value`);
+    }
+    const isCut = canWrite(flags) && (flags & O.TRUNC) !== 0;
+    const bytes = isCut || this.isNew(key) ? EMPTY : this.store.view(address.view, user).value(key.name);
+    const state = isCut || this.isNew(key) ? "draft" : "stored";
+    const appendedAt = flags & O.APPEND && !isCut ? bytes.length : undefined;
+    return this.#add({ key: address, flags, contents: { bytes, state, appendedAt } });
+  }
+
+  openText(text: string): OpenFile {
+    const contents = {
+      bytes: new TextEncoder().encode(text),
+      state: "stored",
+      appendedAt: undefined,
+    } as const;
+    return this.#add({ key: undefined, flags: O.RDONLY, contents });
+  }
+
+  write({ contents, flags }: OpenFile, offset: number, data: Uint8Array): void {
+    const at = flags & O.APPEND ? contents.bytes.length : offset;
+    this.#resize(contents, Math.max(contents.bytes.length, at + data.length));
+    contents.bytes.set(data, at);
+  }
+
+  truncate({ contents }: OpenFile, size: number): void {
+    this.#resize(contents, size);
+    contents.appendedAt = undefined;
+  }
+
+  /** Stores the draft. As on a disk, writes to a key that was removed meanwhile go nowhere. */
+  sync({ key: address, flags, contents }: OpenFile, user: string): void {
+    if (!address || contents.state === "stored") return;
+    if (contents.state === "failed") throw failed();
+    const key = this.locate(address, user);
+    if (key) {
+      const view = this.store.view(address.view, user);
+      const { bytes, appendedAt } = contents;
+      const isWhole = appendedAt === undefined || this.isNew(key);
+      const value = isWhole ? bytes : joined(view.value(key.name), bytes.subarray(appendedAt));
+      view.update([{ ...key, value }], { user, action: "write" });
+      this.newKeys.delete(key as NewKey);
+    }
+    contents.state = "stored";
+    if (flags & O.APPEND) contents.appendedAt = contents.bytes.length;
+  }
+
+  /** Discards the draft, if there still is one. */
+  close(file: OpenFile): void {
+    this.#files.delete(file);
+    const open = [...this.#files];
+    for (const key of this.newKeys) {
+      if (key.file === file.key?.file && !open.some((one) => one.key?.file === key.file)) {
+        this.newKeys.delete(key);
+      }
+    }
+  }
+
+  #add(file: OpenFile): OpenFile {
+    this.#checkRoom(1, file.contents.bytes.length);
+    this.#files.add(file);
+    return file;
+  }
+
+  #resize(contents: Contents, size: number): void {
+    if (contents.state === "failed") throw failed();
+    contents.state = "failed";
+    checkSize(size);
+    this.#checkRoom(0, size - contents.bytes.length);
+    if (size !== contents.bytes.length) contents.bytes = resized(contents.bytes, size);
+    contents.state = "draft";
+  }
+
+  #checkRoom(files: number, bytes: number): void {
+    for (const { contents } of this.#files) bytes += contents.bytes.length;
+    if (this.#files.size + files <= OPENS_MAX && bytes <= OPEN_BYTES_MAX) return;
+    throw new NineError(
+      "ENOBUFS",
+      `${this.#files.size + files} open files would hold ${bytes} bytes; ` +
+        `the limits are ${OPENS_MAX} and ${OPEN_BYTES_MAX}: close some`,
+    );
+  }
+}
+
+function joined(first: Uint8Array, second: Uint8Array): Uint8Array {
+  const both = resized(first, first.length + second.length);
+  both.set(second, first.length);
+  return both;
+}
+
+function resized(bytes: Uint8Array, size: number): Uint8Array {
+  checkSize(size);
+  const copy = new Uint8Array(size);
+  copy.set(bytes.subarray(0, size));
+  return copy;
+}
+
+function checkSize(size: number): void {
+  if (size <= VALUE_BYTES_MAX) return;
+  throw new NineError("EFBIG", `A value of ${size} bytes or more; the limit is ${VALUE_BYTES_MAX}`);
+}
+
+function failed(): NineError {
+  return new NineError("EIO", "A write to this open file has failed, so the key is unchanged: open it again");
+}

@@ -1,0 +1,132 @@
+import { Database, NineError } from "lux9";
+import { type Cause, History, HISTORY_SCHEMA, type Key, type Update } from "./history.ts";
+import { LIMITS, TRANSACTIONS_MAX, USER_TRANSACTIONS_MAX } from "./limits.ts";
+import { Transaction, type TransactionRow, TRANSACTIONS_SCHEMA } from "./transaction.ts";
+
+/** The keys as they are now, or as a transaction sees them. */
+export interface View {
+  find(by: "name" | "file", wanted: string | number): Key | undefined;
+  /** Of a key that exists. */
+  value(name: string): Uint8Array;
+  /** In the order of `file`; none at the end. */
+  list(afterFile: number, count: number): Key[];
+  update(updates: readonly Update[], cause: Cause): void;
+}
+
+/** The id of the present keys, where a transaction's may stand. */
+export const PRESENT = 0;
+
+/** The history and the open transactions, on disk. Each change is atomic, and synced before it returns. */
+export class Store implements Disposable {
+  readonly history: History;
+  readonly #db: Database;
+  readonly #present: View = {
+    find: (by, wanted) => this.history.find(this.history.head().id, by, wanted),
+    value: (name) => this.history.value(this.history.head().id, name),
+    list: (afterFile, count) => this.history.list(this.history.head().id, afterFile, count),
+    update: (updates, cause) => this.#db.transaction(() => this.#commit(updates, cause)),
+  };
+
+  constructor(folder: string, readonly limits = LIMITS, readonly now = Date.now) {
+    this.#db = new Database(`${folder}/kv.db`, [HISTORY_SCHEMA + TRANSACTIONS_SCHEMA]);
+    this.history = new History(this.#db, limits);
+  }
+
+  view(id: number, user: string): View {
+    return id === PRESENT ? this.#present : this.transaction(id, user);
+  }
+
+  /** The only way to a transaction, so that no user reaches another's. */
+  transaction(id: number, user: string): Transaction {
+    const sql = "SELECT * FROM transactions WHERE id = ? AND usedMs > ?";
+    const row = this.#db.get<TransactionRow>(sql, id, this.#expiredMs);
+    if (!row) throw new NineError("ENOENT", "The transaction has ended: begin another");
+    if (row.user !== user) throw new NineError("EACCES", `The transaction ${row.name} is another user's`);
+    return new Transaction(this.history, row, this.now);
+  }
+
+  transactions(): TransactionRow[] {
+    return this.#db.all("SELECT * FROM transactions WHERE usedMs > ? ORDER BY id", this.#expiredMs);
+  }
+
+  begin(name: string, user: string): TransactionRow {
+    const open = this.transactions();
+    if (open.some((one) => one.name === name)) {
+      throw new NineError("EEXIST", `There is a transaction ${name} already: choose another name`);
+    }
+    if (
+      open.length >= TRANSACTIONS_MAX ||
+      open.filter((one) => one.user === user).length >= USER_TRANSACTIONS_MAX
+    ) {
+      const limits = `${USER_TRANSACTIONS_MAX} for a user and ${TRANSACTIONS_MAX} in all`;
+      throw new NineError(
+        "EDQUOT",
+        `Too many transactions are open; the limit is ${limits}: commit or abort one`,
+      );
+    }
+    const row = {
+      id: randomId(),
+      name,
+      user,
+      base: this.history.head().id,
+      usedMs: this.now(),
+      hasListed: 0,
+    };
+    this.#db.transaction(() => {
+      this.#expire();
+      this.#db.run("INSERT INTO transactions VALUES (?, ?, ?, ?, ?, ?)", ...Object.values(row));
+    });
+    return row;
+  }
+
+  /** Ends the transaction, also where it has a conflict. After any other error it stays open. */
+  commit(transaction: Transaction): void {
+    const { id, name, user, base } = transaction.row;
+    const updates = transaction.updates();
+    const conflict = updates.length > 0 ? transaction.conflict() : undefined;
+    this.#db.transaction(() => {
+      this.#db.run("DELETE FROM transactions WHERE id = ?", id);
+      if (updates.length > 0 && conflict === undefined) {
+        this.#commit(updates, { user, action: "commit", transaction: name });
+      }
+    });
+    if (conflict === undefined) return;
+    throw new NineError(
+      "EBUSY",
+      `${JSON.stringify(conflict)} has changed since commit ${base}, so ${name} was aborted: begin it again`,
+    );
+  }
+
+  abort({ row }: Transaction): void {
+    this.#db.transaction(() => this.#db.run("DELETE FROM transactions WHERE id = ?", row.id));
+  }
+
+  /** A new commit, so that it can be undone too. */
+  rollback(target: number, user: string): void {
+    this.#db.transaction(() => this.#commit(this.history.undo(target), { user, action: "rollback", target }));
+  }
+
+  [Symbol.dispose](): void {
+    this.#db[Symbol.dispose]();
+  }
+
+  #commit(updates: Iterable<Update>, cause: Cause): void {
+    this.history.commit(updates, cause, this.now());
+    this.#expire();
+    this.history.prune(Math.min(...this.transactions().map(({ base }) => base)));
+    this.#db.run("DELETE FROM transactions WHERE base < ?", this.history.oldest());
+  }
+
+  #expire(): void {
+    this.#db.run("DELETE FROM transactions WHERE usedMs <= ?", this.#expiredMs);
+  }
+
+  get #expiredMs(): number {
+    return this.now() - this.limits.idleSec * 1000;
+  }
+}
+
+/** For a transaction or a new key. It needs no counter on disk, and the sum of two is as unlikely to repeat. */
+export function randomId(): number {
+  return 2 ** 16 + Math.floor(Math.random() * 2 ** 50);
+}
