@@ -4,7 +4,7 @@
  * @module
  */
 export * from "../9p/mod.ts";
-export { quoteWord, splitWords } from "../servers/ctl/mod.ts";
+export { quoteWord, splitWords } from "../lib/words.ts";
 export { connect } from "./connect.ts";
 export {
   type Contents,
