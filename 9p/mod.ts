@@ -58,6 +58,7 @@ export type {
   Timestamp,
   User,
 } from "./server/file_server.ts";
+export type { ForwardingCall } from "./server/forwarding.ts";
 export type { Lent } from "./server/lent.ts";
 export { plainAttr, plainStatfs, primaryGroup } from "./server/file_server.ts";
 export { then } from "./then.ts";

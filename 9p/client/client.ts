@@ -1,9 +1,10 @@
 import { Errno, NineError, withoutStack } from "../../os/mod.ts";
 import { escapeJson } from "../../lib/escape.ts";
+import { PAGE_BYTES, type Pages } from "../../lib/page.ts";
 import { errnoOfPhrase, phraseOf } from "../phrases.ts";
 import { Principals } from "../principal.ts";
 import type { Duplex } from "../server/connection.ts";
-import { type Codec, codecOf, IOHDRSZ, NOTAG, typeName } from "../wire/codec.ts";
+import { type Codec, codecOf, IOHDRSZ, NOTAG, PAGED_VERSION, typeName } from "../wire/codec.ts";
 import { type Dialect, DIALECTS } from "../wire/field.ts";
 import {
   type Body,
@@ -50,6 +51,9 @@ const FIDS = ["fid", "newfid", "dfid", "dirfd", "olddirfid", "newdirfid"];
 
 const REPLY_NAMES = new Map(Object.keys(MESSAGES).map((name) => [name, `R${name.slice(1)}` as RName]));
 
+/** To its caller, a request by a page is a read or a write. */
+const UNPAGED: Partial<Record<MessageName, MessageName>> = { Rpread: "Rread", Rpwrite: "Rwrite" };
+
 /** The types of Rerror and Rlerror, which every dialect understands as no. */
 const ERROR_TYPES: readonly number[] = [MESSAGES.Rerror.type, MESSAGES.Rlerror.type];
 
@@ -64,6 +68,8 @@ export class Client implements AsyncDisposable {
   readonly guessesBytes: boolean;
   /** Counts replies, other than to reads and clunks, that came after the reply to a later request. */
   overtaken = 0;
+  /** The memory that is shared with the server, once that has agreed to use it. */
+  pages: Pages | undefined;
   #lastSent = 0;
   /** Each error has its count as `replyNumber`, by which a Lux9 node finds its reason. */
   #errorReplies = 0;
@@ -81,7 +87,7 @@ export class Client implements AsyncDisposable {
   readonly #ended = Promise.withResolvers<NineError>();
 
   private constructor(duplex: Duplex, options: ClientOptions) {
-    this.#msize = options.msize ?? MSIZE_DEFAULT;
+    this.#msize = options.msize ?? (duplex.pages ? PAGE_BYTES + IOHDRSZ : MSIZE_DEFAULT);
     this.#flushMs = options.flushMs;
     this.principals = options.principals ?? new Principals();
     const sink: FrameSink = {
@@ -181,7 +187,7 @@ export class Client implements AsyncDisposable {
    */
   recall(replies: ReadonlySet<MessageName>): void {
     for (const [tag, { expected }] of this.#requests.all()) {
-      if (replies.has(expected)) this.#flush(tag, RECALLED);
+      if (replies.has(UNPAGED[expected] ?? expected)) this.#flush(tag, RECALLED);
     }
   }
 
@@ -275,6 +281,11 @@ export class Client implements AsyncDisposable {
     return this.#patiently(done, signal, this.#flushMs);
   }
 
+  /** Resolves when the server is done with the page, if an abandoned request has it. */
+  owedPage(number: number): Promise<void> | undefined {
+    return [...this.#owed].find(({ page }) => page === number)?.promise;
+  }
+
   async #clunk(fid: number): Promise<void> {
     try {
       const before = [...this.#owed].filter(({ fids }) => fids.includes(fid));
@@ -336,7 +347,8 @@ export class Client implements AsyncDisposable {
   #giveUp(waiting: Waiting, ms: number): void {
     if (waiting.answered) return;
     waiting.unlisten();
-    waiting.owed = { fids: fidsOf(waiting.body!), ...Promise.withResolvers<void>() };
+    const { page } = waiting.body as { page?: number };
+    waiting.owed = { fids: fidsOf(waiting.body!), page, ...Promise.withResolvers<void>() };
     waiting.body = undefined;
     this.#owed.add(waiting.owed);
     waiting.fail(unknownEnd(`T${waiting.expected.slice(1)}`, ms));
@@ -416,7 +428,9 @@ export class Client implements AsyncDisposable {
   /** version(5): asks for one dialect after the other until the server agrees. */
   async #negotiate(dialects: readonly Dialect[]): Promise<void> {
     const asked = Math.max(this.#msize, MSIZE_SMALLEST);
-    for (const version of dialects) {
+    const { pages } = this.#frames.duplex;
+    for (const dialect of dialects) {
+      const version = pages && dialect === "9P2000.L" ? PAGED_VERSION : dialect;
       if (this.end) throw this.end;
       const negotiation: Negotiation = Promise.withResolvers();
       this.#negotiation = negotiation;
@@ -425,13 +439,14 @@ export class Client implements AsyncDisposable {
       const reply = await negotiation.promise;
       this.#negotiation = undefined;
       // The answer may be a lower version than was asked for, but only one that the caller can do with.
-      const agreed = dialects.find((dialect) => dialect === reply?.version);
+      const agreed = version === reply?.version ? version : dialects.find((one) => one === reply?.version);
       if (!reply || !agreed) continue;
       if (reply.msize > asked || reply.msize < MSIZE_SMALLEST) {
         throw new NineError("EPROTO", `The server answered msize ${reply.msize} to ${asked}`);
       }
       this.#msize = this.#frames.msize = reply.msize;
       this.#codec = codecOf(agreed);
+      if (agreed === PAGED_VERSION) this.pages = pages;
       return;
     }
     throw new NineError("EPROTO", `The server speaks none of ${dialects.join(", ")}`);

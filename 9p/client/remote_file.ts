@@ -2,12 +2,14 @@ import { type Identity, IDENTITY_XATTR, parseIdentity } from "../identity.ts";
 import { Errno, errnoOf, NineError } from "../../os/mod.ts";
 import { O, type Qid, Qt } from "../qid.ts";
 import type { Change, LockRequest, StatFs } from "../server/file_server.ts";
+import type { Forwarding } from "../server/forwarding.ts";
 import type { RemoteAttr } from "./attr.ts";
 import type { Client } from "./client.ts";
 import { isLost } from "./connection_lost.ts";
 import type { NewFile, Opened, RemoteEntry } from "./dialects/verbs.ts";
 import { verbsOf } from "./dialects/verbs_of.ts";
 import { list } from "./listing.ts";
+import { pageFor, readBytesPaged, readPaged, writePaged } from "./paged.ts";
 import { walk } from "./walk.ts";
 import { getxattr, listxattr, setxattr } from "./xattr.ts";
 
@@ -173,15 +175,24 @@ export class RemoteFile implements AsyncDisposable {
   /** One request: up to `into.length` and `iounit` bytes at `offset`. The number read; 0 at the end. */
   read(offset: number, into: Uint8Array, signal?: AbortSignal): Promise<number> {
     const count = Math.min(into.byteLength, this.iounit);
+    const page = pageFor(this, "read", count);
+    if (page) return readPaged(this, page, offset, into.subarray(0, count), signal);
     return this.client.call("Tread", { fid: this.fid, offset, count }, ({ data }) => {
       if (data.byteLength > count) throw tooMuch("read", data.byteLength, count);
       into.set(data);
       return data.byteLength;
     }, signal);
   }
-  /** The same into a new array of just the bytes that there were. */
-  readBytes(offset: number, most: number, signal?: AbortSignal): Promise<Uint8Array> {
+  /** The same into a new array of just the bytes that there were, or as a view of a page that `forwarding` keeps. */
+  readBytes(
+    offset: number,
+    most: number,
+    signal?: AbortSignal,
+    forwarding?: Forwarding,
+  ): Promise<Uint8Array> {
     const count = Math.min(most, this.iounit);
+    const page = pageFor(this, "read", count);
+    if (page) return readBytesPaged(this, page, { offset, count }, signal, forwarding);
     return this.client.call("Tread", { fid: this.fid, offset, count }, ({ data }) => {
       if (data.byteLength > count) throw tooMuch("read", data.byteLength, count);
       return data.slice();
@@ -193,7 +204,10 @@ export class RemoteFile implements AsyncDisposable {
    */
   async write(offset: number, data: Uint8Array, signal?: AbortSignal): Promise<number> {
     const part = data.byteLength > this.iounit ? data.subarray(0, this.iounit) : data;
-    const { count } = await this.client.rpc("Twrite", { fid: this.fid, offset, data: part }, signal);
+    const page = pageFor(this, "write", part.byteLength);
+    const { count } = page
+      ? await writePaged(this, page, offset, part, signal)
+      : await this.client.rpc("Twrite", { fid: this.fid, offset, data: part }, signal);
     if (count > part.byteLength) throw tooMuch("write", count, part.byteLength);
     if (count === 0 && part.byteLength > 0) {
       throw new NineError("EIO", `The server wrote nothing of ${part.byteLength} bytes and gave no reason`);

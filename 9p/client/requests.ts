@@ -29,6 +29,8 @@ export interface Waiting {
 export interface Owed extends PromiseWithResolvers<void> {
   /** The fids that the request is about. */
   readonly fids: readonly number[];
+  /** The page that went with it. */
+  readonly page: number | undefined;
 }
 
 /** Requests have the tags below this, and the Tflush for tag t has the tag FLUSH_TAG + t, so that it always finds one. */

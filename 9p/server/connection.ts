@@ -2,6 +2,7 @@ import { HEADER_BYTES } from "../wire/codec.ts";
 import { NineError } from "../../os/mod.ts";
 import { MESSAGES } from "../wire/messages.ts";
 import { ioBuffer } from "../../lib/io_buffer.ts";
+import type { Pages } from "../../lib/page.ts";
 import { Reader } from "../wire/reader.ts";
 import { release } from "../wire/release.ts";
 import { Ahead } from "./ahead.ts";
@@ -20,6 +21,8 @@ export interface Duplex {
   readonly canGather?: boolean;
   /** Sends what the kernel takes at once and returns how much that was; the rest is for `write`. */
   gather?(replies: Gathered): number;
+  /** Memory that both ends share. Where both have it, large reads and writes go through it. */
+  readonly pages?: Pages | undefined;
   close(): void;
 }
 
@@ -219,8 +222,12 @@ export class Connection implements Outlet {
     return held;
   }
 
+  get pages(): Pages | undefined {
+    return this.duplex.pages;
+  }
+
   get canLend(): boolean {
-    return this.#handling && !this.#writing && this.duplex.canGather === true;
+    return this.#handling && !this.#writing && this.duplex.canGather === true && !this.out.hasPages;
   }
 
   kick(): void {
@@ -264,11 +271,12 @@ export class Connection implements Outlet {
       this.#outTaken = 0;
       this.out = this.#spare;
       try {
-        let bytes = full.written();
-        while (bytes.byteLength > 0) {
-          const count = await this.duplex.write(bytes);
-          this.#movedAt = performance.now();
-          bytes = bytes.subarray(count);
+        for (let bytes of full.hasPages ? full.parts() : [full.written()]) {
+          while (bytes.byteLength > 0) {
+            const count = await this.duplex.write(bytes);
+            this.#movedAt = performance.now();
+            bytes = bytes.subarray(count);
+          }
         }
       } catch {
         // The client has gone; the reading side finds out too.

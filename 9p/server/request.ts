@@ -1,6 +1,7 @@
 import type { Body, RName } from "../wire/messages.ts";
-import type { Call, FileServer, User } from "./file_server.ts";
+import type { FileServer, User } from "./file_server.ts";
 import type { Fid } from "./fid.ts";
+import type { Forwarding, ForwardingCall } from "./forwarding.ts";
 import type { Session } from "./session.ts";
 
 const NOBODY: User = { name: "none", groups: new Set(), standing: "none" };
@@ -9,12 +10,15 @@ const NOBODY: User = { name: "none", groups: new Set(), standing: "none" };
  * One request of a client, from its arrival to its reply. It is also the Call that servers see. Most are answered before
  * the next one is looked at and are never registered anywhere.
  */
-export class Request implements Call {
+export class Request implements ForwardingCall {
   user: User = NOBODY;
   /** Set when no reply may go out any more: it has had one, it was flushed, or its session has ended. */
   dropped = false;
   /** Set when its client has sent a Tflush for it. */
   flushed = false;
+  forwarding: Forwarding | undefined;
+  /** Called once, before its reply is written or when it ends without one. */
+  beforeEnd: (() => void) | undefined;
   #aborter: AbortController | undefined;
   #aborted = false;
   #onDone: (() => void)[] | undefined;
@@ -50,6 +54,7 @@ export class Request implements Call {
   }
 
   reply<K extends RName>(name: K, body: Body<K>): void {
+    if (this.beforeEnd) this.#end();
     if (this.dropped) return;
     this.session.send(name, this.tag, body);
     this.dropped = true;
@@ -60,7 +65,14 @@ export class Request implements Call {
     (this.#onDone ??= []).push(callback);
   }
 
+  #end(): void {
+    const callback = this.beforeEnd!;
+    this.beforeEnd = undefined;
+    callback();
+  }
+
   done(): void {
+    if (this.beforeEnd) this.#end();
     const callbacks = this.#onDone;
     this.#onDone = undefined;
     if (callbacks) { for (const callback of callbacks) callback(); }

@@ -1,5 +1,6 @@
 import { type Codec, codecOf, typeName } from "../wire/codec.ts";
 import { Errno, errnoOf, NineError, reasonOf } from "../../os/mod.ts";
+import type { Pages } from "../../lib/page.ts";
 import { phraseOf } from "../phrases.ts";
 import type { Dialect } from "../wire/field.ts";
 import type { Body, RName } from "../wire/messages.ts";
@@ -15,6 +16,8 @@ import { Request } from "./request.ts";
 /** Where a session's replies go: the buffer that leaves in one write, and a word that something is in it. */
 export interface Outlet {
   readonly out: Replies;
+  /** The memory that is shared with the client, if any is. */
+  readonly pages?: Pages | undefined;
   /** Whether the data of a reply may be lent now. */
   readonly canLend: boolean;
   /** Something was written outside the handling of what was received. */
@@ -30,6 +33,7 @@ export interface Outlet {
 /** Requests without side effects: when one is flushed, the session does not wait for it to end. */
 const HARMLESS = new Set([
   "Tread",
+  "Tpread",
   "Tstat",
   "Tgetattr",
   "Treaddir",

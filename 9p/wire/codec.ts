@@ -1,6 +1,14 @@
 import type { Dialect, DialectField, Field, Random } from "./field.ts";
 import { NineError } from "../../os/mod.ts";
-import { type Body, type Message, type MessageName, MESSAGES, NAME_BY_TYPE, stat } from "./messages.ts";
+import {
+  type Body,
+  type Message,
+  type MessageName,
+  MESSAGES,
+  NAME_BY_TYPE,
+  PAGED,
+  stat,
+} from "./messages.ts";
 import type { Reader } from "./reader.ts";
 import { statField } from "./stat.ts";
 import type { Writer } from "./writer.ts";
@@ -12,6 +20,8 @@ export const NOTAG = 0xffff;
 export const NOFID = 0xffffffff;
 /** fcall(3): room for the header of a Twrite or Rread within msize. */
 export const IOHDRSZ = 24;
+/** 9P2000.L with the messages of page exchange. A server without pages answers it with 9P2000.L. */
+export const PAGED_VERSION = "9P2000.L.pages";
 
 /** All messages of one dialect. */
 export interface Codec {
@@ -31,12 +41,14 @@ export interface Codec {
   readonly names: readonly MessageName[];
 }
 
-const codecs = new Map<Dialect, Codec>();
+const codecs = new Map<string, Codec>();
 
 /** The codec of a dialect, made once. */
-export function codecOf(dialect: Dialect): Codec {
-  let codec = codecs.get(dialect);
-  if (!codec) codecs.set(dialect, codec = compile(dialect));
+export function codecOf(version: Dialect | typeof PAGED_VERSION): Codec {
+  let codec = codecs.get(version);
+  if (!codec) {
+    codecs.set(version, codec = version === PAGED_VERSION ? compile("9P2000.L", true) : compile(version));
+  }
   return codec;
 }
 
@@ -44,9 +56,9 @@ type Decode = (tag: number, from: Reader) => Message;
 type Encode = (to: Writer, tag: number, body: unknown) => void;
 type AnyField = Field<unknown>;
 
-function compile(dialect: Dialect): Codec {
+function compile(dialect: Dialect, isPaged = false): Codec {
   const names = (Object.keys(MESSAGES) as MessageName[]).filter((name) =>
-    MESSAGES[name].dialects.includes(dialect)
+    MESSAGES[name].dialects.includes(dialect) || isPaged && MESSAGES[name].dialects === PAGED
   );
   const decoders: (Decode | undefined)[] = Array.from({ length: 256 }, () => undefined);
   const encoders = {} as Record<MessageName, Encode>;

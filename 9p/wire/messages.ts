@@ -32,6 +32,8 @@ const CLASSIC: readonly Dialect[] = ["9P2000", "9P2000.u"];
 const UNIX: readonly Dialect[] = ["9P2000.u"];
 const NUMERIC: readonly Dialect[] = ["9P2000.u", "9P2000.L"];
 const LINUX: readonly Dialect[] = ["9P2000.L"];
+/** In no dialect: only a node and its own server's process, which share pages, agree on these (`PAGED_VERSION`). */
+export const PAGED: readonly Dialect[] = [];
 
 /** Stands for the stat of whichever dialect the row is compiled for. */
 export const stat: Field<Stat> = { ...statField("9P2000.u") };
@@ -243,6 +245,15 @@ export const MESSAGES = {
   Tunlinkat: row(76, LINUX, { dirfd: u32, name: string, flags: bits32 }),
   // size[4] Runlinkat tag[2]
   Runlinkat: row(77, LINUX, {}),
+
+  // size[4] Tpread tag[2] fid[4] offset[8] count[4] page[4]
+  Tpread: row(180, PAGED, { fid: u32, offset: u64, count: u32, page: u32 }),
+  // size[4] Rpread tag[2] count[4]
+  Rpread: row(181, PAGED, { count: u32 }),
+  // size[4] Tpwrite tag[2] fid[4] offset[8] count[4] page[4]
+  Tpwrite: row(182, PAGED, { fid: u32, offset: u64, count: u32, page: u32 }),
+  // size[4] Rpwrite tag[2] count[4]
+  Rpwrite: row(183, PAGED, { count: u32 }),
 } as const;
 
 type Messages = typeof MESSAGES;

@@ -44,6 +44,23 @@ function bind<N extends Name>(name: N): Symbols[N] {
   return (Deno.dlopen("libc.so.6", { [name]: SYMBOLS[name] }).symbols as unknown as Symbols)[name];
 }
 
+/**
+ * Binds functions for `use` alone. Those of `c` stay callable when the permission for FFI is revoked; these do not. Undefined where
+ * FFI is not allowed.
+ */
+export function withLibc<N extends Name, T>(
+  names: readonly N[],
+  use: (c: Pick<Symbols, N>) => T,
+): T | undefined {
+  if (Deno.permissions.querySync({ name: "ffi" }).state !== "granted") return undefined;
+  const library = Deno.dlopen("libc.so.6", Object.fromEntries(names.map((name) => [name, SYMBOLS[name]])));
+  try {
+    return use(library.symbols as unknown as Symbols);
+  } finally {
+    library.close();
+  }
+}
+
 let isAvailable: boolean | undefined;
 
 /** Whether `c` works: on Linux with glibc, where FFI is allowed. Never prompts for a permission. */

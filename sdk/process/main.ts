@@ -1,12 +1,15 @@
 /** The entry point of a TypeScript server's process. It loads the runtime, and then obeys the node's orders. */
 import "../mod.ts";
 import { DescriptorStream } from "../../lib/descriptor_stream.ts";
+import { mapPages } from "../../supervisor/pages/mod.ts";
 import { ControlChannel, FD, type Order, type Report } from "../control/mod.ts";
 import { describeFault, logFault } from "./fault.ts";
 import { type Loaded, loadModule, makeServer } from "./load_server.ts";
 import { serve, type Served } from "./serve.ts";
 
 const channel = new ControlChannel<Order, Report>(new DescriptorStream(FD.control), (json) => json as Order);
+// Before the module is loaded, which ends the permission for FFI.
+const pages = mapPages(FD.pages);
 let loading: Promise<Loaded> | undefined;
 let served: Served | undefined;
 let handOver: typeof import("./hand_over.ts") | undefined;
@@ -36,7 +39,7 @@ async function obey(order: Order, data: Uint8Array): Promise<void> {
       if (loaded === undefined) return;
       const server = await makeServer(loaded);
       await handOver?.restore(loaded);
-      served = serve(loaded, server, new DescriptorStream(FD.served));
+      served = serve(loaded, server, Object.assign(new DescriptorStream(FD.served), { pages }));
       return await channel.send({ kind: "serving" });
     }
     case "prepare":

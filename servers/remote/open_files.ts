@@ -5,6 +5,7 @@ import {
   Errno,
   errnoOf,
   type FileLocks,
+  type ForwardingCall,
   type LockRequest,
   NineError,
   O,
@@ -65,12 +66,13 @@ export class OpenFiles {
     handle: Handle,
     offset: number,
     into: Uint8Array,
-    { signal, keepsData }: CachingCall,
+    { signal, keepsData, forwarding }: CachingCall & ForwardingCall,
   ): Promise<Uint8Array> {
     const most = into.byteLength;
     const read = keepsData
       ? async (file: RemoteFile) => into.subarray(0, await file.read(offset, into, signal))
-      : (file: RemoteFile) => file.readBytes(offset, most, signal);
+      : (file: RemoteFile) =>
+        file.readBytes(offset, most, signal, forwarding?.into === into ? forwarding : undefined);
     return this.use(handle, signal, read, inPlace(handle));
   }
 

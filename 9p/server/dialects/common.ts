@@ -1,7 +1,7 @@
 /** The requests that all dialects share. */
 import { O, type Qid, Qt } from "../../qid.ts";
 import { Errno, NineError } from "../../../os/mod.ts";
-import { codecOf, IOHDRSZ, NOFID } from "../../wire/codec.ts";
+import { codecOf, IOHDRSZ, NOFID, PAGED_VERSION } from "../../wire/codec.ts";
 import { type Dialect, DIALECTS } from "../../wire/field.ts";
 import { type Body, type Message, MESSAGES } from "../../wire/messages.ts";
 import { readDirectory } from "./classic_directory.ts";
@@ -9,6 +9,7 @@ import { type Engine, MSIZE_MIN } from "../engine.ts";
 import type { Fid } from "../fid.ts";
 import { isDirectory, listing, type OpenUse } from "../fid.ts";
 import { type Call, type Later, then } from "../file_server.ts";
+import { Forwarding } from "../forwarding.ts";
 import type { Handlers } from "./handlers.ts";
 import { checkName } from "./names.ts";
 import type { Request } from "../request.ts";
@@ -46,8 +47,9 @@ export const common: Handlers<
     session.reset();
     session.msize = Math.min(msize, session.engine.msizeMax);
     session.dialect = dialectFor(version);
-    session.codec = codecOf(session.dialect ?? "9P2000");
-    request.reply("Rversion", { msize: session.msize, version: session.dialect ?? "unknown" });
+    const agreed = version === PAGED_VERSION && session.outlet.pages ? version : session.dialect;
+    session.codec = codecOf(agreed ?? "9P2000");
+    request.reply("Rversion", { msize: session.msize, version: agreed ?? "unknown" });
   },
 
   // ENOENT: diod's clients take no other errno for "none is needed".
@@ -126,6 +128,7 @@ export const common: Handlers<
       }
       out.u32(0);
       const into = out.reserve(room);
+      if (room >= LENT_BYTES_MIN) request.forwarding = new Forwarding(into);
       const now = session.server.read(fid.node, handle, offset, into, request);
       if (typeof now === "number") {
         out.patch32(start + 7, now);
@@ -137,7 +140,8 @@ export const common: Handlers<
       out.cancel(start);
       const held = outlet.holdRoom();
       const read = now.finally(() => session.engine.budget.give(held));
-      return session.during(fid, request, read.then((data) => replyLater(session, fid, data, request)));
+      const replied = read.then((data) => replyLater(session, fid, data, request));
+      return session.during(fid, request, request.forwarding?.until(replied) ?? replied);
     } catch (thrown) {
       out.cancel(start);
       outlet.roomUsed(0);
@@ -148,23 +152,7 @@ export const common: Handlers<
   Twrite(session, { fid: number, offset, data }, request) {
     const fid = session.fid(number, request);
     if (fid.use.kind === "xattr-write") return writeXattr(fid.use, offset, data, request);
-    const { handle, flags } = fid.asFile().opened("write");
-    if (!session.server.write) throw new NineError("EROFS", "The file server cannot write files");
-    if (!(flags & O.APPEND) && offset + data.byteLength > Number.MAX_SAFE_INTEGER) {
-      throw new NineError(
-        "EFBIG",
-        `A write of ${data.byteLength} bytes at offset ${offset} ends beyond 2^53`,
-      );
-    }
-    const bytes = data.byteLength;
-    if (session.writingBytes > 0 && session.engine.writingBytes + bytes > WRITING_BYTES_MAX) {
-      throw new NineError(
-        "ENOBUFS",
-        `${session.engine.writingBytes} bytes wait to be written; the limit is ${WRITING_BYTES_MAX}`,
-      );
-    }
-    const now = session.server.write(fid.node, handle, offset, data, request);
-    const later = now instanceof Promise ? writeLater(session, now, bytes) : now;
+    const later = writeFile(session, fid, offset, data, request);
     return session.during(fid, request, then(later, (count) => request.reply("Rwrite", { count })));
   },
 
@@ -280,12 +268,46 @@ function replyLater(session: Session, fid: Fid, data: Uint8Array, request: Reque
       `No room for ${data.byteLength} bytes that were read: too many replies wait`,
     );
   }
-  request.reply("Rread", { data: data.subarray(0, room) });
+  const sent = data.subarray(0, room);
+  const { out } = session.outlet;
+  const page = out.wantsPage(sent.byteLength) ? request.forwarding?.pageOf(data) : undefined;
+  if (!page) return request.reply("Rread", { data: sent });
+  const start = out.begin(MESSAGES.Rread.type, request.tag);
+  out.u32(sent.byteLength);
+  out.endInPage(start, page, sent);
+  request.dropped = true;
 }
 
 /** Rule R20: a file that is generated on reading has version 0. */
 function isStream(qid: Qid): boolean {
   return qid.version === 0;
+}
+
+/** Writes to the fid's open file; the reply is the caller's. */
+export function writeFile(
+  session: Session,
+  fid: Fid,
+  offset: number,
+  data: Uint8Array,
+  request: Request,
+): Later<number> {
+  const { handle, flags } = fid.asFile().opened("write");
+  if (!session.server.write) throw new NineError("EROFS", "The file server cannot write files");
+  if (!(flags & O.APPEND) && offset + data.byteLength > Number.MAX_SAFE_INTEGER) {
+    throw new NineError(
+      "EFBIG",
+      `A write of ${data.byteLength} bytes at offset ${offset} ends beyond 2^53`,
+    );
+  }
+  const bytes = data.byteLength;
+  if (session.writingBytes > 0 && session.engine.writingBytes + bytes > WRITING_BYTES_MAX) {
+    throw new NineError(
+      "ENOBUFS",
+      `${session.engine.writingBytes} bytes wait to be written; the limit is ${WRITING_BYTES_MAX}`,
+    );
+  }
+  const now = session.server.write(fid.node, handle, offset, data, request);
+  return now instanceof Promise ? writeLater(session, now, bytes) : now;
 }
 
 /** An asynchronous write, whose bytes the server keeps until it ends. */

@@ -1,10 +1,11 @@
 import type { Dialect } from "../../wire/field.ts";
-import { type Message, type MessageName, MESSAGES, type TName } from "../../wire/messages.ts";
+import { type Message, type MessageName, MESSAGES, PAGED, type TName } from "../../wire/messages.ts";
 import { classic } from "./classic.ts";
 import { common } from "./common.ts";
 import type { Later } from "../file_server.ts";
 import { linux } from "./linux.ts";
 import { linuxLocks } from "./linux_locks.ts";
+import { paged } from "./paged.ts";
 import type { Request } from "../request.ts";
 import type { Session } from "../session.ts";
 
@@ -30,10 +31,10 @@ export function handlersOf(dialect: Dialect): ByType {
 }
 
 function byType(dialect: Dialect): ByType {
-  const handlers: Record<string, unknown> = { ...common, ...classic, ...linux, ...linuxLocks };
+  const handlers: Record<string, unknown> = { ...common, ...classic, ...linux, ...linuxLocks, ...paged };
   const table: (Handler<never> | undefined)[] = Array.from({ length: 256 }, () => undefined);
   for (const [name, { type, dialects }] of Object.entries(MESSAGES)) {
-    if (name.startsWith("T") && (dialects as readonly Dialect[]).includes(dialect)) {
+    if (name.startsWith("T") && (dialects === PAGED || dialects.includes(dialect))) {
       table[type] = handlers[name] as Handler<never>;
     }
   }

@@ -1,0 +1,42 @@
+import { give, type Page } from "../../lib/page.ts";
+import type { Call } from "./file_server.ts";
+
+/** The call of a read whose bytes go to a client as they are. */
+export interface ForwardingCall extends Call {
+  readonly forwarding?: Forwarding | undefined;
+}
+
+/**
+ * Lets a read that ends later answer with a view of a page instead of bytes of its own, so that the reply is sent from the page.
+ * It holds for the read into `into` alone: a file server may read other files for the same call, and keep their bytes.
+ */
+export class Forwarding {
+  #page: Page | undefined;
+  #isAwaited = false;
+
+  constructor(readonly into: Uint8Array) {}
+
+  /** Becomes the page's owner, unless it has one or nobody waits for the read. */
+  keep(page: Page): boolean {
+    if (!this.#isAwaited || this.#page) return false;
+    this.#page = page;
+    return true;
+  }
+
+  /** Hands over the page, if `data` lies in it. */
+  pageOf(data: Uint8Array): Page | undefined {
+    const page = this.#page;
+    if (page?.bytes.buffer !== data.buffer) return undefined;
+    this.#page = undefined;
+    return page;
+  }
+
+  /** Keeps a page until the read has been answered or has failed. */
+  until(replied: Promise<void>): Promise<void> {
+    this.#isAwaited = true;
+    return replied.finally(() => {
+      this.#isAwaited = false;
+      if (this.#page) give(this.#page, "pool");
+    });
+  }
+}
