@@ -24,6 +24,8 @@ export interface ChildOptions {
   spawn(run: Run): Instance;
   /** Called when the phase has changed. */
   onChange?(state: State): void;
+  /** Called for each new line of `log`. */
+  onLog?(text: string): void;
   readonly backOff?: BackOff;
 }
 
@@ -130,6 +132,7 @@ export class Child {
   #do(action: Action): void {
     if (action.kind === "spawn") return this.#spawn();
     if (action.kind === "log") {
+      this.#options.onLog?.(action.text);
       if (this.#log.push({ time: new Date().toISOString(), text: action.text }) > LOG_LINES_MAX) {
         this.#log.shift();
       }

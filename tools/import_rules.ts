@@ -511,7 +511,7 @@ export const IMPORT_RULES: readonly ImportRule[] = [
   },
   {
     part: "node/config",
-    mayImport: ["9p", "yaml", "node/home", "node/users"],
+    mayImport: ["9p", "yaml", "supervisor/confine", "node/home", "node/users"],
     reason: "lux9.yaml is a text; what it asks for is done by node/",
   },
   {

@@ -4,6 +4,7 @@ import { checkedYaml, yamlText } from "../../yaml/mod.ts";
 import { CONFIG_BYTES_MAX, configFileOf, readConfigFile } from "./config_file.ts";
 import { parseHttpListen } from "./http_listen.ts";
 import { parseListen } from "./listen.ts";
+import { SERVERS } from "./server_entry.ts";
 import { VOLUME_NAME, VOLUME_NAME_PROBLEM } from "../home/mod.ts";
 
 const path = z.string().startsWith("/", "must be an absolute path in the tree, as /data").max(4096);
@@ -48,14 +49,19 @@ const retention = z.strictObject({
 
 /** `order` and `create` are those of bind(1). */
 const where = { at: path, order, create: z.boolean().optional() };
+const isolated = z.boolean().optional();
 const mount = z.union([
-  z.strictObject({ ...where, host: z.string().min(1).max(4096) }),
+  z.strictObject({ ...where, host: z.string().min(1).max(4096), isolated }),
   z.strictObject({
     ...where,
     volume,
     durable: z.literal("clunk", { error: 'must be "clunk" or absent' }).optional(),
   }),
-  z.strictObject({ ...where, mem: z.strictObject({ bytesMax: z.number().int().positive().optional() }) }),
+  z.strictObject({
+    ...where,
+    mem: z.strictObject({ bytesMax: z.number().int().positive().optional() }),
+    isolated,
+  }),
   z.strictObject({ ...where, import: z.string().min(1).max(4096), aname: z.string().max(4096).default("") }),
   z.strictObject({ ...where, bind: path }),
 ], { error: "must have at, and one of volume (maybe with durable: clunk), host, mem, import or bind" });
@@ -88,6 +94,7 @@ export const KEYS = {
   listen: z.array(textFor(parseListen)).max(64).default([]),
   http: z.array(textFor(parseHttpListen)).max(16).optional(),
   mounts: z.array(mount).max(1000).default([]),
+  servers: SERVERS,
   retention: retention.optional(),
   volumes: z.array(z.strictObject({ volume, retention: retention.optional() })).max(1000).optional(),
   subscriptions: z.array(subscription).max(1000).superRefine((all, context) => {

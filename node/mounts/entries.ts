@@ -11,14 +11,16 @@ export interface Entry {
 export function entriesOf(mounts: readonly MountConfig[]): Entry[] {
   const counts = new Map<string, number>();
   return mounts.map((mount) => {
-    const text = `${sourceText(mount)} at ${mount.at}`;
+    const text = `${sourceText(mount)}${
+      "isolated" in mount && mount.isolated ? ", isolated," : ""
+    } at ${mount.at}`;
     counts.set(text, (counts.get(text) ?? 0) + 1);
     return { id: `${counts.get(text)} ${text}`, text, mount };
   });
 }
 
 /** Whether an entry is at `/NAME` or below it. */
-export function isBelow({ at }: MountConfig, name: string): boolean {
+export function isBelow({ at }: Pick<MountConfig, "at">, name: string): boolean {
   return at.split("/").find((one) => one !== "" && one !== ".") === name;
 }
 

@@ -2,14 +2,15 @@ import { existsSync } from "node:fs";
 import { join, resolve } from "node:path";
 import type { Call, FileServer } from "../../9p/mod.ts";
 import { type MountOptions, namesOf, type Namespace } from "../../namespace/mod.ts";
-import { Errno, errnoOf } from "../../os/mod.ts";
+import { Errno, errnoOf, reasonOf } from "../../os/mod.ts";
 import { mem } from "../../servers/mem/mod.ts";
-import { type Change, type Config, type MountConfig, refusal } from "../config/mod.ts";
+import { type Change, type Config, isolatedMounts, type MountConfig, refusal } from "../config/mod.ts";
 import { folderOrigin } from "../policies/origins.ts";
 import { withUserFolder } from "../users/mod.ts";
 import type { Volumes } from "../volumes/volumes.ts";
 import { entriesOf, type Entry, entryChanges, isBelow } from "./entries.ts";
 import type { FileServers } from "./file_servers.ts";
+import { bindsIntoServer, ServerMounts, serverPlaces } from "./server_mounts.ts";
 import type { TopPaths } from "./top_paths.ts";
 
 /** What `/data` is unless `lux9.yaml` says so: a volume, or the folder `data` of an older home. */
@@ -62,8 +63,13 @@ export class MountPlan {
   readonly #bound = new Map<string, Awaited<ReturnType<Namespace["bind"]>>>();
   #subscribed = new Map<string, string>();
   readonly #opened = new Map<string, Opened>();
+  readonly #servers: ServerMounts;
+  #serverPlaces: string | undefined;
+  /** Why binds of paths inside servers are not mounted. They fail no change, and are tried again when a server starts. */
+  waiting: readonly string[] = [];
 
-  constructor(node: Surroundings, stored: VolumeMounts) {
+  constructor(node: Surroundings, stored: VolumeMounts, filesOf: ServerMounts["running"]) {
+    this.#servers = new ServerMounts(node.owned, node.call, filesOf);
     this.#node = node;
     this.#stored = stored;
     this.#base = node.namespace.draft(node.call);
@@ -78,6 +84,7 @@ export class MountPlan {
 
   isCurrent(config: Config, isEdit = false): boolean {
     if (JSON.stringify([...subscribedPlaces(config)]) !== JSON.stringify([...this.#subscribed])) return false;
+    if (serverPlaces(config) !== this.#serverPlaces) return false;
     const changes = entryChanges(this.#running, entriesOf(config.mounts));
     return changes.size + this.#missing(config).length === 0 && (isEdit || this.#unmounted().length === 0);
   }
@@ -120,7 +127,7 @@ export class MountPlan {
 
   async #merge(config: Config): Promise<unknown[]> {
     const { namespace, call, paths } = this.#node;
-    const { draft, mounted, failures } = await this.#draft(config, false);
+    const { draft, mounted, failures, waiting } = await this.#draft(config, false);
     // Services that started later have added theirs since the last draft.
     await this.#mountDefaults(this.#planned);
     // So has the mesh, when a first copy arrived.
@@ -135,14 +142,18 @@ export class MountPlan {
       this.#planned.unmount(path, call);
     }
     await this.#mountDefaults(draft);
+    await this.#servers.mountSrv(draft, config);
+    [this.#serverPlaces, this.waiting] = [serverPlaces(config), waiting];
     namespace.merge(this.#planned, draft, call);
     this.#planned.clear();
     [this.#planned, this.#running] = [draft, mounted];
     for (const id of this.#bound.keys()) if (!mounted.some((one) => one.id === id)) this.#bound.delete(id);
     const isTaken = (name: string) =>
-      paths.defaults.has(name)
+      name === "srv"
+        ? !draft.uses(this.#servers.srv)
+        : paths.defaults.has(name)
         ? !draft.uses(paths.defaults.get(name)!)
-        : config.mounts.some((one) => isBelow(one, name));
+        : isMountedBelow(config, name);
     paths.setTaken(
       [...paths.declared].flatMap(([name, { isReserved }]) => !isReserved && isTaken(name) ? [name] : []),
     );
@@ -160,7 +171,7 @@ export class MountPlan {
       mount("", { at, order: "replace", volume, place: home });
     // A default that is mounted already can be bound, and still yields its name.
     for (const [name, server] of paths.defaults) {
-      if (draft.uses(server) && config.mounts.some((one) => isBelow(one, name))) {
+      if (draft.uses(server) && isMountedBelow(config, name)) {
         draft.unmount(`/${name}`, call);
       }
     }
@@ -183,19 +194,37 @@ export class MountPlan {
       if (at ? !places.includes(at) : places.length === 0) await mountVolume(name, at ?? `/vol/${name}`);
     }
 
+    await this.#servers.mountAll(draft, config);
+    const isolated = isolatedMounts(config);
+    const waiting: string[] = [];
     const mounted: Entry[] = [];
     const failures: unknown[] = [];
     for (const [i, entry] of entriesOf(config.mounts).entries()) {
       try {
-        await mount(entry.id, entry.mount);
+        if (isTrial && bindsIntoServer(entry.mount, config)) continue;
+        if ("bind" in entry.mount && isBelow({ at: entry.mount.bind }, "srv")) {
+          await this.#servers.mountSrv(draft, config);
+        }
+        const server = isolated.get(entry.mount);
+        await (server ? this.#mountIsolated(draft, server, entry.mount) : mount(entry.id, entry.mount));
         mounted.push(entry);
       } catch (thrown) {
         if (isTrial && isComputed(entry.mount)) continue;
-        failures.push(refusal(config, ["mounts", i], thrown, `the mount at ${entry.mount.at}`));
+        const failure = refusal(config, ["mounts", i], thrown, `the mount at ${entry.mount.at}`);
+        if (bindsIntoServer(entry.mount, config)) waiting.push(reasonOf(failure));
+        else failures.push(failure);
       }
     }
     for (const name of isTrial ? [] : volumes.served()) await stored.showPast(name, draft);
-    return { draft, mounted, failures };
+    return { draft, mounted, failures, waiting };
+  }
+
+  #mountIsolated(draft: Namespace, server: string, mount: MountConfig): Promise<void> {
+    const { at, order, create } = mount;
+    const folder = "host" in mount ? resolve(this.#node.home, withUserFolder(mount.host)) : undefined;
+    const options = { order, create, label: folder ?? "mem", isExportable: true };
+    const origin = folder && existsSync(folder) ? folderOrigin(folder) : undefined;
+    return draft.mount(this.#servers.filesOf(server), at, this.#node.call, { ...options, origin });
   }
 
   async #mount(draft: Namespace, id: string, mount: MountConfig, isTrial: boolean): Promise<void> {
@@ -288,6 +317,11 @@ export async function mountDefault(
   if (await namespace.walkPath(`/${name}`, call).then(() => true, () => false)) return false;
   await namespace.mount(server, `/${name}`, call, { label: name });
   return true;
+}
+
+/** Whether the configuration has a mount or a server at `/NAME` or below it. */
+function isMountedBelow({ mounts, servers = {} }: Config, name: string): boolean {
+  return [...mounts, ...Object.values(servers)].some(({ at }) => at !== undefined && isBelow({ at }, name));
 }
 
 function pathOf({ at }: MountConfig): string {

@@ -3,5 +3,6 @@
  *
  * @module
  */
-export { procFiles, procJson } from "./proc_files.ts";
+export { procDetails } from "./proc_details.ts";
+export { checkOwner, procFiles, procJson, readable } from "./proc_files.ts";
 export type { ProcStatus } from "./proc_status.ts";

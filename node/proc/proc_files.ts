@@ -5,6 +5,7 @@ import { children, COMMANDS } from "../../supervisor/mod.ts";
 import type { AuditLog } from "../audit/mod.ts";
 import { fixedTree } from "../fixed_tree.ts";
 import { jsonText, statusText } from "../status_text.ts";
+import { procDetails } from "./proc_details.ts";
 import { procNames, procStatus, type Services } from "./proc_status.ts";
 
 interface ProcOptions {
@@ -51,6 +52,7 @@ export function procFiles({ services, owned, audit }: ProcOptions): FileServer<o
           return child.stopped();
         },
       },
+      ...procDetails.get(child)?.files,
     };
   }
 
@@ -67,7 +69,7 @@ export async function procJson({ services }: ProcOptions, call: Call): Promise<s
   return jsonText(await Promise.all(procNames(services).map((name) => procStatus(services, name))));
 }
 
-function readable(text: () => string | Promise<string>): CtlFile {
+export function readable(text: () => string | Promise<string>): CtlFile {
   return {
     mode: 0o400,
     text(call) {
@@ -78,7 +80,7 @@ function readable(text: () => string | Promise<string>): CtlFile {
 }
 
 /** Reasons may quote any file's name, and a command affects all users. */
-function checkOwner({ user }: Call): void {
+export function checkOwner({ user }: Call): void {
   if (user.standing !== "owner" || user.scopes !== undefined) {
     throw new NineError("EACCES", "Only the node's owner may use /proc, and not by a token with scopes");
   }

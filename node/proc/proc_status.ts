@@ -1,4 +1,5 @@
 import { children } from "../../supervisor/mod.ts";
+import { procDetails } from "./proc_details.ts";
 
 export interface Services {
   states(): { readonly name: string; readonly state: string }[];
@@ -19,6 +20,9 @@ export interface ProcStatus {
   readonly lastReason?: string;
   readonly diedAt?: string;
   readonly trouble?: string;
+  /** Of a server: where it is mounted, and the digest of its code. */
+  readonly at?: string;
+  readonly version?: string;
 }
 
 /** The process, its children, then its services. A service and its Worker share a name and a row. */
@@ -47,5 +51,6 @@ export async function procStatus(services: Services, name: string): Promise<Proc
     ...memory,
     ...death && { lastReason: death.reason, diedAt },
     ...trouble && { trouble },
+    ...procDetails.get(child)?.status(),
   };
 }

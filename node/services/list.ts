@@ -13,6 +13,7 @@ import { proc } from "./proc.ts";
 import { quota } from "./quota.ts";
 import { remoteChanges } from "./remote_changes.ts";
 import { keysOf } from "./running_services.ts";
+import { servers } from "./servers.ts";
 import { status } from "./status.ts";
 import { sync } from "./sync.ts";
 import { translators } from "./translators.ts";
@@ -30,6 +31,7 @@ export const SERVICES = [
   translators,
   exported,
   agreed,
+  servers,
   mounts,
   policyFiles,
   quota,

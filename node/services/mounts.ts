@@ -3,6 +3,7 @@ import { NineError } from "../../os/mod.ts";
 import { isInMesh } from "../home/mod.ts";
 import { isBelow, MountPlan } from "../mounts/mod.ts";
 import { agreed } from "./agreed.ts";
+import { servers } from "./servers.ts";
 import { declareService, type TopPath } from "./service.ts";
 import { sync } from "./sync.ts";
 import { translators } from "./translators.ts";
@@ -14,14 +15,19 @@ const FILES: TopPath = { kind: "stored", openTo: ["peers", "translators"] };
 export const mounts = declareService({
   name: "mounts",
   // A bind may show their paths, and a mount may replace them.
-  needs: { volumes, sync, translators, agreed },
+  needs: { volumes, sync, translators, agreed, servers },
   paths: { data: FILES, vol: FILES, snap: FILES },
   keys: { mounts: KEYS.mounts },
-  async start(node, { volumes }) {
-    const plan = new MountPlan(node, volumes);
+  async start(node, { volumes, servers }) {
+    const plan = new MountPlan(node, volumes, servers.filesOf);
+    servers.ready.subscribe(() => {
+      if (plan.waiting.length === 0) return;
+      node.configuration.edit("a server has started", () => undefined, { remounts: true }).catch(() => {});
+    });
     await plan.apply(node.config);
     return {
       data: plan.dataPlace(node.config),
+      status: () => plan.waiting.length > 0 ? { mountTrouble: plan.waiting.join("; ") } : {},
       verify(next, isEdit) {
         const known = new Set(node.config.mounts.map(({ at }) => at));
         const i = next.mounts.findIndex((mount) => !known.has(mount.at) && isBelow(mount, "mesh"));

@@ -1,6 +1,7 @@
 import { children } from "../../supervisor/mod.ts";
 import { mountOnDemand } from "./mount_on_demand.ts";
 import { mounts } from "./mounts.ts";
+import { servers } from "./servers.ts";
 import { declareService } from "./service.ts";
 
 const load = (): Promise<typeof import("../proc/mod.ts")> => import(import.meta.resolve("../proc/mod.ts"));
@@ -8,9 +9,9 @@ const load = (): Promise<typeof import("../proc/mod.ts")> => import(import.meta.
 /** `/proc`: the node's services and supervised Workers. `/proc.json` has all of them, also where lux9.yaml takes `/proc`. */
 export const proc = declareService({
   name: "proc",
-  needs: { mounts },
+  needs: { mounts, servers },
   paths: { proc: { kind: "control" }, "proc.json": { kind: "control" } },
-  async start(node) {
+  async start(node, { servers }) {
     await mountOnDemand(node, "proc", 0o500, async () => (await load()).procFiles(node));
     return {
       files: {
@@ -21,7 +22,9 @@ export const proc = declareService({
         },
       },
       status() {
-        const troubles = [...children].flatMap(([name, { trouble }]) => trouble ? `${name} ${trouble}` : []);
+        const troubles = [...children].flatMap(([name, child]) =>
+          child.trouble && !servers.has(child) ? `${name} ${child.trouble}` : []
+        );
         return troubles.length > 0 ? { workerTrouble: `${troubles.join("; ")}: see lux9 ps` } : {};
       },
     };

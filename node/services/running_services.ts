@@ -17,6 +17,8 @@ export class RunningServices implements Services {
   readonly declarations: readonly Declaration[];
   readonly #running = new Map<object, Service>();
   readonly #states = new Map<object, ServiceState["state"]>();
+  readonly #started = Promise.withResolvers<void>();
+  readonly started = this.#started.promise;
 
   constructor(declarations: readonly object[], public config: Config, public tree: Services["tree"]) {
     this.declarations = inOrderOfNeeds(declarations as Declaration[]);
@@ -42,6 +44,7 @@ export class RunningServices implements Services {
       this.#states.set(declaration, "running");
       this.tree = service.tree ?? this.tree;
     }
+    this.#started.resolve();
   }
 
   states(): ServiceState[] {

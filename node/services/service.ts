@@ -86,6 +86,8 @@ export interface Services {
   readonly keys: ConfigKeys;
   /** What clients see. Complete once the services that wrap it have started. */
   readonly tree: FileServer<object, unknown>;
+  /** Resolves when all have started. */
+  readonly started: Promise<void>;
   states(): ServiceState[];
   /** The changes of all services, or the first refusal. */
   verify(next: Config, isEdit?: boolean): Promise<Change[]>;

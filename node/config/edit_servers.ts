@@ -1,0 +1,36 @@
+import { isAlias, isMap, parseDocument, YAMLMap } from "yaml";
+import { NineError } from "../../os/mod.ts";
+import { unshare } from "./edit_aliases.ts";
+import { withSection } from "./edit_list.ts";
+import type { ServerEntry } from "./server_entry.ts";
+
+/** The text of a `lux9.yaml` with these fields of a server set, or removed if undefined. A missing server is added. */
+export function serverIn(text: string, name: string, fields: Partial<ServerEntry>): string {
+  const { document, servers } = serversOf(text);
+  const found = servers.get(name);
+  const entry = isMap(found) ? found : new YAMLMap();
+  if (entry !== found) servers.set(document.createNode(name), entry);
+  for (const [key, value] of Object.entries(fields)) {
+    if (value === undefined) entry.delete(key);
+    else entry.set(key, document.createNode(value, { flow: true }));
+  }
+  return withSection(text, document, "servers", servers);
+}
+
+/** The text without a server; undefined if it has none of that name. */
+export function serverRemovedIn(text: string, name: string): string | undefined {
+  const { document, servers } = serversOf(text);
+  if (!servers.delete(name)) return undefined;
+  return withSection(text, document, "servers", servers.items.length > 0 ? servers : undefined);
+}
+
+function serversOf(text: string) {
+  const document = parseDocument(text, { stringKeys: true });
+  const found = document.get("servers");
+  if (isAlias(found)) {
+    throw new NineError("EINVAL", "servers in lux9.yaml is a YAML alias: edit it by hand, then lux9 apply");
+  }
+  const servers = isMap(found) ? found : new YAMLMap();
+  unshare(document, servers, [servers]);
+  return { document, servers };
+}

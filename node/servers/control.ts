@@ -1,0 +1,146 @@
+import { rm } from "node:fs/promises";
+import { z } from "zod";
+import { type Call, errnoOf, NineError, reasonOf } from "../../9p/mod.ts";
+import { splitWords } from "../../servers/ctl/mod.ts";
+import { SERVER_ENTRY, SERVER_NAME, serverIn, serverRemovedIn } from "../config/mod.ts";
+import { VOLUME_NAME } from "../home/mod.ts";
+import { jsonText } from "../status_text.ts";
+import { type HostedServers, sourceOf } from "./hosted_servers.ts";
+import type { HostedServer } from "./server.ts";
+import { foldersOf, writeSecret } from "./server_home.ts";
+import { keepVersion } from "./versions.ts";
+
+const USAGE = "ls, add NAME JSON, rm NAME [purge], start NAME, stop NAME, restart NAME or secret NAME JSON";
+
+/** Answers a line of `/servers.ctl` with JSON. A server's entry or a secret follows its name as JSON, as it is or quoted as one word. */
+export async function answerControl(servers: HostedServers, line: string, { user }: Call): Promise<string> {
+  const [, verb, name = "", rest = ""] = /^\s*(\S*)(?:\s+(\S+))?(?:\s+(.*?))?\s*$/s.exec(line)!;
+  const answer = await obey(servers, verb, name, rest.startsWith("'") ? splitWords(rest)[0] : rest);
+  if (verb !== "ls") {
+    // The rest of the line may be a secret.
+    const action = `server ${verb} ${name}`;
+    servers.node.audit.record({
+      user: user.name,
+      action,
+      path: "/servers.ctl",
+      effect: "allow",
+      rule: "owner",
+    });
+  }
+  return jsonText(answer);
+}
+
+async function obey(servers: HostedServers, verb: string, name: string, rest: string): Promise<unknown> {
+  switch (verb) {
+    case "ls":
+      return [...servers.all.values()].map(rowOf);
+    case "add":
+      return await add(servers, checked(SERVER_NAME, name, "The server's name"), rest);
+    case "rm":
+      if (rest === "" || rest === "purge") return await remove(servers, name, rest === "purge");
+      break;
+    case "start":
+    case "restart": {
+      const server = servers.required(name);
+      if (verb === "restart" || !server.isServing) server.restart();
+      await server.whenServing(undefined, 1);
+      return rowOf(server);
+    }
+    case "stop": {
+      const server = servers.required(name);
+      server.child.send("stop");
+      await server.child.stopped();
+      return rowOf(server);
+    }
+    case "secret":
+      checked(z.string().regex(VOLUME_NAME), name, "The secret's name");
+      await writeSecret(
+        servers.node.home,
+        name,
+        checked(z.string().nullable(), parseJson(rest), "The secret"),
+      );
+      return {};
+  }
+  throw new NineError("EINVAL", `${JSON.stringify(verb.slice(0, 40))}: write ${USAGE}`);
+}
+
+export function rowOf({ name, entry, child, instance, trouble }: HostedServer): Record<string, unknown> {
+  return {
+    name,
+    at: entry.at ?? null,
+    kind: entry.module ? "module" : entry.exec ? "exec" : "builtin",
+    source: entry.builtin ?? sourceOf(entry),
+    state: child.state.phase.name,
+    pid: instance?.pid ?? null,
+    restarts: child.state.restarts,
+    version: instance?.launch?.version ?? entry.version ?? null,
+    ...trouble && { trouble },
+  };
+}
+
+/** A server that does not start is taken out again. */
+async function add(servers: HostedServers, name: string, json: string) {
+  const { configuration, home } = servers.node;
+  const given = checked(SERVER_ENTRY, parseJson(json), "The server");
+  function requireFree(): void {
+    const there = [...servers.all.values()].find((one) =>
+      one.name === name || given.at && one.entry.at === given.at
+    );
+    if (there?.name === name) {
+      throw new NineError("EEXIST", `There is a server ${name} already: lux9 server swap replaces it`);
+    }
+    if (there || servers.node.namespace.mounts().some(({ path }) => path === given.at)) {
+      throw new NineError("EEXIST", `Something is mounted at ${given.at} already: choose another path`);
+    }
+  }
+  requireFree();
+  const entry = { ...given, version: await keepVersion(home, name, given) };
+  await configuration.edit(`server add ${name}`, (text) => {
+    requireFree();
+    if (configuration.parse(text).servers?.[name] === undefined) return serverIn(text, name, entry);
+    throw new NineError("EEXIST", `lux9.yaml has a server ${name} that was never applied: run lux9 apply`);
+  });
+  const server = servers.required(name);
+  try {
+    if (!entry.lazy) await server.whenServing(undefined, 1);
+  } catch (thrown) {
+    await remove(servers, name, false);
+    throw new NineError(errnoOf(thrown), `${reasonOf(thrown)}. It was not added`);
+  }
+  return rowOf(server);
+}
+
+/** Keeps the server's state, unless it is to be purged. That also works for a server that was removed earlier. */
+async function remove(servers: HostedServers, name: string, purges: boolean) {
+  const { configuration, config, home } = servers.node;
+  const { top, state } = foldersOf(home, checked(SERVER_NAME, name, "The server's name"));
+  if (config.servers?.[name] !== undefined) {
+    const needing = [...servers.all.values()].find(({ entry }) => entry.needs?.includes(name));
+    if (needing) throw new NineError("EBUSY", `The server ${needing.name} needs ${name}: remove that first`);
+    await configuration.edit(`server rm ${name}`, (text) => serverRemovedIn(text, name));
+  } else if (servers.all.has(name)) {
+    throw new NineError("EINVAL", `${name} serves a mount of lux9.yaml: remove it there, and run lux9 apply`);
+  } else if (!purges || !await Deno.stat(top).catch(() => false)) servers.required(name);
+  if (purges) await rm(top, { recursive: true, force: true });
+  // Only an empty folder goes.
+  await Deno.remove(state).catch(() => {});
+  return await Deno.stat(state).then(() => ({ keptState: state }), () => ({}));
+}
+
+export function parseJson(text: string): unknown {
+  try {
+    return JSON.parse(text);
+  } catch {
+    // The parser's message quotes the text, which may be a secret.
+    throw new NineError("EINVAL", `The text after the name is not JSON: write ${USAGE}`);
+  }
+}
+
+export function checked<T>(schema: z.ZodType<T>, value: unknown, what: string): T {
+  const { data, error } = schema.safeParse(value);
+  if (error === undefined) return data;
+  const problems = error.issues.map(({ path, message }) =>
+    [path.join("."), message].filter(Boolean).join(": ")
+  );
+  throw new NineError("EINVAL", `${what} is not valid: ${problems.join("; ")}`);
+}

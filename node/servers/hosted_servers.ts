@@ -1,0 +1,140 @@
+import { isDeepStrictEqual } from "node:util";
+import { type Duplex, NineError, type User } from "../../9p/mod.ts";
+import { checkGrants } from "../../supervisor/confine/mod.ts";
+import {
+  type Change,
+  type Config,
+  isolatedMounts,
+  refusal,
+  type WantedServer,
+  wantedServers,
+} from "../config/mod.ts";
+import type { Hosting } from "./hosting.ts";
+import { machineGrants } from "./launch.ts";
+import { showInProc } from "./proc_folder.ts";
+import { HostedServer } from "./server.ts";
+import { checkCode } from "./versions.ts";
+
+/** The servers of a node, as the configuration in force has them. */
+export class HostedServers {
+  readonly all = new Map<string, HostedServer>();
+
+  /** `onReady` is called whenever a server has begun to serve. */
+  constructor(readonly node: Hosting, readonly onReady: () => void) {}
+
+  /** Throws ENOENT. */
+  required(name: string): HostedServer {
+    const server = this.all.get(name);
+    if (server) return server;
+    throw new NineError("ENOENT", `There is no server ${JSON.stringify(name)}: lux9 server ls lists them`);
+  }
+
+  async verify(next: Config): Promise<Change[]> {
+    const wanted = wantedServers(next);
+    const changes: Change[] = [];
+    const add = (action: Change["action"], text: string, stopped?: HostedServer) =>
+      changes.push({
+        ...{ key: "servers", action, text },
+        ...stopped?.entry.builtin === "mem" && { irreversible: "its files are lost" },
+      });
+    for (const [name, server] of this.all) {
+      if (!wanted.has(name)) add("remove", `stop the server ${name}`, server);
+    }
+    for (const [name, entry] of wanted) {
+      const running = this.all.get(name);
+      const keys = running ? changedKeys(running.entry, entry) : [];
+      if (running && keys.length === 0) continue;
+      if (!running) {
+        add("add", `start the server ${name} (${sourceOf(entry)})${entry.at ? ` at ${entry.at}` : ""}`);
+      } else if (needsNewProcess(keys)) {
+        add("change", `replace the server ${name}: ${keys.join(", ")}`, running);
+      } else add("change", `change the server ${name}: ${keys.join(", ")}`);
+      if (running && !needsNewProcess(keys)) continue;
+      try {
+        await checkGrants(machineGrants(entry, this.node.home), this.node.home);
+        await checkCode(this.node.home, name, entry);
+      } catch (thrown) {
+        const mount = [...isolatedMounts(next)].find(([, other]) => other === name)?.[0];
+        const path = mount ? ["mounts", next.mounts.indexOf(mount)] : ["servers", name];
+        throw refusal(next, path, thrown, `the server ${name}`);
+      }
+    }
+    return changes;
+  }
+
+  /** Does not wait for a server to start: one that cannot shows in the status. */
+  async apply(config: Config): Promise<void> {
+    const wanted = wantedServers(config);
+    await this.#close([...this.all.values()].filter(({ name }) => !wanted.has(name)));
+    const changed: HostedServer[] = [];
+    for (const [name, entry] of wanted) {
+      const running = this.all.get(name);
+      const keys = running ? changedKeys(running.entry, entry) : [];
+      if (running === undefined) changed.push(this.#add(name, entry));
+      else if (keys.length > 0) {
+        running.update(entry);
+        if (needsNewProcess(keys) && running.child.state.phase.name !== "resting") running.restart();
+        changed.push(running);
+      }
+    }
+    for (const server of changed) if (!server.entry.lazy) server.child.send("need");
+  }
+
+  stop(): Promise<void> {
+    return this.#close([...this.all.values()]);
+  }
+
+  #add(name: string, entry: WantedServer): HostedServer {
+    const server = new HostedServer(name, entry, {
+      node: this.node,
+      find: (name) => this.all.get(name),
+      serveTree: (name, duplex) => this.#serveTree(name, duplex),
+      onReady: this.onReady,
+    });
+    this.all.set(name, server);
+    showInProc(server);
+    return server;
+  }
+
+  /** Each stops before those that it needs. */
+  async #close(servers: readonly HostedServer[]): Promise<void> {
+    for (let left = servers; left.length > 0;) {
+      const needed = left.filter(({ name }) => left.some(({ entry }) => entry.needs?.includes(name)));
+      const now = left.filter((server) => !needed.includes(server));
+      await Promise.all(now.map((server) => server.close()));
+      for (const { name } of now) this.all.delete(name);
+      left = needed;
+    }
+  }
+
+  /** Whatever the server claims, it is `srv:NAME`, within its granted paths. */
+  #serveTree(name: string, duplex: Duplex): void {
+    const scopes = () => this.all.get(name)?.entry.grants?.tree ?? [];
+    const user: User = {
+      name: `srv:${name}`,
+      groups: new Set(),
+      standing: "claimed",
+      get scopes() {
+        return scopes();
+      },
+    };
+    const listener = { address: user.name, identify: () => user, strict: false };
+    this.node.services.started.then(() => this.node.serve(duplex, listener));
+  }
+}
+
+export function sourceOf({ module, exec, builtin }: WantedServer): string {
+  return module ?? exec?.join(" ") ?? `built-in ${builtin}`;
+}
+
+export function changedKeys(running: WantedServer, next: WantedServer): (keyof WantedServer)[] {
+  const keys = Object.keys({ ...running, ...next }) as (keyof WantedServer)[];
+  return keys.filter((key) => !isDeepStrictEqual(running[key], next[key]));
+}
+
+/** Keys that only the node reads. */
+const OF_THE_NODE = ["at", "needs", "lazy", "idleSeconds", "openTo", "spare", "probation"];
+
+function needsNewProcess(changed: readonly string[]): boolean {
+  return changed.some((key) => !OF_THE_NODE.includes(key));
+}

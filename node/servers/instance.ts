@@ -1,0 +1,202 @@
+import { Client, type ClientOptions, type Duplex, NineError, reasonOf, Tree } from "../../9p/mod.ts";
+import { DescriptorStream } from "../../lib/descriptor_stream.ts";
+import { c } from "../../os/libc/mod.ts";
+import { Subscribers } from "../../os/mod.ts";
+import { ControlChannel, FD, type Order, type Received, type Report } from "../../sdk/control/mod.ts";
+import { parseReport } from "../../sdk/launch/mod.ts";
+import { type Confined as Process, socketPair, startConfined } from "../../supervisor/confine/mod.ts";
+import type { Launch } from "./launch.ts";
+import type { ServerLog } from "./server_log.ts";
+
+export interface InstanceOptions {
+  /** Prepares the process. A failure is the reason of the instance's end. */
+  launch(): Promise<Launch>;
+  readonly log: ServerLog;
+  readonly client: ClientOptions;
+  /** Serves the node's tree to the process. */
+  serveTree(duplex: Duplex): void;
+}
+
+/** How long loading may take, and then how long the answer to Tattach may take. */
+const START_MS = 30_000;
+/** How long a process whose connection has ended may take to exit by itself, which gives the better reason. */
+const EXIT_MS = 200;
+
+/** One process of a server, with its channels. A module is loaded at once; nothing serves before `start`. */
+export class ServerInstance {
+  /** The module is imported, and has not touched its state. A program is not started yet. Rejects if the instance ends. */
+  readonly loaded: Promise<void>;
+  /** The reason of its end, once the process is gone and all its descriptors are closed. */
+  readonly exited: Promise<string>;
+  /** Every report of the control channel. */
+  readonly reports = new Subscribers<[Received<Report>]>();
+  readonly #options: InstanceOptions;
+  readonly #exited = Promise.withResolvers<string>();
+  readonly #streams: Duplex[] = [];
+  #launch: Launch | undefined;
+  #process: Process | undefined;
+  #isSpawned = false;
+  #served: Duplex | undefined;
+  #channel: ControlChannel<Report, Order> | undefined;
+  /** Known before the process has gone: why it was killed, or what it reported. */
+  #reason: string | undefined;
+  #isKilled = false;
+  #isStopping = false;
+  #isOver = false;
+  #isReady = false;
+  #exitTimer: ReturnType<typeof setTimeout> | undefined;
+
+  constructor(options: InstanceOptions) {
+    this.#options = options;
+    this.exited = this.#exited.promise;
+    this.loaded = this.#step("did not load", () => this.#load());
+    this.loaded.catch(() => {});
+  }
+
+  get pid(): number | undefined {
+    return this.#process?.pid;
+  }
+
+  get fences(): Process["fences"] | undefined {
+    return this.#process?.fences;
+  }
+
+  get launch(): Launch | undefined {
+    return this.#launch;
+  }
+
+  memory(): ReturnType<Process["memory"]> {
+    return this.#process?.memory() ?? Promise.resolve(undefined);
+  }
+
+  /** Lets it serve, and resolves with its connection once it has answered Tattach. Rejects if the instance ends. */
+  async start(): Promise<Client> {
+    await this.loaded;
+    return await this.#step("did not answer Tattach", async () => {
+      const launch = this.#launch!;
+      if (launch.load) void this.send({ kind: "start" });
+      else await this.#spawn(launch);
+      const client = await Client.start(this.#served!, this.#options.client);
+      client.ended.then((end) => this.#lost(end));
+      const { root } = await Tree.attach(client, launch.attach);
+      if (!root.isDirectory) throw new NineError("ENOTDIR", "its root is not a directory");
+      root.letGo();
+      await launch.onReady?.();
+      this.#isReady = true;
+      return client;
+    });
+  }
+
+  send(order: Order, data?: Uint8Array): Promise<void> {
+    return this.#channel?.send(order, data) ?? Promise.resolve();
+  }
+
+  /** Asks it to finish its work and exit. */
+  stop(): void {
+    this.#isStopping = true;
+    if (!this.#isReady) this.kill("stopped");
+    else if (this.#channel) void this.send({ kind: "stop" });
+    else this.#process!.signal("SIGTERM");
+  }
+
+  kill(reason: string): void {
+    if (this.#isOver) return;
+    this.#reason ??= reason;
+    this.#isKilled = true;
+    if (this.#isSpawned) this.#process?.signal("SIGKILL");
+    else this.#end(reason);
+  }
+
+  /** Runs a step of the start under a deadline. Its failure ends the instance, and is thrown as the reason of that end. */
+  async #step<T>(late: string, step: () => Promise<T>): Promise<T> {
+    const timer = setTimeout(() => this.kill(`${late} within ${START_MS / 1000} s`), START_MS);
+    const ended = this.exited.then((reason) => Promise.reject(new NineError("EIO", reason)));
+    try {
+      return await Promise.race([ended, step().catch((thrown) => (this.#lost(thrown), ended))]);
+    } finally {
+      clearTimeout(timer);
+    }
+  }
+
+  async #load(): Promise<void> {
+    const launch = this.#launch = await this.#options.launch();
+    if (!launch.load) return;
+    const loaded = Promise.withResolvers<void>();
+    this.reports.subscribe(({ message }) => message.kind === "loaded" ? loaded.resolve() : undefined);
+    await this.#spawn(launch);
+    void this.send(launch.load);
+    await loaded.promise;
+  }
+
+  async #spawn({ process: options, load }: Launch): Promise<void> {
+    if (this.#isOver) throw new NineError("EINTR", "It has ended");
+    const descriptors: Record<number, number> = {};
+    const connect = (...numbers: number[]): Duplex => {
+      const [ours, theirs] = socketPair();
+      for (const number of numbers) descriptors[number] = theirs;
+      this.#streams.push(new DescriptorStream(ours));
+      return this.#streams.at(-1)!;
+    };
+    let starting: Promise<Process>;
+    let output: Promise<string | undefined>;
+    try {
+      this.#served = load ? connect(FD.served) : connect(0, 1);
+      output = this.#options.log.take(load ? connect(1, 2) : connect(2));
+      if (load) {
+        this.#channel = new ControlChannel(connect(FD.control), parseReport);
+        this.#listen(this.#channel).catch((thrown) => this.kill(reasonOf(thrown)));
+        this.#options.serveTree(connect(FD.tree));
+      }
+      starting = startConfined({ ...options, descriptors });
+    } finally {
+      for (const fd of new Set(Object.values(descriptors))) c.close(fd);
+    }
+    this.#isSpawned = true;
+    const process = this.#process = await starting.catch((thrown) => {
+      this.#isSpawned = false;
+      throw thrown;
+    });
+    if (this.#isKilled) process.signal("SIGKILL");
+    process.exited.then(async (reason) => {
+      // The last words of a program that fails to start usually say why.
+      const last = await within(EXIT_MS, output);
+      const isTold = this.#reason !== undefined || this.#isReady || last === undefined;
+      this.#end(isTold ? this.#reason ?? reason : `${reason}: ${last}`);
+    });
+  }
+
+  async #listen(channel: ControlChannel<Report, Order>): Promise<void> {
+    for await (const received of channel.messages()) {
+      if (received.message.kind === "failed") this.#reason ??= received.message.reason;
+      this.reports.emit(received);
+    }
+  }
+
+  /** The instance is of no use without its connection. */
+  #lost(thrown: unknown): void {
+    if (this.#isOver || this.#isStopping && this.#process) return;
+    const isHangUp = thrown instanceof NineError && thrown.code === "ECONNRESET";
+    if (!isHangUp || !this.#process) return this.kill(reasonOf(thrown));
+    this.#exitTimer ??= setTimeout(() => this.kill("closed its 9P connection"), EXIT_MS);
+  }
+
+  #end(reason: string): void {
+    this.#isOver = true;
+    clearTimeout(this.#exitTimer);
+    for (const stream of this.#streams) stream.close();
+    this.#exited.resolve(this.#options.log.withoutSecrets(reason));
+  }
+}
+
+/** Undefined if the promise takes longer. */
+export async function within<T>(ms: number, promise: Promise<T>): Promise<T | undefined> {
+  let timer: ReturnType<typeof setTimeout> | undefined;
+  try {
+    return await Promise.race([
+      promise,
+      new Promise<undefined>((late) => timer = setTimeout(() => late(undefined), ms)),
+    ]);
+  } finally {
+    clearTimeout(timer);
+  }
+}

@@ -1,0 +1,101 @@
+import { join, resolve } from "node:path";
+import { pathToFileURL } from "node:url";
+import type { Load } from "../../sdk/control/mod.ts";
+import { denoCommand } from "../../sdk/launch/mod.ts";
+import type { Claim } from "../../servers/remote/mod.ts";
+import type { ConfinedOptions, Grants } from "../../supervisor/confine/mod.ts";
+import type { WantedServer } from "../config/mod.ts";
+import type { Hosting } from "./hosting.ts";
+import { withUserFolder } from "../users/mod.ts";
+import { claimOf, isPlainStore } from "./claims.ts";
+import { foldersOf, readSecrets, secretsFolder } from "./server_home.ts";
+import type { ServerLog } from "./server_log.ts";
+import { versionOf } from "./versions.ts";
+
+/** `host` makes the identities of files from it. */
+const BOOT_ID = "/proc/sys/kernel/random/boot_id";
+
+/** All that an instance needs to start. */
+export interface Launch {
+  readonly process: Omit<ConfinedOptions, "descriptors">;
+  /** Absent for a program that speaks 9P on its standard input and output. */
+  readonly load?: Load;
+  readonly attach: Claim & { readonly aname?: string };
+  /** The digest of the copy that runs. */
+  readonly version?: string;
+  /** Pins a copy that was made for this start. Until one works, each start takes the source anew, so a fix is picked up. */
+  onReady?(): Promise<void>;
+}
+
+/** Finds an entry's code and secrets, and makes its folders. */
+export async function launchOf(
+  name: string,
+  entry: WantedServer,
+  { home, users: { owner, principals }, owned }: Hosting,
+  log: ServerLog,
+): Promise<Launch> {
+  const { state, cache, packages } = foldersOf(home, name);
+  const secretNames = entry.grants?.secrets ?? [];
+  const [version, secrets] = await Promise.all([
+    versionOf(home, name, entry),
+    readSecrets(home, secretNames),
+    Deno.mkdir(state, { recursive: true, mode: 0o700 }),
+    entry.exec ? undefined : Deno.mkdir(cache, { recursive: true, mode: 0o700 }),
+  ]);
+  log.hide(Object.values(secrets));
+  if (version?.pin && entry.version !== undefined && entry.version !== version.digest) {
+    log.add("lux9", `this home has no copy of version ${entry.version}: the source is now ${version.digest}`);
+  }
+  const grants = machineGrants(entry, home);
+  const attach = { ...claimOf(owner, entry, principals), aname: entry.aname };
+  const process = { name, home, stateFolder: state, limits: entry.limits, grants };
+  const launch = { attach, version: version?.digest, onReady: version?.pin };
+  if (entry.exec) {
+    const [program, ...words] = entry.exec;
+    const command = [version?.main ?? (program.includes("/") ? pathIn(home, program) : program), ...words];
+    // The variable is that of systemd's credentials, which many programs know.
+    const env = secretNames.length > 0 ? { CREDENTIALS_DIRECTORY: secretsFolder(home) } : undefined;
+    const code = secretNames.map((secret) => join(secretsFolder(home), secret));
+    return { ...launch, process: { ...process, command, env, code } };
+  }
+  const isHost = entry.builtin === "host";
+  const own = version ? [version.folder, packages] : [];
+  const { words, env, runtime } = denoCommand(cache, {
+    read: [...own, ...grants.read ?? []],
+    write: [state, ...grants.write ?? [], ...grants.devices ?? []],
+    net: [...grants.connect ?? [], ...grants.listen ?? []],
+    isTrusted: isHost,
+  });
+  const gid = principals.gid(owned.gid);
+  return {
+    ...launch,
+    process: {
+      ...{ ...process, command: words, env, code: [...runtime, ...own, ...isHost ? [BOOT_ID] : []] },
+      grants: { ...grants, write: [cache, ...grants.write ?? []] },
+    },
+    load: {
+      ...{ kind: "load", name, stateFolder: state, secrets, keepsFfi: isHost },
+      module: version
+        ? pathToFileURL(version.main).href
+        : import.meta.resolve(`../../servers/${entry.builtin}/main.ts`),
+      options: isHost ? { folder: grants.write![0] } : entry.options ?? {},
+      owner: {
+        name: attach.uname,
+        uid: attach.nUname,
+        group: isPlainStore(entry) ? `gid:${gid}` : owned.gid,
+        gid,
+      },
+    },
+  };
+}
+
+/** The grants that the kernel enforces, with absolute paths. */
+export function machineGrants({ grants = {} }: WantedServer, home: string): Grants {
+  const { tree: _tree, secrets: _secrets, ...rest } = grants;
+  const paths = (list: readonly string[] | undefined) => list?.map((path) => pathIn(home, path));
+  return { ...rest, read: paths(rest.read), write: paths(rest.write), devices: paths(rest.devices) };
+}
+
+function pathIn(home: string, path: string): string {
+  return resolve(home, withUserFolder(path));
+}

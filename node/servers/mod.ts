@@ -1,0 +1,10 @@
+/**
+ * File servers in confined processes of their own: the key `servers` of lux9.yaml, and mounts with `isolated: true`.
+ *
+ * `HostedServers` follows the configuration. Each `HostedServer` is a supervised child with one `ServerInstance` at a time,
+ * and a file server that outlives these instances.
+ *
+ * @module
+ */
+export { answerControl } from "./control.ts";
+export { HostedServers } from "./hosted_servers.ts";

@@ -1,0 +1,29 @@
+import { fencesText } from "../../supervisor/confine/mod.ts";
+import { checkOwner, procDetails, readable } from "../proc/mod.ts";
+import { jsonText } from "../status_text.ts";
+import type { HostedServer } from "./server.ts";
+
+/** Lists a server in /proc, with the files and fields that only servers have. */
+export function showInProc(server: HostedServer): void {
+  const { child, log } = server;
+  const fences = () => server.instance?.fences;
+  child.list(server.name);
+  procDetails.set(child, {
+    status() {
+      const { entry: { at }, instance, trouble } = server;
+      const version = instance?.launch?.version;
+      return {
+        ...{ kind: "process", pid: instance?.pid ?? null },
+        ...at && { at },
+        ...version && { version },
+        ...trouble && { trouble },
+      };
+    },
+    files: {
+      log: readable(() => log.text()),
+      "log.follow": { mode: 0o400, isListed: false, stream: (call) => (checkOwner(call), log.follow()) },
+      fences: readable(() => fences() ? fencesText(fences()!) : "no process\n"),
+      "fences.json": readable(() => jsonText(fences() ?? null)),
+    },
+  });
+}

@@ -1,0 +1,55 @@
+import { NineError, Subscribers } from "../../os/mod.ts";
+import { type Config, KEYS, wantedServers } from "../config/mod.ts";
+import type { HostedServers } from "../servers/mod.ts";
+import { declareService } from "./service.ts";
+
+const load = (): Promise<typeof import("../servers/mod.ts")> =>
+  import(import.meta.resolve("../servers/mod.ts"));
+
+/** File servers in processes of their own, and `/servers.ctl`, which commands them. The service `mounts` mounts them, also in `/srv`. */
+export const servers = declareService({
+  name: "servers",
+  paths: { srv: { kind: "blocking" }, "servers.ctl": { kind: "control" } },
+  keys: { servers: KEYS.servers },
+  async start(node) {
+    const ready = new Subscribers();
+    let hosted: HostedServers | undefined;
+    async function loaded(): Promise<HostedServers> {
+      const { HostedServers } = await load();
+      return hosted ??= new HostedServers(node, () => ready.emit());
+    }
+    const isUsed = (config: Config) => hosted !== undefined || wantedServers(config).size > 0;
+    const apply = async (config: Config) => void (isUsed(config) && await (await loaded()).apply(config));
+    await apply(node.config);
+    return {
+      /** A server has begun to serve. */
+      ready,
+      has: (child: object) => [...hosted?.all.values() ?? []].some((server) => server.child === child),
+      filesOf: (name: string) => hosted?.all.get(name)?.files,
+      files: {
+        "servers.ctl": {
+          mode: 0o600,
+          isListed: false,
+          async answer(line, call) {
+            // A server is code that runs on this machine, so no policy and no token can grant this.
+            if (call.user.standing !== "owner" || call.user.scopes !== undefined) {
+              throw new NineError("EACCES", "Only the node's owner may command servers");
+            }
+            return (await load()).answerControl(await loaded(), line, call);
+          },
+        },
+      },
+      status() {
+        const troubles = [...hosted?.all.values() ?? []].flatMap(({ name, trouble }) =>
+          trouble ? `${name} ${trouble}` : []
+        );
+        return troubles.length > 0
+          ? { serverTrouble: `${troubles.join("; ")}: see lux9 server logs NAME` }
+          : {};
+      },
+      verify: async (next) => isUsed(next) ? (await loaded()).verify(next) : [],
+      apply,
+      stop: () => hosted?.stop(),
+    };
+  },
+});
