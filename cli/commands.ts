@@ -62,6 +62,9 @@ const GROUPS: Readonly<Record<string, readonly (readonly [string, string, string
     ["run", "run translators on a file or the standard input, without a node", "./commands/run.ts"],
     ["explain", "show how a file is computed", "./commands/explain.ts"],
   ],
+  "Servers": [
+    ["server", "write, run and swap file servers", "./commands/server.ts"],
+  ],
   "Namespace": [
     ["ns", "list the mounts of the node's tree", "./commands/namespace/ns.ts"],
     ["bind", "bind a path of the tree to another path", "./commands/namespace/bind.ts"],

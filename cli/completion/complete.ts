@@ -4,7 +4,7 @@ import { meshStatusOf } from "../mesh/order_mesh.ts";
 import { escapeText } from "../../lib/escape.ts";
 import { buildProgram } from "../program.ts";
 import { reach } from "../reach.ts";
-import { volumeOf, volumesOf } from "../../faces/client/control/mod.ts";
+import { askServers, type ServerRow, volumeOf, volumesOf } from "../../faces/client/control/mod.ts";
 import { type Context, expectedAfter, type Kind } from "./expected.ts";
 import { FILES, type Shell } from "./script.ts";
 import { parseLine, quoteForBash } from "./shell_line.ts";
@@ -46,6 +46,8 @@ async function namesOf(kind: Kind, word: string, { where, operands }: Context): 
       return (await volumeOf(tree, operands[0])).snapshots.map(nameOf);
     case "shares":
       return (await meshStatusOf(tree)).volumes.map(nameOf);
+    case "servers":
+      return (await askServers<ServerRow[]>(tree, ["ls"])).map(nameOf);
     case "nodes":
       return (await meshStatusOf(tree)).members.map(nameOf);
   }

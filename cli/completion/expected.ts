@@ -3,7 +3,7 @@ import { usualArguments } from "../command_line/arguments.ts";
 import type { Where } from "../reach.ts";
 
 /** Names that only the node knows. */
-export type Kind = "paths" | "volumes" | "shares" | "snapshots" | "nodes";
+export type Kind = "paths" | "volumes" | "shares" | "snapshots" | "nodes" | "servers";
 
 /** The candidates for the word at the cursor. */
 export interface Expected {
@@ -24,6 +24,9 @@ export interface Context {
 const VALUES: readonly (readonly [RegExp, Expected])[] = [
   [/^mount --with$/, { words: ["fuse", "9pfuse", "v9fs"] }],
   [/^share volume$/, { kind: "volumes", files: true }],
+  [/ (server|--needs)$/, { kind: "servers" }],
+  [/^server \w+ --(read|write)-tree$/, { kind: "paths" }],
+  [/^server \w+ (name|--secret)$/, {}],
   [/^subscribe volume$/, { kind: "shares" }],
   [/^(volume (create|clone)|snapshot create) name$/, {}],
   [/ (--)?volume$|^volume \w+ name$/, { kind: "volumes" }],

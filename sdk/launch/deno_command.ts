@@ -40,7 +40,7 @@ export function denoCommand(cacheFolder: string, permissions: Permissions): Deno
       `--preload=${installed("os/no_inspector.ts")}`,
       installed("sdk/process/main.ts"),
     ],
-    env: { ...PLAIN_ENV, ...registryEnv(), DENO_DIR: cacheFolder },
+    env: { ...PLAIN_ENV, ...registryEnv(), DENO_DIR: cacheFolder, NO_COLOR: "1" },
     runtime: RUNTIME,
   };
 }

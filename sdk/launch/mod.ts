@@ -4,6 +4,7 @@
  * @module
  */
 export { type Code, copyCode, type DenoFolders } from "./copy_code.ts";
-export { LUX9_IMPORTS, PLAIN_ENV } from "./installation.ts";
+export { LUX9_IMPORTS } from "./installation.ts";
 export { type DenoCommand, denoCommand, type Permissions } from "./deno_command.ts";
 export { parseReport } from "./parse_report.ts";
+export { testCommand } from "./test_command.ts";

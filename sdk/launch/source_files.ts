@@ -1,6 +1,6 @@
 import { fileURLToPath, pathToFileURL } from "node:url";
 import { NineError } from "../../os/mod.ts";
-import { LUX9_IMPORTS, PLAIN_ENV, PLAIN_FLAGS } from "./installation.ts";
+import { fetchingEnv, LUX9_IMPORTS, PLAIN_FLAGS } from "./installation.ts";
 
 /** The parts of `deno info --json` that are used here. */
 interface Graph {
@@ -76,11 +76,7 @@ async function graphOf(modulePath: string, packagesFolder: string): Promise<Grap
   const signal = AbortSignal.timeout(RESOLVE_MS_MAX);
   const { success, stdout, stderr } = await new Deno.Command(Deno.execPath(), {
     args: ["info", "--json", ...PLAIN_FLAGS, `--import-map=${importMap}`, pathToFileURL(modulePath).href],
-    env: {
-      ...PLAIN_ENV,
-      DENO_DIR: packagesFolder,
-      DENO_TLS_CA_STORE: Deno.env.get("DENO_TLS_CA_STORE") ?? "system,mozilla",
-    },
+    env: { ...fetchingEnv(packagesFolder), NO_COLOR: "1" },
     cwd: packagesFolder,
     stdin: "null",
     signal,

@@ -5,12 +5,11 @@ import {
   type ErrorReport,
   type FileServer,
   NineError,
-  Principals,
   Service,
 } from "../../9p/mod.ts";
-import { OWNER } from "../files/mod.ts";
 import { logFault } from "./fault.ts";
 import type { Loaded } from "./load_server.ts";
+import { Users } from "./users.ts";
 
 export interface Served extends Loaded {
   readonly engine: Engine;
@@ -21,20 +20,13 @@ export interface Served extends Loaded {
 /** Serves the node's 9P connection. */
 export function serve(loaded: Loaded, server: FileServer, duplex: Duplex): Served {
   const { name, owner } = loaded.order;
-  const principals = new Principals([[owner.name, owner.uid], [OWNER, owner.uid]], [
-    [owner.group, owner.gid],
-    [OWNER, owner.gid],
-  ]);
-  const engine = new Engine(server, { principals, onError });
+  const users = new Users(owner);
+  const engine = new Engine(server, { principals: users.principals, onError });
   const service = new Service(engine, { poll: false });
   service.serve(duplex, {
     address: `srv:${name}`,
     strict: false,
-    // The node's guard has decided before a request comes here.
-    identify: (uname) =>
-      uname === owner.name
-        ? { name: uname, groups: new Set([owner.group]), standing: "owner" }
-        : { name: uname, groups: new Set(), standing: "claimed" },
+    identify: (uname, nUname) => users.identify(uname, nUname),
   });
   const [{ session }] = service.connections;
   return {

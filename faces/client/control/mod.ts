@@ -5,5 +5,6 @@
  */
 export { type LoggedError, readErrors, reasonOnPath } from "./error_log.ts";
 export { order } from "./order.ts";
+export { askServers, type ServerRow } from "./servers.ts";
 export { checkSnapshot, restoreSnapshot } from "./snapshots.ts";
 export { purgeOf, usageOf, volumeOf, volumesOf, type VolumeStatus } from "./volume_status.ts";
