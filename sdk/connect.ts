@@ -1,4 +1,4 @@
-import { Client, Connection, Engine, NineError, Principals, Tree } from "../9p/mod.ts";
+import { Client, Connection, Engine, NineError, Principals, reasonOf, Tree } from "../9p/mod.ts";
 import { duplexPair } from "../lib/duplex_pair.ts";
 import { OWNER } from "./files/mod.ts";
 import type { Context, ServerModule } from "./server_module.ts";
@@ -30,7 +30,12 @@ export async function connect(
   });
   const [near, far] = duplexPair();
   const user = { name: whole.owner.name, groups: new Set([whole.owner.group]), standing: "owner" } as const;
-  const running = new Connection(engine, { address: "test", strict: false, identify: () => user }, far).run();
+  const running = new Connection(engine, {
+    address: "test",
+    strict: false,
+    identify: () => user,
+    explain: reasonOf,
+  }, far).run();
   made.defer(() => running);
   const tree = await Tree.attach(made.use(await Client.start(near)));
   const kept = made.move();

@@ -1,5 +1,5 @@
 import { Errno, NineError, withoutStack } from "../../os/mod.ts";
-import { escapeJson } from "../../lib/escape.ts";
+import { escapeJson, escapeText } from "../../lib/escape.ts";
 import { PAGE_BYTES, type Pages } from "../../lib/page.ts";
 import { errnoOfPhrase, phraseOf } from "../phrases.ts";
 import { Principals } from "../principal.ts";
@@ -379,6 +379,8 @@ export class Client implements AsyncDisposable {
       return this.#broken(`${typeName(type)} with tag ${tag}, which no request has`);
     }
     const reply = this.#codec.decode(type, tag, from);
+    // A server in a process of its node sends the reason too (../server/reply_lerror.ts).
+    const reason = reply?.kind === "Rlerror" && from.left > 0 ? from.string() : undefined;
     if (!reply || from.malformed || from.left > 0) {
       return this.#broken(`A malformed ${typeName(type)}, ${from.left} bytes are left`);
     }
@@ -394,7 +396,7 @@ export class Client implements AsyncDisposable {
     if (waiting.owed) return;
     if (reply.kind === waiting.expected) waiting.take(reply);
     else if (reply.kind === "Rerror" || reply.kind === "Rlerror") {
-      const error = Object.assign(errorOf(reply, waiting), { replyNumber: this.#errorReplies });
+      const error = Object.assign(errorOf(reply, waiting, reason), { replyNumber: this.#errorReplies });
       waiting.fail(waiting.cancelled?.reason === RECALLED && error.errno === Errno.EINTR ? RECALLED : error);
     } else this.#broken(`${reply.kind} instead of ${waiting.expected}`, waiting);
   }
@@ -485,9 +487,14 @@ function ownReply<K extends TName>(reply: Message<ReplyOf<K>>): Message<ReplyOf<
 }
 
 /** .L and .u carry a number; in 9P2000, and where a .u server left it 0, the phrase has to do. */
-function errorOf(reply: Message<"Rerror"> | Message<"Rlerror">, { expected }: Waiting): NineError {
+function errorOf(
+  reply: Message<"Rerror"> | Message<"Rlerror">,
+  { expected }: Waiting,
+  reason?: string,
+): NineError {
   const asked = `T${expected.slice(1)}`;
   if (reply.kind === "Rlerror") {
+    if (reason) return withoutStack(reply.ecode, escapeText(reason.slice(0, 1000)));
     return withoutStack(reply.ecode, `${phraseOf(reply.ecode)} (the server's answer to ${asked})`);
   }
   const errno = reply.errno !== 0 ? reply.errno : errnoOfPhrase(reply.ename);

@@ -8,4 +8,6 @@ export interface Listener {
   identify(uname: string, nUname: number): User;
   /** Renaming onto an existing name by wstat is an error, as the manual says, instead of replacing it (rule R34). */
   readonly strict: boolean;
+  /** The reason to send with an error in 9P2000.L. Only for a connection whose client is known to be Lux9's. */
+  explain?(thrown: unknown): string;
 }

@@ -5,12 +5,12 @@ const REASON_CHARS_MAX = 1000;
 const LUX9 = new URL("../../", import.meta.url).href;
 
 /** One line for something that a server threw: its message, and its place in the server's source. */
-export function describeFault(thrown: unknown): string {
+export function describeFault(thrown: unknown, censor = (message: string) => message): string {
   const kind = thrown instanceof Error && !(thrown instanceof NineError) && thrown.name !== "Error"
     ? `${thrown.name}: `
     : "";
   const place = /file:\/\/\S+:\d+:\d+/.exec(framesOf(thrown)[0] ?? "")?.[0];
-  const message = reasonOf(thrown).trim().replace(/\s*\n\s*/g, " ").slice(0, REASON_CHARS_MAX);
+  const message = censor(reasonOf(thrown)).trim().replace(/\s*\n\s*/g, " ").slice(0, REASON_CHARS_MAX);
   return `${kind}${message}${place ? ` (${place.slice(place.lastIndexOf("/") + 1)})` : ""}`;
 }
 
