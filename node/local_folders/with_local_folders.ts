@@ -23,7 +23,10 @@ const FILE_BYTES = 4096;
 /** A file of the volume, or a local one. */
 type Node = Place | HostPlace;
 type Server = Required<
-  Omit<FileServer<Node, object>, "removable" | "holderOfNew" | "hasGlobalQids">
+  Omit<
+    FileServer<Node, object>,
+    "removable" | "holderOfNew" | "saveHandle" | "restoreHandle" | "hasGlobalQids"
+  >
 >;
 
 /**

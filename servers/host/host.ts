@@ -26,7 +26,9 @@ import { getxattr, listxattr, setxattr } from "./xattr.ts";
 
 /** Every function of a FileServer, and an end: disposing closes every descriptor, and nothing works afterwards. */
 export type HostServer =
-  & Required<Omit<FileServer<Place, Handle>, "removable" | "holderOfNew" | "locks">>
+  & Required<
+    Omit<FileServer<Place, Handle>, "removable" | "holderOfNew" | "saveHandle" | "restoreHandle" | "locks">
+  >
   & Disposable
   & {
     /** Resolves when all that was written to the folder's filesystem is on disk. */

@@ -48,7 +48,10 @@ const DEVICES: ReadonlySet<number> = new Set([S.IFCHR, S.IFBLK]);
 const UNOPENED: ReadonlySet<number> = new Set([S.IFDIR, S.IFLNK, S.IFIFO, S.IFSOCK, ...DEVICES]);
 
 export type VolumeServer = Required<
-  Omit<FileServer<Place, Handle>, "removable" | "holderOfNew" | "hasGlobalQids">
+  Omit<
+    FileServer<Place, Handle>,
+    "removable" | "holderOfNew" | "saveHandle" | "restoreHandle" | "hasGlobalQids"
+  >
 >;
 
 /** Serves a volume. Reads do not update the atime. */
