@@ -56,8 +56,13 @@ export type Report =
   /** The module has made its file server, which now answers 9P. */
   | { readonly kind: "serving" }
   | { readonly kind: "prepared" }
-  /** Its data is a piece of the state. `hasHandles`: open files have state, so the next version needs `adopt`. */
-  | { readonly kind: "saved"; readonly isLast: boolean; readonly hasHandles: boolean }
+  /** Its data is a piece of the state. `hasHandles`: the next version needs `adopt`. `hasStop`: the module exports `stop`. */
+  | {
+    readonly kind: "saved";
+    readonly isLast: boolean;
+    readonly hasHandles: boolean;
+    readonly hasStop: boolean;
+  }
   /** `save` failed. The server goes on. */
   | { readonly kind: "unsaved"; readonly reason: string }
   | { readonly kind: "adopted" }

@@ -39,10 +39,11 @@ export async function save(served: Served, channel: ControlChannel<Order, Report
     logFault(thrown, "save: ");
     return await channel.send({ kind: "unsaved", reason: describeFault(thrown) });
   }
+  const facts = { hasHandles: saved.handles.size > 0, hasStop: served.module.stop !== undefined };
   for (let at = 0; at === 0 || at < bytes.byteLength; at += DATA_BYTES_MAX) {
     const isLast = at + DATA_BYTES_MAX >= bytes.byteLength;
     const piece = bytes.subarray(at, at + DATA_BYTES_MAX);
-    await channel.send({ kind: "saved", isLast, hasHandles: saved.handles.size > 0 }, piece);
+    await channel.send({ kind: "saved", isLast, ...facts }, piece);
   }
 }
 

@@ -20,12 +20,14 @@ export interface Handle {
   readonly user: User;
   life: Life;
   file: RemoteFile;
-  /** Locks as they were taken and given back. */
+  /** The locks that it holds. */
   locks: readonly LockRequest[];
   /** The era of the first write that no fsync has followed. */
   wroteIn?: number | undefined;
   /** The connection on which the current listing began. */
   listedIn?: Life;
+  /** In 9P2000.L: the last page that was listed. After `finishListing`, all entries from there on. */
+  page?: Listing & { readonly cookie: U64 };
   /** Why it cannot be reopened. */
   failure?: unknown;
   reopening?: Promise<void> | undefined;
@@ -60,12 +62,7 @@ export async function listFrom(
   signal?: AbortSignal,
 ): Promise<Entry[]> {
   if (cookie === 0) handle.listedIn = handle.life;
-  else if (handle.listedIn !== handle.life && !handle.listing?.isEnd) {
-    throw new NineError(
-      "EIO",
-      "The connection was lost in the middle of the listing: list the directory again",
-    );
-  }
+  else if (handle.listedIn !== handle.life && !handle.listing?.isEnd) return listKept(handle, cookie, max);
   const bytes = Math.min(Math.max(max * ENTRY_BYTES, PAGE_BYTES_MIN), PAGE_BYTES_MAX);
   if (handle.life.client.dialect !== "9P2000.L") {
     return await listClassic(handle, Number(cookie), max, signal);
@@ -73,9 +70,28 @@ export async function listFrom(
   let at = cookie;
   while (true) {
     const page = await readPage(handle.file, at, bytes, signal);
-    if (page.isEnd || page.entries.length > 0) return page.entries;
+    if (page.isEnd || page.entries.length > 0) {
+      handle.page = { ...page, cookie, entries: [...page.entries] };
+      return page.entries;
+    }
     at = page.next;
   }
+}
+
+/** Reads the rest of a listing that is under way, since its cookies mean nothing to another version of the server. */
+export async function finishListing(handle: Handle, signal: AbortSignal): Promise<void> {
+  const listing = handle.listing ?? handle.page;
+  if (listing && handle.listedIn === handle.life) await readUpTo(Infinity, listing, handle.file, signal);
+}
+
+/** Goes on with a listing that began on an earlier connection. */
+function listKept({ page }: Handle, cookie: U64, max: number): Entry[] {
+  const start = (page?.entries.findIndex((entry) => entry.cookie === cookie) ?? -1) + 1;
+  if (page?.isEnd && (start > 0 || cookie === page.cookie)) return page.entries.slice(start, start + max);
+  throw new NineError(
+    "EIO",
+    "The connection was lost in the middle of the listing: list the directory again",
+  );
 }
 
 /** Cookies are one more than the entry's index in what was listed. */
@@ -87,18 +103,31 @@ async function listClassic(
 ): Promise<Entry[]> {
   if (cookie === 0 || !handle.listing) handle.listing = { entries: [], next: 0, isEnd: false };
   const { listing } = handle;
+  await readUpTo(cookie, listing, handle.file, signal);
+  return listing.entries.slice(cookie, cookie + max).map((entry, i) => ({
+    ...entry,
+    cookie: cookie + i + 1,
+  }));
+}
+
+/** Reads on until the listing has more than `count` entries, or ends. */
+async function readUpTo(
+  count: number,
+  listing: Listing,
+  dir: RemoteFile,
+  signal?: AbortSignal,
+): Promise<void> {
   const { entries } = listing;
-  while (entries.length <= cookie && !listing.isEnd) {
-    const page = await readPage(handle.file, listing.next, PAGE_BYTES_MAX, signal);
+  while (entries.length <= count && !listing.isEnd) {
+    const page = await readPage(dir, listing.next, PAGE_BYTES_MAX, signal);
     listing.isEnd = page.isEnd;
     listing.next = page.next;
     entries.push(...page.entries);
     if (entries.length > LISTED_MAX) {
       throw new NineError(
         "ENOBUFS",
-        `A remote directory of more than ${LISTED_MAX} entries cannot be listed in 9P2000`,
+        `A remote directory has more than ${LISTED_MAX} entries, too many to keep`,
       );
     }
   }
-  return entries.slice(cookie, cookie + max).map((entry, i) => ({ ...entry, cookie: cookie + i + 1 }));
 }

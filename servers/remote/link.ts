@@ -109,6 +109,11 @@ export class Link implements AsyncDisposable {
     return this.#life !== undefined && this.#life.client.end === undefined;
   }
 
+  /** The connection, while there is one. */
+  get current(): Life | undefined {
+    return this.isConnected ? this.#life : undefined;
+  }
+
   /** When the connection began; while there is none, when the last one ended, else when the link was created. In ms since 1970. */
   get sinceMs(): number {
     return this.#sinceMs;
@@ -273,6 +278,20 @@ export class Link implements AsyncDisposable {
       if (thrown instanceof NineError) throw thrown;
       throw new NineError("ENOTCONN", `${this.name} does not answer: ${reason}`);
     }
+  }
+
+  /** Attaches on a connection to the server's successor. The link does not use it until `switchTo`. */
+  async attach(client: Client, signal: AbortSignal): Promise<Life> {
+    const { root } = await Tree.attach(client, { ...this.#options, signal });
+    return { client, root, era: this.#life?.era ?? this.#era };
+  }
+
+  /** Goes on with the successor's connection as if none had been lost. The caller ends the previous one. */
+  switchTo(life: Life): void {
+    clearTimeout(this.#timer);
+    this.#pulse?.stop();
+    this.#era = life.era;
+    this.#live(life);
   }
 
   #live(life: Life): Life {

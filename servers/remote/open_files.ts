@@ -12,6 +12,7 @@ import {
   OTHERS_CHANGE_XATTR,
   type OthersChange,
   Qt,
+  RECALLED,
   type RemoteFile,
   reopening,
   type Unanswered,
@@ -29,7 +30,7 @@ const LOCK_WAIT_MS = 1000;
 /** Open files, which are reopened on the next connection when theirs has died. */
 export class OpenFiles {
   readonly link: Link;
-  readonly #open = new Set<Handle>();
+  readonly handles = new Set<Handle>();
 
   constructor(readonly reach: Reach) {
     this.link = reach.link;
@@ -37,13 +38,13 @@ export class OpenFiles {
 
   opened(handle: Pick<Handle, "life" | "file" | "place" | "flags" | "user">): Handle {
     const opened = { ...handle, locks: [] };
-    this.#open.add(opened);
+    this.handles.add(opened);
     return opened;
   }
 
   async close(handle: Handle, signal: AbortSignal): Promise<void> {
     const { life, file } = handle;
-    this.#open.delete(handle);
+    this.handles.delete(handle);
     // An abandoned read must not reopen the file.
     handle.failure = CLOSED;
     handle.reopening?.then(() => handle.file.letGo(), () => {});
@@ -57,7 +58,7 @@ export class OpenFiles {
 
   /** Whether this connection has an open file that another one could not restore exactly. */
   needs(life: Life): boolean {
-    return [...this.#open].some((one) =>
+    return [...this.handles].some((one) =>
       one.life === life && (one.locks.length > 0 || one.place.isDetached || inPlace(one) === ONCE)
     );
   }
@@ -201,7 +202,7 @@ export class OpenFiles {
     const { version } = before.qid;
     if (version === file.qid.version || file.client.dialect !== "9P2000.L") return;
     const answer = await file.getxattr(OTHERS_CHANGE_XATTR + version).catch((thrown) => {
-      if (file.client.end) throw thrown;
+      if (file.client.end || thrown === RECALLED) throw thrown;
       // It is in no volume, or on a server that does not know the question.
       return undefined;
     });
@@ -237,5 +238,5 @@ function inPlace({ file: { qid } }: Handle): Unanswered {
 
 /** Whether the error is transient, so that a later connection may reopen the file. */
 function isTransient(thrown: unknown): boolean {
-  return thrown instanceof ConnectionLost || errnoOf(thrown) === Errno.ENOTCONN;
+  return thrown instanceof ConnectionLost || thrown === RECALLED || errnoOf(thrown) === Errno.ENOTCONN;
 }

@@ -1,4 +1,4 @@
-import { Errno, errnoOf, NineError, type Qid, type RemoteFile, type User } from "../../9p/mod.ts";
+import { Errno, errnoOf, NineError, type Qid, Qt, type RemoteFile, type User } from "../../9p/mod.ts";
 import type { Life, Link } from "./link.ts";
 
 /** Unheld places whose fids are kept, so that a path that is used again and again costs no new walk. */
@@ -21,6 +21,8 @@ export class Place {
   bound: Bound | undefined;
   /** Requests under way, which may still use a fid that was replaced. */
   requests = 0;
+  /** The `Places.numbering` in which its qid was learned. */
+  numbering = 0;
   readonly #replaced: RemoteFile[] = [];
 
   constructor(public parent: Place | undefined, public name: string, public qid: Qid) {}
@@ -56,6 +58,8 @@ export class Place {
 /** The places that are known, each once, and their fids. */
 export class Places {
   readonly root: Place;
+  /** Counts the versions of the server. Each may give its files other qids, so the first walk after a change goes by name alone. */
+  numbering = 0;
   readonly #idle = new Set<Place>();
 
   /** `keepsQid`: the root's own, whatever it is on the other side. */
@@ -90,11 +94,10 @@ export class Places {
       file.letGo();
       return place.bound;
     }
-    if (file.qid.path !== place.qid.path) {
+    if (!this.identify(place, file.qid)) {
       file.letGo();
       throw stale(place, "another file has its name");
     }
-    place.qid = file.qid;
     const bound = { life, file, uname };
     place.rebind(bound);
     this.#touch(place);
@@ -118,8 +121,7 @@ export class Places {
   /** The place of that name, whose file was just walked to: the one that is known, where it is the same file. */
   arrived(dir: Place, name: string, file: RemoteFile, { life, uname }: Bound): Place {
     const known = dir.children.get(name);
-    if (known && known.qid.path === file.qid.path) {
-      known.qid = file.qid;
+    if (known && this.identify(known, file.qid)) {
       // The old fid may stand for another name of the file by now, or lack what was bound there since.
       known.rebind({ life, file, uname });
       this.#touch(known);
@@ -127,10 +129,22 @@ export class Places {
     }
     if (known) this.detach(known);
     const place = new Place(dir, name, file.qid);
+    place.numbering = this.numbering;
     place.bound = { life, file, uname };
     dir.children.set(name, place);
     this.#touch(place);
     return place;
+  }
+
+  /** Whether the file that now has the place's name is the place's file. If so, the place takes its qid. */
+  identify(place: Place, qid: Qid): boolean {
+    const isSame = place.numbering === this.numbering
+      ? place.qid.path === qid.path
+      : (place.qid.type & Qt.DIR) === (qid.type & Qt.DIR);
+    if (!isSame) return false;
+    place.qid = qid;
+    place.numbering = this.numbering;
+    return true;
   }
 
   hold(place: Place): void {

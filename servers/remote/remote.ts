@@ -45,6 +45,8 @@ export interface Remote extends AsyncDisposable {
    * is back, or there is a better way to it.
    */
   renew(): Promise<void>;
+  /** The parts that `Handover` works on. */
+  readonly parts: { readonly reach: Reach; readonly files: OpenFiles };
   close(): Promise<void>;
 }
 
@@ -354,6 +356,7 @@ export function remote(to: Address | string | Client | Connect, options: RemoteO
   return {
     server,
     address: link.name,
+    parts: { reach, files },
     get isConnected() {
       return link.isConnected;
     },
