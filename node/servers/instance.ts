@@ -1,10 +1,12 @@
 import { Client, type ClientOptions, type Duplex, NineError, reasonOf, Tree } from "../../9p/mod.ts";
 import { DescriptorStream } from "../../lib/descriptor_stream.ts";
+import { PAGE_BYTES } from "../../lib/page.ts";
 import { c } from "../../os/libc/mod.ts";
 import { Subscribers } from "../../os/mod.ts";
 import { ControlChannel, FD, type Order, type Received, type Report } from "../../sdk/control/mod.ts";
 import { parseReport } from "../../sdk/launch/mod.ts";
 import { type Confined as Process, socketPair, startConfined } from "../../supervisor/confine/mod.ts";
+import type { PagePool, PagePools } from "../../supervisor/pages/mod.ts";
 import type { Launch } from "./launch.ts";
 import type { ServerLog } from "./server_log.ts";
 
@@ -13,6 +15,7 @@ export interface InstanceOptions {
   launch(): Promise<Launch>;
   readonly log: ServerLog;
   readonly client: ClientOptions;
+  readonly pools: PagePools;
   /** Serves the node's tree to the process. */
   serveTree(duplex: Duplex): void;
 }
@@ -21,6 +24,8 @@ export interface InstanceOptions {
 const START_MS = 30_000;
 /** How long a process whose connection has ended may take to exit by itself, which gives the better reason. */
 const EXIT_MS = 200;
+/** A page's worth of data and a header, also where there is no pool. */
+const MODULE_MSIZE = PAGE_BYTES + 24;
 
 /** One process of a server, with its channels. A module is loaded at once; nothing serves before `start`. */
 export class ServerInstance {
@@ -37,6 +42,7 @@ export class ServerInstance {
   #process: Process | undefined;
   #isSpawned = false;
   #served: Duplex | undefined;
+  #pool: PagePool | undefined;
   #channel: ControlChannel<Report, Order> | undefined;
   /** Known before the process has gone: why it was killed, or what it reported. */
   #reason: string | undefined;
@@ -76,7 +82,10 @@ export class ServerInstance {
       const launch = this.#launch!;
       if (launch.load) void this.send({ kind: "start" });
       else await this.#spawn(launch);
-      const client = await Client.start(this.#served!, this.#options.client);
+      const client = await Client.start(this.#served!, {
+        ...this.#options.client,
+        ...launch.load && { msize: MODULE_MSIZE },
+      });
       client.ended.then((end) => this.#lost(end));
       const { root } = await Tree.attach(client, launch.attach);
       if (!root.isDirectory) throw new NineError("ENOTDIR", "its root is not a directory");
@@ -146,8 +155,11 @@ export class ServerInstance {
         this.#channel = new ControlChannel(connect(FD.control), parseReport);
         this.#listen(this.#channel).catch((thrown) => this.kill(reasonOf(thrown)));
         this.#options.serveTree(connect(FD.tree));
+        this.#pool = this.#options.pools.open();
+        Object.assign(this.#served, { pages: this.#pool });
       }
-      starting = startConfined({ ...options, descriptors });
+      const pool: typeof descriptors = this.#pool ? { [FD.pages]: this.#pool.fd } : {};
+      starting = startConfined({ ...options, descriptors: { ...descriptors, ...pool } });
     } finally {
       for (const fd of new Set(Object.values(descriptors))) c.close(fd);
     }
@@ -184,6 +196,7 @@ export class ServerInstance {
     this.#isOver = true;
     clearTimeout(this.#exitTimer);
     for (const stream of this.#streams) stream.close();
+    this.#pool?.close();
     this.#exited.resolve(this.#options.log.withoutSecrets(reason));
   }
 }

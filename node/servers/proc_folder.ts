@@ -17,6 +17,7 @@ export function showInProc(server: HostedServer): void {
         ...at && { at },
         ...version && { version },
         ...trouble && { trouble },
+        ...{ pages: server.pools.counts() },
       };
     },
     files: {

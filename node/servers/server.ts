@@ -2,6 +2,7 @@ import { type Client, type Duplex, type Later, NineError, reasonOf } from "../..
 import { orAborted } from "../../lib/or_aborted.ts";
 import { type Remote, remote } from "../../servers/remote/mod.ts";
 import { Child, type Instance, type Run } from "../../supervisor/mod.ts";
+import { PagePools } from "../../supervisor/pages/mod.ts";
 import type { WantedServer } from "../config/mod.ts";
 import type { Hosting, Server } from "./hosting.ts";
 import { claimOf } from "./claims.ts";
@@ -33,6 +34,7 @@ const NEVER = new AbortController().signal;
 export class HostedServer {
   readonly child: Child;
   readonly log = new ServerLog();
+  readonly pools = new PagePools();
   readonly #around: Surroundings;
   readonly #remote: Remote;
   readonly #tree: ServerTree;
@@ -131,6 +133,7 @@ export class HostedServer {
     return new ServerInstance({
       launch: () => launchOf(this.name, entry, node, this.log),
       log: this.log,
+      pools: this.pools,
       client: { principals: node.users.principals, flushMs: 1000 },
       serveTree: (duplex) => serveTree(this.name, duplex),
     });

@@ -26,8 +26,9 @@ export class PagePools {
   /** `idleMs`: how long an unused page keeps its memory, at least. */
   constructor(readonly idleMs: number = IDLE_MS) {}
 
-  /** A pool for a new instance. Undefined where there can be none: the instance then uses its socket alone. */
+  /** A pool for a new instance. Undefined where there can be none, or with LUX9_PAGES=0: its socket then carries everything. */
   open(): PagePool | undefined {
+    if (Deno.env.get("LUX9_PAGES") === "0") return undefined;
     const pool: PagePool | undefined = PagePool.open(this.idleMs, {
       asked: (isTaken) => isTaken ? this.#exchanged++ : this.#refused++,
       ended: () => this.#pools.delete(pool!),
