@@ -4,13 +4,13 @@ import { PAGE_BYTES } from "../../lib/page.ts";
 import { buildLoad9p, load9p, type Place } from "../load9p.ts";
 import { median } from "../report.ts";
 import { startNode, type Subject } from "../subjects.ts";
-import type { Measure, Row } from "./row.ts";
+import type { Row } from "./row.ts";
 
 const FILE_BYTES = 64 * PAGE_BYTES;
 const LARGE = ["-m", `${PAGE_BYTES + 24}`, "-f", "file"];
 const SECONDS = 0.5;
 
-export const measure: Measure = async ({ rounds }) => {
+export async function measure({ rounds }: { readonly rounds: number }): Promise<Row[]> {
   await using stack = new AsyncDisposableStack();
   const folder = stack.adopt(
     await Deno.makeTempDir({ prefix: "lux9-bench-" }),
@@ -52,7 +52,7 @@ export const measure: Measure = async ({ rounds }) => {
     }
   }
   return rows;
-};
+}
 
 async function nodeIn(folder: string, name: string, pages: string): Promise<Subject> {
   const files = join(folder, "files");

@@ -51,6 +51,8 @@ const CPU_SEC: Readonly<Record<string, number>> = {
   "mesh/copies/state_confirmation_test.ts": 5,
   "mesh/exports/exported_tree_test.ts": 2,
   "node/config/configuration_test.ts": 2,
+  "tests/pages/": 1,
+  "tests/pages/isolated_test.ts": 3,
   "tests/configuration/commands_test.ts": 4,
   "tests/configuration/random_test.ts": 15,
   "node/services/list_test.ts": 3,
