@@ -14,6 +14,7 @@ export {
   folder,
   type Item,
   type Items,
+  type SwappableServer,
 } from "./files/mod.ts";
 export type { Context, ServerModule } from "./server_module.ts";
 export { Database } from "./database.ts";

@@ -14,6 +14,7 @@ import {
   S,
   then,
 } from "../../9p/mod.ts";
+import type { SwappableServer } from "./swappable_server.ts";
 import {
   checkItems,
   type FileFunctions,
@@ -66,7 +67,7 @@ export function files(items: Items | Folder): FileServer {
     return known ? Object.assign(known, { item: node.item }) : node;
   }
 
-  const server: FileServer<Node, OpenFile | Listing> = {
+  const server: SwappableServer<Node, OpenFile | Listing> = {
     attach(aname) {
       if (aname === "" || aname === "/") return root;
       throw new NineError("ENOENT", `No tree ${JSON.stringify(aname)} is exported`);

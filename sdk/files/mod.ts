@@ -12,3 +12,4 @@ export {
   type Items,
 } from "./description.ts";
 export { files, OWNER } from "./files.ts";
+export type { SwappableServer } from "./swappable_server.ts";

@@ -9,6 +9,7 @@ import {
   type Report,
   SAVED_BYTES_MAX,
 } from "../control/mod.ts";
+import type { SwappableServer } from "../mod.ts";
 import { describeFault, logFault } from "./fault.ts";
 import type { Loaded } from "./load_server.ts";
 import type { Served } from "./serve.ts";
@@ -50,7 +51,7 @@ export async function save(served: Served, channel: ControlChannel<Order, Report
 function savedHandles({ engine: { server }, session }: Served): Saved["handles"] {
   const all = new Map<number, unknown>();
   for (const [number, { isOpen, node, handle }] of session.fids) {
-    const saved = isOpen ? server.saveHandle?.(node, handle) : undefined;
+    const saved = isOpen ? (server as SwappableServer).saveHandle?.(node, handle) : undefined;
     if (saved !== undefined) all.set(number, saved);
   }
   return all;
@@ -79,7 +80,7 @@ export async function adopt({ engine: { server }, session }: Served, pairs: Uint
   for (let at = 0; at < pairs.byteLength; at += 8) {
     const saved = handles.get(view.getUint32(at, true));
     const { node, handle } = session.fids.get(view.getUint32(at + 4, true))!;
-    if (saved !== undefined) await server.restoreHandle?.(node, handle, saved);
+    if (saved !== undefined) await (server as SwappableServer).restoreHandle?.(node, handle, saved);
   }
   handles = new Map();
 }

@@ -4,7 +4,6 @@ import {
   type Context,
   DURABLE_XATTR,
   type Entry,
-  type FileServer,
   NineError,
   O,
   plainAttr,
@@ -12,6 +11,7 @@ import {
   Qt,
   READS_XATTR,
   S,
+  type SwappableServer,
 } from "lux9";
 import type { Key } from "./history.ts";
 import type { Contents, KeyAddress, NewKey, OpenFile, OpenFiles } from "./open_files.ts";
@@ -46,7 +46,10 @@ interface Node extends KeyAddress {
 
 const ROOT: Node = { kind: "root", name: "/", view: PRESENT, file: 0 };
 
-export function kvFiles(opens: OpenFiles, owner: Context["owner"]): FileServer<Node, OpenFile | undefined> {
+export function kvFiles(
+  opens: OpenFiles,
+  owner: Context["owner"],
+): SwappableServer<Node, OpenFile | undefined> {
   const { store } = opens;
 
   function child(dir: Node, name: string, user: string): Node | undefined {

@@ -3,7 +3,6 @@ import {
   canWrite,
   type Context,
   type Entry,
-  type FileServer,
   NineError,
   plainAttr,
   type Qid,
@@ -11,6 +10,7 @@ import {
   quoteWord,
   READS_XATTR,
   S,
+  type SwappableServer,
 } from "lux9";
 import type { Queues, Status } from "./queues.ts";
 import { type Position, Reader } from "./reader.ts";
@@ -55,7 +55,7 @@ type Handle = Reader | { bytes: Uint8Array } | undefined;
 const ROOT: Node = { kind: "root", name: "/", id: 0 };
 const utf8 = new TextEncoder();
 
-export function queueFiles(queues: Queues, owner: Context["owner"]): FileServer<Node, Handle> {
+export function queueFiles(queues: Queues, owner: Context["owner"]): SwappableServer<Node, Handle> {
   const { store } = queues;
   let opens = 0;
 
