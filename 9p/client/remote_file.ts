@@ -195,7 +195,7 @@ export class RemoteFile implements AsyncDisposable {
     if (page) return readBytesPaged(this, page, { offset, count }, signal, forwarding);
     return this.client.call("Tread", { fid: this.fid, offset, count }, ({ data }) => {
       if (data.byteLength > count) throw tooMuch("read", data.byteLength, count);
-      return data.slice();
+      return forwarding?.copy(data) ?? data.slice();
     }, signal);
   }
   /**

@@ -1,4 +1,5 @@
 import { give, type Page } from "../../lib/page.ts";
+import { sparePage } from "../../lib/spare_page.ts";
 import type { Call } from "./file_server.ts";
 
 /** The call of a read whose bytes go to a client as they are. */
@@ -21,6 +22,14 @@ export class Forwarding {
     if (!this.#isAwaited || this.#page) return false;
     this.#page = page;
     return true;
+  }
+
+  /** A copy of `data` to answer with. */
+  copy(data: Uint8Array): Uint8Array {
+    const page = this.#isAwaited && !this.#page ? sparePage(data) : undefined;
+    if (!page) return data.slice();
+    this.#page = page;
+    return page.bytes.subarray(0, data.byteLength);
   }
 
   /** Hands over the page, if `data` lies in it. */

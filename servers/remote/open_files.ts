@@ -21,6 +21,7 @@ import {
 } from "../../9p/mod.ts";
 import { appendsHere, type Handle } from "./handle.ts";
 import { orAborted } from "../../lib/or_aborted.ts";
+import { withCopy } from "../../lib/spare_page.ts";
 import type { Life, Link } from "./link.ts";
 import { nowhere, type Reach, SAME } from "./reach.ts";
 
@@ -83,8 +84,12 @@ export class OpenFiles {
     data: Uint8Array,
     { signal, keepsData }: CachingCall,
   ): Promise<number> {
+    if (keepsData) return this.#write(handle, offset, data, signal);
     // To be sent again if the answer is lost, and the bytes die with this call.
-    const bytes = keepsData ? data : data.slice();
+    return withCopy(data, (copy) => this.#write(handle, offset, copy, signal));
+  }
+
+  #write(handle: Handle, offset: number, bytes: Uint8Array, signal: AbortSignal): Promise<number> {
     const appends = (handle.flags & O.APPEND) !== 0 || (handle.file.qid.type & Qt.APPEND) !== 0;
     return this.use(handle, signal, async (file) => {
       const { life } = handle;

@@ -1,5 +1,6 @@
 import { type CachingCall, type MountedServer, RECALLED } from "../../../9p/mod.ts";
 import { orAborted } from "../../../lib/or_aborted.ts";
+import { withCopy } from "../../../lib/spare_page.ts";
 import type { Handle } from "../handle.ts";
 import type { Place } from "../place.ts";
 
@@ -84,9 +85,10 @@ export function gated(inner: Server, gate: Gate): Server {
     ...inner,
     ...Object.fromEntries(plain) as Partial<Server>,
     write(place, handle, offset, data, { user, signal, keepsData }: CachingCall) {
-      const bytes = keepsData ? data : data.slice();
       const call: CachingCall = { user, signal, keepsData: true };
-      return gate.pass(signal, () => inner.write!(place, handle, offset, bytes, call));
+      const write = (bytes: Uint8Array) =>
+        gate.pass(signal, () => inner.write!(place, handle, offset, bytes, call));
+      return keepsData ? write(data) : withCopy(data, write);
     },
     // The file is closed also if its caller does not wait.
     close: (place, handle, call) => gate.pass(undefined, () => inner.close!(place, handle, call)),
