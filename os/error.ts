@@ -30,13 +30,15 @@ export function withoutStack(errno: number, message: string): NineError {
 /** The errno of anything thrown: a NineError's own, what Deno's error classes stand for, else EIO. */
 export function errnoOf(thrown: unknown): number {
   if (thrown instanceof NineError) return thrown.errno;
+  if (thrown instanceof SuppressedError) return errnoOf(thrown.suppressed);
   if (thrown instanceof DOMException && thrown.name === "AbortError") return Errno.EINTR;
   const code = (thrown as { code?: unknown } | null)?.code;
   if (typeof code === "string" && code in Errno) return Errno[code as ErrnoName];
   return Errno.EIO;
 }
 
-/** The message of anything thrown. */
+/** The message of anything thrown. Where closing a file failed after another error, that first error counts. */
 export function reasonOf(thrown: unknown): string {
+  if (thrown instanceof SuppressedError) return reasonOf(thrown.suppressed);
   return thrown instanceof Error ? thrown.message : String(thrown);
 }

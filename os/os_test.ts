@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { ABANDONED, NO_INSPECTOR } from "./mod.ts";
+import { ABANDONED, Errno, errnoOf, NineError, NO_INSPECTOR, reasonOf } from "./mod.ts";
 
 async function run(program: string): Promise<{ code: number; stdout: string; stderr: string }> {
   const args = [
@@ -36,4 +36,9 @@ Deno.test("an abandoned promise is reported once, without control characters, an
   assert.deepEqual({ code, stdout }, { code: 0, stdout: "alive\n" });
   assert.equal(stderr.split(ABANDONED).length, 2);
   assert.match(stderr, /lost\?/);
+});
+
+Deno.test("errnoOf and reasonOf give the first error where a disposal has failed too", () => {
+  const both = new SuppressedError(new NineError("EIO", "The close"), new NineError("EFBIG", "The write"));
+  assert.deepEqual([errnoOf(both), reasonOf(both)], [Errno.EFBIG, "The write"]);
 });
