@@ -1,5 +1,6 @@
 import {
   type Attr,
+  DURABLE_XATTR,
   type Entry,
   formatIdentity,
   IDENTITY_XATTR,
@@ -70,7 +71,8 @@ export function untrusted(server: Server, entry: () => WantedServer): Server {
 }
 
 function isHarmless(xattr: string): boolean {
-  return xattr === READS_XATTR || xattr.startsWith("user.") && !xattr.startsWith("user.lux9.");
+  return xattr === READS_XATTR || xattr === DURABLE_XATTR ||
+    xattr.startsWith("user.") && !xattr.startsWith("user.lux9.");
 }
 
 /** The namespace would remember each path of 2^53 and above. */
