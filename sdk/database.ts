@@ -11,7 +11,7 @@ const LOCK_WAIT_MS = 1000;
 export class Database implements Disposable {
   readonly #db: DatabaseSync;
   readonly #statements = new Map<string, StatementSync>();
-  #syncs = true;
+  #syncs: boolean | undefined;
 
   /** `migrations` are SQL scripts. Each runs once in the life of the file, so a new version only appends to them. */
   constructor(readonly path: string, migrations: readonly string[]) {
@@ -20,7 +20,7 @@ export class Database implements Disposable {
     try {
       this.#db.exec(`PRAGMA busy_timeout = ${LOCK_WAIT_MS}; PRAGMA locking_mode = EXCLUSIVE`);
       // A server may not write to /tmp.
-      this.#db.exec("PRAGMA temp_store = MEMORY; PRAGMA foreign_keys = ON; PRAGMA synchronous = FULL");
+      this.#db.exec("PRAGMA temp_store = MEMORY; PRAGMA foreign_keys = ON");
       this.#migrate(migrations);
     } catch (thrown) {
       this.#db.close();
@@ -73,7 +73,10 @@ export class Database implements Disposable {
         `${this.path} has format ${format}, and this version knows ${migrations.length}: run a newer one`,
       );
     }
-    if (format === 0) this.#db.exec("PRAGMA auto_vacuum = FULL; PRAGMA journal_mode = WAL");
+    // Not by `exec`, whose errors have no code in Deno.
+    if (format === 0) {
+      for (const setting of ["auto_vacuum = FULL", "journal_mode = WAL"]) this.get(`PRAGMA ${setting}`);
+    }
     if (format === migrations.length) return;
     this.transaction(() => {
       for (const script of migrations.slice(format)) this.#db.exec(script);

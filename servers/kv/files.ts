@@ -219,7 +219,7 @@ export function kvFiles(
     fsync: (_node, file, _dataOnly, { user }) => file && opens.sync(file, user.name),
     close(_node, file, { user, dropped }) {
       try {
-        if (file && !dropped) opens.sync(file, user.name);
+        if (file?.contents.state === "draft" && !dropped) opens.sync(file, user.name);
       } finally {
         if (file) opens.close(file);
       }

@@ -16,7 +16,7 @@ export type NewKey = KeyAddress & Key;
 /** The contents of one open file. A swap carries them over. */
 export interface Contents {
   bytes: Uint8Array;
-  /** After a failed write nothing is stored, since the value would have a gap. */
+  /** After a failed write or fsync nothing is stored: the writer has been told, and the value may have a gap. */
   state: "stored" | "draft" | "failed";
   /** With O_APPEND: the bytes from here on are added to the value that the key has by then. */
   appendedAt: number | undefined;
@@ -102,6 +102,7 @@ export class OpenFiles {
   sync({ key: address, flags, contents }: OpenFile, user: string): void {
     if (!address || contents.state === "stored") return;
     if (contents.state === "failed") throw failed();
+    contents.state = "failed";
     const key = this.locate(address, user);
     if (key) {
       const view = this.store.view(address.view, user);
