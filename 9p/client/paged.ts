@@ -15,11 +15,22 @@ interface Range {
   readonly count: number;
 }
 
+/** Streams (rule R20) whose last read was large. A read of another stream may wait for ever, and would keep its page that long. */
+const flowing = new WeakSet<RemoteFile>();
+
 /** A page for a read or write of so many bytes, if that is worth one and one is free. */
 export function pageFor(file: RemoteFile, does: "read" | "write", bytes: number): Page | undefined {
   if (bytes < PAGED_BYTES_MIN || bytes > PAGE_BYTES || !file.isOpen || file.isDirectory) return undefined;
-  // A read of a stream (rule R20) may wait for ever, and would keep its page that long.
-  return does === "read" && file.qid.version === 0 ? undefined : file.client.pages?.take();
+  return does === "read" && file.qid.version === 0 && !flowing.has(file)
+    ? undefined
+    : file.client.pages?.take();
+}
+
+/** Tells `pageFor` how much a read has brought. */
+export function noteRead(file: RemoteFile, bytes: number): void {
+  if (!file.client.pages || file.qid.version !== 0) return;
+  if (bytes >= PAGED_BYTES_MIN) flowing.add(file);
+  else flowing.delete(file);
 }
 
 /** `RemoteFile.read` by a page. */
@@ -72,17 +83,19 @@ export async function writePaged(
 }
 
 async function exchange(
-  { client, fid }: RemoteFile,
+  file: RemoteFile,
   name: "Tpread" | "Tpwrite",
   page: Page,
   range: Range,
   signal: AbortSignal | undefined,
 ): Promise<{ back: Page; count: number }> {
+  const { client, fid } = file;
   const { number } = page;
   const pages = client.pages!;
   give(page, "peer");
   try {
     const { count } = await client.rpc(name, { fid, ...range, page: number }, signal);
+    if (name === "Tpread") noteRead(file, count);
     if (count <= range.count) return { back: pages.accept(number), count };
     throw new NineError("EPROTO", `The server answered ${count} bytes to a ${name} of ${range.count}`);
   } catch (thrown) {

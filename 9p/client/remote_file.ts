@@ -9,7 +9,7 @@ import { isLost } from "./connection_lost.ts";
 import type { NewFile, Opened, RemoteEntry } from "./dialects/verbs.ts";
 import { verbsOf } from "./dialects/verbs_of.ts";
 import { list } from "./listing.ts";
-import { pageFor, readBytesPaged, readPaged, writePaged } from "./paged.ts";
+import { noteRead, pageFor, readBytesPaged, readPaged, writePaged } from "./paged.ts";
 import { walk } from "./walk.ts";
 import { getxattr, listxattr, setxattr } from "./xattr.ts";
 
@@ -179,6 +179,7 @@ export class RemoteFile implements AsyncDisposable {
     if (page) return readPaged(this, page, offset, into.subarray(0, count), signal);
     return this.client.call("Tread", { fid: this.fid, offset, count }, ({ data }) => {
       if (data.byteLength > count) throw tooMuch("read", data.byteLength, count);
+      noteRead(this, data.byteLength);
       into.set(data);
       return data.byteLength;
     }, signal);
@@ -195,6 +196,7 @@ export class RemoteFile implements AsyncDisposable {
     if (page) return readBytesPaged(this, page, { offset, count }, signal, forwarding);
     return this.client.call("Tread", { fid: this.fid, offset, count }, ({ data }) => {
       if (data.byteLength > count) throw tooMuch("read", data.byteLength, count);
+      noteRead(this, data.byteLength);
       return forwarding?.copy(data) ?? data.slice();
     }, signal);
   }

@@ -1,5 +1,15 @@
 import assert from "node:assert/strict";
-import { Client, type Duplex, type FileServer, NineError, O, type RemoteFile, Tree } from "../../9p/mod.ts";
+import { served } from "../../9p/client/_served.ts";
+import {
+  Client,
+  dial,
+  type Duplex,
+  type FileServer,
+  NineError,
+  O,
+  type RemoteFile,
+  Tree,
+} from "../../9p/mod.ts";
 import { PAGE_BYTES } from "../../lib/page.ts";
 import { mem } from "../../servers/mem/mod.ts";
 import { remote } from "../../servers/remote/mod.ts";
@@ -79,6 +89,19 @@ Deno.test("a server's views of its pages are empty once it has answered", async 
   await assert.rejects(file.readBytes(3, PAGE_BYTES), { code: "EIO" });
   assert.deepEqual(views.map((view) => view.byteLength), [0, 0, 0, 0, 0]);
   await instance.holds(0, 0);
+});
+
+Deno.test("a stream is read by pages only while its reads are large", async () => {
+  await using instance = new Instance();
+  serve(memWith((inner) => ({ qid: (node) => ({ ...inner.qid(node), version: 0 }) })), instance.serverEnd);
+  const file = await fileOf(await instance.client());
+  const byPage: boolean[] = [];
+  for (const offset of [0, 1, PAGE_BYTES - 5, PAGE_BYTES - 5]) {
+    const { exchanged } = instance.pools.counts();
+    assert.deepEqual(await file.readBytes(offset, 65_536), DATA.subarray(offset, offset + 65_536));
+    byPage.push(instance.pools.counts().exchanged > exchanged);
+  }
+  assert.deepEqual(byPage, [false, true, true, false]);
 });
 
 Deno.test("where one end has no pages, both speak plain 9P", async () => {
@@ -223,4 +246,30 @@ Deno.test("a file server between client and mount keeps the bytes of its own rea
   await assert.rejects(node.file.readBytes(1, PAGE_BYTES), { code: "EPERM" });
   await instance.holds(0, 0);
   assert.deepEqual(kept, DATA);
+});
+
+Deno.test("a client that reads no replies holds a part of the pool, until it is disconnected", async () => {
+  await using instance = new Instance();
+  serve(mem(), instance.serverEnd);
+  await using mounted = remote(await instance.client());
+  await using node = await served(mounted.server);
+  const socket = await dial(node.address);
+  const stall = Promise.withResolvers<null>();
+  let isStalled = false;
+  await using client = await Client.start({
+    read: (into) => isStalled ? stall.promise : socket.read(into),
+    write: (bytes) => socket.write(bytes),
+    close: () => (stall.resolve(null), socket.close()),
+  }, { msize: PAGE_BYTES + 24 });
+  const file = await fileOf(client);
+  const { exchanged } = instance.pools.counts();
+  isStalled = true;
+  for (let i = 0; i < 24; i++) file.readBytes(0, PAGE_BYTES).catch(() => {});
+  await until("all reads are answered", () => {
+    const now = instance.pools.counts();
+    return now.exchanged === exchanged + 24 && now.heldByServer === 0 && now.heldByNode <= POOL_PAGES / 2;
+  });
+  assert.ok(instance.pools.counts().heldByNode > 0);
+  node.cut();
+  await instance.holds(0, 0);
 });
