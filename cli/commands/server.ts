@@ -6,6 +6,7 @@ import { defineLogs } from "./server/logs.ts";
 import { defineNew } from "./server/new.ts";
 import { defineRemove } from "./server/remove.ts";
 import { defineSecret } from "./server/secret.ts";
+import { defineRollback, defineSwap } from "./server/swap.ts";
 import { defineTest } from "./server/run_tests.ts";
 
 /** In the order in which a server's author needs them. */
@@ -13,6 +14,8 @@ const COMMANDS: readonly (readonly [string, string, (command: Command) => void])
   ["new", "make a folder with a working server and its test", defineNew],
   ["test", "check the types of a server and run its tests", defineTest],
   ["add", "run a server under the node, and mount it", defineAdd],
+  ["swap", "replace a running server by a new version", defineSwap],
+  ["rollback", "swap a server back to its previous version", defineRollback],
   ["ls", "list the servers", defineList],
   ["logs", "print a server's output, starts and exits", defineLogs],
   ["restart", "restart a server", defineRestart],

@@ -8,9 +8,11 @@ import { jsonText } from "../status_text.ts";
 import { type HostedServers, sourceOf } from "./hosted_servers.ts";
 import type { HostedServer } from "./server.ts";
 import { foldersOf, writeSecret } from "./server_home.ts";
+import { obeySwap, ROLLBACK_ORDER, SWAP_ORDER } from "./swap/mod.ts";
 import { keepVersion } from "./versions.ts";
 
-const USAGE = "ls, add NAME JSON, rm NAME [purge], start NAME, stop NAME, restart NAME or secret NAME JSON";
+const USAGE =
+  "ls, add NAME JSON, swap NAME [JSON], rollback NAME [JSON], rm NAME [purge], start NAME, stop NAME, restart NAME or secret NAME JSON";
 
 /** Answers a line of `/servers.ctl` with JSON. A server's entry or a secret follows its name as JSON, as it is or quoted as one word. */
 export async function answerControl(servers: HostedServers, line: string, { user }: Call): Promise<string> {
@@ -36,6 +38,15 @@ async function obey(servers: HostedServers, verb: string, name: string, rest: st
       return [...servers.all.values()].map(rowOf);
     case "add":
       return await add(servers, checked(SERVER_NAME, name, "The server's name"), rest);
+    case "swap":
+    case "rollback": {
+      const server = servers.required(name);
+      const schema = verb === "swap" ? SWAP_ORDER : ROLLBACK_ORDER;
+      const { probation, ...given } = checked(schema, parseJson(rest || "{}"), `The ${verb}`);
+      const source = Object.keys(given).length > 0 ? checked(SERVER_ENTRY, given, "The swap") : undefined;
+      const swapped = await obeySwap(server, servers.node, verb === "swap" ? source : "previous", probation);
+      return { ...rowOf(server), ...swapped };
+    }
     case "rm":
       if (rest === "" || rest === "purge") return await remove(servers, name, rest === "purge");
       break;

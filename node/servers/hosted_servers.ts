@@ -13,6 +13,7 @@ import type { Hosting } from "./hosting.ts";
 import { machineGrants } from "./launch.ts";
 import { showInProc } from "./proc_folder.ts";
 import { HostedServer } from "./server.ts";
+import { codeOf } from "./swap/mod.ts";
 import { checkCode } from "./versions.ts";
 
 /** The servers of a node, as the configuration in force has them. */
@@ -46,6 +47,8 @@ export class HostedServers {
       if (running && keys.length === 0) continue;
       if (!running) {
         add("add", `start the server ${name} (${sourceOf(entry)})${entry.at ? ` at ${entry.at}` : ""}`);
+      } else if (isSwap(running, next, keys)) {
+        add("change", `swap the server ${name} for ${sourceOf(entry)}`);
       } else if (needsNewProcess(keys)) {
         add("change", `replace the server ${name}: ${keys.join(", ")}`, running);
       } else add("change", `change the server ${name}: ${keys.join(", ")}`);
@@ -62,22 +65,41 @@ export class HostedServers {
     return changes;
   }
 
-  /** Does not wait for a server to start: one that cannot shows in the status. */
+  /** Does not wait for a server to start: one that cannot shows in the status. It waits for swaps, and throws if one fails. */
   async apply(config: Config): Promise<void> {
     const wanted = wantedServers(config);
     await this.#close([...this.all.values()].filter(({ name }) => !wanted.has(name)));
     const changed: HostedServer[] = [];
+    /** With the entry that the old version runs under. */
+    const swapped = new Map<HostedServer, WantedServer>();
     for (const [name, entry] of wanted) {
       const running = this.all.get(name);
-      const keys = running ? changedKeys(running.entry, entry) : [];
-      if (running === undefined) changed.push(this.#add(name, entry));
-      else if (keys.length > 0) {
-        running.update(entry);
-        if (needsNewProcess(keys) && running.child.state.phase.name !== "resting") running.restart();
-        changed.push(running);
+      if (running === undefined) {
+        changed.push(this.#add(name, entry));
+        continue;
       }
+      const swaps = isSwap(running, config, changedKeys({ ...entry, ...running.swaps.code }, entry));
+      if (swaps && !running.swaps.isRecording) swapped.set(running, running.entry);
+      // Only a swap changes the code.
+      const next = { ...entry, ...config.servers?.[name] && codeOf(running.entry) };
+      const keys = changedKeys(running.entry, next);
+      if (keys.length === 0) continue;
+      running.update(next);
+      if (needsNewProcess(keys)) running.swaps.dropSpare();
+      const restarts = needsNewProcess(keys) && !swapped.has(running);
+      if (restarts && running.child.state.phase.name !== "resting") running.restart();
+      running.swaps.keepSpare();
+      changed.push(running);
     }
     for (const server of changed) if (!server.entry.lazy) server.child.send("need");
+    for (const server of swapped.keys()) {
+      await server.swaps.swap(() => wanted.get(server.name)!, { isApplied: true }).catch((thrown) => {
+        // Otherwise undoing this configuration would restart the servers that were not swapped.
+        for (const [other, entry] of swapped) other.update({ ...entry, ...other.swaps.code });
+        throw thrown;
+      });
+      swapped.delete(server);
+    }
   }
 
   stop(): Promise<void> {
@@ -137,4 +159,8 @@ const OF_THE_NODE = ["at", "needs", "lazy", "idleSeconds", "openTo", "spare", "p
 
 function needsNewProcess(changed: readonly string[]): boolean {
   return changed.some((key) => !OF_THE_NODE.includes(key));
+}
+
+function isSwap({ name }: HostedServer, config: Config, changed: readonly string[]): boolean {
+  return config.servers?.[name] !== undefined && changed.some((key) => key in codeOf({}));
 }

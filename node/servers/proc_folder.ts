@@ -5,7 +5,7 @@ import type { HostedServer } from "./server.ts";
 
 /** Lists a server in /proc, with the files and fields that only servers have. */
 export function showInProc(server: HostedServer): void {
-  const { child, log } = server;
+  const { child, log, swaps: { history } } = server;
   const fences = () => server.instance?.fences;
   child.list(server.name);
   procDetails.set(child, {
@@ -17,12 +17,15 @@ export function showInProc(server: HostedServer): void {
         ...at && { at },
         ...version && { version },
         ...trouble && { trouble },
+        ...server.swaps.status,
         ...{ pages: server.pools.counts() },
       };
     },
     files: {
       log: readable(() => log.text()),
       "log.follow": { mode: 0o400, isListed: false, stream: (call) => (checkOwner(call), log.follow()) },
+      history: readable(() => history.text()),
+      "history.json": readable(() => jsonText(history.steps)),
       fences: readable(() => fences() ? fencesText(fences()!) : "no process\n"),
       "fences.json": readable(() => jsonText(fences() ?? null)),
     },

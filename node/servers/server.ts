@@ -1,5 +1,6 @@
 import { type Client, type Duplex, type Later, NineError, reasonOf } from "../../9p/mod.ts";
 import { orAborted } from "../../lib/or_aborted.ts";
+import { Handover } from "../../servers/remote/handover/mod.ts";
 import { type Remote, remote } from "../../servers/remote/mod.ts";
 import { Child, type Instance, type Run } from "../../supervisor/mod.ts";
 import { PagePools } from "../../supervisor/pages/mod.ts";
@@ -10,6 +11,7 @@ import { ServerInstance, within } from "./instance.ts";
 import { launchOf } from "./launch.ts";
 import { ServerLog } from "./server_log.ts";
 import { ServerTree } from "./server_tree.ts";
+import { Swapper } from "./swap/mod.ts";
 
 export interface Surroundings {
   readonly node: Hosting;
@@ -35,6 +37,8 @@ export class HostedServer {
   readonly child: Child;
   readonly log = new ServerLog();
   readonly pools = new PagePools();
+  readonly handover: Handover;
+  readonly swaps: Swapper;
   readonly #around: Surroundings;
   readonly #remote: Remote;
   readonly #tree: ServerTree;
@@ -59,7 +63,10 @@ export class HostedServer {
     const ownerClaim = () => claimOf(users.owner, this.entry, users.principals);
     this.child = new Child({
       spawn: (run) => this.#spawn(run),
-      onChange: () => this.#onChange(),
+      onChange: () => {
+        this.#onChange();
+        this.swaps.onPhase();
+      },
       onLog: (text) => this.log.add("lux9", text),
     });
     this.#remote = remote(() => Promise.resolve(this.#client!), {
@@ -80,7 +87,9 @@ export class HostedServer {
       keepsWrites: entry.builtin === "host",
       claimOf: (user) => user.standing === "owner" ? undefined : claimOf(user, this.entry, users.principals),
     });
-    this.#tree = new ServerTree(this.#remote.server as Server, {
+    this.handover = new Handover(this.#remote);
+    this.swaps = new Swapper(this, around.node, (text) => this.log.add("lux9", text));
+    this.#tree = new ServerTree(this.handover.server as Server, {
       name,
       owned,
       entry: current,
@@ -88,7 +97,7 @@ export class HostedServer {
       isServing: () => this.isServing,
       isStarting: () => this.child.state.phase.name === "starting" && this.#failedStarts === 0,
       whenServing: (signal) => this.whenServing(signal),
-      onHung: (reason) => this.#instance?.kill(reason),
+      onHung: (reason) => this.swaps.isHolding ? undefined : this.#instance?.kill(reason),
     });
   }
 
@@ -102,12 +111,13 @@ export class HostedServer {
   }
 
   get isServing(): boolean {
-    return this.child.state.phase.name === "running" && !this.#isRetiring && this.#remote.isConnected;
+    return this.child.state.phase.name === "running" && !this.#isRetiring &&
+      (this.#remote.isConnected || this.swaps.isHolding);
   }
 
   /** What a person should know about it, if anything. */
   get trouble(): string | undefined {
-    return this.child.trouble ?? (this.#awaited && `waits for ${this.#awaited}`);
+    return this.child.trouble ?? (this.#awaited && `waits for ${this.#awaited}`) ?? this.swaps.trouble;
   }
 
   /** Starts it if it rests, and waits until it serves. Throws ENOTCONN with the reason if it does not. */
@@ -139,9 +149,18 @@ export class HostedServer {
     });
   }
 
+  /** For a swap: see `Swappable`. */
+  replaceInstance(instance: ServerInstance | undefined): (reason: string) => void {
+    this.#instance = undefined;
+    if (instance) this.#adopt(instance);
+    this.#onChange();
+    this.#watchIdleness();
+    return this.#run!.exited;
+  }
+
   async close(): Promise<void> {
     clearTimeout(this.#idleTimer);
-    await this.child.close();
+    await Promise.all([this.swaps.close(), this.child.close()]);
     this.#onChange();
     this.#tree.close();
     await this.#remote.close();
@@ -201,10 +220,10 @@ export class HostedServer {
   async #start(run: Run, cancelled: AbortSignal): Promise<void> {
     for (const need of this.entry.needs ?? []) await this.#waitFor(need, cancelled);
     if (cancelled.aborted) return run.exited("stopped");
-    const instance = this.newInstance(this.entry);
+    const instance = this.swaps.nextInstance();
     this.#adopt(instance);
     try {
-      this.#client = await instance.start();
+      this.#client = await this.swaps.start(instance);
       await this.#remote.renew();
     } catch (thrown) {
       return instance.kill(reasonOf(thrown));
@@ -212,6 +231,7 @@ export class HostedServer {
     if (this.#instance !== instance) return;
     this.#failedStarts = 0;
     run.ready();
+    this.swaps.onReady(instance);
     this.#watchIdleness();
     this.#around.onReady();
   }
@@ -234,11 +254,15 @@ export class HostedServer {
   #adopt(instance: ServerInstance): void {
     this.#instance = instance;
     instance.exited.then((reason) => {
-      if (this.#instance !== instance) return;
+      if (this.#instance !== instance || this.swaps.expectsExit) return;
       const hasRetired = this.#isRetiring;
       [this.#instance, this.#isRetiring] = [undefined, false];
       clearTimeout(this.#idleTimer);
-      if (this.child.state.phase.name === "starting") this.#failedStarts++;
+      const { phase } = this.child.state;
+      if (phase.name === "starting") this.#failedStarts++;
+      if (!hasRetired && (phase.name !== "stopping" || phase.by === "kill")) {
+        this.swaps.onDied(instance, reason);
+      }
       this.#run!.exited(hasRetired ? undefined : reason);
     });
   }
@@ -249,9 +273,10 @@ export class HostedServer {
     const { idleSeconds } = this.entry;
     const instance = this.#instance;
     if (idleSeconds === undefined || instance === undefined || !this.isServing) return;
-    const leftMs = idleSeconds * 1000 - (this.#waiting > 0 ? 0 : this.#tree.idleMs);
+    const isUsed = () => this.#waiting > 0 || this.swaps.isSwapping;
+    const leftMs = idleSeconds * 1000 - (isUsed() ? 0 : this.#tree.idleMs);
     this.#idleTimer = setTimeout(() => {
-      if (this.#instance !== instance || this.#waiting > 0 || this.#tree.idleMs < idleSeconds * 1000) {
+      if (this.#instance !== instance || isUsed() || this.#tree.idleMs < idleSeconds * 1000) {
         return this.#watchIdleness();
       }
       if (!this.isServing) return;

@@ -1,0 +1,68 @@
+import { z } from "zod";
+import { escapeText } from "../../../lib/escape.ts";
+import { replaceFile } from "../../../os/mod.ts";
+import type { Versions } from "../../../supervisor/swap_step.ts";
+import { CODE, Version } from "./version.ts";
+
+const STEPS_MAX = 500;
+
+const VERSIONS = z.object({ current: CODE, previous: CODE.optional() });
+const STORED = VERSIONS.extend({
+  /** During a probation: the versions that a death brings back. */
+  before: VERSIONS.optional(),
+  steps: z.array(z.object({ time: z.string(), step: z.string(), text: z.string() })),
+});
+
+export type Step = z.infer<typeof STORED>["steps"][number];
+
+export interface Remembered extends Versions<Version> {
+  readonly before?: Versions<Version> | undefined;
+}
+
+/** The steps of a server's swaps, and its versions, in a file of the home. lux9.yaml alone decides which version starts. */
+export class History {
+  /** The oldest first. */
+  readonly steps: Step[] = [];
+  #written: Promise<unknown> = Promise.resolve();
+
+  constructor(readonly file: string) {}
+
+  add(step: string, text: string): void {
+    if (this.steps.push({ time: new Date().toISOString(), step, text }) > STEPS_MAX) this.steps.shift();
+  }
+
+  text(): string {
+    return this.steps.map(({ time, step, text }) => `${time} ${step} ${escapeText(text)}\n`).join("");
+  }
+
+  /** Undefined if the file is missing or damaged: the server then only has no previous version. */
+  async read(): Promise<Remembered | undefined> {
+    const stored = await Deno.readTextFile(this.file).then((text) => STORED.parse(JSON.parse(text))).catch(
+      () => {},
+    );
+    if (!stored) return undefined;
+    this.steps.unshift(...stored.steps.slice(-STEPS_MAX));
+    return { ...versionsOf(stored), before: stored.before && versionsOf(stored.before) };
+  }
+
+  /** Writes happen in the order of the calls. */
+  write(versions: Remembered): Promise<void> {
+    const before = versions.before && codesOf(versions.before);
+    const text = JSON.stringify({ ...codesOf(versions), before, steps: this.steps });
+    const writing = this.#written.then(() => replaceFile(this.file, text));
+    this.#written = writing.catch(() => {});
+    return writing;
+  }
+
+  async close(): Promise<void> {
+    await this.#written;
+  }
+}
+
+function versionsOf({ current, previous }: z.infer<typeof VERSIONS>): Versions<Version> {
+  return { current: new Version(current), previous: previous && new Version(previous) };
+}
+
+function codesOf({ current, previous }: Versions<Version>): z.infer<typeof VERSIONS> {
+  return { current: current.code, previous: previous?.code };
+}

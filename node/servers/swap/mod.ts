@@ -1,0 +1,9 @@
+/**
+ * Replaces a running server by another version: swaps, probation, rollback and their history. Also the warm spare.
+ * `supervisor/swap_step.ts` decides, and `servers/remote/handover` moves the clients.
+ *
+ * @module
+ */
+export { obeySwap, ROLLBACK_ORDER, SWAP_ORDER } from "./orders.ts";
+export { Swapper } from "./swapper.ts";
+export { codeOf } from "./version.ts";

@@ -1,0 +1,38 @@
+import { join } from "node:path";
+import { Errno, errnoOf } from "../../../os/mod.ts";
+import type { WantedServer } from "../../config/mod.ts";
+
+/** File times come from a clock that lags by up to one tick of the kernel. */
+const TICK_MS = 20;
+/** A folder with more entries counts as changed. */
+const ENTRIES_MAX = 10_000;
+
+/** Whether a server has something that two of its instances must not use at once: files that it writes, a device or a port. */
+export async function keepsFiles({ grants = {} }: WantedServer, stateFolder: string): Promise<boolean> {
+  const { write, devices, listen, unconfined } = grants;
+  if (unconfined || [write, devices, listen].some((list) => list?.length)) return true;
+  try {
+    for await (const _ of Deno.readDir(stateFolder)) return true;
+    return false;
+  } catch (thrown) {
+    return errnoOf(thrown) !== Errno.ENOENT;
+  }
+}
+
+/** Whether anything in the folder may have changed since `sinceMs`, by the wall clock. */
+export async function hasChanged(folder: string, sinceMs: number): Promise<boolean> {
+  const paths = [folder];
+  try {
+    for (const path of paths) {
+      const { ctime, isDirectory } = await Deno.lstat(path);
+      if (ctime!.getTime() > sinceMs - TICK_MS) return true;
+      if (!isDirectory) continue;
+      for await (const { name } of Deno.readDir(path)) {
+        if (paths.push(join(path, name)) > ENTRIES_MAX) return true;
+      }
+    }
+    return false;
+  } catch {
+    return true;
+  }
+}

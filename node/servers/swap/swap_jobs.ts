@@ -1,0 +1,137 @@
+import { type Client, NineError } from "../../../9p/mod.ts";
+import type { Handover } from "../../../servers/remote/handover/mod.ts";
+import { type Child, STOP_MS } from "../../../supervisor/mod.ts";
+import type { SwapJob } from "../../../supervisor/swap_step.ts";
+import type { WantedServer } from "../../config/mod.ts";
+import { type ServerInstance, within } from "../instance.ts";
+import { keepsFiles } from "./state_folder.ts";
+import { adopt, give, isProgram, prepare, save, type Saved } from "./transfer.ts";
+import type { Code, Version } from "./version.ts";
+
+/** What a swap needs of a hosted server. */
+export interface Swappable {
+  readonly name: string;
+  readonly child: Child;
+  readonly handover: Handover;
+  readonly entry: WantedServer;
+  readonly instance: ServerInstance | undefined;
+  readonly isServing: boolean;
+  newInstance(entry: WantedServer): ServerInstance;
+  restart(): void;
+  update(entry: WantedServer): void;
+  /** Makes this the server's instance, unnoticed by the supervisor. Undefined: none serves, and the caller reports the exit. */
+  replaceInstance(instance: ServerInstance | undefined): (reason: string) => void;
+}
+
+/** How long a process that has hung up may take to exit, which gives the better reason. */
+const EXIT_MS = 500;
+
+/** The work of one swap: its instances, and the state that goes from one to the other. `swapStep` decides on the order. */
+export class SwapJobs {
+  /** The instance that served when requests were held. */
+  old: ServerInstance | undefined;
+  /** The instance that is to serve next. */
+  next: ServerInstance | undefined;
+  saved: Saved | undefined;
+  heldAtMs: number | undefined;
+  /** The connection of a program that was started beside the old one. */
+  #early: Client | undefined;
+  /** Instances that were given up. They must be gone before another opens their files. */
+  readonly #killed: ServerInstance[] = [];
+
+  constructor(readonly server: Swappable, readonly stateFolder: string, readonly version: Version) {}
+
+  /** Does a job but `restart`, and returns the fields of its event `done`. `current` is the version that serves. */
+  async run(job: Exclude<SwapJob, "restart">, current: Version, signal: AbortSignal) {
+    const { server } = this;
+    switch (job) {
+      case "load":
+        await this.#load(signal);
+        return { isServing: server.isServing };
+      case "hold":
+        this.old = server.instance!;
+        this.heldAtMs = performance.now();
+        return void await server.handover.hold(signal);
+      case "save": {
+        const [saved, hasFiles] = await Promise.all([
+          prepare(this.old!).then(() => save(this.old!, signal)),
+          this.#keepsFiles(),
+        ]);
+        this.saved = saved;
+        return { keepsFiles: hasFiles || saved.hasStop };
+      }
+      case "stop":
+        return void await stopInstance(this.old!);
+      case "switch":
+        // The old program has written files since the new one started.
+        if (this.#early && await this.#keepsFiles()) await this.#replaceNext(this.version.code, signal);
+        return void await this.#switch(false, signal);
+      case "return":
+        await this.#replaceNext(current.code, signal, this.old);
+        return void await this.#switch(true, signal);
+    }
+  }
+
+  /** Kills the next instance, and `other`. Resolves when all that were given up are gone. */
+  async abandon(other?: ServerInstance): Promise<void> {
+    for (const instance of [this.next, other]) {
+      instance?.kill("the swap was given up");
+      if (instance) this.#killed.push(instance);
+    }
+    this.next = this.#early = undefined;
+    await Promise.all(this.#killed.map(({ exited }) => exited));
+  }
+
+  async #load(signal: AbortSignal): Promise<void> {
+    const { server, version } = this;
+    const next = this.next = server.newInstance({ ...server.entry, ...version.code });
+    // Clients need not wait for the old instance to load its part. If it cannot, `save` fails.
+    const old = server.isServing ? within(EXIT_MS, prepare(server.instance!).catch(() => {})) : undefined;
+    await Promise.all([prepare(next), old]);
+    // A program opens its files when it starts, so it can be tried beside the old one only if it has none.
+    if (!isProgram(next) || !server.isServing || await this.#keepsFiles()) return;
+    signal.throwIfAborted();
+    this.#early = await next.start();
+  }
+
+  /** The loaded instance for the supervisor to start, unless it has started already. */
+  takeLoaded(): ServerInstance {
+    if (this.#early) void this.abandon();
+    return this.next ??= this.server.newInstance(this.server.entry);
+  }
+
+  async #replaceNext(code: Code, signal: AbortSignal, other?: ServerInstance): Promise<void> {
+    signal.throwIfAborted();
+    await this.abandon(other);
+    signal.throwIfAborted();
+    this.next = this.server.newInstance({ ...this.server.entry, ...code });
+  }
+
+  async #switch(isForced: boolean, signal: AbortSignal): Promise<void> {
+    signal.throwIfAborted();
+    const [next, saved] = [this.next!, this.saved!];
+    await give(next, saved);
+    const client: Client = this.#early ?? await next.start();
+    try {
+      await this.server.handover.switchTo(client, {
+        signal,
+        isForced,
+        adopt: (fids) => adopt(next, saved, fids),
+      });
+    } catch (thrown) {
+      const reason = client.end && await within(EXIT_MS, next.exited);
+      throw reason ? new NineError("EIO", reason) : thrown;
+    }
+  }
+
+  #keepsFiles(): Promise<boolean> {
+    return keepsFiles(this.server.entry, this.stateFolder);
+  }
+}
+
+/** Resolves when it has exited. */
+export async function stopInstance(instance: ServerInstance): Promise<void> {
+  instance.stop();
+  if (await within(STOP_MS, instance.exited) === undefined) instance.kill("did not stop");
+  await instance.exited;
+}

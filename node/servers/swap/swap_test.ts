@@ -1,0 +1,156 @@
+import assert from "node:assert/strict";
+import { O } from "../../../9p/mod.ts";
+import { until } from "../../../tests/slowness.ts";
+import { type HostingNode, hostingNode } from "../_hosting.ts";
+import { counterSource } from "./_counter.ts";
+
+const text = (bytes: Uint8Array) => new TextDecoder().decode(bytes);
+const yamlOf = (node: HostingNode) => Deno.readTextFileSync(`${node.home}/lux9.yaml`);
+const stepsOf = async (node: HostingNode): Promise<string> =>
+  (await node.json("/proc/c/history.json")).map(({ step }: { step: string }) => step).join(" ");
+
+/** Runs `act` while a client writes through one open file, and checks that the server counted every write once. */
+async function underLoad(node: HostingNode, act: () => Promise<unknown>): Promise<void> {
+  await using file = await node.client.open("/c/add", O.WRONLY);
+  let count = Number(await node.read("/c/count"));
+  let isOver = false;
+  const writing = (async () => {
+    for (; !isOver; await new Promise((done) => setTimeout(done, 1))) {
+      count += await file.write(0, new Uint8Array(1));
+    }
+  })();
+  try {
+    await Promise.race([writing, act()]);
+  } finally {
+    isOver = true;
+    await writing;
+  }
+  assert.equal(Number(await node.read("/c/count")), count);
+}
+
+Deno.test("swap: a server with its state in memory", async (t) => {
+  await using node = await hostingNode();
+  const swap = (source: string, more = {}) =>
+    node.order("swap", "c", { module: node.source("c.ts", source), ...more });
+  await node.order("add", "c", {
+    module: node.source("c.ts", counterSource("one")),
+    at: "/c",
+    probation: 600,
+  });
+  await assert.rejects(node.order("rollback", "c"), /no previous version/);
+
+  await t.step("keeps its state, a half-read file and a waiting read", async () => {
+    await using half = await node.client.open("/c/version");
+    await using events = await node.client.open("/c/events");
+    const [first, waiting] = [await half.readBytes(0, 1), events.readBytes(0, 100)];
+    await underLoad(node, () => swap(counterSource("two")));
+    assert.equal(await node.read("/c/version"), "two");
+    assert.equal(text(first) + text(await half.readBytes(1, 100)), "one");
+    await node.write("/c/say", "hello");
+    assert.equal(text(await waiting), "hello");
+    assert.equal(await stepsOf(node), "load hold save switch swapped");
+    assert.equal((await node.status("c")).restarts, 0);
+  });
+
+  await t.step("is not changed by a broken version", async () => {
+    const [{ pid }, yaml] = [await node.status("c"), yamlOf(node)];
+    const broken = {
+      "not swapped.*c\\.ts": "export default {",
+      "at import": 'throw new Error("at import")',
+      "in restore": counterSource("bad").replace(
+        "void (count = state.count)",
+        '{ throw new Error("in restore") }',
+      ),
+      '"add" is open': counterSource("bad").replace("add:", "other:"),
+    };
+    await underLoad(node, async () => {
+      for (const [reason, source] of Object.entries(broken)) {
+        await assert.rejects(swap(source), new RegExp(reason));
+      }
+    });
+    assert.deepEqual([(await node.status("c")).pid, yamlOf(node)], [pid, yaml]);
+  });
+
+  await t.step("rolls back, although its source was overwritten", async () => {
+    await underLoad(node, () => node.order("rollback", "c"));
+    assert.equal(await node.read("/c/version"), "one");
+  });
+
+  await t.step("comes back with the state of the switch when the new version dies in probation", async () => {
+    const [count, yaml] = [await node.read("/c/count"), yamlOf(node)];
+    const { pid } = await swap(counterSource("three"));
+    await node.write("/c/add", "x");
+    Deno.kill(pid, "SIGKILL");
+    await until("lux9.yaml is as before", () => yamlOf(node) === yaml);
+    assert.deepEqual([await node.read("/c/version"), await node.read("/c/count")], ["one", count]);
+    assert.match((await node.status("c")).trouble, /went back to .* died in probation: .*SIGKILL/);
+  });
+
+  await t.step("restarts as the new version after its probation, from the spare", async () => {
+    await swap(counterSource("four"), { probation: 0 });
+    await node.apply(yamlOf(node).replace("probation: 600", "spare: true"));
+    await until("there is a spare", async () => (await node.status("c")).sparePid !== undefined);
+    const { pid, sparePid, trouble } = await node.status("c");
+    Deno.kill(pid, "SIGKILL");
+    await until("the spare has taken over", async () => (await node.status("c")).pid === sparePid);
+    assert.deepEqual([await node.read("/c/version"), trouble], ["four", undefined]);
+    assert.match(await stepsOf(node), /swapped passed$/);
+  });
+});
+
+Deno.test("swap: a server with a state folder", async (t) => {
+  await using node = await hostingNode();
+  const module = (version: string, more = "") =>
+    node.source(`${version}.ts`, counterSource(version, { isDurable: true, more }));
+  const lock = "if (!log.tryLockSync(true)) throw new Error('two at once');";
+  await node.order("add", "c", { module: module("one", lock), at: "/c", probation: 600 });
+
+  await t.step("stops before the next version opens it, and starts again if that fails", async () => {
+    await underLoad(node, async () => {
+      await node.order("swap", "c", { module: module("two", lock) });
+      await assert.rejects(
+        node.order("swap", "c", { module: module("bad", "throw new Error('late')") }),
+        /late/,
+      );
+    });
+    assert.equal(await node.read("/c/version"), "two");
+    assert.equal(
+      await stepsOf(node),
+      "load hold save stop switch swapped load hold save stop switch failed return",
+    );
+  });
+
+  await t.step("is swapped by a changed module in the configuration", async () => {
+    const withModule = (path: string) => `servers: {c: {module: ${path}, at: /c, probation: 600}}`;
+    await underLoad(node, async () => {
+      await assert.rejects(
+        node.apply(withModule(node.source("fixed.ts", "throw new Error('early')"))),
+        /early/,
+      );
+      assert.match((await node.apply(withModule(module("fixed")))).join(), /swap the server c/);
+    });
+    assert.equal(await node.read("/c/version"), "fixed");
+  });
+
+  await t.step("keeps the writes of a failed probation", async () => {
+    await node.write("/c/add", "x");
+    const count = await node.read("/c/count");
+    await node.write("/proc/c/ctl", "kill");
+    await until(
+      "the old version is back",
+      async () => await node.read("/c/version").catch(() => {}) === "two",
+    );
+    assert.equal(await node.read("/c/count"), count);
+  });
+
+  await t.step("can be swapped while it is stopped", async () => {
+    await node.order("stop", "c");
+    await assert.rejects(
+      node.order("swap", "c", { module: module("bad", "throw new Error('late')") }),
+      /late/,
+    );
+    await until("it is stopped again", async () => (await node.status("c")).state === "stopped");
+    assert.equal((await node.order("swap", "c", { module: module("three") })).pauseMs, null);
+    assert.equal(await node.read("/c/version"), "three");
+  });
+});

@@ -1,0 +1,386 @@
+import { join } from "node:path";
+import { isDeepStrictEqual } from "node:util";
+import { type Client, NineError, reasonOf } from "../../../9p/mod.ts";
+import {
+  type SwapAction,
+  swapDeadlineMs,
+  type SwapEvent,
+  type SwapJob,
+  type SwapNote,
+  type SwapState,
+  swapStep,
+} from "../../../supervisor/swap_step.ts";
+import { type ServerEntry, serverIn } from "../../config/mod.ts";
+import type { Hosting } from "../hosting.ts";
+import type { ServerInstance } from "../instance.ts";
+import { foldersOf } from "../server_home.ts";
+import { History } from "./history.ts";
+import { Spare } from "./spare.ts";
+import { hasChanged } from "./state_folder.ts";
+import { stopInstance, SwapJobs, type Swappable } from "./swap_jobs.ts";
+import { give, type Saved } from "./transfer.ts";
+import { type Code, codeOf, Version } from "./version.ts";
+
+const PROBATION_SECONDS = 10;
+
+export interface SwapOptions {
+  readonly probationSeconds?: number | undefined;
+  /** lux9.yaml names the new version already. */
+  readonly isApplied?: boolean;
+}
+
+export interface Swapped {
+  /** How long requests were held. Null if no instance was serving. */
+  readonly pauseMs: number | null;
+  readonly probationSeconds: number;
+}
+
+/** A swap under way. */
+interface Running extends PromiseWithResolvers<Swapped> {
+  readonly jobs: SwapJobs;
+  readonly isApplied: boolean;
+  readonly probationSeconds: number;
+  job?: AbortController;
+  pauseMs?: number;
+}
+
+/** Runs `swapStep` for one server, with real time and real instances. It also chooses the instance that the supervisor starts. */
+export class Swapper {
+  readonly history: History;
+  readonly spare = new Spare();
+  readonly #server: Swappable;
+  readonly #node: Hosting;
+  readonly #log: (text: string) => void;
+  readonly #stateFolder: string;
+  #state: SwapState<Version>;
+  #running: Running | undefined;
+  /** Swaps wait for each other. */
+  #queue: Promise<unknown>;
+  /** Events that came while another was being handled. */
+  readonly #events: SwapEvent<Version>[] = [];
+  #timer: ReturnType<typeof setTimeout> | undefined;
+  /** The state at the last switch, during its probation and until the old version has started again. */
+  #kept: { readonly saved: Saved; readonly atMs: number; isDue?: boolean } | undefined;
+  #recorded: Promise<void> = Promise.resolve();
+  #unrecorded = 0;
+  #isClosed = false;
+  /** Ends of instances that no longer serve. */
+  readonly #leaving = new Set<Promise<unknown>>();
+  /** What a person should know, until the next swap or restart. */
+  trouble: string | undefined;
+
+  constructor(server: Swappable, node: Hosting, log: (text: string) => void) {
+    [this.#server, this.#node, this.#log] = [server, node, log];
+    const { top, state } = foldersOf(node.home, server.name);
+    this.#stateFolder = state;
+    this.history = new History(join(top, "history.json"));
+    this.#state = { current: new Version(server.entry) };
+    this.#queue = this.#remember();
+  }
+
+  /** The code of the current version. */
+  get code(): Code {
+    return this.#state.current.code;
+  }
+
+  get isSwapping(): boolean {
+    return this.#state.swap !== undefined;
+  }
+
+  /** Requests wait for a swap, so the server counts as serving, and not as hung. */
+  get isHolding(): boolean {
+    const job = this.#state.swap?.job;
+    return job !== undefined && job !== "load" && job !== "restart";
+  }
+
+  /** Whether the end of the serving instance is part of a swap, and no concern of the supervisor. */
+  get expectsExit(): boolean {
+    return this.#state.swap?.isOldGone === true;
+  }
+
+  /** lux9.yaml is about to be told of a swap, so its version may be out of date. */
+  get isRecording(): boolean {
+    return this.#unrecorded > 0;
+  }
+
+  get status() {
+    const { swap, probation, previous } = this.#state;
+    return {
+      ...swap && { swap: swap.job },
+      ...probation &&
+        { probationSeconds: Math.max(0, Math.ceil((probation.endMs - performance.now()) / 1000)) },
+      ...previous && { previous: `${previous}` },
+      ...this.spare.pid !== undefined && { sparePid: this.spare.pid },
+    };
+  }
+
+  /** Resolves when the new version serves. If it throws, the old one does. `code` is asked for when the swap has its turn. */
+  swap(code: () => Promise<Code> | Code, options: SwapOptions = {}): Promise<Swapped> {
+    const done = this.#queue.then(async () => this.#swap(new Version(await code()), options));
+    this.#queue = done.catch(() => {});
+    return done;
+  }
+
+  /** A swap to the version before the last swap. */
+  rollback(options: SwapOptions): Promise<Swapped> {
+    return this.swap(() => {
+      if (this.#state.previous) return this.#state.previous.code;
+      throw new NineError(
+        "ENOENT",
+        `The server ${this.#server.name} has no previous version: it was never swapped`,
+      );
+    }, options);
+  }
+
+  /** Resolves when lux9.yaml has the current version. Never await it in `apply`. */
+  recorded(): Promise<void> {
+    return this.#recorded;
+  }
+
+  /** The instance for the supervisor to start now. */
+  nextInstance(): ServerInstance {
+    if (this.#state.swap?.job === "restart") return this.#running!.jobs.takeLoaded();
+    return this.spare.take() ?? this.#server.newInstance(this.#server.entry);
+  }
+
+  /** Starts that instance. The version that a failed probation brings back gets its state, unless the state folder is newer. */
+  async start(instance: ServerInstance): Promise<Client> {
+    const kept = this.#kept;
+    if (kept?.isDue) {
+      this.#kept = undefined;
+      if (!await hasChanged(this.#stateFolder, kept.atMs)) await give(instance, kept.saved);
+    }
+    return await instance.start();
+  }
+
+  /** The supervisor's instance serves. */
+  onReady(instance: ServerInstance): void {
+    if (this.#state.swap?.job === "restart" && instance === this.#running!.jobs.next) {
+      this.#take({ kind: "done" });
+    }
+    this.keepSpare();
+  }
+
+  /** The supervisor's instance has crashed. Call it before the supervisor learns of that. */
+  onDied(instance: ServerInstance, reason: string): void {
+    const isOthers = this.#state.swap?.job === "restart" && instance !== this.#running!.jobs.next;
+    if (!isOthers) this.#take({ kind: "died", reason });
+  }
+
+  /** The supervisor's phase has changed. A command to stop, restart or kill ends a swap. */
+  onPhase(): void {
+    const { phase } = this.#server.child.state;
+    if (
+      phase.name === "stopped" ||
+      phase.name === "stopping" && !(this.#state.swap?.job === "restart" && phase.by === "restart")
+    ) {
+      this.trouble = undefined;
+      this.#take({
+        kind: "cancel",
+        reason: `it was ${phase.name === "stopping" ? phase.reason : "stopped"}`,
+      });
+    }
+    this.keepSpare();
+  }
+
+  /** Starts or ends the spare, as the entry asks. Only a running module has one. */
+  keepSpare(): void {
+    const { entry, child } = this.#server;
+    const { name } = child.state.phase;
+    if (!entry.spare || entry.exec || name === "stopped" || name === "resting") this.dropSpare();
+    else if (name === "running" && !this.isSwapping && !this.#isClosed) {
+      this.spare.keep(() => this.#server.newInstance({ ...this.#server.entry, ...this.#state.current.code }));
+    }
+  }
+
+  /** Ends the spare, which was started for an entry that no longer holds. */
+  dropSpare(): void {
+    this.#await(this.spare.drop());
+  }
+
+  async close(): Promise<void> {
+    this.#isClosed = true;
+    this.#take({ kind: "cancel", reason: "it was stopped" });
+    clearTimeout(this.#timer);
+    this.dropSpare();
+    await Promise.all([...this.#leaving, this.history.close()]);
+  }
+
+  /** Takes up the previous version and an unfinished probation of an earlier node, if they are about this code. */
+  async #remember(): Promise<void> {
+    const stored = await this.history.read();
+    const { current } = this.#state;
+    if (stored?.current.id !== current.id || this.#isClosed) return;
+    const { previous, before } = stored;
+    const endMs = performance.now() + (this.#server.entry.probation ?? PROBATION_SECONDS) * 1000;
+    this.#state = { current, previous, probation: before && { endMs, before } };
+    this.#setTimer();
+  }
+
+  async #swap(next: Version, { probationSeconds, isApplied = false }: SwapOptions): Promise<Swapped> {
+    const { name, entry, child } = this.#server;
+    if (this.#isClosed) throw new NineError("ENOENT", `The server ${name} was removed`);
+    probationSeconds ??= entry.probation ?? PROBATION_SECONDS;
+    const wasStopped = child.state.phase.name === "stopped";
+    const jobs = new SwapJobs(this.#server, this.#stateFolder, next);
+    const { promise } = this.#running = { jobs, isApplied, probationSeconds, ...Promise.withResolvers() };
+    this.#take({ kind: "swap", next, probationMs: probationSeconds * 1000 });
+    try {
+      return await promise;
+    } catch (thrown) {
+      if (wasStopped) child.send("stop");
+      throw thrown;
+    } finally {
+      this.#running = undefined;
+      this.keepSpare();
+    }
+  }
+
+  #take(event: SwapEvent<Version>): void {
+    if (this.#events.push(event) > 1) return;
+    for (; this.#events.length > 0; this.#events.shift()) {
+      const before = this.#state;
+      const [state, ...actions] = swapStep(before, this.#events[0], performance.now());
+      this.#state = state;
+      if (actions.some((action) => action.kind === "record" && action.isFallback)) this.#fallBack();
+      if (before.swap || before.probation) this.#useCode();
+      this.#setTimer();
+      for (const action of actions) this.#do(action, before);
+    }
+  }
+
+  #fallBack(): void {
+    if (this.#kept) this.#kept.isDue = true;
+    this.#server.handover.renumber();
+    this.dropSpare();
+  }
+
+  /** Gives the server's entry the code of the instance that serves, or is starting. */
+  #useCode(): void {
+    const { swap, current } = this.#state;
+    const { entry } = this.#server;
+    const { code } = swap?.job === "switch" || swap?.job === "restart" ? swap.next : current;
+    if (!isDeepStrictEqual(codeOf(entry), code)) this.#server.update({ ...entry, ...code });
+  }
+
+  #setTimer(): void {
+    clearTimeout(this.#timer);
+    const ms = swapDeadlineMs(this.#state) - performance.now();
+    if (ms < Infinity && !this.#isClosed) {
+      this.#timer = setTimeout(() => this.#take({ kind: "deadline" }), ms + 1);
+    }
+  }
+
+  #do(action: SwapAction, before: SwapState<Version>): void {
+    const [server, running] = [this.#server, this.#running!];
+    switch (action.kind) {
+      case "run":
+        return this.#run(action.job, running);
+      case "abandon":
+        running.job?.abort();
+        if (before.swap?.job === "restart") server.handover.renumber();
+        return this.#await(running.jobs.abandon());
+      case "promote":
+        server.replaceInstance(running.jobs.next);
+        return this.#await(stopInstance(running.jobs.old!));
+      case "release":
+        running.pauseMs = Math.round((performance.now() - running.jobs.heldAtMs!) * 10) / 10;
+        return server.handover.release();
+      case "lose": {
+        const exited = server.replaceInstance(undefined);
+        return this.#await(running.jobs.abandon(running.jobs.old).then(() => exited(action.reason)));
+      }
+      case "note":
+        return this.#note(action.step, action.reason, before);
+      case "record":
+        if (action.isFallback) return this.#record(`server ${server.name} failed in probation`);
+        this.#kept = running.jobs.saved && { saved: running.jobs.saved, atMs: Date.now() };
+        this.trouble = undefined;
+        this.dropSpare();
+        return this.#record(running.isApplied ? undefined : `server swap ${server.name}`);
+      case "answer":
+        if (action.failure === undefined) {
+          return running.resolve({
+            pauseMs: running.pauseMs ?? null,
+            probationSeconds: running.probationSeconds,
+          });
+        }
+        void this.#writeHistory().catch(() => {});
+        return running.reject(
+          new NineError("EIO", `The server ${server.name} was not swapped: ${action.failure}`),
+        );
+    }
+  }
+
+  #run(job: SwapJob, running: Running): void {
+    if (job === "restart") {
+      this.#server.handover.renumber();
+      return this.#server.restart();
+    }
+    const { signal } = running.job = new AbortController();
+    running.jobs.run(job, this.#state.current, signal).then(
+      (result) => signal.aborted || this.#take({ kind: "done", ...result }),
+      (thrown) => signal.aborted || this.#take({ kind: "failed", reason: reasonOf(thrown) }),
+    );
+  }
+
+  #note(step: SwapNote, reason: string | undefined, before: SwapState<Version>): void {
+    const { current } = this.#state;
+    const { jobs, pauseMs, probationSeconds } = this.#running ?? {};
+    const texts: Record<SwapNote, () => string> = {
+      load: () => `loading ${jobs!.version} beside ${current}`,
+      restart: () => "nothing serves, so the new version starts without a state",
+      hold: () => "holding requests",
+      save: () => "saving the state",
+      stop: () => "stopping the old version, before the new one opens its files",
+      switch: () => `starting the new version with ${bytesOf(jobs!.saved!)} bytes of state`,
+      return: () => `starting ${current} again`,
+      swapped: () =>
+        `${current} serves${pauseMs === undefined ? "" : ` after a pause of ${pauseMs} ms`}, ` +
+        `on probation for ${probationSeconds} s`,
+      failed: () => `${jobs!.version}: ${reason}`,
+      passed: () => `${current} has passed its probation`,
+      fallback: () => `went back to ${current}, because ${before.current} died in probation: ${reason}`,
+    };
+    const text = texts[step]();
+    this.history.add(step, text);
+    if (step === "fallback") this.trouble = text;
+    if (step === "swapped" || step === "failed" || step === "fallback") this.#log(`${step}: ${text}`);
+    if (step !== "passed") return;
+    this.#kept = undefined;
+    void this.#writeHistory().catch(() => {});
+  }
+
+  /** Writes the history, and then, unless `reason` is undefined, lux9.yaml: the one step that decides what a new node starts. */
+  #record(reason: string | undefined): void {
+    const { name } = this.#server;
+    // Without its history a server only cannot be rolled back by a later node.
+    const written = this.#writeHistory().catch((thrown) => this.#log(reasonOf(thrown)));
+    if (reason === undefined) return;
+    const { configuration } = this.#node;
+    const edit = (text: string) =>
+      configuration.parse(text).servers?.[name] && serverIn(text, name, this.code as Partial<ServerEntry>);
+    this.#unrecorded++;
+    this.#recorded = written.then(() => configuration.edit(reason, edit)).then(() => {}, (thrown) => {
+      this.trouble = `runs ${this.#state.current}, but lux9.yaml could not be told: ${reasonOf(thrown)}`;
+      throw new NineError("EIO", `The server ${name} ${this.trouble}`);
+    }).finally(() => this.#unrecorded--);
+    this.#recorded.catch(() => {});
+  }
+
+  #writeHistory(): Promise<void> {
+    const { current, previous, probation } = this.#state;
+    return this.#isClosed
+      ? Promise.resolve()
+      : this.history.write({ current, previous, before: probation?.before });
+  }
+
+  #await(end: Promise<unknown>): void {
+    this.#leaving.add(end);
+    void end.then(() => this.#leaving.delete(end));
+  }
+}
+
+function bytesOf({ pieces }: Saved): number {
+  return pieces.reduce((sum, { byteLength }) => sum + byteLength, 0);
+}

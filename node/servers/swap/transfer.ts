@@ -1,0 +1,90 @@
+/** The node's side of the orders that move a server's state to its next instance. A program has none of them. */
+import { NineError } from "../../../9p/mod.ts";
+import {
+  DATA_BYTES_MAX,
+  type Order,
+  type Received,
+  type Report,
+  SAVED_BYTES_MAX,
+} from "../../../sdk/control/mod.ts";
+import type { FidPair } from "../../../servers/remote/handover/mod.ts";
+import type { ServerInstance } from "../instance.ts";
+
+/** A server's state. The node does not look into it. */
+export interface Saved {
+  readonly pieces: readonly Uint8Array[];
+  readonly hasHandles: boolean;
+  /** It may write something down when it is stopped, which the next version must find. */
+  readonly hasStop: boolean;
+}
+
+const prepared = new WeakMap<ServerInstance, Promise<unknown>>();
+
+/** Resolves when the instance has loaded its module, and the code for the orders below. */
+export async function prepare(instance: ServerInstance): Promise<void> {
+  await instance.loaded;
+  if (isProgram(instance)) return;
+  if (!prepared.has(instance)) {
+    prepared.set(instance, ask(instance, { kind: "prepare" }, ({ message }) => message.kind === "prepared"));
+  }
+  await prepared.get(instance);
+}
+
+export async function save(instance: ServerInstance, signal: AbortSignal): Promise<Saved> {
+  const saved = { pieces: [] as Uint8Array[], hasHandles: false, hasStop: true };
+  if (isProgram(instance)) return saved;
+  let bytes = 0;
+  await ask(instance, { kind: "save" }, ({ message, data }) => {
+    signal.throwIfAborted();
+    if (message.kind === "unsaved") {
+      throw new NineError("EIO", `the old version's save failed: ${message.reason}`);
+    }
+    if (message.kind !== "saved") return false;
+    // Every piece but the last is full, which bounds their number too.
+    bytes += message.isLast ? data.byteLength : DATA_BYTES_MAX;
+    if (bytes > SAVED_BYTES_MAX) {
+      throw new NineError("EFBIG", `the old version's state has more than ${SAVED_BYTES_MAX} bytes`);
+    }
+    if (data.byteLength > 0) saved.pieces.push(data);
+    [saved.hasHandles, saved.hasStop] = [message.hasHandles, message.hasStop];
+    return message.isLast;
+  });
+  return saved;
+}
+
+/** Gives an instance the state, which it restores at its start. */
+export async function give(instance: ServerInstance, { pieces }: Saved): Promise<void> {
+  await prepare(instance);
+  for (const piece of pieces) await instance.send({ kind: "state" }, piece);
+}
+
+/** Has the instance give its reopened files their saved state. */
+export async function adopt(instance: ServerInstance, saved: Saved, fids: readonly FidPair[]): Promise<void> {
+  if (!saved.hasHandles || isProgram(instance)) return;
+  const pairs = new Uint8Array(Uint32Array.from(fids.flat()).buffer);
+  await ask(instance, { kind: "adopt" }, ({ message }) => message.kind === "adopted", pairs);
+}
+
+export function isProgram(instance: ServerInstance): boolean {
+  return instance.launch?.load === undefined;
+}
+
+/** Sends an order, and resolves when `isAnswer` is true for a report. Rejects with the reason if the instance ends. */
+function ask(
+  instance: ServerInstance,
+  order: Order,
+  isAnswer: (received: Received<Report>) => boolean,
+  data?: Uint8Array,
+): Promise<void> {
+  const { promise, resolve, reject } = Promise.withResolvers<void>();
+  void instance.send(order, data);
+  const unsubscribe = instance.reports.subscribe((received) => {
+    try {
+      if (isAnswer(received)) resolve();
+    } catch (thrown) {
+      reject(thrown);
+    }
+  });
+  instance.exited.then((reason) => reject(new NineError("EIO", reason)));
+  return promise.finally(unsubscribe);
+}
