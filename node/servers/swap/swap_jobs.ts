@@ -5,7 +5,7 @@ import type { SwapJob } from "../../../supervisor/swap_step.ts";
 import type { WantedServer } from "../../config/mod.ts";
 import { type ServerInstance, within } from "../instance.ts";
 import { keepsFiles } from "./state_folder.ts";
-import { adopt, give, isProgram, prepare, save, type Saved } from "./transfer.ts";
+import { adopt, isProgram, prepare, save, type Saved, sendState } from "./transfer.ts";
 import type { Code, Version } from "./version.ts";
 
 /** What a swap needs of a hosted server. */
@@ -42,7 +42,11 @@ export class SwapJobs {
   constructor(readonly server: Swappable, readonly stateFolder: string, readonly version: Version) {}
 
   /** Does a job but `restart`, and returns the fields of its event `done`. `current` is the version that serves. */
-  async run(job: Exclude<SwapJob, "restart">, current: Version, signal: AbortSignal) {
+  async run(
+    job: Exclude<SwapJob, "restart">,
+    current: Version,
+    signal: AbortSignal,
+  ): Promise<{ isServing?: boolean; keepsFiles?: boolean } | undefined> {
     const { server } = this;
     switch (job) {
       case "load":
@@ -110,7 +114,7 @@ export class SwapJobs {
   async #switch(isForced: boolean, signal: AbortSignal): Promise<void> {
     signal.throwIfAborted();
     const [next, saved] = [this.next!, this.saved!];
-    await give(next, saved);
+    await sendState(next, saved);
     const client: Client = this.#early ?? await next.start();
     try {
       await this.server.handover.switchTo(client, {

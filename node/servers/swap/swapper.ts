@@ -18,7 +18,7 @@ import { History } from "./history.ts";
 import { Spare } from "./spare.ts";
 import { hasChanged } from "./state_folder.ts";
 import { stopInstance, SwapJobs, type Swappable } from "./swap_jobs.ts";
-import { give, type Saved } from "./transfer.ts";
+import { type Saved, sendState } from "./transfer.ts";
 import { type Code, codeOf, Version } from "./version.ts";
 
 const PROBATION_SECONDS = 10;
@@ -103,7 +103,15 @@ export class Swapper {
     return this.#unrecorded > 0;
   }
 
-  get status() {
+  /** The versions that may still be started. */
+  get codes(): Code[] {
+    const { current, previous, probation, swap } = this.#state;
+    return [current, previous, probation?.before.current, probation?.before.previous, swap?.next]
+      .flatMap((version) => version?.code ?? []);
+  }
+
+  /** Fields for the server's status in /proc. */
+  get status(): Record<string, string | number> {
     const { swap, probation, previous } = this.#state;
     return {
       ...swap && { swap: swap.job },
@@ -148,7 +156,7 @@ export class Swapper {
     const kept = this.#kept;
     if (kept?.isDue) {
       this.#kept = undefined;
-      if (!await hasChanged(this.#stateFolder, kept.atMs)) await give(instance, kept.saved);
+      if (!await hasChanged(this.#stateFolder, kept.atMs)) await sendState(instance, kept.saved);
     }
     return await instance.start();
   }

@@ -53,7 +53,7 @@ export async function save(instance: ServerInstance, signal: AbortSignal): Promi
 }
 
 /** Gives an instance the state, which it restores at its start. */
-export async function give(instance: ServerInstance, { pieces }: Saved): Promise<void> {
+export async function sendState(instance: ServerInstance, { pieces }: Saved): Promise<void> {
   await prepare(instance);
   for (const piece of pieces) await instance.send({ kind: "state" }, piece);
 }
