@@ -38,6 +38,11 @@ export async function checkSameResult(fs: FileSystem, file: OpenFile, call: Call
   fixed.connections = connections;
 }
 
+/** Whether each open of a file that has a length sees contents of its own, which the page cache would mix. */
+export async function isSnapshot(fs: FileSystem, file: OpenFile, attr: Attr, call: Call): Promise<boolean> {
+  return fs.isNode && attr.qid.version === 0 && await readsOf(fs, file, call) === "finite";
+}
+
 async function readsOf(
   { server }: FileSystem,
   { node }: OpenFile,
