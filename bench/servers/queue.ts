@@ -7,7 +7,7 @@ import { O, type RemoteFile, Tree } from "../../9p/mod.ts";
 import { mustRun } from "../../tests/interop/command.ts";
 import { Rig } from "../../tests/interop/fuse/rig.ts";
 import { median } from "../report.ts";
-import type { Measure } from "./row.ts";
+import type { Measure, Row } from "./row.ts";
 
 const MESSAGE = new Uint8Array(128).fill(0x0a);
 const COUNT = 3200;
@@ -19,7 +19,7 @@ interface Figures {
   readonly latencyUs: number;
 }
 
-export const measure: Measure = async ({ rounds }) => {
+export async function measure({ rounds }: Parameters<Measure>[0]): Promise<Row[]> {
   await using rig = await Rig.start();
   const program = `${rig.folder}/nng_pipeline`;
   const source = fileURLToPath(new URL("nng_pipeline.c", import.meta.url));
@@ -49,7 +49,7 @@ export const measure: Measure = async ({ rounds }) => {
     ),
     row("queue: from one write to its reader", "latencyUs", " µs"),
   ];
-};
+}
 
 async function ours(tree: Tree, queue: string): Promise<Figures> {
   await tree.mkdir(queue);
