@@ -1,5 +1,16 @@
 /** The part of mod.ts that a short command needs: the client, without the server, copying, or any `node:` module. */
 export { formatAddress, parseAddress } from "./address.ts";
+export {
+  BORROW_KEYS_MAX,
+  BORROW_VARIABLE,
+  borrowKeysIn,
+  BORROWS_CTL_PATH,
+  BORROWS_MOUNT_PATH,
+  type BorrowStatus,
+  isBorrowKey,
+  type MountAnswer,
+  type MountQuestion,
+} from "./borrowing.ts";
 export { RemoteFile } from "./client/remote_file.ts";
 export { namesOf, pathOf } from "./client/path.ts";
 export { pieces } from "./client/reading.ts";

@@ -25,6 +25,8 @@ export interface Invalidation {
   readonly isNew?: boolean;
   /** The file that had the name was moved away, not removed. */
   readonly isMoved?: boolean;
+  /** Nothing is stale, but files are borrowed: the node has questions for mounts in `BORROWS_MOUNT_PATH`. */
+  readonly isBorrowed?: boolean;
 }
 
 /** Hears of changes that do not go through a file server, until its signal aborts. */
@@ -41,7 +43,8 @@ export type Watch<Node = object> = (dir: Node, watcher: Watcher) => Later<number
 
 /** A line that names nothing, as the one for dropped lines, stands for everything. Throws for what is no JSON object. */
 export function parseInvalidation(line: string): Invalidation {
-  const { file, dir, name, isNew, isMoved } = JSON.parse(line);
+  const { file, dir, name, isNew, isMoved, isBorrowed } = JSON.parse(line);
+  if (isBorrowed === true) return { isBorrowed };
   const place = typeof dir === "number" && typeof name === "string" && !name.includes("/")
     ? { dir, name, ...isNew === true && { isNew }, ...isMoved === true && { isMoved } }
     : {};
@@ -62,4 +65,6 @@ export interface MountedServer<Node = object, Handle = unknown> extends FileServ
   unlink(node: Node, call: CachingCall): Promise<void>;
   /** Somebody else has moved the directory `former`, and a walk has found it as `node`: the nodes below it follow. */
   moved?(former: Node, node: Node): void;
+  /** The signal of the call whose request is under way with that `Call.tag`, on the connection of an open file. */
+  signalOf?(tag: number, handle: Handle): AbortSignal | undefined;
 }

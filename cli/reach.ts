@@ -1,5 +1,13 @@
 import type { Command } from "commander";
-import { formatAddress, parseAddress, Tree } from "../9p/client_only.ts";
+import {
+  BORROW_VARIABLE,
+  borrowKeysIn,
+  BORROWS_CTL_PATH,
+  formatAddress,
+  O,
+  parseAddress,
+  Tree,
+} from "../9p/client_only.ts";
 import type { Address } from "../9p/mod.ts";
 import { reasonOf } from "../os/mod.ts";
 import { Exit } from "./exit.ts";
@@ -43,12 +51,16 @@ export async function reach(where: Where, stop?: AbortSignal): Promise<Tree> {
   try {
     const timeout = AbortSignal.timeout(ANSWER_MS_MAX);
     const signal = stop ? AbortSignal.any([timeout, stop]) : timeout;
-    return await Tree.dial(address, {
+    const tree = await Tree.dial(address, {
       ...processClaim(),
       aname: where.aname,
       principals: machinePrincipals(),
       signal,
     });
+    const keys = borrowKeysIn(Deno.env.get(BORROW_VARIABLE));
+    // Another server, which has no borrows, is used as usual.
+    if (keys.length > 0) await joinBorrows(tree, keys, signal).catch(() => {});
+    return tree;
   } catch (thrown) {
     stop?.throwIfAborted();
     const isTimeout = thrown instanceof DOMException && thrown.name === "TimeoutError";
@@ -59,4 +71,11 @@ export async function reach(where: Where, stop?: AbortSignal): Promise<Tree> {
       : reasonOf(thrown);
     throw new Exit("unreachable", reason);
   }
+}
+
+/** Under `lux9 borrow`, makes the session act for the holder. */
+async function joinBorrows({ client }: Tree, keys: readonly string[], signal: AbortSignal): Promise<void> {
+  await using whole = await Tree.attach(client, { ...processClaim(), signal });
+  await using file = await whole.open(BORROWS_CTL_PATH, O.WRONLY, signal);
+  await file.write(0, new TextEncoder().encode(`join ${keys.join(" ")}\n`), signal);
 }

@@ -14,6 +14,12 @@ export type Origin =
   /** Each directory in its root mirrors the whole tree. `target` gives the node that a file stands for. */
   | { readonly kind: "mirror"; target(inner: object): object | undefined };
 
+/** Where a file is kept, by whichever mount or bind it is reached. */
+export interface Location {
+  readonly store: unknown;
+  readonly names: Names;
+}
+
 /** Finds all paths at which the tree shows a file. It holds until something is mounted or unmounted. */
 export class Aliases {
   /** The mounts of each store, with the names of their points. */
@@ -94,6 +100,11 @@ export class Aliases {
     if (origin?.kind === "snapshots") paths.push(...this.inStore(origin.store, names.slice(1)));
     return paths;
   }
+}
+
+/** The location of a server's node, or of a name in it. */
+export function locationOf(mount: Mount, inner: object, name?: string): Location {
+  return { store: storeOf(mount), names: storeNames(mount, namesIn(mount.server, inner).concat(name ?? [])) };
 }
 
 /** The names from a server's root to its node. */

@@ -23,11 +23,18 @@ type Listener = (event: ChangeEvent, view: View) => void;
 /** `origin` is the session that made the change, which needs no invalidation. */
 type CacheListener = (invalidation: Invalidation, origin: object | undefined) => void;
 
+/** It names a file that does not exist, or a mount of an earlier release would forget everything. */
+const BORROWED: Invalidation = { file: 0, isBorrowed: true };
+
 /** Delivers change events and invalidations. Costs nothing without listeners. */
 export class Events {
   readonly #listeners = new Set<Listener>();
-  readonly #caches = new Set<CacheListener>();
+  /** Each with the session that reads the invalidations. */
+  readonly #caches = new Map<CacheListener, object | undefined>();
   #watching: { readonly watcher: Watcher; readonly ending: AbortController } | undefined;
+
+  /** Whether any file is borrowed. */
+  isBorrowed = false;
 
   get isWatched(): boolean {
     return this.#listeners.size > 0 || this.isCached;
@@ -37,9 +44,20 @@ export class Events {
     return this.#caches.size > 0;
   }
 
+  /** Whether the session is that of a mount. */
+  isCaching(session: object): boolean {
+    return this.#caches.values().some((one) => one === session);
+  }
+
+  /** Asks the mounts to open `BORROWS_MOUNT_PATH`. */
+  announceBorrows(): void {
+    this.invalidate(BORROWED);
+  }
+
   /** Reports every change, even a single write, at once to a caching client. Returns the unsubscribe function. */
-  listenForCache(listener: CacheListener): () => void {
-    this.#caches.add(listener);
+  listenForCache(listener: CacheListener, session?: object): () => void {
+    this.#caches.set(listener, session);
+    if (this.isBorrowed) queueMicrotask(() => listener(BORROWED, undefined));
     return () => {
       this.#caches.delete(listener);
       if (this.isCached) return;
@@ -61,7 +79,7 @@ export class Events {
   }
 
   invalidate(invalidation: Invalidation, origin?: object): void {
-    for (const listener of this.#caches) listener(invalidation, origin);
+    for (const listener of this.#caches.keys()) listener(invalidation, origin);
   }
 
   /** Returns the unsubscribe function. */

@@ -12,7 +12,16 @@ import {
   then,
   type User,
 } from "../9p/mod.ts";
-import { type Action, type Decision, decisionOf, governs, may, type Position } from "../policies/mod.ts";
+import {
+  Access,
+  accessAt,
+  type Action,
+  type Decision,
+  decisionOf,
+  governs,
+  may,
+  type Position,
+} from "../policies/mod.ts";
 import type { Auditor } from "./auditor.ts";
 import type { Node } from "./node.ts";
 import {
@@ -228,6 +237,33 @@ export class Guard {
       }
       if (cutting === "bits" && !isOpenToWrite) this.#check(node, attr, Want.WRITE, call);
       return checkGrantedChange(attr, call.user, change);
+    });
+  }
+
+  /**
+   * A borrow stops others, so reading is not enough: as for a lease of fcntl(2), the user owns the file, unless a rule allows
+   * it. Returns the rule that decided.
+   */
+  borrow(node: Node, isExclusive: boolean, call: Call): Later<string> {
+    const { user } = call;
+    const path = this.files.path(node);
+    if (user.scopes && accessAt(user.scopes, path) < Access.WRITE) {
+      throw new NineError("EACCES", `${user.name} may not borrow ${path}: no scope of the token allows it`);
+    }
+    if (user.standing === "owner") return "owner";
+    const position = this.positions.of(node);
+    const decision = may(user, "borrow", () => path, position);
+    if (decision.effect === "deny") throw this.#refusal(user, "borrow", path, decision);
+    this.checkRules(node, "read", call);
+    if (isExclusive) this.checkRules(node, "write", call);
+    return then(this.files.getattr(node, undefined, call), ({ mode, uid }) => {
+      const below = (mode & S.IFMT) === S.IFDIR && position?.denialBelow(user, "borrow");
+      if (below) throw this.#refusal(user, "borrow", path, decisionOf(below));
+      if (decision.effect === "allow" || uid === user.name) return decision.rule;
+      throw new NineError(
+        "EACCES",
+        `${user.name} may not borrow ${path}: it belongs to ${uid}, and no policy allows borrow there`,
+      );
     });
   }
 

@@ -5,7 +5,13 @@
  */
 export type { Origin } from "./aliases.ts";
 export type { AuditEntry, Auditor } from "./auditor.ts";
+export type { BorrowRequest, Borrows, Loan } from "./borrows/mod.ts";
 export { type ChangeEvent, Events, type View } from "./events.ts";
 export { type MountOptions, Namespace, type Order } from "./namespace.ts";
 export { checkChange, permits, Want } from "./permission.ts";
 export { namesOf, type Owner } from "./tree.ts";
+
+/** Most nodes never borrow. */
+export function loadBorrows(): Promise<typeof import("./borrows/mod.ts")> {
+  return import(import.meta.resolve("./borrows/mod.ts"));
+}

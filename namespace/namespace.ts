@@ -2,14 +2,17 @@ import {
   type Call,
   type FileServer,
   type Invalidation,
+  type Later,
   NineError,
   type User,
   type Watch,
 } from "../9p/mod.ts";
+import { Subscribers } from "../os/mod.ts";
 import type { Action, Policy } from "../policies/mod.ts";
 import type { Aliases, Origin } from "./aliases.ts";
 import { audited } from "./audited.ts";
 import type { Auditor } from "./auditor.ts";
+import { BorrowGate } from "./borrow_gate.ts";
 import { type ChangeEvent, Events } from "./events.ts";
 import { Guard } from "./guard.ts";
 import { Mount, Source } from "./mount.ts";
@@ -48,6 +51,9 @@ export interface MountOptions {
  */
 export class Namespace {
   readonly events = new Events();
+  readonly gate = new BorrowGate();
+  /** Something was mounted or unmounted at a path. */
+  readonly remounted = new Subscribers<[path: string]>();
   readonly #tree: Tree;
   readonly #sight: Sight;
   readonly #guard: Guard;
@@ -73,7 +79,7 @@ export class Namespace {
     this.#sight = new Sight(this.#tree, this.#positions);
     this.#guard = new Guard(this.#tree, this.#positions, auditor ?? undefined);
     const server = scoped(
-      serve(this.#tree, this.#guard, this.#sight, this.events),
+      serve(this.#tree, this.#guard, this.gate, this.#sight, this.events),
       this.#tree,
       this.#positions,
     );
@@ -237,6 +243,11 @@ export class Namespace {
     this.#guard.check(node, action, call);
   }
 
+  /** The rule by which the user may borrow the node, or EACCES. */
+  checkBorrow(node: Node, isExclusive: boolean, call: Call): Later<string> {
+    return this.#guard.borrow(node, isExclusive, call);
+  }
+
   /** Whether a name in a directory may lead to another mount than the one that the directory is of. */
   maySwitch(dir: Node, name: string): boolean {
     if (!dir.point) return false;
@@ -346,6 +357,7 @@ export class Namespace {
     const change: ChangeEvent = { event, path, user: user.name };
     const dir = point.parent?.node ?? point.node;
     this.#positions.mountsChanged();
+    this.remounted.emit(point.path);
     this.events.invalidate({});
     this.#sight.forget();
     this.events.tell(change, (reader) => this.#sight.lists(dir, reader) ? change : undefined);

@@ -2,6 +2,7 @@ import {
   type Call,
   canWrite,
   type Created,
+  type Entry,
   type FileServer,
   IDENTITY_XATTR,
   type Invalidation,
@@ -12,8 +13,10 @@ import {
   type Qid,
   Qt,
   then,
+  type U64,
   WATCHED_XATTR,
 } from "../9p/mod.ts";
+import type { BorrowGate, Use } from "./borrow_gate.ts";
 import { afterwards, type ChangeEvent, type Events } from "./events.ts";
 import type { Guard } from "./guard.ts";
 import { type Part, pointQid, UnionListing } from "./union_listing.ts";
@@ -37,7 +40,13 @@ export interface Handle {
 const WRITE_EVENT_MS = 1000;
 
 /** The tree as a file server: each operation passes the guard, goes to the server behind it, and is reported as an event. */
-export function serve(tree: Tree, guard: Guard, sight: Sight, events: Events): FileServer<Node, Handle> {
+export function serve(
+  tree: Tree,
+  guard: Guard,
+  gate: BorrowGate,
+  sight: Sight,
+  events: Events,
+): FileServer<Node, Handle> {
   /** An aname is a path, and each step of it needs what a walk needs (rule R11). */
   async function attach(aname: string, call: Call): Promise<Node> {
     if (!aname.startsWith("/")) {
@@ -143,7 +152,7 @@ export function serve(tree: Tree, guard: Guard, sight: Sight, events: Events): F
   function openAll(point: Point, members: readonly Node[], flags: number, call: Call): Later<Handle> {
     const parts: Part[] = [];
     const from = (i: number): Later<Handle> => {
-      if (i === members.length) return handleOf(parts, canWrite(flags), new UnionListing(point, parts));
+      if (i === members.length) return handleOf(parts, flags, call, new UnionListing(point, parts));
       const backing = members[i] as Backing;
       return attempt(() => open(backing, flags, call), (handle) => {
         parts.push({ backing, handle });
@@ -167,8 +176,70 @@ export function serve(tree: Tree, guard: Guard, sight: Sight, events: Events): F
     return later;
   }
 
-  function open({ mount, inner }: Backing, flags: number, call: Call): Later<unknown> {
-    return mount.server.open?.(inner, flags, call);
+  function open(file: Backing, flags: number, call: Call): Later<unknown> {
+    const { mount, inner } = file;
+    if (!gate.borrows && !(flags & O.TRUNC)) return mount.server.open?.(inner, flags, call);
+    const kind = canWrite(flags) || flags & O.TRUNC ? "write" : "read";
+    const use: Use = { kind, file, isNonblocking: (flags & O.NONBLOCK) !== 0 };
+    const act = () => mount.server.open?.(inner, flags, call);
+    // Only truncation changes the file. No borrow must wait for the open of a fifo.
+    return flags & O.TRUNC ? gate.change(use, call, act) : gate.borrows!.wait(use, call)?.(act) ?? act();
+  }
+
+  function handleOf(parts: readonly Part[], flags: number, call: Call, union?: UnionListing): Handle {
+    const handle = { parts, writes: canWrite(flags), union, dirtySince: undefined };
+    gate.borrows?.opened(handle, call);
+    return handle;
+  }
+
+  /** Changes the contents or attributes of a file, when no borrow is in the way. */
+  function changeFile<T>(
+    file: Backing,
+    handle: Handle | undefined,
+    call: Call,
+    act: () => Later<T>,
+  ): Later<T> {
+    return gate.change({ kind: "write", file, handle }, call, act);
+  }
+
+  /** The same for a new name in a directory. */
+  function addName<T>({ mount, inner }: Backing, name: string, call: Call, act: () => Later<T>): Later<T> {
+    return gate.change({ kind: "write", places: [{ mount, inner, name }] }, call, act);
+  }
+
+  function write(
+    node: Node,
+    file: Backing,
+    handle: Handle,
+    offset: number,
+    data: Uint8Array,
+    call: Call,
+  ): Later<number> {
+    const written = file.mount.server.write!(file.inner, part(handle), offset, data, call);
+    if (written instanceof Promise) gate.begun({ kind: "write", file }, written);
+    if (events.isWatched) wrote(node, handle, call);
+    return events.isCached ? afterwards(written, () => invalidate(node, undefined, call)) : written;
+  }
+
+  function list(
+    dir: Backing,
+    handle: Handle,
+    cookie: U64,
+    max: number,
+    withAttr: boolean,
+    call: Call,
+  ): Later<Entry[]> {
+    const { mount, inner } = dir;
+    if (handle.union) return handle.union.list(cookie, max, withAttr, call);
+    if (!mount.server.list) throw new NineError("EOPNOTSUPP", "The file server cannot list directories");
+    return then(
+      mount.server.list(inner, part(handle), cookie, max, withAttr, call),
+      (entries) =>
+        entries.map(({ name, qid: foreign, cookie, mode, attr }) => {
+          const qid = mount.source.qid(foreign);
+          return { name, qid, cookie, mode, attr: attr && { ...attr, qid } };
+        }),
+    );
   }
 
   function renamed(
@@ -190,11 +261,14 @@ export function serve(tree: Tree, guard: Guard, sight: Sight, events: Events): F
       throw new NineError("EBUSY", `Something is mounted at or below ${name} in ${tree.path(dir)}`);
     }
     if (!mount.server.rename) throw new NineError("EROFS", "The file server cannot rename files");
-    const from = events.isWatched ? { dir: tree.holder(node), path: tree.path(node) } : undefined;
-    return afterwards(
-      mount.server.rename(inner, target.inner!, name, noReplace, call),
-      () => from && tellRename(from, target, name, call),
-    );
+    const places = [{ mount, inner }, { mount: target.mount!, inner: target.inner!, name }];
+    return gate.change({ kind: "move", places }, call, () => {
+      const from = events.isWatched ? { dir: tree.holder(node), path: tree.path(node) } : undefined;
+      return afterwards(
+        mount.server.rename!(inner, target.inner!, name, noReplace, call),
+        () => from && tellRename(from, target, name, call),
+      );
+    });
   }
 
   /** A mounted name is there, whatever the member below it says. */
@@ -231,10 +305,11 @@ export function serve(tree: Tree, guard: Guard, sight: Sight, events: Events): F
 
     setattr: (node, wanted, handle, call) =>
       then(guard.setattr(openedNode(node, handle), wanted, handle?.writes ?? false, call), (change) => {
-        const { mount, inner } = tree.file(node, handle);
+        const file = tree.file(node, handle);
+        const { mount, inner } = file;
         if (!mount.server.setattr) throw new NineError("EROFS", "The file server cannot change attributes");
         return afterwards(
-          mount.server.setattr(inner, change, part(handle), call),
+          changeFile(file, handle, call, () => mount.server.setattr!(inner, change, part(handle), call)),
           () => tell("setattr", node, undefined, call),
         );
       }),
@@ -251,7 +326,7 @@ export function serve(tree: Tree, guard: Guard, sight: Sight, events: Events): F
           () =>
             then(
               open(node as Backing, flags, call),
-              (handle) => handleOf([{ backing: node as Backing, handle }], canWrite(flags)),
+              (handle) => handleOf([{ backing: node as Backing, handle }], flags, call),
             ),
         );
       // Truncation counts as a write.
@@ -271,12 +346,18 @@ export function serve(tree: Tree, guard: Guard, sight: Sight, events: Events): F
         checkFree(dir, name);
         const { mount, inner } = creatable(member);
         if (!mount.server.create) throw new NineError("EROFS", "The file server cannot make files");
+        const creating = addName(
+          { mount, inner },
+          name,
+          call,
+          () => mount.server.create!(inner, name, what, flags, call),
+        );
         return afterwards(
-          then(mount.server.create(inner, name, what, flags, call), ({ node, handle }) => {
+          then(creating, ({ node, handle }) => {
             const made = mount.node(node);
             return {
               node: made,
-              handle: handleOf([{ backing: made as Backing, handle }], canWrite(flags)),
+              handle: handleOf([{ backing: made as Backing, handle }], flags, call),
             };
           }),
           () => tell("create", member, name, call),
@@ -292,8 +373,14 @@ export function serve(tree: Tree, guard: Guard, sight: Sight, events: Events): F
         if (!mount.server.make) {
           throw new NineError("EROFS", "The file server cannot make files of this type");
         }
+        const making = addName(
+          { mount, inner },
+          name,
+          call,
+          () => mount.server.make!(inner, name, what, call),
+        );
         return afterwards(
-          then(mount.server.make(inner, name, what, call), (made) => mount.node(made)),
+          then(making, (made) => mount.node(made)),
           () => tell("create", member, name, call),
         );
       });
@@ -307,39 +394,42 @@ export function serve(tree: Tree, guard: Guard, sight: Sight, events: Events): F
     // A new deny holds at once, also for files that are open.
     read: (node, handle, offset, into, call) => {
       guard.checkRules(node, "read", call);
-      const { mount, inner } = tree.file(node, handle);
+      const file = tree.file(node, handle);
+      const { mount, inner } = file;
       if (!mount.server.read) throw new NineError("EOPNOTSUPP", "The file server cannot read files");
-      return mount.server.read(inner, part(handle), offset, into, call);
+      const wait = gate.borrows?.wait({ kind: "read", file, handle }, call);
+      if (!wait) return mount.server.read(inner, part(handle), offset, into, call);
+      // `into` dies when this function returns.
+      const { length } = into;
+      return wait(() => {
+        const own = new Uint8Array(length);
+        const read = mount.server.read!(inner, part(handle), offset, own, call);
+        return typeof read === "number" ? own.subarray(0, read) : read;
+      });
     },
 
     lend: (node, handle, offset, length, call) => {
       guard.checkRules(node, "read", call);
-      const { mount, inner } = tree.file(node, handle);
-      return mount.server.lend?.(inner, part(handle), offset, length, call);
+      const file = tree.file(node, handle);
+      if (gate.borrows?.wait({ kind: "read", file, handle }, call)) return undefined;
+      return file.mount.server.lend?.(file.inner, part(handle), offset, length, call);
     },
 
     write: (node, handle, offset, data, call) => {
       guard.checkRules(node, "write", call);
-      const { mount, inner } = tree.file(node, handle);
-      if (!mount.server.write) throw new NineError("EROFS", "The file server cannot write files");
-      const written = mount.server.write(inner, part(handle), offset, data, call);
-      if (events.isWatched) wrote(node, handle, call);
-      return events.isCached ? afterwards(written, () => invalidate(node, undefined, call)) : written;
+      const file = tree.file(node, handle);
+      if (!file.mount.server.write) throw new NineError("EROFS", "The file server cannot write files");
+      const wait = gate.borrows?.wait({ kind: "write", file, handle }, call);
+      if (!wait) return write(node, file, handle, offset, data, call);
+      const copy = data.slice();
+      return wait(() => write(node, file, handle, offset, copy, call));
     },
 
     list: (dir, handle, cookie, max, withAttr, call) => {
-      if (handle.union) return handle.union.list(cookie, max, withAttr, call);
-      guard.checkRules(dir, "read", call);
-      const { mount, inner } = dir as Backing;
-      if (!mount.server.list) throw new NineError("EOPNOTSUPP", "The file server cannot list directories");
-      return then(
-        mount.server.list(inner, part(handle), cookie, max, withAttr, call),
-        (entries) =>
-          entries.map(({ name, qid: foreign, cookie, mode, attr }) => {
-            const qid = mount.source.qid(foreign);
-            return { name, qid, cookie, mode, attr: attr && { ...attr, qid } };
-          }),
-      );
+      if (!handle.union) guard.checkRules(dir, "read", call);
+      const act = () => list(dir as Backing, handle, cookie, max, withAttr, call);
+      const places = gate.borrows && handle.parts.map(({ backing }) => backing);
+      return gate.borrows?.wait({ kind: "read", places, handle }, call)?.(act) ?? act();
     },
 
     locks: (node, handle, isLocked) => {
@@ -357,12 +447,11 @@ export function serve(tree: Tree, guard: Guard, sight: Sight, events: Events): F
       then(guard.remove(node, call), () => {
         const { mount, inner } = notPoint(node, "remove");
         if (!mount.server.remove) throw new NineError("EROFS", "The file server cannot remove files");
-        const dir = events.isWatched ? tree.holder(node) : undefined;
-        const name = mount.server.name(inner);
-        return afterwards(
-          mount.server.remove(inner, call),
-          () => dir && tell("remove", dir, name, call),
-        );
+        return gate.change({ kind: "write", places: [{ mount, inner }] }, call, () => {
+          const dir = events.isWatched ? tree.holder(node) : undefined;
+          const name = mount.server.name(inner);
+          return afterwards(mount.server.remove!(inner, call), () => dir && tell("remove", dir, name, call));
+        });
       }),
 
     rename: (node, dir, name, noReplace, call) => {
@@ -389,8 +478,13 @@ export function serve(tree: Tree, guard: Guard, sight: Sight, events: Events): F
         if (!mount.server.link) {
           throw new NineError("EOPNOTSUPP", "The file server cannot make hard links");
         }
+        const places = [{ mount: target.mount!, inner: target.inner!, name }];
         return afterwards(
-          mount.server.link(inner, target.inner!, name, call),
+          gate.change(
+            { kind: "write", file: { mount, inner }, places },
+            call,
+            () => mount.server.link!(inner, target.inner!, name, call),
+          ),
           () => {
             invalidate(node, undefined, call);
             tell("create", target, name, call);
@@ -439,13 +533,11 @@ export function serve(tree: Tree, guard: Guard, sight: Sight, events: Events): F
           throw new NineError("EOPNOTSUPP", "The file server does not support extended attributes");
         }
         return afterwards(
-          mount.server.setxattr(inner, name, value, flags, call),
-          () => tell("setattr", node, undefined, call),
+          changeFile({ mount, inner }, undefined, call, () =>
+            mount.server.setxattr!(inner, name, value, flags, call)),
+          () =>
+            tell("setattr", node, undefined, call),
         );
       }),
   };
-}
-
-function handleOf(parts: readonly Part[], writes: boolean, union?: UnionListing): Handle {
-  return { parts, writes, union, dirtySince: undefined };
 }

@@ -13,6 +13,8 @@ const NONE_READS: Decision = {
 };
 const NONE_ONLY_READS: Decision = { effect: "deny", rule: "none may only read" };
 const BIND: Decision = { effect: "deny", rule: "only the owner may change the namespace" };
+const BORROWS_OWN: Decision = { effect: "permissions", rule: "users may borrow the files that they own" };
+const BORROWS_HERE: Decision = { effect: "deny", rule: "a borrow holds on one node, and is taken there" };
 const SHARED: Decision = { effect: "allow", rule: "a member may copy the volumes that are shared with it" };
 const SYNC: Decision = { effect: "deny", rule: "only the owner and members of the mesh may sync" };
 
@@ -22,7 +24,7 @@ const SYNC: Decision = { effect: "deny", rule: "only the owner and members of th
  *
  * 1. The owner always passes.
  * 2. A rule that denies wins over all others.
- * 3. Another node may do what is exported to it. No rule adds to that.
+ * 3. Another node may do what is exported to it, and never borrows. No rule adds to that.
  * 4. For a local user, a rule that allows passes over the permission bits.
  * 5. Otherwise the permission bits decide, and `none` changes nothing.
  */
@@ -32,6 +34,7 @@ export function may(subject: Subject, action: Action, path: () => string, positi
   if (written) return written;
   const { exports } = subject;
   if (action === "sync") return exports ? SHARED : SYNC;
+  if (action === "borrow" && subject.standing === "claimed") return exports ? BORROWS_HERE : BORROWS_OWN;
   if (exports) return mayExported(exports, action === "attach" ? "walk" : action, path());
   if (subject.standing === "claimed") return action === "bind" ? BIND : CLAIMED;
   return isChange(action) ? NONE_ONLY_READS : NONE_READS;

@@ -57,6 +57,13 @@ export class Position {
       .filter((rule) => !other.rules.includes(rule) && concerns(rule, subject, this.policy.roles));
   }
 
+  /** A rule that denies the subject this action on something that may be in this directory. */
+  denialBelow(subject: Subject, action: Action): Rule | undefined {
+    return this.branches.flatMap(({ passing }) => passing).find((rule) =>
+      rule.effect === "deny" && governs(rule, action) && concerns(rule, subject, this.policy.roles)
+    );
+  }
+
   #judge(subject: Subject): Verdicts {
     const rules = this.rules.filter((rule) => concerns(rule, subject, this.policy.roles));
     const decisions = new Map<Action, Decision>();

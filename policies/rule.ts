@@ -11,6 +11,7 @@ export const ACTIONS = [
   "compute",
   "sync",
   "attach",
+  "borrow",
 ] as const;
 
 /** An operation on a file. */

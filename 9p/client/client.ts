@@ -209,6 +209,11 @@ export class Client implements AsyncDisposable {
     }
   }
 
+  /** The caller's signal of the request that is under way with that tag. */
+  signalOf(tag: number): AbortSignal | undefined {
+    return this.#requests.get(tag)?.signal;
+  }
+
   /** Sends a request and resolves with its reply, whose bytes are copied. `signal` as in `call`. */
   rpc<K extends TName>(name: K, body: Body<K>, signal?: AbortSignal): Promise<Message<ReplyOf<K>>> {
     return this.call(name, body, ownReply<K>, signal);
@@ -245,6 +250,7 @@ export class Client implements AsyncDisposable {
     const tag = this.#requests.add({
       expected: REPLY_NAMES.get(name)!,
       number: ++this.#lastSent,
+      signal,
       take: (reply) => {
         try {
           resolve(take(reply as Message<ReplyOf<K>>));

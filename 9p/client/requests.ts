@@ -11,6 +11,7 @@ export interface Waiting {
   /** Takes what it needs out of the reply at once: byte fields of it die when this function returns. */
   readonly take: (reply: Message) => void;
   readonly fail: (reason: unknown) => void;
+  readonly signal: AbortSignal | undefined;
   /** What was sent, until nobody waits any more. */
   body: object | undefined;
   /** Set once a Tflush was sent for it: the reason for its caller, and what ends the waiting for its Rflush. */

@@ -54,6 +54,8 @@ export interface Call {
   readonly signal: AbortSignal;
   /** The same object for all requests of one connection. */
   readonly session?: object;
+  /** Tells it from the other requests of its session that are under way. */
+  readonly tag?: number;
   /** The session has ended. In `close`: the client did not close the file itself. */
   readonly dropped?: boolean;
 }

@@ -21,7 +21,9 @@ import type { OpenFile } from "./open_file.ts";
 import type { Owners } from "./owners.ts";
 
 /** A file server with every operation, as a remote tree and a direct session are. */
-export type Server = Required<FileServer<object>> & Partial<Pick<MountedServer, "unlink" | "moved">>;
+export type Server =
+  & Required<FileServer<object>>
+  & Partial<Pick<MountedServer, "unlink" | "moved" | "signalOf">>;
 /** `inode` is the one that the request's header names. What it throws is answered by its errno. */
 export type Operation = (request: Request, inode: Inode) => Later<Reply | void>;
 export type Operations = { readonly [name in keyof typeof Opcode]?: Operation };
@@ -43,6 +45,8 @@ export class FileSystem {
   readonly rootPath: string;
   /** Counts the connections to the server. */
   connections = 0;
+  /** Whether any file of the node is borrowed. */
+  isBorrowed = false;
   readonly files = new Handles<OpenFile>();
   /** The name for which a thread was last told ESTALE. */
   readonly #retrying = new Map<number, Dentry>();

@@ -18,6 +18,7 @@ export async function followInvalidations(
   server: FileServer<object>,
   cache: KernelCache,
   onChange: (change: Invalidation) => void,
+  onBorrowed: () => void,
 ): Promise<void> {
   let node: object;
   let handle: unknown;
@@ -32,8 +33,11 @@ export async function followInvalidations(
   try {
     for await (const lines of linesOf(server, node, handle)) {
       for (const change of lines.map(parseInvalidation)) {
-        onChange(change);
-        cache.invalidate(change);
+        if (change.isBorrowed) onBorrowed();
+        else {
+          onChange(change);
+          cache.invalidate(change);
+        }
       }
     }
   } catch { /* The connection is lost, or the file is not what it should be. */ }
@@ -41,7 +45,12 @@ export async function followInvalidations(
   await Promise.allSettled([server.close?.(node, handle, UNINTERRUPTED)]);
 }
 
-async function* linesOf(server: FileServer<object>, node: object, handle: unknown): AsyncGenerator<string[]> {
+/** The lines of an open file whose reads wait, until it ends. */
+export async function* linesOf(
+  server: FileServer<object>,
+  node: object,
+  handle: unknown,
+): AsyncGenerator<string[]> {
   const into = new Uint8Array(READ_BYTES);
   const decoder = new TextDecoder();
   let rest = "";

@@ -43,9 +43,9 @@ export class OpenFile {
   }
 
   /** A second handle with O_APPEND the other way. 9P fixes it at open, but fcntl(2) changes it, and mapped pages never append. */
-  twin(): Promise<unknown> {
+  twin(call: Call): Promise<unknown> {
     const flags = (this.flags ^ O.APPEND) & ~O.TRUNC;
-    return this.#twin ??= Promise.resolve(this.server.open?.(this.node, flags, UNINTERRUPTED)).catch(
+    return this.#twin ??= Promise.resolve(this.server.open?.(this.node, flags, call)).catch(
       (thrown) => {
         this.#twin = undefined;
         throw thrown;

@@ -1,5 +1,6 @@
 import { Errno, errnoOf, type FileServer, NineError, reasonOf } from "../../9p/mod.ts";
 import { c } from "../../os/libc/mod.ts";
+import { Borrowers } from "./borrowers.ts";
 import { FileSystem, isGone, type Operation, type Operations, type Server, walkPath } from "./file_system.ts";
 import { followInvalidations } from "./follow.ts";
 import { Inodes } from "./inodes.ts";
@@ -92,6 +93,7 @@ export class FuseSession implements Receiver {
   readonly #options: SessionOptions;
   readonly #operations: (Operation | undefined)[] = [];
   readonly #pending = new Map<number, Request>();
+  readonly #borrowers: Borrowers;
   #replay: Replay | undefined;
   #isStopped = false;
   #following = Promise.resolve();
@@ -114,6 +116,10 @@ export class FuseSession implements Receiver {
   private constructor(fs: FileSystem, options: SessionOptions) {
     this.#fs = fs;
     this.#options = options;
+    this.#borrowers = new Borrowers(
+      fs,
+      (signal) => this.#pending.values().find((one) => one.signal === signal),
+    );
     const operations: Operations = {
       ...nameOperations(fs),
       ...attributeOperations(fs),
@@ -143,7 +149,7 @@ export class FuseSession implements Receiver {
         followInvalidations(fs.server, fs.cache, (change) => {
           fs.moves.changed(change);
           this.#replay?.changed(change);
-        })
+        }, () => void this.#borrowers.announced())
       );
     }
     // A file is opened and locked again when it is next used, which a lock file never is.

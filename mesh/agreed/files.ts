@@ -16,6 +16,7 @@ import {
   then,
 } from "../../9p/mod.ts";
 import { provisionalVersion, sizeOf } from "../ledger/mod.ts";
+import { adoptRulesFor } from "./adopt_rules.ts";
 import type { Draft } from "./draft.ts";
 import type { Folder } from "./folder.ts";
 import { nameOf, pathIn, type Place } from "./places.ts";
@@ -241,6 +242,8 @@ export function agreedFiles(
 
     async rename(place, dir, name, noReplace, { signal }) {
       await folder.saveDraft(place);
+      const { data } = folder.fileAt(place) ?? {};
+      if (data !== undefined) await adoptRulesFor(folder.agreement, pathIn(dir, name), data, signal);
       await folder.change(dir, signal, () => {
         const [old, target] = [childOf(dir, name), pathIn(dir, name)];
         if (old === place) return;

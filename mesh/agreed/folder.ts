@@ -1,6 +1,7 @@
 import { Buffer } from "node:buffer";
 import { type Later, NineError, then } from "../../9p/mod.ts";
 import { type File, isPolicy, type Unnamed } from "../ledger/mod.ts";
+import { adoptRulesFor } from "./adopt_rules.ts";
 import { type Agreement, check } from "./agreement.ts";
 import { Draft } from "./draft.ts";
 import { type Place, Places } from "./places.ts";
@@ -105,15 +106,18 @@ export class Folder {
     }
   }
 
-  saveDraft(place: Place, draft = place.draft): Later<void> {
+  saveDraft(place: Place, draft = place.draft, isRetry = false): Later<void> {
     if (draft?.state !== "changed" || place.isRemoved || draft.serial < place.submitted) return;
     const file = this.fileAt(place);
     // A command that fails after `>` must not lift a policy in the whole mesh.
     if (file && draft.bytes.length === 0 && isPolicy(place.path)) return;
+    const data = draft.bytes.toString("base64");
+    const adopting = !isRetry && adoptRulesFor(this.agreement, place.path, data, NEVER);
+    if (adopting) return adopting.then(() => this.saveDraft(place, draft, true));
     // Among the writers of one node the last one wins, as on any disk.
     const base = file?.by === this.agreement.host.identity.key ? file.stamp : draft.base;
-    const { mode, time, bytes } = draft;
-    this.submit(place, { kind: "write", path: place.path, data: bytes.toString("base64"), mode, time, base });
+    const { mode, time } = draft;
+    this.submit(place, { kind: "write", path: place.path, data, mode, time, base });
     [draft.state, draft.base, place.submitted] = ["clean", place.pending!.change.id, draft.serial];
     return this.shown(place);
   }

@@ -1,7 +1,7 @@
 import { Buffer } from "node:buffer";
 import { hash } from "node:crypto";
 import type { Crypto, Signer } from "../dag/mod.ts";
-import type { Ledger, Member, Rules } from "../ledger/mod.ts";
+import { BORROW_RULE_SET, type Ledger, type Member, type Rules } from "../ledger/mod.ts";
 import {
   isSignedBy,
   type Membership,
@@ -83,10 +83,10 @@ export function aloneHost(): Host {
   };
 }
 
-function policyFault(path: string, data: string): string | undefined {
+function policyFault(path: string, data: string, ruleSet: number): string | undefined {
   return policyFaults(
-    CRYPTO.hash(`${path} ${data}`),
-    () => agreedPolicyProblem(`/agreed/${path}`, Buffer.from(data, "base64")),
+    CRYPTO.hash(`${ruleSet} ${path} ${data}`),
+    () => agreedPolicyProblem(`/agreed/${path}`, Buffer.from(data, "base64"), ruleSet >= BORROW_RULE_SET),
   );
 }
 

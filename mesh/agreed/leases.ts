@@ -1,6 +1,7 @@
 /** The requests about locks and claims that take more than one change. */
-import { CLAIMS_MAX, isClaim, type Lease, type Ledger, type Unnamed } from "../ledger/mod.ts";
+import { CLAIMS_MAX, DROP_RULE_SET, isClaim, type Lease, type Ledger, type Unnamed } from "../ledger/mod.ts";
 import { Errno, errnoOf, NineError } from "../../os/mod.ts";
+import { adoptRules } from "./adopt_rules.ts";
 import { type Agreement, check } from "./agreement.ts";
 
 /** Under the first rules, locks and claims share one table. A node then leaves this much of it to locks. */
@@ -29,7 +30,7 @@ export async function takeLease(
   const { provisional } = agreement.replica;
   const count = provisional.size("leases");
   if (count >= CLAIMS_MAX - LOCKS_RESERVE && !provisional.get("leases", take.name)) {
-    const obstacle = await adoptRules(agreement, signal);
+    const obstacle = await adoptRules(agreement, DROP_RULE_SET, signal);
     if (obstacle && (isClaim(take.name) || count >= CLAIMS_MAX)) {
       throw new NineError("ENOSPC", `There are ${count} locks and claims, and room for more ${obstacle}`);
     }
@@ -59,7 +60,7 @@ export async function dropLease(
   check(agreement.replica.forbids({ ...change, id: "" }));
   // A node can release its own lease under any rules.
   if (!isOwn || lease.state === "ended" || renewal !== undefined) {
-    const obstacle = await adoptRules(agreement, signal);
+    const obstacle = await adoptRules(agreement, DROP_RULE_SET, signal);
     if (obstacle) throw new NineError("EOPNOTSUPP", `That ${obstacle}`);
     change = { kind: "mark", drop };
   }
@@ -78,20 +79,6 @@ export async function awaitLease(
     if (errnoOf(thrown) !== Errno.ETIMEDOUT) throw thrown;
   });
   return { lease: lease(), trouble: agreement.stall };
-}
-
-/**
- * Puts this version's rules in force. That happens only when one of them is needed, as a voter cannot go back to an earlier
- * version afterwards. Returns why it cannot be done, as the end of a sentence.
- */
-async function adoptRules(agreement: Agreement, signal: AbortSignal): Promise<string | undefined> {
-  const { replica } = agreement;
-  const { adoption, lacking } = replica.latestRules();
-  if (lacking.length > 0) {
-    const names = lacking.map((member) => replica.provisional.nameOf(member)).join(", ");
-    return `needs this version of lux9 on every member: upgrade and start ${names}, or take them out of the mesh`;
-  }
-  if (adoption) await agreement.decide(adoption, signal);
 }
 
 function statusOf({ by, state, fence, code, renewal, ttlMs }: Lease, ledger: Ledger): LeaseStatus {

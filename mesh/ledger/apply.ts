@@ -5,7 +5,7 @@ import { isPolicy, mkdir, POLICIES, remove, rename, setattr, write } from "./fil
 import { drop, expire, renewOrRelease, take } from "./leases.ts";
 import type { Chain, Ledger, Refusal } from "./ledger.ts";
 import { type Outcome, refuse } from "./outcome.ts";
-import { adopt, ruleSetInForce } from "./rule_sets.ts";
+import { adopt, DROP_RULE_SET, ruleSetInForce } from "./rule_sets.ts";
 import type { Context, Origin } from "./rules.ts";
 import { addOperations, convict, dismiss, enlist, nominate } from "./voters.ts";
 
@@ -88,7 +88,7 @@ export function forbidden(
     change.kind === "rename" && isInPolicies(change.target);
   const refusal = lacksRole(ledger, author, touchesPolicies ? "admin" : NEEDS[change.kind], context);
   if (refusal || change.kind !== "write" || !isPolicy(change.path)) return refusal;
-  const reason = context.rules.policyFault(change.path, change.data);
+  const reason = context.rules.policyFault(change.path, change.data, ruleSetInForce(ledger, context));
   return reason === undefined ? undefined : { code: "EINVAL", reason };
 }
 
@@ -139,7 +139,7 @@ export function applyChange(ledger: Ledger, change: Change, origin: Origin, cont
 /** Under the first rules a mark has no effect and is never refused, whatever it carries. */
 function mark(ledger: Ledger, change: Of<"mark">, author: string, context: Context): Outcome {
   if (change.adopt) return { ledger: adopt(ledger, change.adopt, author, context) };
-  if (!change.drop || ruleSetInForce(ledger, context) < 2) return { ledger };
+  if (!change.drop || ruleSetInForce(ledger, context) < DROP_RULE_SET) return { ledger };
   const refusal = lacksRole(ledger, author, NEEDS.release, context);
   return refusal ? { ledger, refusal } : { ledger: drop(ledger, change.drop) };
 }

@@ -2,6 +2,7 @@ import { Buffer } from "node:buffer";
 import { FILE_BYTES_MAX, type Of } from "./change.ts";
 import type { File, Ledger } from "./ledger.ts";
 import { type Outcome, refuse } from "./outcome.ts";
+import { ruleSetInForce } from "./rule_sets.ts";
 import type { Context } from "./rules.ts";
 import { fnv } from "./trie.ts";
 
@@ -60,7 +61,9 @@ export function rename(ledger: Ledger, change: Of<"rename">, by: string, context
   }
   const removed = remove(ledger, change);
   if (removed.refusal) return removed;
-  const fault = isPolicy(target) ? context.rules.policyFault(target, old!.data!) : undefined;
+  const fault = isPolicy(target)
+    ? context.rules.policyFault(target, old!.data!, ruleSetInForce(ledger, context))
+    : undefined;
   if (fault) return refuse(ledger, "EINVAL", fault);
   const file = { ...old!, stamp: change.id, height: context.height, by };
   const placed = placeOrKeep(removed.ledger, target, file, targetBase);

@@ -10,6 +10,13 @@ export { CHECKPOINT, COUNT, HASH, HEADER, REF, SIGNATURE, SUPPORT, type Support,
 export { isPolicy, parentOf, provisionalVersion, sizeOf } from "./files.ts";
 export { CLAIMS_MAX, isClaim } from "./leases.ts";
 export { type File, type Lease, Ledger, type Member, type Refusal, type Row } from "./ledger.ts";
-export { keepersOf, RULE_SET, ruleSetInForce, supportText } from "./rule_sets.ts";
+export {
+  BORROW_RULE_SET,
+  DROP_RULE_SET,
+  keepersOf,
+  RULE_SET,
+  ruleSetInForce,
+  supportText,
+} from "./rule_sets.ts";
 export type { Context, Rules } from "./rules.ts";
 export { isNominated } from "./voters.ts";

@@ -4,13 +4,16 @@
  *
  * 1. The first rules.
  * 2. A mark can drop a lease, and locks have room of their own beside claims.
+ * 3. Policies have the action `borrow`.
  */
 import type { Of } from "./change.ts";
 import type { Ledger } from "./ledger.ts";
 import type { Context } from "./rules.ts";
 
 /** The latest rule set of this version. */
-export const RULE_SET = 2;
+export const RULE_SET = 3;
+export const DROP_RULE_SET = 2;
+export const BORROW_RULE_SET = 3;
 
 /** What a member's identity signs to say that it can follow the rule sets up to this one. */
 export function supportText(ruleSet: number): string {

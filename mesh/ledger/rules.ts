@@ -9,8 +9,8 @@ export interface Rules {
     readonly added: readonly string[];
     readonly members: ReadonlyMap<string, Member>;
   };
-  /** What is wrong with a policy file, whose `data` is base64. */
-  policyFault(path: string, data: string): string | undefined;
+  /** What is wrong with a policy file, whose `data` is base64, under that rule set. */
+  policyFault(path: string, data: string, ruleSet: number): string | undefined;
 }
 
 /** The context in which a change is applied. */

@@ -52,6 +52,8 @@ export interface RunningMeshOptions extends Pick<MemberStreamsOptions, "onStream
   readonly config: MeshConfig | undefined;
   /** The version of lux9. */
   readonly version: string;
+  /** The name of an agreed policy with the action `borrow`, which a newcomer has to know. */
+  borrowPolicy?(): string | undefined;
   /** Called for each entry of `/mesh/events`. */
   onEvent(event: MeshEvent): void;
   /** Called for a failure in the background. `about` is a member's name, or "mesh". */
@@ -318,7 +320,9 @@ export class RunningMesh {
     const failed = (thrown: unknown) => {
       if (!this.#isClosed) this.#options.onTrouble(this.nameOf(key), reasonOf(thrown));
     };
-    if (kind === "join") return void serveJoin(stream, this.kept).catch(failed);
+    if (kind === "join") {
+      return void serveJoin(stream, this.kept, this.#options.borrowPolicy?.()).catch(failed);
+    }
     const member = this.#member(key);
     if (member === undefined) return duplex.close();
     if (kind === "member") return void this.#streams.talk(key, duplex).catch(failed);

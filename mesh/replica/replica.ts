@@ -94,15 +94,15 @@ export class Replica {
   }
 
   /**
-   * What stands between the mesh and this version's rule set: members that are not known to support it, or else the change that
+   * What stands between the mesh and a rule set: members that are not known to support it, or else the change that
    * adopts it. Neither where it is in force.
    */
-  latestRules(): { readonly lacking: readonly string[]; readonly adoption?: Unnamed } {
+  latestRules(needed = RULE_SET): { readonly lacking: readonly string[]; readonly adoption?: Unnamed } {
     this.#bringMembers();
     const { provisional, context, supports } = this.#store;
     const [members, inForce] = [keepersOf(provisional), ruleSetInForce(provisional, context)];
-    const lacking = members.filter((member) => (supports.of(member)?.ruleSet ?? inForce) < RULE_SET);
-    if (lacking.length > 0 || inForce >= RULE_SET) return { lacking };
+    const lacking = members.filter((member) => (supports.of(member)?.ruleSet ?? inForce) < needed);
+    if (lacking.length > 0 || inForce >= needed) return { lacking };
     const adopt = members.map((member) => ({ member, ...supports.of(member)! }));
     return { lacking, adoption: { kind: "mark", adopt } };
   }

@@ -36,7 +36,7 @@ export const log = declareService({
       ...owned,
       audit: () => audit.open(),
       inScopes: eventInScopes,
-      invalidations: (listener) => namespace.events.listenForCache(listener),
+      invalidations: (listener, session) => namespace.events.listenForCache(listener, session),
       onWatched(isWatched) {
         unlisten?.();
         unlisten = isWatched ? namespace.events.listen(tell) : undefined;

@@ -2,7 +2,7 @@ import { type Call, Errno, errnoName, errnoOf, NineError, reasonOf } from "../..
 import type { MountOptions, Namespace } from "../../namespace/mod.ts";
 import { KEYS, localIn, retentionIn, retentionOf, undeclaredIn, unsubscribedIn } from "../config/mod.ts";
 import type { VolumeMounts } from "../mounts/mod.ts";
-import { snapshotsOrigin, volumeOrigin } from "../policies/origins.ts";
+import { snapshotsOrigin, volumeOrigin, volumeStore } from "../policies/origins.ts";
 import { answerQuery, VOLUME_USAGE, volumeLines } from "../volumes/control_lines.ts";
 import { changeAt, receivedChanges } from "../volumes/received_changes.ts";
 import { haveSameSettings, localGlobsOf, settingChanges } from "../volumes/settings.ts";
@@ -71,6 +71,10 @@ export const volumes = declareService({
         }).catch((thrown) =>
           trouble(name, "EIO", `Changes of another copy cannot be told: ${reasonOf(thrown)}`)
         );
+      },
+      mergeRefusal(name) {
+        const borrow = namespace.gate.borrows?.describeIn(volumeStore(name));
+        return borrow && `The volume takes no changes from other copies while ${borrow}`;
       },
       onRested,
       restMs,
@@ -195,6 +199,9 @@ export const volumes = declareService({
           (text) => retentionIn(text, name, change(own(text))),
         );
       },
+      // A restore also reaches files by their hard links, and those that were moved away.
+      change: (name, by, act) =>
+        namespace.gate.change({ kind: "move", places: [{ store: volumeStore(name), names: [] }] }, by, act),
       restored: (path, by) => namespace.restored(path, by),
     });
 

@@ -1,4 +1,4 @@
-import { type Call, NineError } from "../../9p/mod.ts";
+import { type Call, type Later, NineError } from "../../9p/mod.ts";
 import { splitWords } from "../../servers/ctl/mod.ts";
 import type { RetentionConfig } from "../config/mod.ts";
 import type { Volumes } from "./volumes.ts";
@@ -26,6 +26,8 @@ export interface VolumeLinesOptions {
   changeLocal(name: string, change: (globs: readonly string[]) => string[]): Promise<void>;
   /** Changes the bounds that a volume's history has of its own, also in `lux9.yaml`. */
   changeRetention(name: string, change: (before: RetentionConfig) => RetentionConfig): Promise<void>;
+  /** Changes a volume's files past the namespace, when no borrow is in the way. */
+  change(name: string, by: Call, act: () => Promise<void>): Later<void>;
   /** Reports that the files at a path were restored. */
   restored(path: string, by: Call): Promise<void>;
 }
@@ -38,7 +40,8 @@ export function volumeLines(options: VolumeLinesOptions): (line: string, by: Cal
     const [volume, name, before, path = ""] = words;
     checkSnapshotName(before);
     const names = namesIn(path);
-    await (await volumes.store(volume)).restore(name, names, before, by.user.name);
+    const store = await volumes.store(volume);
+    await options.change(volume, by, () => store.restore(name, names, before, by.user.name));
     for (const at of options.placesOf(volume)) {
       await options.restored([at.replace(/\/$/, ""), ...names].join("/") || "/", by);
     }

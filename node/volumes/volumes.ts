@@ -39,6 +39,8 @@ export interface VolumesOptions {
   readonly onConflict?: (volume: string, what: "conflict" | "resolved", path: string, of: string) => void;
   /** Called when other copies changed something in a volume, as `VolumeStoreOptions` has it. */
   readonly onReceived?: (volume: string, store: VolumeStore, span: Span) => void;
+  /** Why other copies' changes must not be merged into a volume now. */
+  readonly mergeRefusal?: (volume: string) => string | undefined;
   /** Called when an idle volume's Worker has exited. */
   readonly onRested?: () => void;
   /** Idle time in milliseconds before the Worker exits; the store's default if not given. */
@@ -303,6 +305,7 @@ export class Volumes {
       onConflict: (what, path, of) => this.options.onConflict?.(name, what, path, of),
       onReceived: (span) => this.options.onReceived?.(name, store, span),
       onTrouble: (message) => onTrouble(name, message),
+      mergeRefusal: () => this.options.mergeRefusal?.(name),
       onRested,
       restMs,
     });

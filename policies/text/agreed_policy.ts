@@ -5,9 +5,13 @@ import { parsePolicy, type PolicyFile } from "./policy_file.ts";
 import { standIn } from "./surroundings.ts";
 
 /** What is wrong with a text for `/agreed/policies`, with line and column; undefined if it is valid. */
-export function agreedPolicyProblem(file: string, text: string | Uint8Array): string | undefined {
+export function agreedPolicyProblem(
+  file: string,
+  text: string | Uint8Array,
+  knowsBorrow = true,
+): string | undefined {
   try {
-    return agreedFailures(parsePolicy(file, text, true)).join("\n") || undefined;
+    return agreedFailures(parsePolicy(file, text, true, knowsBorrow)).join("\n") || undefined;
   } catch (thrown) {
     return reasonOf(thrown);
   }

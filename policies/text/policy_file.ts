@@ -22,13 +22,19 @@ export interface Expectation extends Request {
 export interface PolicyFile {
   readonly rules: readonly Rule[];
   readonly expectations: readonly Expectation[];
+  /** It has the word `borrow`, so that a node of an earlier release cannot read it. */
+  readonly namesBorrow?: boolean;
 }
 
 const WHO =
   /^(?:(?:group:|node:)?[^\s:,;/*"'“”‘’]+|uid:\d+|group:gid:\d+|node:\*|role:(?:admin|member|reader|relay))$/;
 const WHO_PROBLEM =
   "must be a user's name, group:NAME, node:NAME, node:*, role:admin|member|reader|relay or everyone; write several as [a, b]";
-const who = z.string({ error: WHO_PROBLEM }).max(255).regex(WHO, WHO_PROBLEM);
+const agreedWho = z.string({ error: WHO_PROBLEM }).max(255).regex(WHO, WHO_PROBLEM);
+/** Only a node's own policies can name its servers. */
+const LOCAL_WHO = new RegExp(WHO.source.replace("group:|node:", "group:|node:|srv:"));
+const LOCAL_WHO_PROBLEM = WHO_PROBLEM.replace("node:NAME", "srv:NAME, node:NAME");
+const localWho = z.string({ error: LOCAL_WHO_PROBLEM }).max(255).regex(LOCAL_WHO, LOCAL_WHO_PROBLEM);
 
 const path = z.string().max(4096).startsWith("/", "must be an absolute path in the tree, as /data")
   .refine((text) => !splitPath(text).some((name) => name === "." || name === ".."), "must have no . and ..");
@@ -60,25 +66,32 @@ function some<S extends z.ZodType>(one: S) {
   );
 }
 
-const actions = some(z.enum([...ACTIONS, "all"]));
-const rule = z.strictObject({
-  allow: actions.optional(),
-  deny: actions.optional(),
-  audit: some(z.literal("read", { error: "must be read: changes are always recorded" })).optional(),
-  who: some(who),
-  except: some(who).optional(),
-  path: some(glob),
-  reason: z.string().trim().min(1).max(500).optional(),
-}).refine(
-  ({ allow, deny, audit }) => [allow, deny, audit].filter(Boolean).length === 1,
-  "must have exactly one of allow, deny and audit",
-);
+function schemasOf(known: readonly Action[], who: z.ZodString) {
+  const actions = some(z.enum([...known, "all"]));
+  const rule = z.strictObject({
+    allow: actions.optional(),
+    deny: actions.optional(),
+    audit: some(z.literal("read", { error: "must be read: changes are always recorded" })).optional(),
+    who: some(who),
+    except: some(who).optional(),
+    path: some(glob),
+    reason: z.string().trim().min(1).max(500).optional(),
+  }).refine(
+    ({ allow, deny, audit }) => [allow, deny, audit].filter(Boolean).length === 1,
+    "must have exactly one of allow, deny and audit",
+  );
+  const request = z.strictObject({ who, may: z.enum(known), path });
+  const file = z.strictObject({
+    rules: z.array(rule).max(2000).default([]),
+    expect: z.array(request.extend({ is: z.enum(["allow", "deny"]) })).max(2000).default([]),
+  });
+  return { request, file };
+}
 
-const request = z.strictObject({ who, may: z.enum(ACTIONS), path });
-const schema = z.strictObject({
-  rules: z.array(rule).max(2000).default([]),
-  expect: z.array(request.extend({ is: z.enum(["allow", "deny"]) })).max(2000).default([]),
-});
+const LOCAL = schemasOf(ACTIONS, localWho);
+const AGREED = schemasOf(ACTIONS, agreedWho);
+/** As earlier releases have it. A refusal is part of the state of `/agreed`, so its messages must never change. */
+const FIRST_AGREED = schemasOf(ACTIONS.filter((action) => action !== "borrow"), agreedWho);
 
 /** Whether a file of that name holds a policy. Editors keep other files beside it. */
 export function isPolicyName(name: string): boolean {
@@ -86,8 +99,14 @@ export function isPolicyName(name: string): boolean {
 }
 
 /** Reads a policy. EFBIG, or EINVAL with file, line and column of each thing that is wrong. */
-export function parsePolicy(file: string, text: string | Uint8Array, isAgreed = false): PolicyFile {
-  const { value, place } = checkedYaml(schema, text, file, POLICY_BYTES_MAX);
+export function parsePolicy(
+  file: string,
+  text: string | Uint8Array,
+  isAgreed = false,
+  knowsBorrow = true,
+): PolicyFile {
+  const schemas = !isAgreed ? LOCAL : knowsBorrow ? AGREED : FIRST_AGREED;
+  const { value, place } = checkedYaml(schemas.file, text, file, POLICY_BYTES_MAX);
   return {
     rules: value.rules.map(({ allow, deny, audit, who, except = [], path, reason }, i) => ({
       effect: allow ? "allow" : deny ? "deny" : "audit",
@@ -96,13 +115,15 @@ export function parsePolicy(file: string, text: string | Uint8Array, isAgreed = 
       ),
       ...{ who, except, paths: path, reason, isAgreed, place: place(["rules", i]) },
     })),
+    namesBorrow: value.rules.some(({ allow, deny }) => (allow ?? deny)?.includes("borrow")) ||
+      value.expect.some(({ may }) => may === "borrow"),
     expectations: value.expect.map((one, i) => ({ ...one, place: place(["expect", i]) })),
   };
 }
 
 /** Checks a request that was typed. EINVAL. */
 export function parseRequest(typed: Record<keyof Request, string>): Request {
-  const { data, error } = request.safeParse(typed);
+  const { data, error } = LOCAL.request.safeParse(typed);
   if (data) return data;
   const [{ path: [key], message }] = error.issues;
   const problem = key === "may" ? `must be one of ${ACTIONS.join(", ")}` : message;

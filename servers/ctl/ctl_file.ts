@@ -10,6 +10,8 @@ export interface CtlFile {
   answer?(line: string, call: Call): Later<string>;
   /** Opens one reader of an endless file. */
   stream?(call: Call): Stream;
+  /** The lines that are written go to the `command` of that open file's stream. */
+  readonly isDialogue?: boolean;
   /** Permission bits; absent: 0444, 0200 or 0644 as the functions above say. */
   readonly mode?: number;
   /** For a file beside another server's: it vanishes with its directory, so removing it succeeds and does nothing. */
@@ -22,6 +24,8 @@ export interface CtlFile {
 export interface Stream {
   /** The next bytes, at most `max`; later where there are none yet. Must end soon after the signal is aborted. */
   read(max: number, signal: AbortSignal): Later<Uint8Array>;
+  /** Takes a line, in a file with `isDialogue`. */
+  command?(line: string, call: Call): Later<void>;
   close(): void;
 }
 
@@ -40,7 +44,7 @@ const decoder = new TextDecoder("utf-8", { fatal: true });
 
 export function ctlMode(file: CtlFile): number {
   const reads = file.text || file.stream || file.answer ? 0o444 : 0;
-  const writes = file.command || file.answer ? 0o200 : 0;
+  const writes = file.command || file.answer || file.isDialogue ? 0o200 : 0;
   return S.IFREG | (file.mode ?? reads | writes);
 }
 
@@ -51,6 +55,7 @@ export function ctlXattr(file: CtlFile, name: string): Uint8Array | undefined {
 
 export function openCtl(file: CtlFile, name: string, flags: number, call: Call): Later<CtlHandle> {
   if (file.answer) return { bytes: new Uint8Array(), stream: undefined, isAnswer: true };
+  if (file.isDialogue) return { bytes: new Uint8Array(), stream: file.stream!(call) };
   const access = flags & O.ACCMODE;
   if (access !== O.WRONLY && !file.text && !file.stream) {
     throw new NineError("EACCES", `${name} is write-only`);
@@ -98,7 +103,7 @@ export function writeCtl(
   const take = (line: string) =>
     file.answer
       ? then(file.answer(line, call), (text) => void (handle.bytes = utf8.encode(text)))
-      : file.command!(line, call);
+      : (file.isDialogue ? handle.stream! : file).command!(line, call);
   return then(inOrder(lines, take), () => count);
 }
 

@@ -60,7 +60,10 @@ export interface LogOptions extends FeedOptions {
   /** The same without readers that are other nodes. */
   readonly onWatchedHere?: (watched: boolean) => void;
   /** Where `invalidations` come from, each with the session that caused it. Returns the unsubscribe function. */
-  readonly invalidations?: (listener: (line: Invalidation, origin: object | undefined) => void) => () => void;
+  readonly invalidations?: (
+    listener: (line: Invalidation, origin: object | undefined) => void,
+    reader?: object,
+  ) => () => void;
 }
 
 export interface Log {
@@ -137,7 +140,7 @@ export function log(options: LogOptions): Log {
     countOpen(user);
     const unlisten = options.invalidations((line, origin) => {
       if (origin === undefined || origin !== session) reader.push(line);
-    });
+    }, session);
     const reader = new Feed(options).reader(user, unlisten);
     return { user, reader };
   }

@@ -172,6 +172,8 @@ export type ToWorker =
     readonly last: number;
     readonly files: readonly number[];
     readonly uses?: ReadonlyMap<number, FileUse>;
+    /** Why other replicas' changes must not be merged now. */
+    readonly mergeRefusal?: string | undefined;
   }
   /** Local changes could not be blocked. */
   | { readonly kind: "unheld"; readonly errno: number; readonly message: string }

@@ -12,6 +12,8 @@ export interface VolumeStoreOptions {
   readonly onConflict?: (what: "conflict" | "resolved", path: string, of: string) => void;
   /** Called after merging other replicas' changes, with the range of journal records that holds them. */
   readonly onReceived?: (span: { readonly from: number; readonly to: number }) => void;
+  /** Asked before each merge of other replicas' changes. If it returns a reason, the merge fails with EBUSY. */
+  readonly mergeRefusal?: () => string | undefined;
   /** The owner and group of a new volume's root directory. */
   readonly owned?: { readonly uid: Principal; readonly gid: Principal };
   readonly retention?: Bounds;

@@ -164,7 +164,7 @@ export class VolumeStore {
     });
     this.#shrinker.applied(needless);
     if (!state.isRunning) void this.#shrinker.dropAll();
-    this.#incoming = new IncomingChanges(parts);
+    this.#incoming = new IncomingChanges({ ...parts, mergeRefusal: () => options.mergeRefusal?.() });
     const { index } = this;
     this.#nextIno = even(Number(index.lastIno()));
     this.#nextEid = even(Number(index.lastEid()));

@@ -16,6 +16,8 @@ export interface Incoming {
    */
   act(keeper: Keeper, last: number, held: HeldFiles): () => void;
   failed(thrown: unknown): void;
+  /** It brings other replicas' changes into the tree. */
+  readonly merges?: boolean;
 }
 
 type Held = Extract<ToWorker, { kind: "held" }>;
@@ -81,10 +83,13 @@ export class ExclusiveWork {
    */
   take(keeper: Keeper): void {
     const { post, onFailed } = this.#options;
-    const { last, files, uses } = this.#held!;
+    const { last, files, uses, mergeRefusal } = this.#held!;
     this.#held = undefined;
     this.#isHoldAsked = false;
-    const batch = this.#waiting.shift();
+    let batch = this.#waiting.shift();
+    for (; batch?.merges && mergeRefusal !== undefined; batch = this.#waiting.shift()) {
+      batch.failed(new NineError("EBUSY", mergeRefusal));
+    }
     try {
       const done = batch?.act(keeper, last, Object.assign(new Set(files), { uses }));
       this.noteChanged(keeper);
@@ -109,8 +114,9 @@ export class ExclusiveWork {
 }
 
 /** A job that merges other replicas' records. `done` receives those that were refused. */
-export function receiving(news: News, done: (refused: readonly Refused[]) => void): Pick<Incoming, "act"> {
+export function receiving(news: News, done: (refused: readonly Refused[]) => void): Omit<Incoming, "failed"> {
   return {
+    merges: true,
     act(keeper, last, held) {
       const refused = keeper.copy.receive(news, last, held);
       return () => done(refused);

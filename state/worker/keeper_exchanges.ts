@@ -38,6 +38,7 @@ export function keeperExchanges(
     if (recoveryAfter(keeper(), ending, self) === undefined) return Promise.resolve(undefined);
     return new Promise<Next>((done, failed) =>
       exclusiveWork.add({
+        merges: true,
         act(keeper, last, held) {
           // Another exchange may have done the recovery already.
           const act = recoveryAfter(keeper, ending, self);
@@ -89,6 +90,7 @@ export function keeperExchanges(
     merge: (state, absent, id) =>
       new Promise((done, failed) =>
         exclusiveWork.add({
+          merges: true,
           act(keeper, last, held) {
             keeper.copy.merge(state, absent, last, held);
             // The other exchanges' view of this replica is now stale.

@@ -55,8 +55,10 @@ export abstract class Output {
   evaluateFor(asking: Asking, call: Call, start: boolean): Later<Evaluation | undefined> {
     const further = asking.further({ id: this.id, path: this.path });
     const inputs = new Inputs(call.signal);
+    // By session and tag the guard knows the holder of a borrow.
+    const { user, session, tag } = call;
     return always(
-      () => this.begin(inputs, { user: call.user, signal: inputs.signal }, further, start),
+      () => this.begin(inputs, { user, session, tag, signal: inputs.signal }, further, start),
       () => inputs.release(),
     );
   }

@@ -17,7 +17,7 @@ class SessionCall implements Call {
   dropped = false;
   #aborter: AbortController | undefined;
 
-  constructor(readonly user: User, readonly session: object) {}
+  constructor(readonly user: User, readonly session: object, readonly tag = 0) {}
 
   /** Made when somebody looks at it: most calls end before that. */
   get signal(): AbortSignal {
@@ -31,6 +31,8 @@ class SessionCall implements Call {
 
 interface Pending {
   readonly subject: Subject;
+  readonly tag: number;
+  readonly signal: AbortSignal;
   readonly interrupt: () => void;
   /** Never rejects. */
   readonly ended: Promise<unknown>;
@@ -39,6 +41,7 @@ interface Pending {
 /** The calls of one direct session: who makes them, which are under way, and why they failed. */
 export class Calls {
   #hasEnded = false;
+  #lastTag = 0;
   readonly #pending = new Set<Pending>();
 
   constructor(readonly engine: Engine, readonly user: User) {}
@@ -46,13 +49,18 @@ export class Calls {
   /** Does `act` as the session's user, until `by` is aborted. A failure is always a rejected Promise, as from a remote tree. */
   run<T>(subject: Subject, by: Pick<Call, "signal">, act: (call: Call) => Later<T>): Later<T> {
     if (this.#hasEnded) return Promise.reject(new NineError("ENOTCONN", "The session has ended"));
-    const call = new SessionCall(this.user, this);
+    const call = new SessionCall(this.user, this, ++this.#lastTag);
     try {
       const later = act(call);
       return later instanceof Promise ? this.#wait(subject, by.signal, call, later) : later;
     } catch (thrown) {
       return Promise.reject(this.#reported(subject, thrown));
     }
+  }
+
+  /** The caller's signal of the call with that tag, while it is under way. */
+  signalOf(tag: number): AbortSignal | undefined {
+    return this.#pending.values().find((one) => one.tag === tag)?.signal;
   }
 
   /** Interrupts the calls on an open file. Resolves when they have ended; undefined where there are none. */
@@ -78,7 +86,7 @@ export class Calls {
       // What leaves nothing behind is not waited for (rule R30).
       if (isHarmless(subject.request)) reject();
     };
-    const pending = { subject, interrupt, ended: promise.catch(() => {}) };
+    const pending = { subject, tag: call.tag, signal, interrupt, ended: promise.catch(() => {}) };
     this.#pending.add(pending);
     signal.addEventListener("abort", interrupt);
     if (signal.aborted) interrupt();

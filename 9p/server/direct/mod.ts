@@ -5,6 +5,7 @@
  */
 import { O, S } from "../../qid.ts";
 import { type ErrnoName, NineError } from "../../../os/mod.ts";
+import type { MountedServer } from "../../invalidation.ts";
 import { checkNewName } from "../dialects/names.ts";
 import type { Engine } from "../engine.ts";
 import {
@@ -54,7 +55,8 @@ export function directSession(engine: Engine, user: User): DirectSession {
       lacks("EROFS", "make files");
   }
 
-  const server: FileServer<object, OpenFile> = {
+  const server: FileServer<object, OpenFile> & Pick<MountedServer, "signalOf"> = {
+    signalOf: (tag) => calls.signalOf(tag),
     qid: (node) => tree.qid(node),
     name: (node) => tree.name(node),
     parent: (node) => tree.parent(node),

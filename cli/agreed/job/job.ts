@@ -12,6 +12,8 @@ const PASSED_ON = ["SIGINT", "SIGTERM", "SIGHUP", "SIGQUIT", "SIGWINCH"] as cons
 const FLAGS = ["--quiet", "-A", "--no-config", "--no-lock", "--node-modules-dir=none", ...NO_INSPECTOR];
 /** What a shell exits with for a command that it cannot start. */
 export const NOT_STARTED = 127;
+/** The exit code for a lock or borrow that was refused or lost: EX_TEMPFAIL of sysexits.h. */
+export const NOT_HELD = 75;
 
 /** The exit code; 128 plus the number of a signal. "lost": the command was killed, as its lease was running out. */
 export type Outcome = number | "unstarted" | "lost";
@@ -29,7 +31,7 @@ export class Job implements Disposable {
   readonly ready: Promise<unknown>;
 
   /** `words` are the last arguments of this process. Starts the keeper, and not the command yet. */
-  constructor(words: readonly string[]) {
+  constructor(words: readonly string[], readonly holds: "lock" | "borrow" = "lock") {
     this.#words = words;
     // Deno has put its own handlers in their place, which would end this process and so the command.
     for (const name of PASSED_ON) {
@@ -79,7 +81,7 @@ export class Job implements Disposable {
     for await (const report of this.#reports) {
       if (report.kind === "ended") return report.code;
       if (report.kind === "lingering") {
-        note(`The lock is held until these have ended too: ${namesOf(report.processes)}`);
+        note(`The ${this.holds} is held until these have ended too: ${namesOf(report.processes)}`);
       }
       if (report.kind === "unstarted") {
         const name = errnoName(report.errno);

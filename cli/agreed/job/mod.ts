@@ -1,8 +1,8 @@
 /**
- * Runs the command of `lock` and `once`.
+ * Runs the command of `lock`, `once` and `borrow`.
  *
  * @module
  */
 export { callerOf } from "./caller.ts";
-export { Job, NOT_STARTED } from "./job.ts";
+export { Job, NOT_HELD, NOT_STARTED } from "./job.ts";
 export { uptimeMs } from "./uptime.ts";

@@ -1,7 +1,7 @@
 import type { Command } from "commander";
 import type { Tree } from "../../../9p/mod.ts";
 import { ask } from "../../agreed/ask.ts";
-import { Job, NOT_STARTED } from "../../agreed/job/mod.ts";
+import { Job, NOT_HELD, NOT_STARTED } from "../../agreed/job/mod.ts";
 import { checkedName, checkUsage, parseTtl, parseWait } from "../../agreed/lease_options.ts";
 import { listLeases } from "../../agreed/list_leases.ts";
 import { lockText, LockWaiter } from "../../agreed/lock_waiter.ts";
@@ -12,8 +12,6 @@ import { reach, type Where, withWhere } from "../../reach.ts";
 import { progress } from "../../terminal/mod.ts";
 
 const TTL_SECONDS = 30;
-/** EX_TEMPFAIL of sysexits.h. */
-const NOT_HELD = 75;
 
 interface Options extends Where {
   readonly ttl?: number;

@@ -218,7 +218,7 @@ export const Fattr = {
 } as const;
 
 /** `FOPEN_…` */
-export const Fopen = { DIRECT_IO: 1, KEEP_CACHE: 2, CACHE_DIR: 8 } as const;
+export const Fopen = { DIRECT_IO: 1, KEEP_CACHE: 2, CACHE_DIR: 8, NOFLUSH: 32 } as const;
 
 export const MINOR_VERSION = 38;
 /** The most data in one read or write, bytes: the kernel's own limit of 256 pages. */

@@ -1,6 +1,7 @@
 import {
   type Attr,
   type CachingCall,
+  canWrite,
   DURABLE_XATTR,
   Errno,
   errnoOf,
@@ -41,6 +42,14 @@ export function fileOperations(fs: FileSystem, log: (message: string) => void): 
     // The server decides where an append lands, and the page cache would split it. A write-only file needs no
     // cached pages.
     file.isDirect = !isStored || file.appends || (file.flags & O.ACCMODE) === O.WRONLY;
+    // A write that waits for a borrow is in the page cache already, and holds the lock that a flush takes.
+    const mayMeetWrite = fs.isBorrowed && isStored && file.flags === O.RDONLY &&
+      file.inode.opens.some(({ flags }) => canWrite(flags));
+    if (mayMeetWrite) {
+      file.isDirect = true;
+      const open_flags = Fopen.DIRECT_IO | Fopen.KEEP_CACHE | Fopen.NOFLUSH;
+      return (out) => out.put(abi.open_out, { fh: files.add(file), open_flags });
+    }
     const open_flags = (cache.revalidate(file.inode, attr) && !isStream(attr) ? Fopen.KEEP_CACHE : 0) |
       (file.isDirect ? Fopen.DIRECT_IO : 0);
     if (!file.isDirect && (file.flags & O.ACCMODE) === O.RDONLY) {
@@ -199,7 +208,7 @@ export function fileOperations(fs: FileSystem, log: (message: string) => void): 
       const appends = !isMapped && (flags & O.APPEND) !== 0;
       const handle = appends === file.appends || file.isStream
         ? file.handle
-        : await orAborted(file.twin(), request.signal);
+        : await orAborted(file.twin(request), request.signal);
       const dir = inode.dentries.at(-1)?.dir;
       if (dir && request.seen) dir.isDurable ??= await isDurable(dir, request);
       if (write_flags & Fuse.WRITE_KILL_SUIDGID) await dropSetid(file, request);

@@ -21,6 +21,7 @@ export interface IncomingChangesOptions {
   /** Settles all written files. */
   settle(): void;
   heldFiles(): number[];
+  mergeRefusal(): string | undefined;
 }
 
 /** The main isolate's part in merging other replicas' changes. Local changes wait while the Worker merges. */
@@ -95,7 +96,7 @@ export class IncomingChanges {
   }
 
   async #hold(): Promise<void> {
-    const { log, state, gate, openWrites, append, settle, heldFiles } = this.#options;
+    const { log, state, gate, openWrites, append, settle, heldFiles, mergeRefusal } = this.#options;
     while (gate.closing !== undefined) await gate.closing.done.promise;
     if (this.#isClosed) return;
     gate.close();
@@ -105,7 +106,7 @@ export class IncomingChanges {
       const last = append({ kind: "receive", by: "", time: now() });
       const uses = openWrites.files?.uses();
       await log.sync();
-      state.say({ kind: "held", last, files: heldFiles(), uses });
+      state.say({ kind: "held", last, files: heldFiles(), uses, mergeRefusal: mergeRefusal() });
     } catch (thrown) {
       gate.open();
       this.#holds--;

@@ -1,0 +1,72 @@
+/** Which files a borrowed path stands for. */
+import { type Call, type Entry, O, Qt } from "../../9p/mod.ts";
+import { Slice } from "../../lib/turns.ts";
+import type { Mount } from "../mount.ts";
+import type { Backing, Node } from "../node.ts";
+
+/** In a larger folder, every file with a second name counts as covered. */
+const FILES_MAX = 1_000_000;
+const PAGE_ENTRIES = 1024;
+
+/**
+ * The stored files and folders that a node shows: its union members, and everything that is mounted below it. Control files are
+ * left out, so that the owner can always command the node. So are snapshots and `/x`, which nobody writes.
+ */
+export function rootsOf(node: Node, isControl: (top: string) => boolean): Backing[] {
+  const { point } = node;
+  const below = [...point?.mounted() ?? []].filter((one) => one !== point);
+  const all = point ? [point, ...below].flatMap(({ backings }) => backings) : [node as Backing];
+  return all.filter(({ mount }) => isStored(mount, isControl));
+}
+
+function isStored(mount: Mount, isControl: (top: string) => boolean): boolean {
+  if (mount.bound) return isStored(mount.bound, isControl);
+  const { origin } = mount.source;
+  if (origin) return origin.kind === "store";
+  const [, top] = mount.point.path.split("/");
+  return top !== "" && !isControl(top);
+}
+
+/** The qid.paths of all files at and below the roots; undefined if there are too many. */
+export async function filesIn(roots: readonly Backing[], call: Call): Promise<Set<number> | undefined> {
+  const files = new Set<number>();
+  const slice = new Slice();
+
+  /** Adds the entries of a folder, and returns the names of the folders among them. */
+  async function list({ server, source }: Mount, dir: object): Promise<string[]> {
+    const folders: string[] = [];
+    const handle = await server.open?.(dir, O.RDONLY, call);
+    try {
+      for (let cookie: Entry["cookie"] = 0; files.size <= FILES_MAX;) {
+        await slice.breathe();
+        call.signal.throwIfAborted();
+        const page: Entry[] = await server.list!(dir, handle, cookie, PAGE_ENTRIES, false, call);
+        if (page.length === 0) return folders;
+        for (const { name, qid } of page) {
+          files.add(source.path(qid.path));
+          if (qid.type & Qt.DIR) folders.push(name);
+        }
+        cookie = page.at(-1)!.cookie;
+      }
+      return [];
+    } finally {
+      await server.close?.(dir, handle, call);
+    }
+  }
+
+  async function add(mount: Mount, inner: object): Promise<void> {
+    const { server, source } = mount;
+    const qid = server.qid(inner);
+    files.add(source.path(qid.path));
+    if (!(qid.type & Qt.DIR) || files.size > FILES_MAX) return;
+    server.hold?.(inner);
+    try {
+      for (const name of await list(mount, inner)) await add(mount, await server.walk(inner, name, call));
+    } finally {
+      server.drop?.(inner);
+    }
+  }
+
+  for (const { mount, inner } of roots) await add(mount, inner);
+  return files.size <= FILES_MAX ? files : undefined;
+}

@@ -1,0 +1,6 @@
+/**
+ * The files of `/borrows`.
+ *
+ * @module
+ */
+export { borrowFiles } from "./borrow_files.ts";
