@@ -22,7 +22,7 @@ import { type Reply, type Request, UNINTERRUPTED } from "../kernel/request.ts";
 import { OpenFile } from "../open_file.ts";
 import { ReadAhead } from "../read_ahead.ts";
 import { creationOf, handOver, isGuest } from "./creation.ts";
-import { checkSameResult, prepareMadeUp } from "./made_up.ts";
+import { checkSameResult, isSnapshot, prepareMadeUp } from "./made_up.ts";
 
 /** The flags that are the server's affair. O_SYNC and O_NONBLOCK come with each request. */
 const OPEN_FLAGS = O.ACCMODE | O.TRUNC | O.APPEND;
@@ -135,7 +135,7 @@ export function fileOperations(fs: FileSystem, log: (message: string) => void): 
         if (fs.isNode && isMadeUp(attr) && flags === O.RDONLY) await prepareMadeUp(fs, file, attr, request);
         else if (attr.size > inode.attr.size) await fs.device.grow(inode.id, attr.size);
         if (isQuiet) file.end = { offset: (file.fixed?.attr ?? attr).size, writes };
-        return opened(file, attr, !isMadeUp(attr));
+        return opened(file, attr, !isMadeUp(attr) && !await isSnapshot(fs, file, attr, request));
       } catch (thrown) {
         close(file);
         throw thrown;
