@@ -192,6 +192,7 @@ export function remote(to: Address | string | Client | Connect, options: RemoteO
     drop: (place) => known!.drop(place),
     walk: child,
     moved: (former, place) => known!.adoptChildren(former, place),
+    signalOf: (tag, handle) => handle.life.client.signalOf(tag),
 
     getattr,
     setattr: (place, change, handle, call) =>
