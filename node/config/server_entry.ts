@@ -26,6 +26,7 @@ function entrySchema() {
       error: "would hide the files that command the node: choose another path",
     }).optional(),
     aname: word.optional(),
+    plainFiles: z.boolean().optional(),
     options: z.record(z.string(), z.unknown()).optional(),
     needs: z.array(SERVER_NAME).max(64).optional(),
     lazy: z.boolean().optional(),

@@ -127,6 +127,9 @@ export class MountPlan {
 
   async #merge(config: Config): Promise<unknown[]> {
     const { namespace, call, paths } = this.#node;
+    for (const [name, { openTo }] of Object.entries(config.servers ?? {})) {
+      paths.closedServers[openTo?.includes("translators") ? "delete" : "add"](this.#servers.filesOf(name));
+    }
     const { draft, mounted, failures, waiting } = await this.#draft(config, false);
     // Services that started later have added theirs since the last draft.
     await this.#mountDefaults(this.#planned);

@@ -21,6 +21,8 @@ export class TopPaths {
   readonly defaults = new Map<string, FileServer<object>>();
   /** The names that translators cannot read. The set changes with the mounts. */
   readonly closedToTranslators = new Set<string>();
+  /** The files of supervised servers that translators cannot read, wherever they are mounted or bound. */
+  readonly closedServers = new WeakSet<FileServer<object>>();
   #taken: readonly string[] = [];
 
   constructor(readonly declared: ReadonlyMap<string, TopPath>) {

@@ -25,6 +25,7 @@ export class NodePolicies {
   readonly refused = new Subscribers<[user: string, path: string, reason: string]>();
   #local: PolicyFiles = new Map();
   #agreed: PolicyFiles = new Map();
+  #granted: readonly Rule[] = [];
   #mesh: MeshFacts = { roles: new Map(), shared: [] };
   #policy: Policy;
   #agreeing: Promise<unknown> = Promise.resolve();
@@ -57,13 +58,24 @@ export class NodePolicies {
   compile(local: PolicyFiles, agreed: PolicyFiles = this.#agreed): Policy {
     const rulesOf = (files: PolicyFiles) =>
       [...files.keys()].sort().flatMap((name) => files.get(name)!.rules);
-    return new Policy([...rulesOf(local), ...rulesOf(agreed)], this.#mesh.roles, this.isControl);
+    return new Policy(
+      [...rulesOf(local), ...rulesOf(agreed), ...this.#granted],
+      this.#mesh.roles,
+      this.isControl,
+    );
   }
 
   setLocal(files: PolicyFiles): void {
     this.#local = files;
     this.renew();
     this.changed.emit();
+  }
+
+  /** The rules that follow from the grants of servers. */
+  setGranted(rules: readonly Rule[]): void {
+    if (JSON.stringify(rules) === JSON.stringify(this.#granted)) return;
+    this.#granted = rules;
+    this.renew();
   }
 
   /** Puts all final texts of `/agreed/policies` in force, by name. EINVAL, with nothing changed, if one is not valid. */

@@ -24,6 +24,8 @@ export interface InstanceOptions {
 const START_MS = 30_000;
 /** How long a process whose connection has ended may take to exit by itself, which gives the better reason. */
 const EXIT_MS = 200;
+/** Reports that the node has not asked for. A cancelled swap leaves a few. */
+const UNHEARD_MAX = 10_000;
 /** A page's worth of data and a header, also where there is no pool. */
 const MODULE_MSIZE = PAGE_BYTES + 24;
 
@@ -131,10 +133,12 @@ export class ServerInstance {
     const launch = this.#launch = await this.#options.launch();
     if (!launch.load) return;
     const loaded = Promise.withResolvers<void>();
-    this.reports.subscribe(({ message }) => message.kind === "loaded" ? loaded.resolve() : undefined);
+    const unsubscribe = this.reports.subscribe(({ message }) =>
+      message.kind === "loaded" && loaded.resolve()
+    );
     await this.#spawn(launch);
     void this.send(launch.load);
-    await loaded.promise;
+    await loaded.promise.finally(unsubscribe);
   }
 
   async #spawn({ process: options, load }: Launch): Promise<void> {
@@ -178,7 +182,9 @@ export class ServerInstance {
   }
 
   async #listen(channel: ControlChannel<Report, Order>): Promise<void> {
+    let unheard = 0;
     for await (const received of channel.messages()) {
+      if (this.reports.size === 0 && ++unheard > UNHEARD_MAX) return this.kill("flooded its control channel");
       if (received.message.kind === "failed") this.#reason ??= received.message.reason;
       this.reports.emit(received);
     }

@@ -8,3 +8,4 @@
  */
 export { answerControl } from "./control.ts";
 export { HostedServers } from "./hosted_servers.ts";
+export { grantRules } from "./tree_grants.ts";

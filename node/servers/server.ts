@@ -84,7 +84,12 @@ export class HostedServer {
       get silentMs() {
         return hangMs();
       },
-      keepsWrites: entry.builtin === "host",
+      get keepsWrites() {
+        return current().builtin === "host" || current().plainFiles;
+      },
+      get hasPlainFiles() {
+        return current().plainFiles;
+      },
       claimOf: (user) => user.standing === "owner" ? undefined : claimOf(user, this.entry, users.principals),
     });
     this.handover = new Handover(this.#remote);

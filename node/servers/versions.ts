@@ -3,12 +3,12 @@
  * was added, whatever happens to its source. A pin, `versions/KEY.json`, leads from an entry of lux9.yaml to its copy.
  */
 import { createHash } from "node:crypto";
-import { readdir } from "node:fs/promises";
+import { readdir, rm } from "node:fs/promises";
 import { basename, join, relative, resolve } from "node:path";
 import { errnoOf, NineError, replaceFile } from "../../os/mod.ts";
 import { copyCode } from "../../sdk/launch/mod.ts";
 import { readMounts } from "../../servers/host/mod.ts";
-import type { WantedServer } from "../config/mod.ts";
+import { Generations, type WantedServer } from "../config/mod.ts";
 import { withUserFolder } from "../users/mod.ts";
 import { foldersOf } from "./server_home.ts";
 
@@ -21,6 +21,15 @@ export interface Version {
   pin?(): Promise<void>;
 }
 
+interface Pin {
+  /** As in the entry. It differs from `digest` if the copy was made on another machine than the entry. */
+  readonly version?: string;
+  readonly digest: string;
+  /** Relative to the copy. */
+  readonly main: string;
+}
+
+const KEPT_VERSIONS = 10;
 const DIGEST_LENGTH = 16;
 const PROGRAM_BYTES_MAX = 512 * 1024 * 1024;
 /** Programs here are kept up to date by the machine's packages, and often need files beside them. */
@@ -36,6 +45,8 @@ export async function keepVersion(
   if (source === undefined) return undefined;
   const { digest, main } = await copy(home, name, entry, source);
   await writePin(home, name, { ...entry, version: digest }, digest, main);
+  // A failure only leaves old copies in place.
+  await prune(home, name).catch(() => {});
   return digest;
 }
 
@@ -81,6 +92,35 @@ export async function versionOf(
 export async function checkCode(home: string, name: string, entry: WantedServer): Promise<void> {
   const source = sourceFile(home, entry);
   if (source !== undefined && !await readPin(home, name, entry)) await sizeOf(source);
+}
+
+/** Removes the copies that are old, and that no text of a configuration names, so that every rollback finds its code. */
+async function prune(home: string, name: string): Promise<void> {
+  const { versions } = foldersOf(home, name);
+  const names = await readdir(versions).catch(() => []);
+  const pins = await Promise.all(
+    names.filter((one) => one.endsWith(".json")).map(async (one) => {
+      const file = join(versions, one);
+      const [text, { mtime }] = await Promise.all([Deno.readTextFile(file), Deno.stat(file)]);
+      return { file, timeMs: Number(mtime), ...JSON.parse(text) as Pin };
+    }),
+  );
+  const old = pins.sort((a, b) => b.timeMs - a.timeMs).slice(KEPT_VERSIONS);
+  if (old.length === 0) return;
+  const generations = new Generations(home);
+  const files = [
+    join(home, "lux9.yaml"),
+    ...generations.index.generations.map(({ number }) => generations.fileOf(number)),
+  ];
+  const named = await Promise.all(files.map((file) => Deno.readTextFile(file)));
+  const unused = old.filter(({ version }) =>
+    version !== undefined && !named.some((text) => text.includes(version))
+  );
+  for (const { file, digest } of unused) {
+    await rm(file, { force: true });
+    if (pins.some((pin) => pin.digest === digest && !unused.includes(pin))) continue;
+    await rm(join(versions, digest), { recursive: true, force: true });
+  }
 }
 
 /** The module, or a program that is not an installed one. */
@@ -144,13 +184,17 @@ function writePin(
   digest: string,
   main: string,
 ): Promise<void> {
-  const pin = { digest, main: relative(join(foldersOf(home, name).versions, digest), main) };
+  const pin: Pin = {
+    version: entry.version,
+    digest,
+    main: relative(join(foldersOf(home, name).versions, digest), main),
+  };
   return replaceFile(pinFile(home, name, entry), JSON.stringify(pin));
 }
 
 async function readPin(home: string, name: string, entry: WantedServer): Promise<Version | undefined> {
   try {
-    const { digest, main } = JSON.parse(await Deno.readTextFile(pinFile(home, name, entry)));
+    const { digest, main }: Pin = JSON.parse(await Deno.readTextFile(pinFile(home, name, entry)));
     const folder = join(foldersOf(home, name).versions, digest);
     await Deno.stat(join(folder, main));
     return { digest, folder, main: join(folder, main) };

@@ -27,7 +27,16 @@ export const mounts = declareService({
     await plan.apply(node.config);
     return {
       data: plan.dataPlace(node.config),
-      status: () => plan.waiting.length > 0 ? { mountTrouble: plan.waiting.join("; ") } : {},
+      status() {
+        const { taken, declared } = node.paths;
+        const hidden = taken.filter((name) => declared.get(name)!.kind !== "stored").map((name) =>
+          `/${name}`
+        );
+        return {
+          ...plan.waiting.length > 0 && { mountTrouble: plan.waiting.join("; ") },
+          ...hidden.length > 0 && { hiddenByMounts: hidden },
+        };
+      },
       verify(next, isEdit) {
         const known = new Set(node.config.mounts.map(({ at }) => at));
         const i = next.mounts.findIndex((mount) => !known.has(mount.at) && isBelow(mount, "mesh"));

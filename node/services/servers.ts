@@ -19,7 +19,11 @@ export const servers = declareService({
       return hosted ??= new HostedServers(node, () => ready.emit());
     }
     const isUsed = (config: Config) => hosted !== undefined || wantedServers(config).size > 0;
-    const apply = async (config: Config) => void (isUsed(config) && await (await loaded()).apply(config));
+    async function apply(config: Config): Promise<void> {
+      if (!isUsed(config)) return;
+      node.policies.setGranted((await load()).grantRules(config));
+      await (await loaded()).apply(config);
+    }
     await apply(node.config);
     return {
       /** A server has begun to serve. */

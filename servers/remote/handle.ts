@@ -18,6 +18,8 @@ export interface Handle {
   readonly flags: number;
   /** Who opened it. */
   readonly user: User;
+  /** The link has only plain files. */
+  readonly isPlain: boolean;
   life: Life;
   file: RemoteFile;
   /** The locks that it holds. */
@@ -28,6 +30,8 @@ export interface Handle {
   listedIn?: Life;
   /** In 9P2000.L: the last page that was listed. After `finishListing`, all entries from there on. */
   page?: Listing & { readonly cookie: U64 };
+  /** A read or write was sent since the file was opened, or since a read from its start. */
+  isUsed?: boolean;
   /** Why it cannot be reopened. */
   failure?: unknown;
   reopening?: Promise<void> | undefined;

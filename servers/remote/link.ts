@@ -51,6 +51,8 @@ export interface LinkOptions extends ClientOptions, AttachOptions {
   readonly redials?: boolean;
   /** The server's writes outlive it, as those to a file system of this machine do. So an fsync after a reconnection succeeds. */
   readonly keepsWrites?: boolean;
+  /** No file is a stream or control file, although qids have version 0, as diod's do. */
+  readonly hasPlainFiles?: boolean;
   /** Whom to attach as for a user's requests, so that the server learns who asks. Undefined: as `uname`. */
   readonly claimOf?: (user: User) => Claim | undefined;
 }
@@ -93,7 +95,8 @@ export class Link implements AsyncDisposable {
 
   /** A link that is given a client instead of an address cannot reconnect. */
   constructor(to: Address | Client | Connect, options: LinkOptions) {
-    this.#options = { flushMs: FLUSH_MS_MAX, ...options };
+    // Not copied: an option may be a getter, which is read for each connection.
+    this.#options = options;
     if (to instanceof Client) this.#given = to;
     else this.#connect = typeof to === "function" ? to : (signal) => dial(to, signal);
     this.name = options.name ??
@@ -123,6 +126,10 @@ export class Link implements AsyncDisposable {
   first(signal: AbortSignal): Life | Promise<Life> {
     if (this.#life || this.#away) return this.life(signal);
     return orAborted(this.#begin(), signal);
+  }
+
+  get hasPlainFiles(): boolean {
+    return this.#options.hasPlainFiles === true;
   }
 
   claimOf(user: User | undefined): Claim | undefined {
@@ -260,7 +267,9 @@ export class Link implements AsyncDisposable {
     const signal = AbortSignal.any([AbortSignal.timeout(DIAL_MS_MAX), this.#closing.signal]);
     try {
       const to = this.#given ?? await this.#connect!(signal);
-      const client = to instanceof Client ? to : await Client.start(to, { ...this.#options, signal });
+      const client = to instanceof Client
+        ? to
+        : await Client.start(to, { flushMs: FLUSH_MS_MAX, ...this.#options, signal });
       this.#given = undefined;
       try {
         const { root } = await Tree.attach(client, { ...this.#options, signal });

@@ -12,6 +12,7 @@ import {
   OTHERS_CHANGE_XATTR,
   type OthersChange,
   Qt,
+  READS_XATTR,
   RECALLED,
   type RemoteFile,
   reopening,
@@ -38,7 +39,7 @@ export class OpenFiles {
   }
 
   opened(handle: Pick<Handle, "life" | "file" | "place" | "flags" | "user">): Handle {
-    const opened = { ...handle, locks: [] };
+    const opened = { ...handle, locks: [], isPlain: this.link.hasPlainFiles };
     this.handles.add(opened);
     return opened;
   }
@@ -51,7 +52,9 @@ export class OpenFiles {
     handle.reopening?.then(() => handle.file.letGo(), () => {});
     try {
       // The server closed the file when the connection ended.
-      if (!life.client.end) await file.close(signal);
+      if (life.client.end) return;
+      this.link.watch();
+      await file.close(signal);
     } catch (thrown) {
       throw this.link.explain(life, thrown);
     }
@@ -71,11 +74,12 @@ export class OpenFiles {
     { signal, keepsData, forwarding }: CachingCall & ForwardingCall,
   ): Promise<Uint8Array> {
     const most = into.byteLength;
+    if (offset === 0 && !canWrite(handle.flags)) handle.isUsed = false;
     const read = keepsData
       ? async (file: RemoteFile) => into.subarray(0, await file.read(offset, into, signal))
       : (file: RemoteFile) =>
         file.readBytes(offset, most, signal, forwarding?.into === into ? forwarding : undefined);
-    return this.use(handle, signal, read, inPlace(handle));
+    return this.use(handle, signal, (file) => (handle.isUsed = true, read(file)), inPlace(handle));
   }
 
   write(
@@ -93,6 +97,7 @@ export class OpenFiles {
     const appends = (handle.flags & O.APPEND) !== 0 || (handle.file.qid.type & Qt.APPEND) !== 0;
     return this.use(handle, signal, async (file) => {
       const { life } = handle;
+      handle.isUsed = true;
       const at = appendsHere(handle) ? (await file.getattr(signal)).size : offset;
       const count = await file.write(at, bytes, signal);
       handle.wroteIn ??= life.era;
@@ -178,12 +183,19 @@ export class OpenFiles {
   }
 
   async #reopen(handle: Handle): Promise<void> {
-    const { flags, locks } = reopening({ ...handle, qid: handle.file.qid });
+    const { qid } = handle.file;
+    // A control file that has not been used loses nothing by a new open. A stream loses what it said meanwhile.
+    const mayBeFresh = inPlace(handle) === ONCE && !handle.isUsed && !(handle.flags & (O.TRUNC | O.CREAT));
+    const { flags, locks } = reopening({
+      ...handle,
+      qid: mayBeFresh || handle.isPlain ? { ...qid, version: 1 } : qid,
+    });
     // Not the caller's signal: other requests for the file share this attempt.
     const call = { signal: this.link.closing, user: handle.user };
     Object.assign(
       handle,
       await this.reach.once(handle.place, call, async ({ life, file: from }) => {
+        if (mayBeFresh && !await readsEnd(from)) reopening({ ...handle, qid });
         const file = await from.clone();
         try {
           await file.open(flags);
@@ -237,8 +249,20 @@ const CLOSED = new NineError("EBADF", "The file was closed");
 const ONCE: Unanswered = { does: "once" };
 
 /** Reads and writes at an offset can be repeated. Those of a stream or control file cannot. */
-function inPlace({ file: { qid } }: Handle): Unanswered {
-  return qid.version === 0 && !(qid.type & Qt.DIR) ? ONCE : SAME;
+function inPlace({ file: { qid }, isPlain }: Handle): Unanswered {
+  return !isPlain && qid.version === 0 && !(qid.type & Qt.DIR) ? ONCE : SAME;
+}
+
+/** Whether the server says that reads of the file end, and do not wait. */
+function readsEnd(file: RemoteFile): Promise<boolean> {
+  if (file.client.dialect !== "9P2000.L") return Promise.resolve(false);
+  return file.getxattr(READS_XATTR).then(
+    (value) => new TextDecoder().decode(value) === "finite",
+    (thrown) => {
+      if (file.client.end || thrown === RECALLED) throw thrown;
+      return false;
+    },
+  );
 }
 
 /** Whether the error is transient, so that a later connection may reopen the file. */

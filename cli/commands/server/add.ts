@@ -24,6 +24,7 @@ interface AddOptions extends Options, Partial<Record<Lists, string[]>> {
   exec?: boolean;
   builtin?: string;
   attach?: string;
+  plainFiles?: boolean;
   lazy?: boolean;
   idle?: number;
   spare?: boolean;
@@ -42,6 +43,10 @@ export function defineAdd(command: Command): void {
     .option("--at <path>", "where to mount it, besides /srv/NAME")
     .option("--exec", "run a program that speaks 9P on its standard input and output")
     .option("--attach <tree>", "which of that program's trees to mount")
+    .option(
+      "--plain-files",
+      "that program serves only regular files of this machine: reopen them after a crash",
+    )
     .addOption(new Option("--builtin <kind>", "run a built-in server under this name").choices(BUILTINS))
     .option("--option <key=value>", "pass a text to the module, in its context's options", more)
     .option("--needs <server>", "start after this server", more)
@@ -95,6 +100,7 @@ async function add(name: string, words: string[], given: AddOptions): Promise<vo
     builtin,
     at: given.at && cleanPath(given.at),
     aname: given.attach,
+    plainFiles: given.plainFiles,
     options: given.option && Object.fromEntries(given.option.map(keyAndValue)),
     ...{ needs, lazy, spare },
     idleSeconds: given.idle,

@@ -25,6 +25,7 @@ export async function run(command: string, ...args: string[]): Promise<boolean> 
 }
 
 export interface Folder {
+  readonly path: string;
   readonly server: FileServer<object, unknown>;
   readonly features: Features;
   close(): Promise<void>;
@@ -40,6 +41,7 @@ export async function serveFolder(): Promise<Folder> {
   const hasDevices = await run("mknod", device, "c", "1", "3");
   if (hasDevices) await Deno.remove(device);
   return {
+    path: folder,
     server: server as unknown as FileServer<object, unknown>,
     features: {
       blocking: { path: FIFO, access: "rw" },

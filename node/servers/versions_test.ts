@@ -1,0 +1,42 @@
+import assert from "node:assert/strict";
+import { existsSync } from "node:fs";
+import { keepVersion, versionOf } from "./versions.ts";
+
+Deno.test("versions of a program", async (t) => {
+  const home = await Deno.makeTempDir({ prefix: "lux9-versions-" });
+  await using stack = new AsyncDisposableStack();
+  stack.defer(() => Deno.remove(home, { recursive: true }));
+  const write = (text: string) => Deno.writeTextFileSync(`${home}/program`, text);
+  const exec = ["./program"];
+  const runs = async (name: string, version?: string) =>
+    Deno.readTextFileSync((await versionOf(home, name, { exec, version }))!.main);
+  write("first");
+  const first = await keepVersion(home, "s", { exec });
+
+  await t.step("a kept version outlasts its source, and a home without it takes the source", async () => {
+    write("second");
+    assert.equal(await runs("s", first), "first");
+    assert.equal(await runs("elsewhere", first), "second");
+    assert.equal(await versionOf(home, "s", { exec: ["/usr/bin/env"] }), undefined);
+  });
+
+  await t.step("an entry without a version follows its source until it has worked once", async () => {
+    assert.equal(await runs("s"), "second");
+    write("third");
+    await (await versionOf(home, "s", { exec }))!.pin!();
+    write("fourth");
+    assert.equal(await runs("s"), "third");
+  });
+
+  await t.step("old copies go, unless a configuration names them", async () => {
+    Deno.writeTextFileSync(`${home}/lux9.yaml`, `servers: {s: {exec: [./program], version: "${first}"}}`);
+    const versions: (string | undefined)[] = [];
+    for (let i = 0; i < 14; i++) {
+      write(`later ${i}`);
+      versions.push(await keepVersion(home, "s", { exec }));
+    }
+    assert.equal(existsSync(`${home}/servers/s/versions/${versions[0]}`), false);
+    assert.deepEqual([await runs("s", first), await runs("s")], ["first", "third"]);
+    assert.equal(await runs("s", versions[10]), "later 10");
+  });
+});
