@@ -41,6 +41,8 @@ const RIGHTS = {
 };
 
 export interface PathRule {
+  /** As the configuration or the program has it. */
+  readonly named: string;
   /** Without symlinks. */
   readonly path: string;
   readonly isFolder: boolean;

@@ -30,6 +30,8 @@ export class Launch implements Disposable {
   /** How it ended, once it is reaped. */
   readonly exited: Promise<{ code: number } | { signal: string }>;
   readonly #channel: number;
+  /** Closed when it is reaped. */
+  readonly #held: number[];
   #isReaped = false;
 
   /** The launcher gets `descriptors`, by their number there. All are above `CHANNEL` here: see `aboveChannel`. */
@@ -51,10 +53,10 @@ export class Launch implements Disposable {
       await c.waitidInThread(1, pid, new Uint8Array(128), 4);
       throw error;
     }
-    // When one end of this pipe closes, the kernel kills the process. Only the node has the ends, so the process dies with the
+    // When one end of this pipe closes, the kernel kills the process group. Only the node has the ends, so the process dies with the
     // node. A parent-death signal would fire when the spawning thread ends, and the process could undo it.
     for (const fd of lifeline) {
-      c.fcntl(fd, F_SETOWN, pid);
+      c.fcntl(fd, F_SETOWN, -pid);
       c.fcntl(fd, F_SETSIG, constants.signals.SIGKILL);
       c.fcntl(fd, F_SETFL, O_ASYNC);
     }
@@ -65,11 +67,12 @@ export class Launch implements Disposable {
   private constructor(pid: number, channel: number, pidfd: number, lifeline: Int32Array) {
     this.pid = pid;
     this.#channel = channel;
+    this.#held = [pidfd, ...lifeline];
     this.exited = readable(pidfd).then(() => {
       const status = new Int32Array(1);
       c.waitpid(pid, status, 0);
       this.#isReaped = true;
-      for (const fd of [pidfd, ...lifeline]) c.close(fd);
+      for (const fd of this.#held) c.close(fd);
       const signal = status[0] & 0x7f;
       if (signal === 0) return { code: status[0] >> 8 & 0xff };
       const name = Object.entries(constants.signals).find(([, number]) => number === signal)?.[0];
@@ -93,6 +96,13 @@ export class Launch implements Disposable {
         throw failure(errno, purpose);
       }
     }
+  }
+
+  /** The path of one of its files in /proc. The file is kept open: a Landlock rule names an inode, and /proc makes those anew. */
+  pin(file: string): string {
+    const path = `/proc/${this.pid}/${file}`;
+    this.#held.push(checked(c.open(Buffer.from(`${path}\0`), OPEN.PATH | OPEN.CLOEXEC, 0), `Open ${path}`));
+    return path;
   }
 
   /** Does nothing once the process is reaped, when another could have its pid. */

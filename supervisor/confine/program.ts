@@ -3,13 +3,15 @@ import { Buffer } from "node:buffer";
 import { basename, dirname, isAbsolute, resolve } from "node:path";
 import { NineError } from "../../os/mod.ts";
 import type { PathRule } from "./landlock.ts";
+import { existingRules, pathRule } from "./paths.ts";
+import type { Grants } from "./schema.ts";
 
 // deno-fmt-ignore
-const SYSTEM: Record<"execute" | "read" | "device", readonly string[]> = {
+const COMMON: Record<"execute" | "read" | "device", readonly string[]> = {
   // The dynamic loader is executed.
   execute: ["/lib", "/lib64", "/usr/lib", "/usr/lib64", "/usr/local/lib", "/nix/store", "/gnu/store"],
   read: [
-    "/etc/ld.so.cache", "/etc/localtime", "/usr/share/zoneinfo", "/dev/urandom", "/dev/random", "/dev/zero",
+    "/etc/ld.so.cache", "/usr/share/zoneinfo", "/dev/urandom", "/dev/random", "/dev/zero",
   ],
   device: ["/dev/null"],
 };
@@ -18,6 +20,12 @@ const SYSTEM: Record<"execute" | "read" | "device", readonly string[]> = {
 const FOR_CONNECTING = [
   "/etc/hosts", "/etc/resolv.conf", "/etc/nsswitch.conf", "/etc/gai.conf", "/etc/host.conf", "/etc/ssl/certs",
   "/etc/ssl/openssl.cnf", "/etc/pki/ca-trust", "/usr/share/ca-certificates",
+];
+/** For the owners of files, for qids that differ between machines, and for watching. */
+// deno-fmt-ignore
+const FOR_SERVING_FOLDERS = [
+  "/etc/passwd", "/etc/group", "/etc/nsswitch.conf", "/etc/machine-id", "/proc/sys/kernel/random/boot_id",
+  "/proc/sys/fs/inotify/max_user_watches",
 ];
 const PATH_DEFAULT = "/usr/local/bin:/usr/bin:/bin";
 /** The kernel follows no more interpreters. */
@@ -30,24 +38,26 @@ export interface Program {
   readonly rules: readonly PathRule[];
 }
 
-export async function findProgram(word: string, connects: boolean): Promise<Program> {
+export async function findProgram(word: string): Promise<Program> {
   const searchPath = `${Deno.env.get("PATH") || PATH_DEFAULT}:/usr/sbin:/sbin`;
   const path = await search(word, searchPath);
-  const [own, ...system] = await Promise.all([
-    rulesOfProgram(path, searchPath, SCRIPTS_MAX),
-    ...Object.entries(SYSTEM).map(([use, paths]) => existingRules(paths, use as PathRule["use"])),
-    existingRules(connects ? FOR_CONNECTING : [], "read"),
-  ]);
-  return { path, searchPath, rules: [...own, ...system.flat()] };
+  return { path, searchPath, rules: await rulesOfProgram(path, searchPath, SCRIPTS_MAX) };
 }
 
-export async function pathRule(path: string, use: PathRule["use"]): Promise<PathRule> {
-  const [real, { isDirectory }] = await Promise.all([Deno.realPath(path), Deno.stat(path)]);
-  return { path: real, isFolder: isDirectory, use };
-}
+let common: Promise<PathRule[][]> | undefined;
 
-export async function existingRules(paths: readonly string[], use: PathRule["use"]): Promise<PathRule[]> {
-  return (await Promise.all(paths.map((path) => pathRule(path, use).catch(() => [])))).flat();
+/** The files of the system that a server with these grants may use. */
+export async function systemRules({ connect, read, write }: Grants): Promise<PathRule[]> {
+  common ??= Promise.all(
+    Object.entries(COMMON).map(([use, paths]) => existingRules(paths, use as PathRule["use"])),
+  );
+  // These come and go, or are symlinks that are switched while the node runs.
+  const changing = [
+    "/etc/localtime",
+    ...connect?.length ? FOR_CONNECTING : [],
+    ...read?.length || write?.length ? FOR_SERVING_FOLDERS : [],
+  ];
+  return [...await existingRules(changing, "read"), ...(await common).flat()];
 }
 
 /** The program, its interpreters, and the libraries that are installed with them, as in /opt/python/lib. */

@@ -1,5 +1,6 @@
-/** `grants` and `limits` of a server in lux9.yaml. Every node loads this file, so it imports nothing else of the folder. */
+/** `grants` and `limits` of a server in lux9.yaml. Every node loads this file, so it imports next to nothing. */
 import { z } from "zod";
+import { parseAddress } from "./address.ts";
 
 const PATHS = z.array(z.string().min(1).max(4095).regex(/^[^\0]*$/, "A path has no NUL")).max(100).optional();
 
@@ -33,12 +34,6 @@ export const LIMITS = z.strictObject({
 
 export type Grants = z.infer<typeof GRANTS>;
 export type Limits = z.infer<typeof LIMITS>;
-
-export function parseAddress(text: string): { host: string; port: number } | undefined {
-  const [, name, ipv6, digits] = /^(?:(\*|[\w.-]+)|\[([\da-f:.]+)\]):(\d{1,5})$/i.exec(text) ?? [];
-  const port = Number(digits);
-  return port >= 1 && port <= 65535 ? { host: name ?? ipv6, port } : undefined;
-}
 
 /** NaN if the text is no size. */
 export function bytesOf(text: string): number {

@@ -1,9 +1,7 @@
 /** The seccomp filter of a server, in classic BPF: see seccomp(2). A call that no rule allows fails. */
-import { Buffer } from "node:buffer";
 import { AF_INET, AF_INET6, AF_UNIX, SOCK_STREAM } from "../../os/libc/mod.ts";
 import { Errno } from "../../os/mod.ts";
 import { SINCE } from "./landlock.ts";
-import { words } from "./launcher.ts";
 import {
   type Architecture,
   type Call,
@@ -29,7 +27,7 @@ export interface FilterOptions {
 export const BROKERED = [
   "chmod", "fchmod", "fchmodat", "chown", "lchown", "fchown", "fchownat", "utimensat", "truncate",
   "setxattr", "lsetxattr", "fsetxattr", "removexattr", "lremovexattr", "fremovexattr",
-  "connect", "bind", "listen",
+  "connect", "bind",
 ] as const satisfies readonly Call[];
 
 /** SECCOMP_RET_*. */
@@ -42,7 +40,6 @@ export const ARGUMENT = {
   F_SETOWN: 8,
   F_SETOWN_EX: 15,
   F_SETLEASE: 1024,
-  F_NOTIFY: 1026,
   TCGETS: 0x5401,
   TIOCGWINSZ: 0x5413,
   TIOCSTI: 0x5412,
@@ -61,7 +58,14 @@ export const ARGUMENT = {
   PR_GET_NO_NEW_PRIVS: 39,
   PR_SET_VMA: 0x53564d41,
   MSG_FASTOPEN: 0x20000000,
+  SOL_SOCKET: 1,
+  IPPROTO_IP: 0,
   IPPROTO_TCP: 6,
+  IPPROTO_IPV6: 41,
+  IP_TOS: 1,
+  IPV6_V6ONLY: 26,
+  IPV6_TCLASS: 67,
+  TCP_ULP: 31,
   O_ACCMODE: 3,
   O_TRUNC: 0o1000,
 } as const;
@@ -103,7 +107,9 @@ export function seccompFilter(
     ...UNKNOWN,
     ...REFUSE,
   ];
-  return Buffer.concat(program.map(([code, yes, no, k]) => words(4, code | yes << 16 | no << 24, k)));
+  const bytes = new Uint32Array(2 * program.length);
+  for (const [i, [code, yes, no, k]] of program.entries()) bytes.set([code | yes << 16 | no << 24, k], 2 * i);
+  return new Uint8Array(bytes.buffer);
 }
 
 function rules(options: FilterOptions): Partial<Record<Call, Verdict>> {
@@ -118,28 +124,35 @@ function rules(options: FilterOptions): Partial<Record<Call, Verdict>> {
   const sending = (flags: number) => when(flags, [0], ALLOW, REFUSE, K.MSG_FASTOPEN);
   // Before Landlock knew of truncation, opening a file with O_TRUNC, but not for writing, emptied it.
   const truncates = landlockAbi < SINCE.truncate;
-  const opening = (flags: number) =>
-    truncates
-      ? when(flags, [K.O_TRUNC, K.O_TRUNC | K.O_ACCMODE], REFUSE, ALLOW, K.O_TRUNC | K.O_ACCMODE)
-      : ALLOW;
+  // Landlock does not judge the access mode 3, which opens any file or device for ioctl alone.
+  const unjudged = [K.O_ACCMODE, K.O_ACCMODE | K.O_TRUNC, ...truncates ? [K.O_TRUNC] : []];
+  const opening = (flags: number) => when(flags, unjudged, REFUSE, ALLOW, K.O_TRUNC | K.O_ACCMODE);
+  // Other options of IP could route packets by way of another host.
+  const option = (level: number, names: number[], otherwise: Verdict) =>
+    when(1, [level], when(2, names, ALLOW, REFUSE), otherwise);
+  const ofIp = option(
+    K.IPPROTO_IP,
+    [K.IP_TOS],
+    option(K.IPPROTO_IPV6, [K.IPV6_V6ONLY, K.IPV6_TCLASS], REFUSE),
+  );
   // deno-fmt-ignore
   const prctls = [
     K.PR_SET_NAME, K.PR_GET_NAME, K.PR_GET_DUMPABLE, K.PR_CAPBSET_READ, K.PR_SET_TIMERSLACK,
     K.PR_SET_NO_NEW_PRIVS, K.PR_GET_NO_NEW_PRIVS, K.PR_SET_VMA,
   ];
   const ioctls = [K.TCGETS, K.TIOCGWINSZ, K.FIONREAD, K.FIONBIO, K.FIONCLEX, K.FIOCLEX];
-  // The top byte but two of a request is its family. Sockets (0x89) can name a process to signal, and files ('f', 'X') have
-  // flags that their owner may set through any descriptor.
+  // The second byte of a request is its family. Sockets (0x89) can name a process to signal. Files have flags that their
+  // owner may set through any descriptor: 'f', 'X', 'v', and 0x94 of Btrfs.
   const ofDevices = when(1, [0x8900, 0x6600, 0x5800, 0x7600, 0x9400], REFUSE, ALLOW, 0xff00);
   return {
     ...Object.fromEntries(BROKERED.map((call) => [call, brokered])),
     ...(truncates ? {} : { truncate: ALLOW }),
     open: opening(1),
     openat: opening(2),
-    openat2: truncates ? UNKNOWN : ALLOW,
-    // Threads only. The flags of clone3 are in memory, which a filter cannot read.
-    clone: when(0, [K.CLONE_THREAD], ALLOW, REFUSE, K.CLONE_THREAD),
+    // The flags of these two are in memory, which a filter cannot read.
+    openat2: UNKNOWN,
     clone3: UNKNOWN,
+    clone: when(0, [K.CLONE_THREAD], ALLOW, REFUSE, K.CLONE_THREAD),
     kill: itself,
     tkill: landlockAbi >= SINCE.scopes ? ALLOW : itself,
     tgkill: itself,
@@ -162,6 +175,9 @@ function rules(options: FilterOptions): Partial<Record<Call, Verdict>> {
     socket: hasAddresses
       ? when(0, [AF_INET, AF_INET6], isStream(when(2, [0, K.IPPROTO_TCP], ALLOW, REFUSE)), REFUSE)
       : REFUSE,
+    // The broker listens when it binds.
+    listen: hasAddresses && hasBroker ? returning(ACTION.ERRNO | 0) : REFUSE,
+    setsockopt: when(1, [K.SOL_SOCKET, K.IPPROTO_TCP], when(2, [K.TCP_ULP], REFUSE, ALLOW), ofIp),
     sendto: sending(3),
     sendmsg: sending(2),
     sendmmsg: sending(3),

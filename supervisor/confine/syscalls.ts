@@ -21,7 +21,7 @@ export const HARMLESS: readonly string[] = [
   faccessat2:439:439 readlink:89:- readlinkat:267:78 getcwd:79:17 chdir:80:49 umask:95:166`,
   // Sockets that the process has.
   `accept:43:202 accept4:288:242 recvfrom:45:207 recvmsg:47:212 recvmmsg:299:243 shutdown:48:210
-  getsockname:51:204 getpeername:52:205 getsockopt:55:209 setsockopt:54:208`,
+  getsockname:51:204 getpeername:52:205 getsockopt:55:209`,
   // Waiting, and time.
   `poll:7:- ppoll:271:73 select:23:- pselect6:270:72 epoll_create:213:- epoll_create1:291:20
   epoll_ctl:233:21 epoll_wait:232:- epoll_pwait:281:22 epoll_pwait2:441:441 eventfd:284:- eventfd2:290:19
@@ -88,6 +88,7 @@ export const NAMED = {
   connect: [42, 203],
   bind: [49, 200],
   listen: [50, 201],
+  setsockopt: [54, 208],
   sendto: [44, 206],
   sendmsg: [46, 211],
   sendmmsg: [307, 269],
