@@ -12,9 +12,6 @@ import { foldersOf, readSecrets, secretsFolder } from "./server_home.ts";
 import type { ServerLog } from "./server_log.ts";
 import { versionOf } from "./versions.ts";
 
-/** `host` makes the identities of files from it. */
-const BOOT_ID = "/proc/sys/kernel/random/boot_id";
-
 /** All that an instance needs to start. */
 export interface Launch {
   readonly process: Omit<ConfinedOptions, "descriptors">;
@@ -69,10 +66,7 @@ export async function launchOf(
   const gid = principals.gid(owned.gid);
   return {
     ...launch,
-    process: {
-      ...{ ...process, command: words, env, code: [...runtime, ...own, ...isHost ? [BOOT_ID] : []] },
-      grants: { ...grants, write: [cache, ...grants.write ?? []] },
-    },
+    process: { ...process, command: words, env, code: [...runtime, ...own], cacheFolder: cache },
     load: {
       ...{ kind: "load", name, stateFolder: state, secrets, keepsFfi: isHost },
       module: version

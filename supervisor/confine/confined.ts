@@ -28,6 +28,8 @@ export interface ConfinedOptions {
   readonly code?: readonly string[];
   /** Its working directory, which it may write. */
   readonly stateFolder: string;
+  /** Another folder of its own, which it may write. */
+  readonly cacheFolder?: string;
   /** The node's home, which no grant may open. */
   readonly home: string;
   readonly grants?: Grants;
@@ -84,15 +86,16 @@ async function planOf(options: ConfinedOptions): Promise<Plan> {
         "lsm=, or give a server that you trust `grants: {unconfined: true}` in lux9.yaml",
     );
   }
-  const [program, system, granted, code, state, home] = await Promise.all([
+  const [program, system, granted, code, state, cache, home] = await Promise.all([
     findProgram(options.command[0]),
     systemRules(grants),
     checkGrants(grants, options.home),
     existingRules((options.code ?? []).map((path) => resolve(path)), "read"),
     pathRule(resolve(options.stateFolder), "write"),
+    existingRules(options.cacheFolder === undefined ? [] : [resolve(options.cacheFolder)], "write"),
     Deno.realPath(options.home),
   ]);
-  const own = [...program.rules, ...code, state];
+  const own = [...program.rules, ...code, state, ...cache];
   const [capabilities] = await Promise.all([
     capabilitiesFor(granted, own),
     grants.unconfined || checkRules([...own, ...granted], home),
@@ -178,6 +181,7 @@ function addConfinement(steps: Steps, plan: Plan, launch: Launch, free: readonly
     pid: launch.pid,
     landlockAbi,
     hasFolders,
+    writesFolders: Boolean(grants.write?.length),
     hasDevices: Boolean(grants.devices?.length),
     hasAddresses: Boolean(grants.connect?.length || grants.listen?.length),
     hasBroker,

@@ -16,6 +16,8 @@ export interface FilterOptions {
   readonly landlockAbi: number;
   /** It was granted a folder. */
   readonly hasFolders: boolean;
+  /** It was granted a folder for writing. */
+  readonly writesFolders: boolean;
   readonly hasDevices: boolean;
   readonly hasAddresses: boolean;
   /** The node answers the calls of `BROKERED`. Otherwise they are refused. */
@@ -113,7 +115,7 @@ export function seccompFilter(
 }
 
 function rules(options: FilterOptions): Partial<Record<Call, Verdict>> {
-  const { pid, landlockAbi, hasFolders, hasDevices, hasAddresses, hasBroker } = options;
+  const { pid, landlockAbi, hasFolders, writesFolders, hasDevices, hasAddresses, hasBroker } = options;
   const K = ARGUMENT;
   const itself = when(0, [pid], ALLOW, REFUSE);
   const itselfOrZero = when(0, [0, pid], ALLOW, REFUSE);
@@ -147,6 +149,8 @@ function rules(options: FilterOptions): Partial<Record<Call, Verdict>> {
   return {
     ...Object.fromEntries(BROKERED.map((call) => [call, brokered])),
     ...(truncates ? {} : { truncate: ALLOW }),
+    // Its own files need no other owner. As root, SQLite tries at every start of Deno, which would start the broker's Worker.
+    ...(writesFolders ? {} : { chown: REFUSE, lchown: REFUSE, fchown: REFUSE, fchownat: REFUSE }),
     open: opening(1),
     openat: opening(2),
     // The flags of these two are in memory, which a filter cannot read.
