@@ -3,8 +3,14 @@ import type { PathRule } from "./landlock.ts";
 import { type Steps, words } from "./launcher.ts";
 import { foldersAbove } from "./paths.ts";
 
-/** The capabilities that a server of root may keep. They pass permission bits, and Landlock still holds. */
-export const CAPABILITY = { CAP_DAC_OVERRIDE: 1, CAP_FOWNER: 3, CAP_FSETID: 4 } as const;
+/** The capabilities that a server of root may keep. With them it serves the files of all users. Landlock and seccomp still hold. */
+export const CAPABILITY = {
+  CAP_DAC_OVERRIDE: 1,
+  CAP_FOWNER: 3,
+  CAP_FSETID: 4,
+  CAP_SETGID: 6,
+  CAP_SETUID: 7,
+} as const;
 export type Capability = keyof typeof CAPABILITY;
 
 const LINUX_CAPABILITY_VERSION_3 = 0x20080522;
@@ -16,7 +22,7 @@ export async function capabilitiesFor(
 ): Promise<Capability[]> {
   if (c.geteuid() !== 0) return [];
   const wanted: Capability[] = granted.some(({ use }) => use === "write")
-    ? ["CAP_DAC_OVERRIDE", "CAP_FOWNER", "CAP_FSETID"]
+    ? ["CAP_DAC_OVERRIDE", "CAP_FOWNER", "CAP_FSETID", "CAP_SETGID", "CAP_SETUID"]
     : granted.length > 0 || await isClosedToRoot(own)
     ? ["CAP_DAC_OVERRIDE"]
     : [];

@@ -14,6 +14,8 @@ const SYSTEM = [
   "/etc", "/boot", "/usr/bin", "/usr/sbin", "/usr/lib", "/usr/lib64", "/usr/libexec", "/usr/local/bin",
   "/usr/local/sbin", "/usr/local/lib", "/bin", "/sbin", "/lib", "/lib64", "/var/spool/cron", "/run/systemd",
 ];
+/** The folders of a home that are the node's. Others, such as `data`, are the user's. */
+const OF_NODE = /^(cache|generations|http|in-place|mcp|mesh|run|secrets|servers|translators|volumes|.*\.d)$/;
 const PROGRAM = fileURLToPath(new URL("../..", import.meta.url));
 /** The kernel follows no more. */
 const SYMLINKS_MAX = 40;
@@ -37,8 +39,8 @@ export async function checkGrants(grants: Grants | undefined, home: string): Pro
   const realHome = await Deno.realPath(home).catch(() => resolve(home));
   await checkRules(rules, realHome);
   for (const rule of rules) {
-    const reason = isWithin(rule.path, realHome)
-      ? `it is in the node's home ${home}, which only the node may use`
+    const reason = isOfNode(rule, realHome)
+      ? `it is one of the node's own files in its home ${home}`
       : rule.use === "device"
       ? await deviceDanger(rule.path)
       : kernelDanger(rule) ?? (rule.use === "write" ? await writeDanger(rule.path, home) : undefined);
@@ -63,6 +65,12 @@ export async function checkRules(rules: readonly PathRule[], realHome: string): 
       );
     }
   }));
+}
+
+function isOfNode({ path, isFolder }: PathRule, realHome: string): boolean {
+  if (!isWithin(path, realHome)) return false;
+  const [top, ...below] = path.slice(realHome.length + 1).split("/");
+  return OF_NODE.test(top) || below.length === 0 && !isFolder;
 }
 
 function kernelDanger({ path, use }: PathRule): string | undefined {

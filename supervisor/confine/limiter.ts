@@ -5,7 +5,7 @@ import type { Launch } from "./launch.ts";
 import { type Steps, words } from "./launcher.ts";
 import { bytesOf, type Limits } from "./schema.ts";
 
-export const RLIMIT = { DATA: 2, CORE: 4, NPROC: 6 } as const;
+export const RLIMIT = { DATA: 2, NPROC: 6 } as const;
 /** RLIMIT_DATA counts memory that is mapped and never touched: V8 has 570 MB of it, and each thread its stack. */
 const UNTOUCHED_BYTES = 768 * 2 ** 20;
 /** RLIMIT_NPROC counts all threads of the user, whose other programs may start more. */
@@ -46,7 +46,6 @@ export class Limiter {
       const lowest = Math.min(value, Number(now[0]));
       steps.add(purpose, "prlimit64", 0, resource, words(8, lowest, lowest), 0);
     };
-    lower("Forbid core dumps", RLIMIT.CORE, 0);
     if (memory !== undefined) lower("Limit memory", RLIMIT.DATA, bytesOf(memory) + UNTOUCHED_BYTES);
     if (processes !== undefined) {
       const threads = Number(/\/(\d+)/.exec(await Deno.readTextFile("/proc/loadavg"))![1]);

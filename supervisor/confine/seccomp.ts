@@ -54,6 +54,8 @@ export const ARGUMENT = {
   PR_SET_NAME: 15,
   PR_GET_NAME: 16,
   PR_GET_DUMPABLE: 3,
+  PR_SET_DUMPABLE: 4,
+  PR_SET_KEEPCAPS: 8,
   PR_CAPBSET_READ: 23,
   PR_SET_TIMERSLACK: 29,
   PR_SET_NO_NEW_PRIVS: 38,
@@ -140,7 +142,7 @@ function rules(options: FilterOptions): Partial<Record<Call, Verdict>> {
   // deno-fmt-ignore
   const prctls = [
     K.PR_SET_NAME, K.PR_GET_NAME, K.PR_GET_DUMPABLE, K.PR_CAPBSET_READ, K.PR_SET_TIMERSLACK,
-    K.PR_SET_NO_NEW_PRIVS, K.PR_GET_NO_NEW_PRIVS, K.PR_SET_VMA,
+    K.PR_SET_NO_NEW_PRIVS, K.PR_GET_NO_NEW_PRIVS, K.PR_SET_VMA, K.PR_SET_DUMPABLE, K.PR_SET_KEEPCAPS,
   ];
   const ioctls = [K.TCGETS, K.TIOCGWINSZ, K.FIONREAD, K.FIONBIO, K.FIONCLEX, K.FIOCLEX];
   // The second byte of a request is its family. Sockets (0x89) can name a process to signal. Files have flags that their

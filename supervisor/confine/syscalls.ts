@@ -40,10 +40,10 @@ export const HARMLESS: readonly string[] = [
   rt_sigtimedwait:128:137 rt_sigsuspend:130:133 sigaltstack:131:132 signalfd:282:- signalfd4:289:74
   getrlimit:97:163 setrlimit:160:164 landlock_create_ruleset:444:444 landlock_add_rule:445:445
   landlock_restrict_self:446:446`,
-  // Identity. Without capabilities, a process can only become the user that it is.
+  // Identity, as far as its capabilities go.
   `setuid:105:146 setgid:106:144 setreuid:113:145 setregid:114:143 setresuid:117:147 setresgid:119:149
   setfsuid:122:151 setfsgid:123:152 setgroups:116:159 getuid:102:174 geteuid:107:175 getgid:104:176
-  getegid:108:177 getresuid:118:148 getresgid:120:150 getgroups:115:158 capget:125:90`,
+  getegid:108:177 getresuid:118:148 getresgid:120:150 getgroups:115:158 capget:125:90 capset:126:91`,
   // Facts about itself and the machine.
   `getpid:39:172 gettid:186:178 getppid:110:173 getpgrp:111:- getpgid:121:155 getsid:124:156
   getpriority:140:141 getrusage:98:165 getcpu:309:168 sched_getaffinity:204:123 sched_getparam:143:121
