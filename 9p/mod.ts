@@ -62,6 +62,14 @@ export type { ForwardingCall } from "./server/forwarding.ts";
 export type { Lent } from "./server/lent.ts";
 export { plainAttr, plainStatfs, primaryGroup } from "./server/file_server.ts";
 export { then } from "./then.ts";
+export {
+  type Account,
+  Accounts,
+  type Gate,
+  type GateClient,
+  type GateQueue,
+  type Job,
+} from "./server/accounts.ts";
 export { Connection, type Duplex } from "./server/connection.ts";
 export { Engine, type EngineOptions, type ErrorReport } from "./server/engine.ts";
 export type { Listener } from "./server/listener.ts";

@@ -84,6 +84,7 @@ const GROUPS: Readonly<Record<string, readonly (readonly [string, string, string
   ],
   "Access": [
     ["policy", "explain, compare and test policies", "./commands/policy/policy.ts"],
+    ["quota", "show and set the limits and priorities of users", "./commands/policy/quota.ts"],
     ["audit", "check the audit log", "./commands/policy/audit.ts"],
   ],
   "This program": [

@@ -23,6 +23,7 @@ export interface ImportRule {
 export const SIDE_DOORS: readonly string[] = [
   "9p/client_only.ts",
   "node/home/folder.ts",
+  "node/quotas/settings.ts",
   "servers/computed/xattrs.ts",
   "servers/host/mounts/mount_table.ts",
   "supervisor/confine/schema.ts",

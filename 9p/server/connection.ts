@@ -76,7 +76,9 @@ export class Connection implements Outlet {
   #kicked = false;
   #closed = false;
   readonly #ended = Promise.withResolvers<void>();
-  /** Ends the waiting for a part of the budget. */
+  /** Set while the next frame waits for room at the gate. */
+  #isPaused = false;
+  /** Ends the waiting for a part of the budget, or for room at the gate. */
   #giveUpWaiting: (() => void) | undefined;
   readonly #ahead: Ahead;
   /** When a byte last moved while something was waiting to. */
@@ -180,6 +182,10 @@ export class Connection implements Outlet {
         if (end - start < size) break;
         const type = this.#view.getUint8(start + 4);
         const tag = this.#view.getUint16(start + 5, true);
+        if (this.session.isGated && this.#roomFor(type, start, size)) {
+          await this.#pause(() => this.#roomFor(type, start, size));
+          if (this.#closed) break;
+        }
         // Anything but a read may change or close what was lent.
         if (type !== TREAD && this.out.hasLent) this.#flush();
         this.session.receive(type, tag, this.#reader.window(start + HEADER_BYTES, start + size));
@@ -187,7 +193,12 @@ export class Connection implements Outlet {
         const isDue = count % FLUSH_REQUESTS === 0 && performance.now() - this.#movedAt > FLUSH_MS;
         if (isDue || this.out.size > this.engine.share(FLUSH_BYTES)) {
           // The writer is behind: taking more requests would only pile up replies.
-          if (this.#writing) await this.#writing;
+          if (this.#writing) {
+            // Held requests may start meanwhile, and their data must not be lent.
+            this.#handling = false;
+            await this.#writing;
+            this.#handling = true;
+          }
           this.#flush();
         }
         if (this.#closed) break;
@@ -197,6 +208,37 @@ export class Connection implements Outlet {
       this.#flush();
     }
     return start;
+  }
+
+  #roomFor(type: number, start: number, size: number): Promise<void> | undefined {
+    return this.session.room(type, this.#reader.window(start + HEADER_BYTES, start + size));
+  }
+
+  /** Takes no more frames while `room` gives a Promise, or until the connection is closed. */
+  async #pause(room: () => Promise<void> | undefined): Promise<void> {
+    let wake = () => {};
+    this.#handling = false;
+    this.#isPaused = true;
+    this.#giveUpWaiting = () => {
+      this.close();
+      wake();
+    };
+    this.#flush();
+    for (let changed: Promise<void> | undefined; !this.#closed && (changed = room());) {
+      await new Promise<void>((resolve) => changed!.then(wake = resolve));
+    }
+    this.#ahead.unwatch();
+    this.#giveUpWaiting = undefined;
+    this.#isPaused = false;
+    this.#handling = true;
+    if (!this.#writing) this.#movedAt = performance.now();
+  }
+
+  deliver(isLast: boolean): Promise<void> | undefined {
+    const isFull = this.out.size > this.engine.share(FLUSH_BYTES);
+    if (isFull && this.#writing) return this.#writing;
+    if (isFull || isLast) this.#flush();
+    return undefined;
   }
 
   room(wanted: number): number {
@@ -383,7 +425,8 @@ export class Connection implements Outlet {
       this.#spare.clear(IDLE_BYTES);
       if (this.#parked) this.#unpark();
     }
-    const receives = this.#inTaken > 0 && !this.#parked;
+    // A frame that the gate keeps waiting is not its client's fault, but it cannot keep memory that is short.
+    const receives = this.#inTaken > 0 && !this.#parked && (!this.#isPaused || budget.isShort);
     if (!this.#writing && !receives) return;
     const isInTheWay = budget.isShort && (receives || this.#leavingTaken > 0);
     const limitMs = isInTheWay ? stallMs * SHORT_STALL : stallMs;

@@ -1,6 +1,7 @@
 import type { Principals } from "../principal.ts";
 import { errnoOf, NineError, reasonOf } from "../../os/mod.ts";
 import { Qt, type U64 } from "../qid.ts";
+import { Accounts } from "./accounts.ts";
 import { Budget } from "./budget.ts";
 import type { Fid, OpenUse } from "./fid.ts";
 import { type FileServer, type Later, then, type User } from "./file_server.ts";
@@ -25,6 +26,8 @@ export interface EngineOptions {
   readonly fidsMax?: number;
   /** How long a request for a lock waits for others to give theirs back, before its client is told to ask again. */
   readonly lockWaitMs?: number;
+  /** Where use is counted, and who decides when requests start. */
+  readonly accounts?: Accounts;
   readonly onError?: (report: ErrorReport) => void;
 }
 
@@ -68,6 +71,7 @@ export class Engine {
   readonly locks = new LockQueue();
   readonly lockWaitMs: number;
   readonly budget: Budget;
+  readonly accounts: Accounts;
   readonly turn = new Turn();
   readonly stallMs: number;
   /** Files with QTEXCL that are open, by qid.path (rule R23). */
@@ -84,6 +88,7 @@ export class Engine {
     this.principals = options.principals;
     this.msizeMax = options.msizeMax ?? MSIZE_MAX;
     this.budget = new Budget(options.bytesInFlightMax ?? 256 * 1024 * 1024);
+    this.accounts = options.accounts ?? new Accounts();
     this.stallMs = options.stallMs ?? 30_000;
     this.lockWaitMs = options.lockWaitMs ?? LOCK_WAIT_MS;
     this.#fidsMax = options.fidsMax ?? FIDS_MAX;

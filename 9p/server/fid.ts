@@ -1,5 +1,6 @@
 import { canRead, canWrite, Qt, type U64 } from "../qid.ts";
 import { NineError } from "../../os/mod.ts";
+import type { Account } from "./accounts.ts";
 import type { User } from "./file_server.ts";
 import type { Request } from "./request.ts";
 
@@ -37,7 +38,12 @@ export class Fid {
   /** Requests that are under way on it. */
   readonly pending = new Set<Request>();
 
-  constructor(readonly node: unknown, readonly root: unknown, readonly user: User) {}
+  constructor(
+    readonly node: unknown,
+    readonly root: unknown,
+    readonly user: User,
+    readonly account: Account,
+  ) {}
 
   get isOpen(): boolean {
     return this.use.kind === "open";

@@ -1,5 +1,6 @@
 import type { Body, RName } from "../wire/messages.ts";
 import type { FileServer, User } from "./file_server.ts";
+import type { Job } from "./accounts.ts";
 import type { Fid } from "./fid.ts";
 import type { Forwarding, ForwardingCall } from "./forwarding.ts";
 import type { Session } from "./session.ts";
@@ -19,6 +20,10 @@ export class Request implements ForwardingCall {
   forwarding: Forwarding | undefined;
   /** Called once, before its reply is written or when it ends without one. */
   beforeEnd: (() => void) | undefined;
+  /** Set while a gate holds it. */
+  heldAs: Job | undefined;
+  /** The contents of a file that it has read or written. */
+  bytesMoved = 0;
   #aborter: AbortController | undefined;
   #aborted = false;
   #onDone: (() => void)[] | undefined;
@@ -30,7 +35,15 @@ export class Request implements ForwardingCall {
   /** Says on which fid it works: it acts as that fid's user. */
   on(fid: Fid): void {
     this.user = fid.user;
-    this.#fid ??= fid;
+    if (this.#fid !== undefined) return;
+    this.#fid = fid;
+    fid.account.requests++;
+  }
+
+  /** Counts bytes that were read or written. */
+  moved(bytes: number): void {
+    this.bytesMoved += bytes;
+    this.#fid!.account.bytes += bytes;
   }
 
   /** Names that the request adds to its fid's path: what it looks for or makes. */

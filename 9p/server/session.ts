@@ -3,18 +3,21 @@ import { Errno, errnoOf, NineError, reasonOf } from "../../os/mod.ts";
 import type { Pages } from "../../lib/page.ts";
 import { phraseOf } from "../phrases.ts";
 import type { Dialect } from "../wire/field.ts";
-import type { Body, RName } from "../wire/messages.ts";
+import { type Body, type Message, MESSAGES, type RName } from "../wire/messages.ts";
 import type { Reader } from "../wire/reader.ts";
+import type { GateClient, GateQueue, Job } from "./accounts.ts";
 import type { Engine } from "./engine.ts";
 import { Fid } from "./fid.ts";
 import type { FileServer, Later, User } from "./file_server.ts";
 import { handlersOf } from "./dialects/handlers.ts";
+import { fidOf, GatedRequest } from "./gated_request.ts";
 import type { Listener } from "./listener.ts";
 import type { Replies } from "./replies.ts";
+import { replyLerror } from "./reply_lerror.ts";
 import { Request } from "./request.ts";
 
 /** Where a session's replies go: the buffer that leaves in one write, and a word that something is in it. */
-export interface Outlet {
+export interface Outlet extends GateClient {
   readonly out: Replies;
   /** The memory that is shared with the client, if any is. */
   readonly pages?: Pages | undefined;
@@ -84,7 +87,10 @@ export class Session {
   unboundFid: number | undefined;
   readonly server: FileServer;
   #errorReplies = 0;
+  /** Requests that are under way, and those that the gate holds. */
   readonly #waiting = new Map<number, Request>();
+  /** Made when the first request goes through the gate. */
+  #queue: GateQueue | undefined;
   /** Fids that have left the table, until what they stood for is closed. */
   readonly #closing = new Set<Promise<void>>();
 
@@ -108,6 +114,7 @@ export class Session {
     if (this.#waiting.has(request.tag)) {
       throw new NineError("EINVAL", `Tag ${request.tag} is in flight already: wait for its reply`);
     }
+    const size = from.left;
     const message = this.codec.decode(type, request.tag, from);
     if (message === undefined || (type & 1) === 1) {
       throw new NineError(
@@ -124,13 +131,61 @@ export class Session {
     if (this.dialect === undefined && message.kind !== "Tversion") {
       throw new NineError("EPROTO", `${message.kind} before Tversion: a session starts with Tversion`);
     }
-    if (this.#waiting.size >= WAITING_MAX && !ENDING.has(message.kind)) {
+    const underWay = this.#waiting.size - (this.#queue?.size ?? 0);
+    if (underWay >= WAITING_MAX && !ENDING.has(message.kind)) {
       throw new NineError(
         "ENOBUFS",
-        `${this.#waiting.size} requests of the session are under way; the limit is ${WAITING_MAX}: flush some`,
+        `${underWay} requests of the session are under way; the limit is ${WAITING_MAX}: flush some`,
       );
     }
+    const { gate } = this.engine.accounts;
+    const number = gate && fidOf(message);
+    if (number !== undefined) {
+      const fid = this.fids.get(number);
+      if (fid === undefined || fid.account !== gate!.lone) {
+        return (this.#queue ??= gate!.queue(this.outlet)).submit(
+          new GatedRequest(request, message, size, fid),
+        );
+      }
+    }
     return handlersOf(this.codec.dialect)[type]!(this, message as never, request);
+  }
+
+  /** The gate holds the request. Its tag is in use, and it can be flushed. */
+  hold(request: Request, job: Job): void {
+    request.heldAs = job;
+    this.#waiting.set(request.tag, request);
+  }
+
+  /** The gate lets the request start. */
+  start(request: Request, message: Message): void {
+    request.heldAs = undefined;
+    try {
+      const later = handlersOf(this.codec.dialect)[MESSAGES[message.kind].type]!(
+        this,
+        message as never,
+        request,
+      );
+      if (later instanceof Promise) return this.#wait(request, later);
+    } catch (thrown) {
+      this.fail(request, thrown);
+    }
+    this.settle(request);
+  }
+
+  /** Whether requests of the session have gone through the gate. */
+  get isGated(): boolean {
+    return this.#queue !== undefined;
+  }
+
+  /**
+   * Undefined if the gate could hold a message of that type, with the body `from`. Otherwise ask again when the Promise
+   * has resolved.
+   */
+  room(type: number, from: Reader): Promise<void> | undefined {
+    if (type === MESSAGES.Tflush.type || type === MESSAGES.Tversion.type) return undefined;
+    const size = type === MESSAGES.Tclunk.type ? 0 : from.left;
+    return this.#queue?.room(this.fids.get(from.u32())?.account, size);
   }
 
   #wait(request: Request, later: Promise<void>): void {
@@ -163,7 +218,7 @@ export class Session {
   flush(request: Request): void {
     request.flushed = true;
     request.abort();
-    if (HARMLESS.has(request.name)) {
+    if (request.heldAs ? this.#queue!.cancel(request.heldAs) : HARMLESS.has(request.name)) {
       request.dropped = true;
       this.settle(request);
     }
@@ -202,7 +257,7 @@ export class Session {
         thrown,
       });
     }
-    if (this.dialect === "9P2000.L") request.reply("Rlerror", { ecode: errno });
+    if (this.dialect === "9P2000.L") replyLerror(request, errno, thrown);
     else request.reply("Rerror", { ename: phraseOf(errno), errno });
   }
 
@@ -224,7 +279,7 @@ export class Session {
     }
     this.checkFree(number);
     this.engine.countFid(user, this.fids.size);
-    const fid = new Fid(node, root, user);
+    const fid = new Fid(node, root, user, this.engine.accounts.of(user.name));
     this.fids.set(number, fid);
     if (number === this.unboundFid) this.unboundFid = undefined;
     this.server.hold?.(node);
@@ -237,7 +292,7 @@ export class Session {
     const others = [...fid.pending].filter((pending) => pending !== request);
     // The fid that goes counts until the others are done with it.
     if (others.length > 0) this.engine.countFid(fid.user, this.fids.size);
-    const next = new Fid(node, fid.root, fid.user);
+    const next = new Fid(node, fid.root, fid.user, fid.account);
     this.server.hold?.(node);
     this.fids.set(number, next);
     if (others.length === 0) this.server.drop?.(fid.node);
@@ -306,6 +361,7 @@ export class Session {
 
   /** Aborts everything and frees every fid, with its locks and handles; no reply goes out any more. */
   reset(): void {
+    this.#queue?.clear();
     for (const request of this.#waiting.values()) {
       request.dropped = true;
       request.abort();
@@ -323,7 +379,9 @@ export class Session {
       }
     }
     // Requests that never end on their own hold their fids: they count as ended.
-    for (const waiting of this.#waiting.values()) if (HARMLESS.has(waiting.name)) waiting.done();
+    for (const waiting of this.#waiting.values()) {
+      if (waiting.heldAs || HARMLESS.has(waiting.name)) waiting.done();
+    }
     this.#waiting.clear();
     this.fids.clear();
   }

@@ -9,6 +9,7 @@ import {
 } from "../../servers/computed/mod.ts";
 import { besides, type CtlFile, type CtlOptions } from "../../servers/ctl/mod.ts";
 import type { Output } from "../../translators/compute/mod.ts";
+import type { CallerTerms } from "../../translators/engine/mod.ts";
 import { builtInFolder, builtInModules } from "./built_in_modules.ts";
 import type { Computing } from "./computing.ts";
 import { type CheckRules, inputsByRules } from "./inputs_by_rules.ts";
@@ -34,6 +35,8 @@ export interface ComputedFilesOptions {
   readonly checkRules: CheckRules;
   /** The names at the top of the tree that neither recipes nor compute paths nor grants lead to. */
   readonly closed: ReadonlySet<string>;
+  /** The users' classes and limits. Called when the first output is accessed. */
+  readonly terms?: () => Promise<CallerTerms>;
 }
 
 export interface ComputedFiles {
@@ -61,7 +64,8 @@ const BESIDE = ["status", "status.json", "stats", "stats.json", "log"] as const;
 
 /** A node's computed files. The code that computes is loaded when one of them is first accessed. */
 export function computedFiles(
-  { home, owned, tree, root, isUnion, modules, builtIn, placesOf, checkRules, closed }: ComputedFilesOptions,
+  { home, owned, tree, root, isUnion, modules, builtIn, placesOf, checkRules, closed, terms }:
+    ComputedFilesOptions,
 ): ComputedFiles {
   const folder = modulesFolder(home);
   let loading: Promise<Computing> | undefined;
@@ -82,6 +86,7 @@ export function computedFiles(
       beyond: closed,
       outputOf,
       inputPath: (recipe, path) => pathInSnapshot(recipe, path, placesOf),
+      terms: await terms?.(),
     });
   }
   const computing = (): Promise<Computing> => loading ??= load();

@@ -8,7 +8,7 @@ import { quoteWord, splitWords } from "../../servers/ctl/mod.ts";
 import { diskFull, roomAt, RoomBudget } from "../../state/disk/mod.ts";
 import { ResultCache } from "../../translators/cache/mod.ts";
 import { Compute, type Output, Outputs, Pipes } from "../../translators/compute/mod.ts";
-import type { WasmEngine } from "../../translators/engine/mod.ts";
+import type { CallerTerms, WasmEngine } from "../../translators/engine/mod.ts";
 import { Grants, Library } from "../../translators/library/mod.ts";
 import { builtInFolder } from "./built_in_modules.ts";
 
@@ -28,6 +28,7 @@ export interface ComputingOptions {
   readonly outputOf: (node: object) => Output | undefined;
   /** Where a recipe at a path is to look for an absolute path. */
   readonly inputPath: (recipe: string, path: string) => string;
+  readonly terms: CallerTerms | undefined;
 }
 
 /** A node's library, cache and engine. The engine starts with the first run. */
@@ -68,7 +69,8 @@ export class Computing {
 
   async #load(): Promise<WasmEngine> {
     const { WasmEngine } = await import("../../translators/engine/mod.ts");
-    return this.#engine ??= new WasmEngine({ folder: join(this.options.home, "cache", "compiled") });
+    const { home, terms } = this.options;
+    return this.#engine ??= new WasmEngine({ folder: join(home, "cache", "compiled"), terms });
   }
 
   /** The text of one of the files that stand beside a module's own. */

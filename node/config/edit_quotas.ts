@@ -6,7 +6,7 @@ import { withSection } from "./edit_list.ts";
 export function quotaIn(
   text: string,
   path: readonly string[],
-  limit: number | undefined,
+  limit: number | string | undefined,
 ): string | undefined {
   const document = parseDocument(text, { stringKeys: true });
   const quotas = document.get("quotas");

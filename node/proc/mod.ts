@@ -4,5 +4,6 @@
  * @module
  */
 export { procDetails } from "./proc_details.ts";
-export { checkOwner, procFiles, procJson, readable } from "./proc_files.ts";
+export { checkOwner, readable } from "./owner_only.ts";
+export { procFiles, procJson } from "./proc_files.ts";
 export type { ProcStatus } from "./proc_status.ts";

@@ -1,12 +1,15 @@
 import { type Call, type FileServer, NineError } from "../../9p/mod.ts";
-import { ctl, type CtlFile, type CtlOptions, type CtlTree } from "../../servers/ctl/mod.ts";
+import { ctl, type CtlOptions, type CtlTree } from "../../servers/ctl/mod.ts";
 import { escapeText } from "../../lib/escape.ts";
 import { children, COMMANDS } from "../../supervisor/mod.ts";
 import type { AuditLog } from "../audit/mod.ts";
 import { fixedTree } from "../fixed_tree.ts";
+import type { Dispatcher } from "../scheduler/mod.ts";
 import { jsonText, statusText } from "../status_text.ts";
+import { checkOwner, readable } from "./owner_only.ts";
 import { procDetails } from "./proc_details.ts";
 import { procNames, procStatus, type Services } from "./proc_status.ts";
+import { schedulerFiles } from "./scheduler_files.ts";
 
 interface ProcOptions {
   readonly services: Services;
@@ -15,9 +18,13 @@ interface ProcOptions {
 }
 
 /** `/proc/NAME/{status,status.json}`, and for a supervised child also `ctl` and `log`. */
-export function procFiles({ services, owned, audit }: ProcOptions): FileServer<object> {
+export function procFiles(
+  { services, owned, audit }: ProcOptions,
+  dispatcher: () => Promise<Dispatcher>,
+): FileServer<object> {
   function folder(name: string): CtlTree {
     const status = async () => ({ ...await procStatus(services, name) });
+    if (name === "scheduler") return schedulerFiles(dispatcher, status, audit);
     const described = {
       status: readable(() => status().then(statusText)),
       "status.json": readable(() => status().then(jsonText)),
@@ -67,21 +74,4 @@ export function procFiles({ services, owned, audit }: ProcOptions): FileServer<o
 export async function procJson({ services }: ProcOptions, call: Call): Promise<string> {
   checkOwner(call);
   return jsonText(await Promise.all(procNames(services).map((name) => procStatus(services, name))));
-}
-
-export function readable(text: () => string | Promise<string>): CtlFile {
-  return {
-    mode: 0o400,
-    text(call) {
-      checkOwner(call);
-      return text();
-    },
-  };
-}
-
-/** Reasons may quote any file's name, and a command affects all users. */
-export function checkOwner({ user }: Call): void {
-  if (user.standing !== "owner" || user.scopes !== undefined) {
-    throw new NineError("EACCES", "Only the node's owner may use /proc, and not by a token with scopes");
-  }
 }

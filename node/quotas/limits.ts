@@ -1,19 +1,24 @@
 import { existsSync } from "node:fs";
 import { z } from "zod";
+import { PRIORITIES, type Priority } from "../../lib/precedence.ts";
 import { checkedYaml } from "../../yaml/mod.ts";
-import { NineError, replaceFile } from "../../os/mod.ts";
+import { replaceFile } from "../../os/mod.ts";
+import type { Kind, Rate, Unit, Value } from "./settings.ts";
 
-export const UNITS = ["bytes", "files"] as const;
-export type Unit = typeof UNITS[number];
-export type Kind = "volumes" | "users";
-export type Limit = Readonly<Partial<Record<Unit, number>>>;
+export type Limit = Readonly<Partial<Record<Unit | Rate, number> & { priority: Priority }>>;
 /** By the name of the volume or user. Only those that have a limit are in it. */
 export type Limits = Readonly<Record<Kind, ReadonlyMap<string, Limit>>>;
 
 const FILE_BYTES_MAX = 4 * 1024 * 1024;
 const count = z.number().int().min(0).optional();
-const byName = z.record(z.string(), z.strictObject({ bytes: count, files: count })).default({});
-const schema = z.strictObject({ volumes: byName, users: byName });
+const rate = z.number().int().min(1).optional();
+const stored = z.strictObject({ bytes: count, files: count });
+const priority = z.enum(PRIORITIES).optional();
+const schema = z.strictObject({
+  volumes: z.record(z.string(), stored).default({}),
+  users: z.record(z.string(), stored.extend({ priority, requests: rate, bandwidth: rate, compute: rate }))
+    .default({}),
+});
 
 export function readLimits(file: string): Limits {
   const { value } = checkedYaml(
@@ -34,21 +39,16 @@ export function writeLimits(file: string, { volumes, users }: Limits): Promise<v
   return replaceFile(file, `${text}\n`);
 }
 
-/** A limit as it is typed; undefined for `none`. As in coreutils, `G` and `GiB` are powers of 1024, `GB` of 1000. EINVAL. */
-export function parseLimit(line: string, unit: Unit): number | undefined {
-  const text = line.trim().replace(/^limit\s+/, "");
-  if (text === "none") return undefined;
-  const [, digits, prefix, suffix] = /^(\d+(?:\.\d{1,2})?) ?([kmgtp])(ib|b)?$/i.exec(text) ?? [];
-  const limit = /^\d+$/.test(text) ? Number(text) : digits !== undefined && unit === "bytes"
-    ? Math.round(
-      Number(digits) *
-        (suffix?.toLowerCase() === "b" ? 1000 : 1024) ** (1 + "kmgtp".indexOf(prefix.toLowerCase())),
-    )
-    : NaN;
-  if (Number.isSafeInteger(limit)) return limit;
-  const examples = unit === "bytes" ? "1000000, 500MB or 1.5GiB" : "10000";
-  throw new NineError(
-    "EINVAL",
-    `${JSON.stringify(line)} is no limit: write none, or a number below 2^53, as ${examples}`,
+/** A copy of `limits` in which `name` has these settings. `null` and undefined remove one. */
+export function withSettings(
+  limits: ReadonlyMap<string, Limit>,
+  name: string,
+  settings: Readonly<Record<string, Value | null>>,
+): ReadonlyMap<string, Limit> {
+  const kept = Object.entries({ ...limits.get(name), ...settings }).filter(([, value]) =>
+    (value ?? null) !== null
   );
+  const next = new Map(limits).set(name, Object.fromEntries(kept));
+  if (kept.length === 0) next.delete(name);
+  return next;
 }

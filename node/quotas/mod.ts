@@ -1,8 +1,8 @@
 /**
- * Limits on the bytes and files of volumes and users. Loaded by a node that has some, or when somebody looks at `/quota`.
+ * The limits of volumes and users, and the users' classes. Loaded by a node that has some, or when somebody looks at `/quota`.
  *
  * @module
  */
-export { parseLimit } from "./limits.ts";
+export { parseLimit } from "./settings.ts";
 export { quotaFiles } from "./quota_files.ts";
 export { Quotas } from "./quotas.ts";

@@ -1,11 +1,11 @@
-import { type Call, type FileServer, NineError } from "../../9p/mod.ts";
+import { type Call, type FileServer, type Later, NineError, then } from "../../9p/mod.ts";
 import type { Auditor } from "../../namespace/mod.ts";
 import { ctl, type CtlFile, type CtlOptions, type CtlTree } from "../../servers/ctl/mod.ts";
 import { type Config, type Configuration, quotaIn } from "../config/mod.ts";
 import { fixedTree } from "../fixed_tree.ts";
-import { jsonText } from "../status_text.ts";
+import { jsonText, statusText } from "../status_text.ts";
 import type { Users } from "../users/mod.ts";
-import { type Kind, parseLimit, type Unit, UNITS } from "./limits.ts";
+import { type Kind, parseSetting, type Rate, RATES, type Setting, SETTINGS, UNITS } from "./settings.ts";
 import type { Quotas } from "./quotas.ts";
 
 interface QuotaNode {
@@ -16,48 +16,100 @@ interface QuotaNode {
   readonly audit: Auditor;
 }
 
-/** `/quota/{volumes,users}/NAME/{bytes,files}`: reading tells use and limit, the owner writes the limit. */
+/** For each rate: its period, and the account that it limits. */
+const RATE_FILES = {
+  requests: { per: "second", account: "requests" },
+  bandwidth: { per: "second", account: "bytes" },
+  compute: { per: "minute", account: "computeMs" },
+} as const satisfies Record<Rate, unknown>;
+
+/** The name of a peer or a server. Its limits may be set before it has come. */
+const PEER_OR_SERVER = /^(node|srv):[^\s/]+$/;
+
+/** `/quota/{volumes,users}/NAME/SETTING`: reading tells use and limit, the owner writes the limit. */
 export function quotaFiles(quotas: Quotas, node: QuotaNode): FileServer<object> {
   const { users, owned, audit } = node;
-  /** The machine's other users are listed once somebody has walked to them. */
+  const { dispatcher } = quotas;
+  const { accounts } = dispatcher;
+  const { principals } = users;
+  const isUser = (name: string) => name === "none" || principals.user(principals.uid(name)) === name;
+  /** Other users are listed once somebody has walked to them. */
   const walked = new Set<string>();
+  // Any client of a trusting listener can make up names and numbers, so their accounts are not listed.
+  const clients = () =>
+    accounts.all.keys().filter((name) =>
+      PEER_OR_SERVER.test(name) || isUser(name) && !name.startsWith("uid:")
+    );
   const listed = () =>
-    new Set([users.owner.name, ...Object.keys(node.config.users), ...quotas.limits.users.keys(), ...walked]);
+    new Set([
+      users.owner.name,
+      ...Object.keys(node.config.users),
+      ...quotas.limits.users.keys(),
+      ...clients(),
+      ...walked,
+    ]);
 
   function folder(kind: Kind, name: string): CtlTree {
-    async function state(unit: Unit, { user }: Call) {
-      if (kind === "users" && user.standing !== "owner" && user.name !== name && user.name !== owned.uid) {
+    const limit = () => quotas.limits[kind].get(name);
+    const used = () => dispatcher.shareOf(accounts.open(name)).used(dispatcher.clock.now());
+
+    /** A file and its `.json` twin. */
+    function twins<T extends object>(file: string, state: () => Later<T>, text: (state: T) => string) {
+      function read({ user }: Call): Later<T> {
+        if (
+          kind === "volumes" || user.standing === "owner" || user.name === name || user.name === owned.uid
+        ) {
+          return state();
+        }
         throw new NineError("EACCES", `Only ${name} and the node's owner may read this quota`);
       }
-      return {
-        used: await quotas.used(kind, name, unit),
-        limit: quotas.limits[kind].get(name)?.[unit] ?? null,
+      const setting = SETTINGS[kind].find((one) => one === file);
+      const plain: CtlFile = {
+        text: (call) => then(read(call), text),
+        ...setting && { command: (line, call) => set(setting, line, call) },
       };
+      return { [file]: plain, [`${file}.json`]: { text: (call: Call) => then(read(call), jsonText) } };
     }
-    return Object.fromEntries(UNITS.flatMap((unit): [string, CtlFile][] => [
-      [unit, {
-        text: (call) =>
-          state(unit, call).then(({ used, limit }) => `used ${used}\nlimit ${limit ?? "none"}\n`),
-        async command(line, { user }) {
-          const limit = parseLimit(line, unit);
-          const path = `/quota/${kind}/${name}/${unit}`;
-          if (quotas.isDeclared(kind, name, unit)) {
-            await node.configuration.edit(
-              `limit ${path}`,
-              (text) => quotaIn(text, [kind, name, unit], limit),
-            );
-          } else await quotas.set(kind, name, unit, limit);
-          audit.record({
-            user: user.name,
-            action: `limit ${limit ?? "none"}`,
-            path,
-            effect: "allow",
-            rule: "owner",
-          });
-        },
-      }],
-      [`${unit}.json`, { text: (call) => state(unit, call).then(jsonText) }],
-    ]));
+
+    async function set(setting: Setting, line: string, { user }: Call): Promise<void> {
+      const value = parseSetting(line, setting);
+      const [verb, written] = setting === "priority"
+        ? [setting, value ?? "normal"]
+        : ["limit", value ?? "none"];
+      const path = `/quota/${kind}/${name}/${setting}`;
+      if (quotas.isDeclared(kind, name, setting)) {
+        await node.configuration.edit(
+          `limit ${path}`,
+          (text) => quotaIn(text, [kind, name, setting], written),
+        );
+      } else await quotas.set(kind, name, setting, value);
+      audit.record({ user: user.name, action: `${verb} ${written}`, path, effect: "allow", rule: "owner" });
+    }
+
+    const limitText = (state: { limit: number | null }) =>
+      statusText({ ...state, limit: state.limit ?? "none" });
+    const storage = UNITS.map((unit) =>
+      twins(
+        unit,
+        async () => ({ used: await quotas.used(kind, name, unit), limit: limit()?.[unit] ?? null }),
+        limitText,
+      )
+    );
+    if (kind === "volumes") return Object.assign({}, ...storage);
+    return Object.assign(
+      {},
+      ...storage,
+      twins(
+        "priority",
+        () => ({ priority: limit()?.priority ?? "normal" }),
+        ({ priority }) => `${priority}\n`,
+      ),
+      ...RATES.map((rate) => {
+        const { per, account } = RATE_FILES[rate];
+        return twins(rate, () => ({ used: used()[account], limit: limit()?.[rate] ?? null, per }), limitText);
+      }),
+      twins("used", () => ({ ...used() }), statusText),
+    );
   }
 
   const folders = (kind: Kind, names: Iterable<string>) =>
@@ -67,17 +119,17 @@ export function quotaFiles(quotas: Quotas, node: QuotaNode): FileServer<object> 
     users: () => folders("users", listed()),
   }, owned) as FileServer<object>;
 
-  const { principals } = users;
-  const isUser = (name: string) => name === "none" || principals.user(principals.uid(name)) === name;
-
   return {
     ...fixedTree(
       files,
-      "/quota has a folder for each volume and user: write a limit to bytes or files in it",
+      "/quota has a folder for each volume and user: write a limit to a file in it",
     ),
     walk(dir, name, call) {
-      const mayAdd = call.user.standing === "owner" || !name.startsWith("uid:");
-      if (files.name(dir) === "users" && mayAdd && isUser(name)) walked.add(name);
+      const mayAdd = () =>
+        call.user.standing === "owner"
+          ? isUser(name) || PEER_OR_SERVER.test(name) || accounts.all.has(name)
+          : isUser(name) && !name.startsWith("uid:");
+      if (files.name(dir) === "users" && mayAdd()) walked.add(name);
       return files.walk(dir, name, call);
     },
   };

@@ -1,8 +1,10 @@
 import { NineError, reasonOf, type StatFs } from "../../9p/mod.ts";
 import type { Subscribers } from "../../os/mod.ts";
 import type { Amount, Usage } from "../../servers/volume/mod.ts";
+import type { Dispatcher } from "../scheduler/mod.ts";
 import { type Declared, withDeclared } from "./declared.ts";
-import { type Kind, type Limits, readLimits, type Unit, UNITS, writeLimits } from "./limits.ts";
+import { type Limits, readLimits, withSettings, writeLimits } from "./limits.ts";
+import { type Kind, type Setting, type Unit, UNITS, type Value } from "./settings.ts";
 
 /** How long a volume without limits is still counted after a query. */
 const LINGER_MS = 30_000;
@@ -15,7 +17,10 @@ interface Volumes {
   usage(name: string): Promise<Usage>;
 }
 
-/** Holds volumes and users to their limits. A user's files count in all volumes together. */
+/**
+ * Holds volumes and users to their limits on bytes and files, and gives the dispatcher the other settings. A user's
+ * files count in all volumes together.
+ */
 export class Quotas {
   /** From `quotas.json`. */
   #stored: Limits;
@@ -26,15 +31,26 @@ export class Quotas {
   #counting = 0;
   #timer: ReturnType<typeof setTimeout> | undefined;
 
-  private constructor(readonly file: string, readonly volumes: Volumes, declared: Declared) {
+  private constructor(
+    readonly file: string,
+    readonly volumes: Volumes,
+    readonly dispatcher: Dispatcher,
+    declared: Declared,
+  ) {
     this.#stored = readLimits(file);
     this.#declared = declared;
     this.#limits = withDeclared(this.#stored, declared);
+    dispatcher.setTerms(this.#limits.users);
   }
 
   /** Resolves when the limits in the file and the declared ones hold. */
-  static async open(file: string, volumes: Volumes, declared: Declared): Promise<Quotas> {
-    const quotas = new Quotas(file, volumes, declared);
+  static async open(
+    file: string,
+    volumes: Volumes,
+    dispatcher: Dispatcher,
+    declared: Declared,
+  ): Promise<Quotas> {
+    const quotas = new Quotas(file, volumes, dispatcher, declared);
     volumes.opening.subscribe((name, usage) => quotas.#isLimited(name) && quotas.#enforce(name, usage));
     await quotas.#enforceAll();
     return quotas;
@@ -58,12 +74,12 @@ export class Quotas {
   }
 
   /** Sets or ends a limit in `quotas.json`. One below what is used is allowed: nothing grows until enough is removed. */
-  set(kind: Kind, name: string, unit: Unit, value: number | undefined): Promise<void> {
+  set(kind: Kind, name: string, setting: Setting, value: Value): Promise<void> {
     return this.#change(async () => {
-      const limit = { ...this.#stored[kind].get(name), [unit]: value };
-      const named = new Map(this.#stored[kind]).set(name, limit);
-      if (UNITS.every((one) => limit[one] === undefined)) named.delete(name);
-      const stored = { ...this.#stored, [kind]: named };
+      const stored = {
+        ...this.#stored,
+        [kind]: withSettings(this.#stored[kind], name, { [setting]: value }),
+      };
       await writeLimits(this.file, stored);
       this.#stored = stored;
     });
@@ -74,8 +90,8 @@ export class Quotas {
     return this.#change(() => this.#declared = declared);
   }
 
-  isDeclared(kind: Kind, name: string, unit: Unit): boolean {
-    return this.#declared?.[kind][name]?.[unit] !== undefined;
+  isDeclared(kind: Kind, name: string, setting: Setting): boolean {
+    return this.#declared?.[kind][name]?.[setting] !== undefined;
   }
 
   close(): void {
@@ -86,6 +102,7 @@ export class Quotas {
     const done = this.#changing.then(async () => {
       await change();
       this.#limits = withDeclared(this.#stored, this.#declared);
+      this.dispatcher.setTerms(this.#limits.users);
       await this.#enforceAll();
       this.#stopLater();
     });
@@ -94,7 +111,9 @@ export class Quotas {
   }
 
   #isLimited(volume: string): boolean {
-    return this.#limits.users.size > 0 || this.#limits.volumes.has(volume);
+    const { volumes, users } = this.#limits;
+    return volumes.has(volume) ||
+      users.values().some((limit) => UNITS.some((unit) => limit[unit] !== undefined));
   }
 
   async #enforceAll(): Promise<void> {

@@ -13,6 +13,7 @@ import { proc } from "./proc.ts";
 import { quota } from "./quota.ts";
 import { remoteChanges } from "./remote_changes.ts";
 import { keysOf } from "./running_services.ts";
+import { scheduler } from "./scheduler.ts";
 import { servers } from "./servers.ts";
 import { status } from "./status.ts";
 import { sync } from "./sync.ts";
@@ -28,6 +29,7 @@ export const SERVICES = [
   status,
   volumes,
   sync,
+  scheduler,
   translators,
   exported,
   agreed,

@@ -4,15 +4,18 @@ import { fillDemo } from "../demo.ts";
 import { prepareSocketFolder, socketOf } from "../home/mod.ts";
 import { delegatedUser } from "../users/mod.ts";
 import { listChanges, runAll, without } from "./changes.ts";
+import { scheduler } from "./scheduler.ts";
 import { declareService } from "./service.ts";
 
 /** Serves the tree by 9P: on the home's own socket, and where `listen` in lux9.yaml and `--listen` say. */
 export const listeners = declareService({
   name: "listeners",
+  needs: { scheduler },
   keys: { listen: KEYS.listen },
-  async start({ home, config, launch, users, call, servers, services }) {
+  async start({ home, config, launch, users, call, servers, services }, { scheduler: { accounts } }) {
     const engine = new Engine(servers.ownMounts.listenTo(services.tree), {
       principals: users.principals,
+      accounts,
       onError: (report) => services.onError(report),
     });
     let demoFiles = 0;

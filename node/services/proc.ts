@@ -1,6 +1,7 @@
 import { children } from "../../supervisor/mod.ts";
 import { mountOnDemand } from "./mount_on_demand.ts";
 import { mounts } from "./mounts.ts";
+import { scheduler } from "./scheduler.ts";
 import { servers } from "./servers.ts";
 import { declareService } from "./service.ts";
 
@@ -9,10 +10,15 @@ const load = (): Promise<typeof import("../proc/mod.ts")> => import(import.meta.
 /** `/proc`: the node's services and supervised Workers. `/proc.json` has all of them, also where lux9.yaml takes `/proc`. */
 export const proc = declareService({
   name: "proc",
-  needs: { mounts, servers },
+  needs: { mounts, servers, scheduler },
   paths: { proc: { kind: "control" }, "proc.json": { kind: "control" } },
-  async start(node, { servers }) {
-    await mountOnDemand(node, "proc", 0o500, async () => (await load()).procFiles(node));
+  async start(node, { servers, scheduler }) {
+    await mountOnDemand(
+      node,
+      "proc",
+      0o500,
+      async () => (await load()).procFiles(node, scheduler.dispatcher),
+    );
     return {
       files: {
         "proc.json": {

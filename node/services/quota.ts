@@ -4,6 +4,7 @@ import { declaredChanges, declaredLimits } from "../quotas/declared.ts";
 import type { Quotas } from "../quotas/mod.ts";
 import { mountOnDemand } from "./mount_on_demand.ts";
 import { mounts } from "./mounts.ts";
+import { scheduler } from "./scheduler.ts";
 import { declareService } from "./service.ts";
 import { volumes } from "./volumes.ts";
 
@@ -13,14 +14,17 @@ const loadQuotas = (): Promise<typeof import("../quotas/mod.ts")> =>
 /** `/quota`: what volumes and users take, and their limits. */
 export const quota = declareService({
   name: "quota",
-  needs: { volumes, mounts },
+  needs: { volumes, mounts, scheduler },
   paths: { quota: { kind: "control", openTo: ["translators"] } },
   keys: { quotas: declaredLimits },
-  async start(node, { volumes: { volumes } }) {
+  async start(node, { volumes: { volumes }, scheduler }) {
     const file = join(node.home, "quotas.json");
     let declared = node.config.quotas;
     let loaded: Promise<Quotas> | undefined;
-    const load = () => loaded ??= loadQuotas().then(({ Quotas }) => Quotas.open(file, volumes, declared));
+    const load = () =>
+      loaded ??= Promise.all([loadQuotas(), scheduler.dispatcher()]).then(([{ Quotas }, dispatcher]) =>
+        Quotas.open(file, volumes, dispatcher, declared)
+      );
 
     if (declared !== undefined || existsSync(file)) await load();
     await mountOnDemand(node, "quota", 0o555, async () => {

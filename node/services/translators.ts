@@ -3,15 +3,16 @@ import { BUILT_IN_FOLDER } from "../computing/built_in_modules.ts";
 import { computedFiles } from "../computing/computed_files.ts";
 import { modulesFolder } from "../home/mod.ts";
 import { log } from "./log.ts";
+import { scheduler } from "./scheduler.ts";
 import { declareService, DESCRIPTION, type Server } from "./service.ts";
 import { volumes } from "./volumes.ts";
 
 /** `/translators`: the modules; `/x`: their output for any file; and the outputs of recipes, all over the tree. */
 export const translators = declareService({
   name: "translators",
-  needs: { volumes, log },
+  needs: { volumes, log, scheduler },
   paths: { translators: DESCRIPTION, x: { kind: "blocking", isReserved: true, isView: true } },
-  async start({ home, namespace, owned, call, servers, paths }, { volumes: { placesOf }, log }) {
+  async start({ home, namespace, owned, call, servers, paths }, { volumes: { placesOf }, log, scheduler }) {
     const modules = modulesFolder(home);
     Deno.mkdirSync(modules, { recursive: true, mode: 0o755 });
     const root = await namespace.walkPath("/", call);
@@ -27,6 +28,7 @@ export const translators = declareService({
         namespace.checkRules(node as Parameters<typeof namespace.checkRules>[0], ...rest),
       placesOf,
       closed: paths.closedToTranslators,
+      terms: scheduler.translatorTerms,
     });
     log.changed.subscribe((event, view) => {
       for (const path of computed.staleBy(event.path)) {

@@ -347,7 +347,7 @@ const FAULTS = new Map<FailureReason, "module" | "run">([
   ["output", "run"],
 ]);
 /** Failures that say nothing about the module's health. */
-const NOT_RUN = new Set(["unavailable", "queue", "aborted"]);
+const NOT_RUN = new Set(["unavailable", "queue", "quota", "aborted"]);
 
 /** The output of a step as the input of the next one. */
 function outputOf(result: Result, name: string): Inputs {

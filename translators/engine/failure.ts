@@ -7,6 +7,7 @@ import type { FailureReason, RunFailure, RunRequest, RunResult } from "./run.ts"
 const ERRNOS: Readonly<Record<FailureReason, ErrnoName>> = {
   "unavailable": "ENOSYS",
   "queue": "EAGAIN",
+  "quota": "EDQUOT",
   "aborted": "EINTR",
   "invalid module": "EINVAL",
   "oversized module": "EFBIG",

@@ -6,6 +6,7 @@
 export { type EngineStatus, WasmEngine, type WasmEngineOptions } from "./wasm_engine.ts";
 export { findLibrary, WASMTIME_HOW, WASMTIME_VERSION } from "../wasmtime/mod.ts";
 export type {
+  CallerTerms,
   FailureReason,
   Limits,
   ModuleSource,

@@ -1,12 +1,13 @@
 import { callersOf } from "./callers.ts";
 import { NineError, reasonOf, startWorker } from "../../os/mod.ts";
+import { Precedence } from "../../lib/precedence.ts";
 import type { Clockwork } from "./clockwork.ts";
 import { ANSWER_BYTES_MAX, MainControl, newControl } from "./control.ts";
 import { FairQueue, type QueueBounds } from "./fair_queue.ts";
 import { FilesDesk } from "./files_desk.ts";
 import type { Engines, FromWorker, HostAsk, Outcome, ToWorker } from "./messages.ts";
 import type { Pin } from "./module_store.ts";
-import type { FailureReason, RunRequest } from "./run.ts";
+import type { CallerTerms, FailureReason, RunRequest } from "./run.ts";
 
 /** Input up to that size goes along with the order. */
 const STDIN_INLINE_BYTES_MAX = 1024 * 1024;
@@ -29,6 +30,7 @@ export interface PoolOptions {
   /** Concurrent runs. A few more are allowed if a caller would wait for others' long runs. */
   readonly workersMax: number;
   readonly queue: QueueBounds;
+  readonly terms?: CallerTerms | undefined;
   readonly library: string;
   readonly engines: Engines;
   readonly clockwork: Clockwork;
@@ -67,6 +69,8 @@ interface Member {
     readonly run: number;
     readonly job: Job;
     readonly files: FilesDesk;
+    /** The caller who is charged for the time. */
+    readonly payer: string;
     startedAt: number;
     isStopped: boolean;
   };
@@ -81,6 +85,7 @@ interface Member {
 export class Pool {
   readonly #options: PoolOptions;
   readonly #queue: FairQueue<Job>;
+  readonly #precedence = new Precedence();
   readonly #members = new Set<Member>();
   readonly #idle: Member[] = [];
   readonly #lingering = new Set<ReturnType<typeof setTimeout>>();
@@ -133,6 +138,7 @@ export class Pool {
     const abort = () => this.#abort(job);
     try {
       if (this.#isClosed) throw new PoolFailure("unavailable", "The engine is closed");
+      this.#payerOf(job);
       this.#enqueue(job);
     } catch (error) {
       reject(error instanceof NineError ? new PoolFailure("queue", reasonOf(error)) : error);
@@ -204,17 +210,46 @@ export class Pool {
     while (!this.#isClosed) {
       const job = this.#next();
       if (job === undefined) return;
-      this.#assign(this.#idle.pop() ?? this.#startWorker(), job);
+      let payer: string;
+      try {
+        // Asked again, as the caller's other runs may have used up the time meanwhile.
+        payer = this.#payerOf(job);
+      } catch (refusal) {
+        job.reject(refusal as PoolFailure);
+        continue;
+      }
+      this.#assign(this.#idle.pop() ?? this.#startWorker(), job, payer);
     }
+  }
+
+  /** The first of the job's callers who has time left. Throws a PoolFailure if none has. */
+  #payerOf({ request }: Job): string {
+    const callers = callersOf(request);
+    const refusals = callers.map((caller) => this.#options.terms?.refusal(caller));
+    if (refusals.includes(undefined)) return callers[refusals.indexOf(undefined)];
+    throw new PoolFailure("quota", refusals[0]!);
+  }
+
+  #charge({ isReady, current }: Member): void {
+    if (isReady) this.#options.terms?.charge(current!.payer, performance.now() - current!.startedAt);
   }
 
   /** The next job that may run now. */
   #next(): Job | undefined {
     const { workersMax } = this.#options;
-    if (this.busy < workersMax) return this.#queue.shift();
+    if (this.busy < workersMax) return this.#shift(() => true);
     if (this.busy >= workersMax + EXTRA_MAX) return undefined;
     const latest = performance.now() - PATIENCE_MS;
-    return this.#queue.shift(({ askedAt }, caller) => askedAt <= latest && !this.#isServed(caller));
+    return this.#shift(({ askedAt }, caller) => askedAt <= latest && !this.#isServed(caller));
+  }
+
+  #shift(isWanted: (job: Job, caller: string) => boolean): Job | undefined {
+    const { terms } = this.#options;
+    return this.#precedence.next((priority) =>
+      this.#queue.shift((job, caller) =>
+        (terms?.priority(caller) ?? "normal") === priority && isWanted(job, caller)
+      )
+    );
   }
 
   #isServed(caller: string): boolean {
@@ -247,12 +282,12 @@ export class Pool {
     return member;
   }
 
-  #assign(member: Member, job: Job): void {
+  #assign(member: Member, job: Job, payer: string): void {
     const { request } = job;
     const run = this.#lastRun = (this.#lastRun % 0x7fffffff) + 1;
     const files = new FilesDesk();
     job.attempts++;
-    member.current = { run, job, files, startedAt: performance.now(), isStopped: false };
+    member.current = { run, job, files, payer, startedAt: performance.now(), isStopped: false };
     this.#options.clockwork.add(1);
     this.#watch ??= setInterval(() => this.#look(), LOOK_MS);
     try {
@@ -281,6 +316,7 @@ export class Pool {
 
   /** The member's run is over. */
   #rest(member: Member): void {
+    this.#charge(member);
     member.current!.files.close();
     member.current = undefined;
     this.#idle.push(member);
@@ -412,6 +448,7 @@ export class Pool {
     if (current === undefined) {
       this.#idle.splice(this.#idle.indexOf(member), 1);
     } else {
+      this.#charge(member);
       member.current = undefined;
       current.files.close();
       this.#linger();

@@ -1,4 +1,5 @@
 import type { Call, FileServer } from "../../9p/mod.ts";
+import type { Priority } from "../../lib/precedence.ts";
 import type { NineError } from "../../os/mod.ts";
 import type { Subscribers } from "../../os/mod.ts";
 
@@ -29,6 +30,16 @@ export interface Sharers {
   readonly changed?: Subscribers;
   /** Without `changed`, the engine puts its listener here while the run waits. */
   onChange?: (() => void) | undefined;
+}
+
+/** How the engine treats each caller. It asks anew for each run. */
+export interface CallerTerms {
+  /** Waiting runs of a higher class go first. None starves. */
+  priority(caller: string): Priority;
+  /** Why the caller may not start a run now; undefined if the caller may. */
+  refusal(caller: string): string | undefined;
+  /** A run has occupied a Worker for so long. */
+  charge(caller: string, ms: number): void;
 }
 
 /** A module by the sha256 of its .wasm, lower-case hex. The bytes are looked at only where it is not compiled yet. */
@@ -104,6 +115,8 @@ export type FailureReason =
   | "unavailable"
   /** Too much is waiting already. */
   | "queue"
+  /** Its callers have used up their time. */
+  | "quota"
   | "aborted"
   | "invalid module"
   | "oversized module"

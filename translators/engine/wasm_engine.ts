@@ -7,7 +7,7 @@ import { findLibrary, MEMORY_BYTES_MAX, TABLE_ELEMENTS_MAX } from "../wasmtime/m
 import type { Engines, FromKeeper, KeeperStart } from "./messages.ts";
 import { ModuleStore } from "./module_store.ts";
 import { Pool, PoolFailure } from "./pool.ts";
-import type { Limits, ModuleSource, RunFailure, RunRequest, RunResult } from "./run.ts";
+import type { CallerTerms, Limits, ModuleSource, RunFailure, RunRequest, RunResult } from "./run.ts";
 
 export interface WasmEngineOptions {
   /** Where compiled modules are kept. Made if missing, mode 0700. */
@@ -21,6 +21,8 @@ export interface WasmEngineOptions {
   /** Runs of one caller, and of all, that may wait. */
   readonly callerQueueMax?: number;
   readonly queueMax?: number;
+  /** Without them, all callers are equal and unlimited. */
+  readonly terms?: CallerTerms;
   /** The Workers' program; another one is for tests. */
   readonly workerProgram?: URL;
 }
@@ -182,7 +184,7 @@ export class WasmEngine {
     try {
       const library = findLibrary();
       const memory = new SharedArrayBuffer(CLOCKWORK_BYTES);
-      const { callerQueueMax, queueMax, workerProgram } = this.#options;
+      const { callerQueueMax, queueMax, terms, workerProgram } = this.#options;
       const workersMax = this.#options.workersMax ?? Math.max(1, navigator.hardwareConcurrency - 1);
       const engines = await startKeeper(library, memory);
       const clockwork = new Clockwork(memory);
@@ -191,6 +193,7 @@ export class WasmEngine {
         engines,
         clockwork,
         workersMax,
+        terms,
         queue: { callerMax: callerQueueMax ?? 64, totalMax: queueMax ?? 1024 },
         program: workerProgram ?? new URL("./worker.ts", import.meta.url),
       });

@@ -61,6 +61,7 @@ export function readDirectory(
       list.offset = offset + page.bytes;
       list.cookie = page.cookie;
       list.end = end;
+      request.moved(page.data.byteLength);
       request.reply("Rread", { data: page.data });
     });
   return then(session.server.list(fid.node, handle, list.cookie, max, true, request), more);

@@ -95,6 +95,7 @@ export const common: Handlers<
     const wanted = Math.min(count, session.msize - IOHDRSZ);
     if (fid.use.kind === "xattr-read") {
       const data = fid.use.value.subarray(Math.min(offset, fid.use.value.byteLength)).subarray(0, wanted);
+      request.moved(data.byteLength);
       return request.reply("Rread", { data });
     }
     const { handle } = fid.asFile().opened("read");
@@ -112,7 +113,9 @@ export const common: Handlers<
     }
     if (!session.server.read) throw new NineError("EOPNOTSUPP", "The file server cannot read files");
     const { outlet, engine: { turn } } = session;
-    const room = isStream(qid) ? Math.min(wanted, STREAM_BYTES_MAX) : outlet.room(turn.room(wanted));
+    const room = isStream(qid)
+      ? Math.min(wanted, STREAM_BYTES_MAX)
+      : outlet.room(turn.room(Math.min(wanted, fid.account.readBytesMax)));
     const { out } = outlet;
     const start = out.begin(MESSAGES.Rread.type, request.tag);
     try {
@@ -123,6 +126,7 @@ export const common: Handlers<
           out.endLent(start, lent);
           outlet.roomUsed(lent.bytes);
           turn.copied(lent.bytes);
+          request.moved(lent.bytes);
           return;
         }
       }
@@ -135,6 +139,7 @@ export const common: Handlers<
         out.commit(now);
         outlet.roomUsed(now);
         turn.copied(now);
+        request.moved(now);
         return out.end(start);
       }
       out.cancel(start);
@@ -151,6 +156,7 @@ export const common: Handlers<
 
   Twrite(session, { fid: number, offset, data }, request) {
     const fid = session.fid(number, request);
+    request.moved(data.byteLength);
     if (fid.use.kind === "xattr-write") return writeXattr(fid.use, offset, data, request);
     const later = writeFile(session, fid, offset, data, request);
     return session.during(fid, request, then(later, (count) => request.reply("Rwrite", { count })));
@@ -269,6 +275,7 @@ function replyLater(session: Session, fid: Fid, data: Uint8Array, request: Reque
     );
   }
   const sent = data.subarray(0, room);
+  request.moved(sent.byteLength);
   const { out } = session.outlet;
   const page = out.wantsPage(sent.byteLength) ? request.forwarding?.pageOf(data) : undefined;
   if (!page) return request.reply("Rread", { data: sent });

@@ -1,0 +1,35 @@
+import { NineError } from "../../9p/mod.ts";
+import type { CtlTree } from "../../servers/ctl/mod.ts";
+import type { AuditLog } from "../audit/mod.ts";
+import type { Dispatcher } from "../scheduler/mod.ts";
+import { jsonText, statusText } from "../status_text.ts";
+import { checkOwner, readable } from "./owner_only.ts";
+import type { ProcStatus } from "./proc_status.ts";
+
+/** `/proc/scheduler`: `ctl` names the scheduler in use, and takes the name of another. */
+export function schedulerFiles(
+  dispatcher: () => Promise<Dispatcher>,
+  asService: () => Promise<ProcStatus>,
+  audit: AuditLog,
+): CtlTree {
+  const status = async () => ({ ...await asService(), ...(await dispatcher()).status() });
+  return {
+    status: readable(() => status().then(statusText)),
+    "status.json": readable(() => status().then(jsonText)),
+    ctl: {
+      ...readable(async () => `${(await status()).scheduler}\n`),
+      mode: 0o600,
+      async command(line, call) {
+        checkOwner(call);
+        const running = await dispatcher();
+        const name = running.schedulers.find((one) => one === line.trim());
+        if (name === undefined) {
+          throw new NineError("EINVAL", `${JSON.stringify(line)}: write ${running.schedulers.join(" or ")}`);
+        }
+        const path = "/proc/scheduler/ctl";
+        audit.record({ user: call.user.name, action: name, path, effect: "allow", rule: "owner" });
+        running.use(name);
+      },
+    },
+  };
+}

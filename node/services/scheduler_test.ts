@@ -1,0 +1,111 @@
+import assert from "node:assert/strict";
+import { Errno, O, Tree } from "../../9p/mod.ts";
+import { socketOf } from "../home/mod.ts";
+import { delegatedUname } from "../users/mod.ts";
+import { type LiveNode, liveNode } from "./_live_node.ts";
+
+const CONFIG = `
+mounts: [{ at: /m, mem: {} }]
+users: { ann: { uid: 7001 }, bob: { uid: 7002 } }
+`;
+
+function dialAs(node: LiveNode, user?: string): Promise<Tree> {
+  return Tree.dial({ net: "unix", path: socketOf(node.home) }, { uname: delegatedUname({ user }) });
+}
+
+async function until(node: LiveNode, isMet: (status: Record<string, number>) => boolean): Promise<void> {
+  while (!isMet(await node.json("/proc/scheduler/status.json"))) {
+    await new Promise((wake) => setTimeout(wake, 2));
+  }
+}
+
+Deno.test("scheduler: limits, accounts and schedulers on a running node", async (t) => {
+  await using node = await liveNode(CONFIG);
+  const contents = Uint8Array.from({ length: 100_000 }, (_, i) => i % 251);
+  await node.client.writeFile("/m/f", contents, 0o666);
+  await node.client.writeFile("/m/out", "", 0o666);
+  await using ann = await dialAs(node, "ann");
+  const limit = (file: string, value: string) => node.write(`/quota/users/${file}`, value);
+
+  await t.step("accounts add up over connections, and are private", async () => {
+    await using again = await dialAs(node, "ann");
+    await Promise.all([ann.readFile("/m/f"), again.readFile("/m/f"), again.writeFile("/m/out", "12345")]);
+    const used = await node.json("/quota/users/ann/used.json");
+    assert.partialDeepStrictEqual(used, { bytes: 200_005, computeMs: 0, throttledMs: 0 });
+    assert.ok(used.requests >= 9);
+    assert.equal(await node.read("/quota/users/ann/bandwidth"), "used 200005\nlimit none\nper second\n");
+    await assert.rejects(ann.readFile("/quota/users/bob/used"), { errno: Errno.EACCES });
+    await assert.rejects(ann.writeFile("/quota/users/ann/priority", "high"), { errno: Errno.EACCES });
+    await assert.rejects(ann.writeFile("/proc/scheduler/ctl", "round-robin"), { errno: Errno.EACCES });
+    for (
+      const [file, line] of [["priority", "top"], ["requests", "0"], ["bandwidth", "1h"], ["compute", "1MB"]]
+    ) {
+      await assert.rejects(limit(`ann/${file}`, line), { errno: Errno.EINVAL });
+    }
+    await assert.rejects(node.write("/proc/scheduler/ctl", "fifo"), { errno: Errno.EINVAL });
+  });
+
+  await t.step("a limited read is short, and the file still comes whole", async () => {
+    await limit("ann/bandwidth", "90kB/s");
+    await using file = await ann.open("/m/f", O.RDONLY);
+    assert.equal(await file.read(0, new Uint8Array(100_000)), 22_500);
+    assert.deepEqual(await ann.readFile("/m/f"), contents);
+  });
+
+  await t.step("held writes keep their data and order while scheduler and class change", async () => {
+    await limit("ann/bandwidth", "1");
+    await using file = await ann.open("/m/out", O.WRONLY | O.TRUNC | O.APPEND);
+    // More than a session holds, so the connection is paused too.
+    const lines = Array.from({ length: 1500 }, (_, i) => `${i} ${"x".repeat(100)}\n`);
+    const writes = Promise.all(lines.map((line) => file.write(0, new TextEncoder().encode(line))));
+    await until(node, ({ throttled }) => throttled >= 1000);
+    await node.write("/proc/scheduler/ctl", "round-robin");
+    await limit("ann/priority", "low");
+    assert.partialDeepStrictEqual(await node.json("/proc/scheduler/status.json"), {
+      scheduler: "round-robin",
+    });
+    await limit("ann/bandwidth", "none");
+    await node.write("/proc/scheduler/ctl", "priority");
+    await writes;
+    assert.equal(await node.read("/m/out"), lines.join(""));
+  });
+
+  await t.step("a throttled client can flush, clunk and go, and a flushed write has no effect", async () => {
+    await limit("bob/bandwidth", "1");
+    const bob = await dialAs(node, "bob");
+    const [file, other] = [await bob.open("/m/out", O.WRONLY | O.TRUNC), await bob.open("/m/f", O.RDONLY)];
+    const aborter = new AbortController();
+    const flushed = assert.rejects(file.write(0, contents, aborter.signal));
+    await until(node, ({ throttled }) => throttled === 1);
+    await other[Symbol.asyncDispose]();
+    aborter.abort();
+    await flushed;
+    await until(node, ({ waiting }) => waiting === 0);
+    const lost = assert.rejects(file.write(0, contents));
+    await until(node, ({ throttled }) => throttled === 1);
+    await bob.client[Symbol.asyncDispose]();
+    await lost;
+    await until(node, ({ waiting, waitingBytes }) => waiting + waitingBytes === 0);
+    assert.equal(await node.read("/m/out"), "");
+    assert.ok((await node.json("/quota/users/bob/used.json")).throttledMs > 0);
+  });
+});
+
+Deno.test("scheduler: lux9.yaml declares classes and limits, and overrides stored ones", async () => {
+  await using node = await liveNode();
+  await node.write("/quota/users/srv:kv/priority", "low");
+  await node.write("/quota/users/node:beta/compute", "1.5s");
+  assert.deepEqual(JSON.parse(Deno.readTextFileSync(`${node.home}/quotas.json`)).users, {
+    "srv:kv": { priority: "low" },
+    "node:beta": { compute: 1500 },
+  });
+  assert.deepEqual(await node.apply('quotas: {users: {"srv:kv": {priority: normal, requests: 5}}}'), [
+    "give the user srv:kv the priority normal",
+    "limit the user srv:kv to 5 requests a second",
+  ]);
+  assert.equal(await node.read("/quota/users/srv:kv/priority"), "normal\n");
+  await node.apply("");
+  assert.equal(await node.read("/quota/users/srv:kv/priority"), "low\n");
+  assert.throws(() => node.parse("quotas: {volumes: {data: {priority: low}}}"), /priority/);
+  assert.throws(() => node.parse("quotas: {users: {ann: {requests: 0}}}"), /above 0/);
+});
