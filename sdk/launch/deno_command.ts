@@ -40,7 +40,8 @@ export function denoCommand(cacheFolder: string, permissions: Permissions): Deno
       `--preload=${installed("os/no_inspector.ts")}`,
       installed("sdk/process/main.ts"),
     ],
-    env: { ...PLAIN_ENV, ...registryEnv(), DENO_DIR: cacheFolder, NO_COLOR: "1" },
+    // One arena, as malloc_trim leaves the ends of the others alone.
+    env: { ...PLAIN_ENV, ...registryEnv(), DENO_DIR: cacheFolder, NO_COLOR: "1", MALLOC_ARENA_MAX: "1" },
     runtime: RUNTIME,
   };
 }

@@ -1,6 +1,12 @@
 import { NineError, reasonOf } from "../../os/mod.ts";
 
 const REASON_CHARS_MAX = 1000;
+/** The grants that give each of Deno's permissions. */
+const GRANTS: Readonly<Record<string, string>> = {
+  read: "grants.read",
+  write: "grants.write",
+  net: "grants.connect or grants.listen",
+};
 /** Frames below this URL are Lux9's own. */
 const LUX9 = new URL("../../", import.meta.url).href;
 
@@ -10,14 +16,23 @@ export function describeFault(thrown: unknown, censor = (message: string) => mes
     ? `${thrown.name}: `
     : "";
   const place = /file:\/\/\S+:\d+:\d+/.exec(framesOf(thrown)[0] ?? "")?.[0];
-  const message = censor(reasonOf(thrown)).trim().replace(/\s*\n\s*/g, " ").slice(0, REASON_CHARS_MAX);
+  const message = censor(messageOf(thrown)).trim().replace(/\s*\n\s*/g, " ").replace(/file:\/\/\S*\//g, "")
+    .slice(0, REASON_CHARS_MAX);
   return `${kind}${message}${place ? ` (${place.slice(place.lastIndexOf("/") + 1)})` : ""}`;
 }
 
 /** Writes the message and the server's own part of the stack to the log. */
 export function logFault(thrown: unknown, during = ""): void {
-  const head = thrown instanceof Error ? `${thrown.name}: ${thrown.message}` : Deno.inspect(thrown);
+  const head = thrown instanceof Error ? `${thrown.name}: ${messageOf(thrown)}` : Deno.inspect(thrown);
   console.error([during + head, ...framesOf(thrown)].join("\n"));
+}
+
+/** Deno's advice about a flag is of no use to a server. */
+function messageOf(thrown: unknown): string {
+  return reasonOf(thrown).replace(
+    /, run again with the --allow-(\w+) flag/,
+    (_, kind) => kind in GRANTS ? `: grant it in lux9.yaml, with ${GRANTS[kind]}` : ", which no server has",
+  );
 }
 
 function framesOf(thrown: unknown): string[] {

@@ -6,6 +6,7 @@ import { ControlChannel, FD, type Order, type Report } from "../control/mod.ts";
 import { describeFault, logFault } from "./fault.ts";
 import { type Loaded, loadModule, makeServer } from "./load_server.ts";
 import { serve, type Served } from "./serve.ts";
+import { keepHeapTrimmed } from "./keep_heap_trimmed.ts";
 
 const channel = new ControlChannel<Order, Report>(new DescriptorStream(FD.control), (json) => json as Order);
 // Before the module is loaded, which ends the permission for FFI.
@@ -32,6 +33,7 @@ async function obey(order: Order, data: Uint8Array): Promise<void> {
   switch (order.kind) {
     case "load":
       await (loading = loadModule(order));
+      keepHeapTrimmed();
       return await channel.send({ kind: "loaded" });
     case "start": {
       // A failure to load is reported once, by `load`.

@@ -1,0 +1,15 @@
+/** V8 collects the garbage of an idle process after some 8 s. */
+const PERIOD_MS = 10_000;
+
+/** Bound now, as the permission for FFI ends before the server's module is imported. No other module can reach the symbol. */
+const libc = Deno.dlopen("libc.so.6", {
+  /** `int malloc_trim(size_t pad);` */
+  malloc_trim: { parameters: ["usize"], result: "i32" },
+});
+
+/** Returns the memory that compiling or a burst of requests has left with malloc: now, and regularly from now on. */
+export function keepHeapTrimmed(): void {
+  const trim = () => libc.symbols.malloc_trim(0n);
+  trim();
+  Deno.unrefTimer(setInterval(trim, PERIOD_MS));
+}
