@@ -20,6 +20,7 @@ import {
   untilAnswered,
   withLock,
 } from "../../9p/mod.ts";
+import { Drafts } from "./drafts.ts";
 import { appendsHere, type Handle } from "./handle.ts";
 import { orAborted } from "../../lib/or_aborted.ts";
 import { withCopy } from "../../lib/spare_page.ts";
@@ -33,14 +34,17 @@ const LOCK_WAIT_MS = 1000;
 export class OpenFiles {
   readonly link: Link;
   readonly handles = new Set<Handle>();
+  readonly #drafts: Drafts;
 
   constructor(readonly reach: Reach) {
     this.link = reach.link;
+    this.#drafts = new Drafts(reach);
   }
 
   opened(handle: Pick<Handle, "life" | "file" | "place" | "flags" | "user">): Handle {
     const opened = { ...handle, locks: [], isPlain: this.link.hasPlainFiles };
     this.handles.add(opened);
+    this.#drafts.changed(opened);
     return opened;
   }
 
@@ -52,12 +56,14 @@ export class OpenFiles {
     handle.reopening?.then(() => handle.file.letGo(), () => {});
     try {
       // The server closed the file when the connection ended.
-      if (life.client.end) return;
-      this.link.watch();
-      await file.close(signal);
+      if (!life.client.end) {
+        this.link.watch();
+        await file.close(signal);
+      }
     } catch (thrown) {
       throw this.link.explain(life, thrown);
     }
+    if (life.client.end) await this.#drafts.checkNotLost(handle);
   }
 
   /** Whether this connection has an open file that another one could not restore exactly. */
@@ -101,8 +107,15 @@ export class OpenFiles {
       const at = appendsHere(handle) ? (await file.getattr(signal)).size : offset;
       const count = await file.write(at, bytes, signal);
       handle.wroteIn ??= life.era;
+      this.#drafts.changed(handle);
       return count;
     }, appends ? ONCE : inPlace(handle));
+  }
+
+  /** Like a write, a change of the length may be in a draft, which opening the file again would lose. */
+  resized(handle: Handle): void {
+    handle.isUsed = true;
+    this.#drafts.changed(handle);
   }
 
   /** Fails for writes of an earlier era, which are lost if the server lost power. */
@@ -116,10 +129,12 @@ export class OpenFiles {
           `The connection to ${this.link.name} was lost since the file was written, and what was not synced may be lost too`,
         );
       }
+      this.#drafts.synced(handle);
       try {
         await file.fsync(dataOnly, signal);
       } catch (thrown) {
         handle.wroteIn ??= wroteIn;
+        this.#drafts.changed(handle);
         throw thrown;
       }
     });

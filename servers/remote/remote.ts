@@ -196,7 +196,10 @@ export function remote(to: Address | string | Client | Connect, options: RemoteO
 
     getattr,
     setattr: (place, change, handle, call) =>
-      through(place, handle, call, (file) => file.setattr(change, call.signal)),
+      through(place, handle, call, (file) => {
+        if (handle && change.size !== undefined) files.resized(handle);
+        return file.setattr(change, call.signal);
+      }),
 
     async open(place, flags, call) {
       const waitMs = place === known!.root ? ROOT_WAIT_MS : undefined;
