@@ -480,3 +480,15 @@ Deno.test("Namespace: a union of which a member cannot be opened leaves nothing 
   await ns.server.close!(node, handle, call());
   assert.deepEqual([open, held], [0, 0]);
 });
+
+Deno.test("Namespace: leaves alone a qid that a server has put into its attributes", async () => {
+  const files = tree();
+  const qid = { ...files.qid(await files.attach("", call())) };
+  const getattr: Server["getattr"] = async (...args) => ({ ...await files.getattr(...args), qid });
+  const ns = new Namespace({ uid: "owner", gid: "owner" });
+  await ns.mount({ ...files, getattr }, "/a", call(), { label: "mem" });
+  const node = await ns.walkPath("/a", call());
+  for (let i = 0; i < 2; i++) {
+    assert.equal((await ns.server.getattr(node, undefined, call())).qid.path, ns.server.qid(node).path);
+  }
+});

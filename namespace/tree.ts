@@ -221,7 +221,8 @@ export class Tree {
     const { mount, inner } = backing;
     const later = mount.server.getattr(inner, handle?.parts[0]?.handle, call);
     const localize = (attr: Attr): Attr => {
-      attr.qid.path = mount.source.path(attr.qid.path);
+      // A copy, since servers put the qids that they keep into their attributes.
+      attr.qid = mount.source.qid(attr.qid);
       return attr;
     };
     return later instanceof Promise ? later.then(localize) : localize(later);
