@@ -39,6 +39,7 @@ const GROUPS: Readonly<Record<string, readonly (readonly [string, string, string
     ["stat", "show a file's attributes", "./commands/files/stat.ts"],
     ["tail", "print the end of a file and follow it", "./commands/files/tail.ts"],
     ["du", "show the space that files, history and snapshots take", "./commands/files/du.ts"],
+    ["borrow", "run a command while nobody else opens or changes a path", "./commands/files/borrow.ts"],
     ["why", "show the reasons for errors on a path", "./commands/files/why.ts"],
   ],
   "Volumes and history": [

@@ -83,10 +83,13 @@ export class Tree implements AsyncDisposable {
 
   /** Opens what is there. `flags` are `O` flags. */
   async open(path: string, flags?: number, signal?: AbortSignal): Promise<RemoteFile> {
-    return await orClose(
-      await resolve(this.root, path, true, signal),
-      (file) => file.open(flags ?? O.RDONLY, signal),
-    );
+    const open = async () =>
+      await orClose(
+        await resolve(this.root, path, true, signal),
+        (file) => file.open(flags ?? O.RDONLY, signal),
+      );
+    // As Linux does: another file may have got the name between the walk and the open.
+    return await open().catch((thrown) => errnoOf(thrown) === Errno.ESTALE ? open() : Promise.reject(thrown));
   }
 
   /** Makes a regular file and opens it; EEXIST where the name is taken. */

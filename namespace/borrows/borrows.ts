@@ -2,11 +2,12 @@ import type { BorrowStatus } from "../../9p/client_only.ts";
 import { type Call, type Later, NineError, Qt, then } from "../../9p/mod.ts";
 import { orAborted } from "../../lib/or_aborted.ts";
 import { isWithin } from "../../policies/mod.ts";
-import { type Location, locationOf } from "../aliases.ts";
+import { locationOf } from "../aliases.ts";
 import type { HeldBorrows, Use, Wait } from "../borrow_gate.ts";
 import type { Namespace } from "../namespace.ts";
 import { Callers } from "./callers.ts";
 import { filesIn, rootsOf } from "./extent.ts";
+import { checkUnmoved, locationsOf } from "./places.ts";
 import { type Access, type Borrow, BorrowTable, conflicts, isBorrow, isInStore } from "./rules.ts";
 import type { Outcome, Waiter } from "./rules.ts";
 
@@ -181,7 +182,13 @@ export class Borrows implements HeldBorrows {
       const obstacles = this.#obstacles(known, use, call);
       const mayWait = obstacles.length === 0 || !this.callers.isOfMount(call) ||
         await this.callers.ask(call, obstacles.some(({ kind }) => kind === "exclusive"));
-      return await this.#inTurn(use, call, mayWait && !use.isNonblocking, known, act);
+      const mayMove = !use.handle &&
+        this.#obstacles(known, use, call).some(({ kind }) => kind === "exclusive");
+      const checked = () => {
+        const check = checkUnmoved(use, known.locations, call);
+        return check ? check.then(() => this.wait(use, call)?.(act) ?? act()) : act();
+      };
+      return await this.#inTurn(use, call, mayWait && !use.isNonblocking, known, mayMove ? checked : act);
     };
   }
 
@@ -340,12 +347,6 @@ export class Borrows implements HeldBorrows {
       this.end(loan, `The mounts at ${path} have changed`);
     }
   }
-}
-
-function locationsOf({ file, places = [] }: Use): Location[] {
-  return [...file ? [file] : [], ...places].map((one) =>
-    "store" in one ? one : locationOf(one.mount, one.inner, (one as { name?: string }).name)
-  );
 }
 
 function describe({ id, kind, path, user, note, state, since }: Loan): string {

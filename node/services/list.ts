@@ -1,5 +1,6 @@
 import type { ConfigKeys } from "../config/mod.ts";
 import { agreed } from "./agreed.ts";
+import { borrows } from "./borrows.ts";
 import { configuration } from "./configuration.ts";
 import { exported } from "./exported.ts";
 import { http } from "./http.ts";
@@ -37,6 +38,7 @@ export const SERVICES = [
   mounts,
   policyFiles,
   quota,
+  borrows,
   proc,
   configuration,
   mesh,
