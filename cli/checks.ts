@@ -1,7 +1,7 @@
 import { dirname } from "node:path";
 import { fileURLToPath } from "node:url";
 import { formatAddress } from "../9p/client_only.ts";
-import { reasonOf } from "../os/mod.ts";
+import { exists, reasonOf } from "../os/mod.ts";
 import { c } from "../os/libc/mod.ts";
 import { findLibrary, WasmEngine, WASMTIME_VERSION } from "../translators/engine/mod.ts";
 import { galleryFolder } from "../translators/gallery/mod.ts";
@@ -33,10 +33,21 @@ const PACKAGES = ["commander", "yaml", "zod"];
 const DISK_BYTES_LOW = 1024 ** 3;
 /** Each open host file, and each connection, takes one. */
 const FILES_LOW = 1024;
+const OTHER_HOME = "Choose another home with --home DIR";
 
-function ok(name: string, found: string): Check {
-  return { name, state: "ok", found };
-}
+const ok = (name: string, found: string): Check => ({ name, state: "ok", found });
+const warning = (name: string, found: string, advice: string): Check => ({
+  name,
+  state: "warn",
+  found,
+  advice,
+});
+const failure = (name: string, found: string, advice: string): Check => ({
+  name,
+  state: "fail",
+  found,
+  advice,
+});
 
 /** All checks, in the order in which one that fails explains the next. */
 export const CHECKS: readonly ((where: Where) => Check | Promise<Check>)[] = [
@@ -66,12 +77,7 @@ function deno(): Check {
   const [wantMajor, wantMinor] = DENO_TESTED.split(".").map(Number);
   if (major === wantMajor && minor >= wantMinor) return ok("deno", `${deno} on ${Deno.build.target}`);
   const advice = `Unset LUX9_DENO, and start Lux9 with its launcher, lux9, which installs ${DENO_TESTED}`;
-  return {
-    name: "deno",
-    state: "fail",
-    found: `${deno}, but ${DENO_TESTED} or a later 2.x is required`,
-    advice,
-  };
+  return failure("deno", `${deno}, but ${DENO_TESTED} or a later 2.x is required`, advice);
 }
 
 async function packages(): Promise<Check> {
@@ -80,7 +86,7 @@ async function packages(): Promise<Check> {
   for (const [i, load] of loads.entries()) await load().catch(() => missing.push(PACKAGES[i]));
   if (missing.length === 0) return ok("packages", PACKAGES.join(", "));
   const advice = `With a network: rm -r ${Deno.env.get("DENO_DIR") ?? "$DENO_DIR"} && lux9 version`;
-  return { name: "packages", state: "fail", found: `${missing.join(", ")} missing`, advice };
+  return failure("packages", `${missing.join(", ")} missing`, advice);
 }
 
 function libc(): Check {
@@ -88,7 +94,7 @@ function libc(): Check {
     return ok("libc", `libc.so.6 by FFI, process ${c.getpid()}`);
   } catch (thrown) {
     const advice = "Host folders cannot be served. Run on Linux with glibc, with deno run -A or --allow-ffi";
-    return { name: "libc", state: "fail", found: reasonOf(thrown), advice };
+    return failure("libc", reasonOf(thrown), advice);
   }
 }
 
@@ -97,7 +103,7 @@ function openFiles(): Check {
   const limit = line?.[1] === "unlimited" ? Infinity : Number(line?.[1] ?? 0);
   if (limit >= FILES_LOW) return ok("open files", `at most ${limit}`);
   const advice = `Raise the limit before lux9 up: ulimit -n 20000`;
-  return { name: "open files", state: "warn", found: `at most ${limit}`, advice };
+  return warning("open files", `at most ${limit}`, advice);
 }
 
 function home(where: Where): Check {
@@ -105,44 +111,24 @@ function home(where: Where): Check {
   try {
     path = homeOf(where.home);
   } catch (thrown) {
-    return { name: "home", state: "fail", found: reasonOf(thrown), advice: "Pass --home DIR" };
+    return failure("home", reasonOf(thrown), "Pass --home DIR");
   }
   try {
     const { isDirectory, mode, uid } = Deno.statSync(path);
     if (!isDirectory) {
-      return {
-        name: "home",
-        state: "fail",
-        found: `${path} is not a folder`,
-        advice: "Choose another home with --home DIR",
-      };
+      return failure("home", `${path} is not a folder`, OTHER_HOME);
     }
     if (uid !== null && uid !== Deno.uid() && Deno.uid() !== 0) {
-      return {
-        name: "home",
-        state: "fail",
-        found: `${path} belongs to user ${uid}`,
-        advice: "Choose another home with --home DIR",
-      };
+      return failure("home", `${path} belongs to user ${uid}`, OTHER_HOME);
     }
     if ((mode ?? 0) & 0o077) {
       const advice = `Other users have access to it: chmod 700 ${path}`;
-      return {
-        name: "home",
-        state: "warn",
-        found: `${path}, mode 0${((mode ?? 0) & 0o777).toString(8)}`,
-        advice,
-      };
+      return warning("home", `${path}, mode 0${((mode ?? 0) & 0o777).toString(8)}`, advice);
     }
     return ok("home", path);
   } catch (thrown) {
     if (!(thrown instanceof Deno.errors.NotFound)) {
-      return {
-        name: "home",
-        state: "fail",
-        found: reasonOf(thrown),
-        advice: "Choose another home with --home DIR",
-      };
+      return failure("home", reasonOf(thrown), OTHER_HOME);
     }
     return ok("home", `${path} does not exist yet: lux9 up makes it`);
   }
@@ -156,27 +142,13 @@ async function disk(where: Where): Promise<Check> {
   const free = bavail * bsize;
   const found = `${bytesText(free)} free in ${folder}`;
   if (free >= DISK_BYTES_LOW) return ok("disk", found);
-  return {
-    name: "disk",
-    state: "warn",
-    found,
-    advice: "Free disk space, or choose another home with --home DIR",
-  };
-}
-
-function exists(path: string): boolean {
-  try {
-    Deno.statSync(path);
-    return true;
-  } catch {
-    return false;
-  }
+  return warning("disk", found, "Free disk space, or choose another home with --home DIR");
 }
 
 function fuse(): Check {
   const name = "/dev/fuse";
   const advice = fuseMissing();
-  if (advice !== undefined) return { name, state: "warn", found: "lux9 mount cannot use it", advice };
+  if (advice !== undefined) return warning(name, "lux9 mount cannot use it", advice);
   const helper = findFusermount();
   return ok(name, helper ? `with ${helper}` : "as root");
 }
@@ -187,15 +159,10 @@ async function mounting(): Promise<Check> {
   if (fuseMissing() === undefined) return ok(name, `lux9 mount DIR uses fuse${has ? `; v9fs: ${why}` : ""}`);
   if (has) {
     if (Deno.uid() === 0) return ok(name, `v9fs: ${why}`);
-    return {
-      name,
-      state: "warn",
-      found: `v9fs: ${why}, but mounting needs root`,
-      advice: "lux9 mount shows the command to run",
-    };
+    return warning(name, `v9fs: ${why}, but mounting needs root`, "lux9 mount shows the command to run");
   }
   const advice = "Everything but mounting works; lux9 mount shows what to install";
-  return { name, state: "warn", found: `FUSE is not ready; ${why}`, advice };
+  return warning(name, `FUSE is not ready; ${why}`, advice);
 }
 
 /** Whether translators can run: an engine is started for that, and tests itself. */
@@ -209,7 +176,7 @@ async function wasmtime(): Promise<Check> {
     return ok(name, `${WASMTIME_VERSION}, ${findLibrary()}, passes its self-test`);
   } catch (thrown) {
     const advice = "Everything but computed files works without it";
-    return { name, state: "warn", found: reasonOf(thrown), advice };
+    return warning(name, reasonOf(thrown), advice);
   } finally {
     await Deno.remove(folder, { recursive: true });
   }
@@ -223,7 +190,7 @@ async function tools({ title, tools }: Language): Promise<Check> {
     const { found: isThere, detail } = await findTool(tool);
     if (!isThere) {
       const advice = `Only needed to build them: ${tool.install}`;
-      return { name, state: "warn", found: `${tool.name} is missing: ${visible(detail)}`, advice };
+      return warning(name, `${tool.name} is missing: ${visible(detail)}`, advice);
     }
     found.push(tool.answer === "folder" ? tool.name : `${tool.name} ${detail}`);
   }
@@ -242,13 +209,13 @@ async function node(where: Where): Promise<Check> {
     const away = home && readPlacements(home).find((one) => !isMounted(home, one));
     if (away) {
       const found = `${at} answers, but ${visible(away.folder)} does not show the volume ${away.name}`;
-      return { name, state: "warn", found, advice: adviceFor(away) };
+      return warning(name, found, adviceFor(away));
     }
     return ok(name, `${at} answers in ${ms} ms (${tree.client.dialect}, msize ${tree.client.msize})`);
   } catch (thrown) {
     if (!(thrown instanceof Exit)) {
-      return { name, state: "fail", found: reasonOf(thrown), advice: "See lux9 why /" };
+      return failure(name, reasonOf(thrown), "See lux9 why /");
     }
-    return { name, state: "warn", found: thrown.message, advice: "Start one with lux9 up" };
+    return warning(name, thrown.message, "Start one with lux9 up");
   }
 }

@@ -1,3 +1,5 @@
+import { reasonOf } from "../os/mod.ts";
+
 /** The exit codes, and their text in `lux9 help`. */
 export const EXITS = {
   done: { code: 0, meaning: "done" },
@@ -19,4 +21,13 @@ export class Exit extends Error {
 
 export function exitsText(): string {
   return `Exit codes: ${Object.values(EXITS).map(({ code, meaning }) => `${code} ${meaning}`).join("; ")}.`;
+}
+
+/** Runs a check of the user's arguments: its failure means that the command line is wrong. */
+export function asUsage<T>(check: () => T): T {
+  try {
+    return check();
+  } catch (thrown) {
+    throw new Exit("usage", reasonOf(thrown));
+  }
 }

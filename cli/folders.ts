@@ -1,5 +1,5 @@
 import { userFolder } from "../node/users/mod.ts";
-import { joinPath, resolvePath } from "../os/mod.ts";
+import { joinPath, resolvePath, statIfThere } from "../os/mod.ts";
 
 /**
  * Where a user's programs keep their data: `$XDG_DATA_HOME`, else `~/.local/share`. Undefined where neither the
@@ -13,13 +13,7 @@ export function dataFolder(): string | undefined {
 /** Where temporary files go: `$TMPDIR` where that is a folder, else `/tmp`. Absolute, since people are shown paths in it. */
 export function temporaryFolder(): string {
   const wanted = Deno.env.get("TMPDIR");
-  if (!wanted) return "/tmp";
-  try {
-    const path = resolvePath(wanted);
-    return Deno.statSync(path).isDirectory ? path : "/tmp";
-  } catch {
-    return "/tmp";
-  }
+  return wanted && statIfThere(wanted)?.isDirectory ? resolvePath(wanted) : "/tmp";
 }
 
 /** "If an implementation encounters a relative path in any of these variables it should consider the path invalid and ignore it." (XDG Base Directory Specification) */

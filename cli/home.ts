@@ -8,6 +8,9 @@ const PARTS = ["volumes", "lux9.yaml", "lock", "run", "key", "data"];
 /** Marks the folder of a volume, whose name may be one of `PARTS`. */
 const VOLUME_FILE = "index.sqlite";
 
+/** The end of the help of `--home`. */
+export const USUAL_HOME = "(default: $XDG_DATA_HOME/lux9, else ~/.local/share/lux9)";
+
 /** The node's home: `--home DIR`, else `$XDG_DATA_HOME/lux9`, else `~/.local/share/lux9`. */
 export function homeOf(option: string | undefined): string {
   if (option) return resolvePath(withUserFolder(option));

@@ -5,6 +5,7 @@ import { EXITS, exitsText } from "./exit.ts";
 import { HelpfulCommand } from "./terminal/help.ts";
 import { progress } from "./terminal/mod.ts";
 import { VERSION } from "./version.ts";
+import { subcommand } from "./command_line/subcommands.ts";
 
 /** Parses the command line with commander, runs the command, and returns the exit code. Throws the command's errors. */
 export async function runProgram(typed: readonly string[]): Promise<number> {
@@ -41,7 +42,7 @@ export async function buildProgram(whole: (row: CommandRow) => boolean): Promise
       `\nlux9 help COMMAND shows a command's options and examples.\n${exitsText()}`,
     );
   for (const row of COMMANDS) {
-    const command = program.command(row.name).summary(row.summary).description(sentence(row.summary));
+    const command = subcommand(program, row.name, row.summary);
     command.helpGroup(`${row.group}:`);
     if (!whole(row)) continue;
     const { define } = await row.load();
@@ -55,8 +56,4 @@ export async function buildProgram(whole: (row: CommandRow) => boolean): Promise
 function nameOf(command: Command): string {
   const { parent } = command;
   return parent?.parent ? `${nameOf(parent)} ${command.name()}` : command.name();
-}
-
-function sentence(summary: string): string {
-  return summary[0].toUpperCase() + summary.slice(1);
 }

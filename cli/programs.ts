@@ -1,4 +1,5 @@
 import { join } from "node:path";
+import { statIfThere } from "../os/mod.ts";
 import { temporaryFolder } from "./folders.ts";
 
 /** Where shells look for programs if nothing else is said. */
@@ -15,12 +16,8 @@ export function findProgram(name: string): string | undefined {
 }
 
 export function isProgram(path: string): boolean {
-  try {
-    const info = Deno.statSync(path);
-    return info.isFile && ((info.mode ?? 0) & 0o111) !== 0;
-  } catch {
-    return false;
-  }
+  const info = statIfThere(path);
+  return info !== undefined && info.isFile && (info.mode! & 0o111) !== 0;
 }
 
 export interface Outcome {

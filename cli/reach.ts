@@ -10,8 +10,8 @@ import {
 } from "../9p/client_only.ts";
 import type { Address } from "../9p/mod.ts";
 import { reasonOf } from "../os/mod.ts";
-import { Exit } from "./exit.ts";
-import { homeOf } from "./home.ts";
+import { asUsage, Exit } from "./exit.ts";
+import { homeOf, USUAL_HOME } from "./home.ts";
 import { socketOf } from "../node/home/folder.ts";
 import { machinePrincipals, processClaim, withUserFolder } from "../node/users/mod.ts";
 
@@ -22,6 +22,9 @@ export interface Where {
   readonly aname?: string;
 }
 
+/** The options of a command whose only flag of its own is `--json`. */
+export type WhereAndJson = Where & { readonly json?: boolean };
+
 /** How long a node may take to answer the first time, ms. */
 const ANSWER_MS_MAX = 10_000;
 
@@ -29,17 +32,15 @@ const ANSWER_MS_MAX = 10_000;
 export function withWhere(command: Command, flag = "-a, --addr <address>"): Command {
   return command
     .option(flag, "the 9P server, as tcp!host!port, unix!/path or host:port (default: this user's node)")
-    .option("--home <dir>", "the home of the node (default: $XDG_DATA_HOME/lux9, else ~/.local/share/lux9)")
+    .option("--home <dir>", `the home of the node ${USUAL_HOME}`)
     .option("--aname <tree>", "the name of the server's tree");
 }
 
 /** The address that the options name: the one given, else the node's own socket. */
 export function addressOf({ addr, home }: Where): Address {
-  try {
-    return parseAddress(addr === undefined ? `unix!${socketOf(homeOf(home))}` : withUserFolder(addr));
-  } catch (thrown) {
-    throw new Exit("usage", reasonOf(thrown));
-  }
+  return asUsage(() =>
+    parseAddress(addr === undefined ? `unix!${socketOf(homeOf(home))}` : withUserFolder(addr))
+  );
 }
 
 /**

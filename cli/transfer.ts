@@ -6,6 +6,7 @@ import { adviseIfFull } from "./full_disk.ts";
 import { print, visible, warn } from "./output.ts";
 import { progress } from "./terminal/mod.ts";
 import { bytesText } from "./text/file_size.ts";
+import { interruptible } from "./interrupt.ts";
 
 /** The path of the standard input as a source. */
 export const INPUT_PATH = "/-";
@@ -31,6 +32,14 @@ export function withCopyFlags(command: Command): Command {
   return command
     .option("-n, --no-clobber", "leave existing files as they are")
     .option("-v, --verbose", "name each file when it is done");
+}
+
+/** Adds those, and the flags that cp, get and put share. */
+export function withTransferFlags(command: Command): Command {
+  return withCopyFlags(command)
+    .option("-r, --recursive", "copy a directory with everything in it")
+    .option("-p, --preserve", "keep permissions, times, owner and attributes")
+    .option("--archive", "-r -p, and keep hard links, as cp -a");
 }
 
 /** The line of `-v`. */
@@ -82,12 +91,9 @@ export async function shown(
   copy: (common: CopyOptions) => Promise<void>,
   stopped = "Stopped: everything copied so far is kept",
 ): Promise<void> {
-  const aborter = new AbortController();
-  const stop = () => aborter.abort();
-  Deno.addSignalListener("SIGINT", stop);
-  try {
+  await interruptible(() => stopped, async (signal) => {
     await copy({
-      signal: aborter.signal,
+      signal,
       onProgress: ({ files, bytes }, path) =>
         progress.tell(`${files} files, ${bytesText(bytes)}, ${visible(path)}`),
       onError(path, thrown) {
@@ -96,12 +102,7 @@ export async function shown(
       },
       onLost: (path, what, reason) => warn(`${visible(path)}: copied without ${what}: ${reason}`),
     });
-  } catch (thrown) {
-    if (aborter.signal.aborted) throw new Exit("interrupted", stopped);
-    throw thrown;
-  } finally {
-    Deno.removeSignalListener("SIGINT", stop);
-  }
+  });
 }
 
 /** The destination of a copy: `target/name` if the target is an existing directory, else the target. */

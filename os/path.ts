@@ -17,3 +17,8 @@ export function joinPath(...parts: string[]): string {
 export function resolvePath(path: string): string {
   return path.startsWith("/") ? joinPath(path) : joinPath(Deno.cwd(), path);
 }
+
+/** Whether a path is that folder or below it. Neither is normalized here. */
+export function isWithin(path: string, folder: string): boolean {
+  return path === folder || path.startsWith(folder.endsWith("/") ? folder : `${folder}/`);
+}

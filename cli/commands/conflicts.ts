@@ -1,9 +1,10 @@
 import type { Command } from "commander";
+import { addSubcommands, type SubcommandRow } from "../command_line/subcommands.ts";
 import { defineList } from "./conflicts/list.ts";
 import { defineResolve } from "./conflicts/resolve.ts";
 import { defineShow } from "./conflicts/show.ts";
 
-const COMMANDS: readonly (readonly [string, string, (command: Command) => void])[] = [
+const COMMANDS: readonly SubcommandRow[] = [
   ["ls", "list conflict files", defineList],
   ["show", "compare a conflict file with the version that won", defineShow],
   ["resolve", "resolve a conflict on all copies", defineResolve],
@@ -22,8 +23,5 @@ Examples:
   lux9 conflicts show /data/plan.ods.conflict-Qm4-1c2d3e4f
   lux9 conflicts resolve --keep /data/plan.ods.conflict-Qm4-1c2d3e4f`,
   );
-  for (const [name, summary, define] of COMMANDS) {
-    const description = summary[0].toUpperCase() + summary.slice(1);
-    define(command.command(name).summary(summary).description(description));
-  }
+  addSubcommands(command, COMMANDS);
 }

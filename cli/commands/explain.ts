@@ -3,15 +3,11 @@ import { Exit } from "../exit.ts";
 import { escapeLines } from "../../lib/escape.ts";
 import { type Explanation, explanationOf } from "../text/explanation.ts";
 import { locate } from "../mount/mounted_paths.ts";
-import { print, printJson, table, visible } from "../output.ts";
-import { reach, type Where, withWhere } from "../reach.ts";
+import { print, printJson, printTable, table, visible } from "../output.ts";
+import { reach, type WhereAndJson, withWhere } from "../reach.ts";
 import { durationText } from "../trace/latencies.ts";
 import { bytesText } from "../text/file_size.ts";
 import { cleanPath } from "../tree_paths.ts";
-
-interface Options extends Where {
-  json?: boolean;
-}
 
 const FROM: Readonly<Record<Explanation["stages"][number]["from"], string>> = {
   cache: "from the cache",
@@ -40,7 +36,7 @@ Examples:
     .action(explain);
 }
 
-async function explain(given: string, { json, ...options }: Options): Promise<void> {
+async function explain(given: string, { json, ...options }: WhereAndJson): Promise<void> {
   const { paths: [path], where } = await locate([given], options);
   await using tree = await reach(where);
   const clean = cleanPath(path);
@@ -68,7 +64,7 @@ function show(path: string, { inputs, stages, size, hash, failure }: Explanation
   const rows = inputs.map((
     { path, hash, size, version },
   ) => [`  ${visible(path)}`, bytesText(size), `version ${version}`, `sha256 ${shortHash(hash)}`]);
-  for (const line of table(rows, [1])) print(line);
+  printTable(rows, [1]);
   print("");
   print(stages.length === 1 ? "1 module" : `${stages.length} modules, in this order`);
   table(stages.map(stageRow), [2, 3, 4, 5]).forEach((line, i) => {

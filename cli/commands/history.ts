@@ -2,14 +2,10 @@ import type { Command } from "commander";
 import { momentText } from "../text/field_text.ts";
 import { locate } from "../mount/mounted_paths.ts";
 import { onPath } from "../on_path.ts";
-import { print, printJson, table, visible, warn } from "../output.ts";
-import { reach, type Where, withWhere } from "../reach.ts";
+import { printJson, printTable, visible, warn } from "../output.ts";
+import { reach, type WhereAndJson, withWhere } from "../reach.ts";
 import { bytesText } from "../text/file_size.ts";
 import { versionsOf } from "../../faces/client/history/mod.ts";
-
-interface Options extends Where {
-  json?: boolean;
-}
 
 export function define(command: Command): void {
   withWhere(command)
@@ -29,7 +25,7 @@ Where the volume has other copies, each line ends with the node that wrote the v
     .action(history);
 }
 
-async function history(given: string, { json, ...options }: Options): Promise<void> {
+async function history(given: string, { json, ...options }: WhereAndJson): Promise<void> {
   const { paths: [path], where } = await locate([given], options);
   await using tree = await reach(where);
   const { versions, more } = await onPath(path, () => versionsOf(tree, path));
@@ -43,6 +39,6 @@ async function history(given: string, { json, ...options }: Options): Promise<vo
     bytesText(size),
     ...node === undefined ? [] : [`on ${visible(node)}`],
   ]);
-  for (const line of table(rows, [0, 3])) print(line);
+  printTable(rows, [0, 3]);
   if (more) warn(`There are more versions, older than these ${versions.length}`);
 }

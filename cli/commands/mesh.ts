@@ -1,4 +1,5 @@
 import type { Command } from "commander";
+import { addSubcommands, type SubcommandRow } from "../command_line/subcommands.ts";
 import { defineAllow, defineDeny } from "./mesh/allow.ts";
 import { defineDag } from "./mesh/dag.ts";
 import { defineInit } from "./mesh/init.ts";
@@ -12,7 +13,7 @@ import { defineRole } from "./mesh/role.ts";
 import { defineStatus } from "./mesh/status.ts";
 import { defineVoters } from "./mesh/voters.ts";
 
-const COMMANDS: readonly (readonly [string, string, (command: Command) => void])[] = [
+const COMMANDS: readonly SubcommandRow[] = [
   ["init", "found a mesh with this node", defineInit],
   ["status", "show the mesh, its nodes and its volumes", defineStatus],
   ["peers", "list the other nodes and how they are reached", definePeers],
@@ -42,8 +43,5 @@ Examples:
   lux9 share notes               then: lux9 subscribe notes
   lux9 mesh status`,
   );
-  for (const [name, summary, define] of COMMANDS) {
-    const description = summary[0].toUpperCase() + summary.slice(1);
-    define(command.command(name).summary(summary).description(description));
-  }
+  addSubcommands(command, COMMANDS);
 }

@@ -5,8 +5,8 @@ import { NineError, reasonOf } from "../../os/mod.ts";
 import { millisecondsOf } from "../../translators/manifest/mod.ts";
 import { parsePipeline, withCommaHint } from "../../translators/pipeline/mod.ts";
 import { checkOutputOf } from "../copy/standard_streams.ts";
-import { Exit } from "../exit.ts";
-import { homeOf } from "../home.ts";
+import { asUsage, Exit } from "../exit.ts";
+import { homeOf, USUAL_HOME } from "../home.ts";
 import { note, SIGPIPE_EXIT, visible } from "../output.ts";
 import { localEngine } from "../modules/engine.ts";
 import { runFolder } from "../modules/run_folder.ts";
@@ -36,7 +36,7 @@ export function define(command: Command): void {
     .argument("[file]", "the input of the first module (default: the standard input)")
     .option(
       "--home <dir>",
-      "the home whose modules are used (default: $XDG_DATA_HOME/lux9, else ~/.local/share/lux9)",
+      `the home whose modules are used ${USUAL_HOME}`,
     )
     .option("--time <amount>", "the time limit of each module, as 10s (default: none)")
     .addHelpText(
@@ -106,14 +106,6 @@ async function stepsOf(pipeline: string, home: string): Promise<Step[]> {
     ),
   );
   return asUsage(() => stages.map((stage, i) => stepOf(stage, modules[i])));
-}
-
-function asUsage<T>(read: () => T): T {
-  try {
-    return read();
-  } catch (thrown) {
-    throw new Exit("usage", reasonOf(thrown));
-  }
 }
 
 function timeOf(text: string | undefined): number {

@@ -1,11 +1,12 @@
 import type { Command } from "commander";
+import { addSubcommands, type SubcommandRow } from "../command_line/subcommands.ts";
 import { defineCreate } from "./snapshot/create.ts";
 import { defineDiff } from "./snapshot/diff.ts";
 import { defineList } from "./snapshot/list.ts";
 import { defineRemove } from "./snapshot/remove.ts";
 import { defineRestore } from "./snapshot/restore.ts";
 
-const COMMANDS: readonly (readonly [string, string, (command: Command) => void])[] = [
+const COMMANDS: readonly SubcommandRow[] = [
   ["create", "make a snapshot of a volume", defineCreate],
   ["ls", "list the snapshots of a volume", defineList],
   ["rm", "remove snapshots", defineRemove],
@@ -26,8 +27,5 @@ Examples:
   lux9 snapshot diff data before-the-move
   lux9 snapshot restore data before-the-move docs/plan.md`,
   );
-  for (const [name, summary, define] of COMMANDS) {
-    const description = summary[0].toUpperCase() + summary.slice(1);
-    define(command.command(name).summary(summary).description(description));
-  }
+  addSubcommands(command, COMMANDS);
 }

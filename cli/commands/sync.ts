@@ -5,7 +5,7 @@ import { Exit } from "../exit.ts";
 import { type Where, withWhere } from "../reach.ts";
 import { type Carried, carry } from "../sync/carry.ts";
 import { conflictsOf } from "../../faces/client/conflicts/mod.ts";
-import { bothEnds } from "../sync/both_ends.ts";
+import { withEnds } from "../sync/with_ends.ts";
 import { checkVolumeArgument } from "../sync/written_name.ts";
 import { type Pair, pairsOf } from "../sync/pairs.ts";
 import { isSameHome, otherSide, ownSide, type Side } from "../sync/side.ts";
@@ -13,6 +13,8 @@ import { FetchRelays } from "../sync/fetch_relays.ts";
 import { absentText, endingText, movedText, NOTHING, NOTHING_TO_SEND, progressText } from "../sync/words.ts";
 import type { ContentsChoice } from "../../state/worker/mod.ts";
 import { progress } from "../terminal/mod.ts";
+import { interruptible } from "../interrupt.ts";
+import { setTimeout as sleep } from "node:timers/promises";
 
 interface Options extends Where {
   volume: string[];
@@ -78,29 +80,24 @@ async function sync(other: string, options: Options): Promise<void> {
   if (isSameHome(options, other)) {
     throw new Exit("usage", `${other} is the home itself: name another home or node to exchange with`);
   }
-  const aborter = new AbortController();
-  const stop = () => aborter.abort(new Exit("interrupted", "Stopped: everything exchanged so far is kept"));
-  Deno.addSignalListener("SIGINT", stop);
-  try {
+  await interruptible(() => "Stopped: everything exchanged so far is kept", async (signal) => {
     let begun = false;
     const onDone = () => begun = true;
     for (let said = "";;) {
       try {
-        return await bringTogether(other, options, aborter.signal, onDone);
+        return await bringTogether(other, options, signal, onDone);
       } catch (thrown) {
         // After ^C, report the interruption instead of the error that it caused.
-        aborter.signal.throwIfAborted();
+        signal.throwIfAborted();
         if (!options.watch || !begun) throw thrown;
         // The node may have restarted, or the machine slept.
         const reason = reasonOf(thrown);
         if (reason !== said) warn(`${visible(reason)}: retrying until ^C`);
         said = reason;
       }
-      await pause(aborter.signal, AGAIN_MS);
+      await sleep(AGAIN_MS, undefined, { signal });
     }
-  } finally {
-    Deno.removeSignalListener("SIGINT", stop);
-  }
+  });
 }
 
 /**
@@ -131,7 +128,7 @@ async function bringTogether(
     onDone();
     if (!options.watch) break;
     progress.end();
-    await pause(signal, WATCH_MS);
+    await sleep(WATCH_MS, undefined, { signal });
   }
   if (failed) throw new Exit("failed", "");
 }
@@ -287,25 +284,17 @@ async function exchanged(
   wishes: Parameters<typeof carry>[2],
   signal: AbortSignal,
 ): Promise<Carried> {
-  const [own, other] = await bothEnds(mine.end(here), theirs.end(there));
-  try {
-    return await carry(own, other, wishes, signal, (told) => {
-      if ("progress" in told) progress.tell(`${visible(here)}: ${progressText(told.progress)}`);
-    });
-  } finally {
-    await own.close();
-    await other.close();
-  }
+  return await withEnds(
+    mine.end(here),
+    theirs.end(there),
+    (own, other) =>
+      carry(own, other, wishes, signal, (told) => {
+        if ("progress" in told) progress.tell(`${visible(here)}: ${progressText(told.progress)}`);
+      }),
+  );
 }
 
 /** A side's name for its peer, cut to the longest allowed length. */
 function nameOf({ name }: Side): string {
   return name.slice(-NAME_LENGTH_MAX);
-}
-
-function pause(signal: AbortSignal, ms: number): Promise<void> {
-  return new Promise((done, stopped) => {
-    const timer = setTimeout(done, ms);
-    signal.addEventListener("abort", () => (clearTimeout(timer), stopped(signal.reason)), { once: true });
-  });
 }

@@ -1,6 +1,6 @@
 import type { Command } from "commander";
 import { type Address, formatAddress, parseAddress, reasonOf } from "../../9p/mod.ts";
-import { Exit } from "../exit.ts";
+import { asUsage, Exit } from "../exit.ts";
 import { escapeJson } from "../../lib/escape.ts";
 import { temporaryFolder } from "../folders.ts";
 import { print, table, visible } from "../output.ts";
@@ -76,11 +76,7 @@ async function trace(address: string | undefined, options: Options): Promise<voi
 }
 
 function parsed(text: string): Address {
-  try {
-    return parseAddress(withUserFolder(text));
-  } catch (thrown) {
-    throw new Exit("usage", reasonOf(thrown));
-  }
+  return asUsage(() => parseAddress(withUserFolder(text)));
 }
 
 function listen(address: Address): Deno.Listener {

@@ -1,4 +1,5 @@
 import type { Command } from "commander";
+import { addSubcommands, type SubcommandRow } from "../command_line/subcommands.ts";
 import { defineAllow } from "./translator/allow.ts";
 import { defineBuild } from "./translator/build.ts";
 import { defineInspect } from "./translator/inspect.ts";
@@ -11,7 +12,7 @@ import { defineSchema } from "./translator/schema.ts";
 import { defineTest } from "./translator/test.ts";
 
 /** In the order in which a translator's author needs them. */
-const COMMANDS: readonly (readonly [string, string, (command: Command) => void])[] = [
+const COMMANDS: readonly SubcommandRow[] = [
   ["new", "make a folder with the source of a new translator", defineNew],
   ["build", "build the module of a folder", defineBuild],
   ["test", "run a module's golden cases", defineTest],
@@ -37,8 +38,5 @@ Examples:
   lux9 translator install && lux9 cat /x/shout/data/notes.md
   lux9 help translator install`,
   );
-  for (const [name, summary, define] of COMMANDS) {
-    const description = summary[0].toUpperCase() + summary.slice(1);
-    define(command.command(name).summary(summary).description(description));
-  }
+  addSubcommands(command, COMMANDS);
 }

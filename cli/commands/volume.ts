@@ -1,4 +1,5 @@
 import type { Command } from "commander";
+import { addSubcommands, type SubcommandRow } from "../command_line/subcommands.ts";
 import { defineClone } from "./volume/clone.ts";
 import { defineCreate } from "./volume/create.ts";
 import { defineExport } from "./volume/export.ts";
@@ -12,7 +13,7 @@ import { defineRemove } from "./volume/remove.ts";
 import { defineRetention } from "./volume/retention.ts";
 import { defineVerify } from "./volume/verify.ts";
 
-const COMMANDS: readonly (readonly [string, string, (command: Command) => void])[] = [
+const COMMANDS: readonly SubcommandRow[] = [
   ["create", "make a volume and mount it at /vol/NAME", defineCreate],
   ["ls", "list the volumes of the node", defineList],
   ["info", "show the state of a volume", defineInfo],
@@ -40,8 +41,5 @@ Examples:
   lux9 volume info data
   lux9 volume export notes | zstd > notes.tar.zst`,
   );
-  for (const [name, summary, define] of COMMANDS) {
-    const description = summary[0].toUpperCase() + summary.slice(1);
-    define(command.command(name).summary(summary).description(description));
-  }
+  addSubcommands(command, COMMANDS);
 }

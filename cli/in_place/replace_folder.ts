@@ -9,10 +9,10 @@ import { Exit } from "../exit.ts";
 import { meshStatusOf } from "../mesh/order_mesh.ts";
 import { fuseMissing } from "../mount/fuse_missing.ts";
 import { hiddenBy, neededWith } from "../mount/mount_point.ts";
-import { isWithin } from "../mount/mounts.ts";
 import { print, visible, warn } from "../output.ts";
 import { transfer } from "../transfer.ts";
 import { removeTree } from "../tree_paths.ts";
+import { isWithin } from "../../os/mod.ts";
 import { changedPaths, residentsOf, stampsOf, writersIn } from "./activity.ts";
 import { adviceFor, mountPlacement, openMountPoint, pathOfVolume } from "./mounting.ts";
 import {

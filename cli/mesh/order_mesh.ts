@@ -20,19 +20,10 @@ export async function readMesh(tree: Tree, path: string): Promise<string> {
   try {
     return new TextDecoder().decode(await tree.readFile(`/mesh/${path}`));
   } catch (thrown) {
-    if (errnoOf(thrown) === Errno.ENOENT && !await isThere(tree, "/mesh")) {
+    if (errnoOf(thrown) === Errno.ENOENT && !await tree.stat("/mesh").catch(() => undefined)) {
       throw new Exit("failed", IN_NO_MESH);
     }
     const reason = await reasonOnPath(tree, `/mesh/${path}`, thrown);
     throw reason === undefined ? thrown : new NineError(errnoOf(thrown), reason);
-  }
-}
-
-async function isThere(tree: Tree, path: string): Promise<boolean> {
-  try {
-    await tree.stat(path);
-    return true;
-  } catch {
-    return false;
   }
 }

@@ -1,7 +1,7 @@
 import { GALLERY, galleryFolder, type GalleryName } from "../../translators/gallery/mod.ts";
 import { join } from "node:path";
 import { modulesFolder } from "../../node/home/mod.ts";
-import { NineError } from "../../os/mod.ts";
+import { NineError, statIfThere } from "../../os/mod.ts";
 import { type ModuleFiles, readModuleFiles, WASM } from "./module_files.ts";
 
 /**
@@ -11,7 +11,7 @@ import { type ModuleFiles, readModuleFiles, WASM } from "./module_files.ts";
 export async function findLocal(name: string, home: string): Promise<ModuleFiles> {
   if (name.includes("/")) return await readModuleFiles(name);
   const installed = join(modulesFolder(home), name);
-  if (isFile(join(installed, WASM))) return await readModuleFiles(installed);
+  if (statIfThere(join(installed, WASM))?.isFile) return await readModuleFiles(installed);
   if (isGalleryName(name)) return await readModuleFiles(galleryFolder(name));
   throw new NineError(
     "ENOENT",
@@ -24,12 +24,4 @@ export async function findLocal(name: string, home: string): Promise<ModuleFiles
 
 export function isGalleryName(name: string): name is GalleryName {
   return (GALLERY as readonly string[]).includes(name);
-}
-
-function isFile(path: string): boolean {
-  try {
-    return Deno.statSync(path).isFile;
-  } catch {
-    return false;
-  }
 }

@@ -3,7 +3,8 @@ import { fileURLToPath } from "node:url";
 import { userFolder } from "../../node/users/mod.ts";
 import { dataFolder } from "../folders.ts";
 import { homeOf, isHome } from "../home.ts";
-import { isWithin, mountedAt, realFolder } from "./mounts.ts";
+import { isWithin } from "../../os/mod.ts";
+import { mountedAt, realFolder } from "./mounts.ts";
 
 /** A path that a mount must not hide, and its description. */
 export interface Needed {

@@ -1,8 +1,7 @@
 import { namesOf } from "../../9p/client_only.ts";
-import { exists, joinPath, resolvePath } from "../../os/mod.ts";
+import { exists, isWithin, joinPath, resolvePath, statIfThere } from "../../os/mod.ts";
 import { type Mounted, readMounts } from "../../servers/host/mounts/mount_table.ts";
 import { Exit } from "../exit.ts";
-import { isWithin } from "./mounts.ts";
 import { reach, type Where } from "../reach.ts";
 
 /** Paths in a node's tree, and the node. */
@@ -48,7 +47,7 @@ async function inMount(
 ): Promise<{ path: string; mount: Mounted } | undefined> {
   const names = resolvePath(given).split("/");
   const rest: string[] = [];
-  while (names.length > 1 && !isFolder(joinPath("/", ...names))) rest.unshift(names.pop()!);
+  while (names.length > 1 && !statIfThere(joinPath("/", ...names))?.isDirectory) rest.unshift(names.pop()!);
   const real = Deno.realPathSync(joinPath("/", ...names));
   const mount = mounts.findLast(({ path }) => isWithin(real, path));
   if (!mount || !isOfNode(mount)) return undefined;
@@ -57,14 +56,6 @@ async function inMount(
   );
   const inTree = treePathOf(real);
   return inTree === undefined ? undefined : { path: joinPath(inTree, ...rest), mount };
-}
-
-function isFolder(path: string): boolean {
-  try {
-    return Deno.statSync(path).isDirectory;
-  } catch {
-    return false;
-  }
 }
 
 /** A path that can be read both ways is one of the tree, as it is without a mount: `data/notes`, or `/mnt/x` with a bind at `/mnt`. */

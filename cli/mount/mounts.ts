@@ -38,8 +38,3 @@ export async function waitForMount(folder: string, wanted: boolean, ms: number):
   }
   return true;
 }
-
-/** Whether a path is that folder or in it. */
-export function isWithin(path: string, folder: string): boolean {
-  return path === folder || path.startsWith(folder.endsWith("/") ? folder : `${folder}/`);
-}

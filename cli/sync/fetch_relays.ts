@@ -1,5 +1,5 @@
 import { FRAME } from "../../state/volume/mod.ts";
-import { bothEnds } from "./both_ends.ts";
+import { withEnds } from "./with_ends.ts";
 import { type End, wordOf } from "../../faces/client/conflicts/mod.ts";
 import type { Pair } from "./pairs.ts";
 import type { Side } from "./side.ts";
@@ -11,7 +11,6 @@ export async function relayFetches(
   theirs: Side,
   signal: AbortSignal,
 ): Promise<void> {
-  const [own, other] = await bothEnds(mine.end(here), theirs.end(there));
   const over = new AbortController();
   const either = AbortSignal.any([signal, over.signal]);
   const pump = async (from: End, to: End) => {
@@ -26,13 +25,12 @@ export async function relayFetches(
       over.abort();
     }
   };
-  try {
-    // Errors are ignored: the next round of `sync --watch` opens the relay again.
-    await Promise.allSettled([pump(own, other), pump(other, own)]);
-  } finally {
-    await own.close();
-    await other.close();
-  }
+  // Errors are ignored: the next round of `sync --watch` opens the relay again.
+  await withEnds(
+    mine.end(here),
+    theirs.end(there),
+    (own, other) => Promise.allSettled([pump(own, other), pump(other, own)]),
+  );
 }
 
 /** The open fetch relays, one for each volume. */

@@ -1,4 +1,5 @@
 import { NineError } from "../../os/mod.ts";
+import { concatenate } from "../../lib/concatenate.ts";
 
 export type PaxRecords = Map<string, Uint8Array>;
 
@@ -18,13 +19,7 @@ export function encodePax(records: PaxRecords): Uint8Array<ArrayBuffer> {
     if (String(length).length > String(rest).length) length = rest + String(length).length;
     parts.push(utf8.encode(String(length)), head, value, utf8.encode("\n"));
   }
-  const bytes = new Uint8Array(parts.reduce((sum, { length }) => sum + length, 0));
-  let at = 0;
-  for (const part of parts) {
-    bytes.set(part, at);
-    at += part.length;
-  }
-  return bytes;
+  return concatenate(parts);
 }
 
 /** The records in `bytes`, as views of it. EINVAL for what is none. */

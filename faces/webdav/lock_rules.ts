@@ -1,3 +1,5 @@
+import { isWithin } from "../../os/mod.ts";
+
 /** Decides which write locks block which changes: RFC 4918, sections 6 and 7. Pure. */
 
 export interface Lock {
@@ -22,10 +24,6 @@ export type Change = "modify" | "replace" | "bind";
 const TIMEOUT_SECONDS_DEFAULT = 600;
 /** Explorer and Office ask for this much. A client that dies blocks others no longer. */
 const TIMEOUT_SECONDS_MAX = 3600;
-
-export function isWithin(path: string, folder: string): boolean {
-  return folder === "/" || path === folder || path.startsWith(`${folder}/`);
-}
 
 export function parentOf(path: string): string {
   return path.slice(0, path.lastIndexOf("/")) || "/";

@@ -2,19 +2,11 @@
 import { O } from "../../9p/mod.ts";
 import { type Caller, conditionOf, HttpError, withoutBase } from "../http/mod.ts";
 import { checkCondition, type Condition, unless } from "../files/mod.ts";
+import { isWithin } from "../../os/mod.ts";
 import { locked } from "./answers.ts";
 import { lockHolder } from "./file_lock.ts";
 import { listHolds, submittedTokens } from "./if_header.ts";
-import {
-  blockingLock,
-  type Change,
-  covers,
-  isWithin,
-  type Lock,
-  parentOf,
-  protects,
-  shownPath,
-} from "./lock_rules.ts";
+import { blockingLock, type Change, covers, type Lock, parentOf, protects, shownPath } from "./lock_rules.ts";
 import type { DavRequest } from "./request.ts";
 import { type Resource, resourceAt } from "./resource.ts";
 

@@ -1,5 +1,5 @@
 import { resolve } from "node:path";
-import { NineError } from "../../os/mod.ts";
+import { NineError, statIfThere } from "../../os/mod.ts";
 import { withUserFolder } from "../users/mod.ts";
 import { type Config, type ConfigKeys, refusal } from "./config.ts";
 import { Configuration, endOfTrial, startingConfig } from "./configuration.ts";
@@ -62,20 +62,12 @@ function missingFolders(home: string, before: Config, next: Config): string[] {
   return next.mounts.flatMap((mount, i) => {
     if (!("host" in mount)) return [];
     const folder = resolve(home, withUserFolder(mount.host));
-    if (isFolder(folder)) return [];
+    if (statIfThere(folder)?.isDirectory) return [];
     const missing = new NineError("ENOENT", `the mount at ${mount.at}: there is no folder ${folder}`);
     const refused = refusal(next, ["mounts", i], missing);
     if (!before.mounts.some((old) => "host" in old && old.host === mount.host)) throw refused;
     return [`${refused.message}, so the node does not start: make the folder, or remove the mount`];
   });
-}
-
-function isFolder(path: string): boolean {
-  try {
-    return Deno.statSync(path).isDirectory;
-  } catch {
-    return false;
-  }
 }
 
 /** The items of a list, or the fields of a map, as JSON. */

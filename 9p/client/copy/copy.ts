@@ -1,5 +1,5 @@
 import { isSameFile } from "../../identity.ts";
-import { Errno, errnoOf, NineError, reasonOf } from "../../../os/mod.ts";
+import { Errno, errnoOf, isWithin, NineError, reasonOf } from "../../../os/mod.ts";
 import { type Qid, S } from "../../qid.ts";
 import type { Change } from "../../server/file_server.ts";
 import { splitPath } from "../path.ts";
@@ -517,8 +517,4 @@ const shown = (path: string): string => JSON.stringify(path);
 
 function isDirectory({ mode }: CopyAttr): boolean {
   return (mode & S.IFMT) === S.IFDIR;
-}
-
-function isWithin(path: string, dir: string): boolean {
-  return path === dir || path.startsWith(dir.endsWith("/") ? dir : `${dir}/`);
 }

@@ -1,5 +1,5 @@
 import type { Command } from "commander";
-import { print, printJson, table, visible } from "../../output.ts";
+import { print, printJson, printTable, visible } from "../../output.ts";
 import { reach, type Where, withWhere } from "../../reach.ts";
 import { bytesText } from "../../text/file_size.ts";
 import { conflictsIn } from "../../../faces/client/conflicts/mod.ts";
@@ -29,5 +29,5 @@ async function list({ volume, json, ...where }: Options): Promise<void> {
     bytesText(size),
     ...node === undefined ? [] : [`on ${visible(node)}`],
   ]);
-  for (const line of table(rows, [3])) print(line);
+  printTable(rows, [3]);
 }

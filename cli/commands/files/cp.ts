@@ -5,19 +5,16 @@ import { sourcePath } from "../../copy/source_path.ts";
 import { printNotes } from "../../copy/translator_notes.ts";
 import { onPath } from "../../on_path.ts";
 import { reach, type Where, withWhere } from "../../reach.ts";
-import { into, transfer, type TransferOptions, withCopyFlags } from "../../transfer.ts";
+import { into, transfer, type TransferOptions, withTransferFlags } from "../../transfer.ts";
 import { baseName, cleanPath, isDirectory } from "../../tree_paths.ts";
 
 export function define(command: Command): void {
-  withCopyFlags(withWhere(command))
+  withTransferFlags(withWhere(command))
     .usage("[options] <source...> <target>")
     .argument(
       "<path...>",
       "files or directories of the tree, then the path of the copy; an existing directory receives them under their own names",
     )
-    .option("-r, --recursive", "copy a directory with everything in it")
-    .option("-p, --preserve", "keep permissions, times, owner and attributes")
-    .option("--archive", "-r -p, and keep hard links, as cp -a")
     .addHelpText(
       "after",
       `

@@ -2,14 +2,10 @@ import type { Command } from "commander";
 import { usageOf, volumesOf } from "../../../faces/client/control/mod.ts";
 import type { Usage, UsageReport } from "../../../state/volume/mod.ts";
 import { locate } from "../../mount/mounted_paths.ts";
-import { note, plural, print, printJson, table, visible } from "../../output.ts";
-import { reach, type Where, withWhere } from "../../reach.ts";
+import { note, plural, printJson, printTable, visible } from "../../output.ts";
+import { reach, type WhereAndJson, withWhere } from "../../reach.ts";
 import { bytesText } from "../../text/file_size.ts";
 import { inVolume } from "../../volume_path.ts";
-
-interface Options extends Where {
-  json?: boolean;
-}
 
 type Shown = UsageReport & { readonly path: string; readonly volume: string };
 
@@ -31,7 +27,7 @@ Examples:
     .action(du);
 }
 
-async function du(given: string[], { json, ...options }: Options): Promise<void> {
+async function du(given: string[], { json, ...options }: WhereAndJson): Promise<void> {
   const { paths, where } = await locate(given, options);
   await using tree = await reach(where);
   const volumes = await volumesOf(tree);
@@ -44,7 +40,7 @@ async function du(given: string[], { json, ...options }: Options): Promise<void>
   }
   if (json) return printJson(shown);
   const rows = [["current", "history", "snapshots", "path"], ...shown.flatMap(rowsOf)];
-  for (const line of table(rows, [0, 1, 2])) print(line);
+  printTable(rows, [0, 1, 2]);
   for (const { volume, forCopies = 0 } of shown) {
     if (forCopies > 0) {
       note(`${volume} also keeps ${bytesText(forCopies)} to merge the changes of other copies`);

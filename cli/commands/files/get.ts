@@ -7,20 +7,17 @@ import { sourcePath } from "../../copy/source_path.ts";
 import { printNotes } from "../../copy/translator_notes.ts";
 import { onPath } from "../../on_path.ts";
 import { reach, type Where, withWhere } from "../../reach.ts";
-import { into, transfer, type TransferOptions, withCopyFlags } from "../../transfer.ts";
+import { into, transfer, type TransferOptions, withTransferFlags } from "../../transfer.ts";
 import { baseName } from "../../tree_paths.ts";
 import { printFile } from "./cat.ts";
 
 export function define(command: Command): void {
-  withCopyFlags(withWhere(command))
+  withTransferFlags(withWhere(command))
     .usage("[options] <path...> [target]")
     .argument(
       "<path...>",
       "files or directories of the tree, then the target: a file, a folder that exists, or `-` for the standard output (default for one path: this folder)",
     )
-    .option("-r, --recursive", "copy a directory with everything in it")
-    .option("-p, --preserve", "keep permissions, times, owner and attributes")
-    .option("--archive", "-r -p, and keep hard links, as cp -a")
     .addHelpText(
       "after",
       `

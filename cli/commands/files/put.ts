@@ -11,19 +11,16 @@ import { onPath } from "../../on_path.ts";
 import { nodeRemarks } from "../../policy/node_remarks.ts";
 import { reach, type Where, withWhere } from "../../reach.ts";
 import { progress } from "../../terminal/mod.ts";
-import { INPUT_PATH, into, transfer, type TransferOptions, withCopyFlags } from "../../transfer.ts";
+import { INPUT_PATH, into, transfer, type TransferOptions, withTransferFlags } from "../../transfer.ts";
 import { cleanPath, isDirectory } from "../../tree_paths.ts";
 
 export function define(command: Command): void {
-  withCopyFlags(withWhere(command))
+  withTransferFlags(withWhere(command))
     .usage("[options] <file...> <target>")
     .argument(
       "<path...>",
       "files or folders of this machine (`-` is the standard input), then the target in the tree; an existing directory receives them under their own names",
     )
-    .option("-r, --recursive", "copy a folder with everything in it")
-    .option("-p, --preserve", "keep permissions, times, owner and attributes")
-    .option("--archive", "-r -p, and keep hard links, as cp -a")
     .option("--final", "in /agreed: wait until the change is final")
     .option("--if-version <n>", "in /agreed: only if the file has this version, 0 for no file", parseVersion)
     .option("--fence <lock:fence>", "in /agreed: only if this fence still holds the lock", parseFence)

@@ -4,7 +4,7 @@ import type { RemoteAttr } from "../../../9p/mod.ts";
 import { sourcePath } from "../../copy/source_path.ts";
 import { describe, modeText, typeName } from "../../text/file_text.ts";
 import { locate } from "../../mount/mounted_paths.ts";
-import { print, printJson, table, visible } from "../../output.ts";
+import { printJson, printTable, visible } from "../../output.ts";
 import { onPath } from "../../on_path.ts";
 import { reach, type Where, withWhere } from "../../reach.ts";
 
@@ -52,5 +52,5 @@ function show(attr: RemoteAttr, described: Record<string, unknown>): void {
     mode: `${modeText(attr.mode)} (${described.mode})`,
     qid: `path ${path} version ${version} type 0x${type.toString(16).padStart(2, "0")}`,
   }).map(([key, value]) => [key, visible(String(value))]);
-  for (const line of table(rows)) print(line);
+  printTable(rows);
 }

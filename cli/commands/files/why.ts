@@ -6,12 +6,8 @@ import { escapeText } from "../../../lib/escape.ts";
 import { explanationOf } from "../../text/explanation.ts";
 import { locate } from "../../mount/mounted_paths.ts";
 import { print, printJson, visible } from "../../output.ts";
-import { reach, type Where, withWhere } from "../../reach.ts";
+import { reach, type WhereAndJson, withWhere } from "../../reach.ts";
 import { cleanPath } from "../../tree_paths.ts";
-
-interface Options extends Where {
-  json?: boolean;
-}
 
 export function define(command: Command): void {
   withWhere(command)
@@ -33,7 +29,7 @@ Examples:
     .action(why);
 }
 
-async function why(given: string, { json, ...options }: Options): Promise<void> {
+async function why(given: string, { json, ...options }: WhereAndJson): Promise<void> {
   const { paths: [path], where } = await locate([given], options);
   await using tree = await reach(where);
   const clean = cleanPath(path);

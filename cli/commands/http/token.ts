@@ -13,6 +13,7 @@ import { loadUsers } from "../../../node/users/mod.ts";
 import { homeOf } from "../../home.ts";
 import { secondsOf } from "../../mesh/duration.ts";
 import { note, print, printJson, printLines, table, visible } from "../../output.ts";
+import { subcommand } from "../../command_line/subcommands.ts";
 
 interface Options {
   readonly home?: string;
@@ -43,7 +44,7 @@ Examples:
   lux9 token revoke 3f9c01b2d4e6`,
   );
   const add = (name: string, summary: string, example: string) =>
-    command.command(name).summary(summary).description(summary[0].toUpperCase() + summary.slice(1))
+    subcommand(command, name, summary)
       .option("--home <dir>", "the node's home")
       .addHelpText("after", `\nExamples:\n  lux9 token ${name} ${example}`);
   add(

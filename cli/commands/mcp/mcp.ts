@@ -8,6 +8,7 @@ import { addScope } from "../http/token.ts";
 import { note, plural, print, printJson, printJsonLine, printLines, table, visible } from "../../output.ts";
 import { progress } from "../../terminal/mod.ts";
 import { VERSION } from "../../version.ts";
+import { subcommand } from "../../command_line/subcommands.ts";
 import { Connection } from "./connection.ts";
 
 interface Options {
@@ -30,8 +31,7 @@ Examples:
   lux9 mcp undo 3f9c01b2d4e6`,
   );
   const add = (name: string, summary: string, example: string) =>
-    command.command(name, { isDefault: name === "serve" })
-      .summary(summary).description(summary[0].toUpperCase() + summary.slice(1))
+    subcommand(command, name, summary, { isDefault: name === "serve" })
       .option("--home <dir>", "the node's home")
       .addHelpText("after", `\nExamples:\n  lux9 mcp ${name} ${example}`);
   add("serve", "serve one session on standard input and output (the default)", "--scope /data:read")

@@ -2,11 +2,7 @@ import type { Command } from "commander";
 import { readMesh } from "../../mesh/order_mesh.ts";
 import { withMesh } from "../../mesh/with_mesh.ts";
 import { print, printBytes, visible } from "../../output.ts";
-import { type Where, withWhere } from "../../reach.ts";
-
-interface Options extends Where {
-  json?: boolean;
-}
+import { type WhereAndJson, withWhere } from "../../reach.ts";
 
 interface NetCheck {
   readonly reachable: readonly string[];
@@ -30,7 +26,7 @@ Examples:
     .action(netcheck);
 }
 
-async function netcheck({ json, ...where }: Options): Promise<void> {
+async function netcheck({ json, ...where }: WhereAndJson): Promise<void> {
   await withMesh(where, async (tree) => {
     const text = await readMesh(tree, "netcheck.json");
     if (json) return printBytes(new TextEncoder().encode(text));

@@ -3,12 +3,8 @@ import type { MemberStatus } from "../../../node/mod.ts";
 import { momentText } from "../../text/field_text.ts";
 import { readMesh } from "../../mesh/order_mesh.ts";
 import { withMesh } from "../../mesh/with_mesh.ts";
-import { print, printJson, table, visible } from "../../output.ts";
-import { type Where, withWhere } from "../../reach.ts";
-
-interface Options extends Where {
-  json?: boolean;
-}
+import { print, printJson, printTable, visible } from "../../output.ts";
+import { type WhereAndJson, withWhere } from "../../reach.ts";
 
 export function definePeers(command: Command): void {
   withWhere(command)
@@ -17,13 +13,13 @@ export function definePeers(command: Command): void {
     .action(peers);
 }
 
-async function peers({ json, ...where }: Options): Promise<void> {
+async function peers({ json, ...where }: WhereAndJson): Promise<void> {
   await withMesh(where, async (tree) => {
     const members: MemberStatus[] = JSON.parse(await readMesh(tree, "members.json"));
     const others = members.filter(({ way }) => way !== "self");
     if (json) return printJson(others);
     if (others.length === 0) return print("This node is alone in its mesh: lux9 invite lets another one in");
-    for (const line of table(others.map(peerRow))) print(line);
+    printTable(others.map(peerRow));
   });
 }
 

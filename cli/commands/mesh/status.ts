@@ -4,12 +4,8 @@ import { meshStatusOf } from "../../mesh/order_mesh.ts";
 import { volumeRow } from "../../mesh/volume_row.ts";
 import { withMesh } from "../../mesh/with_mesh.ts";
 import { print, printJson, table, visible } from "../../output.ts";
-import { type Where, withWhere } from "../../reach.ts";
+import { type WhereAndJson, withWhere } from "../../reach.ts";
 import { peerRow } from "./peers.ts";
-
-interface Options extends Where {
-  json?: boolean;
-}
 
 export function defineStatus(command: Command): void {
   withWhere(command)
@@ -18,7 +14,7 @@ export function defineStatus(command: Command): void {
     .action(status);
 }
 
-async function status({ json, ...where }: Options): Promise<void> {
+async function status({ json, ...where }: WhereAndJson): Promise<void> {
   await withMesh(where, async (tree) => {
     const found = await meshStatusOf(tree);
     if (json) return printJson(found);

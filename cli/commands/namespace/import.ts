@@ -1,8 +1,8 @@
 import { resolve } from "node:path";
 import type { Command } from "commander";
-import { formatAddress, parseAddress, reasonOf } from "../../../9p/mod.ts";
+import { formatAddress, parseAddress } from "../../../9p/mod.ts";
 import { control, orderFlags, type OrderOptions } from "../../control.ts";
-import { Exit } from "../../exit.ts";
+import { asUsage } from "../../exit.ts";
 import { withUserFolder } from "../../../node/users/mod.ts";
 import { type Where, withWhere } from "../../reach.ts";
 
@@ -38,10 +38,6 @@ async function importTree(address: string, place: string, options: Options): Pro
 
 /** Paths are made absolute: the node has another working directory. */
 function dialString(text: string): string {
-  try {
-    const address = parseAddress(withUserFolder(text));
-    return formatAddress(address.net === "unix" ? { net: "unix", path: resolve(address.path) } : address);
-  } catch (thrown) {
-    throw new Exit("usage", reasonOf(thrown));
-  }
+  const address = asUsage(() => parseAddress(withUserFolder(text)));
+  return formatAddress(address.net === "unix" ? { net: "unix", path: resolve(address.path) } : address);
 }

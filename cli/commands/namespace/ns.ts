@@ -1,10 +1,6 @@
 import type { Command } from "commander";
 import { print, printBytes, visible } from "../../output.ts";
-import { reach, type Where, withWhere } from "../../reach.ts";
-
-interface Options extends Where {
-  json?: boolean;
-}
+import { reach, type WhereAndJson, withWhere } from "../../reach.ts";
 
 export function define(command: Command): void {
   withWhere(command)
@@ -13,7 +9,7 @@ export function define(command: Command): void {
     .action(ns);
 }
 
-async function ns({ json, ...where }: Options): Promise<void> {
+async function ns({ json, ...where }: WhereAndJson): Promise<void> {
   await using tree = await reach(where);
   if (json) return printBytes(await tree.readFile("/ns.json"));
   const text = new TextDecoder().decode(await tree.readFile("/ns"));

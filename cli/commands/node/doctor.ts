@@ -2,7 +2,7 @@ import type { Command } from "commander";
 import { type Check, CHECKS } from "../../checks.ts";
 import { Exit } from "../../exit.ts";
 import { print, printJson } from "../../output.ts";
-import { type Where, withWhere } from "../../reach.ts";
+import { type WhereAndJson, withWhere } from "../../reach.ts";
 import { styled } from "../../terminal/mod.ts";
 
 const COLOURS = { ok: "green", warn: "yellow", fail: "red" } as const;
@@ -17,7 +17,7 @@ export function define(command: Command): void {
     .action(doctor);
 }
 
-async function doctor({ json, ...where }: Where & { json?: boolean }): Promise<void> {
+async function doctor({ json, ...where }: WhereAndJson): Promise<void> {
   const checks: Check[] = [];
   for (const check of CHECKS) {
     const done = await check(where);

@@ -4,9 +4,10 @@ import { holderOf, isHeldBy, socketOf, takeHome } from "../../../node/home/mod.t
 import { Errno, errnoOf } from "../../../os/mod.ts";
 import { commandNamed } from "../../command_line/arguments.ts";
 import { Exit } from "../../exit.ts";
-import { homeOf } from "../../home.ts";
+import { homeOf, USUAL_HOME } from "../../home.ts";
 import { note, print } from "../../output.ts";
 import { reach } from "../../reach.ts";
+import { setTimeout as sleep } from "node:timers/promises";
 
 const POLL_MS = 20;
 /** After this long, the command says which process it waits for. */
@@ -14,7 +15,7 @@ const SILENT_MS = 30_000;
 
 export function define(command: Command): void {
   command
-    .option("--home <dir>", "the node's home (default: $XDG_DATA_HOME/lux9, else ~/.local/share/lux9)")
+    .option("--home <dir>", `the node's home ${USUAL_HOME}`)
     .addHelpText(
       "after",
       "\nIt returns when all data is on disk and the process has ended. If no node runs, it says so and succeeds.\n\n" +
@@ -34,7 +35,7 @@ async function down(options: { home?: string }): Promise<void> {
     if (pid === undefined || commandOf(pid) !== "up") break;
     // A node that does not answer is starting, is stopping, or has lost its socket.
     if (handlesSigterm(pid)) return await stop(home, pid);
-    await pause();
+    await sleep(POLL_MS);
   }
   print(`No node runs in ${home}`);
 }
@@ -50,7 +51,7 @@ function mayHaveLock(home: string): boolean {
 
 async function stop(home: string, pid: number): Promise<void> {
   // The socket opens a moment before the node handles signals.
-  while (isAlive(pid) && !handlesSigterm(pid)) await pause();
+  while (isAlive(pid) && !handlesSigterm(pid)) await sleep(POLL_MS);
   try {
     // A node that was suspended by ^Z would never handle SIGTERM.
     Deno.kill(pid, "SIGCONT");
@@ -65,7 +66,7 @@ async function stop(home: string, pid: number): Promise<void> {
       ),
     SILENT_MS,
   );
-  while (isAlive(pid)) await pause();
+  while (isAlive(pid)) await sleep(POLL_MS);
   clearTimeout(timer);
   if (existsSync(socketOf(home)) && holderOf(home) === undefined) {
     throw new Exit(
@@ -106,8 +107,4 @@ function procFile(pid: number, name: string): string {
   } catch {
     return "";
   }
-}
-
-function pause(): Promise<void> {
-  return new Promise((wake) => setTimeout(wake, POLL_MS));
 }

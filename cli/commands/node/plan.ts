@@ -2,7 +2,7 @@ import type { Command } from "commander";
 import { printAnswer } from "../../configuration/print_answer.ts";
 import { request } from "../../configuration/request.ts";
 import { plural } from "../../output.ts";
-import { type Where, withWhere } from "../../reach.ts";
+import { type WhereAndJson, withWhere } from "../../reach.ts";
 
 export function define(command: Command): void {
   withWhere(command)
@@ -21,7 +21,7 @@ Examples:
     .action(plan);
 }
 
-async function plan(file: string | undefined, { json, ...where }: Where & { json?: boolean }): Promise<void> {
+async function plan(file: string | undefined, { json, ...where }: WhereAndJson): Promise<void> {
   const answer = await request(where, ["plan"], file);
   const { changes: { length }, isRunning } = answer;
   printAnswer(answer, json, [

@@ -1,7 +1,7 @@
 import type { Command } from "commander";
 import type { ProcStatus } from "../../../node/mod.ts";
-import { print, printBytes, table, visible } from "../../output.ts";
-import { reach, type Where, withWhere } from "../../reach.ts";
+import { printBytes, printTable, visible } from "../../output.ts";
+import { reach, type WhereAndJson, withWhere } from "../../reach.ts";
 import { momentText } from "../../text/field_text.ts";
 import { bytesText } from "../../text/file_size.ts";
 import { Errno, errnoOf, NineError } from "../../../os/mod.ts";
@@ -22,7 +22,7 @@ MEMORY is the resident size of the node's process, and the JavaScript heap of a 
     .action(ps);
 }
 
-async function ps({ json, ...where }: Where & { json?: boolean }): Promise<void> {
+async function ps({ json, ...where }: WhereAndJson): Promise<void> {
   await using tree = await reach(where);
   const bytes = await tree.readFile("/proc.json").catch((thrown) => {
     if (errnoOf(thrown) !== Errno.ENOENT) throw thrown;
@@ -37,9 +37,5 @@ async function ps({ json, ...where }: Where & { json?: boolean }): Promise<void>
       visible(String(cell))
     );
   });
-  for (
-    const line of table([["NAME", "KIND", "STATE", "MEMORY", "RESTARTS", "LAST REASON"], ...rows], [3, 4])
-  ) {
-    print(line);
-  }
+  printTable([["NAME", "KIND", "STATE", "MEMORY", "RESTARTS", "LAST REASON"], ...rows], [3, 4]);
 }

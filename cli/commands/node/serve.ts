@@ -4,7 +4,7 @@ import { withUserFolder } from "../../../node/users/mod.ts";
 import { printAnswer, summaryOf } from "../../configuration/print_answer.ts";
 import { request } from "../../configuration/request.ts";
 import { Exit } from "../../exit.ts";
-import { type Where, withWhere } from "../../reach.ts";
+import { type WhereAndJson, withWhere } from "../../reach.ts";
 
 export function define(command: Command): void {
   withWhere(command)
@@ -27,7 +27,7 @@ Examples:
 async function serve(
   folder: string,
   path: string,
-  { json, ...where }: Where & { json?: boolean },
+  { json, ...where }: WhereAndJson,
 ): Promise<void> {
   if (folder === "" || !path.startsWith("/")) {
     throw new Exit(

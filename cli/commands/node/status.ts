@@ -1,12 +1,8 @@
 import type { Command } from "commander";
 import { formatAddress } from "../../../9p/client_only.ts";
 import { fieldText } from "../../text/field_text.ts";
-import { print, printBytes, table } from "../../output.ts";
-import { addressOf, reach, type Where, withWhere } from "../../reach.ts";
-
-interface Options extends Where {
-  json?: boolean;
-}
+import { printBytes, printTable } from "../../output.ts";
+import { addressOf, reach, type WhereAndJson, withWhere } from "../../reach.ts";
 
 export function define(command: Command): void {
   withWhere(command)
@@ -15,7 +11,7 @@ export function define(command: Command): void {
     .action(status);
 }
 
-async function status({ json, ...where }: Options): Promise<void> {
+async function status({ json, ...where }: WhereAndJson): Promise<void> {
   await using tree = await reach(where);
   const bytes = await tree.readFile("/status.json");
   if (json) return printBytes(bytes);
@@ -24,5 +20,5 @@ async function status({ json, ...where }: Options): Promise<void> {
     reached: `${formatAddress(addressOf(where))} (${client.dialect}, msize ${client.msize})`,
     ...JSON.parse(new TextDecoder().decode(bytes)) as Record<string, unknown>,
   }).map(([key, value]) => [key, fieldText(key, value)]);
-  for (const line of table(rows)) print(line);
+  printTable(rows);
 }

@@ -1,8 +1,9 @@
 import type { Command } from "commander";
+import { USUAL_HOME } from "../../home.ts";
 
 export function define(command: Command): void {
   command
-    .option("--home <dir>", "the node's home (default: $XDG_DATA_HOME/lux9, else ~/.local/share/lux9)")
+    .option("--home <dir>", `the node's home ${USUAL_HOME}`)
     .option(
       "--listen <address>",
       "another address to listen on, as 'tcp!127.0.0.1!5640,users=none'; can be given several times",

@@ -2,11 +2,12 @@ import type { Command } from "commander";
 import type { Difference, Explanation, Report } from "../../../node/mod.ts";
 import { escapeText } from "../../../lib/escape.ts";
 import { Exit } from "../../exit.ts";
-import { plural, print, printJson, table } from "../../output.ts";
+import { plural, print, printJson, printTable } from "../../output.ts";
 import { type Where, withWhere } from "../../reach.ts";
 import { locate } from "../../mount/mounted_paths.ts";
 import { cleanPath } from "../../tree_paths.ts";
 import { ask, type DraftOptions, draftsOf } from "../../policy/ask.ts";
+import { subcommand } from "../../command_line/subcommands.ts";
 
 interface Options extends Where, DraftOptions {
   json?: boolean;
@@ -30,7 +31,7 @@ Examples:
   lux9 policy explain guest read /data/private/plan`,
   );
   const add = (name: string, summary: string, examples: readonly string[]) =>
-    withWhere(command.command(name).summary(summary).description(summary[0].toUpperCase() + summary.slice(1)))
+    withWhere(subcommand(command, name, summary))
       .option("--json", "as JSON")
       .addHelpText(
         "after",
@@ -75,7 +76,7 @@ async function diff(files: string[], options: Options): Promise<void> {
   const rows = found.map(({ who, path, actions, before, after }) =>
     [who, path, `${before} -> ${after}`, actions.join(", ")].map(escapeText)
   );
-  for (const line of table(rows)) print(line);
+  printTable(rows);
 }
 
 async function test(files: string[], options: Options): Promise<void> {

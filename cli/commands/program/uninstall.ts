@@ -6,12 +6,13 @@ import { isInMesh, volumesIn } from "../../../node/home/mod.ts";
 import { userFolder } from "../../../node/users/mod.ts";
 import { Exit } from "../../exit.ts";
 import { absolute } from "../../folders.ts";
-import { homeOf, isHome } from "../../home.ts";
+import { homeOf, isHome, USUAL_HOME } from "../../home.ts";
 import { isCommitted, readPlacements, restoreCommand } from "../../in_place/mod.ts";
-import { isWithin, realFolder } from "../../mount/mounts.ts";
+import { realFolder } from "../../mount/mounts.ts";
 import { print, shellWord, table, visible } from "../../output.ts";
 import { findProgram, run } from "../../programs.ts";
 import { reach } from "../../reach.ts";
+import { isWithin } from "../../../os/mod.ts";
 
 /** A path and its description. */
 type Item = readonly [path: string, what: string];
@@ -31,7 +32,7 @@ const BY_HAND: readonly Item[] = [
 
 export function define(command: Command): void {
   command
-    .option("--home <dir>", "the node's home (default: $XDG_DATA_HOME/lux9, else ~/.local/share/lux9)")
+    .option("--home <dir>", `the node's home ${USUAL_HOME}`)
     .option("--yes", "remove it; without this, the command only prints what it would do")
     .addHelpText(
       "after",

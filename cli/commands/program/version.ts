@@ -1,7 +1,7 @@
 import type { Command } from "commander";
 import { DIALECTS } from "../../../9p/mod.ts";
 import { findLibrary, WASMTIME_VERSION } from "../../../translators/engine/mod.ts";
-import { print, printJson, table } from "../../output.ts";
+import { printJson, printTable } from "../../output.ts";
 import { VERSION } from "../../version.ts";
 
 export function define(command: Command): void {
@@ -21,7 +21,7 @@ function version({ json }: { json?: boolean }): void {
     dialects: DIALECTS,
   };
   if (json) return printJson(versions);
-  for (const line of table(Object.entries(versions).map(([key, value]) => [key, String(value)]))) print(line);
+  printTable(Object.entries(versions).map(([key, value]) => [key, String(value)]));
 }
 
 /** The version of wasmtime. Only translators need it. */

@@ -21,6 +21,8 @@ import { progress } from "../../terminal/mod.ts";
 import { bytesText } from "../../text/file_size.ts";
 import { volumesOf } from "../../../faces/client/control/mod.ts";
 import { keepLocal, localOption } from "../../local_globs.ts";
+import { interruptible } from "../../interrupt.ts";
+import { setTimeout as sleep } from "node:timers/promises";
 
 interface Options extends Where {
   at?: string;
@@ -193,20 +195,15 @@ async function watch<T>(
   volume: string,
   look: (here: NonNullable<VolumeStatus["here"]>) => T | undefined,
 ): Promise<T> {
-  const stop = new AbortController();
-  const interrupted = () =>
-    stop.abort(new Exit("interrupted", "The node goes on copying: see lux9 mesh status"));
-  Deno.addSignalListener("SIGINT", interrupted);
-  using stack = new DisposableStack();
-  stack.defer(() => Deno.removeSignalListener("SIGINT", interrupted));
-  for (;;) {
-    const { here } = (await meshStatusOf(tree)).volumes.find(({ name }) => name === volume) ?? {};
-    if (here === undefined || here.state === "alone") {
-      throw new Exit("failed", `The volume ${volume} is not shared with this node any more`);
+  return await interruptible(() => "The node goes on copying: see lux9 mesh status", async (signal) => {
+    for (;;) {
+      const { here } = (await meshStatusOf(tree)).volumes.find(({ name }) => name === volume) ?? {};
+      if (here === undefined || here.state === "alone") {
+        throw new Exit("failed", `The volume ${volume} is not shared with this node any more`);
+      }
+      const found = look(here);
+      if (found !== undefined) return found;
+      await sleep(LOOK_MS, undefined, { signal });
     }
-    const found = look(here);
-    if (found !== undefined) return found;
-    await new Promise((done) => setTimeout(done, LOOK_MS));
-    stop.signal.throwIfAborted();
-  }
+  });
 }

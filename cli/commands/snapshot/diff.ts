@@ -2,14 +2,10 @@ import type { Command } from "commander";
 import type { Difference } from "../../../state/store/mod.ts";
 import { Errno, errnoOf } from "../../../os/mod.ts";
 import { print, printJson, visible } from "../../output.ts";
-import { reach, type Where, withWhere } from "../../reach.ts";
+import { reach, type WhereAndJson, withWhere } from "../../reach.ts";
 import { volumeOf } from "../../../faces/client/control/mod.ts";
 import { Exit } from "../../exit.ts";
 import { findMoment, TIMES_HELP } from "./moment.ts";
-
-interface Options extends Where {
-  json?: boolean;
-}
 
 const TEXT_BYTES_MAX = 1024 ** 3;
 
@@ -37,7 +33,7 @@ Examples:
     .action(diff);
 }
 
-async function diff(volume: string, a: string, b: string | undefined, options: Options): Promise<void> {
+async function diff(volume: string, a: string, b: string | undefined, options: WhereAndJson): Promise<void> {
   const { json, ...where } = options;
   await using tree = await reach(where);
   const { snapshots } = await volumeOf(tree, volume);

@@ -1,12 +1,8 @@
 import type { Command } from "commander";
 import { momentText } from "../../text/field_text.ts";
-import { print, printJson, table, visible } from "../../output.ts";
-import { reach, type Where, withWhere } from "../../reach.ts";
+import { print, printJson, printTable, visible } from "../../output.ts";
+import { reach, type WhereAndJson, withWhere } from "../../reach.ts";
 import { volumeOf } from "../../../faces/client/control/mod.ts";
-
-interface Options extends Where {
-  json?: boolean;
-}
 
 export function defineList(command: Command): void {
   withWhere(command)
@@ -19,16 +15,12 @@ export function defineList(command: Command): void {
     .action(list);
 }
 
-async function list(volume: string, { json, ...where }: Options): Promise<void> {
+async function list(volume: string, { json, ...where }: WhereAndJson): Promise<void> {
   await using tree = await reach(where);
   const { snapshots } = await volumeOf(tree, volume);
   if (json) return printJson(snapshots);
   if (snapshots.length === 0) {
     return print(`${volume} has no snapshots: lux9 snapshot create ${volume} NAME makes one`);
   }
-  for (
-    const line of table(snapshots.map(({ name, time, by }) => [visible(name), momentText(time), visible(by)]))
-  ) {
-    print(line);
-  }
+  printTable(snapshots.map(({ name, time, by }) => [visible(name), momentText(time), visible(by)]));
 }

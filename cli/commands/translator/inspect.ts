@@ -9,14 +9,10 @@ import { isGalleryName } from "../../modules/local_modules.ts";
 import { type ModuleFiles, readModuleFiles, WASM } from "../../modules/module_files.ts";
 import { requestText } from "../../modules/requests.ts";
 import { type WasmShape, wasmShape } from "../../modules/wasm_shape.ts";
-import { print, printJson, table, visible } from "../../output.ts";
-import { reach, type Where, withWhere } from "../../reach.ts";
+import { printJson, printTable, visible } from "../../output.ts";
+import { reach, type Where, type WhereAndJson, withWhere } from "../../reach.ts";
 import { durationText } from "../../trace/latencies.ts";
 import { bytesText } from "../../text/file_size.ts";
-
-interface Options extends Where {
-  json?: boolean;
-}
 
 /** The report on a module. Grants and health are known only for an installed one. */
 interface Inspected extends Omit<Status, "grants"> {
@@ -57,12 +53,12 @@ Examples:
     .action(inspect);
 }
 
-async function inspect(what: string, { json, ...where }: Options): Promise<void> {
+async function inspect(what: string, { json, ...where }: WhereAndJson): Promise<void> {
   const found = NAME.test(what)
     ? await inspectInstalled(what, where)
     : await inspectFiles(what, "not installed");
   if (json) return printJson(found);
-  for (const line of table(rowsOf(found))) print(line);
+  printTable(rowsOf(found));
 }
 
 async function inspectInstalled(name: string, where: Where): Promise<Inspected> {

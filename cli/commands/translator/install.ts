@@ -1,7 +1,7 @@
 import type { Command } from "commander";
 import type { Tree } from "../../../9p/mod.ts";
 import { GALLERY, galleryFolder } from "../../../translators/gallery/mod.ts";
-import { Exit } from "../../exit.ts";
+import { asUsage, Exit } from "../../exit.ts";
 import { checkName, statusOf } from "../../../faces/client/modules/mod.ts";
 import { checkForInstall, install } from "../../modules/installed.ts";
 import { isGalleryName } from "../../modules/local_modules.ts";
@@ -70,13 +70,5 @@ async function tell(tree: Tree, name: string, files: ModuleFiles): Promise<void>
   print(`${name} ${visible(version)}: ${bytesText(files.bytes.byteLength)}, sha256 ${hash}`);
   if (requests.length > grants.length) {
     print(`  It requests permissions beyond its input: lux9 translator allow ${name} shows them`);
-  }
-}
-
-function asUsage(check: () => void): void {
-  try {
-    check();
-  } catch (thrown) {
-    throw new Exit("usage", (thrown as Error).message);
   }
 }

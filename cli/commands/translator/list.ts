@@ -4,7 +4,7 @@ import { GALLERY, galleryFolder } from "../../../translators/gallery/mod.ts";
 import { modulesOf, type Origin, type Status, statusOf } from "../../../faces/client/modules/mod.ts";
 import { mapConcurrently } from "../../../lib/slots.ts";
 import { readModuleFiles } from "../../modules/module_files.ts";
-import { print, printJson, table, visible } from "../../output.ts";
+import { print, printJson, printTable, visible } from "../../output.ts";
 import { reach, type Where, withWhere } from "../../reach.ts";
 import { bytesText } from "../../text/file_size.ts";
 
@@ -38,7 +38,7 @@ async function list({ gallery, json, ...where }: Options): Promise<void> {
   const lines = rows.map((
     { name, version, origin, state, size, description },
   ) => [name, visible(version), bytesText(size), origin, visible(state), visible(description)]);
-  for (const line of table(lines, [2])) print(line);
+  printTable(lines, [2]);
 }
 
 async function used(where: Where): Promise<Row[]> {

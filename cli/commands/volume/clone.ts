@@ -2,11 +2,11 @@ import { type Command, Option } from "commander";
 import { existsSync } from "node:fs";
 import { Exit } from "../../exit.ts";
 import { Errno, errnoOf, NineError, reasonOf } from "../../../os/mod.ts";
-import { homeOf } from "../../home.ts";
+import { homeOf, USUAL_HOME } from "../../home.ts";
 import { keyFileOf, prepareHome, volumeFolder } from "../../../node/home/mod.ts";
 import { plural, print, printJson, shellWord, visible } from "../../output.ts";
 import type { ContentsChoice } from "../../../state/worker/mod.ts";
-import { bothEnds } from "../../sync/both_ends.ts";
+import { withEnds } from "../../sync/with_ends.ts";
 import { carry } from "../../sync/carry.ts";
 import { isSameHome, otherSide, ownSide, type Side } from "../../sync/side.ts";
 import { serveOnNode } from "../../sync/serve.ts";
@@ -14,6 +14,7 @@ import { lackingText } from "../../sync/words.ts";
 import { checkVolumeArgument } from "../../sync/written_name.ts";
 import { progress } from "../../terminal/mod.ts";
 import { bytesText } from "../../text/file_size.ts";
+import { interruptible } from "../../interrupt.ts";
 
 interface Options {
   home?: string;
@@ -29,7 +30,7 @@ export function defineClone(command: Command): void {
     .option("--as <name>", "the name of the new copy")
     .option(
       "--home <dir>",
-      "the home to store it in (default: $XDG_DATA_HOME/lux9, else ~/.local/share/lux9)",
+      `the home to store it in ${USUAL_HOME}`,
     )
     .addOption(
       new Option(
@@ -65,20 +66,17 @@ async function clone(
     throw new Exit("failed", `${home} already has a volume ${as}: choose another name with --as`);
   }
   const { receiveClone } = await import("../../../state/worker/mod.ts");
-  const aborter = new AbortController();
   const on = option === undefined ? "" : ` --home ${shellWord(option)}`;
   let isMade = false;
-  const stop = () => aborter.abort(new Exit("interrupted", isMade ? MADE : `Stopped: ${restText(as, on)}`));
-  Deno.addSignalListener("SIGINT", stop);
-  try {
-    await using theirs = await otherSide(other, aborter.signal);
+  await interruptible(() => isMade ? MADE : `Stopped: ${restText(as, on)}`, async (signal) => {
+    await using theirs = await otherSide(other, signal);
     const end = await theirs.end(name);
     prepareHome(home);
     Deno.mkdirSync(`${home}/volumes`, { recursive: true, mode: 0o700 });
     const { files, bytes, damaged, lacking } = await receiveClone(folder, end, {
       contents,
       keyFile: keyFileOf(home),
-      signal: aborter.signal,
+      signal,
       onProgress: ({ rows, bytes, bytesAll, isChecking }) =>
         progress.tell(
           isChecking
@@ -96,8 +94,8 @@ async function clone(
     const isHeld = isOne && theirs.isHeld;
     const places = isHeld ? [] : await serveOnNode(home, as);
     if (contents === "on-demand") {
-      await using own = isHeld ? undefined : await ownSide({ home }, aborter.signal);
-      await bringTexts({ as, name, mine: own ?? theirs, theirs }, aborter.signal);
+      await using own = isHeld ? undefined : await ownSide({ home }, signal);
+      await bringTexts({ as, name, mine: own ?? theirs, theirs }, signal);
     }
     if (json) printJson({ name: as, files, bytes, contents, damaged, lacking });
     else {
@@ -107,13 +105,7 @@ async function clone(
       if (!isOne) print(`lux9 sync ${shellWord(other)}${on} --volume ${as} exchanges later changes`);
     }
     if (lacking !== undefined && lacking.count > 0) throw new Exit("failed", lackingText(lacking, damaged));
-  } catch (thrown) {
-    // After ^C, report the interruption instead of the error that it caused.
-    aborter.signal.throwIfAborted();
-    throw thrown;
-  } finally {
-    Deno.removeSignalListener("SIGINT", stop);
-  }
+  });
 }
 
 const MADE = "Stopped: the new copy is ready, and lux9 sync fetches what it lacks";
@@ -128,11 +120,9 @@ async function bringTexts(
   { as, name, mine, theirs }: { as: string; name: string; mine: Side; theirs: Side },
   signal: AbortSignal,
 ): Promise<void> {
-  const [own, other] = await bothEnds(mine.end(as), theirs.end(name));
-  try {
-    await carry(own, other, [{ do: "sync" }, { do: "sync" }], signal);
-  } finally {
-    await own.close();
-    await other.close();
-  }
+  await withEnds(
+    mine.end(as),
+    theirs.end(name),
+    (own, other) => carry(own, other, [{ do: "sync" }, { do: "sync" }], signal),
+  );
 }

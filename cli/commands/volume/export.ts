@@ -9,6 +9,7 @@ import { TarWriter } from "../../tar/mod.ts";
 import { progress } from "../../terminal/mod.ts";
 import { bytesText } from "../../text/file_size.ts";
 import { exportTree } from "../../archive/volume_export.ts";
+import { interruptible } from "../../interrupt.ts";
 
 interface Options extends Where {
   snapshot?: string;
@@ -40,15 +41,12 @@ async function run(name: string, { snapshot, ...where }: Options): Promise<void>
   if (snapshot !== undefined) checkSnapshot(name, snapshot, snapshots);
   const moment = snapshot ?? `export-${new Date().toISOString().slice(0, 23).replaceAll(":", ".")}`;
   if (snapshot === undefined) await order(tree, ["snapshot", "create", name, moment], "/ctl");
-  const aborter = new AbortController();
-  const stop = () => aborter.abort();
-  Deno.addSignalListener("SIGINT", stop);
   let failed = 0;
-  try {
+  await interruptible(() => "Stopped: the archive is incomplete", async (signal) => {
     await using root = await tree.walk(`/snap/${name}/${moment}`);
     const { files, bytes } = await exportTree(root, new TarWriter(writeOutput), {
       principals: machinePrincipals(),
-      signal: aborter.signal,
+      signal,
       onProgress: (files, bytes, path) =>
         progress.tell(`${files} files, ${bytesText(bytes)}, ${visible(path)}`),
       onLeftOut(path, reason) {
@@ -57,16 +55,12 @@ async function run(name: string, { snapshot, ...where }: Options): Promise<void>
       },
     });
     note(`${files} files, ${bytesText(bytes)}`);
-  } catch (thrown) {
-    if (aborter.signal.aborted) throw new Exit("interrupted", "Stopped: the archive is incomplete");
-    throw thrown;
-  } finally {
-    Deno.removeSignalListener("SIGINT", stop);
+  }).finally(async () => {
     if (snapshot === undefined) {
       await order(tree, ["snapshot", "rm", name, moment], "/ctl").catch((thrown) =>
         warn(`The temporary snapshot ${moment} could not be removed: ${reasonOf(thrown)}`)
       );
     }
-  }
+  });
   if (failed > 0) throw new Exit("failed", "");
 }

@@ -10,6 +10,7 @@ import { decompressed, TarReader } from "../../tar/mod.ts";
 import { progress } from "../../terminal/mod.ts";
 import { bytesText } from "../../text/file_size.ts";
 import { importTree } from "../../archive/volume_import.ts";
+import { interruptible } from "../../interrupt.ts";
 
 interface Options extends Where {
   over?: boolean;
@@ -66,14 +67,11 @@ async function run(name: string, { over, encoding, ...where }: Options): Promise
       );
     }
   }
-  const aborter = new AbortController();
-  const stop = () => aborter.abort();
-  Deno.addSignalListener("SIGINT", stop);
-  try {
+  await interruptible(() => "Stopped: everything imported so far is kept", async (signal) => {
     await using root = await tree.walk(at);
     const { files, bytes, failed } = await importTree(root, reader, {
       principals: machinePrincipals(),
-      signal: aborter.signal,
+      signal,
       archive: await inputIdentity(),
       onProgress: (files, bytes, path) =>
         progress.tell(`${files} files, ${bytesText(bytes)}, ${visible(path)}`),
@@ -84,12 +82,7 @@ async function run(name: string, { over, encoding, ...where }: Options): Promise
     await root.fsync();
     note(`${files} files, ${bytesText(bytes)}`);
     if (failed > 0) throw new Exit("failed", "");
-  } catch (thrown) {
-    if (aborter.signal.aborted) throw new Exit("interrupted", "Stopped: everything imported so far is kept");
-    throw thrown;
-  } finally {
-    Deno.removeSignalListener("SIGINT", stop);
-  }
+  });
 }
 
 function decoderOf(encoding: string): TextDecoder {

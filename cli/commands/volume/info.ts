@@ -1,13 +1,9 @@
 import type { Command } from "commander";
 import { fieldText, momentText } from "../../text/field_text.ts";
-import { plural, print, printJson, table, visible } from "../../output.ts";
-import { reach, type Where, withWhere } from "../../reach.ts";
+import { plural, printJson, printTable, visible } from "../../output.ts";
+import { reach, type WhereAndJson, withWhere } from "../../reach.ts";
 import type { CopySeen } from "../../../state/store/mod.ts";
 import { volumeOf } from "../../../faces/client/control/mod.ts";
-
-interface Options extends Where {
-  json?: boolean;
-}
 
 export function defineInfo(command: Command): void {
   withWhere(command)
@@ -20,16 +16,14 @@ export function defineInfo(command: Command): void {
     .action(info);
 }
 
-async function info(name: string, { json, ...where }: Options): Promise<void> {
+async function info(name: string, { json, ...where }: WhereAndJson): Promise<void> {
   await using tree = await reach(where);
   const found = await volumeOf(tree, name);
   if (json) return printJson(found);
   const { snapshots, copies, ...rest } = found;
   const rows = Object.entries({ ...rest, snapshots: snapshots.length, copies: copies.length })
     .map(([key, value]) => [key, fieldText(key, value)]);
-  for (const line of table([...rows, ...copies.map((copy) => [`copy ${copy.key}`, wordsOf(copy)])])) {
-    print(line);
-  }
+  printTable([...rows, ...copies.map((copy) => [`copy ${copy.key}`, wordsOf(copy)])]);
 }
 
 function wordsOf({ name, isThis, seen, behind, isLeftOut }: CopySeen): string {

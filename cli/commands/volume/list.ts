@@ -1,12 +1,8 @@
 import type { Command } from "commander";
-import { print, printJson, table, visible } from "../../output.ts";
-import { reach, type Where, withWhere } from "../../reach.ts";
+import { print, printJson, printTable, visible } from "../../output.ts";
+import { reach, type WhereAndJson, withWhere } from "../../reach.ts";
 import { bytesText } from "../../text/file_size.ts";
 import { volumesOf } from "../../../faces/client/control/mod.ts";
-
-interface Options extends Where {
-  json?: boolean;
-}
 
 export function defineList(command: Command): void {
   withWhere(command)
@@ -15,7 +11,7 @@ export function defineList(command: Command): void {
     .action(list);
 }
 
-async function list({ json, ...where }: Options): Promise<void> {
+async function list({ json, ...where }: WhereAndJson): Promise<void> {
   await using tree = await reach(where);
   const volumes = await volumesOf(tree);
   if (json) return printJson(volumes);
@@ -27,5 +23,5 @@ async function list({ json, ...where }: Options): Promise<void> {
     bytesText(contentBytes),
     trouble === undefined ? "" : visible(trouble),
   ]);
-  for (const line of table(lines, [2, 3])) print(line);
+  printTable(lines, [2, 3]);
 }

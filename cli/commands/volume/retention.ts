@@ -1,6 +1,6 @@
 import type { Command } from "commander";
 import { order, volumeOf } from "../../../faces/client/control/mod.ts";
-import { print, printJson, table } from "../../output.ts";
+import { printJson, printTable } from "../../output.ts";
 import { reach, type Where, withWhere } from "../../reach.ts";
 import { bytesText } from "../../text/file_size.ts";
 
@@ -42,7 +42,5 @@ async function retention(name: string, options: Options): Promise<void> {
   if (options.json) return printJson(retention);
   const { bytesMax, ...days } = retention;
   const rows = Object.entries(days).map(([key, count]) => [key, `${count} ${count === 1 ? "day" : "days"}`]);
-  for (const line of table([...rows, ["size", bytesMax === undefined ? "none" : bytesText(bytesMax)]])) {
-    print(line);
-  }
+  printTable([...rows, ["size", bytesMax === undefined ? "none" : bytesText(bytesMax)]]);
 }

@@ -1,6 +1,6 @@
 import type { Command } from "commander";
 import { Exit } from "../../exit.ts";
-import { homeOf } from "../../home.ts";
+import { homeOf, USUAL_HOME } from "../../home.ts";
 import { volumeFolder } from "../../../node/home/mod.ts";
 import { plural, print, printJson, visible, warn } from "../../output.ts";
 import { progress } from "../../terminal/mod.ts";
@@ -14,7 +14,7 @@ interface Options {
 export function defineVerify(command: Command): void {
   command
     .argument("<name>", "the volume's name")
-    .option("--home <dir>", "the home of the node (default: $XDG_DATA_HOME/lux9, else ~/.local/share/lux9)")
+    .option("--home <dir>", `the home of the node ${USUAL_HOME}`)
     .option("--json", "as JSON")
     .addHelpText(
       "after",

@@ -1,8 +1,7 @@
 /** The methods that make and remove names: MKCOL, DELETE, COPY and MOVE, RFC 4918 sections 9.3 to 9.9. */
 import { bodyOf, HttpError, withoutBase } from "../../http/mod.ts";
-import { Errno, errnoOf } from "../../../os/mod.ts";
+import { Errno, errnoOf, isWithin } from "../../../os/mod.ts";
 import { allowBut, PREFIX } from "../answers.ts";
-import { isWithin } from "../lock_rules.ts";
 import { admit, commitCondition } from "../preconditions.ts";
 import { type DavRequest, depthOf } from "../request.ts";
 import { checkParent, existing, type Resource, resourceAt } from "../resource.ts";

@@ -1,5 +1,6 @@
 import { bytesOfPath, type FileServer, NineError } from "../../../9p/mod.ts";
 import { AT, c, SYS } from "../../../os/libc/mod.ts";
+import { isWithin } from "../../../os/mod.ts";
 import { MountWatch } from "./mount_watch.ts";
 
 /** Types of file systems whose files another process or machine serves, and which may therefore be served by this node. */
@@ -148,10 +149,6 @@ async function allWithin(ms: number, promises: readonly Promise<void>[]): Promis
   let timer: ReturnType<typeof setTimeout> | undefined;
   await Promise.race([Promise.all(promises), new Promise((done) => timer = setTimeout(done, ms))]);
   clearTimeout(timer);
-}
-
-function isWithin(path: string, folder: string): boolean {
-  return path === folder || folder === "/" || path.startsWith(`${folder}/`);
 }
 
 /** Looks for a path from a thread of its own. */
