@@ -17,8 +17,8 @@ export interface ImportRule {
 }
 
 /**
- * Files that may be imported past the door of their part. Every command loads them, and the whole part would slow its start
- * (cli/start_test.ts).
+ * Files that may be imported past the door of their part. Either every command loads them, and the whole part would slow its start
+ * (cli/start_test.ts), or only a node with servers needs them.
  */
 export const SIDE_DOORS: readonly string[] = [
   "9p/client_only.ts",
@@ -26,7 +26,9 @@ export const SIDE_DOORS: readonly string[] = [
   "node/quotas/settings.ts",
   "servers/computed/xattrs.ts",
   "servers/host/mounts/mount_table.ts",
+  "servers/remote/handover/mod.ts",
   "supervisor/confine/schema.ts",
+  "supervisor/swap_step.ts",
 ];
 
 export const IMPORT_RULES: readonly ImportRule[] = [

@@ -213,13 +213,6 @@ export interface FileServer<N = unknown, H = unknown> {
   make?(dir: N, name: string, what: Creation, call: Call): Later<N>;
   /** The fid of an open file has gone. Errors are reported to the client, yet the handle is closed all the same. */
   close?(node: N, handle: H, call: Call): Later<void>;
-  /**
-   * In a swap, on the old version, when all requests have ended: the state of an open file that opening it again would lose,
-   * such as a draft. Any value that `structuredClone` copies; undefined for none. It must change nothing: the swap may fail.
-   */
-  saveHandle?(node: N, handle: H): unknown;
-  /** In a swap, on the new version, after `open` and before any request: gives the fresh handle the saved state. */
-  restoreHandle?(node: N, handle: H, saved: unknown): Later<void>;
 
   /**
    * Reads up to `into.length` bytes, at least one unless at the end. At once: fill `into` from its start and return how

@@ -25,7 +25,7 @@ type Node = Place | HostPlace;
 type Server = Required<
   Omit<
     FileServer<Node, object>,
-    "removable" | "holderOfNew" | "saveHandle" | "restoreHandle" | "hasGlobalQids"
+    "removable" | "holderOfNew" | "hasGlobalQids"
   >
 >;
 

@@ -5,12 +5,12 @@ import { Errno, errnoOf, NineError, replaceFile } from "../../os/mod.ts";
 export function foldersOf(
   home: string,
   name: string,
-): Record<"top" | "state" | "cache" | "packages" | "versions", string> {
+): Record<"top" | "state" | "cache" | "packages" | "versions" | "history", string> {
   const top = join(home, "servers", name);
   const [state, cache, packages, versions] = ["state", "cache", "packages", "versions"].map((one) =>
     join(top, one)
   );
-  return { top, state, cache, packages, versions };
+  return { top, state, cache, packages, versions, history: join(top, "history.json") };
 }
 
 /** One file for each secret, readable by the owner alone. */

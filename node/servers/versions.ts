@@ -94,9 +94,14 @@ export async function checkCode(home: string, name: string, entry: WantedServer)
   if (source !== undefined && !await readPin(home, name, entry)) await sizeOf(source);
 }
 
-/** Removes the copies that are old, and that no text of a configuration names, so that every rollback finds its code. */
+/** Makes an entry without `version` take its source anew, after the code that it had has failed. */
+export async function unpin(home: string, name: string, entry: WantedServer): Promise<void> {
+  if (entry.version === undefined) await rm(pinFile(home, name, entry), { force: true });
+}
+
+/** Removes the copies that are old, and that no configuration and no history of swaps names, so that every rollback finds its code. */
 async function prune(home: string, name: string): Promise<void> {
-  const { versions } = foldersOf(home, name);
+  const { versions, history } = foldersOf(home, name);
   const names = await readdir(versions).catch(() => []);
   const pins = await Promise.all(
     names.filter((one) => one.endsWith(".json")).map(async (one) => {
@@ -113,6 +118,7 @@ async function prune(home: string, name: string): Promise<void> {
     ...generations.index.generations.map(({ number }) => generations.fileOf(number)),
   ];
   const named = await Promise.all(files.map((file) => Deno.readTextFile(file)));
+  named.push(await Deno.readTextFile(history).catch(() => ""));
   const unused = old.filter(({ version }) =>
     version !== undefined && !named.some((text) => text.includes(version))
   );

@@ -27,7 +27,7 @@ import { getxattr, listxattr, setxattr } from "./xattr.ts";
 /** Every function of a FileServer, and an end: disposing closes every descriptor, and nothing works afterwards. */
 export type HostServer =
   & Required<
-    Omit<FileServer<Place, Handle>, "removable" | "holderOfNew" | "saveHandle" | "restoreHandle" | "locks">
+    Omit<FileServer<Place, Handle>, "removable" | "holderOfNew" | "locks">
   >
   & Disposable
   & {

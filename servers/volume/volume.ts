@@ -50,7 +50,7 @@ const UNOPENED: ReadonlySet<number> = new Set([S.IFDIR, S.IFLNK, S.IFIFO, S.IFSO
 export type VolumeServer = Required<
   Omit<
     FileServer<Place, Handle>,
-    "removable" | "holderOfNew" | "saveHandle" | "restoreHandle" | "hasGlobalQids"
+    "removable" | "holderOfNew" | "hasGlobalQids"
   >
 >;
 

@@ -1,4 +1,4 @@
-/** The source of a server for tests and benchmarks: a write to `add` counts, `count` and `version` are read, `events` waits. */
+/** The source of a server for tests and benchmarks: a write to `add` counts, `count`, `version` and `large` are read, `events` waits. */
 export function counterSource(version: string, { isDurable = false, more = "" } = {}): string {
   return `import { files } from "lux9";
 let count = 0;
@@ -18,6 +18,7 @@ export default ({ stateFolder }) => {
         count++;
       },
     },
+    large: () => new Uint8Array(2 << 20).fill(count),
     say: { write: (text) => (next.resolve(text), next = Promise.withResolvers(), 0) },
     events: { isListed: false, async *stream() { while (true) yield await next.promise; } },
   });

@@ -123,10 +123,8 @@ Deno.test("swap: a server with a state folder", async (t) => {
   await t.step("is swapped by a changed module in the configuration", async () => {
     const withModule = (path: string) => `servers: {c: {module: ${path}, at: /c, probation: 600}}`;
     await underLoad(node, async () => {
-      await assert.rejects(
-        node.apply(withModule(node.source("fixed.ts", "throw new Error('early')"))),
-        /early/,
-      );
+      const lacking = counterSource("bad", { isDurable: true }).replace("add:", "other:");
+      await assert.rejects(node.apply(withModule(node.source("fixed.ts", lacking))), /"add" is open/);
       assert.match((await node.apply(withModule(module("fixed")))).join(), /swap the server c/);
     });
     assert.equal(await node.read("/c/version"), "fixed");

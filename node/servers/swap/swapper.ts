@@ -1,4 +1,3 @@
-import { join } from "node:path";
 import { isDeepStrictEqual } from "node:util";
 import { type Client, NineError, reasonOf } from "../../../9p/mod.ts";
 import {
@@ -14,6 +13,7 @@ import { type ServerEntry, serverIn } from "../../config/mod.ts";
 import type { Hosting } from "../hosting.ts";
 import type { ServerInstance } from "../instance.ts";
 import { foldersOf } from "../server_home.ts";
+import { unpin } from "../versions.ts";
 import { History } from "./history.ts";
 import { Spare } from "./spare.ts";
 import { hasChanged } from "./state_folder.ts";
@@ -71,9 +71,9 @@ export class Swapper {
 
   constructor(server: Swappable, node: Hosting, log: (text: string) => void) {
     [this.#server, this.#node, this.#log] = [server, node, log];
-    const { top, state } = foldersOf(node.home, server.name);
+    const { history, state } = foldersOf(node.home, server.name);
     this.#stateFolder = state;
-    this.history = new History(join(top, "history.json"));
+    this.history = new History(history);
     this.#state = { current: new Version(server.entry) };
     this.#queue = this.#remember();
   }
@@ -101,13 +101,6 @@ export class Swapper {
   /** lux9.yaml is about to be told of a swap, so its version may be out of date. */
   get isRecording(): boolean {
     return this.#unrecorded > 0;
-  }
-
-  /** The versions that may still be started. */
-  get codes(): Code[] {
-    const { current, previous, probation, swap } = this.#state;
-    return [current, previous, probation?.before.current, probation?.before.previous, swap?.next]
-      .flatMap((version) => version?.code ?? []);
   }
 
   /** Fields for the server's status in /proc. */
@@ -237,6 +230,7 @@ export class Swapper {
       return await promise;
     } catch (thrown) {
       if (wasStopped) child.send("stop");
+      await this.#forget(next);
       throw thrown;
     } finally {
       this.#running = undefined;
@@ -250,17 +244,28 @@ export class Swapper {
       const before = this.#state;
       const [state, ...actions] = swapStep(before, this.#events[0], performance.now());
       this.#state = state;
-      if (actions.some((action) => action.kind === "record" && action.isFallback)) this.#fallBack();
+      if (actions.some((action) => action.kind === "record" && action.isFallback)) {
+        this.#fallBack(before.current);
+      }
       if (before.swap || before.probation) this.#useCode();
       this.#setTimer();
       for (const action of actions) this.#do(action, before);
     }
   }
 
-  #fallBack(): void {
+  #fallBack(failed: Version): void {
+    this.#await(this.#forget(failed));
     if (this.#kept) this.#kept.isDue = true;
     this.#server.handover.renumber();
     this.dropSpare();
+  }
+
+  /** The user will fix the source of a version that has failed, and its copy must not run instead. */
+  async #forget({ id, code }: Version): Promise<void> {
+    const { current, previous } = this.#state;
+    if (id !== current.id && id !== previous?.id) {
+      await unpin(this.#node.home, this.#server.name, code).catch(() => {});
+    }
   }
 
   /** Gives the server's entry the code of the instance that serves, or is starting. */
