@@ -154,10 +154,11 @@ export function remote(to: Address | string | Client | Connect, options: RemoteO
       const seenSec = Math.floor(link.sinceMs / 1000);
       return plainAttr(place.qid, S.IFDIR | 0o700, ownRoot.uid, ownRoot.gid, seenSec);
     }
-    if (isRoot && rootAttr && !link.isConnected) return { ...rootAttr };
+    if (isRoot && rootAttr && !link.isConnected) return { ...rootAttr, qid: { ...rootAttr.qid } };
     const attr = await through(place, handle, call, (file) => file.getattr(call.signal));
-    place.qid = attr.qid;
-    if (isRoot) rootAttr = { ...attr };
+    // The caller may change the result: the namespace salts the qid in place.
+    place.qid = { ...attr.qid };
+    if (isRoot) rootAttr = { ...attr, qid: place.qid };
     return attr;
   }
 

@@ -327,3 +327,19 @@ Deno.test("with claimOf, the server sees each request as the user who asks", asy
   await through.server.getattr(dir, handle, CALL);
   assert.deepEqual(openers, ["bob", "bob"]);
 });
+
+Deno.test("a caller that changes the attributes, as the namespace does, changes no place", async () => {
+  await using behind = await served(mem() as FileServer);
+  await using through = remote(behind.address);
+  const { server } = through;
+  const dir = await server.make!(
+    await server.attach("", CALL),
+    "d",
+    { mode: S.IFDIR | 0o777, uid: "owner" },
+    CALL,
+  );
+  server.hold!(dir);
+  (await server.getattr(dir, undefined, CALL)).qid.path = 12345;
+  behind.cut();
+  assert.notEqual((await server.getattr(dir, undefined, CALL)).qid.path, 12345);
+});
