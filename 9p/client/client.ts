@@ -40,6 +40,8 @@ export interface ClientOptions {
   readonly flushMs?: number;
   /** See `Client.sendsBytes`. Default: it is found out by the first such name that is not found as text. */
   readonly sendsBytes?: boolean;
+  /** The server takes the flags of 9P2000 in 9P2000.L too (../flags_in_mode.ts). */
+  readonly sendsFlags?: boolean;
   /** Ends the negotiation, and the connection with it. */
   readonly signal?: AbortSignal;
 }
@@ -64,6 +66,7 @@ const ERROR_TYPES: readonly number[] = [MESSAGES.Rerror.type, MESSAGES.Rlerror.t
 export class Client implements AsyncDisposable {
   readonly principals: Principals;
   readonly fids = new FidNumbers();
+  readonly sendsFlags: boolean;
   /** Whether `sendsBytes` was left to be found out. */
   readonly guessesBytes: boolean;
   /** Counts replies, other than to reads and clunks, that came after the reply to a later request. */
@@ -74,6 +77,7 @@ export class Client implements AsyncDisposable {
   /** Each error has its count as `replyNumber`, by which a Lux9 node finds its reason. */
   #errorReplies = 0;
   #lastAnswered = 0;
+  #pings = 0;
   #codec: Codec = codecOf("9P2000");
   #msize: number;
   readonly #frames: Frames;
@@ -95,6 +99,7 @@ export class Client implements AsyncDisposable {
       ended: (reason) => this.#fail(reason),
     };
     this.#frames = new Frames(duplex, sink, Math.max(this.#msize, MSIZE_SMALLEST));
+    this.sendsFlags = options.sendsFlags ?? false;
     this.guessesBytes = options.sendsBytes === undefined;
     this.sendsBytes = options.sendsBytes ?? false;
     this.#running = this.#frames.run();
@@ -173,7 +178,9 @@ export class Client implements AsyncDisposable {
 
   /** Asks for a sign of life: every server answers a Tflush at once, also of a request that it does not have. */
   ping(): void {
-    if (!this.end) this.#send("Tflush", PING_TAG, { oldtag: PING_TAG });
+    if (this.end) return;
+    this.#pings++;
+    this.#send("Tflush", PING_TAG, { oldtag: PING_TAG });
   }
 
   /** The requests that have no reply yet, by the name of the reply that they expect. */
@@ -378,7 +385,8 @@ export class Client implements AsyncDisposable {
 
   #receive(type: number, tag: number, from: Reader): void {
     if (this.#negotiation) return this.#versionReply(type, tag, from);
-    if (tag === PING_TAG) return;
+    // A flood of such replies would keep this process busy, and pass for a sign of life.
+    if (tag === PING_TAG) return this.#pings-- > 0 ? undefined : this.#broken("A reply to no probe");
     const isFlush = tag >= FLUSH_TAG;
     const waiting = this.#requests.get(isFlush ? tag - FLUSH_TAG : tag);
     if (!waiting || (isFlush ? !waiting.cancelled : waiting.answered)) {

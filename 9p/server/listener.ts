@@ -10,4 +10,6 @@ export interface Listener {
   readonly strict: boolean;
   /** The reason to send with an error in 9P2000.L. Only for a connection whose client is known to be Lux9's. */
   explain?(thrown: unknown): string;
+  /** Its client sends the flags of 9P2000 in 9P2000.L too (../flags_in_mode.ts). */
+  readonly takesFlags?: boolean;
 }

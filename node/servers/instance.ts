@@ -85,6 +85,7 @@ export class ServerInstance {
       if (launch.load) void this.send({ kind: "start" });
       else await this.#spawn(launch);
       const client = await Client.start(this.#served!, {
+        sendsFlags: launch.load !== undefined,
         ...this.#options.client,
         ...launch.load && { msize: MODULE_MSIZE },
       });

@@ -28,6 +28,7 @@ export function serve(loaded: Loaded, server: FileServer, duplex: Duplex): Serve
   service.serve(duplex, {
     address: `srv:${name}`,
     strict: false,
+    takesFlags: true,
     explain: (thrown) => explain(thrown, Object.values(secrets)),
     identify: (uname, nUname) => users.identify(uname, nUname),
   });

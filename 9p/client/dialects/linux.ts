@@ -1,3 +1,4 @@
+import { SET_FLAGS, withFlags } from "../../flags_in_mode.ts";
 import { NONUNAME } from "../../principal.ts";
 import { NineError } from "../../../os/mod.ts";
 import { S } from "../../qid.ts";
@@ -33,25 +34,25 @@ export function linuxVerbs(client: Client): Verbs {
     },
 
     async setattr(fid, _type, change, signal) {
-      if (change.flags !== undefined) noFlags();
+      if (change.flags !== undefined && !client.sendsFlags) noFlags();
       await client.rpc("Tsetattr", { fid, ...setattrOf(change, client) }, signal);
     },
 
     open: (fid, flags, signal) => client.rpc("Tlopen", { fid, flags }, signal),
 
     create(fid, name, what, flags, signal) {
-      if (what.flags) noFlags();
-      const mode = what.mode & 0o7777;
+      if (what.flags && !client.sendsFlags) noFlags();
+      const mode = withFlags(what.mode & 0o7777, what.flags);
       return client.rpc("Tlcreate", { fid, name, flags, mode, gid: numberOf(what.gid) }, signal);
     },
 
     async make(dfid, name, what, signal) {
-      if (what.flags) noFlags();
+      if (what.flags && !(client.sendsFlags && (what.mode & S.IFMT) === S.IFDIR)) noFlags();
       const gid = numberOf(what.gid);
       const mode = what.mode;
       switch (mode & S.IFMT) {
         case S.IFDIR:
-          await client.rpc("Tmkdir", { dfid, name, mode: mode & 0o7777, gid }, signal);
+          await client.rpc("Tmkdir", { dfid, name, mode: withFlags(mode & 0o7777, what.flags), gid }, signal);
           break;
         case S.IFLNK:
           await client.rpc("Tsymlink", { fid: dfid, name, symtgt: what.target ?? "", gid }, signal);
@@ -117,6 +118,7 @@ function setattrOf(change: Change, { principals }: Client) {
   const atime = timeOf(change.atime);
   const mtime = timeOf(change.mtime);
   const valid = (change.mode === undefined ? 0 : Set.MODE) |
+    (change.flags === undefined ? 0 : SET_FLAGS) |
     (change.uid === undefined ? 0 : Set.UID) |
     (change.gid === undefined ? 0 : Set.GID) |
     (change.size === undefined ? 0 : Set.SIZE) |
@@ -126,7 +128,7 @@ function setattrOf(change: Change, { principals }: Client) {
     (mtime ? Set.MTIME_SET : 0);
   return {
     valid,
-    mode: change.mode ?? 0,
+    mode: withFlags(change.mode ?? 0, change.flags),
     uid: change.uid === undefined ? NONUNAME : uidOf(change.uid, principals),
     gid: change.gid === undefined ? NONUNAME : gidOf(change.gid, principals),
     size: change.size ?? 0,

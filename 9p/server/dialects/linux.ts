@@ -1,4 +1,5 @@
 /** The requests that only 9P2000.L has, but for locks. */
+import { flagsOf, SET_FLAGS } from "../../flags_in_mode.ts";
 import { NONUNAME } from "../../principal.ts";
 import { NineError } from "../../../os/mod.ts";
 import { O, S } from "../../qid.ts";
@@ -116,6 +117,7 @@ export const linux: Handlers<
     }
     const kept = flags & OPEN_FLAGS;
     const what = creation(session, fid, S.IFREG | (mode & PERMISSIONS), gid);
+    if (session.listener.takesFlags) what.flags = flagsOf(mode);
     if (!(flags & O.EXCL)) what.mayExist = true;
     const became = (opened: Opened) =>
       then(becomeFile(session, number, fid, opened, false, request), () => {
@@ -146,7 +148,8 @@ export const linux: Handlers<
   },
 
   Tmkdir(session, { dfid, name, mode, gid }, request) {
-    return make(session, dfid, name, S.IFDIR | (mode & PERMISSIONS), gid, {}, "Rmkdir", request);
+    const more = session.listener.takesFlags ? { flags: flagsOf(mode) } : {};
+    return make(session, dfid, name, S.IFDIR | (mode & PERMISSIONS), gid, more, "Rmkdir", request);
   },
 
   Tsymlink(session, { fid, name, symtgt, gid }, request) {
@@ -386,6 +389,7 @@ function changeOf(session: Session, message: Message<"Tsetattr">): Change {
   const { principals } = session.engine;
   const change: Change = {};
   if (valid & Set.MODE) change.mode = message.mode & PERMISSIONS;
+  if (valid & SET_FLAGS && session.listener.takesFlags) change.flags = flagsOf(message.mode);
   if (valid & Set.UID) change.uid = principals.user(message.uid);
   if (valid & Set.GID) change.gid = principals.group(message.gid);
   if (valid & Set.SIZE) {
