@@ -33,6 +33,8 @@ export interface ComputedFilesOptions {
   /** Where a volume is mounted. */
   placesOf(volume: string): string[];
   readonly checkRules: CheckRules;
+  /** Whether a file belongs to a server that translators may not read. */
+  readonly isClosed: (node: object) => boolean;
   /** The names at the top of the tree that neither recipes nor compute paths nor grants lead to. */
   readonly closed: ReadonlySet<string>;
   /** The users' classes and limits. Called when the first output is accessed. */
@@ -64,7 +66,7 @@ const BESIDE = ["status", "status.json", "stats", "stats.json", "log"] as const;
 
 /** A node's computed files. The code that computes is loaded when one of them is first accessed. */
 export function computedFiles(
-  { home, owned, tree, root, isUnion, modules, builtIn, placesOf, checkRules, closed, terms }:
+  { home, owned, tree, root, isUnion, modules, builtIn, placesOf, checkRules, isClosed, closed, terms }:
     ComputedFilesOptions,
 ): ComputedFiles {
   const folder = modulesFolder(home);
@@ -76,11 +78,11 @@ export function computedFiles(
       import.meta.resolve("./computing.ts")
     );
     const outputOf = (node: object) => (withRecipes.outputOf(node) as LaterOutput | undefined)?.output;
-    const granted = storedFilesOnly(inputsByRules(tree, checkRules), root(), closed);
+    const granted = storedFilesOnly(inputsByRules(tree, checkRules, isClosed), root(), closed);
     return loaded = new Computing({
       home,
       modules: folder,
-      files: inputsByRules(withRecipes.server, checkRules),
+      files: inputsByRules(withRecipes.server, checkRules, isClosed),
       granted,
       root: root(),
       beyond: closed,

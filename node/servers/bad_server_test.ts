@@ -21,6 +21,7 @@ const MISDEEDS = {
   malformed: () => socket.write(frame(7, 111, 0)),
   oversized: () => socket.write(frame(2 ** 30, 117, 0)),
   unasked: () => socket.write(frame(7, 121, 9999)),
+  "a flood": () => setInterval(() => socket.write(frame(7, 109, 0xfffe)), 1),
   late() {},
   async flood() { for (let i = 0; i < 20; i++) console.log("\\x1b[2J" + "x".repeat(20_000) + "\\n" + "y\\n".repeat(500)); console.log("flooded"); },
 };
@@ -74,6 +75,7 @@ Deno.test("a bad server costs only itself", async (t) => {
     malformed: /broke the protocol/,
     oversized: /A reply of 1073741824 bytes/,
     unasked: /which no request has/,
+    "a flood": /reply to no probe/,
     late: /hung: a walk/,
   };
   for (const [name, reason] of Object.entries(reasons)) {

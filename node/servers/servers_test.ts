@@ -91,6 +91,15 @@ Deno.test("a module under supervision", async (t) => {
     const results = [];
     for (const line of lines) results.push(await attempt(line));
     assert.deepEqual(results, ["done", "done", "EACCES", "EACCES", "EACCES", "EACCES"]);
+    await node.write("/policies/w.yaml", "rules: [{deny: read, who: 'srv:w', path: /a/name}]");
+    assert.equal(await attempt("read /a/name"), "EACCES");
+  });
+
+  await t.step("translators do not read it, also not through a bind", async () => {
+    await node.write("/ctl", "bind /w /b/sub");
+    for (const path of ["/w", "/b/sub"]) {
+      await assert.rejects(node.read(`/x/sha256${path}/version`), { errno: Errno.EPERM });
+    }
   });
 
   await t.step(

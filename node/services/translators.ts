@@ -26,6 +26,11 @@ export const translators = declareService({
       builtIn: servers.host(BUILT_IN_FOLDER),
       checkRules: (node, ...rest) =>
         namespace.checkRules(node as Parameters<typeof namespace.checkRules>[0], ...rest),
+      isClosed(node) {
+        const { mount, point } = node as Parameters<typeof namespace.path>[0];
+        const server = (point ? point.backings[0]?.mount : mount)?.server;
+        return server !== undefined && paths.closedServers.has(server);
+      },
       placesOf,
       closed: paths.closedToTranslators,
       terms: scheduler.translatorTerms,

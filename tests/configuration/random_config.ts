@@ -36,6 +36,14 @@ export function nextConfig(random: Random, before: Keys): Keys {
       }
       return [...FIXED, ...mounts];
     },
+    // Lazy, and at paths of their own, so that no process starts.
+    servers: () =>
+      Object.fromEntries(
+        some(["kv", "queue"]).map((builtin) => [
+          builtin,
+          { builtin, lazy: true, ...random.once(2) && { at: random.pick([`/${builtin}`, `/c/${builtin}`]) } },
+        ]),
+      ),
     listen: () =>
       some(["s0", "s1"]).map((name) => `unix!HOME/${name},users=${random.pick(["owner", "none"])}`),
     http: () => some(["127.0.0.1:0"]),

@@ -18,7 +18,8 @@ export async function startIsolated(kind: "host" | "mem"): Promise<Started> {
       ...{ uname: "root", uid: 0, writable: true },
       features: {
         ...folder.features,
-        ...kind === "mem" && ofMem,
+        // A confined process makes no device.
+        ...kind === "mem" ? ofMem : { devices: false },
         ...{ strictAddress: served.strictAddress, residue: served.residue, permissions: true },
       },
     },
