@@ -1,4 +1,5 @@
 import { children } from "../../supervisor/mod.ts";
+import type { PageCounts } from "../../supervisor/pages/mod.ts";
 import { procDetails } from "./proc_details.ts";
 
 export interface Services {
@@ -23,6 +24,7 @@ export interface ProcStatus {
   /** Of a server: where it is mounted, and the digest of its code. */
   readonly at?: string;
   readonly version?: string;
+  readonly pages?: PageCounts;
 }
 
 /** The process, its children, then its services. A service and its Worker share a name and a row. */

@@ -18,7 +18,7 @@ export function showInProc(server: HostedServer): void {
         ...version && { version },
         ...trouble && { trouble },
         ...server.swaps.status,
-        ...{ pages: server.pools.counts() },
+        pages: server.pools.counts(),
       };
     },
     files: {
