@@ -48,7 +48,7 @@ Deno.test("every top-level name is declared, and policies, translators, exports 
   const zone = (name: string, policy = node.tree.policies.policy) => policy.at([[name]]).zone;
   const isComputable = (name: string) => node.client.stat(`/x/wc/${name}`).then(() => true, () => false);
   for (const [name, { kind, openTo = [] }] of declared) {
-    assert.equal(zone(name) === Zone.FILES, kind === "stored" || name === "x", name);
+    assert.equal(zone(name) === Zone.FILES, kind === "stored" || name === "x" || name === "srv", name);
     // An agreed text must not be accepted for a right that the node then withholds from files.
     if (kind === "stored") assert.equal(zone(name, new Policy([])), Zone.FILES, name);
     if (await node.client.stat(`/${name}`).catch(() => undefined)) {

@@ -9,7 +9,8 @@ const load = (): Promise<typeof import("../servers/mod.ts")> =>
 /** File servers in processes of their own, and `/servers.ctl`, which commands them. The service `mounts` mounts them, also in `/srv`. */
 export const servers = declareService({
   name: "servers",
-  paths: { srv: { kind: "blocking" }, "servers.ctl": { kind: "control" } },
+  // Every server is also below /srv. As a control path, that would keep policies and borrows off all their files.
+  paths: { srv: { kind: "blocking", isView: true }, "servers.ctl": { kind: "control" } },
   keys: { servers: KEYS.servers },
   async start(node) {
     const ready = new Subscribers();
