@@ -1,13 +1,15 @@
 import assert from "node:assert/strict";
-import { Errno, O, Tree } from "../../9p/mod.ts";
+import { directSession, Errno, O, Tree } from "../../9p/mod.ts";
 import { socketOf } from "../home/mod.ts";
-import { delegatedUname } from "../users/mod.ts";
+import { delegatedUname, loadUsers } from "../users/mod.ts";
 import { type LiveNode, liveNode } from "./_live_node.ts";
+import { listeners } from "./listeners.ts";
 
 const CONFIG = `
 mounts: [{ at: /m, mem: {} }]
 users: { ann: { uid: 7001 }, bob: { uid: 7002 } }
 `;
+const OWNER = loadUsers({ users: {}, groups: {} }).owner;
 
 function dialAs(node: LiveNode, user?: string): Promise<Tree> {
   return Tree.dial({ net: "unix", path: socketOf(node.home) }, { uname: delegatedUname({ user }) });
@@ -89,6 +91,31 @@ Deno.test("scheduler: limits, accounts and schedulers on a running node", async 
     assert.equal(await node.read("/m/out"), "");
     assert.ok((await node.json("/quota/users/bob/used.json")).throttledMs > 0);
   });
+
+  await t.step(
+    "the owner is limited, also in this process, and can lift the limit behind held requests",
+    async () => {
+      await using direct = directSession(node.tree.services.get(listeners).engine, OWNER);
+      const { server } = direct;
+      const call = { user: OWNER, signal: new AbortController().signal };
+      const out = await server.walk(await server.walk(await server.attach("", call), "m", call), "out", call);
+      const handle = await server.open!(out, O.RDWR, call);
+      await using file = await node.client.open("/m/out", O.WRONLY);
+      await limit(`${OWNER.name}/bandwidth`, "1");
+      const data = contents.slice();
+      const held = [server.write!(out, handle, 0, data, call), file.write(100_000, contents)];
+      data.fill(0);
+      const read = server.read!(out, handle, 7, data, call);
+      const aborter = new AbortController();
+      const interrupted = server.write!(out, handle, 0, data, { ...call, signal: aborter.signal });
+      await until(node, ({ throttled }) => throttled === 4);
+      aborter.abort();
+      await assert.rejects(interrupted as Promise<number>, { errno: Errno.EINTR });
+      await limit(`${OWNER.name}/bandwidth`, "none");
+      assert.deepEqual(await Promise.all(held), [100_000, 100_000]);
+      assert.deepEqual([...await read as Uint8Array], [7]);
+    },
+  );
 });
 
 Deno.test("scheduler: lux9.yaml declares classes and limits, and overrides stored ones", async () => {

@@ -1,7 +1,15 @@
 import { tempFolder } from "../policies/ruled_node.ts";
 import { checkPage, ROOT } from "./page.ts";
 
-for (const page of ["docs/policies.md", "docs/quotas.md", "docs/audit.md", "docs/configuration.md"]) {
+for (
+  const page of [
+    "docs/policies.md",
+    "docs/quotas.md",
+    "docs/priorities.md",
+    "docs/audit.md",
+    "docs/configuration.md",
+  ]
+) {
   Deno.test(`${page}: every command of its sessions prints what it shows`, async (t) => {
     using folder = tempFolder();
     const env = { XDG_DATA_HOME: `${folder.path}/home`, PATH: `${ROOT}:${Deno.env.get("PATH")}` };

@@ -1,6 +1,7 @@
+import type { Account, Gate, GateQueue, Job } from "../accounts.ts";
 import type { Engine } from "../engine.ts";
 import { Errno, errnoOf, NineError, reasonOf } from "../../../os/mod.ts";
-import type { Call, Later, User } from "../file_server.ts";
+import { type Call, type Later, then, type User } from "../file_server.ts";
 import { pathOf } from "../request.ts";
 import { isHarmless } from "../session.ts";
 
@@ -11,6 +12,10 @@ export interface Subject {
   readonly name?: string;
   /** The open file that must not be closed before the call has ended. */
   readonly open?: object;
+  /** How many bytes it writes, or asks to read. */
+  readonly bytes?: number;
+  /** Called if a gate holds the call: it must stop using the caller's buffer. */
+  readonly keep?: () => void;
 }
 
 class SessionCall implements Call {
@@ -43,15 +48,22 @@ export class Calls {
   #hasEnded = false;
   #lastTag = 0;
   readonly #pending = new Set<Pending>();
+  readonly account: Account;
+  #queue: GateQueue | undefined;
 
-  constructor(readonly engine: Engine, readonly user: User) {}
+  constructor(readonly engine: Engine, readonly user: User) {
+    this.account = engine.accounts.of(user.name);
+  }
 
   /** Does `act` as the session's user, until `by` is aborted. A failure is always a rejected Promise, as from a remote tree. */
   run<T>(subject: Subject, by: Pick<Call, "signal">, act: (call: Call) => Later<T>): Later<T> {
     if (this.#hasEnded) return Promise.reject(new NineError("ENOTCONN", "The session has ended"));
     const call = new SessionCall(this.user, this, ++this.#lastTag);
     try {
-      const later = act(call);
+      const { gate } = this.engine.accounts;
+      const later = gate === undefined || gate.lone === this.account
+        ? this.#counted(subject, call, act)
+        : this.#gated(gate, subject, call, act);
       return later instanceof Promise ? this.#wait(subject, by.signal, call, later) : later;
     } catch (thrown) {
       return Promise.reject(this.#reported(subject, thrown));
@@ -74,6 +86,47 @@ export class Calls {
     this.#hasEnded = true;
     await interrupted([...this.#pending]);
     return Object.assign(new SessionCall(this.user, this), { dropped: true });
+  }
+
+  #counted<T>({ bytes }: Subject, call: Call, act: (call: Call) => Later<T>): Later<T> {
+    this.account.requests++;
+    if (bytes === undefined) return act(call);
+    return then(act(call), (result) => {
+      this.account.bytes += bytesOf(result);
+      return result;
+    });
+  }
+
+  /** The result is there at once if the gate does not hold the call and the server answers at once. */
+  #gated<T>(gate: Gate, subject: Subject, call: SessionCall, act: (call: Call) => Later<T>): Later<T> {
+    const queue = this.#queue ??= gate.queue({ deliver: () => undefined });
+    const { request: name, bytes = 0 } = subject;
+    let result: Later<T> | undefined;
+    let held: PromiseWithResolvers<T> | undefined;
+    const job: Job = {
+      // The caller orders the calls that depend on each other, so the job names no fids.
+      ...{ name, user: this.user, account: this.account, fids: [], bytes, size: subject.keep ? bytes : 0 },
+      path: () => this.#pathOf(subject),
+      keep() {
+        subject.keep?.();
+        const { promise, reject } = held = Promise.withResolvers<T>();
+        result = promise;
+        call.signal.addEventListener("abort", () => queue.cancel(job) && reject());
+      },
+      start: (onEnd) => {
+        try {
+          result = this.#counted(subject, call, act);
+        } catch (thrown) {
+          result = Promise.reject(thrown);
+        }
+        const end = (value: T) => onEnd(bytes > 0 ? bytesOf(value) : 0);
+        if (result instanceof Promise) result.then(end, () => onEnd(0));
+        else end(result);
+        held?.resolve(result);
+      },
+    };
+    queue.submit(job);
+    return result as Later<T>;
   }
 
   async #wait<T>(subject: Subject, signal: AbortSignal, call: SessionCall, later: Promise<T>): Promise<T> {
@@ -101,14 +154,23 @@ export class Calls {
     }
   }
 
-  #reported({ request, node, name }: Subject, thrown: unknown): unknown {
-    const { engine, user } = this;
-    const path = node === undefined
+  #pathOf({ node, name }: Subject): string | undefined {
+    return node === undefined
       ? undefined
-      : pathOf(engine.server, node, name === undefined ? [] : [name]);
+      : pathOf(this.engine.server, node, name === undefined ? [] : [name]);
+  }
+
+  #reported(subject: Subject, thrown: unknown): unknown {
+    const { engine, user } = this;
+    const [{ request }, path] = [subject, this.#pathOf(subject)];
     engine.report({ user, request, path, errno: errnoOf(thrown), reason: reasonOf(thrown), thrown });
     return thrown;
   }
+}
+
+/** A read or a write gives a count, or the bytes. */
+function bytesOf(result: unknown): number {
+  return result instanceof Uint8Array ? result.byteLength : result as number;
 }
 
 function interrupted(calls: readonly Pending[]): Promise<unknown> {

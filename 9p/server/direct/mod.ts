@@ -111,15 +111,21 @@ export function directSession(engine: Engine, user: User): DirectSession {
       }),
     close: (node, open, by) => calls.run({ request: "Tclunk", node }, by, (call) => files.close(open, call)),
 
-    read: (node, open, offset, into, by) =>
-      calls.run<number | Uint8Array>({ request: "Tread", node, open }, by, (call) => {
-        const room = tree.qid(node).version === 0 ? into.subarray(0, STREAM_BYTES_MAX) : into;
-        return tree.read
-          ? tree.read(node, open.handle, offset, room, call)
-          : lacks("EOPNOTSUPP", "read files");
-      }) as number | Promise<Uint8Array>,
-    write: (node, open, offset, data, by) =>
-      calls.run({ request: "Twrite", node, open }, by, (call) => {
+    read(node, open, offset, into, by) {
+      const bytesMax = tree.qid(node).version === 0 ? STREAM_BYTES_MAX : calls.account.readBytesMax;
+      const room = into.byteLength > bytesMax ? into.subarray(0, bytesMax) : into;
+      let own: Uint8Array | undefined;
+      const keep = () => own = new Uint8Array(room.byteLength);
+      const subject = { request: "Tread", node, open, bytes: room.byteLength, keep };
+      return calls.run<number | Uint8Array>(subject, by, (call) => {
+        const read = tree.read?.(node, open.handle, offset, own ?? room, call) ??
+          lacks("EOPNOTSUPP", "read files");
+        return own && typeof read === "number" ? own.subarray(0, read) : read;
+      }) as number | Promise<Uint8Array>;
+    },
+    write(node, open, offset, data, by) {
+      const keep = () => data = data.slice();
+      return calls.run({ request: "Twrite", node, open, bytes: data.byteLength, keep }, by, (call) => {
         if (offset + data.byteLength > Number.MAX_SAFE_INTEGER) {
           throw new NineError(
             "EFBIG",
@@ -127,7 +133,8 @@ export function directSession(engine: Engine, user: User): DirectSession {
           );
         }
         return tree.write ? tree.write(node, open.handle, offset, data, call) : lacks("EROFS", "write files");
-      }),
+      });
+    },
     list: (node, open, cookie, max, withAttr, by) =>
       calls.run({ request: "Treaddir", node, open }, by, (call) =>
         then(
@@ -178,7 +185,7 @@ export function directSession(engine: Engine, user: User): DirectSession {
       calls.run({ request: "Txattrwalk", node }, by, (call) => tree.listxattr?.(node, call) ?? []),
     setxattr: (node, name, value, flags, by) =>
       calls.run(
-        { request: "Txattrcreate", node },
+        { request: "Txattrcreate", node, keep: () => value &&= value.slice() },
         by,
         (call) =>
           tree.setxattr
