@@ -56,19 +56,20 @@ export async function launchOf(
     return { ...launch, process: { ...process, command, env, code } };
   }
   const isHost = entry.builtin === "host";
+  const isTrusted = isHost || grants.unconfined === true;
   const own = version ? [version.folder, packages] : [];
   const { words, env, runtime } = denoCommand(cache, {
     read: [...own, ...grants.read ?? []],
     write: [state, ...grants.write ?? [], ...grants.devices ?? []],
     net: [...grants.connect ?? [], ...grants.listen ?? []],
-    isTrusted: isHost,
+    isTrusted,
   });
   const gid = principals.gid(owned.gid);
   return {
     ...launch,
     process: { ...process, command: words, env, code: [...runtime, ...own], cacheFolder: cache },
     load: {
-      ...{ kind: "load", name, stateFolder: state, secrets, keepsFfi: isHost },
+      ...{ kind: "load", name, stateFolder: state, secrets, keepsFfi: isTrusted },
       module: version
         ? pathToFileURL(version.main).href
         : import.meta.resolve(`../../servers/${entry.builtin}/main.ts`),

@@ -8,7 +8,7 @@ export interface Permissions {
   readonly write: readonly string[];
   /** `HOST:PORT`, as for `--allow-net`. */
   readonly net?: readonly string[];
-  /** Only for Lux9's own servers that call libc, with `keepsFfi`. */
+  /** For unconfined servers, and Lux9's own that call libc. It goes with `keepsFfi`. */
   readonly isTrusted?: boolean;
 }
 
@@ -63,6 +63,7 @@ function flagsOf({ read, write, net = [], isTrusted }: Permissions): string[] {
     "--allow-ffi",
     ...allow("read", [...RUNTIME, ...read, ...write]),
     ...allow("write", write),
-    ...allow("net", net),
+    // Deno has no form for one port of any host. The kernel holds the server to the port.
+    ...net.some((address) => address.startsWith("*:")) ? ["--allow-net"] : allow("net", net),
   ];
 }
