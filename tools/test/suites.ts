@@ -21,6 +21,7 @@ export const ALWAYS: readonly (
   { place: "tests/interop/kernel_mount_test.ts" },
   { place: "tests/interop/mount_test.ts", only: "lux9 mount by FUSE", cpuSec: 15 },
   { place: "tests/install/install_test.ts" },
+  { place: "tests/isolation/isolation_test.ts" },
 ];
 
 /** A file that takes more processor time is heavy: `./lux9 test` leaves it out, and the short tier rotates it. */
@@ -120,6 +121,7 @@ const CPU_SEC: Readonly<Record<string, number>> = {
   "state/volume/volume_store_test.ts": 17,
   "state/worker/keeper_test.ts": 13,
   "state/worker/migration_test.ts": 2,
+  "supervisor/confine/confined_test.ts": 2,
   "tests/": 15,
   "tests/agreed/alone_test.ts": 5,
   "tests/agreed/commands_test.ts": 10,
@@ -292,6 +294,8 @@ const WATCHED: Readonly<Record<string, readonly string[]>> = {
   ],
   "tests/interop/": ["9p/", "os/libc/", "servers/", "cli/mount/"],
   "tests/interop/fuse/": ["faces/fuse/", "os/libc/", "cli/in_place/"],
+  "tests/isolation/cgroups_test.ts": 200,
+  "tests/isolation/isolation_test.ts": 6,
   "tests/mcp/": ["faces/mcp/", "faces/files/", "cli/commands/mcp/"],
   "tests/mesh/": ["mesh/", "node/mesh/"],
   "tests/page/": ["faces/page/", "faces/api/"],
