@@ -11,7 +11,8 @@ const [REFUSED, UNKNOWN] = [ACTION.ERRNO | Errno.EPERM, ACTION.ERRNO | Errno.ENO
 function judge(filter: Uint8Array, arch: number, number: number, ...args: number[]): number {
   const data = [number, arch, 0, 0, ...args.flatMap((arg) => [arg, 0])];
   const program = new Uint32Array(filter.buffer);
-  for (let at = 0, value = 0;; at++) {
+  let value = 0;
+  for (let at = 0;; at++) {
     const [head, k] = program.subarray(2 * at);
     const [code, yes, no] = [head & 0xffff, head >> 16 & 0xff, head >>> 24];
     if (code === 0x06) return k;
