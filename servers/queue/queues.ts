@@ -105,7 +105,14 @@ export class Queues {
   status({ id, name, messages, bytes }: Queue): Status {
     const { held, waiters } = this.#of(id);
     const dead = this.store.deadCount(id);
-    return { name, ready: messages - held.size - dead, held: held.size, dead, bytes, waiting: waiters.size };
+    return {
+      name,
+      ready: Math.max(0, messages - held.size - dead),
+      held: held.size,
+      dead,
+      bytes,
+      waiting: waiters.size,
+    };
   }
 
   #storeSent(): void {
