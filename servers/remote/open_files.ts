@@ -2,6 +2,7 @@ import {
   type CachingCall,
   canWrite,
   ConnectionLost,
+  type Entry,
   Errno,
   errnoOf,
   type FileLocks,
@@ -16,12 +17,13 @@ import {
   RECALLED,
   type RemoteFile,
   reopening,
+  type U64,
   type Unanswered,
   untilAnswered,
   withLock,
 } from "../../9p/mod.ts";
 import { Drafts } from "./drafts.ts";
-import { appendsHere, type Handle } from "./handle.ts";
+import { appendsHere, type Handle, listFrom } from "./handle.ts";
 import { orAborted } from "../../lib/or_aborted.ts";
 import { withCopy } from "../../lib/spare_page.ts";
 import type { Life, Link } from "./link.ts";
@@ -110,6 +112,32 @@ export class OpenFiles {
       this.#drafts.changed(handle);
       return count;
     }, appends ? ONCE : inPlace(handle));
+  }
+
+  /**
+   * Servers on 9fans.net/go/plan9/srv9p do not rewind a directory at offset 0, against read(5). So in 9P2000, a second listing that
+   * does not begin as the first did is read again through a new fid.
+   */
+  list(handle: Handle, cookie: U64, max: number, signal: AbortSignal): Promise<Entry[]> {
+    return this.use(handle, signal, async () => {
+      const first = cookie === 0 ? handle.listing?.entries[0] : undefined;
+      const entries = await listFrom(handle, cookie, max, signal);
+      if (first === undefined || first.name === entries[0]?.name || handle.place.isDetached) return entries;
+      await this.#reopenDirectory(handle, signal);
+      return await listFrom(handle, 0, max, signal);
+    });
+  }
+
+  #reopenDirectory(handle: Handle, signal: AbortSignal): Promise<void> {
+    return this.reach.once(handle.place, { signal, user: handle.user }, async ({ life, file: from }) => {
+      let spare = await from.clone(signal);
+      try {
+        await spare.open(O.RDONLY, signal);
+        if (this.handles.has(handle) && handle.life === life) [handle.file, spare] = [spare, handle.file];
+      } finally {
+        spare.letGo();
+      }
+    });
   }
 
   /** Like a write, a change of the length may be in a draft, which opening the file again would lose. */

@@ -27,7 +27,7 @@ import {
 } from "../../9p/mod.ts";
 import { afterChange, cloneFor, type Walked, walkWithAttr } from "./chained.ts";
 import { newFile } from "./creation.ts";
-import { type Handle, listFrom } from "./handle.ts";
+import type { Handle } from "./handle.ts";
 import { type Connect, Link, type LinkOptions } from "./link.ts";
 import { OpenFiles } from "./open_files.ts";
 import { type Bound, type Place, Places } from "./place.ts";
@@ -247,7 +247,7 @@ export function remote(to: Address | string | Client | Connect, options: RemoteO
     write: (_place, handle, offset, data, call) => files.write(handle, offset, data, call),
     list: (dir, handle, cookie, max, _withAttr, { signal }) => {
       if (dir === known!.root && !link.isConnected) throw link.absent();
-      return files.use(handle, signal, () => listFrom(handle, cookie, max, signal));
+      return files.list(handle, cookie, max, signal);
     },
     // Its own clients lock the file there too.
     locks: (_place, handle) => handle.life.client.dialect === "9P2000.L" ? files.locks(handle) : undefined,
