@@ -25,6 +25,8 @@ export interface TransferOptions extends CopyFlags {
   readonly archive?: boolean;
   /** Replaces the warning for each file that is copied without an attribute. */
   readonly onLost?: CopyOptions["onLost"];
+  /** Called after the warning for a file that has failed. */
+  onFailure?(thrown: unknown): void;
 }
 
 /** Adds `-n` and `-v`, as cp(1) and mv(1) have them. */
@@ -65,6 +67,10 @@ export async function transfer(source: Place, target: Place, options: TransferOp
     const { failed } = await copyTree(source, target, {
       ...common,
       onLost: options.onLost ?? common.onLost,
+      onError(path, thrown) {
+        common.onError?.(path, thrown);
+        options.onFailure?.(thrown);
+      },
       // As cp(1) does, a single file keeps only its mode. A folder is copied with its times too.
       preserve: keepsAll ? "all" : recursive ? true : "mode",
       umask: Deno.umask(),

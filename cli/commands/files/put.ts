@@ -1,6 +1,7 @@
 import { basename, resolve } from "node:path";
 import type { Command } from "commander";
-import { remoteSide } from "../../../9p/mod.ts";
+import { type Place, reasonOf, remoteSide, type Tree } from "../../../9p/mod.ts";
+import { reasonOnPath } from "../../../faces/client/control/mod.ts";
 import { isAgreed } from "../../agreed/ask.ts";
 import { type AgreedOptions, parseFence, parseVersion, putAgreed } from "../../agreed/put_agreed.ts";
 import { eachSource, operandsOf } from "../../copy/each_source.ts";
@@ -8,6 +9,7 @@ import { machineSide, machineSource } from "../../copy/machine_side.ts";
 import { inputSide } from "../../copy/standard_streams.ts";
 import { Exit } from "../../exit.ts";
 import { onPath } from "../../on_path.ts";
+import { note } from "../../output.ts";
 import { nodeRemarks } from "../../policy/node_remarks.ts";
 import { reach, type Where, withWhere } from "../../reach.ts";
 import { progress } from "../../terminal/mod.ts";
@@ -64,7 +66,10 @@ async function put(paths: string[], options: Where & TransferOptions & AgreedOpt
   await using _remarks = isOneChange ? undefined : await nodeRemarks(tree, target.path);
   if (isInput && isOneChange) return await putAgreed(tree, "-", target.path, options);
   if (isInput) {
-    return await transfer({ side: await inputSide(machine), path: INPUT_PATH }, target, { clobber, verbose });
+    return await putInput(tree, { side: await inputSide(machine), path: INPUT_PATH }, target, {
+      clobber,
+      verbose,
+    });
   }
   const isInto = () => isDirectory(tree, target.path);
   const nameOf = (file: string) => basename(resolve(file));
@@ -79,4 +84,16 @@ async function put(paths: string[], options: Where & TransferOptions & AgreedOpt
       await transfer(source, await into(target, nameOf(file), isInto), options);
     },
   });
+}
+
+/** This is how control files are written, and only the node's log has the reason why one refuses. */
+async function putInput(tree: Tree, input: Place, target: Place, options: TransferOptions): Promise<void> {
+  let failure: unknown;
+  try {
+    await transfer(input, target, { ...options, onFailure: (thrown) => failure = thrown });
+  } catch (thrown) {
+    const reason = failure && await reasonOnPath(tree, target.path, failure);
+    if (reason && reason !== reasonOf(failure)) note(`    ${reason}`);
+    throw thrown;
+  }
 }
