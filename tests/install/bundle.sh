@@ -12,6 +12,14 @@ user() { as_user 1 env -i PATH=/usr/bin:/bin "$@"; }
 mount --bind -o ro lux9 lux9
 same "$(printf 'b\na\n' | user HOME="$work/home" lux9/lux9 run sort | xargs)" 'a b'
 user lux9/lux9 --version
+at_home() { user HOME="$work/home" lux9/lux9 "$@"; }
+at_home up --detach
+trap 'at_home down' EXIT
+at_home server new hello --dir home/hello
+at_home server add hello home/hello
+same "$(at_home cat /srv/hello/greeting)" 'Hello, world!'
+at_home down
+trap - EXIT
 mount -t tmpfs -o size=64k,uid=1 lux9 full
 refused 'No space' dd if=/dev/zero of=full/ballast
 user HOME="$work/full" lux9/lux9 --version

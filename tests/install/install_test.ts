@@ -82,6 +82,14 @@ Deno.test("lux9 as npm installs it", async (t) => {
       assert.deepEqual(made, [".gitignore", "build.json", "cases.yaml", "main.c", "manifest.yaml"]);
     });
 
+    await t.step("from a package, a new server's types and test pass", async () => {
+      const script = "lux9 server new tested && lux9 server test tested";
+      assert.match(
+        await run(["sh", "-c", script], { cwd: home, env: env("packed"), ...user }),
+        /ok \| 1 passed/,
+      );
+    });
+
     await t.step("in a project, npx finds it", async () => {
       const project = await newFolder(path("project"));
       await npm("install", "--prefix", project, path(`lux9-${VERSION}.tgz`));
