@@ -11,7 +11,7 @@ import {
   S,
   Service,
   type User,
-} from "../9p/mod.ts";
+} from "lux9";
 
 const ROOT = { name: "/", path: 1, mode: S.IFDIR | 0o555 };
 const TIME = { name: "time", path: 2, mode: S.IFREG | 0o444 };
@@ -62,6 +62,9 @@ export const clock: FileServer<Node, Uint8Array> = {
     })),
 };
 
+export default clock;
+
+// Run by itself, it listens on an address.
 if (import.meta.main) {
   const me: User = { name: "clock", groups: new Set(), standing: "owner" };
   const service = new Service(new Engine(clock as FileServer, { principals: new Principals() }));

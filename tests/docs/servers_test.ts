@@ -1,12 +1,17 @@
 import assert from "node:assert/strict";
+import { tempFolder } from "../policies/ruled_node.ts";
+import { checkPage, ROOT } from "./page.ts";
 
-const ROOT = new URL("../../", import.meta.url);
-
-Deno.test("docs/servers.md shows the whole of examples/clock.ts", async () => {
-  const page = await Deno.readTextFile(new URL("docs/servers.md", ROOT));
-  const example = await Deno.readTextFile(new URL("examples/clock.ts", ROOT));
-  assert.ok(
-    page.includes("```ts\n" + example + "```\n"),
-    "Copy examples/clock.ts into docs/servers.md again",
-  );
-});
+for (const [page, example] of [["servers.md", "board.ts"], ["file-server.md", "clock.ts"]]) {
+  Deno.test(`docs/${page} shows the whole of examples/${example}, and its sessions print what it shows`, async (t) => {
+    const source = await Deno.readTextFile(`${ROOT}/examples/${example}`);
+    assert.ok(
+      (await Deno.readTextFile(`${ROOT}/docs/${page}`)).includes("```ts\n" + source + "```\n"),
+      `Copy examples/${example} into docs/${page} again`,
+    );
+    using folder = tempFolder();
+    await Deno.symlink(`${ROOT}/examples`, `${folder.path}/examples`);
+    const env = { XDG_DATA_HOME: `${folder.path}/home`, PATH: `${ROOT}:${Deno.env.get("PATH")}` };
+    await checkPage(t, { page: `docs/${page}`, cwd: folder.path, env, needs: [] });
+  });
+}
