@@ -202,6 +202,7 @@ const CPU_SEC: Readonly<Record<string, number>> = {
   "tests/mesh/lost_test.ts": 35,
   "tests/mesh/open_files_test.ts": 18,
   "tests/mesh/revocation_test.ts": 22,
+  "tests/swaps/": 12,
   "tests/nemesis/": 1,
   "tests/nemesis/ledger_test.ts": 1,
   "tests/nemesis/nemesis_test.ts": 70,
@@ -289,6 +290,7 @@ const WATCHED: Readonly<Record<string, readonly string[]>> = {
   "tests/conformance/": ["9p/", "lib/", "os/libc/", "servers/", "namespace/", "node/servers/"],
   "tests/damage/": ["state/"],
   "tests/docs/": ["docs/", "README.md", "CONTRIBUTING.md", "cli/"],
+  "tests/swaps/": ["node/servers/", "sdk/", "servers/remote/", "supervisor/"],
   "tests/fuzz/": ["9p/", "servers/"],
   "tests/http/": ["faces/", "node/http/", "node/certificates/"],
   "tests/install/": [
