@@ -13,6 +13,7 @@ import type { SwappableServer } from "../mod.ts";
 import { describeFault, logFault } from "./fault.ts";
 import type { Loaded } from "./load_server.ts";
 import type { Served } from "./serve.ts";
+import { warmUp } from "./warm_up.ts";
 
 interface Saved {
   readonly state: unknown;
@@ -22,6 +23,12 @@ interface Saved {
 
 const pieces: Uint8Array[] = [];
 let handles: Saved["handles"] = new Map();
+
+/** Runs the code that clients will wait for. `unstarted` is the module of a process that does not serve yet. */
+export async function prepare(unstarted: Loaded | undefined): Promise<void> {
+  deserialize(serialize({ state: [], handles }));
+  if (unstarted) await warmUp(unstarted);
+}
 
 /** Sends the state of the module and of its open files. A fault here fails the swap, and the server goes on. */
 export async function save(served: Served, channel: ControlChannel<Order, Report>): Promise<void> {

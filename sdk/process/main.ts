@@ -10,7 +10,7 @@ import { keepHeapTrimmed } from "./keep_heap_trimmed.ts";
 
 const channel = new ControlChannel<Order, Report>(new DescriptorStream(FD.control), (json) => json as Order);
 // Before the module is loaded, which ends the permission for FFI.
-const pages = mapPages(FD.pages);
+const duplex = Object.assign(new DescriptorStream(FD.served), { pages: mapPages(FD.pages) });
 let loading: Promise<Loaded> | undefined;
 let served: Served | undefined;
 let handOver: typeof import("./hand_over.ts") | undefined;
@@ -41,11 +41,12 @@ async function obey(order: Order, data: Uint8Array): Promise<void> {
       if (loaded === undefined) return;
       const server = await makeServer(loaded);
       await handOver?.restore(loaded);
-      served = serve(loaded, server, Object.assign(new DescriptorStream(FD.served), { pages }));
+      served = serve(loaded, server, duplex);
       return await channel.send({ kind: "serving" });
     }
     case "prepare":
       handOver = await import(import.meta.resolve("./hand_over.ts"));
+      await handOver!.prepare(served ? undefined : await loading);
       return await channel.send({ kind: "prepared" });
     case "save":
       return await handOver!.save(served!, channel);

@@ -3,7 +3,7 @@ import type { ServerInstance } from "../instance.ts";
 import { prepare } from "./transfer.ts";
 
 /** The first delay lets the instance that has just started answer its waiting clients. */
-const BACK_OFF = { firstMs: 50, lastMs: 60_000 };
+const BACK_OFF = { firstMs: 250, lastMs: 60_000 };
 
 /** A process that has loaded a server's module and waits to take over after a crash. */
 export class Spare {

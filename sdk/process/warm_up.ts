@@ -1,0 +1,25 @@
+import { Client, Tree } from "../../9p/mod.ts";
+import { duplexPair } from "../../lib/duplex_pair.ts";
+import { files } from "../mod.ts";
+import type { Loaded } from "./load_server.ts";
+import { serve } from "./serve.ts";
+
+/**
+ * Serves a few requests from a stand-in. V8 compiles a function at its first call, which would otherwise be while the clients of
+ * a swap or a crash wait. The server's own code is not run.
+ */
+export async function warmUp({ order }: Loaded): Promise<void> {
+  const server = files({ file: { read: () => "text", write() {} } });
+  const [near, far] = duplexPair();
+  const served = serve({ order, module: { default: server } }, server, far);
+  {
+    await using tree = await Tree.attach(await Client.start(near), {
+      uname: order.owner.name,
+      nUname: order.owner.uid,
+    });
+    await tree.stat("/file");
+    await tree.writeFile("/file", await tree.readFile("/file"));
+    await tree.root.identity();
+  }
+  await served.stop();
+}
