@@ -2,10 +2,10 @@
 import { isIP } from "node:net";
 import { dirname, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
-import { NineError, reasonOf } from "../../os/mod.ts";
+import { isWithin, NineError, reasonOf } from "../../os/mod.ts";
 import { parseAddress } from "./address.ts";
 import type { PathRule } from "./landlock.ts";
-import { existingRules, isWithin, pathRule } from "./paths.ts";
+import { existingRules, pathRule } from "./paths.ts";
 import type { Grants } from "./schema.ts";
 
 /** A server that could write here would run its code outside of its fences. */

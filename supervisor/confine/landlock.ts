@@ -1,5 +1,4 @@
 /** Landlock, by <linux/landlock.h>. */
-import { Buffer } from "node:buffer";
 import { AT, c, OPEN } from "../../os/libc/mod.ts";
 import { type Steps, words } from "./launcher.ts";
 import { numberOf } from "./syscalls.ts";
@@ -73,7 +72,8 @@ export function addLandlock(
   const how = steps.place(words(8, OPEN.PATH | OPEN.CLOEXEC, 0, RESOLVE_NO_SYMLINKS));
   for (const { path, isFolder, use } of rules) {
     const rights = RIGHTS[use] & files & (isFolder ? ~0 : OF_FILES);
-    const rule = Buffer.concat([words(8, rights), words(4, opened)]);
+    // struct landlock_path_beneath_attr, whose rights have 64 bits.
+    const rule = words(4, rights, 0, opened);
     steps.add(`Open ${path}`, "openat2", AT.FDCWD, path, how, 24);
     steps.add(`Grant ${path}`, "landlock_add_rule", ruleset, RULE_PATH_BENEATH, rule, 0);
     steps.add(`Close ${path}`, "close", opened);

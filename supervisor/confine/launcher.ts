@@ -107,7 +107,7 @@ export function launcherFile(architecture: Architecture = Deno.build.arch): Uint
 
 /** A list of system calls for the launcher, with the data that they point to. */
 export class Steps {
-  readonly #bytes = Buffer.alloc(LIST_BYTES_MAX);
+  readonly #bytes = new Uint8Array(LIST_BYTES_MAX);
   readonly #purposes: string[] = [];
   readonly #architecture: Architecture;
   #end = STEPS_MAX * STEP_BYTES;
@@ -120,8 +120,10 @@ export class Steps {
   add(purpose: string, call: Call, ...args: (number | string | Uint8Array)[]): void {
     if (this.#purposes.length === STEPS_MAX) throw new NineError("E2BIG", "A server has too many paths");
     const values = args.map((arg) => typeof arg === "number" ? arg : this.place(arg));
-    const step = words(8, numberOf(call, this.#architecture)!, ...values);
-    this.#bytes.set(step, this.#purposes.length * STEP_BYTES);
+    const step = new BigInt64Array(this.#bytes.buffer, this.#purposes.length * STEP_BYTES);
+    for (const [i, value] of [numberOf(call, this.#architecture)!, ...values].entries()) {
+      step[i] = BigInt(value);
+    }
     this.#purposes.push(purpose);
   }
 

@@ -10,10 +10,6 @@ export async function existingRules(paths: readonly string[], use: PathRule["use
   return (await Promise.all(paths.map((path) => pathRule(path, use).catch(() => [])))).flat();
 }
 
-export function isWithin(path: string, folder: string): boolean {
-  return folder === "/" || path === folder || path.startsWith(`${folder}/`);
-}
-
 /** The folders that lead to a path, the nearest first. */
 export function foldersAbove(path: string): string[] {
   const parent = dirname(path);

@@ -86,10 +86,21 @@ const REFUSE = returning(ACTION.ERRNO | Errno.EPERM);
 /** Makes libc fall back to an older call. */
 const UNKNOWN = returning(ACTION.ERRNO | Errno.ENOSYS);
 
+/** Stands for the process's pid in a filter that is made once for many processes. No argument of a rule has this value. */
+const OWN_PID = 0x7fffffff;
+/** Making one takes 2 ms of a start. There are only a few combinations of options. */
+const made = new Map<string, Uint32Array>();
+
 export function seccompFilter(
-  options: FilterOptions,
+  { pid, ...options }: FilterOptions,
   architecture: Architecture = Deno.build.arch,
 ): Uint8Array {
+  const key = JSON.stringify([options, architecture]);
+  if (!made.has(key)) made.set(key, compile({ ...options, pid: OWN_PID }, architecture));
+  return new Uint8Array(made.get(key)!.map((word) => word === OWN_PID ? pid : word).buffer);
+}
+
+function compile(options: FilterOptions, architecture: Architecture): Uint32Array {
   const verdicts = new Map<number | undefined, Verdict>(harmlessNumbers(architecture).map((n) => [n, ALLOW]));
   for (const [call, verdict] of Object.entries(rules(options))) {
     verdicts.set(numberOf(call as Call, architecture), verdict);
@@ -111,9 +122,7 @@ export function seccompFilter(
     ...UNKNOWN,
     ...REFUSE,
   ];
-  const bytes = new Uint32Array(2 * program.length);
-  for (const [i, [code, yes, no, k]] of program.entries()) bytes.set([code | yes << 16 | no << 24, k], 2 * i);
-  return new Uint8Array(bytes.buffer);
+  return Uint32Array.from(program.flatMap(([code, yes, no, k]) => [code | yes << 16 | no << 24, k]));
 }
 
 function rules(options: FilterOptions): Partial<Record<Call, Verdict>> {

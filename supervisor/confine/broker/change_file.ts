@@ -1,7 +1,6 @@
 import { Buffer } from "node:buffer";
 import { AT, c, OPEN, PATH_MAX, XATTR_SIZE_MAX } from "../../../os/libc/mod.ts";
-import { NineError } from "../../../os/mod.ts";
-import { isWithin } from "../paths.ts";
+import { isWithin, NineError } from "../../../os/mod.ts";
 import { checked } from "../descriptors.ts";
 import { words } from "../launcher.ts";
 import { numberOf } from "../syscalls.ts";
