@@ -64,7 +64,12 @@ export class OpenFile {
   async *#pieces(start: number, end: number, signal: AbortSignal): AsyncGenerator<Uint8Array, undefined> {
     // What a file of unknown length gives may depend on how often it is asked.
     const atOnce = end === Infinity ? 1 : READS_AT_ONCE;
-    const reads: Promise<Uint8Array>[] = [];
+    const reads: { readonly into: Uint8Array; readonly count: Promise<number> }[] = [];
+    const ask = (offset: number, into: Uint8Array) => {
+      const count = this.file.read(offset, into, signal);
+      count.catch(() => {});
+      return { into, count };
+    };
     let spare: ArrayBufferLike | undefined;
     try {
       let asked = start;
@@ -75,19 +80,21 @@ export class OpenFile {
             ? new Uint8Array(spare, 0, length)
             : new Uint8Array(length);
           spare = undefined;
-          reads.push(this.file.read(asked, into, signal).then((count) => into.subarray(0, count)));
-          reads.at(-1)!.catch(() => {});
+          reads.push(ask(asked, into));
         }
-        const piece = await reads.shift()!;
+        const { into, count } = reads.shift()!;
+        const piece = into.subarray(0, await count);
         if (piece.length === 0 && end === Infinity) return;
         if (piece.length === 0) {
           throw new NineError("EIO", `${this.info.path} was cut to ${at} bytes while it was read`);
         }
         at += piece.length;
-        // After a short answer, the reads behind it start at the wrong places.
-        if (piece.length < PIECE_BYTES) [asked, reads.length] = [at, 0];
+        // The gap after a short answer is filled. The reads behind it are kept: their bytes may be paid for.
+        const hasGap = piece.length < into.length && end < Infinity;
+        if (hasGap) reads.unshift(ask(at, into.subarray(piece.length)));
+        else if (end === Infinity) asked = at;
         yield piece;
-        spare = piece.buffer;
+        if (!hasGap) spare = piece.buffer;
       }
     } finally {
       this.close();

@@ -10,6 +10,8 @@ const BLOCKS_AHEAD = 8;
 const BLOCKS_MAX = 128;
 /** A change in a host folder is not reported, so a block is dropped after this time, ms. */
 const FRESH_MS = 500;
+/** After blocks have expired unread, fewer are read ahead. Each time so many were read, it is one more again. */
+const REGAIN_BLOCKS = 16;
 
 interface Block {
   /** Undefined if the read failed. The reader then asks again and gets the error. */
@@ -27,15 +29,17 @@ export class ReadAhead {
   #expected = 0;
   #bytesInARow = 0;
   #writes = 0;
+  #aheadMax = BLOCKS_AHEAD;
 
   constructor(
     readonly inode: Pick<Inode, "writes" | "attr">,
     readonly read: (offset: number, count: number) => Promise<Uint8Array>,
+    readonly now: () => number = () => performance.now(),
   ) {}
 
   /** Asks for a file of one block, which is likely to be read next. */
   start(): void {
-    this.#check();
+    this.#check(0);
     if (this.inode.attr.size <= BLOCK_BYTES) this.#ask(0);
   }
 
@@ -45,12 +49,15 @@ export class ReadAhead {
     count: number,
     { signal }: Pick<Call, "signal">,
   ): Promise<Uint8Array | undefined> {
-    this.#check();
     const index = Math.floor(offset / BLOCK_BYTES);
+    this.#check(index);
+    this.#aheadMax = Math.min(BLOCKS_AHEAD, this.#aheadMax + count / BLOCK_BYTES / REGAIN_BLOCKS);
     // The kernel has several reads under way, which may overtake each other.
     this.#bytesInARow = Math.abs(offset - this.#expected) <= BLOCK_BYTES ? this.#bytesInARow + count : 0;
     this.#expected = offset + count;
-    const ahead = this.#isNear ? 0 : Math.min(Math.floor(this.#bytesInARow / BLOCK_BYTES) - 2, BLOCKS_AHEAD);
+    const ahead = this.#isNear
+      ? 0
+      : Math.min(Math.floor(this.#bytesInARow / BLOCK_BYTES) - 2, this.#aheadMax);
     for (let next = index + 1; next <= index + ahead; next++) this.#ask(next);
     this.#drop(index - 2);
     const block = this.#blocks.get(index);
@@ -69,9 +76,17 @@ export class ReadAhead {
     for (const index of this.#blocks.keys()) this.#drop(index);
   }
 
-  #check(): void {
-    const [oldest] = this.#blocks.values();
-    if (this.#writes === this.inode.writes && !(performance.now() - oldest?.cameAtMs > FRESH_MS)) return;
+  /** Drops the blocks that are out of date. The reader is at the block `index`. */
+  #check(index: number): void {
+    let isTooFar = false;
+    for (const [at, { cameAtMs }] of this.#blocks) {
+      if (!(this.now() - cameAtMs > FRESH_MS)) continue;
+      // Over a slow link, the block before expires while the next is awaited. Those on their way are still good.
+      if (at < index) this.#drop(at);
+      else isTooFar = true;
+    }
+    if (isTooFar) this.#aheadMax /= 4;
+    else if (this.#writes === this.inode.writes) return;
     this.clear();
     this.#writes = this.inode.writes;
     this.#bytesInARow = 0;
@@ -82,7 +97,7 @@ export class ReadAhead {
     if (count <= 0 || this.#blocks.has(index)) return;
     if (kept.size >= BLOCKS_MAX) kept.values().next().value!();
     const block = { bytes: this.read(index * BLOCK_BYTES, count).catch(() => undefined), cameAtMs: Infinity };
-    block.bytes.then(() => block.cameAtMs = performance.now());
+    block.bytes.then(() => block.cameAtMs = this.now());
     this.#blocks.set(index, block);
     kept.set(block, () => this.#drop(index));
   }

@@ -45,3 +45,29 @@ Deno.test("scattered or quick reads ask for nothing more, and a write drops what
   small.inode.writes++;
   assert.equal(await small.take(0), undefined);
 });
+
+Deno.test("over a slow link, little is read twice, also if its answers are short", async () => {
+  for (const answerBytesMax of [Infinity, 25_000]) {
+    const size = 200 * PIECE;
+    let [nowMs, sentBytes] = [0, 0];
+    let link: Promise<unknown> = Promise.resolve();
+    // 100 kB a second, one answer after the other.
+    const read = (_offset: number, count: number) => {
+      const answer = link.then(() => new Promise((wake) => setImmediate(wake))).then(() => {
+        const bytes = new Uint8Array(Math.min(count, answerBytesMax));
+        nowMs += bytes.length / 100;
+        sentBytes += bytes.length;
+        return bytes;
+      });
+      return link = answer;
+    };
+    const ahead = new ReadAhead(fileOf(size).inode, read, () => nowMs);
+    for (let offset = 0; offset < size;) {
+      const count = PIECE - offset % PIECE;
+      offset += (await ahead.take(offset, count, UNINTERRUPTED) ?? await read(offset, count)).length;
+    }
+    ahead.clear();
+    await link;
+    assert.ok(sentBytes < 1.1 * size, `${sentBytes / size} times the file`);
+  }
+});
