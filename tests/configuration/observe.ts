@@ -39,6 +39,10 @@ export async function observe(home: string): Promise<Record<string, unknown>> {
       seen[`quota ${holder} ${unit}`] = (await json(`/quota/${holder}/${unit}.json`)).limit;
     }
   }
+  for (const file of ["priority", "requests", "bandwidth", "compute"]) {
+    const { priority, limit } = await json(`/quota/users/none/${file}.json`);
+    seen[`quota of none ${file}`] = priority ?? limit;
+  }
   for (const path of ["/a", "/data"]) {
     for (const may of ["read", "write"]) {
       seen[`beta may ${may} ${path}`] = await ask({ explain: { who: "node:beta", may, path } }, { home });

@@ -19,6 +19,11 @@ export function nextConfig(random: Random, before: Keys): Keys {
     Object.fromEntries(some(["everything", "hourly", "daily"]).map((key) => [key, 1 + random.below(400)]));
   const limit = () =>
     Object.fromEntries(some(["bytes", "files"]).map((unit) => [unit, 1_000_000 + random.below(3)]));
+  const terms = () =>
+    Object.fromEntries(some([
+      ["priority", random.pick(["high", "normal", "low"])],
+      ...["requests", "bandwidth", "compute"].map((rate) => [rate, 1_000_000 + random.below(2)]),
+    ]));
   const source = () =>
     random.pick([
       { host: random.pick(FOLDERS) },
@@ -53,7 +58,7 @@ export function nextConfig(random: Random, before: Keys): Keys {
     local: () => some(VOLUMES).map((volume) => ({ volume, folders: [random.pick(["target", "build"])] })),
     quotas: () => ({
       volumes: Object.fromEntries(some(VOLUMES).map((name) => [name, limit()])),
-      users: Object.fromEntries(some(["none"]).map((name) => [name, limit()])),
+      users: Object.fromEntries(some(["none"]).map((name) => [name, { ...limit(), ...terms() }])),
     }),
     users: () => Object.fromEntries(some(["ann", "bob"]).map((name, i) => [name, { uid: 4000 + i }])),
     groups: () => Object.fromEntries(some(["crew"]).map((name) => [name, 4000 + random.below(2)])),
