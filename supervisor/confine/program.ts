@@ -41,7 +41,14 @@ export interface Program {
 export async function findProgram(word: string): Promise<Program> {
   const searchPath = `${Deno.env.get("PATH") || PATH_DEFAULT}:/usr/sbin:/sbin`;
   const path = await search(word, searchPath);
-  return { path, searchPath, rules: await rulesOfProgram(path, searchPath, SCRIPTS_MAX) };
+  const rules = await rulesOfProgram(path, searchPath, SCRIPTS_MAX);
+  const programs = rules.filter(({ use, isFolder }) => use === "execute" && !isFolder);
+  // The last interpreter first, so that no program of the same name hides it.
+  return {
+    path,
+    searchPath: [...new Set(programs.map(({ named }) => dirname(named)).reverse())].join(":"),
+    rules,
+  };
 }
 
 let common: Promise<PathRule[][]> | undefined;

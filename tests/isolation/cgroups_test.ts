@@ -37,11 +37,15 @@ interopTest(
           "/guest/hog": Deno.readFileSync(`${folder}/hog`),
           "/guest/in_guest.ts": Deno.readFileSync(`${testdata}/in_guest.ts`),
         },
-        extraPrograms: [...programs, "/usr/bin/setpriv"],
+        extraPrograms: programs,
         memoryMiB: 2048,
         timeoutMs: 600_000,
       });
-      assert.deepEqual(output.trimEnd().split("\n"), [
+      // The kernel also tells the console whom it has killed.
+      const lines = output.trimEnd().split("\n").filter((line) => !line.startsWith("["));
+      assert.deepEqual(lines, [
+        "chmod inside: exited with code 0",
+        "chmod outside: exited with code 1",
         "memory yes cgroup: killed by SIGKILL: it reached its limit on memory (16M)",
         "processes yes cgroup: exited with code 5: it reached its limit on processes (5)",
         "cpu yes cgroup: killed by SIGTERM",

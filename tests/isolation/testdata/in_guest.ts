@@ -5,6 +5,11 @@ const home = Deno.makeTempDirSync();
 const stateFolder = `${home}/state`;
 Deno.mkdirSync(stateFolder);
 const own = "/sys/fs/cgroup" + Deno.readTextFileSync("/proc/self/cgroup").trim().slice(3);
+// The broker, on a kernel that is older than the test machine's.
+for (const [where, path] of [["inside", stateFolder], ["outside", home]]) {
+  const chmod = await startConfined({ name: "chmod", command: ["chmod", "750", path], descriptors: {}, home, stateFolder });
+  console.log(`chmod ${where}: ${await chmod.exited}`);
+}
 for (const [limit, value] of [["memory", "16M"], ["processes", 5], ["cpu", 10]]) {
   const command = ["/guest/hog", limit];
   const hog = await startConfined({ name: "hog", command, descriptors: {}, home, stateFolder, limits: { [limit]: value } });
