@@ -11,7 +11,7 @@ export const STEP_MS: Readonly<Record<SwapJob, number>> = {
 
 /** A step that takes time. It ends with the event `done` or `failed`, unless it is abandoned. */
 export type SwapJob =
-  /** Load the new version beside the old. It touches no state yet. */
+  /** Load the new version beside the old, and start it if the old one keeps no files. */
   | "load"
   /** No instance serves, so there is nothing to hand over: have the supervisor start the new version. */
   | "restart"
@@ -20,7 +20,7 @@ export type SwapJob =
   | "save"
   /** Stop the old instance, because it keeps files that the new one will open. */
   | "stop"
-  /** Start the new instance with the saved state, and open the clients' files there. */
+  /** Start the new instance if it has not started, give it the saved state, and open the clients' files there. */
   | "switch"
   /** The same with a fresh instance of the old version, after a switch that failed behind a `stop`. */
   | "return";

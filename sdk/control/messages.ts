@@ -40,8 +40,8 @@ export type Order =
   | { readonly kind: "prepare" }
   /** No request is under way: send the state. */
   | { readonly kind: "save" }
-  /** Before `start`: its data is a piece of the previous version's state. */
-  | { readonly kind: "state" }
+  /** After `start`, before any client's request: its data is a piece of the previous version's state. The last is answered. */
+  | { readonly kind: "restore"; readonly isLast: boolean }
   /** The clients' files are open again. Its data has their old and new fids. */
   | { readonly kind: "adopt" }
   /** Finish the requests under way, close all files, call the module's `stop`, and exit with 0. */
@@ -65,6 +65,7 @@ export type Report =
   }
   /** `save` failed. The server goes on. */
   | { readonly kind: "unsaved"; readonly reason: string }
+  | { readonly kind: "restored" }
   | { readonly kind: "adopted" }
   /** Loading failed, or the server threw outside a request. One line, with the place in the source. The process exits with 1. */
   | { readonly kind: "failed"; readonly reason: string };

@@ -9,6 +9,7 @@ const REPORT = z.discriminatedUnion("kind", [
   z.object({ kind: z.literal("prepared") }),
   z.object({ kind: z.literal("saved"), isLast: z.boolean(), hasHandles: z.boolean(), hasStop: z.boolean() }),
   z.object({ kind: z.literal("unsaved"), reason: z.string().max(2000) }),
+  z.object({ kind: z.literal("restored") }),
   z.object({ kind: z.literal("adopted") }),
   z.object({ kind: z.literal("failed"), reason: z.string().max(2000) }),
 ]);

@@ -69,9 +69,8 @@ export function receive(piece: Uint8Array): void {
   pieces.push(piece);
 }
 
-/** Gives the module the state that has arrived, if any has. */
+/** Gives the module the state that has arrived. */
 export async function restore({ module }: Loaded): Promise<void> {
-  if (pieces.length === 0) return;
   const saved: Saved = deserialize(Buffer.concat(pieces.splice(0)));
   handles = saved.handles;
   if (saved.state === undefined) return;

@@ -40,7 +40,6 @@ async function obey(order: Order, data: Uint8Array): Promise<void> {
       const loaded = await loading!.catch(() => undefined);
       if (loaded === undefined) return;
       const server = await makeServer(loaded);
-      await handOver?.restore(loaded);
       served = serve(loaded, server, duplex);
       return await channel.send({ kind: "serving" });
     }
@@ -50,8 +49,11 @@ async function obey(order: Order, data: Uint8Array): Promise<void> {
       return await channel.send({ kind: "prepared" });
     case "save":
       return await handOver!.save(served!, channel);
-    case "state":
-      return handOver!.receive(data);
+    case "restore":
+      handOver!.receive(data);
+      if (!order.isLast) return;
+      await handOver!.restore(served!);
+      return await channel.send({ kind: "restored" });
     case "adopt":
       await handOver!.adopt(served!, data);
       return await channel.send({ kind: "adopted" });

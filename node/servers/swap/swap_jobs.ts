@@ -5,7 +5,7 @@ import type { SwapJob } from "../../../supervisor/swap_step.ts";
 import type { WantedServer } from "../../config/mod.ts";
 import { type ServerInstance, within } from "../instance.ts";
 import { keepsFiles } from "./state_folder.ts";
-import { adopt, isProgram, prepare, save, type Saved, sendState } from "./transfer.ts";
+import { adopt, prepare, restore, save, type Saved } from "./transfer.ts";
 import type { Code, Version } from "./version.ts";
 
 /** What a swap needs of a hosted server. */
@@ -34,8 +34,10 @@ export class SwapJobs {
   next: ServerInstance | undefined;
   saved: Saved | undefined;
   heldAtMs: number | undefined;
-  /** The connection of a program that was started beside the old one. */
+  /** The connection of the next instance, if it was started beside the old one. */
   #early: Client | undefined;
+  /** Files have appeared since then, which it may not have seen. */
+  #isOutdated = false;
   /** Instances that were given up. They must be gone before another opens their files. */
   readonly #killed: ServerInstance[] = [];
 
@@ -65,10 +67,11 @@ export class SwapJobs {
         return { keepsFiles: hasFiles || saved.hasStop };
       }
       case "stop":
-        return void await stopInstance(this.old!);
+        await stopInstance(this.old!);
+        this.#isOutdated = this.#early !== undefined && await this.#keepsFiles();
+        return;
       case "switch":
-        // The old program has written files since the new one started.
-        if (this.#early && await this.#keepsFiles()) await this.#replaceNext(this.version.code, signal);
+        if (this.#isOutdated) await this.#replaceNext(this.version.code, signal);
         return void await this.#switch(false, signal);
       case "return":
         await this.#replaceNext(current.code, signal, this.old);
@@ -92,8 +95,8 @@ export class SwapJobs {
     // Clients need not wait for the old instance to load its part. If it cannot, `save` fails.
     const old = server.isServing ? within(EXIT_MS, prepare(server.instance!).catch(() => {})) : undefined;
     await Promise.all([prepare(next), old]);
-    // A program opens its files when it starts, so it can be tried beside the old one only if it has none.
-    if (!isProgram(next) || !server.isServing || await this.#keepsFiles()) return;
+    // A server opens its files when it starts, so it can start beside the old one only if that has none.
+    if (!server.isServing || await this.#keepsFiles()) return;
     signal.throwIfAborted();
     this.#early = await next.start();
   }
@@ -114,8 +117,9 @@ export class SwapJobs {
   async #switch(isForced: boolean, signal: AbortSignal): Promise<void> {
     signal.throwIfAborted();
     const [next, saved] = [this.next!, this.saved!];
-    await sendState(next, saved);
+    await prepare(next);
     const client: Client = this.#early ?? await next.start();
+    await restore(next, saved);
     try {
       await this.server.handover.switchTo(client, {
         signal,

@@ -1,6 +1,8 @@
+import { setTimeout as sleep } from "node:timers/promises";
 import { isDeepStrictEqual } from "node:util";
 import { type Client, NineError, reasonOf } from "../../../9p/mod.ts";
 import {
+  STEP_MS,
   type SwapAction,
   swapDeadlineMs,
   type SwapEvent,
@@ -18,10 +20,12 @@ import { History } from "./history.ts";
 import { Spare } from "./spare.ts";
 import { hasChanged } from "./state_folder.ts";
 import { stopInstance, SwapJobs, type Swappable } from "./swap_jobs.ts";
-import { type Saved, sendState } from "./transfer.ts";
+import { prepare, restore, type Saved } from "./transfer.ts";
 import { type Code, codeOf, Version } from "./version.ts";
 
 const PROBATION_SECONDS = 10;
+/** The held requests get the processor before the old instance gets it for its exit. */
+const RETIRE_MS = 10;
 
 export interface SwapOptions {
   readonly probationSeconds?: number | undefined;
@@ -147,11 +151,14 @@ export class Swapper {
   /** Starts that instance. The version that a failed probation brings back gets its state, unless the state folder is newer. */
   async start(instance: ServerInstance): Promise<Client> {
     const kept = this.#kept;
-    if (kept?.isDue) {
-      this.#kept = undefined;
-      if (!await hasChanged(this.#stateFolder, kept.atMs)) await sendState(instance, kept.saved);
-    }
-    return await instance.start();
+    if (!kept?.isDue) return await instance.start();
+    this.#kept = undefined;
+    const [isNewer] = await Promise.all([hasChanged(this.#stateFolder, kept.atMs), prepare(instance)]);
+    const client = await instance.start();
+    if (isNewer) return client;
+    const timer = setTimeout(() => instance.kill("did not restore its state"), STEP_MS.switch);
+    await restore(instance, kept.saved).finally(() => clearTimeout(timer));
+    return client;
   }
 
   /** The supervisor's instance serves. */
@@ -295,7 +302,7 @@ export class Swapper {
         return this.#await(running.jobs.abandon());
       case "promote":
         server.replaceInstance(running.jobs.next);
-        return this.#await(stopInstance(running.jobs.old!));
+        return this.#await(sleep(RETIRE_MS, running.jobs.old!).then(stopInstance));
       case "release":
         running.pauseMs = Math.round((performance.now() - running.jobs.heldAtMs!) * 10) / 10;
         return server.handover.release();
@@ -346,7 +353,7 @@ export class Swapper {
       hold: () => "holding requests",
       save: () => "saving the state",
       stop: () => "stopping the old version, before the new one opens its files",
-      switch: () => `starting the new version with ${bytesOf(jobs!.saved!)} bytes of state`,
+      switch: () => `moving ${bytesOf(jobs!.saved!)} bytes of state and the open files to the new version`,
       return: () => `starting ${current} again`,
       swapped: () =>
         `${current} serves${pauseMs === undefined ? "" : ` after a pause of ${pauseMs} ms`}, ` +

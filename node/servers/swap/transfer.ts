@@ -52,10 +52,16 @@ export async function save(instance: ServerInstance, signal: AbortSignal): Promi
   return saved;
 }
 
-/** Gives an instance the state, which it restores at its start. */
-export async function sendState(instance: ServerInstance, { pieces }: Saved): Promise<void> {
-  await prepare(instance);
-  for (const piece of pieces) await instance.send({ kind: "state" }, piece);
+/** Has a prepared and started instance restore the state. */
+export async function restore(instance: ServerInstance, { pieces }: Saved): Promise<void> {
+  if (pieces.length === 0 || isProgram(instance)) return;
+  for (const piece of pieces.slice(0, -1)) await instance.send({ kind: "restore", isLast: false }, piece);
+  await ask(
+    instance,
+    { kind: "restore", isLast: true },
+    ({ message }) => message.kind === "restored",
+    pieces.at(-1),
+  );
 }
 
 /** Has the instance give its reopened files their saved state. */
@@ -65,7 +71,7 @@ export async function adopt(instance: ServerInstance, saved: Saved, fids: readon
   await ask(instance, { kind: "adopt" }, ({ message }) => message.kind === "adopted", pairs);
 }
 
-export function isProgram(instance: ServerInstance): boolean {
+function isProgram(instance: ServerInstance): boolean {
   return instance.launch?.load === undefined;
 }
 
