@@ -32,7 +32,7 @@ export { Generations } from "./generations.ts";
 export { type HttpListen, type HttpTls, parseHttpListen } from "./http_listen.ts";
 export { formatListen, type Listen, parseListen } from "./listen.ts";
 export { type Answer, answerRequest, parseRequest, type Request } from "./requests.ts";
-export { SERVER_ENTRY, SERVER_NAME, type ServerEntry } from "./server_entry.ts";
+export { codeIndex, SERVER_ENTRY, SERVER_NAME, type ServerEntry } from "./server_entry.ts";
 export { answerWithoutNode } from "./stopped_node.ts";
 export type { Change } from "./types.ts";
 export { isolatedMounts, type WantedServer, wantedServers } from "./wanted_servers.ts";

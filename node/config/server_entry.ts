@@ -67,3 +67,10 @@ export const SERVERS = z.record(SERVER_NAME, SERVER_ENTRY).superRefine((all, con
     if (reached.has(name)) refuse([name, "needs"], `leads back to ${name}, so it could never start`);
   }
 }).optional();
+
+const INTERPRETER = /(^|\/)(python|perl|ruby|lua|php|node|bash|sh)[\d.]*$/;
+
+/** Which word of `exec` is the server's own code: the script of a common interpreter, or else the program. */
+export function codeIndex([program, first]: readonly string[]): 0 | 1 {
+  return INTERPRETER.test(program) && first !== undefined && !first.startsWith("-") ? 1 : 0;
+}

@@ -4,7 +4,7 @@ import type { Load } from "../../sdk/control/mod.ts";
 import { denoCommand } from "../../sdk/launch/mod.ts";
 import type { Claim } from "../../servers/remote/mod.ts";
 import type { ConfinedOptions, Grants } from "../../supervisor/confine/mod.ts";
-import type { WantedServer } from "../config/mod.ts";
+import { codeIndex, type WantedServer } from "../config/mod.ts";
 import type { Hosting } from "./hosting.ts";
 import { withUserFolder } from "../users/mod.ts";
 import { claimOf, isPlainStore } from "./claims.ts";
@@ -48,11 +48,14 @@ export async function launchOf(
   const process = { name, home, stateFolder: state, limits: entry.limits, grants };
   const launch = { attach, version: version?.digest, onReady: version?.pin };
   if (entry.exec) {
-    const [program, ...words] = entry.exec;
-    const command = [version?.main ?? (program.includes("/") ? pathIn(home, program) : program), ...words];
+    const at = codeIndex(entry.exec);
+    const command = entry.exec.map((word, i) =>
+      i === at && version ? version.main : i <= at && word.includes("/") ? pathIn(home, word) : word
+    );
     // The variable is that of systemd's credentials, which many programs know.
     const env = secretNames.length > 0 ? { CREDENTIALS_DIRECTORY: secretsFolder(home) } : undefined;
     const code = secretNames.map((secret) => join(secretsFolder(home), secret));
+    if (at > 0 && command[at].includes("/")) code.push(command[at]);
     return { ...launch, process: { ...process, command, env, code } };
   }
   const isHost = entry.builtin === "host";

@@ -19,6 +19,8 @@ export interface ServerTreeOptions {
 const ROOT_WAIT_MS = 1000;
 /** A lookup that is unanswered for so many times `hangMs` shows a hang, even if the server answers other requests. */
 const LOOKUP_HANGS = 3;
+/** Entries of a listing whose attributes are asked for together. */
+const LOOKED_UP_MAX = 128;
 
 /**
  * The files of a hosted server as the namespace mounts them. The root exists without a process. Every other request waits
@@ -94,7 +96,25 @@ export class ServerTree {
         return on(call, () => inner.write(own(node), handle, offset, bytes, call));
       },
       list: (dir, handle, cookie, max, withAttr, call) =>
-        on(call, () => inner.list(own(dir), handle, cookie, max, withAttr, call), "listing"),
+        on(call, async () => {
+          const entries = await inner.list(own(dir), handle, cookie, max, withAttr, call);
+          if (!withAttr) return entries;
+          // All at once: the caller would ask for one after the other, with two round trips each.
+          return await Promise.all(
+            entries.slice(0, Math.min(max, LOOKED_UP_MAX)).map(async (entry) => {
+              try {
+                entry.attr ??= await inner.getattr(
+                  await inner.walk(own(dir), entry.name, call),
+                  undefined,
+                  call,
+                );
+              } catch {
+                // The caller asks again, and knows what a failure means.
+              }
+              return entry;
+            }),
+          );
+        }, "listing"),
       fsync: (node, handle, dataOnly, call) => on(call, () => inner.fsync(own(node), handle, dataOnly, call)),
       // Only this node reaches the server, so the node keeps the locks. They then outlast a restart.
       remove: (node, call) => on(call, () => inner.remove(own(node), call)),

@@ -3,6 +3,7 @@ import { Buffer } from "node:buffer";
 import { existsSync } from "node:fs";
 import { Errno, O, Tree } from "../../9p/mod.ts";
 import { socketOf } from "../home/mod.ts";
+import { exported } from "../services/exported.ts";
 import { delegatedUname } from "../users/mod.ts";
 import { type HostingNode, hostingNode, isAlive, until } from "./_hosting.ts";
 
@@ -210,6 +211,21 @@ mounts: [{at: /bound, bind: /base/folder}]
       /lux9.yaml:1:\d+: the server a: Cannot read/,
     );
     await assert.rejects(node.order("rm", "base"), /user needs base/);
+  });
+
+  await t.step("an export reaches a server only if it is open to peers", async () => {
+    const { server, services } = node.tree;
+    async function openAsPeer(more: string): Promise<void> {
+      await node.apply(`${yaml(`, at: /user${more}`)}export: [{path: /, to: [beta]}]`);
+      const call = {
+        user: services.get(exported).exports.user("beta"),
+        signal: new AbortController().signal,
+      };
+      const dir = await server.walk(await server.attach("", call), "user", call);
+      await server.close!(dir, await server.open!(dir, O.RDONLY, call), call);
+    }
+    await assert.rejects(openAsPeer(""), { errno: Errno.ENOENT });
+    await openAsPeer(", openTo: [peers]");
   });
 
   await t.step("/srv gives way to a mount", async () => {

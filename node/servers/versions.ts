@@ -8,7 +8,7 @@ import { basename, join, relative, resolve } from "node:path";
 import { errnoOf, NineError, replaceFile } from "../../os/mod.ts";
 import { copyCode } from "../../sdk/launch/mod.ts";
 import { readMounts } from "../../servers/host/mod.ts";
-import { Generations, type WantedServer } from "../config/mod.ts";
+import { codeIndex, Generations, type WantedServer } from "../config/mod.ts";
 import { withUserFolder } from "../users/mod.ts";
 import { foldersOf } from "./server_home.ts";
 
@@ -57,8 +57,8 @@ export async function versionOf(
   entry: WantedServer,
 ): Promise<Version | undefined> {
   const source = sourceFile(home, entry);
-  // A script that is only named as an argument cannot be copied, so it cannot be approved either.
-  for (const word of entry.exec?.slice(source ? 1 : 0) ?? []) {
+  // Code that is not copied cannot be approved either.
+  for (const word of entry.exec?.filter((_, i, all) => !source || i !== codeIndex(all)) ?? []) {
     if (!word.startsWith("/") || !await isInLux9Mount(word) || !(await Deno.stat(word)).isFile) continue;
     throw new NineError(
       "EPERM",
@@ -129,11 +129,16 @@ async function prune(home: string, name: string): Promise<void> {
   }
 }
 
-/** The module, or a program that is not an installed one. */
-function sourceFile(home: string, { module, exec }: WantedServer): string | undefined {
-  if (module !== undefined) return resolve(home, withUserFolder(module));
-  const program = exec?.[0].includes("/") ? resolve(home, withUserFolder(exec[0])) : undefined;
-  return program && !INSTALLED.test(program) ? program : undefined;
+/** The module, or a program or script. One that is installed, or in a folder that the server may read, runs in place. */
+function sourceFile(home: string, { module, exec, grants }: WantedServer): string | undefined {
+  const pathOf = (text: string) => resolve(home, withUserFolder(text));
+  if (module !== undefined) return pathOf(module);
+  const word = exec?.[codeIndex(exec)];
+  if (word === undefined || !word.includes("/")) return undefined;
+  const path = pathOf(word);
+  const isInPlace = INSTALLED.test(path) ||
+    grants?.read?.some((folder) => path.startsWith(`${pathOf(folder)}/`));
+  return isInPlace ? undefined : path;
 }
 
 async function copy(home: string, name: string, { module }: WantedServer, source: string): Promise<Version> {
@@ -179,7 +184,9 @@ async function sizeOf(source: string): Promise<number> {
 
 /** By the source as it is written, so that a changed `module` never runs the old copy, and a home can be moved. */
 function pinFile(home: string, name: string, { module, exec, version }: WantedServer): string {
-  const key = createHash("sha256").update(JSON.stringify([module, exec?.[0], version])).digest("hex");
+  const key = createHash("sha256").update(JSON.stringify([module, exec?.[codeIndex(exec)], version])).digest(
+    "hex",
+  );
   return join(foldersOf(home, name).versions, `${key.slice(0, 32)}.json`);
 }
 

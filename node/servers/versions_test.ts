@@ -20,6 +20,12 @@ Deno.test("versions of a program", async (t) => {
     assert.equal(await versionOf(home, "s", { exec: ["/usr/bin/env"] }), undefined);
   });
 
+  await t.step("an interpreter's script is the code, unless its folder is granted", async () => {
+    const script = { exec: ["python3", "./program", "--flag"] };
+    assert.equal(Deno.readTextFileSync((await versionOf(home, "py", script))!.main), "second");
+    assert.equal(await versionOf(home, "py", { ...script, grants: { read: ["."] } }), undefined);
+  });
+
   await t.step("an entry without a version follows its source until it has worked once", async () => {
     assert.equal(await runs("s"), "second");
     write("third");

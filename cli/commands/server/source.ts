@@ -1,3 +1,4 @@
+import { codeIndex } from "../../../node/config/mod.ts";
 import { resolvePath } from "../../../os/mod.ts";
 import { Exit } from "../../exit.ts";
 
@@ -11,7 +12,8 @@ export async function sourceOf(
   const [first, ...rest] = words;
   if (isExec) {
     if (first === undefined) throw new Exit("usage", "--exec needs a program: --exec -- PROGRAM ARGS…");
-    return { exec: [first.includes("/") ? resolvePath(first) : first, ...rest] };
+    const isPath = (word: string, i: number) => i === 0 ? word.includes("/") : i === codeIndex(words);
+    return { exec: words.map((word, i) => isPath(word, i) ? resolvePath(word) : word) };
   }
   if (rest.length > 0) {
     throw new Exit(
