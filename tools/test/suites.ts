@@ -136,6 +136,7 @@ const CPU_SEC: Readonly<Record<string, number>> = {
   "tests/agreed/simulation_test.ts": 1,
   "tests/conformance/exported_test.ts": 9,
   "tests/conformance/host_test.ts": 9,
+  "tests/conformance/isolated_test.ts": 100,
   "tests/conformance/local_folders_test.ts": 11,
   // This one and the README's take about 10. They are listed as light, so that `./lux9 test` has the rules of 9P and a first session.
   "tests/conformance/mem_test.ts": 4,
@@ -161,6 +162,7 @@ const CPU_SEC: Readonly<Record<string, number>> = {
   "tests/docs/policies_test.ts": 15,
   "tests/docs/readme_test.ts": 7,
   "tests/docs/servers_test.ts": 18,
+  "tests/docs/hosting_test.ts": 6,
   "tests/docs/supervisor_test.ts": 6,
   "tests/docs/translators_test.ts": 77,
   "tests/docs/volumes_test.ts": 17,
@@ -193,6 +195,7 @@ const CPU_SEC: Readonly<Record<string, number>> = {
   "tests/interop/guest_test.ts": 300,
   "tests/interop/kernel_mount_test.ts": 25,
   "tests/interop/mount_test.ts": 280,
+  "tests/interop/supervised_diod_test.ts": 2,
   "tests/isolation/cgroups_test.ts": 200,
   "tests/isolation/isolation_test.ts": 6,
   "tests/mcp/sdk_test.ts": 7,

@@ -17,7 +17,7 @@ Examples:
   lux9 ps --json | jq '.[] | select(.restarts > 0)'
   echo restart | lux9 put - /proc/http/ctl      also: kill, stop, start
 
-MEMORY is the resident size of the node's process, and the JavaScript heap of a Worker in it.`,
+MEMORY is the resident size of the node's process or a server's, and the JavaScript heap of a Worker.`,
     )
     .action(ps);
 }
