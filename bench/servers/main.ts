@@ -4,7 +4,7 @@ import { cpuName, publish, table } from "../report.ts";
 import type { Measure, Row } from "./row.ts";
 
 /** Each is the file NAME.ts of this folder. */
-const PARTS: readonly string[] = ["pages", "queue", "priority"];
+const PARTS: readonly string[] = ["crash", "swap", "memory", "pages", "queue", "priority"];
 
 const { values: { only = PARTS, rounds } } = parseArgs({
   options: { only: { type: "string", multiple: true }, rounds: { type: "string", default: "5" } },

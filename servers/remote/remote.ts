@@ -45,8 +45,6 @@ export interface Remote extends AsyncDisposable {
    * is back, or there is a better way to it.
    */
   renew(): Promise<void>;
-  /** The parts that `Handover` works on. */
-  readonly parts: { readonly reach: Reach; readonly files: OpenFiles };
   close(): Promise<void>;
 }
 
@@ -57,6 +55,9 @@ export interface RemoteOptions extends LinkOptions {
    */
   readonly ownRoot?: { readonly uid: Principal; readonly gid: Principal };
 }
+
+/** The open files behind a remote's server, for `Handover`. They are no part of the public interface. */
+export const openFilesOf = new WeakMap<Remote["server"], OpenFiles>();
 
 /** How long after a disconnection opening or listing the root waits, so that `find /` goes on. */
 const ROOT_WAIT_MS = 300;
@@ -358,10 +359,10 @@ export function remote(to: Address | string | Client | Connect, options: RemoteO
     },
   };
 
+  openFilesOf.set(server, files);
   return {
     server,
     address: link.name,
-    parts: { reach, files },
     get isConnected() {
       return link.isConnected;
     },

@@ -11,8 +11,9 @@ import {
 } from "../../../9p/mod.ts";
 import { finishListing, type Handle } from "../handle.ts";
 import type { Life } from "../link.ts";
+import type { OpenFiles } from "../open_files.ts";
 import type { Place } from "../place.ts";
-import type { Remote } from "../remote.ts";
+import { openFilesOf, type Remote } from "../remote.ts";
 import { Gate, gated } from "./gate.ts";
 import { KeptQids } from "./kept_qids.ts";
 
@@ -48,12 +49,12 @@ export class Handover {
   readonly server: MountedServer<Place, Handle>;
   readonly #gate = new Gate();
   readonly #qids = new KeptQids();
-  readonly #parts: Remote["parts"];
+  readonly #files: OpenFiles;
   /** The files that were open when the hold began. */
   #carried: Handle[] = [];
 
   constructor(remote: Remote) {
-    this.#parts = remote.parts;
+    this.#files = openFilesOf.get(remote.server)!;
     this.server = this.#qids.showIn(gated(remote.server, this.#gate));
   }
 
@@ -62,7 +63,7 @@ export class Handover {
    * `release`, which must follow in any case. Throws EBUSY if a file stays open that no path leads to.
    */
   async hold(signal: AbortSignal): Promise<void> {
-    const { reach: { link }, files } = this.#parts;
+    const { link, handles } = this.#files;
     for (
       const endMs = performance.now() + NAMELESS_MS;;
       await sleep(NAMELESS_LOOK_MS, undefined, { signal })
@@ -71,7 +72,7 @@ export class Handover {
       await this.#drain(signal);
       const life = link.current;
       if (!life) throw link.absent();
-      this.#carried = [...files.handles].filter((handle) => handle.life === life);
+      this.#carried = [...handles].filter((handle) => handle.life === life);
       const nameless: Handle[] = [];
       await inBatches(this.#carried, async (handle) => {
         const [isNamed] = await Promise.all([this.#isNamed(handle, signal), finishListing(handle, signal)]);
@@ -94,7 +95,7 @@ export class Handover {
 
   /** Opens the clients' files on another connection, and makes that the remote's. If it throws, nothing has changed. */
   async switchTo(client: Client, { signal, adopt, isForced }: SwitchOptions): Promise<void> {
-    const { reach } = this.#parts;
+    const { reach } = this.#files;
     const life = await reach.link.attach(client, signal);
     const opened = new Map<Handle, RemoteFile>();
     const failures = new Map<Handle, NineError>();
@@ -136,7 +137,7 @@ export class Handover {
 
   /** Another version serves the next connection. Its files are found by name, whatever qids it gives them. */
   renumber(): void {
-    const places = this.#parts.reach.places();
+    const places = this.#files.reach.places();
     if (places) places.numbering++;
     this.#qids.keep([]);
   }
@@ -145,7 +146,7 @@ export class Handover {
     const gate = this.#gate;
     const lateMs = performance.now() + GRACE_MS;
     while (!gate.isIdle) {
-      const client = this.#parts.reach.link.current?.client;
+      const client = this.#files.link.current?.client;
       if (performance.now() >= lateMs) client?.recall(BLOCKED);
       // A write that is still under way may be handing its data to a waiting read, whose reply a flush would drop.
       else if (client?.awaited.every((reply) => WAITING.has(reply))) client.recall(WAITING);
@@ -179,7 +180,7 @@ export class Handover {
   }
 
   async #walk({ place, user }: Handle, life: Life, signal: AbortSignal): Promise<RemoteFile> {
-    const { link } = this.#parts.reach;
+    const { link } = this.#files;
     const [names, claim] = [place.path(), link.claimOf(user)];
     if (!names) throw new NineError("ENOENT", "its name was removed");
     const root = claim ? await link.rootOf(life, claim, signal) : life.root;
