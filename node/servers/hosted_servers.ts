@@ -70,6 +70,8 @@ export class HostedServers {
     const wanted = wantedServers(config);
     await this.#close([...this.all.values()].filter(({ name }) => !wanted.has(name)));
     const changed: HostedServer[] = [];
+    /** Their code stays, but their rights or options need a new process. */
+    const renewed: HostedServer[] = [];
     /** With the entry that the old version runs under. */
     const swapped = new Map<HostedServer, WantedServer>();
     for (const [name, entry] of wanted) {
@@ -87,11 +89,17 @@ export class HostedServers {
       running.update(next);
       if (needsNewProcess(keys)) running.swaps.dropSpare();
       const restarts = needsNewProcess(keys) && !swapped.has(running);
-      if (restarts && running.child.state.phase.name !== "resting") running.restart();
+      if (restarts && running.isServing && config.servers?.[name]) renewed.push(running);
+      else if (restarts && running.child.state.phase.name !== "resting") running.restart();
       running.swaps.keepSpare();
       changed.push(running);
     }
     for (const server of changed) if (!server.entry.lazy) server.child.send("need");
+    for (const server of renewed) {
+      // A server must not keep a right by making the swap fail.
+      await server.swaps.swap(() => server.swaps.code, { isApplied: true, probationSeconds: 0 })
+        .catch(() => server.restart());
+    }
     for (const server of swapped.keys()) {
       await server.swaps.swap(() => wanted.get(server.name)!, { isApplied: true }).catch((thrown) => {
         // Otherwise undoing this configuration would restart the servers that were not swapped.

@@ -86,6 +86,12 @@ Deno.test("swap: a server with its state in memory", async (t) => {
     assert.match((await node.status("c")).trouble, /went back to .* died in probation: .*SIGKILL/);
   });
 
+  await t.step("keeps its state when its options change", async () => {
+    const { pid } = await node.status("c");
+    await underLoad(node, () => node.apply(yamlOf(node).replace("probation: 600", "options: { a: 1 }")));
+    assert.notEqual((await node.status("c")).pid, pid);
+  });
+
   await t.step("restarts as the new version after its probation, from the spare", async () => {
     await swap(counterSource("four"), { probation: 0 });
     await node.apply(yamlOf(node).replace("probation: 600", "spare: true"));
