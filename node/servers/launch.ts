@@ -1,7 +1,7 @@
 import { join, resolve } from "node:path";
 import { pathToFileURL } from "node:url";
 import type { Load } from "../../sdk/control/mod.ts";
-import { denoCommand } from "../../sdk/launch/mod.ts";
+import { denoCommand, makeCache } from "../../sdk/launch/mod.ts";
 import type { Claim } from "../../servers/remote/mod.ts";
 import type { ConfinedOptions, Grants } from "../../supervisor/confine/mod.ts";
 import { codeIndex, type WantedServer } from "../config/mod.ts";
@@ -37,7 +37,7 @@ export async function launchOf(
     versionOf(home, name, entry),
     readSecrets(home, secretNames),
     Deno.mkdir(state, { recursive: true, mode: 0o700 }),
-    entry.exec ? undefined : Deno.mkdir(cache, { recursive: true, mode: 0o700 }),
+    entry.exec ? undefined : makeCache(cache),
   ]);
   log.hide(Object.values(secrets));
   if (version?.pin && entry.version !== undefined && entry.version !== version.digest) {

@@ -1,6 +1,7 @@
 import { createHash } from "node:crypto";
 import { dirname, join, relative } from "node:path";
 import { errnoOf, NineError, replaceFile } from "../../os/mod.ts";
+import { makeCache } from "./make_cache.ts";
 import { sourceFiles } from "./source_files.ts";
 
 /** Two folders of one server, which all its versions share. */
@@ -58,7 +59,7 @@ async function checkIsFile(path: string): Promise<number> {
 /** Deno looks for packages in its DENO_DIR. The node must not fetch into a folder where the server can plant links. */
 async function linkPackages({ cache, packages }: DenoFolders): Promise<void> {
   const [link, target] = [join(cache, "npm"), join(packages, "npm")];
-  await Deno.mkdir(cache, { recursive: true, mode: 0o700 });
+  await makeCache(cache);
   await Deno.mkdir(target, { recursive: true, mode: 0o700 });
   // Relative, so that the home can be moved.
   const text = relative(cache, target);

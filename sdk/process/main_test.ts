@@ -43,7 +43,7 @@ Deno.test("a TypeScript server's process", async (t) => {
     return (await readErrors(node.client)).findLast(({ path }) => path === `/srv/w/${name}`)!.reason;
   };
 
-  await t.step("has at most 30 MB of its own, also after it has compiled everything", async () => {
+  await t.step("has at most 30 MB of its own at its first start", async () => {
     const ownBytes = () =>
       Number(/^RssAnon:\s+(\d+)/m.exec(Deno.readTextFileSync(`/proc/${pid}/status`))![1]) * 1024;
     await until("it has shrunk", () => ownBytes() <= 30e6, 40_000);
