@@ -131,13 +131,6 @@ export class Session {
     if (this.dialect === undefined && message.kind !== "Tversion") {
       throw new NineError("EPROTO", `${message.kind} before Tversion: a session starts with Tversion`);
     }
-    const underWay = this.#waiting.size - (this.#queue?.size ?? 0);
-    if (underWay >= WAITING_MAX && !ENDING.has(message.kind)) {
-      throw new NineError(
-        "ENOBUFS",
-        `${underWay} requests of the session are under way; the limit is ${WAITING_MAX}: flush some`,
-      );
-    }
     const { gate } = this.engine.accounts;
     const number = gate && fidOf(message);
     if (number !== undefined) {
@@ -147,6 +140,18 @@ export class Session {
           new GatedRequest(request, message, size, fid),
         );
       }
+    }
+    return this.#handle(request, type, message, this.#waiting.size);
+  }
+
+  /** `others`: how many other requests have their tags in use. */
+  #handle(request: Request, type: number, message: Message, others: number): Later<void> {
+    const underWay = others - (this.#queue?.size ?? 0);
+    if (underWay >= WAITING_MAX && !ENDING.has(message.kind)) {
+      throw new NineError(
+        "ENOBUFS",
+        `${underWay} requests of the session are under way; the limit is ${WAITING_MAX}: flush some`,
+      );
     }
     return handlersOf(this.codec.dialect)[type]!(this, message as never, request);
   }
@@ -159,13 +164,10 @@ export class Session {
 
   /** The gate lets the request start. */
   start(request: Request, message: Message): void {
+    const others = this.#waiting.size - (request.heldAs ? 1 : 0);
     request.heldAs = undefined;
     try {
-      const later = handlersOf(this.codec.dialect)[MESSAGES[message.kind].type]!(
-        this,
-        message as never,
-        request,
-      );
+      const later = this.#handle(request, MESSAGES[message.kind].type, message, others);
       if (later instanceof Promise) return this.#wait(request, later);
     } catch (thrown) {
       this.fail(request, thrown);
