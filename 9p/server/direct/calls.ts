@@ -12,6 +12,8 @@ export interface Subject {
   readonly name?: string;
   /** The open file that must not be closed before the call has ended. */
   readonly open?: object;
+  /** The open file that it closes. */
+  readonly closes?: object;
   /** How many bytes it writes, or asks to read. */
   readonly bytes?: number;
   /** Called if a gate holds the call: it must stop using the caller's buffer. */
@@ -50,6 +52,8 @@ export class Calls {
   readonly #pending = new Set<Pending>();
   readonly account: Account;
   #queue: GateQueue | undefined;
+  /** For the gate, open files have numbers, so that it keeps a close behind the calls on its file. */
+  readonly #fids = new WeakMap<object, number>();
 
   constructor(readonly engine: Engine, readonly user: User) {
     this.account = engine.accounts.of(user.name);
@@ -101,17 +105,20 @@ export class Calls {
   #gated<T>(gate: Gate, subject: Subject, call: SessionCall, act: (call: Call) => Later<T>): Later<T> {
     const queue = this.#queue ??= gate.queue({ deliver: () => undefined });
     const { request: name, bytes = 0 } = subject;
+    const file = subject.open ?? subject.closes;
+    if (file && !this.#fids.has(file)) this.#fids.set(file, call.tag);
+    const fids = file ? [this.#fids.get(file)!] : [];
     let result: Later<T> | undefined;
     let held: PromiseWithResolvers<T> | undefined;
     const job: Job = {
-      // The caller orders the calls that depend on each other, so the job names no fids.
-      ...{ name, user: this.user, account: this.account, fids: [], bytes, size: subject.keep ? bytes : 0 },
+      ...{ name, user: this.user, account: this.account, fids, bytes, size: subject.keep ? bytes : 0 },
       path: () => this.#pathOf(subject),
       keep() {
         subject.keep?.();
         const { promise, reject } = held = Promise.withResolvers<T>();
         result = promise;
-        call.signal.addEventListener("abort", () => queue.cancel(job) && reject());
+        // A file is closed whatever happens.
+        if (!subject.closes) call.signal.addEventListener("abort", () => queue.cancel(job) && reject());
       },
       start: (onEnd) => {
         try {

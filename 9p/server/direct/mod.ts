@@ -109,7 +109,8 @@ export function directSession(engine: Engine, user: User): DirectSession {
           ({ node, handle }) => then(tree.close?.(node, handle, call), () => node),
         );
       }),
-    close: (node, open, by) => calls.run({ request: "Tclunk", node }, by, (call) => files.close(open, call)),
+    close: (node, open, by) =>
+      calls.run({ request: "Tclunk", node, closes: open }, by, (call) => files.close(open, call)),
 
     read(node, open, offset, into, by) {
       const bytesMax = tree.qid(node).version === 0 ? STREAM_BYTES_MAX : calls.account.readBytesMax;
