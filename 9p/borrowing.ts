@@ -32,7 +32,7 @@ export interface MountAnswer {
   readonly tag: number;
   /** The program's keys. */
   readonly keys: readonly string[];
-  /** False where the kernel holds a lock for the request, behind which the borrow's holder would get stuck. */
+  /** False where the kernel holds a lock for the request, behind which the borrow's holder would get stuck. A second answer can end the wait. */
   readonly waits: boolean;
 }
 

@@ -8,10 +8,13 @@ import {
 import { namesOf, O } from "../../9p/mod.ts";
 import { type FileSystem, walkPath } from "./file_system.ts";
 import { linesOf } from "./follow.ts";
+import type { Inode } from "./inodes.ts";
 import { Opcode } from "./kernel/abi.ts";
 import { type Request, UNINTERRUPTED } from "./kernel/request.ts";
 
 const ANCESTORS_MAX = 64;
+/** How often a waiting write looks whether the holder is stuck behind it. */
+const LOOK_MS = 500;
 
 /** All programs share the mount's session. While files are borrowed, this tells the node which requests are a holder's. */
 export class Borrowers {
@@ -45,7 +48,7 @@ export class Borrowers {
       server.write(node, handle, 0, new TextEncoder().encode(`${JSON.stringify(answer)}\n`), UNINTERRUPTED);
     try {
       for await (const lines of linesOf(server, node, handle)) {
-        for (const line of lines) this.#answer(JSON.parse(line), handle).then(send).catch(() => {});
+        for (const line of lines) this.#answer(JSON.parse(line), handle, send).catch(() => {});
       }
     } finally {
       await server.close(node, handle, UNINTERRUPTED);
@@ -56,21 +59,58 @@ export class Borrowers {
    * The kernel locks a directory while it lists it or changes a name in it, and a file or its pages while it reads or writes
    * them. So only an open may wait, and a write where the holder only reads.
    */
-  async #answer({ tag, isExclusive }: MountQuestion, handle: unknown): Promise<MountAnswer> {
-    const { opcode, pid = 0 } = this.requestOf(this.fs.server.signalOf?.(tag, handle))?.header ?? {};
-    const waits = opcode === Opcode.OPEN || opcode === Opcode.WRITE && !isExclusive;
-    return { tag, keys: await keysOf(pid), waits };
+  async #answer(
+    { tag, isExclusive }: MountQuestion,
+    handle: unknown,
+    send: (answer: MountAnswer) => unknown,
+  ): Promise<void> {
+    const { server, inodes, device: { poller } } = this.fs;
+    const find = () => this.requestOf(server.signalOf?.(tag, handle));
+    const request = find();
+    const { opcode, nodeid = 0, pid = 0 } = request?.header ?? {};
+    const isWaitingWrite = opcode === Opcode.WRITE && !isExclusive;
+    poller.elsewhere++;
+    const keys = await keysOf(pid).finally(() => poller.elsewhere--);
+    await send({ tag, keys, waits: opcode === Opcode.OPEN || isWaitingWrite });
+    while (isWaitingWrite && find() === request) {
+      await new Promise((wake) => Deno.unrefTimer(+setTimeout(wake, LOOK_MS)));
+      if (find() === request && await isHolderStuck(inodes.get(nodeid)) && find() === request) {
+        return void await send({ tag, keys, waits: false });
+      }
+    }
   }
+}
+
+/**
+ * Whether a holder waits for the lock of a file that is being written. Linux takes it for lseek(2), and for a read of a page
+ * that the write has locked. No request comes of that, so the sign is a reader that is silent, and sleeps uninterruptibly.
+ */
+async function isHolderStuck({ opens }: Inode): Promise<boolean> {
+  for (const { reader } of opens) {
+    if (!reader) continue;
+    const { pid, hasRead } = reader;
+    reader.hasRead = false;
+    if (hasRead || (await keysOf(pid)).length === 0) continue;
+    for (const { name } of await Array.fromAsync(Deno.readDir(`/proc/${pid}/task`)).catch(() => [])) {
+      if (/^State:\s*D/m.test(await readProc(pid, `task/${name}/status`))) return true;
+    }
+  }
+  return false;
+}
+
+/** Never synchronously: a program that faults on a page of this mount keeps its environment locked. */
+function readProc(pid: number, name: string): Promise<string> {
+  return Deno.readTextFile(`/proc/${pid}/${name}`).catch(() => "");
 }
 
 /** From the environment of the program, or of its nearest ancestor that has some: `env -i` and sudo(8) drop the variable. */
 async function keysOf(pid: number): Promise<string[]> {
-  // Never synchronously: a program that faults on a page of this mount keeps its environment locked.
-  const read = (name: string) => Deno.readTextFile(`/proc/${pid}/${name}`).catch(() => "");
   for (let depth = 0; pid > 0 && depth < ANCESTORS_MAX; depth++) {
-    const entry = (await read("environ")).split("\0").find((one) => one.startsWith(`${BORROW_VARIABLE}=`));
+    const entry = (await readProc(pid, "environ")).split("\0").find((one) =>
+      one.startsWith(`${BORROW_VARIABLE}=`)
+    );
     if (entry) return borrowKeysIn(entry.slice(BORROW_VARIABLE.length + 1));
-    pid = Number(/^PPid:\s*(\d+)$/m.exec(await read("status"))?.[1]);
+    pid = Number(/^PPid:\s*(\d+)$/m.exec(await readProc(pid, "status"))?.[1]);
   }
   return [];
 }

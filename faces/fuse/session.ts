@@ -82,6 +82,7 @@ const WITH_EFFECT: ReadonlySet<number> = new Set(
   ] as const)
     .map((name) => Opcode[name]),
 );
+const WITH_ATTRIBUTES: ReadonlySet<number> = new Set([Opcode.LOOKUP, Opcode.GETATTR, Opcode.READDIRPLUS]);
 const LOGGED: readonly number[] = [Errno.EIO, Errno.ENOTCONN, Errno.EPROTO];
 
 /** Answers the kernel's requests for one mount from a tree, many at a time. */
@@ -210,7 +211,9 @@ export class FuseSession implements Receiver {
     try {
       const inode = inodes.get(nodeid);
       const later = operation(request, inode);
-      device.reply(unique, 0, (later instanceof Promise ? await later : later) ?? undefined);
+      const reply = later instanceof Promise ? await later : later;
+      if (this.#fs.isBorrowed && WITH_ATTRIBUTES.has(opcode)) this.#outdateWritten();
+      device.reply(unique, 0, reply ?? undefined);
       if (!READING.has(opcode)) cache.changed(inode, request.seen?.get(inode.node), stamp);
     } catch (thrown) {
       if (!READING.has(opcode)) cache.failed();
@@ -221,6 +224,16 @@ export class FuseSession implements Receiver {
     } finally {
       this.#pending.delete(unique);
       this.#options.poller.isAnswering = false;
+    }
+  }
+
+  /**
+   * A write that waits for a borrow keeps its page locked. Given a new time or size, the kernel would drop the file's pages, and
+   * the holder's stat(2) would wait for that one. It passes on, but does not apply, attributes that an invalidation has overtaken.
+   */
+  #outdateWritten(): void {
+    for (const { header: { opcode, nodeid } } of this.#pending.values()) {
+      if (opcode === Opcode.WRITE) this.#fs.device.invalidateAttributes(nodeid);
     }
   }
 

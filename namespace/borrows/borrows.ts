@@ -1,4 +1,4 @@
-import type { BorrowStatus } from "../../9p/client_only.ts";
+import type { BorrowStatus, MountAnswer } from "../../9p/client_only.ts";
 import { type Call, type Later, NineError, Qt, then } from "../../9p/mod.ts";
 import { orAborted } from "../../lib/or_aborted.ts";
 import { isWithin } from "../../policies/mod.ts";
@@ -61,6 +61,9 @@ export interface BorrowsOptions {
 }
 
 interface Turn extends Waiter<Loan> {
+  untilMs: number;
+  /** Of a request for files. */
+  readonly call?: Call;
   go(): void;
   refuse(error: NineError): void;
 }
@@ -160,6 +163,16 @@ export class Borrows implements HeldBorrows {
     });
   }
 
+  /** Takes a mount's answer about its request, which may be waiting already. */
+  answer(call: Call, answer: MountAnswer): void {
+    this.callers.answer(call, answer);
+    if (answer.waits) return;
+    for (const turn of this.#table.queue) {
+      if (turn.call?.session === call.session && turn.call?.tag === answer.tag) turn.untilMs = 0;
+    }
+    this.#advance();
+  }
+
   describeIn(store: unknown): string | undefined {
     const loan = this.#table.held.find((one) => isInStore(one, store));
     return loan && describe(loan);
@@ -208,6 +221,7 @@ export class Borrows implements HeldBorrows {
       get wants() {
         return { ...access, locations: locationsOf(use) };
       },
+      call,
       keys: this.callers.keysOf(call, use.handle),
       untilMs: performance.now() + waitMs,
       go: () => {

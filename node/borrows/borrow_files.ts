@@ -115,11 +115,11 @@ function borrowDialogue(borrows: Borrows, { namespace, audit }: BorrowHost): Str
   };
 }
 
-function mountDialogue({ callers }: Borrows, call: Call): Stream {
+function mountDialogue(borrows: Borrows, call: Call): Stream {
   const lines = new Lines();
   return {
     read: (max, signal) => lines.read(max, signal),
-    close: callers.listen(call, {
+    close: borrows.callers.listen(call, {
       ask: (question) => lines.push(JSON.stringify(question)),
       end: () => lines.end(),
     }),
@@ -130,7 +130,7 @@ function mountDialogue({ callers }: Borrows, call: Call): Stream {
       } catch {
         throw new NineError("EINVAL", 'Write an answer such as {"tag":1,"keys":[],"waits":true}');
       }
-      callers.answer(call, answer);
+      borrows.answer(call, answer);
     },
   };
 }

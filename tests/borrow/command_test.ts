@@ -38,17 +38,22 @@ interopTest("lux9 borrow", rigMissing("tar", "timeout"), async (t) => {
       directory,
     );
     assert.equal(exclusive, "gave up 124\nbusy\nf\nnew\nmore");
-    // The waiting write has the file's lock in the kernel, and its bytes are in the page cache.
+    // The write to f has its bytes in the page cache. Those to g and h have a page locked, which only reading needs.
     const shared = await script(
       `cat $m/volume/d/f >/dev/null; exec 3<>$m/volume/d/f
-      hold --shared --others-wait 1h /volume 3>&-
-      echo NEW >&3 & writer=$!
-      waiters 1
-      finish "tar -cf - -C $m/volume d | tar -xOf -"
-      wait $writer; exec 3>&-; cat $m/volume/d/f; rm -r $m/volume/d`,
+      head -c 9000 /dev/zero >$m/volume/d/g; cp $m/volume/d/f $m/volume/h
+      exec 4<>$m/volume/d/g 5<>$m/volume/h; printf a >&4; printf a >&5
+      hold --shared --others-wait 2m /volume 3>&- 4>&- 5>&-
+      echo NEW >&3 & one=$!
+      printf b >&4 2>/dev/null & stuck=$!
+      printf b >&5 & other=$!
+      waiters 3
+      finish "stat -c %s $m/volume/h; tar -cf - -C $m/volume d | tar -xOf - d/f"
+      wait $one; wait $other; wait $stuck || echo gave way
+      exec 3>&- 4>&- 5>&-; cat $m/volume/d/f; rm -r $m/volume/d $m/volume/h`,
       directory,
     );
-    assert.equal(shared, "new\nmore\nNEW\nmore");
+    assert.equal(shared, "9\nnew\nmore\ngave way\nNEW\nmore");
   }
 
   await t.step("the command works through a mount, and other programs there do not", async () => {

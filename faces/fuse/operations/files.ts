@@ -37,15 +37,17 @@ export function fileOperations(fs: FileSystem, log: (message: string) => void): 
   const { server, files, cache } = fs;
   const buffers = new Buffers();
 
+  /** A write that waits for a borrow is in the page cache already, and holds the locks of its page and of a flush. */
+  function mayMeetWrite({ flags, inode }: OpenFile): boolean {
+    return fs.isBorrowed && flags === O.RDONLY && inode.opens.some((one) => canWrite(one.flags));
+  }
+
   function opened(file: OpenFile, attr: Attr, isStored: boolean): Reply {
     file.isStream = !isStored && isStream(attr) && !file.fixed;
     // The server decides where an append lands, and the page cache would split it. A write-only file needs no
     // cached pages.
     file.isDirect = !isStored || file.appends || (file.flags & O.ACCMODE) === O.WRONLY;
-    // A write that waits for a borrow is in the page cache already, and holds the lock that a flush takes.
-    const mayMeetWrite = fs.isBorrowed && isStored && file.flags === O.RDONLY &&
-      file.inode.opens.some(({ flags }) => canWrite(flags));
-    if (mayMeetWrite) {
+    if (isStored && mayMeetWrite(file)) {
       file.isDirect = true;
       const open_flags = Fopen.DIRECT_IO | Fopen.KEEP_CACHE | Fopen.NOFLUSH;
       return (out) => out.put(abi.open_out, { fh: files.add(file), open_flags });
@@ -133,7 +135,10 @@ export function fileOperations(fs: FileSystem, log: (message: string) => void): 
         const known = (early.status === "fulfilled" && early.value) || request.seen?.get(node);
         const attr = known && isSameFile(inode.attr, known) ? known : await fs.getattr(inode, file, request);
         if (fs.isNode && isMadeUp(attr) && flags === O.RDONLY) await prepareMadeUp(fs, file, attr, request);
-        else if (attr.size > inode.attr.size) await fs.device.grow(inode.id, attr.size);
+        else if (attr.size > inode.attr.size && !mayMeetWrite(file)) {
+          await fs.device.grow(inode.id, attr.size);
+        }
+        if (mayMeetWrite(file)) file.reader = { pid: request.header.pid, hasRead: true };
         if (isQuiet) file.end = { offset: (file.fixed?.attr ?? attr).size, writes };
         return opened(file, attr, !isMadeUp(attr) && !await isSnapshot(fs, file, attr, request));
       } catch (thrown) {
@@ -171,7 +176,8 @@ export function fileOperations(fs: FileSystem, log: (message: string) => void): 
     async READ(request, inode) {
       const { fh, offset, size, flags } = request.take(abi.read_in);
       const file = files.get(fh);
-      const { isStream, end, ahead, waiting } = file;
+      const { isStream, end, ahead, waiting, reader } = file;
+      if (reader) reader.hasRead = true;
       if (waiting) {
         if (flags & O.NONBLOCK && !waiting.isReady) throw new NineError("EAGAIN", "Nothing to read yet");
         const bytes = await waiting.take(size, request);
