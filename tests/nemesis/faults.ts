@@ -2,10 +2,13 @@
 import type { Random } from "../fuzz/random.ts";
 import type { Network } from "../mesh/network.ts";
 import type { Machine } from "./machine.ts";
+import type { Server } from "./server.ts";
 
 const FAULTS = {
   kill: 3,
   killWorker: 4,
+  killServer: 2,
+  swapServer: 2,
   stop: 1,
   start: 6,
   fill: 3,
@@ -25,19 +28,26 @@ export type FaultKind = keyof typeof FAULTS;
 export class Faults {
   #snapshots = new Set<Machine>();
 
-  constructor(readonly network: Network, readonly machines: readonly Machine[], readonly random: Random) {}
+  constructor(
+    readonly network: Network,
+    readonly machines: readonly Machine[],
+    readonly server: Server,
+    readonly random: Random,
+  ) {}
 
   /** Strikes once. Returns the kind, and a line for the log. */
   async strike(): Promise<[FaultKind, string]> {
     const { network, machines, random } = this;
     const kind = random.weighted(FAULTS);
-    const machine = random.pick(machines);
+    const machine = kind.endsWith("Server") ? this.server.machine : random.pick(machines);
     const other = random.pick(machines.filter((each) => each !== machine));
     const leftBytes = random.pick(LEFT_BYTES);
     const words = this.#command(machine);
     const acts: Record<FaultKind, () => Promise<string | void>> = {
       kill: () => machine.stop("SIGKILL"),
       killWorker: () => machine.killWorker(),
+      killServer: () => this.server.kill(),
+      swapServer: () => this.server.startSwap(),
       stop: () => machine.stop("SIGTERM"),
       start: () => this.startAll().then(() => "and all others"),
       fill: () => machine.fillDisk(leftBytes).then(() => `but for ${leftBytes} bytes`),

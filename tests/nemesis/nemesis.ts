@@ -10,6 +10,7 @@ import { checkConverged, probeEqual } from "./checks.ts";
 import { Faults } from "./faults.ts";
 import { Ledger } from "./ledger.ts";
 import { Machine } from "./machine.ts";
+import { Server } from "./server.ts";
 import { type Round, User } from "./user.ts";
 
 const COPIES = { alpha: "shares", beta: "whole", gamma: "on-demand" };
@@ -43,7 +44,7 @@ export async function runNemesis(options: NemesisOptions): Promise<Record<string
   const machines: Machine[] = [];
   for (const name of Object.keys(COPIES)) machines.push(cleanUp.use(await Machine.start(lab, name, YAML)));
   await formMesh(machines);
-  const nemesis = new Nemesis(lab, machines, options.seed);
+  const nemesis = new Nemesis(lab, machines, await Server.add(machines[1]), options.seed);
   try {
     do await nemesis.playRound(); while (performance.now() < endMs);
     for (const { node } of machines) await node.run("volume", "verify", "data");
@@ -74,10 +75,15 @@ class Nemesis {
   readonly #faults: Faults;
   readonly #users: readonly User[];
 
-  constructor(readonly lab: Lab, readonly machines: readonly Machine[], seed: number) {
+  constructor(
+    readonly lab: Lab,
+    readonly machines: readonly Machine[],
+    readonly server: Server,
+    seed: number,
+  ) {
     // One generator each, so that a seed gives each the same steps however they interleave.
     const random = this.#random = new Random(seed);
-    this.#faults = new Faults(lab.network, machines, new Random(random.below(2 ** 31)));
+    this.#faults = new Faults(lab.network, machines, server, new Random(random.below(2 ** 31)));
     this.#users = machines.map((machine) =>
       new User(machine, new Random(random.below(2 ** 31)), (line) => this.#tell(line))
     );
@@ -98,6 +104,7 @@ class Nemesis {
     this.#tell("all faults have ended");
     // With logs and databases still open. The round before is checked again, now that its files are closed.
     const ms = await checkConverged(this.machines, this.#rounds.map(({ ledger }) => ledger));
+    await this.server.check();
     this.#mustHaveNoTrouble();
     console.log(`${round.folder}: equal ${(ms / 1000).toFixed(1)} s after the faults, nothing lost`);
     for (const machine of this.machines) await machine.call({ do: "close" });
@@ -114,6 +121,7 @@ class Nemesis {
     return {
       ...this.#counts,
       "calls acknowledged": sum((user) => user.acknowledged),
+      "writes to the server": this.server.acknowledged,
       "calls failed": sum((user) => user.failed),
     };
   }
@@ -147,7 +155,7 @@ class Nemesis {
     const working = Promise.allSettled(this.#users.map(async (user) => {
       while (!isOver) {
         await sleep(user.random.below(WORK_GAP_MS_MAX));
-        await user.work(round);
+        await Promise.all([user.work(round), user.machine === this.server.machine && this.server.work()]);
       }
     }));
     try {
