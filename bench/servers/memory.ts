@@ -6,7 +6,8 @@ import { startCounters } from "./_counters.ts";
 import type { Row } from "./row.ts";
 
 const MEGABYTES_MAX = 30;
-const IDLE_MS = 5000;
+/** A server collects its garbage and trims its heap within this time. */
+const IDLE_MS = 12_000;
 
 export async function measure(): Promise<Row[]> {
   await using node = await startCounters({ small: {} });

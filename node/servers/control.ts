@@ -124,7 +124,7 @@ async function add(servers: HostedServers, name: string, json: string) {
 /** Keeps the server's state, unless it is to be purged. That also works for a server that was removed earlier. */
 async function remove(servers: HostedServers, name: string, purges: boolean) {
   const { configuration, config, home } = servers.node;
-  const { top, state } = foldersOf(home, checked(SERVER_NAME, name, "The server's name"));
+  const { top, state, history } = foldersOf(home, checked(SERVER_NAME, name, "The server's name"));
   if (config.servers?.[name] !== undefined) {
     const needing = [...servers.all.values()].find(({ entry }) => entry.needs?.includes(name));
     if (needing) throw new NineError("EBUSY", `The server ${needing.name} needs ${name}: remove that first`);
@@ -132,7 +132,7 @@ async function remove(servers: HostedServers, name: string, purges: boolean) {
   } else if (servers.all.has(name)) {
     throw new NineError("EINVAL", `${name} serves a mount of lux9.yaml: remove it there, and run lux9 apply`);
   } else if (!purges || !await Deno.stat(top).catch(() => false)) servers.required(name);
-  if (purges) await rm(top, { recursive: true, force: true });
+  await rm(purges ? top : history, { recursive: true, force: true });
   // Only an empty folder goes.
   await Deno.remove(state).catch(() => {});
   return await Deno.stat(state).then(() => ({ keptState: state }), () => ({}));

@@ -81,7 +81,7 @@ export class HostedServers {
         continue;
       }
       const swaps = isSwap(running, config, changedKeys({ ...entry, ...running.swaps.code }, entry));
-      if (swaps && !running.swaps.isRecording) swapped.set(running, running.entry);
+      if (swaps && !running.swaps.recorder.isPending) swapped.set(running, running.entry);
       // Only a swap changes the code.
       const next = { ...entry, ...config.servers?.[name] && codeOf(running.entry) };
       const keys = changedKeys(running.entry, next);

@@ -42,6 +42,6 @@ export async function obeySwap(
     await (source === "previous"
       ? swaps.rollback({ probationSeconds })
       : swaps.swap(() => copied(source ?? swaps.code), { probationSeconds }));
-  await swaps.recorded();
+  await swaps.recorder.written;
   return swapped;
 }

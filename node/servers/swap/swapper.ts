@@ -11,12 +11,12 @@ import {
   type SwapState,
   swapStep,
 } from "../../../supervisor/swap_step.ts";
-import { type ServerEntry, serverIn } from "../../config/mod.ts";
 import type { Hosting } from "../hosting.ts";
 import type { ServerInstance } from "../instance.ts";
 import { foldersOf } from "../server_home.ts";
 import { unpin } from "../versions.ts";
 import { History } from "./history.ts";
+import { Recorder } from "./recorder.ts";
 import { Spare } from "./spare.ts";
 import { hasChanged } from "./state_folder.ts";
 import { stopInstance, SwapJobs, type Swappable } from "./swap_jobs.ts";
@@ -51,6 +51,7 @@ interface Running extends PromiseWithResolvers<Swapped> {
 /** Runs `swapStep` for one server, with real time and real instances. It also chooses the instance that the supervisor starts. */
 export class Swapper {
   readonly history: History;
+  readonly recorder: Recorder;
   readonly spare = new Spare();
   readonly #server: Swappable;
   readonly #node: Hosting;
@@ -65,19 +66,18 @@ export class Swapper {
   #timer: ReturnType<typeof setTimeout> | undefined;
   /** The state at the last switch, during its probation and until the old version has started again. */
   #kept: { readonly saved: Saved; readonly atMs: number; isDue?: boolean } | undefined;
-  #recorded: Promise<void> = Promise.resolve();
-  #unrecorded = 0;
   #isClosed = false;
   /** Ends of instances that no longer serve. */
   readonly #leaving = new Set<Promise<unknown>>();
-  /** What a person should know, until the next swap or restart. */
-  trouble: string | undefined;
+  /** The note of a failed probation, until the next swap or restart. */
+  #fallback: string | undefined;
 
   constructor(server: Swappable, node: Hosting, log: (text: string) => void) {
     [this.#server, this.#node, this.#log] = [server, node, log];
     const { history, state } = foldersOf(node.home, server.name);
     this.#stateFolder = state;
     this.history = new History(history);
+    this.recorder = new Recorder(server.name, node.configuration, () => this.code);
     this.#state = { current: new Version(server.entry) };
     this.#queue = this.#remember();
   }
@@ -85,6 +85,11 @@ export class Swapper {
   /** The code of the current version. */
   get code(): Code {
     return this.#state.current.code;
+  }
+
+  /** What a person should know, if anything. */
+  get trouble(): string | undefined {
+    return this.recorder.trouble ?? this.#fallback;
   }
 
   get isSwapping(): boolean {
@@ -100,11 +105,6 @@ export class Swapper {
   /** Whether the end of the serving instance is part of a swap, and no concern of the supervisor. */
   get expectsExit(): boolean {
     return this.#state.swap?.isOldGone === true;
-  }
-
-  /** lux9.yaml is about to be told of a swap, so its version may be out of date. */
-  get isRecording(): boolean {
-    return this.#unrecorded > 0;
   }
 
   /** Fields for the server's status in /proc. */
@@ -135,11 +135,6 @@ export class Swapper {
         `The server ${this.#server.name} has no previous version: it was never swapped`,
       );
     }, options);
-  }
-
-  /** Resolves when lux9.yaml has the current version. Never await it in `apply`. */
-  recorded(): Promise<void> {
-    return this.#recorded;
   }
 
   /** The instance for the supervisor to start now. */
@@ -182,7 +177,7 @@ export class Swapper {
       phase.name === "stopped" ||
       phase.name === "stopping" && !(this.#state.swap?.job === "restart" && phase.by === "restart")
     ) {
-      this.trouble = undefined;
+      this.#fallback = undefined;
       this.#take({
         kind: "cancel",
         reason: `it was ${phase.name === "stopping" ? phase.reason : "stopped"}`,
@@ -208,6 +203,7 @@ export class Swapper {
 
   async close(): Promise<void> {
     this.#isClosed = true;
+    this.recorder.close();
     this.#take({ kind: "cancel", reason: "it was stopped" });
     clearTimeout(this.#timer);
     this.dropSpare();
@@ -315,7 +311,7 @@ export class Swapper {
       case "record":
         if (action.isFallback) return this.#record(`server ${server.name} failed in probation`);
         this.#kept = running.jobs.saved && { saved: running.jobs.saved, atMs: Date.now() };
-        this.trouble = undefined;
+        this.#fallback = undefined;
         this.dropSpare();
         return this.#record(running.isApplied ? undefined : `server swap ${server.name}`);
       case "answer":
@@ -364,28 +360,18 @@ export class Swapper {
     };
     const text = texts[step]();
     this.history.add(step, text);
-    if (step === "fallback") this.trouble = text;
+    if (step === "fallback") this.#fallback = text;
     if (step === "swapped" || step === "failed" || step === "fallback") this.#log(`${step}: ${text}`);
     if (step !== "passed") return;
     this.#kept = undefined;
     void this.#writeHistory().catch(() => {});
   }
 
-  /** Writes the history, and then, unless `reason` is undefined, lux9.yaml: the one step that decides what a new node starts. */
+  /** Writes the history, and then, unless `reason` is undefined, lux9.yaml. */
   #record(reason: string | undefined): void {
-    const { name } = this.#server;
     // Without its history a server only cannot be rolled back by a later node.
     const written = this.#writeHistory().catch((thrown) => this.#log(reasonOf(thrown)));
-    if (reason === undefined) return;
-    const { configuration } = this.#node;
-    const edit = (text: string) =>
-      configuration.parse(text).servers?.[name] && serverIn(text, name, this.code as Partial<ServerEntry>);
-    this.#unrecorded++;
-    this.#recorded = written.then(() => configuration.edit(reason, edit)).then(() => {}, (thrown) => {
-      this.trouble = `runs ${this.#state.current}, but lux9.yaml could not be told: ${reasonOf(thrown)}`;
-      throw new NineError("EIO", `The server ${name} ${this.trouble}`);
-    }).finally(() => this.#unrecorded--);
-    this.#recorded.catch(() => {});
+    if (reason !== undefined) this.recorder.write(reason, written);
   }
 
   #writeHistory(): Promise<void> {

@@ -1,0 +1,62 @@
+import { errnoOf, NineError, reasonOf } from "../../../os/mod.ts";
+import { type Configuration, type ServerEntry, serverIn } from "../../config/mod.ts";
+import type { Code } from "./version.ts";
+
+const RETRY_MS = 10_000;
+
+/** Writes a server's current code into lux9.yaml, which alone decides the version that the next node starts. */
+export class Recorder {
+  /** Settles with the last write. Never await it in `apply`, which it waits for. */
+  written: Promise<void> = Promise.resolve();
+  /** Set from a failed write until a later one succeeds. */
+  trouble: string | undefined;
+  #pending = 0;
+  #retry: ReturnType<typeof setTimeout> | undefined;
+  #isClosed = false;
+
+  constructor(readonly name: string, readonly configuration: Configuration, readonly code: () => Code) {}
+
+  /** The configuration is about to be edited, so the version that it names may be out of date. */
+  get isPending(): boolean {
+    return this.#pending > 0;
+  }
+
+  /** Edits the configuration once `after` has resolved. If that fails, it is tried again until it works. */
+  write(reason: string, after: Promise<unknown>): void {
+    clearTimeout(this.#retry);
+    this.written = this.#write(reason, after);
+    this.written.catch(() => {});
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    clearTimeout(this.#retry);
+  }
+
+  async #write(reason: string, after: Promise<unknown>): Promise<void> {
+    const { name, configuration } = this;
+    this.#pending++;
+    try {
+      await after;
+      await configuration.edit(
+        reason,
+        (text) =>
+          configuration.parse(text).servers?.[name] &&
+          serverIn(text, name, this.code() as Partial<ServerEntry>),
+      );
+      this.trouble = undefined;
+    } catch (thrown) {
+      this.trouble = `has changed its version, but a restarted node would run the other one (${
+        reasonOf(thrown)
+      })`;
+      clearTimeout(this.#retry);
+      if (!this.#isClosed) this.#retry = setTimeout(() => this.write(reason, after), RETRY_MS);
+      throw new NineError(
+        errnoOf(thrown),
+        `The server ${name} ${this.trouble}. The node keeps trying to write lux9.yaml`,
+      );
+    } finally {
+      this.#pending--;
+    }
+  }
+}
