@@ -19,8 +19,8 @@ export class GatedRequest implements Job {
   readonly name: string;
   readonly user: User | undefined;
   readonly account: Account | undefined;
-  readonly fids: number[] = [];
   readonly bytes: number;
+  #fids: number[] | undefined;
 
   constructor(
     readonly request: Request,
@@ -31,15 +31,18 @@ export class GatedRequest implements Job {
     this.name = message.kind;
     this.user = fid?.user;
     this.account = fid?.account;
-    for (const field of FID_FIELDS) {
-      const number = (message as WithFids)[field];
-      if (number !== undefined) this.fids.push(number);
-    }
     this.bytes = message.kind === "Twrite"
       ? message.data.byteLength
       : message.kind === "Tread"
       ? message.count
       : 0;
+  }
+
+  /** Made on demand: most requests are never held. */
+  get fids(): readonly number[] {
+    return this.#fids ??= FID_FIELDS.map((field) => (this.message as WithFids)[field]).filter((one) =>
+      one !== undefined
+    );
   }
 
   path(): string | undefined {

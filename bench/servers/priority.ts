@@ -22,7 +22,11 @@ export async function measure({ rounds }: { readonly rounds: number }): Promise<
   await using stack = new AsyncDisposableStack();
   const folder = await Deno.makeTempDir({ prefix: "lux9-bench-" });
   stack.defer(() => Deno.remove(folder, { recursive: true }));
-  const program = await buildLoad9p(folder);
+  // The flood stands for other machines, so it must not take this one's processors from the node and the timed client.
+  const program = `${folder}/flood`;
+  await Deno.writeTextFile(program, `#!/bin/sh\nexec nice -n 19 "${await buildLoad9p(folder)}" "$@"\n`, {
+    mode: 0o755,
+  });
   const node = stack.adopt(await startNode(`${folder}/home`, CONFIG, () => "/"), (node) => node.stop());
   const address = `tcp!127.0.0.1!${node.port}`;
   const owner = stack.use(await Tree.dial(address, { uname: "0" }));

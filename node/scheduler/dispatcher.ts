@@ -256,7 +256,10 @@ export class Dispatcher implements Gate {
     lane.state = "idle";
     lane.paid = undefined;
     queue.startFirst(lane, (job) => this.#start(job, share, paid, nowMs));
+    const startedMs = this.clock.now();
     const behind = queue.client.deliver(lane.jobs.length === 0);
+    // Sending large replies takes longer than making them.
+    this.#pace.worked(this.classOf(share), startedMs, this.clock.now());
     if (behind === undefined) return this.advance(lane);
     lane.state = "blocked";
     behind.then(() => {

@@ -33,7 +33,7 @@ export class SessionQueue implements GateQueue {
 
   submit(job: Job): void {
     const { dispatcher } = this;
-    const before = this.#lastUsers.get(job.fids[0]);
+    const before = this.size === 0 ? undefined : this.#lastUsers.get(job.fids[0]);
     if (job.name === "Tclunk") return this.#clunkAfter(before, job);
     const own = job.account && dispatcher.shareOf(job.account);
     if (own?.isLimited && dispatcher.isExempt(job)) return job.start(ignore);
