@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { O } from "../../../9p/mod.ts";
+import { which } from "../../../tests/interop/command.ts";
 import { until } from "../../../tests/slowness.ts";
 import { type HostingNode, hostingNode } from "../_hosting.ts";
 import { counterSource } from "./_counter.ts";
@@ -158,3 +159,44 @@ Deno.test("swap: a server with a state folder", async (t) => {
     assert.equal(await node.read("/c/version"), "three");
   });
 });
+
+Deno.test(
+  "swap: a program keeps its open files, also when its successor is broken",
+  { ignore: !which("diod") },
+  async () => {
+    await using node = await hostingNode();
+    const folder = await Deno.makeTempDir({ prefix: "lux9-diod-" });
+    await using stack = new AsyncDisposableStack();
+    stack.defer(() => Deno.remove(folder, { recursive: true }));
+    Deno.writeTextFileSync(`${folder}/file`, "text");
+    const exec = [
+      which("diod")!,
+      "-f",
+      "-n",
+      "-N",
+      "-c",
+      "/dev/null",
+      "--rfdno",
+      "0",
+      "--wfdno",
+      "1",
+      "-e",
+      folder,
+    ];
+    const { pid } = await node.order("add", "c", {
+      exec,
+      aname: folder,
+      at: "/c",
+      grants: { write: [folder] },
+    });
+    await using file = await node.client.open("/c/file");
+    await assert.rejects(
+      node.order("swap", "c", { exec: ["/bin/false"] }),
+      /not swapped: exited with code 1/,
+    );
+    assert.equal((await node.status("c")).pid, pid);
+    assert.notEqual((await node.order("swap", "c", { exec: [...exec, "-t", "2"] })).pid, pid);
+    assert.equal(text(await file.readBytes(0, 100)), "text");
+    assert.equal(await stepsOf(node), "load failed load hold save stop switch swapped");
+  },
+);
