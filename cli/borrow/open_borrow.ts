@@ -2,7 +2,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { BORROWS_CTL_PATH } from "../../9p/client_only.ts";
 import { O, type RemoteFile, type Tree } from "../../9p/mod.ts";
 import { reasonOnPath } from "../../faces/client/control/mod.ts";
-import { Errno, errnoOf, NineError, reasonOf } from "../../os/mod.ts";
+import { Errno, errnoOf, NineError } from "../../os/mod.ts";
 import { quoteWord } from "../../servers/ctl/mod.ts";
 import { uptimeMs } from "../agreed/job/mod.ts";
 
@@ -84,8 +84,8 @@ export class OpenBorrow {
       const line = (await this.#lines.next()).value ?? "";
       this.trouble = /^ended \w+ (.*)$/.exec(line)?.[1] ?? this.trouble;
       return line;
-    } catch (thrown) {
-      this.trouble = `The node has stopped, or the connection was cut: ${reasonOf(thrown)}`;
+    } catch {
+      this.trouble = "The node has stopped, or the connection was cut";
       return "";
     }
   }

@@ -40,7 +40,7 @@ Examples:
 
   add("explain", "show which rule decides a request", ["guest read /data/plan", "node:beta sync /data"])
     .argument("<who>", "a user, group:NAME, node:NAME or role:NAME")
-    .argument("<action>", "walk, read, write, create, remove, setattr, bind, compute, sync or attach")
+    .argument("<action>", "walk, read, write, create, remove, setattr, bind, compute, sync, attach or borrow")
     .argument("<path>", "a path in the node's tree or inside a mount; it need not exist")
     .action(explain);
   withDrafts(
