@@ -183,7 +183,7 @@ Deno.test(
       "-e",
       folder,
     ];
-    const { pid } = await node.order("add", "c", {
+    await node.order("add", "c", {
       exec,
       aname: folder,
       at: "/c",
@@ -194,9 +194,11 @@ Deno.test(
       node.order("swap", "c", { exec: ["/bin/false"] }),
       /not swapped: exited with code 1/,
     );
-    assert.equal((await node.status("c")).pid, pid);
-    assert.notEqual((await node.order("swap", "c", { exec: [...exec, "-t", "2"] })).pid, pid);
+    assert.match((await node.order("swap", "c", { exec: [...exec, "-t", "2"] })).source, /-t 2$/);
     assert.equal(text(await file.readBytes(0, 100)), "text");
-    assert.equal(await stepsOf(node), "load failed load hold save stop switch swapped");
+    assert.equal(
+      await stepsOf(node),
+      "load hold save stop switch failed return load hold save stop switch swapped",
+    );
   },
 );
