@@ -75,9 +75,7 @@ export function withOutputs(inner: Server, options: OutputsOptions): WithOutputs
   const texts = new RecipeTexts(inner);
 
   function outputNode(recipe: object): OutputNode {
-    let node = nodes.get(recipe);
-    if (!node) nodes.set(recipe, node = new OutputNode(recipe, options.make(recipe)));
-    return node;
+    return nodes.getOrInsertComputed(recipe, () => new OutputNode(recipe, options.make(recipe)));
   }
 
   /** The recipe beside a name; undefined where there is none. */

@@ -13,6 +13,7 @@ import {
   S,
   then,
 } from "../../9p/mod.ts";
+import { checkRootAname } from "../../lib/aname.ts";
 import {
   type Computed,
   computedAttr,
@@ -160,9 +161,7 @@ export function paths(options: PathsOptions): FileServer<object, unknown> {
   };
   const server: FileServer<Node, Opened | undefined> = {
     attach(aname) {
-      if (aname !== "" && aname !== "/") {
-        throw new NineError("ENOENT", `No tree ${JSON.stringify(aname)} is exported`);
-      }
+      checkRootAname(aname);
       return root;
     },
     qid,

@@ -1,6 +1,5 @@
 import {
   type Attr,
-  type Call,
   type Entry,
   type FileServer,
   type Later,
@@ -13,6 +12,7 @@ import {
   then,
   type U64,
 } from "../../9p/mod.ts";
+import { filteredPage } from "../../lib/filtered_page.ts";
 import type { CtlOptions } from "./ctl.ts";
 import { type CtlFile, type CtlHandle, ctlMode, ctlXattr, openCtl, readCtl, writeCtl } from "./ctl_file.ts";
 
@@ -42,13 +42,10 @@ export function besides(
   const startedSec = Math.floor(Date.now() / 1000);
 
   function besideIn(dir: object): Beside[] {
-    const known = nodes.get(dir) ?? new Map<string, Beside>();
-    nodes.set(dir, known);
-    return Object.entries(filesIn(dir)).map(([name, file]) => {
-      let node = known.get(name);
-      if (!node) known.set(name, node = new Beside(dir, name, file));
-      return node;
-    });
+    const known = nodes.getOrInsertComputed(dir, () => new Map());
+    return Object.entries(filesIn(dir)).map(([name, file]) =>
+      known.getOrInsertComputed(name, () => new Beside(dir, name, file))
+    );
   }
 
   const qid = ({ dir, name }: Beside) => ({
@@ -65,35 +62,6 @@ export function besides(
   const fixed = (node: Beside): never => {
     throw new NineError("EPERM", `${node.name} is a control file and cannot be changed`);
   };
-
-  /** Lists the control files, then the server's files that they do not hide. */
-  function list(
-    dir: object,
-    handle: Listing,
-    cookie: U64,
-    max: number,
-    withAttr: boolean,
-    call: Call,
-  ): Later<Entry[]> {
-    if (cookie === 0 || !handle.spliced) {
-      const own = besideIn(dir);
-      const names = new Set(own.map(({ name }) => name));
-      const first = own.map((node) => ({
-        name: node.name,
-        qid: qid(node),
-        cookie: 0,
-        mode: ctlMode(node.file),
-        attr: attr(node),
-      }));
-      const rest = (from: U64, max: number): Later<Entry[]> =>
-        then(inner.list!(dir, handle.inner, from, max, withAttr, call), (found) => {
-          const shown = found.filter(({ name }) => !names.has(name));
-          return shown.length > 0 || found.length === 0 ? shown : rest(found[found.length - 1].cookie, max);
-        });
-      handle.spliced = new SplicedListing(first, rest);
-    }
-    return handle.spliced.list(cookie, max);
-  }
 
   const passed = (handle: unknown): unknown => handle instanceof Listing ? handle.inner : handle;
   return {
@@ -131,8 +99,29 @@ export function besides(
       node instanceof Beside
         ? writeCtl(node.file, node.name, handle as CtlHandle, data, call)
         : (inner.write ?? refused)(node, handle, offset, data, call),
-    list: (dir, handle, cookie, max, withAttr, call) =>
-      list(dir, handle as Listing, cookie, max, withAttr, call),
+    /** Lists the control files, then the server's files that they do not hide. */
+    list(dir, opened, cookie, max, withAttr, call) {
+      const handle = opened as Listing;
+      if (cookie === 0 || !handle.spliced) {
+        const own = besideIn(dir);
+        const names = new Set(own.map(({ name }) => name));
+        const first = own.map((node) => ({
+          name: node.name,
+          qid: qid(node),
+          cookie: 0,
+          mode: ctlMode(node.file),
+          attr: attr(node),
+        }));
+        const rest = (after: U64, max: number): Later<Entry[]> =>
+          filteredPage(
+            after,
+            (from: U64) => inner.list!(dir, handle.inner, from, max, withAttr, call),
+            ({ name }) => !names.has(name),
+          );
+        handle.spliced = new SplicedListing(first, rest);
+      }
+      return handle.spliced.list(cookie, max);
+    },
     locks: (node, handle, isLocked) =>
       node instanceof Beside ? undefined : inner.locks?.(node, passed(handle), isLocked),
     fsync: (node, handle, dataOnly, call) =>

@@ -1,4 +1,5 @@
 import { type Attr, type FileServer, NineError, plainAttr, type Principal, Qt, S } from "../../9p/mod.ts";
+import { checkRootAname } from "../../lib/aname.ts";
 import { type CtlFile, type CtlHandle, ctlMode, ctlXattr, openCtl, readCtl, writeCtl } from "./ctl_file.ts";
 
 /** Names to files and folders; a function is a folder that has other files as time goes by. */
@@ -60,9 +61,7 @@ export function ctl(tree: CtlTree | (() => CtlTree), options: CtlOptions): FileS
 
   const server: FileServer<Node, CtlHandle | undefined> = {
     attach(aname) {
-      if (aname !== "" && aname !== "/") {
-        throw new NineError("ENOENT", `No tree ${JSON.stringify(aname)} is exported`);
-      }
+      checkRootAname(aname);
       return root;
     },
     qid,

@@ -158,14 +158,12 @@ function put(at: number, time: Timestamp | "now" | undefined): void {
 }
 
 function cut(tree: Tree, place: Place, size: number, handle: Handle | undefined): void {
-  const writable = handle !== undefined && handle.kind === "regular" && canWrite(handle.flags)
-    ? handle
-    : undefined;
-  const { fd, own } = tree.borrow(place, writable, O.WRONLY);
+  const isWritable = handle?.kind === "regular" && canWrite(handle.flags) && handle.fd >= 0;
+  const fd = isWritable ? handle.fd : tree.openAnew(place, O.WRONLY);
   let result;
   do result = c.ftruncate(fd, size); while (interrupted(result));
   const number = result < 0 ? errno() : 0;
-  if (own) c.close(fd);
+  if (!isWritable) c.close(fd);
   if (number !== 0) throw failure(number, `Truncate ${tree.pathOf(place)} to ${size} bytes`);
 }
 

@@ -67,9 +67,7 @@ function makeName(dirfd: number, name: string, what: Creation, type: number): nu
     case S.IFDIR:
       return c.mkdirat(dirfd, child, what.mode & 0o1777);
     case S.IFLNK:
-      if (what.target === undefined || what.target === "") {
-        throw new NineError("ENOENT", "A symbolic link without a target");
-      }
+      if (!what.target) throw new NineError("ENOENT", "A symbolic link without a target");
       return c.symlinkat(path(what.target, 1), dirfd, child);
     case S.IFIFO:
     case S.IFSOCK:

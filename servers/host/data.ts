@@ -95,12 +95,12 @@ function durable(tree: Tree, place: Place, handle: Handle | undefined): number {
     return fd;
   }
   const { type } = place.inode;
-  if (type !== S.IFREG && type !== S.IFDIR) return tree.borrow(place.parent, undefined, OPEN.DIRECTORY).fd;
+  if (type !== S.IFREG && type !== S.IFDIR) return tree.openAnew(place.parent, OPEN.DIRECTORY);
   try {
-    return tree.borrow(place, undefined, O.RDONLY).fd;
+    return tree.openAnew(place, O.RDONLY);
   } catch (error) {
     if (type === S.IFDIR || !(error instanceof NineError) || error.errno !== Errno.EACCES) throw error;
-    return tree.borrow(place, undefined, O.WRONLY).fd;
+    return tree.openAnew(place, O.WRONLY);
   }
 }
 

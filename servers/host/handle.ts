@@ -4,13 +4,6 @@ import type { Window } from "./windows.ts";
 
 /** An open file: one descriptor of the system. */
 export class Handle {
-  /** -1 once closed. */
-  fd: number;
-  /** `O` flags that it was opened with. */
-  readonly flags: number;
-  readonly kind: "regular" | "directory" | "stream";
-  /** A stream only: whether it has no offsets, as fifos and terminals have none. */
-  seekable: boolean;
   /** Whether the first write must take setuid and setgid bits away, the writer being neither the owner nor the node. */
   clearSetid = false;
   /** A regular file only: its mapped windows by number, and the count of `lend` calls. */
@@ -25,10 +18,13 @@ export class Handle {
   reads: WaitQueue | undefined;
   writes: WaitQueue | undefined;
 
-  constructor(fd: number, flags: number, kind: Handle["kind"], seekable: boolean) {
-    this.fd = fd;
-    this.flags = flags;
-    this.kind = kind;
-    this.seekable = seekable;
-  }
+  constructor(
+    /** -1 once closed. */
+    public fd: number,
+    /** `O` flags that it was opened with. */
+    readonly flags: number,
+    readonly kind: "regular" | "directory" | "stream",
+    /** A stream only: whether it has no offsets, as fifos and terminals have none. */
+    public seekable: boolean,
+  ) {}
 }

@@ -155,7 +155,7 @@ function eventNamesOf(place: Place): Name[] {
 /** Undefined where the folder has gone. syncfs(2) refuses the O_PATH descriptors that places have. */
 function folderToSync(tree: Tree): number | undefined {
   try {
-    return tree.borrow(tree.root, undefined, OPEN.DIRECTORY).fd;
+    return tree.openAnew(tree.root, OPEN.DIRECTORY);
   } catch (thrown) {
     if (errnoOf(thrown) === Errno.ENOENT) return undefined;
     throw thrown;

@@ -10,9 +10,6 @@ import { stat } from "./libc/statx.ts";
  * alone is given out again as soon as a file is gone.
  */
 export class Inode {
-  /** qid.path: the same for as long as the file lives, unlike that of any other file that is known. */
-  readonly path: number;
-  readonly device: Device;
   /** `S` type bits. */
   readonly type: number;
   readonly #inoLow = stat.inoLow;
@@ -23,17 +20,19 @@ export class Inode {
   #ctimeNsec = stat.ctimeNsec;
   /** Not yet folded to 32 bits. */
   #version: number;
-  /** Qt.APPEND, Qt.EXCL, Qt.TMP. */
-  flags: number;
   /** How many places of the table this file has. */
   places = 0;
 
   /** Built from the last stat. `versionMin` is the lowest version allowed. */
-  constructor(path: number, device: Device, flags: number, versionMin: number) {
-    this.path = path;
-    this.device = device;
+  constructor(
+    /** qid.path: the same for as long as the file lives, unlike that of any other file that is known. */
+    readonly path: number,
+    readonly device: Device,
+    /** Qt.APPEND, Qt.EXCL, Qt.TMP. */
+    public flags: number,
+    versionMin: number,
+  ) {
     this.type = stat.mode & S.IFMT;
-    this.flags = flags;
     this.#version = Math.max(versionMin, ticks(this.#ctimeSec, this.#ctimeNsec));
   }
 
@@ -220,17 +219,14 @@ export class Inodes {
 
 /** A map that forgets its oldest entries. */
 class Bounded<V> extends Map<number, V> {
-  readonly #sizeMax: number;
-
-  constructor(sizeMax: number) {
+  constructor(readonly sizeMax: number) {
     super();
-    this.#sizeMax = sizeMax;
   }
 
   override set(key: number, value: V): this {
     this.delete(key);
     super.set(key, value);
-    evictOldest(this, this.#sizeMax);
+    evictOldest(this, this.sizeMax);
     return this;
   }
 }

@@ -22,8 +22,6 @@ class Listing {
   complete = false;
   /** The handle's `unnamed`, once the listing is complete. */
   unnamed: readonly string[] = [];
-  /** Whether it starts at the directory's start, and so may become the cached one. */
-  readonly whole: boolean;
   /** Given up to save memory, or because the directory has changed: go on from the cookie. */
   dead = false;
   /** How many of its entries are counted as those of a handle. */
@@ -32,9 +30,10 @@ class Listing {
   readonly #ctimeSec = stat.ctimeSec;
   readonly #ctimeNsec = stat.ctimeNsec;
 
-  constructor(whole: boolean) {
-    this.whole = whole;
-  }
+  constructor(
+    /** Whether it starts at the directory's start, and so may become the cached one. */
+    readonly whole: boolean,
+  ) {}
 
   /** Whether the directory that was looked at last still has that time. */
   isCurrent(): boolean {
@@ -60,13 +59,10 @@ export interface Cursor {
  * the directory has the same time of change.
  */
 export class Listings {
-  readonly #entriesMax: number;
   readonly #cached = new Map<number, Listing>();
   #entries = 0;
 
-  constructor(entriesMax: number) {
-    this.#entriesMax = entriesMax;
-  }
+  constructor(readonly entriesMax: number) {}
 
   /** The listing of the directory that was looked at last. */
   get(path: number): Listing | undefined {
@@ -98,7 +94,7 @@ export class Listings {
   /** Makes room for more entries in a listing that a handle is reading; false if there is none. */
   reserve(listing: Listing, more: number): boolean {
     this.#shrink(more);
-    if (this.#entries + more > this.#entriesMax) return false;
+    if (this.#entries + more > this.entriesMax) return false;
     this.#entries += more;
     listing.reserved += more;
     return true;
@@ -111,7 +107,7 @@ export class Listings {
 
   #shrink(more = 0): void {
     for (const path of this.#cached.keys()) {
-      if (this.#entries + more <= this.#entriesMax) return;
+      if (this.#entries + more <= this.entriesMax) return;
       this.drop(path);
     }
   }

@@ -6,7 +6,7 @@ import { component } from "./libc/cstring.ts";
 import { endListing } from "./listing.ts";
 import { stat, statFd } from "./libc/statx.ts";
 import type { Place } from "./place.ts";
-import { untilReady } from "./stream.ts";
+import { WaitQueue } from "./stream.ts";
 import type { Tree } from "./tree.ts";
 
 /** Opens the place's file for a client. A fifo for writing waits for its reader, unless `flags` has NONBLOCK. */
@@ -18,7 +18,7 @@ export function open(tree: Tree, place: Place, flags: number, call: Call): Later
   }
   const handle = attempt(tree, place, flags, call);
   if (handle !== undefined) return handle;
-  return untilReady(() => {
+  return new WaitQueue().wait(() => {
     tree.descriptors.begin();
     return attempt(tree, place, flags, call);
   }, call);

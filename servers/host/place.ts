@@ -59,19 +59,12 @@ export class Place {
  * (directory, name) is one place here.
  */
 export class Places {
-  readonly #inodes: Inodes;
-  readonly #idleMax: number;
-  readonly #release: (place: Place) => void;
   /** Neither held nor with places below, the longest unused first. */
   readonly #idle = new Set<Place>();
   readonly #directories = new Map<Inode, Place>();
 
   /** `release` frees a place's descriptor when it leaves the table for good. */
-  constructor(inodes: Inodes, idleMax: number, release: (place: Place) => void) {
-    this.#inodes = inodes;
-    this.#idleMax = idleMax;
-    this.#release = release;
-  }
+  constructor(readonly inodes: Inodes, readonly idleMax: number, readonly release: (place: Place) => void) {}
 
   /** The place of a folder that is served. It is in no directory and stays. */
   addRoot(inode: Inode): Place {
@@ -82,8 +75,8 @@ export class Places {
 
   /** Another folder is served from now on. */
   replaceRoot(root: Place, inode: Inode): void {
-    this.#inodes.use(inode);
-    this.#inodes.unuse(root.inode);
+    this.inodes.use(inode);
+    this.inodes.unuse(root.inode);
     root.inode = inode;
   }
 
@@ -148,7 +141,7 @@ export class Places {
     if (place.counted) return;
     place.counted = true;
     if (place.inode.isDir && !place.isRoot) this.#directories.set(place.inode, place);
-    this.#inodes.use(place.inode);
+    this.inodes.use(place.inode);
   }
 
   #enter(place: Place): void {
@@ -174,7 +167,7 @@ export class Places {
     else this.#forget(place);
   }
 
-  #trim(idleMax = this.#idleMax): void {
+  #trim(idleMax = this.idleMax): void {
     evictOldest(this.#idle, idleMax, this.#evict);
   }
 
@@ -184,10 +177,10 @@ export class Places {
   };
 
   #forget(place: Place): void {
-    this.#release(place);
+    this.release(place);
     if (!place.counted) return;
     place.counted = false;
     if (this.#directories.get(place.inode) === place) this.#directories.delete(place.inode);
-    this.#inodes.unuse(place.inode);
+    this.inodes.unuse(place.inode);
   }
 }

@@ -73,11 +73,6 @@ export class WaitQueue {
   }
 }
 
-/** Calls `attempt` until it gives something else than undefined. */
-export function untilReady<T>(attempt: () => T | undefined, call: Call): Promise<T> {
-  return new WaitQueue().wait(attempt, call);
-}
-
 /** The handle's descriptor; a handle that was closed while its reader slept has none. */
 export function descriptorOf(handle: Handle): number {
   if (handle.fd < 0) throw new NineError("EBADF", "The file was closed while the request waited");

@@ -159,15 +159,11 @@ export class Tree {
     return c.linkat(this.#proc, digits(fd, 1), dirfd, component(name), AT.SYMLINK_FOLLOW) === 0;
   }
 
-  /**
-   * A descriptor for calls that need a whole file, like fsync(2): the handle's, or one that is to be closed, which is
-   * then `own`.
-   */
-  borrow(place: Place, handle: Handle | undefined, flags: number): { fd: number; own: boolean } {
-    if (handle !== undefined && handle.fd >= 0) return { fd: handle.fd, own: false };
+  /** A new descriptor for calls that need an open file, like fsync(2). The caller closes it. */
+  openAnew(place: Place, flags: number): number {
     const fd = this.reopen(this.descriptors.of(place), flags | OPEN.NONBLOCK | OPEN.NOCTTY);
     if (fd < 0) throw failure(openErrno(), `Open ${this.pathOf(place)}`);
-    return { fd, own: true };
+    return fd;
   }
 
   /** The attributes from the last stat, with that qid. */

@@ -85,12 +85,7 @@ export class Windows {
     const window: Window = { pointer, address, handle, number, usedMs: 0 };
     (handle.windows ??= new Map()).set(number, window);
     this.#all.add(window);
-    if (this.#all.size > WINDOWS_MAX) {
-      for (const oldest of this.#all) {
-        this.#unmap(oldest);
-        break;
-      }
-    }
+    if (this.#all.size > WINDOWS_MAX) this.#unmap(this.#all.values().next().value!);
     this.#sweep ??= this.#startSweep();
     return window;
   }

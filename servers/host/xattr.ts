@@ -37,7 +37,7 @@ export function getxattr(tree: Tree, place: Place, name: string, call: Call): La
 }
 
 function seek(tree: Tree, place: Place, whence: Whence, offset: number): number | undefined {
-  const { fd } = tree.borrow(place, undefined, O.RDONLY);
+  const fd = tree.openAnew(place, O.RDONLY);
   const found = Number(c.lseek(fd, BigInt(offset), whence === "data" ? SEEK_DATA : SEEK_HOLE));
   const number = errno();
   c.close(fd);

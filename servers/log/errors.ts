@@ -1,4 +1,5 @@
 import type { Principal } from "../../9p/mod.ts";
+import { concatenate } from "../../lib/concatenate.ts";
 import { jsonLine } from "./feed.ts";
 
 /** What a line takes beside its bytes, about. */
@@ -21,14 +22,11 @@ interface Own {
  * one user's errors never evict those of a user with fewer.
  */
 export class Errors {
-  readonly bytesMax: number;
   readonly #users = new Map<Principal, Own>();
   #bytes = 0;
   #count = 0;
 
-  constructor(bytesMax: number) {
-    this.bytesMax = bytesMax;
-  }
+  constructor(readonly bytesMax: number) {}
 
   /** What is kept, bytes. */
   get bytes(): number {
@@ -38,8 +36,7 @@ export class Errors {
   /** Adds a line, which is made into bytes here, once for all readers. */
   add(user: Principal, line: object): void {
     const bytes = jsonLine(line);
-    let own = this.#users.get(user);
-    if (!own) this.#users.set(user, own = { lines: [], bytes: 0 });
+    const own = this.#users.getOrInsert(user, { lines: [], bytes: 0 });
     own.lines.push({ number: this.#count++, bytes });
     own.bytes += LINE_BYTES + bytes.byteLength;
     this.#bytes += LINE_BYTES + bytes.byteLength;
@@ -51,9 +48,7 @@ export class Errors {
     const lines = user !== undefined
       ? this.#users.get(user)?.lines ?? []
       : [...this.#users.values()].flatMap((own) => own.lines).sort((a, b) => a.number - b.number);
-    const whole = new Uint8Array(lines.reduce((sum, { bytes }) => sum + bytes.byteLength, 0));
-    lines.reduce((at, { bytes }) => (whole.set(bytes, at), at + bytes.byteLength), 0);
-    return whole;
+    return concatenate(lines.map(({ bytes }) => bytes));
   }
 
   #dropOne(): void {

@@ -13,6 +13,7 @@ import {
   S,
   type User,
 } from "../../9p/mod.ts";
+import { checkRootAname } from "../../lib/aname.ts";
 import { Errors } from "./errors.ts";
 import { Feed, type FeedOptions, type Reader } from "./feed.ts";
 
@@ -161,9 +162,7 @@ export function log(options: LogOptions): Log {
 
   const server: FileServer<Node, Handle> = {
     attach(aname) {
-      if (aname !== "" && aname !== "/") {
-        throw new NineError("ENOENT", `No tree ${JSON.stringify(aname)} is exported`);
-      }
+      checkRootAname(aname);
       return ROOT;
     },
     qid,
@@ -194,10 +193,7 @@ export function log(options: LogOptions): Log {
     read(_node, handle, offset, into, { signal }): number | Promise<Uint8Array> {
       if ("stored" in handle) return handle.stored.read(offset, into.byteLength);
       if ("bytes" in handle) {
-        const part = handle.bytes.subarray(Math.min(offset, handle.bytes.byteLength)).subarray(
-          0,
-          into.byteLength,
-        );
+        const part = handle.bytes.subarray(offset, offset + into.byteLength);
         into.set(part);
         return part.byteLength;
       }

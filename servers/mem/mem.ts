@@ -14,6 +14,7 @@ import {
   type StatFs,
   type Timestamp,
 } from "../../9p/mod.ts";
+import { checkRootAname } from "../../lib/aname.ts";
 import { Inode } from "./inode.ts";
 import { wallTime } from "../../lib/wall_clock.ts";
 import { isWithin, Place } from "./place.ts";
@@ -132,9 +133,7 @@ export function mem(options: MemOptions = {}): FileServer<Place, Handle> {
 
   return {
     attach(aname) {
-      if (aname !== "" && aname !== "/") {
-        throw new NineError("ENOENT", `No tree ${JSON.stringify(aname)} is exported`);
-      }
+      checkRootAname(aname);
       return root;
     },
     qid: (place) => place.inode.qid(),

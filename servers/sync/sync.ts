@@ -43,9 +43,7 @@ export function exchangeServer(
 
   function nodeOf(name: string): Node {
     if (!exchanges.names().includes(name)) throw new NineError("ENOENT", `There is no volume ${name}`);
-    let node = nodes.get(name);
-    if (node === undefined) nodes.set(name, node = { name, path: nodes.size + 2 });
-    return node;
+    return nodes.getOrInsert(name, { name, path: nodes.size + 2 });
   }
   const modeOf = (node: Node) => node === root ? S.IFDIR | 0o500 : S.IFREG | 0o600;
   const qid = (node: Node) => ({

@@ -1,6 +1,7 @@
 import { bytesOfPath, type FileServer, NineError } from "../../../9p/mod.ts";
 import { AT, c, SYS } from "../../../os/libc/mod.ts";
 import { isWithin } from "../../../os/mod.ts";
+import { within } from "../../../lib/pause.ts";
 import { MountWatch } from "./mount_watch.ts";
 
 /** Types of file systems whose files another process or machine serves, and which may therefore be served by this node. */
@@ -124,7 +125,7 @@ export class OwnMounts {
       answers.push(this.#judge(path, mount));
     }
     if (answers.length === 0) return void (this.#settling = undefined);
-    const settling: Promise<void> = allWithin(this.#answerMs, answers).then(() => {
+    const settling: Promise<void> = within(this.#answerMs, Promise.all(answers)).then(() => {
       if (this.#settling === settling) this.#settling = undefined;
     });
     this.#settling = settling;
@@ -142,13 +143,6 @@ export class OwnMounts {
     mount.isOwn ??= false;
     if (!mount.isOwn && this.#avoided.get(path) === mount) this.#avoided.delete(path);
   }
-}
-
-/** Resolves when all promises have, or after `ms`. */
-async function allWithin(ms: number, promises: readonly Promise<void>[]): Promise<void> {
-  let timer: ReturnType<typeof setTimeout> | undefined;
-  await Promise.race([Promise.all(promises), new Promise((done) => timer = setTimeout(done, ms))]);
-  clearTimeout(timer);
 }
 
 /** Looks for a path from a thread of its own. */
