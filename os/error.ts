@@ -42,3 +42,11 @@ export function reasonOf(thrown: unknown): string {
   if (thrown instanceof SuppressedError) return reasonOf(thrown.suppressed);
   return thrown instanceof Error ? thrown.message : String(thrown);
 }
+
+/** The promise's value, or undefined if it fails with one of these errors. */
+export function unless<T>(codes: readonly ErrnoName[], promise: Promise<T>): Promise<T | undefined> {
+  return promise.catch((thrown) => {
+    if (codes.some((code) => Errno[code] === errnoOf(thrown))) return undefined;
+    throw thrown;
+  });
+}

@@ -7,7 +7,7 @@
 export { ABANDONED, surviveAbandonedPromises } from "./abandoned_promises.ts";
 export { type BackOff, backOffMs } from "./back_off.ts";
 export { Errno, type ErrnoName, errnoName } from "./errno.ts";
-export { errnoOf, NineError, reasonOf, withoutStack } from "./error.ts";
+export { errnoOf, NineError, reasonOf, unless, withoutStack } from "./error.ts";
 export { exists, statIfThere } from "./exists.ts";
 export { isWithin, joinPath, resolvePath } from "./path.ts";
 export { replaceFile, replaceFileSync, syncFile } from "./replace_file.ts";

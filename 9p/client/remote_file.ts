@@ -1,5 +1,5 @@
 import { type Identity, IDENTITY_XATTR, parseIdentity } from "../identity.ts";
-import { Errno, errnoOf, NineError } from "../../os/mod.ts";
+import { NineError, unless } from "../../os/mod.ts";
 import { O, type Qid, Qt } from "../qid.ts";
 import type { Change, LockRequest, StatFs } from "../server/file_server.ts";
 import type { Forwarding } from "../server/forwarding.ts";
@@ -157,14 +157,9 @@ export class RemoteFile implements AsyncDisposable {
 
   /** Which file it is, on whatever server it is looked at; undefined where the server does not say. */
   async identity(signal?: AbortSignal): Promise<Identity | undefined> {
-    try {
-      const found = parseIdentity(new TextDecoder().decode(await this.getxattr(IDENTITY_XATTR, signal)));
-      return found && { ...found, qidPath: this.qid.path };
-    } catch (thrown) {
-      const errno = errnoOf(thrown);
-      if (errno === Errno.ENODATA || errno === Errno.EOPNOTSUPP) return undefined;
-      throw thrown;
-    }
+    const bytes = await unless(["ENODATA", "EOPNOTSUPP"], this.getxattr(IDENTITY_XATTR, signal));
+    const found = bytes && parseIdentity(new TextDecoder().decode(bytes));
+    return found && { ...found, qidPath: this.qid.path };
   }
 
   /** The entries of this open directory from the start. One listing at a time. */

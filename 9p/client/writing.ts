@@ -91,15 +91,11 @@ export function isZero(bytes: Uint8Array, count: number): boolean {
 
 /** The writes that are under way. The first failure is thrown, by the next `put` or at the end. */
 class Window {
-  readonly #file: RemoteFile;
-  readonly #signal: AbortSignal | undefined;
   readonly #most: number;
   readonly #underWay = new Set<Promise<void>>();
   #failure: { readonly thrown: unknown } | undefined;
 
-  constructor(file: RemoteFile, partBytes: number, signal: AbortSignal | undefined) {
-    this.#file = file;
-    this.#signal = signal;
+  constructor(readonly file: RemoteFile, partBytes: number, readonly signal: AbortSignal | undefined) {
     // Writes to append-only files, streams and control files (version 0, rule R20) must stay in order.
     this.#most = file.appends || file.qid.version === 0 ? 1 : requestsAhead(partBytes);
   }
@@ -115,7 +111,7 @@ class Window {
 
   async #write(offset: number, part: Uint8Array): Promise<void> {
     for (let done = 0; done < part.byteLength;) {
-      done += await this.#file.write(offset + done, part.subarray(done), this.#signal);
+      done += await this.file.write(offset + done, part.subarray(done), this.signal);
     }
   }
 

@@ -1,4 +1,5 @@
 import { NineError, type Scope } from "../../9p/mod.ts";
+import { exists, syncFile } from "../../os/mod.ts";
 
 /** Who a token stands for. */
 export interface Grant {
@@ -53,7 +54,7 @@ export class Tokens {
     const token = { id, ...wanted, created: new Date().toISOString(), hash: await hashOf(text) };
     await Deno.mkdir(this.#folder, { recursive: true, mode: 0o700 });
     await Deno.writeTextFile(this.#file(id), JSON.stringify(token), { createNew: true, mode: 0o600 });
-    await sync(this.#file(id));
+    await syncFile(this.#file(id));
     return { token, text };
   }
 
@@ -65,13 +66,7 @@ export class Tokens {
 
   /** Asks the disk each time, so that revoking holds from the next request on. */
   isRevoked({ id, parent }: Token): boolean {
-    try {
-      Deno.statSync(this.#file(id));
-      if (parent !== undefined) Deno.statSync(this.#file(parent));
-      return false;
-    } catch {
-      return true;
-    }
+    return !exists(this.#file(id)) || parent !== undefined && !exists(this.#file(parent));
   }
 
   /** All that are kept, oldest first. */
@@ -92,7 +87,7 @@ export class Tokens {
     }
     Deno.removeSync(this.#file(id));
     for (const session of this.list()) if (session.parent === id) Deno.removeSync(this.#file(session.id));
-    await sync(this.#folder);
+    await syncFile(this.#folder);
   }
 
   #read(id: string): Token | undefined {
@@ -112,9 +107,4 @@ export class Tokens {
 
 async function hashOf(text: string): Promise<string> {
   return new Uint8Array(await crypto.subtle.digest("SHA-256", new TextEncoder().encode(text))).toHex();
-}
-
-async function sync(path: string): Promise<void> {
-  using file = await Deno.open(path);
-  await file.sync();
 }

@@ -1,5 +1,5 @@
 import type { RemoteFile, Timestamp, Tree } from "../../9p/mod.ts";
-import { unless } from "./unless.ts";
+import { unless } from "../../os/mod.ts";
 
 /** The extended attributes that belong to users, not to the system or to Lux9. */
 export function isUserAttribute(name: string): boolean {

@@ -1,4 +1,5 @@
 import { namesOf, NineError, pathOf, type Tree } from "../../9p/mod.ts";
+import { unless } from "../../os/mod.ts";
 import { isUserAttribute, readAttributes, timestampOf } from "./attributes.ts";
 import { checkCondition, type Condition, inTurn } from "./condition.ts";
 import { type FileInfo, find, stat } from "./info.ts";
@@ -7,7 +8,6 @@ import { OpenFile } from "./open_file.ts";
 import type { PartJournal } from "./part.ts";
 import { removeAll } from "./remove.ts";
 import { copy, move, type TransferOptions } from "./transfer.ts";
-import { unless } from "./unless.ts";
 import { type Contents, write, type WriteOptions, type Written } from "./write.ts";
 
 export interface FileChange {

@@ -1,5 +1,5 @@
 import { type Attr, type RemoteFile, S, type Tree } from "../../9p/mod.ts";
-import { unless } from "./unless.ts";
+import { unless } from "../../os/mod.ts";
 
 export interface FileInfo {
   readonly path: string;

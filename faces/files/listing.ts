@@ -8,10 +8,10 @@ import {
   type Tree,
   type U64,
 } from "../../9p/mod.ts";
+import { unless } from "../../os/mod.ts";
 import { childPath, describe, type FileInfo, stat } from "./info.ts";
 import { mapConcurrently } from "../../lib/slots.ts";
 import { isPartName } from "./part.ts";
-import { unless } from "./unless.ts";
 
 export interface Listing {
   readonly entries: FileInfo[];
@@ -45,13 +45,8 @@ export async function list(tree: Tree, path: string, cursor: string, limit: numb
     names.push(...page.entries.filter(({ name }) => !isPartName(name)));
     at = page.next;
   }
-  const infos = await mapConcurrently(
-    names.slice(0, limit),
-    STATS_AT_ONCE,
-    (entry) => describeEntry(dir, path, entry),
-  );
   return {
-    entries: infos.filter((info) => info !== undefined),
+    entries: await describeAll(dir, path, names.slice(0, limit)),
     next: names.length > limit ? String(names[limit - 1].cookie) : undefined,
   };
 }
@@ -79,13 +74,8 @@ export async function listSorted(
     if (names.push({ key, entry }) > 4 * limit) trim();
   }
   trim();
-  const infos = await mapConcurrently(
-    names.slice(0, limit),
-    STATS_AT_ONCE,
-    ({ entry }) => describeEntry(dir, path, entry),
-  );
   return {
-    entries: infos.filter((info) => info !== undefined),
+    entries: await describeAll(dir, path, names.slice(0, limit).map(({ entry }) => entry)),
     next: names.length > limit ? names[limit - 1].key : undefined,
   };
 }
@@ -104,6 +94,11 @@ async function describeEntry(
     const type = qid.type & Qt.DIR ? "directory" : "file";
     return { path, name, type, size: 0, mode: 0, owner: "", group: "", modified: new Date(0).toISOString() };
   }
+}
+
+async function describeAll(dir: RemoteFile, above: string, entries: RemoteEntry[]): Promise<FileInfo[]> {
+  const infos = await mapConcurrently(entries, STATS_AT_ONCE, (entry) => describeEntry(dir, above, entry));
+  return infos.filter((info) => info !== undefined);
 }
 
 function cookieOf(cursor: string): U64 {
@@ -156,9 +151,7 @@ function folded(text: string): string {
 /** The paths that the node's services have closed to translators. Empty for a caller who may not read `/ns.json`. */
 async function closedPaths(tree: Tree): Promise<string[]> {
   try {
-    const mounts: { path: string; openTo?: string[] }[] = JSON.parse(
-      new TextDecoder().decode(await tree.readFile("/ns.json")),
-    );
+    const mounts: { path: string; openTo?: string[] }[] = JSON.parse(await tree.readText("/ns.json"));
     return mounts.flatMap(({ path, openTo }) => openTo?.includes("translators") === false ? [path] : []);
   } catch {
     return [];

@@ -1,6 +1,6 @@
 import { O, type RemoteFile, splitPath, type Tree } from "../../9p/mod.ts";
+import { unless } from "../../os/mod.ts";
 import { childPath } from "./info.ts";
-import { unless } from "./unless.ts";
 
 /** Notes unfinished files, so that those which a crash leaves can be removed. */
 export interface PartJournal {

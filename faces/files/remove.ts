@@ -1,7 +1,7 @@
 import { Qt, type Tree } from "../../9p/mod.ts";
+import { unless } from "../../os/mod.ts";
 import { childPath } from "./info.ts";
 import { mapConcurrently } from "../../lib/slots.ts";
-import { unless } from "./unless.ts";
 
 const FILES_AT_ONCE = 8;
 
@@ -20,14 +20,7 @@ export async function eachChild(
 ): Promise<void> {
   const entries = await Array.fromAsync(tree.list(dir));
   const names = new Set(entries.map(({ name }) => name));
-  const failures: unknown[] = [];
-  await mapConcurrently(
-    entries.filter(({ qid }) => !(qid.type & Qt.DIR)),
-    FILES_AT_ONCE,
-    async ({ name }) => {
-      if (failures.length === 0) await act(name, names).catch((thrown) => failures.push(thrown));
-    },
-  );
-  if (failures.length > 0) throw failures[0];
+  const files = entries.filter(({ qid }) => !(qid.type & Qt.DIR));
+  await mapConcurrently(files, FILES_AT_ONCE, ({ name }) => act(name, names));
   for (const { name, qid } of entries) if (qid.type & Qt.DIR) await act(name, names);
 }

@@ -11,13 +11,13 @@ import {
   type Tree,
   writeAll,
 } from "../../9p/mod.ts";
+import { unless } from "../../os/mod.ts";
 import { copyAttributes, timestampOf } from "./attributes.ts";
 import { checkCondition, type Condition, inTurn } from "./condition.ts";
 import { childPath, type FileInfo, find, stat } from "./info.ts";
 import { checkRegular } from "./open_file.ts";
 import { isPartName, Part, type PartJournal } from "./part.ts";
 import { eachChild, removeAll } from "./remove.ts";
-import { unless } from "./unless.ts";
 import type { Written } from "./write.ts";
 
 /** The condition is about the source. */

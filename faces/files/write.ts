@@ -11,13 +11,13 @@ import {
   type Tree,
   writeAll,
 } from "../../9p/mod.ts";
+import { unless } from "../../os/mod.ts";
 import { copyAttributes, timestampOf } from "./attributes.ts";
 import { concatenate } from "../../lib/concatenate.ts";
 import { checkCondition, type Condition, inTurn } from "./condition.ts";
 import { type FileInfo, find, stat } from "./info.ts";
 import { checkRegular } from "./open_file.ts";
 import { partBeside, type PartJournal, removePart } from "./part.ts";
-import { unless } from "./unless.ts";
 
 /** A piece has to stay as it is only until the next one is asked for. */
 export type Contents = Uint8Array | AsyncIterable<Uint8Array>;

@@ -1,4 +1,3 @@
-import { setTimeout as sleep } from "node:timers/promises";
 import {
   type Call,
   type FileServer,
@@ -8,6 +7,8 @@ import {
   LockType,
   NineError,
 } from "../../9p/mod.ts";
+import { Serial } from "../../lib/serial.ts";
+import { within } from "../../lib/pause.ts";
 import type { Inode } from "./inodes.ts";
 import { orAborted } from "../../lib/or_aborted.ts";
 import { UNINTERRUPTED } from "./kernel/request.ts";
@@ -42,8 +43,8 @@ interface Held extends Lock {
  */
 export class Locks {
   readonly #table = new LockTable();
-  /** The last change of each file's locks: they are made one at a time. */
-  readonly #turns = new WeakMap<Inode, Promise<unknown>>();
+  /** The changes of each file's locks are made one at a time. */
+  readonly #turns = new WeakMap<Inode, Serial>();
   readonly #waiting = new Set<{ inode: Inode; lock: Held; wake: () => void }>();
 
   constructor(readonly server: FileServer<object>) {}
@@ -71,13 +72,7 @@ export class Locks {
       const waiter = { inode: file.inode, lock: this.#lockOf(file, wanted), wake: resolve };
       this.#checkDeadlock(waiter);
       this.#waiting.add(waiter);
-      const timer = setTimeout(resolve, RETRY_MS);
-      try {
-        await orAborted(promise, call.signal);
-      } finally {
-        clearTimeout(timer);
-        this.#waiting.delete(waiter);
-      }
+      await orAborted(within(RETRY_MS, promise), call.signal).finally(() => this.#waiting.delete(waiter));
     }
   }
 
@@ -102,7 +97,7 @@ export class Locks {
       this.#wake(inode);
       await this.#send(held.through, LockType.UNLOCK, range);
     });
-    await Promise.race([releasing, sleep(UNLOCK_MS_MAX)]);
+    await within(UNLOCK_MS_MAX, releasing);
   }
 
   /** The server ends the locks of a closed file by itself. */
@@ -142,9 +137,7 @@ export class Locks {
   }
 
   #inTurn<T>(inode: Inode, change: () => Promise<T>): Promise<T> {
-    const done = (this.#turns.get(inode) ?? Promise.resolve()).then(change);
-    this.#turns.set(inode, done.catch(() => {}));
-    return done;
+    return this.#turns.getOrInsertComputed(inode, () => new Serial()).run(change);
   }
 
   #wake(inode: Inode): void {

@@ -42,46 +42,40 @@ const BACKGROUND_MAX = 64;
 /** The kernel refuses a reply with a higher errno, and its program would wait for ever. */
 const ERRNO_MAX = 511;
 /** All other requests count as changes. */
-const READING: ReadonlySet<number> = new Set(
-  ([
-    "LOOKUP",
-    "GETATTR",
-    "READLINK",
-    "READ",
-    "GETXATTR",
-    "FLUSH",
-    "RELEASE",
-    "OPENDIR",
-    "READDIR",
-    "READDIRPLUS",
-    "RELEASEDIR",
-    "LSEEK",
-    "POLL",
-  ] as const)
-    .map((name) => Opcode[name]),
-);
+const READING: ReadonlySet<number> = new Set([
+  Opcode.LOOKUP,
+  Opcode.GETATTR,
+  Opcode.READLINK,
+  Opcode.READ,
+  Opcode.GETXATTR,
+  Opcode.FLUSH,
+  Opcode.RELEASE,
+  Opcode.OPENDIR,
+  Opcode.READDIR,
+  Opcode.READDIRPLUS,
+  Opcode.RELEASEDIR,
+  Opcode.LSEEK,
+  Opcode.POLL,
+]);
 /** Changes that a second call would do twice, or take for a failure. An OPEN is one only with O_TRUNC. */
-const WITH_EFFECT: ReadonlySet<number> = new Set(
-  ([
-    "SETATTR",
-    "SYMLINK",
-    "MKNOD",
-    "MKDIR",
-    "UNLINK",
-    "RMDIR",
-    "RENAME",
-    "RENAME2",
-    "LINK",
-    "CREATE",
-    "WRITE",
-    "FSYNC",
-    "FSYNCDIR",
-    "FLUSH",
-    "SETXATTR",
-    "REMOVEXATTR",
-  ] as const)
-    .map((name) => Opcode[name]),
-);
+const WITH_EFFECT: ReadonlySet<number> = new Set([
+  Opcode.SETATTR,
+  Opcode.SYMLINK,
+  Opcode.MKNOD,
+  Opcode.MKDIR,
+  Opcode.UNLINK,
+  Opcode.RMDIR,
+  Opcode.RENAME,
+  Opcode.RENAME2,
+  Opcode.LINK,
+  Opcode.CREATE,
+  Opcode.WRITE,
+  Opcode.FSYNC,
+  Opcode.FSYNCDIR,
+  Opcode.FLUSH,
+  Opcode.SETXATTR,
+  Opcode.REMOVEXATTR,
+]);
 const WITH_ATTRIBUTES: ReadonlySet<number> = new Set([Opcode.LOOKUP, Opcode.GETATTR, Opcode.READDIRPLUS]);
 const LOGGED: readonly number[] = [Errno.EIO, Errno.ENOTCONN, Errno.EPROTO];
 

@@ -66,9 +66,7 @@ export async function* bodyOf(
 
 /** The whole body, with the errors of `bodyOf`. */
 export async function readBody(request: Request, bytesMax: number): Promise<Uint8Array<ArrayBuffer>> {
-  return concatenate(
-    await Array.fromAsync(bodyOf(request, bytesMax), (piece) => piece.slice()),
-  ) as Uint8Array<ArrayBuffer>;
+  return concatenate(await Array.fromAsync(bodyOf(request, bytesMax), (piece) => piece.slice()));
 }
 
 /** A body that was read and put back is no byte stream. Its reader ignores the buffer. */

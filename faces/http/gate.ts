@@ -91,7 +91,6 @@ export class Gate {
   }
 
   #load(face: Face): ReturnType<Face["load"]> {
-    if (!this.#loaded.has(face)) this.#loaded.set(face, face.load(this.node));
-    return this.#loaded.get(face)!;
+    return this.#loaded.getOrInsertComputed(face, () => face.load(this.node));
   }
 }

@@ -6,8 +6,8 @@ import { z } from "zod";
 import { errnoName, errnoOf, NineError, reasonOf, type Scope } from "../../9p/mod.ts";
 import type { Files } from "../files/mod.ts";
 import { orAborted } from "../../lib/or_aborted.ts";
-import { Slots } from "../../lib/slots.ts";
 import { explained } from "../http/mod.ts";
+import { Serial } from "../../lib/serial.ts";
 import type { Agent } from "./change.ts";
 import { READING_TOOLS } from "./reading_tools.ts";
 import type { Content, Tool } from "./tool.ts";
@@ -197,28 +197,20 @@ async function withDeadline(
   cancelled: AbortSignal,
 ): Promise<Content[]> {
   const late = new AbortController();
-  const timer = setTimeout(
+  using _timer = setTimeout(
     () => late.abort(new NineError("ETIMEDOUT", `No end within ${READ_MS_MAX / 1000} s`)),
     READ_MS_MAX,
   );
   const signal = AbortSignal.any([cancelled, late.signal]);
-  try {
-    return await orAborted(tool.call(args, agent, signal), signal);
-  } finally {
-    clearTimeout(timer);
-  }
+  return await orAborted(tool.call(args, agent, signal), signal);
 }
 
-const turns = new WeakMap<Files, Slots>();
+const turns = new WeakMap<Files, Serial>();
 
 /** Agents send several edits of one file at once. A change that has begun is not cancelled. */
-async function inTurn(tool: Tool, args: unknown, agent: Agent, signal: AbortSignal): Promise<Content[]> {
-  if (!turns.has(agent.files)) turns.set(agent.files, new Slots(1));
-  const free = await turns.get(agent.files)!.take();
-  try {
+function inTurn(tool: Tool, args: unknown, agent: Agent, signal: AbortSignal): Promise<Content[]> {
+  return turns.getOrInsertComputed(agent.files, () => new Serial()).run(() => {
     signal.throwIfAborted();
-    return await tool.call(args, agent, signal);
-  } finally {
-    free();
-  }
+    return tool.call(args, agent, signal);
+  });
 }

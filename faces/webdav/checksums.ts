@@ -34,7 +34,7 @@ export class Checksums {
         db.prepare("SELECT text FROM checksums WHERE path = ? AND version = ?").get(path, version)
       );
       if (kept) return String(kept.text);
-      const text = await this.#compute(opened, signal);
+      const text = await this.#slots.take().then((free) => this.#compute(opened, signal).finally(free));
       if ((await files.find(path))?.etag === etag) this.#keep(path, version, text);
       return text;
     } finally {
@@ -44,17 +44,12 @@ export class Checksums {
 
   /** A file that has begun is finished also for a client that gave up: its next attempt then gets further. */
   async #compute(opened: OpenFile, signal: AbortSignal): Promise<string> {
-    const free = await this.#slots.take();
-    try {
-      signal.throwIfAborted();
-      const hashes = ALGORITHMS.map((name) => createHash(name.toLowerCase()));
-      for await (const piece of opened.stream(0, opened.info.size, { reuses: true })) {
-        for (const hash of hashes) hash.update(piece);
-      }
-      return hashes.map((hash, i) => `${ALGORITHMS[i]}:${hash.digest("hex")}`).join(" ");
-    } finally {
-      free();
+    signal.throwIfAborted();
+    const hashes = ALGORITHMS.map((name) => createHash(name.toLowerCase()));
+    for await (const piece of opened.stream(0, opened.info.size, { reuses: true })) {
+      for (const hash of hashes) hash.update(piece);
     }
+    return hashes.map((hash, i) => `${ALGORITHMS[i]}:${hash.digest("hex")}`).join(" ");
   }
 
   #keep(path: string, version: string, text: string): void {

@@ -1,4 +1,5 @@
-import { type FileInfo, type Files, unless } from "../files/mod.ts";
+import type { FileInfo, Files } from "../files/mod.ts";
+import { unless } from "../../os/mod.ts";
 
 /** How long one request waits for computed files. davfs2 gives up after 30 s. */
 export const COMPUTE_MS_MAX = 20_000;

@@ -1,3 +1,4 @@
+import { posix } from "node:path";
 import { isWithin } from "../../os/mod.ts";
 
 /** Decides which write locks block which changes: RFC 4918, sections 6 and 7. Pure. */
@@ -25,10 +26,6 @@ const TIMEOUT_SECONDS_DEFAULT = 600;
 /** Explorer and Office ask for this much. A client that dies blocks others no longer. */
 const TIMEOUT_SECONDS_MAX = 3600;
 
-export function parentOf(path: string): string {
-  return path.slice(0, path.lastIndexOf("/")) || "/";
-}
-
 export function covers(lock: Lock, path: string): boolean {
   return lock.deep ? isWithin(path, lock.path) : path === lock.path;
 }
@@ -40,7 +37,7 @@ export function conflicts(a: Lock, b: Lock): boolean {
 /** Whether a change at `path` touches what the lock protects. A folder's lock protects the names in it. */
 export function protects(lock: Lock, path: string, change: Change): boolean {
   return covers(lock, path) || change !== "modify" && isWithin(lock.path, path) ||
-    change === "bind" && lock.path === parentOf(path);
+    change === "bind" && lock.path === posix.dirname(path);
 }
 
 /** The path that a refusal names. Another user's lock further down may be in a folder that the caller cannot list. */

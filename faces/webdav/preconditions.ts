@@ -1,12 +1,13 @@
+import { posix } from "node:path";
 /** What must hold before a request changes anything: its conditions, and the locks of others. */
 import { O } from "../../9p/mod.ts";
 import { type Caller, conditionOf, HttpError, withoutBase } from "../http/mod.ts";
-import { checkCondition, type Condition, unless } from "../files/mod.ts";
-import { isWithin } from "../../os/mod.ts";
+import { checkCondition, type Condition } from "../files/mod.ts";
+import { isWithin, unless } from "../../os/mod.ts";
 import { locked } from "./answers.ts";
 import { lockHolder } from "./file_lock.ts";
 import { listHolds, submittedTokens } from "./if_header.ts";
-import { blockingLock, type Change, covers, type Lock, parentOf, protects, shownPath } from "./lock_rules.ts";
+import { blockingLock, type Change, covers, type Lock, protects, shownPath } from "./lock_rules.ts";
 import type { DavRequest } from "./request.ts";
 import { type Resource, resourceAt } from "./resource.ts";
 
@@ -97,6 +98,6 @@ export async function checkWritable(
   { files: { tree }, resource: { path, info } }: DavRequest,
 ): Promise<void> {
   if (info?.type === "file") return await (await tree.open(path, O.WRONLY)).close();
-  await using folder = await tree.walk(info ? path : parentOf(path), { follow: true });
+  await using folder = await tree.walk(info ? path : posix.dirname(path), { follow: true });
   await unless(["ENODATA", "EOPNOTSUPP"], folder.setxattr("user.webdav.absent", null));
 }

@@ -87,9 +87,6 @@ class Copy {
   readonly #slots: Slots;
   readonly #largeSlots = new Slots(LARGE_MAX);
   readonly #smallFiles: SmallFiles | undefined;
-  readonly #source: Place;
-  readonly #target: Place;
-  readonly #options: CopyOptions;
   readonly #keeps: boolean | "mode" | "all";
   #listed = new Map<string, Listed>();
   /** Where the first of several names of a file went; undefined where that failed. */
@@ -98,10 +95,7 @@ class Copy {
   #inherits = false;
   #failure: { readonly thrown: unknown } | undefined;
 
-  constructor(source: Place, target: Place, options: CopyOptions) {
-    this.#source = source;
-    this.#target = target;
-    this.#options = options;
+  constructor(readonly source: Place, readonly target: Place, readonly options: CopyOptions) {
     this.#keeps = options.preserve ?? true;
     this.#slots = new Slots(options.concurrency ?? CONCURRENCY);
     const isPlain = this.#keeps !== "all" && !options.durable && !options.contentsOnly;
@@ -109,8 +103,8 @@ class Copy {
   }
 
   async run(): Promise<CopyResult> {
-    const { side, path } = this.#source;
-    const { signal, contentsOnly } = this.#options;
+    const { side, path } = this.source;
+    const { signal, contentsOnly } = this.options;
     const attr = await side.stat(path, contentsOnly, signal);
     if (!attr) throw new NineError("ENOENT", `No such file: ${JSON.stringify(path)}`);
     if (isDirectory(attr)) {
@@ -127,9 +121,9 @@ class Copy {
 
   /** A directory is not copied to itself or to a place in it. */
   async #checkOutside(): Promise<void> {
-    const { side, path } = this.#source;
-    const { side: there, path: to } = this.#target;
-    const { signal } = this.#options;
+    const { side, path } = this.source;
+    const { side: there, path: to } = this.target;
+    const { signal } = this.options;
     const into = () => new NineError("EINVAL", `${shown(path)} cannot be copied into itself, ${shown(to)}`);
     if (side === there && isWithin(to, path)) throw into();
     const own = await side.identity(path, false, signal);
@@ -140,18 +134,18 @@ class Copy {
 
   /** The directory that is there already and gets everything: the target, or the one that it is to be in. */
   async #folder(): Promise<string> {
-    const { side, path } = this.#target;
-    const there = await side.stat(path, false, this.#options.signal);
+    const { side, path } = this.target;
+    const there = await side.stat(path, false, this.options.signal);
     return there && isDirectory(there) ? path : splitPath(path).dir;
   }
 
   async #hasDefaultList(): Promise<boolean> {
-    await using folder = await this.#target.side.file(await this.#folder(), true, this.#options.signal);
-    return (await folder.xattrs(this.#options.signal)).has("system.posix_acl_default");
+    await using folder = await this.target.side.file(await this.#folder(), true, this.options.signal);
+    return (await folder.xattrs(this.options.signal)).has("system.posix_acl_default");
   }
 
   get #isOver(): boolean {
-    return this.#failure !== undefined || this.#options.signal?.aborted === true;
+    return this.#failure !== undefined || this.options.signal?.aborted === true;
   }
 
   /** Starts copying the file at `below`, once a slot is free. */
@@ -165,8 +159,8 @@ class Copy {
   }
 
   async #directory(below: string, attr: CopyAttr): Promise<Begun> {
-    const { signal } = this.#options;
-    const { side } = this.#target;
+    const { signal } = this.options;
+    const { side } = this.target;
     const to = this.#to(below);
     const under = new Set<Promise<void>>();
     let isMade = false;
@@ -176,7 +170,7 @@ class Copy {
       if (failure && names.length === 0) throw failure.thrown;
       const isNew = await this.#makeDirectory(to, attr);
       isMade = true;
-      if (isNew) this.#options.onDirectory?.(this.#from(below));
+      if (isNew) this.options.onDirectory?.(this.#from(below));
       const recipes = new Set(names.filter((name) => name.endsWith(RECIPE_SUFFIX)));
       // In a directory that was there, most names are taken.
       if (isNew && names.length > 1) pair = await this.#smallFiles?.open(this.#from(below), to);
@@ -198,7 +192,7 @@ class Copy {
       return this.#guard(below, async () => {
         await using made = await side.file(to, false, signal);
         await this.#keep(made, below, attr);
-        if (this.#options.durable) await made.sync(signal);
+        if (this.options.durable) await made.sync(signal);
         this.#result.directories++;
         this.#copied(below, attr);
       });
@@ -208,15 +202,15 @@ class Copy {
 
   /** Within one tree, the copy of a recipe makes its output again. A stored copy would hide that output for ever. */
   async #isComputedAgain(below: string): Promise<boolean> {
-    const { side } = this.#source;
-    return side === this.#target.side &&
-      await side.isComputed?.(this.#from(below), this.#options.signal) === true;
+    const { side } = this.source;
+    return side === this.target.side &&
+      await side.isComputed?.(this.#from(below), this.options.signal) === true;
   }
 
   /** Makes the directory so that we can write in it; one that is there is taken, a link is not. Whether it is new. */
   async #makeDirectory(to: string, { mode }: CopyAttr): Promise<boolean> {
-    const { signal, umask = 0 } = this.#options;
-    const { side } = this.#target;
+    const { signal, umask = 0 } = this.options;
+    const { side } = this.target;
     const first = this.#keeps === "all" ? 0o700 : this.#keeps ? mode & 0o7777 : DIRECTORY_MODE & ~umask;
     try {
       await on(to, side.make(to, { mode: S.IFDIR | first | 0o700 }, signal));
@@ -258,7 +252,7 @@ class Copy {
   }
 
   async #attrOf(path: string): Promise<CopyAttr> {
-    const attr = await this.#source.side.stat(this.#from(path), false, this.#options.signal);
+    const attr = await this.source.side.stat(this.#from(path), false, this.options.signal);
     if (!attr) throw new NineError("ENOENT", "It was removed after it was listed");
     if (isDirectory(attr) && !this.#listed.has(path)) {
       throw new NineError("EAGAIN", "It was replaced by a directory in the meantime: copy it again");
@@ -268,8 +262,8 @@ class Copy {
 
   async #leaf(below: string, attr: CopyAttr): Promise<void> {
     if (this.#isOver) return;
-    const { skipsExisting, signal } = this.#options;
-    if (skipsExisting && await this.#target.side.stat(this.#to(below), false, signal)) return;
+    const { skipsExisting, signal } = this.options;
+    if (skipsExisting && await this.target.side.stat(this.#to(below), false, signal)) return;
     if (this.#keeps !== "all" || attr.nlink < 2) {
       await this.#copy(below, attr);
     } else {
@@ -286,8 +280,8 @@ class Copy {
   /** Whether the copy of a file got another name, as its source has. */
   async #link(below: string, attr: CopyAttr, first: string | undefined): Promise<boolean> {
     if (first === undefined) return false;
-    const { side } = this.#target;
-    const { signal } = this.#options;
+    const { side } = this.target;
+    const { signal } = this.options;
     const to = this.#to(below);
     try {
       await this.#named(to, below, attr, (path) => side.link(first, path, signal));
@@ -301,14 +295,14 @@ class Copy {
   }
 
   async #copy(below: string, attr: CopyAttr): Promise<void> {
-    const { signal, contentsOnly } = this.#options;
+    const { signal, contentsOnly } = this.options;
     const type = attr.mode & S.IFMT;
     if (type === S.IFREG || contentsOnly) {
       const free = attr.size > FIRST_BYTES ? await this.#largeSlots.take() : undefined;
       return await this.#file(below, attr).finally(free);
     }
-    const { side } = this.#target;
-    const target = type === S.IFLNK ? await this.#source.side.readlink(this.#from(below), signal) : undefined;
+    const { side } = this.target;
+    const target = type === S.IFLNK ? await this.source.side.readlink(this.#from(below), signal) : undefined;
     await this.#named(this.#to(below), below, attr, async (path) => {
       await on(path, side.make(path, { mode: type | this.#modeOf(attr), rdev: attr.rdev, target }, signal));
       if (!this.#keeps || this.#keeps === "mode") return;
@@ -319,10 +313,10 @@ class Copy {
   }
 
   async #file(below: string, attr: CopyAttr): Promise<void> {
-    const { signal, replace } = this.#options;
-    const { side } = this.#target;
+    const { signal, replace } = this.options;
+    const { side } = this.target;
     const to = this.#to(below);
-    await using source = await this.#source.side.source(this.#from(below), attr.size, signal);
+    await using source = await this.source.side.source(this.#from(below), attr.size, signal);
     const first = this.#keeps === "all" ? 0o600 : this.#modeOf(attr) | 0o200;
     const fill = async (path: string) => {
       const made = await on(path, side.create(path, first, signal));
@@ -330,7 +324,7 @@ class Copy {
         await using _closed = made;
         await this.#write(made, source, below, attr);
         await this.#keep(made, below, attr);
-        if (this.#options.durable) await made.sync(signal);
+        if (this.options.durable) await made.sync(signal);
       } catch (thrown) {
         // Data read from a stream cannot be read again.
         if (attr.version === 0 && !replace) throw thrown;
@@ -365,8 +359,8 @@ class Copy {
       await this.#write(made, begun, below, attr);
       if (this.#keeps === true || this.#keeps === "all") await this.#keep(made, below, attr);
     };
-    const { side } = this.#target;
-    const { signal } = this.#options;
+    const { side } = this.target;
+    const { signal } = this.options;
     const empty = () => on(to, side.empty(to, signal));
     const { size, isSparse } = attr;
     return overwrite({ side: { ...side, empty }, path: to }, old, { source, size, isSparse, fill, signal });
@@ -374,7 +368,7 @@ class Copy {
 
   /** Removes a new file that is not whole, and throws the reason. */
   async #discard(path: string, thrown: unknown): Promise<never> {
-    await this.#target.side.remove(path).catch(() => {});
+    await this.target.side.remove(path).catch(() => {});
     throw thrown;
   }
 
@@ -383,7 +377,7 @@ class Copy {
       this.#result.bytes += bytes;
       this.#progress(below);
     };
-    await made.write(source, { size, isSparse, onWritten, signal: this.#options.signal });
+    await made.write(source, { size, isSparse, onWritten, signal: this.options.signal });
   }
 
   /** Creates a name, replacing any file that has it. */
@@ -397,7 +391,7 @@ class Copy {
       await make(to);
     } catch (thrown) {
       if (errnoOf(thrown) !== Errno.EEXIST) throw thrown;
-      const there = await this.#target.side.stat(to, false, this.#options.signal);
+      const there = await this.target.side.stat(to, false, this.options.signal);
       if (there && isDirectory(there)) throw inTheWay(to, "a directory");
       await this.#isOther(below, attr, to);
       await this.#beside(to, make);
@@ -406,12 +400,12 @@ class Copy {
 
   /** Creates a file under a temporary name and renames it over the target, so that the name always exists. */
   async #beside(to: string, make: (path: string) => Promise<void>): Promise<void> {
-    const { side } = this.#target;
+    const { side } = this.target;
     const { dir } = splitPath(to);
     const path = join(dir, `/.lux9-${crypto.randomUUID().slice(0, 8)}`);
     try {
       await make(path);
-      await side.rename(path, to, this.#options.signal);
+      await side.rename(path, to, this.options.signal);
     } catch (thrown) {
       await this.#discard(path, thrown);
     }
@@ -419,11 +413,11 @@ class Copy {
 
   /** Whether the existing target is certainly another file. EINVAL if it is the source. */
   async #isOther(below: string, attr: CopyAttr, to: string): Promise<boolean> {
-    const { signal, contentsOnly } = this.#options;
+    const { signal, contentsOnly } = this.options;
     // A stream's data is in no file, so the target cannot be the source.
     if (contentsOnly && (attr.mode & S.IFMT) !== S.IFREG) return true;
-    const source = { side: this.#source.side, path: this.#from(below) };
-    const target = { side: this.#target.side, path: to };
+    const source = { side: this.source.side, path: this.#from(below) };
+    const target = { side: this.target.side, path: to };
     const isSame = await isSamePlace(source, target, contentsOnly, signal);
     if (isSame || (attr.mode & S.IFMT) === S.IFLNK && await isLinkTo(source, target, signal)) {
       throw new NineError("EINVAL", `${shown(to)} is the same file`);
@@ -433,18 +427,18 @@ class Copy {
 
   /** Permission bits for a new file. No setuid or setgid: it does not have the owner of its source. */
   #modeOf({ mode }: CopyAttr): number {
-    const { umask = 0 } = this.#options;
+    const { umask = 0 } = this.options;
     if (this.#keeps === true || this.#keeps === "all") return mode & 0o1777;
     return (this.#keeps ? mode & 0o777 : FILE_MODE) & ~umask;
   }
 
   async #keep(made: CopyFile, below: string, attr: CopyAttr): Promise<void> {
-    const { signal } = this.#options;
+    const { signal } = this.options;
     if (this.#keeps === "all") {
       if (this.#inherits) await dropInherited(made, signal);
-      await using source = await this.#source.side.file(
+      await using source = await this.source.side.file(
         this.#from(below),
-        this.#options.contentsOnly,
+        this.options.contentsOnly,
         signal,
       );
       const onLost = (what: string, reason: string) => this.#lost(below, what, reason);
@@ -465,36 +459,32 @@ class Copy {
 
   #lost(below: string, what: string, thrown: unknown): void {
     this.#result.lacking++;
-    this.#options.onLost?.(
-      this.#from(below),
-      what,
-      thrown instanceof Error ? thrown.message : String(thrown),
-    );
+    this.options.onLost?.(this.#from(below), what, reasonOf(thrown));
   }
 
   async #guard(below: string, action: () => Promise<void>): Promise<void> {
     try {
       await action();
     } catch (thrown) {
-      if (this.#options.signal?.aborted) return;
+      if (this.options.signal?.aborted) return;
       this.#result.failed++;
-      if (this.#options.onError) this.#options.onError(this.#from(below), thrown);
+      if (this.options.onError) this.options.onError(this.#from(below), thrown);
       else this.#failure ??= { thrown };
     }
   }
 
   #copied(below: string, attr: CopyAttr): void {
-    this.#options.onCopied?.(this.#from(below), attr);
+    this.options.onCopied?.(this.#from(below), attr);
     this.#progress(below);
   }
   #progress(below: string): void {
-    this.#options.onProgress?.(this.#result, this.#from(below));
+    this.options.onProgress?.(this.#result, this.#from(below));
   }
   #from(below: string): string {
-    return join(this.#source.path, below);
+    return join(this.source.path, below);
   }
   #to(below: string): string {
-    return join(this.#target.path, below);
+    return join(this.target.path, below);
   }
 }
 

@@ -1,7 +1,7 @@
 import { lchown, lstat, lutimes, realpath, statfs } from "node:fs/promises";
 import { dirname } from "node:path";
 import { type Identity, machineIdentity } from "../../identity.ts";
-import { Errno, errnoOf, NineError } from "../../../os/mod.ts";
+import { NineError, syncFile, unless } from "../../../os/mod.ts";
 import { S } from "../../qid.ts";
 import type { Change, Timestamp } from "../../server/file_server.ts";
 import type { Source } from "../writing.ts";
@@ -15,14 +15,7 @@ const NS_PER_SEC = 1_000_000_000n;
  */
 export function localSide(): CopySide {
   return {
-    async stat(path, follow) {
-      try {
-        return attrOf(await lstat(follow ? await realpath(path) : path, { bigint: true }));
-      } catch (thrown) {
-        if (errnoOf(thrown) === Errno.ENOENT) return undefined;
-        throw thrown;
-      }
-    },
+    stat: (path, follow) => unless(["ENOENT"], stat(path, follow)),
     identity: async (path, follow) => await identity(follow ? await realpath(path) : path),
     async *identitiesAbove(path) {
       for (let dir = await realpath(path);; dir = dirname(dir)) {
@@ -69,6 +62,10 @@ export function localSide(): CopySide {
   };
 }
 
+async function stat(path: string, follow = false): Promise<CopyAttr> {
+  return attrOf(await lstat(follow ? await realpath(path) : path, { bigint: true }));
+}
+
 async function identity(path: string): Promise<Identity> {
   const { dev, ino } = await lstat(path, { bigint: true });
   // As makedev(3) packs them.
@@ -81,7 +78,7 @@ async function identity(path: string): Promise<Identity> {
 class LocalFile implements CopyFile {
   constructor(readonly path: string) {}
 
-  attr = async () => attrOf(await lstat(this.path, { bigint: true }));
+  attr = () => stat(this.path);
   xattrs = () => Promise.resolve(new Map<string, Uint8Array>());
   setXattr(name: string): Promise<void> {
     throw new NineError(
@@ -89,10 +86,7 @@ class LocalFile implements CopyFile {
       `${JSON.stringify(this.path)} cannot have the attribute ${name} on this machine`,
     );
   }
-  async sync(): Promise<void> {
-    using file = await Deno.open(this.path);
-    await file.sync();
-  }
+  sync = () => syncFile(this.path);
 
   async change({ uid, gid, mode, atime, mtime }: Change): Promise<void> {
     if (uid !== undefined || gid !== undefined) {

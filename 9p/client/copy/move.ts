@@ -1,7 +1,7 @@
 import { S } from "../../qid.ts";
-import { Errno, errnoOf, NineError } from "../../../os/mod.ts";
+import { NineError, unless } from "../../../os/mod.ts";
 import { splitPath } from "../path.ts";
-import { type CopyOptions, type CopyResult, copyTree } from "./copy.ts";
+import { type CopyOptions, copyTree } from "./copy.ts";
 import { isSamePlace, type Place } from "./same.ts";
 import type { CopyAttr } from "./side.ts";
 import { mapConcurrently, Slots } from "../../../lib/slots.ts";
@@ -49,7 +49,7 @@ export async function moveTree(source: Place, target: Place, options: MoveOption
     throw thrown;
   });
   if (result.failed > 0) await takeBack();
-  if (!isWhole(result)) return false;
+  if (result.failed > 0 || result.lacking > 0) return false;
   await sync(target, signal);
   await options.onArrived?.();
 
@@ -127,17 +127,9 @@ async function checkTarget(source: Place, target: Place, signal?: AbortSignal): 
   }
 }
 
-function isWhole({ failed, lacking }: CopyResult): boolean {
-  return failed === 0 && lacking === 0;
-}
-
 async function sync({ side, path }: Place, signal?: AbortSignal): Promise<void> {
   await using file = await side.file(path, false, signal);
-  try {
-    await file.sync(signal);
-  } catch (thrown) {
-    if (errnoOf(thrown) !== Errno.EOPNOTSUPP) throw thrown;
-  }
+  await unless(["EOPNOTSUPP"], file.sync(signal));
 }
 
 /** Whether the source is still what was copied. Of several names of a file, the removal of one changes the version. */

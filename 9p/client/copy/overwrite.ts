@@ -1,6 +1,7 @@
 /** Gives a file new contents in place, so that it keeps its owner and its other names, and its old contents if there is no room. */
 import type { Source } from "../writing.ts";
 import { Errno, errnoOf, NineError, reasonOf } from "../../../os/mod.ts";
+import { within } from "../../../lib/pause.ts";
 import type { Place } from "./same.ts";
 import type { CopyAttr, CopySink } from "./side.ts";
 
@@ -77,7 +78,7 @@ async function begin(
       isEnded = more === null;
       count += more ?? 0;
     });
-    if (size === 0 && count > 0 && await pauses(reading)) break;
+    if (size === 0 && count > 0 && !await within(PAUSE_MS_MAX, reading.then(() => true))) break;
     await reading;
   } while (!isEnded && count < Math.min(size || Infinity, first.byteLength));
   let given = 0;
@@ -90,16 +91,6 @@ async function begin(
     return part.byteLength;
   }
   return { source: { read }, size: isEnded ? count : size || undefined, count };
-}
-
-function pauses(reading: Promise<void>): Promise<boolean> {
-  return new Promise((resolve) => {
-    const timer = setTimeout(resolve, PAUSE_MS_MAX, true);
-    reading.catch(() => {}).then(() => {
-      clearTimeout(timer);
-      resolve(false);
-    });
-  });
 }
 
 async function checkGrowth({ side, path }: Place, old: CopyAttr, size: number): Promise<void> {

@@ -1,5 +1,5 @@
 import { O, Qt, S } from "../../qid.ts";
-import { Errno, errnoOf } from "../../../os/mod.ts";
+import { Errno, errnoOf, unless } from "../../../os/mod.ts";
 import { DISK_FREE_XATTR } from "../../xattrs.ts";
 import type { RemoteFile } from "../remote_file.ts";
 import { pieces } from "../reading.ts";
@@ -16,14 +16,7 @@ export function remoteSide(tree: Tree): CopySide {
   const open = async (path: string, signal?: AbortSignal) =>
     remoteFolder(await tree.walk(path, { follow: true }, signal));
   return withFolders(open, {
-    async stat(path, follow, signal) {
-      try {
-        return copyAttr(await tree.stat(path, { follow }, signal));
-      } catch (thrown) {
-        if (errnoOf(thrown) === Errno.ENOENT) return undefined;
-        throw thrown;
-      }
-    },
+    stat: (path, follow, signal) => unless(["ENOENT"], tree.stat(path, { follow }, signal).then(copyAttr)),
     async identity(path, follow, signal) {
       await using file = await tree.walk(path, { follow }, signal);
       return await file.identity(signal);
@@ -150,18 +143,13 @@ class File implements CopySink {
 
 /** Pieces that arrive, given out in whatever amounts are asked for. */
 class PieceSource implements Source, AsyncDisposable {
-  readonly #file: RemoteFile;
-  readonly #pieces: AsyncGenerator<Uint8Array>;
   #piece: Uint8Array = new Uint8Array();
 
-  constructor(file: RemoteFile, pieces: AsyncGenerator<Uint8Array>) {
-    this.#file = file;
-    this.#pieces = pieces;
-  }
+  constructor(readonly file: RemoteFile, readonly pieces: AsyncGenerator<Uint8Array>) {}
 
   async read(into: Uint8Array): Promise<number | null> {
     if (this.#piece.byteLength === 0) {
-      const { value, done } = await this.#pieces.next();
+      const { value, done } = await this.pieces.next();
       if (done) return null;
       this.#piece = value;
     }
@@ -172,7 +160,7 @@ class PieceSource implements Source, AsyncDisposable {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    await this.#pieces.return(undefined);
-    await this.#file.close();
+    await this.pieces.return(undefined);
+    await this.file.close();
   }
 }

@@ -1,5 +1,5 @@
 import { isSameFile } from "../../identity.ts";
-import { Errno, errnoOf } from "../../../os/mod.ts";
+import { unless } from "../../../os/mod.ts";
 import { S } from "../../qid.ts";
 import type { CopySide } from "./side.ts";
 
@@ -27,16 +27,14 @@ export async function isSamePlace(
   return isSameFile(one, other);
 }
 
-const LEADS_NOWHERE: readonly number[] = [Errno.ELOOP, Errno.ENOTDIR, Errno.EACCES];
+const LEADS_NOWHERE = ["ELOOP", "ENOTDIR", "EACCES"] as const;
 
 /** Whether `source` is a symbolic link that leads to the file `target`. In that file's place it would destroy it. */
 export async function isLinkTo(source: Place, target: Place, signal?: AbortSignal): Promise<boolean> {
   const link = await source.side.stat(source.path, false, signal);
   if (!link || (link.mode & S.IFMT) !== S.IFLNK) return false;
   const [linked, there] = await Promise.all([
-    source.side.stat(source.path, true, signal).catch((thrown) => {
-      if (!LEADS_NOWHERE.includes(errnoOf(thrown))) throw thrown;
-    }),
+    unless(LEADS_NOWHERE, source.side.stat(source.path, true, signal)),
     target.side.stat(target.path, false, signal),
   ]);
   if (!linked || !there) return false;

@@ -1,6 +1,6 @@
 import { nextTick } from "node:process";
 import { IDENTITY_XATTR, parseIdentity } from "../../identity.ts";
-import { Errno, errnoOf, NineError } from "../../../os/mod.ts";
+import { Errno, errnoOf, NineError, unless } from "../../../os/mod.ts";
 import { O, Qt, S, type U64 } from "../../qid.ts";
 import type { Call, Created, Creation, FileServer, Later } from "../../server/file_server.ts";
 import { ioBuffer } from "../../../lib/io_buffer.ts";
@@ -61,17 +61,12 @@ export function serverSide(server: Server, call: Call): CopySide {
   }
   const held = async (path: string, follow?: boolean) =>
     new ServerFile(server, await walk(path, follow), undefined, call, spare);
+  const attrOf = async (path: string, follow?: boolean) =>
+    copyAttr(await server.getattr(await walk(path, follow), undefined, call));
   const creation = (mode: number): Creation => ({ mode, uid: call.user.name });
 
   return withFolders(async (path) => serverFolder(server, await walk(path, true), call), {
-    async stat(path, follow) {
-      try {
-        return copyAttr(await server.getattr(await walk(path, follow), undefined, call));
-      } catch (thrown) {
-        if (errnoOf(thrown) === Errno.ENOENT) return undefined;
-        throw thrown;
-      }
-    },
+    stat: (path, follow) => unless(["ENOENT"], attrOf(path, follow)),
     async identity(path, follow) {
       await using file = await held(path, follow);
       return await file.identity();

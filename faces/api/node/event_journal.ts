@@ -2,6 +2,8 @@ import { NineError, type RemoteFile } from "../../../9p/mod.ts";
 import { isPartName } from "../../files/mod.ts";
 import { escapeJson } from "../../../lib/escape.ts";
 import type { Caller } from "../../http/mod.ts";
+import { within } from "../../../lib/pause.ts";
+import { onAbort } from "../../../lib/or_aborted.ts";
 
 export interface Numbered {
   readonly id: number;
@@ -92,13 +94,10 @@ export class EventJournal {
   async #next(signal: AbortSignal): Promise<void> {
     const { promise, resolve } = Promise.withResolvers<void>();
     const wake = () => resolve();
-    const timer = setTimeout(wake, HEARTBEAT_MS);
+    using _listener = onAbort(signal, wake);
     this.#waiting.add(wake);
-    signal.addEventListener("abort", wake);
-    await promise;
-    clearTimeout(timer);
+    await within(HEARTBEAT_MS, promise);
     this.#waiting.delete(wake);
-    signal.removeEventListener("abort", wake);
   }
 
   async #read(opened: RemoteFile, signal: AbortSignal): Promise<void> {

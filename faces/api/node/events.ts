@@ -1,6 +1,7 @@
 import { createRoute, z } from "@hono/zod-openapi";
 import { type Api, ERRORS } from "../schemas.ts";
 import { NineError, reasonOf } from "../../../os/mod.ts";
+import { pause } from "../../../lib/pause.ts";
 import { EventJournal, type Numbered } from "./event_journal.ts";
 
 const UNSENT_BYTES_MAX = 256 * 1024;
@@ -86,9 +87,7 @@ async function send(
     if (!isOpen()) break;
     for (const { json } of batch) socket.send(json);
     // A WebSocket has no event for a drained buffer.
-    while (isOpen() && socket.bufferedAmount > UNSENT_BYTES_MAX) {
-      await new Promise((wake) => setTimeout(wake, DRAIN_MS));
-    }
+    while (isOpen() && socket.bufferedAmount > UNSENT_BYTES_MAX) await pause(DRAIN_MS);
   }
   socket.close(1008, "The token has ended");
 }

@@ -1,8 +1,9 @@
 import { createRoute, z } from "@hono/zod-openapi";
-import { Errno, errnoOf, NineError, type Tree } from "../../../9p/mod.ts";
+import { NineError, type Tree } from "../../../9p/mod.ts";
 import { order } from "../../client/control/mod.ts";
 import type { Inviter } from "../../client/invitation/mod.ts";
 import { type Api, ERRORS, json, jsonBody } from "../schemas.ts";
+import { unless } from "../../../os/mod.ts";
 import { load } from "./lazy.ts";
 import { Word } from "./word.ts";
 
@@ -118,10 +119,7 @@ export function meshRoutes(api: Api): void {
 }
 
 async function statusOf(tree: Tree): Promise<z.infer<typeof Mesh> & Inviter> {
-  try {
-    return JSON.parse(new TextDecoder().decode(await tree.readFile("/mesh/status.json")));
-  } catch (thrown) {
-    if (errnoOf(thrown) !== Errno.ENOENT) throw thrown;
-    throw new NineError("ENOENT", "This node is in no mesh: lux9 mesh init NAME founds one");
-  }
+  const text = await unless(["ENOENT"], tree.readText("/mesh/status.json"));
+  if (text !== undefined) return JSON.parse(text);
+  throw new NineError("ENOENT", "This node is in no mesh: lux9 mesh init NAME founds one");
 }

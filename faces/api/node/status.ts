@@ -38,8 +38,8 @@ const VOLUMES = createRoute({
 
 export function statusRoutes(api: Api): void {
   api.openapi(STATUS, async (c) => {
-    const bytes = await c.env.caller.files.tree.readFile("/status.json");
-    return c.json(Status.parse(JSON.parse(new TextDecoder().decode(bytes))), 200);
+    const text = await c.env.caller.files.tree.readText("/status.json");
+    return c.json(Status.parse(JSON.parse(text)), 200);
   });
   api.openapi(
     VOLUMES,

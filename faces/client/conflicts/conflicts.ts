@@ -1,5 +1,6 @@
-import { Errno, NineError, type Tree } from "../../../9p/mod.ts";
+import { NineError, type Tree } from "../../../9p/mod.ts";
 import type { Conflict } from "../../../state/worker/mod.ts";
+import { unless } from "../../../os/mod.ts";
 import { conflictsOf } from "./conflicts_of.ts";
 import { nodeEnd } from "./end.ts";
 import { volumesOf } from "../control/mod.ts";
@@ -16,14 +17,8 @@ export async function conflictsIn(tree: Tree, only?: string): Promise<ShownConfl
   for (const { name: volume, at: [place] } of await volumesOf(tree)) {
     if (only !== undefined && volume !== only || place === undefined) continue;
     const at = place.replace(/\/$/, "");
-    for (
-      const each of await conflictsOf(
-        { name: volume, end: (name) => nodeEnd(tree, name) },
-        volume,
-        signal,
-        true,
-      )
-    ) {
+    const side = { name: volume, end: (name: string) => nodeEnd(tree, name) };
+    for (const each of await conflictsOf(side, volume, signal, true)) {
       found.push({ ...each, path: at + each.path, of: at + each.of, volume });
     }
   }
@@ -32,13 +27,7 @@ export async function conflictsIn(tree: Tree, only?: string): Promise<ShownConfl
 
 /** Whether a path exists. The file that a conflict file lost against may have been moved or removed. */
 export async function isThere(tree: Tree, path: string): Promise<boolean> {
-  try {
-    await tree.stat(path, { follow: false });
-    return true;
-  } catch (thrown) {
-    if (thrown instanceof NineError && thrown.errno === Errno.ENOENT) return false;
-    throw thrown;
-  }
+  return await unless(["ENOENT"], tree.stat(path)) !== undefined;
 }
 
 /** ENOENT where the path is that of no conflict file. */

@@ -1,4 +1,4 @@
-import { O, type Tree } from "../../../9p/mod.ts";
+import { type Later, O, type Tree } from "../../../9p/mod.ts";
 import { FRAME, type Frame, FrameReader, packFrame, type VolumeStore } from "../../../state/volume/mod.ts";
 
 /** One copy's end of an exchange: frames out of it and into it. */
@@ -14,19 +14,14 @@ const READ_BYTES = 1024 * 1024;
 /** The copy of a volume that a node serves. */
 export async function nodeEnd(tree: Tree, volume: string): Promise<End> {
   const file = await tree.open(`/sync/${volume}`, O.RDWR);
-  const reader = new FrameReader();
   const buffer = new Uint8Array(READ_BYTES);
   let [readAt, writtenAt] = [0, 0];
   return {
-    async read(signal) {
-      for (;;) {
-        const count = await file.read(readAt, buffer, signal);
-        if (count === 0) return [];
-        readAt += count;
-        const frames = [...reader.add(buffer.slice(0, count))];
-        if (frames.length > 0) return frames;
-      }
-    },
+    read: framesOf(async (signal) => {
+      const count = await file.read(readAt, buffer, signal);
+      readAt += count;
+      return buffer.slice(0, count);
+    }),
     async write(frame) {
       const bytes = packFrame(frame);
       for (let done = 0; done < bytes.byteLength;) {
@@ -42,16 +37,8 @@ export async function nodeEnd(tree: Tree, volume: string): Promise<End> {
 /** The copy of a volume that nobody else has open. */
 export async function storeEnd(store: VolumeStore): Promise<End> {
   const exchange = await store.exchange();
-  const reader = new FrameReader();
   return {
-    async read(signal) {
-      for (;;) {
-        const bytes = await exchange.read(READ_BYTES, signal);
-        if (bytes.byteLength === 0) return [];
-        const frames = [...reader.add(bytes)];
-        if (frames.length > 0) return frames;
-      }
-    },
+    read: framesOf((signal) => exchange.read(READ_BYTES, signal)),
     async write(frame) {
       await exchange.write(packFrame(frame));
     },
@@ -64,4 +51,16 @@ export async function storeEnd(store: VolumeStore): Promise<End> {
 
 export function wordOf(value: unknown): Frame {
   return { kind: FRAME.word, payload: new TextEncoder().encode(JSON.stringify(value)) };
+}
+
+/** Reads until at least one frame is whole. No bytes mean the end. */
+function framesOf(readBytes: (signal: AbortSignal) => Later<Uint8Array>): End["read"] {
+  const reader = new FrameReader();
+  return async (signal) => {
+    for (;;) {
+      const bytes = await readBytes(signal);
+      const frames = [...reader.add(bytes)];
+      if (frames.length > 0 || bytes.byteLength === 0) return frames;
+    }
+  };
 }

@@ -1,5 +1,6 @@
-import { Errno, errnoName, errnoOf, NineError, type Tree } from "../../../9p/mod.ts";
+import { errnoName, errnoOf, NineError, type Tree } from "../../../9p/mod.ts";
 import { escapeLines } from "../../../lib/escape.ts";
+import { unless } from "../../../os/mod.ts";
 
 /** A line of `/log/errors`. */
 export interface LoggedError {
@@ -13,31 +14,23 @@ export interface LoggedError {
 
 /** Our own errors that the node has kept, oldest first; the owner sees everybody's. */
 export async function readErrors(tree: Tree): Promise<LoggedError[]> {
-  let text: string;
-  try {
-    text = new TextDecoder().decode(await tree.readFile("/log/errors"));
-  } catch (thrown) {
-    if (errnoOf(thrown) !== Errno.ENOENT) throw thrown;
+  const text = await unless(["ENOENT"], tree.readText("/log/errors"));
+  if (text === undefined) {
     throw new NineError(
       "ENOENT",
       "/log/errors does not exist: this server is not a Lux9 node, or exports only a part of its tree",
     );
   }
-  return text.split("\n").flatMap((line) => {
-    const parsed = parseLine(line);
-    return parsed ? [parsed] : [];
-  });
+  return text.split("\n").flatMap((line) => parseLine(line) ?? []);
 }
 
 /** Why the last request on that path failed in that way, where the node tells. */
 export async function reasonOnPath(tree: Tree, path: string, thrown: unknown): Promise<string | undefined> {
   const code = errnoName(errnoOf(thrown));
-  try {
-    const found = (await readErrors(tree)).findLast((error) => error.path === path && error.code === code);
-    return found && escapeLines(found.reason);
-  } catch {
-    return undefined;
-  }
+  const found = (await readErrors(tree).catch(() => [])).findLast((error) =>
+    error.path === path && error.code === code
+  );
+  return found && escapeLines(found.reason);
 }
 
 function parseLine(line: string): LoggedError | undefined {

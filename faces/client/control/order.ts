@@ -31,20 +31,9 @@ async function withReason<T>(tree: Tree, ctl: string, act: () => Promise<T>): Pr
   try {
     return await act();
   } catch (thrown) {
-    const reason = await reasonFrom(tree, ctl);
-    if (reason === undefined) throw thrown;
-    throw new NineError(errnoOf(thrown), reason);
-  }
-}
-
-/** Why the last request on a control file failed, where the node tells. */
-async function reasonFrom(tree: Tree, ctl: string): Promise<string | undefined> {
-  try {
-    const found = (await readErrors(tree)).findLast(({ request, path }) =>
+    const logged = (await readErrors(tree).catch(() => [])).findLast(({ request, path }) =>
       request === "Twrite" && (path === undefined || path === ctl)
     );
-    return found && escapeText(found.reason);
-  } catch {
-    return undefined;
+    throw logged ? new NineError(errnoOf(thrown), escapeText(logged.reason)) : thrown;
   }
 }

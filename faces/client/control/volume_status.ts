@@ -1,6 +1,7 @@
-import { Errno, errnoOf, NineError, type Tree } from "../../../9p/mod.ts";
+import { NineError, type Tree } from "../../../9p/mod.ts";
 import type { CopySeen } from "../../../state/store/mod.ts";
 import type { PurgeReport, Retention, UsageReport } from "../../../state/volume/mod.ts";
+import { unless } from "../../../os/mod.ts";
 import { ask } from "./order.ts";
 
 const QUERY = "/volumes.query";
@@ -38,7 +39,7 @@ export interface VolumeStatus {
 }
 
 export async function volumesOf(tree: Tree): Promise<VolumeStatus[]> {
-  return JSON.parse(new TextDecoder().decode(await tree.readFile("/volumes.json")));
+  return JSON.parse(await tree.readText("/volumes.json"));
 }
 
 /** Throws ENOENT, listing the existing volumes. */
@@ -47,9 +48,7 @@ export async function volumeOf(tree: Tree, name: string): Promise<VolumeStatus> 
   const found = volumes.find((one) => one.name === name);
   if (found !== undefined) return found;
   // A volume that does not open is not listed. Others than the owner may not ask why.
-  await usageOf(tree, name, "/").catch((thrown) => {
-    if (errnoOf(thrown) !== Errno.ENOENT && errnoOf(thrown) !== Errno.EACCES) throw thrown;
-  });
+  await unless(["ENOENT", "EACCES"], usageOf(tree, name, "/"));
   const names = volumes.map(({ name }) => name).join(", ");
   throw new NineError("ENOENT", `The node has no volume ${JSON.stringify(name)}; it has ${names || "none"}`);
 }

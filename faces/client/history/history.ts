@@ -1,6 +1,7 @@
 import { NineError, Qt, type Tree } from "../../../9p/mod.ts";
 import { type Moments, MOMENTS_XATTR } from "../../../servers/volume/mod.ts";
-import { isNothing, isRefusal, isWithout, versionsOf } from "./versions.ts";
+import { unless } from "../../../os/mod.ts";
+import { isRefusal, isWithout, versionsOf } from "./versions.ts";
 
 export interface History {
   readonly type: "file" | "directory";
@@ -14,9 +15,7 @@ export interface History {
 export async function historyOf(tree: Tree, path: string): Promise<History> {
   // Another node's numbers would name other files in this node's /snap.
   if (path.startsWith("/n/")) throw noHistory(path);
-  const attr = await tree.stat(path, { follow: true }).catch((thrown) => {
-    if (!isNothing(thrown)) throw thrown;
-  });
+  const attr = await unless(["ENOENT", "ENOTDIR"], tree.stat(path, { follow: true }));
   if (attr && attr.qid.type & Qt.DIR) return await momentsOf(tree, path);
   try {
     const { volume, versions: found, more } = await versionsOf(tree, path);

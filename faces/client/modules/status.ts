@@ -2,6 +2,7 @@ import { z } from "zod";
 import { Errno, errnoOf, NineError, reasonOf, type Tree } from "../../../9p/mod.ts";
 import { NAME } from "../../../translators/manifest/mod.ts";
 import { reasonOnPath } from "../control/mod.ts";
+import { unless } from "../../../os/mod.ts";
 
 export const TRANSLATORS = "/translators";
 export const TRANSLATORS_CTL = `${TRANSLATORS}/ctl`;
@@ -51,11 +52,7 @@ export async function folderOf(tree: Tree, name: string): Promise<string> {
 
 /** ENOENT with a hint if there is no such module; EPROTO if the status is malformed. */
 export async function statusOf(tree: Tree, name: string): Promise<Status> {
-  return await statusIn(tree, await folderOf(tree, name), name);
-}
-
-async function statusIn(tree: Tree, folder: string, name: string): Promise<Status> {
-  const path = `${folder}/status.json`;
+  const path = `${await folderOf(tree, name)}/status.json`;
   let bytes: Uint8Array;
   try {
     bytes = await tree.readFile(path, STATUS_BYTES_MAX);
@@ -92,27 +89,16 @@ export async function modulesOf(tree: Tree): Promise<Map<string, Origin>> {
 }
 
 async function namesIn(tree: Tree, folder: string): Promise<string[] | undefined> {
-  const names: string[] = [];
-  try {
-    for await (const { name } of tree.list(folder)) if (NAME.test(name)) names.push(name);
-  } catch (thrown) {
-    if (errnoOf(thrown) === Errno.ENOENT) return undefined;
-    throw thrown;
-  }
+  const entries = await unless(["ENOENT"], Array.fromAsync(tree.list(folder)));
+  if (entries === undefined) return undefined;
+  const names = entries.map(({ name }) => name).filter((name) => NAME.test(name));
   // `ctl` and whatever else stands beside the folders.
   const found = await Promise.all(names.map((name) => exists(tree, `${folder}/${name}/${WASM}`)));
   return names.filter((_, i) => found[i]);
 }
 
 export async function exists(tree: Tree, path: string): Promise<boolean> {
-  try {
-    await tree.stat(path);
-    return true;
-  } catch (thrown) {
-    const errno = errnoOf(thrown);
-    if (errno === Errno.ENOENT || errno === Errno.ENOTDIR) return false;
-    throw thrown;
-  }
+  return await unless(["ENOENT", "ENOTDIR"], tree.stat(path)) !== undefined;
 }
 
 export function checkName(name: string): void {

@@ -3,7 +3,7 @@ import { diffLines } from "../base/diff.ts";
 import { type Child, div, h } from "../base/dom.ts";
 import { decode, type Decoded } from "../base/text.ts";
 import { plural } from "../base/words.ts";
-import { empty, scroller } from "./controls.ts";
+import { empty, note, scroller } from "./controls.ts";
 import { preview } from "./preview.ts";
 
 const CONTEXT_LINES = 4;
@@ -64,7 +64,7 @@ export function textComparison(leftText: string, rightText: string, titles: Titl
   }
   if (rows.length >= ROWS_MAX) rows.push(gap("The rest is not shown"));
   return [
-    leftText === rightText && h("p", { class: "note" }, "Both have the same text."),
+    leftText === rightText && note("Both have the same text."),
     scroller(
       "Differences",
       h(

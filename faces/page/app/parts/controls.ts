@@ -80,6 +80,11 @@ export function empty(name: IconName, title: string, ...more: Child[]): HTMLElem
   return div("empty", icon(name), h("strong", {}, title), more.map((one) => h("p", {}, one)));
 }
 
+/** A remark beside the content, or nothing if there is no text. */
+export function note(text: Child): Child {
+  return text && h("p", { class: "note" }, text);
+}
+
 export function failure(thrown: unknown): HTMLElement {
   return h("p", { class: "failure", role: "alert" }, messageOf(thrown));
 }

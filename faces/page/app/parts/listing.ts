@@ -4,7 +4,7 @@ import { type Child, div, fill, h, span } from "../base/dom.ts";
 import { join } from "../base/paths.ts";
 import { latest } from "../base/view.ts";
 import { plural, sizeText, timeText, visible } from "../base/words.ts";
-import { button, empty } from "./controls.ts";
+import { button, empty, note } from "./controls.ts";
 import { icon } from "./icon.ts";
 
 const PAGE_ENTRIES = 1000;
@@ -81,11 +81,7 @@ export async function listing(
         entries.map((entry) => row(entry, paths.has(`${entry.path}.fn`) && !(entry.mode & 0o222))),
       ),
       page.complete === false &&
-        h(
-          "p",
-          { class: "note" },
-          "The search stopped early. Search in a smaller folder, or for a longer name.",
-        ),
+        note("The search stopped early. Search in a smaller folder, or for a longer name."),
       page.next && div(
         "toolbar",
         button("Show more", () => {

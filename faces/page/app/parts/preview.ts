@@ -3,14 +3,13 @@ import { type Child, h } from "../base/dom.ts";
 import { extensionOf, nameOf } from "../base/paths.ts";
 import { decode } from "../base/text.ts";
 import { sizeText } from "../base/words.ts";
-import { empty, messageOf, scroller } from "./controls.ts";
+import { empty, messageOf, note, scroller } from "./controls.ts";
 import { prose } from "./prose.ts";
 import { table } from "./table.ts";
 
 const PICTURES = /^(png|jpe?g|gif|webp|avif|bmp|ico|svg)$/;
 const RECORDINGS = /^(mp4|webm|mov|mp3|m4a|ogg|flac|wav)$/;
 const MEDIA_BYTES_MAX = 64 * 1024 * 1024;
-const note = (text?: string | null | false) => text && h("p", { class: "note" }, text);
 
 /** Shows a file. `as` gives the type where the path has none, as that of an old version. */
 export async function preview(path: string, signal: AbortSignal, as = path): Promise<Child> {
@@ -33,12 +32,10 @@ export async function preview(path: string, signal: AbortSignal, as = path): Pro
       return [
         cut,
         prose(decoded.text, as),
-        h(
-          "p",
-          { class: "note" },
+        note([
           "Shown without styles and scripts. ",
           h("a", { href: fileUrl(path), target: "_blank", rel: "noopener" }, "Open in a sandbox"),
-        ),
+        ]),
       ];
     }
     if (/^(md|markdown)$/.test(extension) && !contents.isCut) {

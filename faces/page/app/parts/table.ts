@@ -1,5 +1,6 @@
 import { type Child, h } from "../base/dom.ts";
 import { plural } from "../base/words.ts";
+import { note } from "./controls.ts";
 
 const CELLS_MAX = 10_000;
 const COLUMNS_MAX = 100;
@@ -30,11 +31,7 @@ export function table(
       h("tbody", {}, rows.map((row) => h("tr", {}, tops.map((top, i) => cell(row[i], top))))),
     ),
     (rows.length < all.length || width < widest) &&
-    h(
-      "p",
-      { class: "note" },
-      `Only the first ${plural(rows.length, "row")} and ${plural(width, "column")} are shown.`,
-    ),
+    note(`Only the first ${plural(rows.length, "row")} and ${plural(width, "column")} are shown.`),
   ];
 }
 

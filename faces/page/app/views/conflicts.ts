@@ -6,7 +6,7 @@ import { join, link, nameOf, parentOf } from "../base/paths.ts";
 import type { View } from "../base/view.ts";
 import { sizeText, timeText, visible } from "../base/words.ts";
 import { comparison, readVersion } from "../parts/comparison.ts";
-import { button, empty, failure, heading, toast } from "../parts/controls.ts";
+import { button, empty, failure, heading, note, toast } from "../parts/controls.ts";
 import { askName } from "../parts/dialog.ts";
 import { editor } from "../parts/editor.ts";
 import { icon } from "../parts/icon.ts";
@@ -31,7 +31,7 @@ export const view: View = async ({ path, signal }) => {
     );
     fill(
       body,
-      !complete && h("p", { class: "note" }, "The search stopped early, so there may be more."),
+      !complete && note("The search stopped early, so there may be more."),
       conflicts.length > 0 ? h("ul", { class: "list" }, conflicts.map(row)) : empty(
         "done",
         "No conflicts",

@@ -5,7 +5,7 @@ import { join, link, parentOf } from "../base/paths.ts";
 import { latest, type Place, type View } from "../base/view.ts";
 import { sizeText, timeText, visible } from "../base/words.ts";
 import { readVersion } from "../parts/comparison.ts";
-import { button, failure, iconButton, linkButton, pathHeading } from "../parts/controls.ts";
+import { button, failure, iconButton, linkButton, note, pathHeading } from "../parts/controls.ts";
 import { askName, dialog } from "../parts/dialog.ts";
 import { editor } from "../parts/editor.ts";
 import { icon } from "../parts/icon.ts";
@@ -85,7 +85,7 @@ function remove({ path, name, type }: FileInfo): Promise<boolean> {
 
 function file({ name, mode, etag }: FileInfo, { path, mayChange, signal }: Place): Child {
   const next = latest(signal);
-  const body = div("card", h("p", { class: "note" }, "Reading…"));
+  const body = div("card", note("Reading…"));
   const isEditing = () => body.querySelector("textarea") !== null;
 
   async function show(): Promise<void> {

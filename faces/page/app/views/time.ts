@@ -5,7 +5,7 @@ import { link } from "../base/paths.ts";
 import { latest, type View } from "../base/view.ts";
 import { sizeText, timeText, visible } from "../base/words.ts";
 import { comparison, readVersion } from "../parts/comparison.ts";
-import { button, empty, failure, linkButton, pathHeading } from "../parts/controls.ts";
+import { button, empty, failure, linkButton, note, pathHeading } from "../parts/controls.ts";
 import { preview } from "../parts/preview.ts";
 
 interface History {
@@ -146,6 +146,6 @@ async function folderChanges(from: string, to: string, signal: AbortSignal): Pro
     div("bar-title", "Changes since then. A restore takes them back."),
     rows,
     rows.length < differences.length &&
-    h("p", { class: "note" }, `And ${differences.length - rows.length} more.`),
+    note(`And ${differences.length - rows.length} more.`),
   ];
 }
