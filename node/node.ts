@@ -1,4 +1,5 @@
 import { type DirectSession, directSession, type Principals } from "../9p/mod.ts";
+import { pause } from "../lib/pause.ts";
 import { startingConfig } from "./config/mod.ts";
 import { prepareHome, takeHome } from "./home/mod.ts";
 import type { DataPlace } from "./mounts/mod.ts";
@@ -39,7 +40,7 @@ export async function startNode(options: NodeOptions): Promise<RunningNode> {
   prepareHome(home);
   let taken = await takeHome(home);
   for (let waitedMs = 0; taken.by === "command" && waitedMs < COMMAND_MS; waitedMs += LOOK_MS) {
-    await new Promise((done) => setTimeout(done, LOOK_MS));
+    await pause(LOOK_MS);
     taken = await takeHome(home);
   }
   if (taken.by !== "nobody") throw taken.busy;

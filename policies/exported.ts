@@ -1,3 +1,4 @@
+import { isWithin } from "../os/mod.ts";
 import type { Action, Decision } from "./rule.ts";
 
 /** A subtree that another node may read, and its further rights there. */
@@ -91,9 +92,4 @@ export function namesOnTheWay(exports: readonly Export[], dir: string): string[]
   const above = dir === "/" ? "/" : `${dir}/`;
   const below = exports.filter(({ path }) => path.startsWith(above) && path !== above);
   return [...new Set(below.map(({ path }) => path.slice(above.length).split("/", 1)[0]))];
-}
-
-/** Whether a path is `above` or below it. */
-export function isWithin(path: string, above: string): boolean {
-  return above === "/" || path === above || path.startsWith(`${above}/`);
 }

@@ -3,7 +3,7 @@
  *
  * @module
  */
-export { type Export, isLog, isOnTheWay, isWithin, namesOnTheWay } from "./exported.ts";
+export { type Export, isLog, isOnTheWay, namesOnTheWay } from "./exported.ts";
 export { GlobIndex, literalOf, sampleOf, splitPath, stemOf } from "./glob.ts";
 export { may } from "./may.ts";
 export { Policy } from "./policy.ts";

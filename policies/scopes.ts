@@ -1,4 +1,5 @@
-import { type Export, isWithin } from "./exported.ts";
+import { isWithin } from "../os/mod.ts";
+import type { Export } from "./exported.ts";
 
 type Scopes = readonly Pick<Export, "path" | "write">[];
 

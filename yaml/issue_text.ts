@@ -27,13 +27,9 @@ export function issueText(issue: z.core.$ZodRawIssue): string {
       return `must be ${listed(words)}, not ${shown(input)}${meant === undefined ? "" : `: write ${meant}`}`;
     }
     case "too_small":
-      return `must ${
-        issue.origin === "number" || issue.origin === "int" ? "be" : "have"
-      } at least ${issue.minimum}${unit(issue.origin)}`;
+      return bound(issue.origin, `at least ${issue.minimum}`);
     case "too_big":
-      return `must ${
-        issue.origin === "number" || issue.origin === "int" ? "be" : "have"
-      } at most ${issue.maximum}${unit(issue.origin)}`;
+      return bound(issue.origin, `at most ${issue.maximum}`);
     case "invalid_union":
       return "";
     default:
@@ -55,9 +51,10 @@ function advice(expected: string, input: unknown): string {
   return "";
 }
 
-function unit(origin: string): string {
-  if (origin === "string") return " characters";
-  return origin === "array" ? " entries" : "";
+function bound(origin: string, amount: string): string {
+  if (origin === "number" || origin === "int") return `must be ${amount}`;
+  if (origin === "string") return `must have ${amount} characters`;
+  return `must have ${amount}${origin === "array" ? " entries" : ""}`;
 }
 
 /** `a, b or c` */

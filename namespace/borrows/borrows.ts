@@ -1,10 +1,10 @@
 import type { BorrowStatus, MountAnswer } from "../../9p/client_only.ts";
 import { type Call, type Later, NineError, Qt, then } from "../../9p/mod.ts";
 import { orAborted } from "../../lib/or_aborted.ts";
-import { isWithin } from "../../policies/mod.ts";
 import { locationOf } from "../aliases.ts";
 import type { HeldBorrows, Use, Wait } from "../borrow_gate.ts";
 import type { Namespace } from "../namespace.ts";
+import { isWithin } from "../../os/mod.ts";
 import { Callers } from "./callers.ts";
 import { filesIn, rootsOf } from "./extent.ts";
 import { checkUnmoved, locationsOf } from "./places.ts";

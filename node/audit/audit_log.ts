@@ -2,6 +2,7 @@ import type { AuditEntry, Auditor } from "../../namespace/mod.ts";
 import { escapeJson } from "../../lib/escape.ts";
 import { errnoName, errnoOf, reasonOf, Subscribers } from "../../os/mod.ts";
 import type { StoredLog } from "../../servers/log/mod.ts";
+import { Serial } from "../../lib/serial.ts";
 import { auditFiles, ChainFiles, type Rotation } from "./chain_files.ts";
 
 /** `audit:` in lux9.yaml. */
@@ -26,7 +27,7 @@ export class AuditLog implements Auditor {
   #lost = 0;
   readonly #refusals = new Map<string, number>();
   #timer: ReturnType<typeof setTimeout> | undefined;
-  #writing: Promise<unknown> = Promise.resolve();
+  readonly #writing = new Serial();
   #state: "idle" | "due" | "failing" | "closed" = "idle";
   #chain: ChainFiles | undefined;
   #second = { sinceMs: -Infinity, text: "" };
@@ -53,12 +54,12 @@ export class AuditLog implements Auditor {
       `","path":"${escaped(path)}${source}","effect":"${effect}","rule":"${escaped(rule)}"}\n`;
     if (this.#waiting.length < BATCH_CHARS || this.#state !== "idle") return;
     this.#state = "due";
-    void this.#inTurn(() => this.#write());
+    void this.#writing.run(() => this.#write());
   }
 
   /** The whole log, with all that was recorded so far. */
   open(): Promise<StoredLog> {
-    return this.#inTurn(async () => {
+    return this.#writing.run(async () => {
       const { joinedFiles }: typeof import("./joined_files.ts") = await import(
         import.meta.resolve("./joined_files.ts")
       );
@@ -71,7 +72,7 @@ export class AuditLog implements Auditor {
     this.#state = "closed";
     clearTimeout(this.#timer);
     if (this.#timer !== undefined) this.#endSecond();
-    await this.#inTurn(async () => await this.#chain?.sync()).catch((thrown) => this.#failed(thrown));
+    await this.#writing.run(async () => await this.#chain?.sync()).catch((thrown) => this.#failed(thrown));
   }
 
   #schedule(): void {
@@ -86,7 +87,7 @@ export class AuditLog implements Auditor {
       else this.#waiting += this.#note({ user, moreRefusals: count - REFUSALS_MAX });
     }
     this.#refusals.clear();
-    void this.#inTurn(() => this.#write());
+    void this.#writing.run(() => this.#write());
   }
 
   async #write(): Promise<void> {
@@ -116,12 +117,6 @@ export class AuditLog implements Auditor {
     if (this.#state === "closed") return;
     this.#state = "failing";
     this.#schedule();
-  }
-
-  #inTurn<T>(act: () => Promise<T>): Promise<T> {
-    const done = this.#writing.then(act);
-    this.#writing = done.catch(() => {});
-    return done;
   }
 
   #note(fields: object): string {

@@ -1,6 +1,7 @@
-import { type Call, type Entry, type FileServer, type Later, NineError, O, then } from "../../9p/mod.ts";
+import { type Entry, type FileServer, NineError, O } from "../../9p/mod.ts";
 import { GALLERY, galleryFolder } from "../../translators/gallery/mod.ts";
 import { dirname } from "node:path";
+import { filteredPage } from "../../lib/filtered_page.ts";
 
 type Server = FileServer<object, unknown>;
 
@@ -17,24 +18,6 @@ export function builtInFolder(name: string): string | undefined {
 /** The modules that come with the program, for reading only. `folder`: `BUILT_IN_FOLDER` as a file server. */
 export function builtInModules(folder: Server): Server {
   const isRoot = (dir: object) => folder.parent(dir) === dir;
-
-  function list(
-    dir: object,
-    handle: unknown,
-    cookie: Entry["cookie"],
-    max: number,
-    withAttr: boolean,
-    call: Call,
-  ): Later<Entry[]> {
-    const listed = folder.list!(dir, handle, cookie, max, withAttr, call);
-    if (!isRoot(dir)) return listed;
-    return then(listed, (entries): Later<Entry[]> => {
-      const shown = entries.filter(({ name }) => names.has(name));
-      // An empty page would end the listing.
-      if (shown.length > 0 || entries.length === 0) return shown;
-      return list(dir, handle, entries[entries.length - 1].cookie, max, withAttr, call);
-    });
-  }
 
   return {
     hasGlobalQids: folder.hasGlobalQids,
@@ -61,7 +44,12 @@ export function builtInModules(folder: Server): Server {
     close: folder.close,
     read: folder.read,
     lend: folder.lend,
-    list,
+    list: (dir, handle, cookie, ...rest) =>
+      filteredPage<Entry>(
+        cookie,
+        (from) => folder.list!(dir, handle, from, ...rest),
+        ({ name }) => !isRoot(dir) || names.has(name),
+      ),
     readlink: folder.readlink,
     statfs: folder.statfs,
   };

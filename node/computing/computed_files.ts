@@ -10,6 +10,7 @@ import {
 import { besides, type CtlFile, type CtlOptions } from "../../servers/ctl/mod.ts";
 import type { Output } from "../../translators/compute/mod.ts";
 import type { CallerTerms } from "../../translators/engine/mod.ts";
+import { statIfThere } from "../../os/mod.ts";
 import { builtInFolder, builtInModules } from "./built_in_modules.ts";
 import type { Computing } from "./computing.ts";
 import { type CheckRules, inputsByRules } from "./inputs_by_rules.ts";
@@ -185,12 +186,8 @@ export function computedFiles(
 }
 
 function isInstalled(folder: string, name: string): boolean {
-  try {
-    // This runs on every walk below /x. The name is a single component, so `join` is not needed.
-    return Deno.statSync(`${folder}/${name}/module.wasm`).isFile;
-  } catch {
-    return false;
-  }
+  // This runs on every walk below /x. The name is a single component, so `join` is not needed.
+  return statIfThere(`${folder}/${name}/module.wasm`)?.isFile ?? false;
 }
 
 /**

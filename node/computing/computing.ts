@@ -10,6 +10,7 @@ import { ResultCache } from "../../translators/cache/mod.ts";
 import { Compute, type Output, Outputs, Pipes } from "../../translators/compute/mod.ts";
 import type { CallerTerms, WasmEngine } from "../../translators/engine/mod.ts";
 import { Grants, Library } from "../../translators/library/mod.ts";
+import { jsonText } from "../status_text.ts";
 import { builtInFolder } from "./built_in_modules.ts";
 
 type Server = FileServer<object, unknown>;
@@ -80,11 +81,11 @@ export class Computing {
       case "status":
         return words(await this.#status(name));
       case "status.json":
-        return json(await this.#status(name));
+        return jsonText(await this.#status(name));
       case "stats":
         return words({ ...health.stats });
       case "stats.json":
-        return json(health.stats);
+        return jsonText(health.stats);
       case "log":
         return escapeLines(health.log);
     }
@@ -146,8 +147,4 @@ function words(values: Record<string, unknown>): string {
     `${key} ${typeof value === "string" ? quoteWord(value) : JSON.stringify(value)}\n`
   );
   return escapeLines(lines.join(""));
-}
-
-function json(value: unknown): string {
-  return escapeLines(`${JSON.stringify(value, null, 2)}\n`);
 }

@@ -1,3 +1,5 @@
+import { isWithin } from "../../os/mod.ts";
+
 /**
  * Maps an absolute path in a recipe. A recipe in a snapshot reads files of its own volume from that snapshot;
  * other paths are unchanged. `placesOf`: where a volume is mounted.
@@ -10,10 +12,6 @@ export function pathInSnapshot(
   const [, top, volume, moment] = recipe.split("/");
   if (top !== "snap" || !volume || !moment) return path;
   const places = placesOf(volume).map((place) => place.replace(/\/$/, ""));
-  const place = places.filter((each) => path === each || path.startsWith(`${each}/`))
-    .reduce<string | undefined>(
-      (best, each) => best !== undefined && best.length >= each.length ? best : each,
-      undefined,
-    );
+  const place = places.filter((each) => isWithin(path, each)).sort((a, b) => b.length - a.length).at(0);
   return place === undefined ? path : `/snap/${volume}/${moment}${path.slice(place.length)}`;
 }

@@ -1,4 +1,5 @@
-import { type Call, type Entry, type FileServer, type Later, NineError, then } from "../../9p/mod.ts";
+import { type FileServer, NineError, type U64 } from "../../9p/mod.ts";
+import { filteredPage } from "../../lib/filtered_page.ts";
 
 type Server = FileServer<object, unknown>;
 
@@ -8,24 +9,6 @@ type Server = FileServer<object, unknown>;
  * the top of the tree.
  */
 export function storedFilesOnly(tree: Server, root: object, beyond: ReadonlySet<string>): Server {
-  function list(
-    dir: object,
-    handle: unknown,
-    cookie: Entry["cookie"],
-    max: number,
-    withAttr: boolean,
-    call: Call,
-  ): Later<Entry[]> {
-    const listed = tree.list!(dir, handle, cookie, max, withAttr, call);
-    if (dir !== root) return listed;
-    return then(listed, (entries): Later<Entry[]> => {
-      const shown = entries.filter(({ name }) => !beyond.has(name));
-      // An empty page would end the listing.
-      if (shown.length > 0 || entries.length === 0) return shown;
-      return list(dir, handle, entries[entries.length - 1].cookie, max, withAttr, call);
-    });
-  }
-
   return {
     ...tree,
     walk(dir, name, call) {
@@ -34,6 +17,9 @@ export function storedFilesOnly(tree: Server, root: object, beyond: ReadonlySet<
       }
       return tree.walk(dir, name, call);
     },
-    list,
+    list(dir, handle, cookie, ...rest) {
+      const list = (from: U64) => tree.list!(dir, handle, from, ...rest);
+      return dir === root ? filteredPage(cookie, list, ({ name }) => !beyond.has(name)) : list(cookie);
+    },
   };
 }

@@ -152,7 +152,6 @@ export type MountConfig = z.infer<typeof mount> & { readonly place: string };
 /** What members of the mesh may do below a path of this node's tree. */
 export type ExportConfig = Readonly<z.infer<typeof exported>>;
 export type RetentionConfig = Readonly<z.infer<typeof retention>>;
-export type SubscriptionConfig = Readonly<z.infer<typeof subscription>>;
 export type MeshConfig = Readonly<z.infer<typeof mesh>>;
 
 /** Checks the text of a `lux9.yaml`; EINVAL with file, line and column of each thing that is wrong. */

@@ -16,7 +16,6 @@ export {
   readConfig,
   refusal,
   type RetentionConfig,
-  type SubscriptionConfig,
 } from "./config.ts";
 export { CONFIG_BYTES_MAX } from "./config_file.ts";
 export { Configuration, startingConfig } from "./configuration.ts";

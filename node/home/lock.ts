@@ -1,4 +1,4 @@
-import { errnoOf, NineError, reasonOf } from "../../os/mod.ts";
+import { errnoOf, NineError, reasonOf, statIfThere } from "../../os/mod.ts";
 import { join } from "node:path";
 
 /** Holds a home for one process. The kernel releases the lock when the process ends, however it ends. */
@@ -42,12 +42,8 @@ export function isHeldBy(home: string, pid: number): boolean {
   const { dev, ino } = Deno.statSync(pathOf(home));
   try {
     return [...Deno.readDirSync(`/proc/${pid}/fd`)].some(({ name }) => {
-      try {
-        const file = Deno.statSync(`/proc/${pid}/fd/${name}`);
-        return file.dev === dev && file.ino === ino;
-      } catch {
-        return false;
-      }
+      const file = statIfThere(`/proc/${pid}/fd/${name}`);
+      return file?.dev === dev && file.ino === ino;
     });
   } catch (thrown) {
     // Another user's process exists, but cannot be inspected.

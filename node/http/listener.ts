@@ -2,6 +2,7 @@ import { type Gate, logFault, PATIENCE_MS, type Site } from "../../faces/http/mo
 import { backOffMs, Errno, errnoOf, NineError, reasonOf } from "../../os/mod.ts";
 import type { CertificateSource } from "../certificates/mod.ts";
 import type { HttpListen } from "../config/mod.ts";
+import { pause, within } from "../../lib/pause.ts";
 import { Connections, tuneListener } from "./connections.ts";
 import { serveConnection } from "./serve_connection.ts";
 
@@ -50,7 +51,7 @@ export class Listener implements Site {
     }
     const first = listener.#renew(source, onTrouble);
     first.then(() => listener.#keepRenewing(source, onTrouble));
-    await Promise.race([first, sleep(ORDER_MS)]);
+    await within(ORDER_MS, first);
     return listener;
   }
 
@@ -128,7 +129,7 @@ export class Listener implements Site {
         this.#connections.accepted();
       } catch {
         // The process is out of descriptors, or the socket was closed.
-        await sleep(RETRY_MS);
+        await pause(RETRY_MS);
       }
     }
   }
@@ -138,7 +139,7 @@ export class Listener implements Site {
     this.#socket?.close();
     this.#socket = undefined;
     for (let tries = 1; !this.#socket; tries++) {
-      await sleep(backOffMs({ firstMs: RETRY_MS, lastMs: PATIENCE_MS }, tries));
+      await pause(backOffMs({ firstMs: RETRY_MS, lastMs: PATIENCE_MS }, tries));
       if (this.#isClosed) return;
       try {
         this.#listen();
@@ -151,7 +152,7 @@ export class Listener implements Site {
   async #keepRenewing(source: CertificateSource, onTrouble: OnTrouble): Promise<void> {
     // The first certificate may have been an old one.
     for (let ms = 0; !this.#isClosed; ms = Math.min(this.#trouble ? ASK_MS : Infinity, PATIENCE_MS)) {
-      await sleep(ms);
+      await pause(ms);
       await this.#renew(source, onTrouble);
     }
   }
@@ -170,8 +171,4 @@ export class Listener implements Site {
       logFault(thrown);
     }
   }
-}
-
-function sleep(ms: number): Promise<void> {
-  return new Promise((resolve) => setTimeout(resolve, ms));
 }

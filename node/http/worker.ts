@@ -5,6 +5,7 @@ import { Files } from "../../faces/files/mod.ts";
 import { Callers, Gate, logFault, PartNotes, PATIENCE_MS } from "../../faces/http/mod.ts";
 import { supervised } from "../../supervisor/mod.ts";
 import { delegatedUname, loadUsers } from "../users/mod.ts";
+import { within } from "../../lib/pause.ts";
 import { FACES } from "./faces.ts";
 import { Listener } from "./listener.ts";
 import type { Report, Start } from "./messages.ts";
@@ -59,8 +60,7 @@ async function serve({ listens, home, socket, folder, version, users }: Start): 
   }
   const all = listeners.flatMap((listener) => [listener, ...listener.claimLocalhost()]);
   port.onmessage = async () => {
-    const late = new Promise((resolve) => setTimeout(resolve, DRAIN_MS));
-    await Promise.race([Promise.allSettled(all.map((listener) => listener.close())), late]);
+    await within(DRAIN_MS, Promise.allSettled(all.map((listener) => listener.close())));
     callers.close();
     port.postMessage({ kind: "stopped" });
   };

@@ -14,6 +14,7 @@ import {
 } from "../../9p/mod.ts";
 import type { Place as HostPlace } from "../../servers/host/mod.ts";
 import { Place } from "../../servers/volume/mod.ts";
+import { filteredPage } from "../../lib/filtered_page.ts";
 import type { Annexes } from "./annexes.ts";
 import type { LocalRule } from "./local_rule.ts";
 
@@ -104,11 +105,11 @@ export function withLocalFolders(annexes: Annexes, rule: () => LocalRule | undef
     const local = annexes.entries(annex, withAttr, call);
     const names = new Set(local.map(({ name }) => name));
     const rest = (cookie: U64, max: number): Later<Entry[]> =>
-      then(volume.list(dir, handle, cookie, max, withAttr, call), (entries) => {
-        const shown = entries.filter(({ name }) => !names.has(name));
-        // No entries would mean the end.
-        return shown.length > 0 || entries.length === 0 ? shown : rest(entries.at(-1)!.cookie, max);
-      });
+      filteredPage(
+        cookie,
+        (from: U64) => volume.list(dir, handle, from, max, withAttr, call),
+        ({ name }) => !names.has(name),
+      );
     return new SplicedListing(local, rest);
   }
 

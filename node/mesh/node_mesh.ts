@@ -1,12 +1,4 @@
-import {
-  type Call,
-  errnoName,
-  errnoOf,
-  type FileServer,
-  NineError,
-  type Principal,
-  reasonOf,
-} from "../../9p/mod.ts";
+import { type Call, errnoName, errnoOf, type FileServer, NineError, reasonOf } from "../../9p/mod.ts";
 import type { NodeAgreed } from "../../mesh/agreed/mod.ts";
 import {
   ControlLine,
@@ -29,7 +21,7 @@ import {
 import { MountedPeers, type PeerHost } from "../../mesh/peers/mod.ts";
 import { MeshVolumes } from "../../mesh/volumes/mod.ts";
 import { ctl } from "../../servers/ctl/mod.ts";
-import { Feed } from "../../servers/log/mod.ts";
+import { Feed, type Log } from "../../servers/log/mod.ts";
 import { allowedIn, type Config, type Configuration, deniedIn } from "../config/mod.ts";
 import { isInMesh } from "../home/mod.ts";
 import type { NodePolicies } from "../policies/node_policies.ts";
@@ -47,9 +39,7 @@ export interface MeshHost extends PeerHost {
 /** The services that the mesh needs. */
 export interface NodeMeshParts {
   readonly volumes: MountedVolumes;
-  readonly log: {
-    error(entry: { user: Principal; request: string; path: string; code: string; reason: string }): void;
-  };
+  readonly log: Pick<Log, "error">;
   readonly exports: Exports;
   readonly agreed: {
     readonly loaded: NodeAgreed | undefined;

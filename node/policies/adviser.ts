@@ -6,6 +6,7 @@ import {
   type FileServer,
   NOBODY,
   NONUNAME,
+  pathOf,
   serverSide,
 } from "../../9p/mod.ts";
 import {
@@ -300,8 +301,4 @@ function beyondRules({ name, path }: SharedVolume): string {
 
 function startsWith(path: readonly string[], top: readonly string[]): boolean {
   return top.every((name, i) => name === path[i]);
-}
-
-function pathOf(names: readonly string[]): string {
-  return `/${names.join("/")}`;
 }

@@ -1,5 +1,5 @@
 /** Symbolic links on the paths of rules and questions. 9P clients follow links themselves, so a rule sees only the path that a link leads to. */
-import { type CopySide, namesOf, S } from "../../9p/mod.ts";
+import { type CopySide, namesOf, pathOf, S } from "../../9p/mod.ts";
 import { GlobIndex, literalOf, splitPath } from "../../policies/mod.ts";
 
 /** path_resolution(7) */
@@ -18,7 +18,7 @@ export async function resolveLinks(tree: CopySide, path: string, followsLast: bo
   const links: string[] = [];
   let names = namesOf(path);
   for (let at = 1; at <= names.length - (followsLast ? 0 : 1) && links.length < LINKS_MAX; at++) {
-    const here = `/${names.slice(0, at).join("/")}`;
+    const here = pathOf(names.slice(0, at));
     const attr = await tree.stat(here).catch(() => undefined);
     if (!attr) break;
     if ((attr.mode & S.IFMT) !== S.IFLNK) continue;
@@ -29,7 +29,7 @@ export async function resolveLinks(tree: CopySide, path: string, followsLast: bo
     );
     at = 0;
   }
-  return { links, path: `/${names.join("/")}` };
+  return { links, path: pathOf(names) };
 }
 
 /**

@@ -1,8 +1,9 @@
-import type { User } from "../../9p/mod.ts";
+import { pathOf, type User } from "../../9p/mod.ts";
 import { type Auditor, namesOf, type Namespace } from "../../namespace/mod.ts";
 import { NineError, Subscribers } from "../../os/mod.ts";
 import { may, Policy, type Roles, type Rule, type Subject } from "../../policies/mod.ts";
 import type { PolicyFile } from "../../policies/text/mod.ts";
+import { Serial } from "../../lib/serial.ts";
 import { volumeStore } from "./origins.ts";
 
 /** Policy files by name. */
@@ -28,7 +29,7 @@ export class NodePolicies {
   #granted: readonly Rule[] = [];
   #mesh: MeshFacts = { roles: new Map(), shared: [] };
   #policy: Policy;
-  #agreeing: Promise<unknown> = Promise.resolve();
+  readonly #agreeing = new Serial();
   /** Members call again and again: each refusal of a sync is reported once for a policy. */
   readonly #refusedSyncs = new Set<string>();
 
@@ -81,7 +82,7 @@ export class NodePolicies {
   /** Puts all final texts of `/agreed/policies` in force, by name. EINVAL, with nothing changed, if one is not valid. */
   setAgreed(texts: ReadonlyMap<string, string | Uint8Array>): Promise<void> {
     const entries = [...texts];
-    const done = this.#agreeing.then(async () => {
+    return this.#agreeing.run(async () => {
       if (entries.length === 0 && this.#agreed.size === 0) return;
       const { isPolicyName, parsePolicy }: typeof import("../../policies/text/mod.ts") = await import(
         import.meta.resolve("../../policies/text/mod.ts")
@@ -100,8 +101,6 @@ export class NodePolicies {
         }
       }
     });
-    this.#agreeing = done.catch(() => {});
-    return done;
   }
 
   setMesh({ roles, shared }: MeshFacts): void {
@@ -123,7 +122,7 @@ export class NodePolicies {
     if (this.#policy.rules.length === 0) return true;
     const peer: Subject = { name: `node:${node}`, standing: "claimed", exports: [] };
     const paths = this.volumePaths(volume);
-    const path = `/${paths[0].join("/")}`;
+    const path = pathOf(paths[0]);
     const { effect, rule } = may(peer, "sync", () => path, this.#policy.at(paths));
     if (effect === "deny" && !this.#refusedSyncs.has(`${node} ${volume}`)) {
       this.#refusedSyncs.add(`${node} ${volume}`);

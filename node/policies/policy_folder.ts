@@ -13,6 +13,7 @@ import {
 import { isPolicyName, POLICY_BYTES_MAX } from "../../policies/text/mod.ts";
 import { mem } from "../../servers/mem/mod.ts";
 import type { Auditor } from "../../namespace/mod.ts";
+import { Serial } from "../../lib/serial.ts";
 import { Query } from "./query.ts";
 import type { StoredPolicies } from "./stored_policies.ts";
 
@@ -38,7 +39,7 @@ export function policyFolder(
   for (const [name, text] of stored.texts) add(name, text);
   /** The handles that are open for writing, each with the error that has spoilt its text. */
   const writers = new Map<unknown, unknown>();
-  let changing: Promise<unknown> = Promise.resolve();
+  const changing = new Serial();
 
   function add(name: string, text: Uint8Array): object {
     const { node } = files.create(root, name, { ...owned, mode: S.IFREG | 0o600 }, O.WRONLY, call) as Created<
@@ -61,12 +62,6 @@ export function policyFolder(
     return text;
   }
 
-  function inTurn(change: () => Promise<void>): Promise<void> {
-    const done = changing.then(change);
-    changing = done.catch(() => {});
-    return done;
-  }
-
   /** The audit log has the open already. This tells whether the text took effect. */
   async function enforce(name: string, text: Uint8Array, { user }: Call, from?: string): Promise<void> {
     const entry = { user: user.name, action: "enforce", path: `/policies/${name}` };
@@ -81,7 +76,7 @@ export function policyFolder(
 
   function commit(node: object, by: Call, spoilt?: unknown): Promise<void> {
     const text = textOf(node);
-    return inTurn(async () => {
+    return changing.run(async () => {
       const name = files.name(node);
       const before = stored.texts.get(name);
       if (attrOf(node).nlink === 0 || name.startsWith(".")) return;
@@ -193,11 +188,11 @@ export function policyFolder(
       if (writers.delete(handle)) return commit(node, by, spoilt);
     },
     remove: (node, by) =>
-      inTurn(async () => {
+      changing.run(async () => {
         checkNamed(node);
         await stored.remove(files.name(node));
         files.remove(node, by);
       }),
-    rename: (node, _dir, name, noReplace, by) => inTurn(() => rename(node, name, noReplace, by)),
+    rename: (node, _dir, name, noReplace, by) => changing.run(() => rename(node, name, noReplace, by)),
   };
 }

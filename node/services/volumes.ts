@@ -106,13 +106,7 @@ export const volumes = declareService({
         volumes.defer(name);
         server = await volumes.server(name);
       }
-      await into.mount(server, at, call, {
-        ...more,
-        origin: volumeOrigin(name),
-        label: volumeLabel(name),
-        isExportable: true,
-        isExclusive: true,
-      });
+      await into.mount(server, at, call, { ...more, ...mountOptions(name) });
     }
 
     async function showPast(name: string, into = namespace): Promise<void> {
@@ -122,12 +116,7 @@ export const volumes = declareService({
     }
 
     async function mountAtVol(name: string, server: Server, by: Call): Promise<void> {
-      await namespace.mount(server, `/vol/${name}`, by, {
-        origin: volumeOrigin(name),
-        label: volumeLabel(name),
-        isExportable: true,
-        isExclusive: true,
-      });
+      await namespace.mount(server, `/vol/${name}`, by, mountOptions(name));
       await showPast(name);
     }
 
@@ -256,6 +245,10 @@ function placesOfLabel(wanted: string, namespace: Namespace): string[] {
   return namespace.mounts().flatMap(({ path, members }) =>
     members.some(({ label }) => label === wanted) ? [path] : []
   );
+}
+
+function mountOptions(name: string): MountOptions {
+  return { origin: volumeOrigin(name), label: volumeLabel(name), isExportable: true, isExclusive: true };
 }
 
 /** How `/ns` names a volume, and the snapshots of one. */

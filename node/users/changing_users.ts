@@ -22,8 +22,7 @@ export class ChangingUsers implements Users {
     if (standing === "owner") return this.owner;
     if (standing === "none" || name.startsWith("uid:")) return user;
     if (this.principals.user(this.principals.uid(name)) !== name) return user;
-    if (!this.#groups.has(name)) this.#groups.set(name, new Set(user.groups));
-    return { ...user, groups: this.#groups.get(name)! };
+    return { ...user, groups: this.#groups.getOrInsertComputed(name, () => new Set(user.groups)) };
   }
 
   /** Every service has made its files with the owner's name and first group, so these two cannot change. */

@@ -33,10 +33,7 @@ export function loadUsers(config: UsersConfig, files = machineFiles()): Users {
   const principals = new Principals(users, groups);
 
   const groupsOf = new Map<Principal, Set<Principal>>();
-  const join = (user: Principal, group: Principal) => {
-    const joined = groupsOf.get(user) ?? new Set();
-    groupsOf.set(user, joined.add(group));
-  };
+  const join = (user: Principal, group: Principal) => groupsOf.getOrInsert(user, new Set()).add(group);
   for (const [user, { groups: names }] of Object.entries(config.users)) {
     for (const name of names) join(user, name);
   }

@@ -1,6 +1,6 @@
 import { type Change, type Config, retentionOf } from "../config/mod.ts";
 
-const loadDefaults = (): Promise<typeof import("../../state/volume/mod.ts")> =>
+export const loadVolumeState = (): Promise<typeof import("../../state/volume/mod.ts")> =>
   import(import.meta.resolve("../../state/volume/mod.ts"));
 
 /** The globs of the folders of a volume that stay on this node. */
@@ -30,7 +30,7 @@ export async function settingChanges(
     names: readonly string[],
   ) {
     if (boundsText(before) === boundsText(after)) return;
-    const { RETENTION } = await loadDefaults();
+    const { RETENTION } = await loadVolumeState();
     const losing = names.filter((name) => {
       const [was, is] = [running, next].map((config) => ({ ...RETENTION, ...retentionOf(config, name) }));
       return is.everything < was.everything || is.hourly < was.hourly || is.daily < was.daily ||
@@ -66,7 +66,7 @@ export async function settingChanges(
     }
   }
   if (running.copies?.days !== next.copies?.days) {
-    const { COPY_DAYS } = await loadDefaults();
+    const { COPY_DAYS } = await loadVolumeState();
     const [was, is] = [running, next].map(({ copies }) => copies?.days ?? COPY_DAYS);
     changes.push({
       ...{ key: "copies", action: "change", text: `wait ${is} days for a silent copy` },

@@ -9,6 +9,7 @@ import { join } from "node:path";
 import { diskFull, roomAt } from "../../state/disk/mod.ts";
 import type { RetentionConfig } from "../config/mod.ts";
 import type { Annexes, LocalRule } from "../local_folders/mod.ts";
+import { within } from "../../lib/pause.ts";
 import { openedOnDemand } from "./opened_on_demand.ts";
 import {
   checkVolumeName,
@@ -18,8 +19,12 @@ import {
   volumeFolder,
   volumesIn,
 } from "../home/mod.ts";
+import { loadVolumeState } from "./settings.ts";
 
 type Server = FileServer<object>;
+
+const loadLocalFolders = (): Promise<typeof import("../local_folders/mod.ts")> =>
+  import(import.meta.resolve("../local_folders/mod.ts"));
 
 export interface VolumesOptions {
   readonly home: string;
@@ -231,7 +236,8 @@ export class Volumes {
     const all = await Promise.all(
       [...this.#open].map(async ([name, open]) => {
         const { store, local } = await open;
-        await within(LAG_MS, store.lag());
+        const lag = store.lag();
+        if (lag) await within(LAG_MS, lag);
         const [globs, localOrphans] = [this.options.localGlobs?.(name) ?? [], local.annexes.orphans()];
         return {
           ...{ name, ...store.status() },
@@ -264,9 +270,7 @@ export class Volumes {
   }
 
   async #localRule(name: string): Promise<LocalRule | undefined> {
-    const { localRule }: typeof import("../local_folders/mod.ts") = await import(
-      import.meta.resolve("../local_folders/mod.ts")
-    );
+    const { localRule } = await loadLocalFolders();
     return await localRule(this.options.localGlobs?.(name) ?? []);
   }
 
@@ -286,16 +290,12 @@ export class Volumes {
   async #start(name: string): Promise<Open> {
     const { owned, retention, settings, onTrouble, onRested, restMs, isDurableAtClunk } = this.options;
     // Loaded late, which saves a node without volumes some 15 MB.
-    const { VolumeStore }: typeof import("../../state/volume/mod.ts") = await import(
-      import.meta.resolve("../../state/volume/mod.ts")
-    );
+    const { VolumeStore } = await loadVolumeState();
     const { presentPaths, snapshots, Usage, volume, withDifferences }:
       typeof import("../../servers/volume/mod.ts") = await import(
         import.meta.resolve("../../servers/volume/mod.ts")
       );
-    const { Annexes, withLocalFolders }: typeof import("../local_folders/mod.ts") = await import(
-      import.meta.resolve("../local_folders/mod.ts")
-    );
+    const { Annexes, withLocalFolders } = await loadLocalFolders();
     const rule = await this.#localRule(name);
     const store: VolumeStore = await VolumeStore.open(volumeFolder(this.options.home, name), {
       owned,
@@ -340,11 +340,4 @@ async function close({ store, local, usage }: Open): Promise<void> {
   usage.stop();
   local.annexes[Symbol.dispose]();
   await store.close();
-}
-
-async function within(ms: number, done: Promise<void> | undefined): Promise<void> {
-  if (done === undefined) return;
-  let timer: ReturnType<typeof setTimeout>;
-  const late = new Promise<void>((wake) => timer = setTimeout(wake, ms));
-  await Promise.race([done, late]).finally(() => clearTimeout(timer));
 }
