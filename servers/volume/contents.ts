@@ -1,6 +1,6 @@
 import type { Lent, Whence } from "../../9p/mod.ts";
-import { Extents, type ExtentSource } from "../../state/operation/mod.ts";
-import type { Logged, StoredContent, VolumeStore } from "./store.ts";
+import { Extents, type ExtentSource, type Logged, type Span } from "../../state/operation/mod.ts";
+import type { StoredContent, VolumeStore } from "./store.ts";
 
 /** A file that is still being written gets a version after this many bytes or changes. */
 const VERSION_BYTES = 256 * 1024 * 1024;
@@ -8,20 +8,10 @@ const VERSION_CHANGES = 65_536;
 /** Below this size, copying is cheaper than lending. */
 const LENT_BYTES_MIN = 32 * 1024;
 
-/** A write or truncation that is in the log and not settled yet. */
-interface Change extends Logged {
-  /** The start of a write. Undefined for a truncation. */
-  readonly start: number | undefined;
-  /** The end of a write, or the new size after a truncation. */
-  readonly end: number;
-  /** The reason, if the data cannot be read. */
-  readonly lost?: string;
-}
-
 /** A regular file's contents: the settled version, overlaid with later writes that are read from the log. */
 export class Contents {
   readonly ino: number;
-  #changes: Change[] = [];
+  #changes: Span[] = [];
   #extents: Extents;
   /** The settled version, opened on first use. A version without content has none. */
   #base: StoredContent | undefined;
@@ -157,11 +147,6 @@ export class Contents {
   #reload(store: VolumeStore): void {
     const row = store.index.node(this.ino);
     this.#content = row?.content ?? null;
-    this.#extents = new Extents(row?.size ?? 0);
-    for (const change of this.#changes) {
-      const { start, end } = change;
-      if (start === undefined) this.#extents.cut(end);
-      else this.#extents.write(start, end, change);
-    }
+    this.#extents = new Extents(row?.size ?? 0, this.#changes);
   }
 }

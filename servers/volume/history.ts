@@ -1,6 +1,5 @@
 import { type Call, type Later, NineError, S } from "../../9p/mod.ts";
-import type { NameTarget, NodeRow, PastReader } from "../../state/store/mod.ts";
-import { ROOT_INO } from "./inode.ts";
+import { type NameTarget, type NodeRow, type PastReader, ROOT_INO } from "../../state/store/mod.ts";
 import type { Place } from "./place.ts";
 import type { Tree } from "./tree.ts";
 

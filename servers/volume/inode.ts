@@ -7,7 +7,6 @@ import type { Place } from "./place.ts";
  * Bit 52 of a qid's path is set for stored files, so that outputs computed from them can have lower numbers.
  */
 const STORED = 0x10_0000_0000_0000;
-export const ROOT_INO = 1;
 
 /** Shared empty collections for everything that is not a directory. */
 const NO_PLACES = new Set<Place>();
@@ -114,10 +113,6 @@ export class Inode {
     this.version = number;
     this.muid = by;
     this.mtime = this.ctime = now;
-  }
-
-  attr(): Attr {
-    return attrOf(this);
   }
 }
 

@@ -10,6 +10,7 @@ export { withDifferences } from "./differences.ts";
 export { Place } from "./place.ts";
 export { presentPaths } from "./present_paths.ts";
 export { snapshots } from "./snapshots.ts";
-export type { Logged, VolumeStore } from "./store.ts";
+export type { Logged } from "../../state/operation/mod.ts";
+export type { VolumeStore } from "./store.ts";
 export { type Amount, type Limiter, Usage } from "./usage.ts";
 export { volume, type VolumeOptions, type VolumeServer } from "./volume.ts";

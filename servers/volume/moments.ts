@@ -1,8 +1,7 @@
 import { type Call, NineError } from "../../9p/mod.ts";
-import type { NodeRow, PastReader } from "../../state/store/mod.ts";
+import { type NodeRow, type PastReader, ROOT_INO } from "../../state/store/mod.ts";
 import { Slice } from "../../lib/turns.ts";
 import { filesAt, namesTo } from "./history.ts";
-import { ROOT_INO } from "./inode.ts";
 import type { Place } from "./place.ts";
 import type { Tree } from "./tree.ts";
 

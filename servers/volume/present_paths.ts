@@ -1,5 +1,4 @@
-import type { NodeRow } from "../../state/store/mod.ts";
-import { ROOT_INO } from "./inode.ts";
+import { type NodeRow, ROOT_INO } from "../../state/store/mod.ts";
 import { SnapshotNode } from "./snapshots.ts";
 import type { VolumeStore } from "./store.ts";
 

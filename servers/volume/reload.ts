@@ -1,6 +1,6 @@
-import type { Named } from "../../state/store/mod.ts";
+import { type Named, ROOT_INO } from "../../state/store/mod.ts";
 import { NineError } from "../../os/mod.ts";
-import { type Inode, ROOT_INO } from "./inode.ts";
+import type { Inode } from "./inode.ts";
 import type { Place } from "./place.ts";
 import type { Tree } from "./tree.ts";
 

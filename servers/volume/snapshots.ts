@@ -13,9 +13,9 @@ import {
   S,
   type User,
 } from "../../9p/mod.ts";
-import type { EdgeRow, NodeRow } from "../../state/store/mod.ts";
+import { type EdgeRow, type NodeRow, ROOT_INO } from "../../state/store/mod.ts";
 import { readAfterFetch } from "./absent_contents.ts";
-import { attrOf, ROOT_INO } from "./inode.ts";
+import { attrOf } from "./inode.ts";
 import type { StoredContent, VolumeStore } from "./store.ts";
 
 /** Matches the start of a time used as a name. */

@@ -1,16 +1,6 @@
-import type { Principal, Timestamp } from "../../9p/mod.ts";
 import type { Subscribers } from "../../os/mod.ts";
-import type { Operation } from "../../state/operation/mod.ts";
+import type { LeftFile, Logged, Operation } from "../../state/operation/mod.ts";
 import type { FileUse, IndexReader } from "../../state/store/mod.ts";
-
-/** An operation's place in the log. */
-export interface Logged {
-  /** Operations are numbered consecutively. */
-  readonly number: number;
-  /** For a write: the place of its data. */
-  readonly segment: number;
-  readonly position: number;
-}
 
 export interface StoredContent {
   /** Fills `into`, and returns the number of bytes read. */
@@ -25,27 +15,6 @@ export interface StoredContent {
    * length, …
    */
   spans(offset: number, count: number): number[] | undefined;
-}
-
-/**
- * A file whose writes from before this start could not be settled, for example because data that they depend
- * on is damaged.
- */
-export interface LeftFile {
-  readonly ino: number;
-  /** The file's version, including those writes. */
-  readonly version: number;
-  readonly by: Principal;
-  /** The time of the last write. Undefined if the file's times were set after it. */
-  readonly time: Timestamp | undefined;
-  readonly spans: readonly (Logged & {
-    /** The start of a write. Undefined for a truncation. */
-    readonly start: number | undefined;
-    /** The end of a write, or the new size after a truncation. */
-    readonly end: number;
-    /** The reason, if the data cannot be read. */
-    readonly lost?: string;
-  })[];
 }
 
 /** The part of the store that decides when writes to open files become versions. */

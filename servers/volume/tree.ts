@@ -1,11 +1,12 @@
 import { NineError, type Principal, type Timestamp } from "../../9p/mod.ts";
-import type { Operation } from "../../state/operation/mod.ts";
+import type { Fields, LeftFile, Logged, Operation } from "../../state/operation/mod.ts";
 import { wallTime } from "../../lib/wall_clock.ts";
-import { Inode, ROOT_INO } from "./inode.ts";
+import { ROOT_INO } from "../../state/store/mod.ts";
+import { Inode } from "./inode.ts";
 import { OpenFiles } from "./open_files.ts";
 import { type Place, Places } from "./place.ts";
 import { reload } from "./reload.ts";
-import type { LeftFile, Logged, VolumeStore } from "./store.ts";
+import type { VolumeStore } from "./store.ts";
 import type { Usage } from "./usage.ts";
 
 export interface VolumeOptions {
@@ -30,7 +31,6 @@ const RECORD_BYTES = 64;
 const DEPTH_MAX = 10_000;
 
 type Kind = Operation["kind"];
-type Fields<K extends Kind> = Omit<Extract<Operation, { kind: K }>, "kind" | "by" | "time">;
 
 /** A change that the index does not have yet, with the number of its operation. */
 interface Pending {

@@ -1,8 +1,8 @@
 import { type Principal, S, type StatFs, type User } from "../../9p/mod.ts";
 import type { Operation } from "../../state/operation/mod.ts";
 import { Slice } from "../../lib/turns.ts";
-import type { NodeRow } from "../../state/store/mod.ts";
-import { type Inode, ROOT_INO } from "./inode.ts";
+import { type NodeRow, ROOT_INO } from "../../state/store/mod.ts";
+import type { Inode } from "./inode.ts";
 import type { Tree } from "./tree.ts";
 
 /** The lengths of regular files, and the number of files of any type. A file with several names counts once. */

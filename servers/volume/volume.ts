@@ -17,6 +17,8 @@ import {
   type Timestamp,
   withoutStack,
 } from "../../9p/mod.ts";
+import { newNode } from "../../state/store/mod.ts";
+import type { Logged } from "../../state/operation/mod.ts";
 import { isSystemXattr, permissionsOf } from "./access_list.ts";
 import { fetchAround, readAfterFetch } from "./absent_contents.ts";
 import { attrOf, Inode } from "./inode.ts";
@@ -77,26 +79,9 @@ export function volume(
     const now = tree.now();
     const [ino, eid] = [store.nextIno(), store.nextEid()];
     const parent = dir.inode.ino;
-    const logged = tree.log("create", by, now, {
-      ...{ ino, parent, eid, name, mode, uid, gid, flags, rdev, target },
-    });
-    const inode = new Inode({
-      ...{
-        ino,
-        mode,
-        uid,
-        gid,
-        muid: uid,
-        flags,
-        rdev,
-        target,
-        nlink: 0,
-        folders: 0,
-        version: logged.number,
-      },
-      size: utf8.encode(target).byteLength,
-      ...{ atime: now, mtime: now, ctime: now, btime: now, content: null },
-    });
+    const fields = { ino, parent, eid, name, mode, uid, gid, flags, rdev, target };
+    const logged = tree.log("create", by, now, fields);
+    const inode = new Inode(newNode(fields, now, logged.number));
     inode.isCapable = false;
     const place = tree.places.add(dir, name, eid, inode);
     tree.entered(place, logged, by, now);
@@ -364,13 +349,7 @@ function link(tree: Tree, place: Place, dir: Place, name: string, { user }: Call
 }
 
 /** Records the removal of a name. With its last name the file is deleted, unless a client holds it. */
-function end(
-  tree: Tree,
-  place: Place,
-  logged: ReturnType<Tree["log"]>,
-  by: string,
-  now: ReturnType<Tree["now"]>,
-): void {
+function end(tree: Tree, place: Place, logged: Logged, by: string, now: Timestamp): void {
   tree.leaving(place, logged, by, now);
   place.inode.ctime = now;
   place.removed = true;

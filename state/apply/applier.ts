@@ -1,21 +1,22 @@
 import { Buffer } from "node:buffer";
-import { Errno, errnoOf, NineError, reasonOf, S, type Timestamp } from "../../9p/mod.ts";
-import type { Create, Link, Operation, Rename, Restore, SetAttributes, Unlink } from "../operation/mod.ts";
-import type { IndexWriter, NodeRow } from "../store/mod.ts";
+import { Errno, errnoOf, NineError, reasonOf, type Timestamp } from "../../9p/mod.ts";
+import type {
+  Create,
+  Link,
+  Logged,
+  Operation,
+  Rename,
+  Restore,
+  SetAttributes,
+  Span,
+  Unlink,
+} from "../operation/mod.ts";
+import { type IndexWriter, isDirectory, newNode, type NodeRow } from "../store/mod.ts";
 import type { DocumentKeeper } from "../documents/mod.ts";
-import type { Span } from "../volume/mod.ts";
 import type { UnsettledWrites } from "./unsettled_writes.ts";
 
 const NAME_BYTES_MAX = 255;
 const MONTH_SEC = 30 * 24 * 3600;
-
-/** An operation's place in the log. */
-export interface Place {
-  readonly number: number;
-  /** For a write: the place of its data. */
-  readonly segment: number;
-  readonly position: number;
-}
 
 export interface ApplierOptions {
   readonly index: IndexWriter;
@@ -28,7 +29,7 @@ export interface ApplierOptions {
   /** Called for damage that was found and could not be repaired. */
   readonly onDamage: (reason: string) => void;
   /** Expands a restore into ordinary operations, and applies them. */
-  readonly restore: (operation: Restore, place: Place) => void;
+  readonly restore: (operation: Restore, place: Logged) => void;
 }
 
 /**
@@ -38,7 +39,7 @@ export interface ApplierOptions {
 export class Applier {
   constructor(readonly options: ApplierOptions) {}
 
-  apply(operation: Operation, place: Place): void {
+  apply(operation: Operation, place: Logged): void {
     const { index, unsettled, documents } = this.options;
     if (operation.kind === "create" || operation.kind === "link") this.#freeName(operation, place);
     documents.apply(operation);
@@ -145,7 +146,7 @@ export class Applier {
    * Frees a name that is unexpectedly taken, because the operation that removed it was lost to damage in the
    * log. The old file is kept under another name.
    */
-  #freeName({ parent, name, by, time }: Create | Link, place: Place): void {
+  #freeName({ parent, name, by, time }: Create | Link, place: Logged): void {
     const { index, onDamage } = this.options;
     const before = index.edge(parent, name);
     if (before === undefined) return;
@@ -160,21 +161,17 @@ export class Applier {
     this.apply({ kind: "rename", ino, ...words, by, time }, place);
   }
 
-  #create(operation: Create, { number }: Place): void {
+  #create(operation: Create, { number }: Logged): void {
     const { index, documents } = this.options;
-    const { ino, parent, eid, name, mode, uid, gid, flags, rdev, target, time } = operation;
-    const row: NodeRow = {
-      ...{ ino, mode, uid, gid, muid: uid, flags, nlink: 0, folders: 0, rdev, target, version: number },
-      size: (mode & S.IFMT) === S.IFLNK ? new TextEncoder().encode(target).byteLength : 0,
-      ...{ atime: time, mtime: time, ctime: time, btime: time, content: null },
-      author: documents.author,
-    };
+    const { ino, parent, eid, name, time } = operation;
+    const row = newNode(operation, time, number);
+    row.author = documents.author;
     index.addNode(row, documents.idOf(ino));
     index.addEdge(parent, { eid, name, ino });
     this.#entered(parent, row, operation, { number });
   }
 
-  #unlink(parent: number, name: string, operation: Unlink | Rename, place: Place): void {
+  #unlink(parent: number, name: string, operation: Unlink | Rename, place: Logged): void {
     const { index, unsettled } = this.options;
     const edge = index.edge(parent, name);
     if (edge === undefined) return;
@@ -189,7 +186,7 @@ export class Applier {
     index.removeNode(edge.ino);
   }
 
-  #rename(operation: Rename, place: Place): void {
+  #rename(operation: Rename, place: Logged): void {
     const { index } = this.options;
     const { ino, parent, name, toParent, toName, eid, time } = operation;
     const edge = index.edge(parent, name);
@@ -208,22 +205,24 @@ export class Applier {
     if (row !== undefined) Object.assign(row, { mode, uid, gid, flags, atime, mtime, ctime: time });
   }
 
-  #entered(parent: number, row: NodeRow, by: Operation, { number }: Pick<Place, "number">): void {
+  #entered(parent: number, row: NodeRow, by: Operation, { number }: Pick<Logged, "number">): void {
     row.nlink++;
     this.#touch(parent, 1, row, by, number);
   }
 
-  #left(parent: number, row: NodeRow, by: Operation, { number }: Place): void {
+  #left(parent: number, row: NodeRow, by: Operation, { number }: Logged): void {
     row.nlink--;
     this.#touch(parent, -1, row, by, number);
   }
 
-  #touch(parent: number, names: number, { mode }: NodeRow, { by, time }: Operation, number: number): void {
+  #touch(parent: number, names: number, row: NodeRow, { by, time }: Operation, number: number): void {
     const dir = this.options.index.change(parent);
     if (dir === undefined) return;
     dir.size += names;
-    if ((mode & S.IFMT) === S.IFDIR) dir.folders += names;
-    touch(dir, number, by, time);
+    if (isDirectory(row)) dir.folders += names;
+    dir.version = number;
+    dir.muid = by;
+    dir.mtime = dir.ctime = time;
   }
 }
 
@@ -233,12 +232,6 @@ function asideName(name: string, ino: number): string {
   let kept = name;
   while (Buffer.byteLength(kept) + mark.length > NAME_BYTES_MAX) kept = [...kept].slice(0, -1).join("");
   return kept + mark;
-}
-
-function touch(row: NodeRow, number: number, by: string, time: Timestamp): void {
-  row.version = number;
-  row.muid = by;
-  row.mtime = row.ctime = time;
 }
 
 function later(a: Timestamp, b: Timestamp): Timestamp {

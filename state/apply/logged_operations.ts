@@ -2,10 +2,10 @@ import { S } from "../../9p/mod.ts";
 import { killPoint } from "../../supervisor/mod.ts";
 import { LOG } from "../guard/mod.ts";
 import type { LogDamage, LogReader, LogRecord } from "../log/mod.ts";
-import { decode, type Operation, RECORD_TYPES } from "../operation/mod.ts";
+import { decode, type Logged, type Operation, RECORD_TYPES } from "../operation/mod.ts";
 import type { IndexWriter } from "../store/mod.ts";
 import type { LostWrite, Together } from "../volume/mod.ts";
-import type { Applier, Place } from "./applier.ts";
+import type { Applier } from "./applier.ts";
 import type { UnsettledWrites } from "./unsettled_writes.ts";
 
 /** The most operations, and bytes of payload, in one transaction. */
@@ -162,7 +162,7 @@ export class LoggedOperations {
 }
 
 /** A write's data is either in a spool or at the end of its record. */
-function placeOf({ number, payload, segment, offset, body }: LogRecord, operation: Operation): Place {
+function placeOf({ number, payload, segment, offset, body }: LogRecord, operation: Operation): Logged {
   if (body !== undefined) return { number, ...body };
   const bytes = operation.kind === "write" ? operation.bytes.byteLength : 0;
   return { number, segment, position: offset + payload.byteLength - bytes };

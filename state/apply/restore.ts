@@ -1,14 +1,17 @@
 import { NineError, S } from "../../9p/mod.ts";
-import type { Operation, Restore } from "../operation/mod.ts";
+import type { Fields, Logged, Operation, Restore } from "../operation/mod.ts";
 import {
   type ChangeReader,
   type IndexWriter,
+  isDirectory,
   type NodeRow,
   type PastReader,
+  ROOT_INO,
   sameAttributes,
   sameContents,
+  sameTime,
 } from "../store/mod.ts";
-import type { Applier, Place } from "./applier.ts";
+import type { Applier } from "./applier.ts";
 
 export interface RestoreOptions {
   readonly past: PastReader;
@@ -26,8 +29,6 @@ interface RestoreTo extends RestoreOptions {
   readonly seq: number;
 }
 
-const ROOT_INO = 1;
-const PAGE = 1000;
 const DEPTH_MAX = 10_000;
 
 /**
@@ -43,7 +44,7 @@ const DEPTH_MAX = 10_000;
  * had in the snapshot. Nothing outside the path changes: a file that was moved out stays there, and a copy
  * takes its old place.
  */
-export function restore(options: RestoreOptions, operation: Restore, place: Place): void {
+export function restore(options: RestoreOptions, operation: Restore, place: Logged): void {
   const seq = options.past.recordNamed(operation.snapshot);
   if (seq === undefined) {
     return options.onDamage(
@@ -53,15 +54,10 @@ export function restore(options: RestoreOptions, operation: Restore, place: Plac
   new Restorer({ ...options, seq }, operation, place).run();
 }
 
-type Fields<Kind extends Operation["kind"]> = Omit<
-  Extract<Operation, { kind: Kind }>,
-  "kind" | "by" | "time"
->;
-
 class Restorer {
   readonly #options: RestoreTo;
   readonly #operation: Restore;
-  readonly #place: Place;
+  readonly #place: Logged;
   readonly #held: ReadonlySet<number>;
   /** The inode that the path led to in the snapshot, and a cache of which inodes were at or below it. */
   #target = ROOT_INO;
@@ -77,7 +73,7 @@ class Restorer {
   /** Maps a current inode to the snapshot's inode whose contents and attributes it must get. */
   readonly #toRestore = new Map<number, number>();
 
-  constructor(options: RestoreTo, operation: Restore, place: Place) {
+  constructor(options: RestoreTo, operation: Restore, place: Logged) {
     this.#options = options;
     this.#operation = operation;
     this.#place = place;
@@ -85,8 +81,7 @@ class Restorer {
   }
 
   run(): void {
-    const { past, changes, index } = this.#options;
-    const { seq } = this.#options;
+    const { past, changes, index, seq } = this.#options;
     const { path } = this.#operation;
     const span = { from: seq, to: index.seq };
     const at = this.#locate(path === "" ? [] : path.split("/"));
@@ -126,8 +121,7 @@ class Restorer {
    * The path's current parent and name. Recreates missing parents. Undefined if the snapshot lacks the path.
    */
   #locate(names: string[]): { readonly parent: number; readonly name: string } | "everything" | undefined {
-    const { past, index } = this.#options;
-    const { seq } = this.#options;
+    const { past, index, seq } = this.#options;
     const then = [ROOT_INO];
     for (const name of names) {
       const edge = past.edge(then[then.length - 1], name, seq);
@@ -168,11 +162,8 @@ class Restorer {
       });
     }
     if (isDirectory(row)) {
-      for (let eid = 0;;) {
-        const page = past.list(ino, index.seq, eid, PAGE);
+      for (const page of past.pages(ino, index.seq)) {
         for (const edge of page) this.#clear(ino, edge.name, edge.ino);
-        if (page.length < PAGE) break;
-        eid = page[page.length - 1].eid;
       }
     }
     this.#apply("unlink", { ino, parent, name, held: this.#held.has(ino) });
@@ -180,8 +171,7 @@ class Restorer {
 
   /** Adds a name that leads to the snapshot's file `then`, or to a copy of it. */
   #put(parent: number, name: string, then: number): void {
-    const { past, index } = this.#options;
-    const { seq } = this.#options;
+    const { past, index, seq } = this.#options;
     const row = past.node(then, seq);
     if (row === undefined) {
       throw new NineError(
@@ -208,17 +198,11 @@ class Restorer {
     if (!isDirectory(row)) return void this.#copies.set(then, ino);
     // Files that are moved into the new folder must stay in reach.
     this.#reach.add(ino);
-    for (let eid = 0;;) {
-      const page = past.list(then, seq, eid, PAGE);
-      for (const edge of page) this.#put(ino, edge.name, edge.ino);
-      if (page.length < PAGE) break;
-      eid = page[page.length - 1].eid;
-    }
+    for (const page of past.pages(then, seq)) for (const edge of page) this.#put(ino, edge.name, edge.ino);
   }
 
   #restoreFile(now: number, then: number): void {
-    const { past, index, applier } = this.#options;
-    const { seq } = this.#options;
+    const { past, index, applier, seq } = this.#options;
     const { by } = this.#operation;
     const [row, before] = [index.node(now), past.node(then, seq)];
     if (row === undefined || before === undefined) return;
@@ -234,10 +218,9 @@ class Restorer {
   }
 
   #attributes({ ino, ...row }: NodeRow, { mode, uid, gid, flags, atime, mtime }: NodeRow): void {
-    const same = (a: NodeRow["mtime"], b: NodeRow["mtime"]) => a.sec === b.sec && a.nsec === b.nsec;
     if (
       row.mode === mode && row.uid === uid && row.gid === gid && row.flags === flags &&
-      same(row.atime, atime) && same(row.mtime, mtime)
+      sameTime(row.atime, atime) && sameTime(row.mtime, mtime)
     ) return;
     this.#apply("attributes", { ino, mode, uid, gid, flags, atime, mtime, size: undefined });
   }
@@ -318,10 +301,6 @@ class Restorer {
     const { by, time } = this.#operation;
     this.#options.applier.apply({ kind, by, time, ...fields } as unknown as Operation, this.#place);
   }
-}
-
-function isDirectory({ mode }: NodeRow): boolean {
-  return (mode & S.IFMT) === S.IFDIR;
 }
 
 function ascending(a: number, b: number): number {

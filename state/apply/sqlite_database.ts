@@ -8,12 +8,13 @@ import {
   type HeldFiles,
   isHot,
   journalModeOf,
+  ROOT_INO,
   splitCompanion,
 } from "../store/mod.ts";
 import { type Author, conflictName, creatorOf, lostName, type NodeId, ROOT } from "../tree/mod.ts";
-import type { Applier, Place } from "./applier.ts";
+import type { Logged } from "../operation/mod.ts";
+import type { Applier } from "./applier.ts";
 
-const ROOT_INO = 1;
 const MAGIC_BYTES = 8;
 const SUFFIXES = ["", ...COMPANIONS] as const;
 type Suffix = Companion | "";
@@ -25,7 +26,7 @@ export interface DatabaseOptions extends OpenFilesOptions {
   readonly applier: Applier;
   readonly held: HeldFiles;
   /** The log place to use for the operations that repair a database. */
-  readonly place: Place;
+  readonly place: Logged;
   readonly time: Timestamp;
   /** Moves the names of these files to new files with the same contents. */
   detach(inos: ReadonlySet<number>): void;

@@ -1,6 +1,6 @@
-import type { DatabaseSync, StatementSync } from "node:sqlite";
+import type { DatabaseSync } from "node:sqlite";
 import type { DatabaseGuard } from "../guard/mod.ts";
-import { type IndexWriter, statementsOf } from "../store/mod.ts";
+import { type IndexWriter, transaction } from "../store/mod.ts";
 import type { ContentWriter } from "../contents/mod.ts";
 
 export interface TransactionsOptions {
@@ -12,16 +12,12 @@ export interface TransactionsOptions {
   begin(): void;
 }
 
-const SQL = { begin: "BEGIN IMMEDIATE", commit: "COMMIT", rollback: "ROLLBACK" };
-
 /** Runs atomic transactions on a volume's database and its packs together. */
 export class Transactions {
   readonly #options: TransactionsOptions;
-  readonly #sql: Record<keyof typeof SQL, StatementSync>;
 
   constructor(options: TransactionsOptions) {
     this.#options = options;
-    this.#sql = statementsOf(options.db, SQL);
   }
 
   /**
@@ -53,13 +49,6 @@ export class Transactions {
   write(act: () => void): void {
     const { guard, db } = this.#options;
     guard.recordCheckpoint();
-    this.#sql.begin.all();
-    try {
-      act();
-      this.#sql.commit.all();
-    } catch (thrown) {
-      if (db.isTransaction) this.#sql.rollback.all();
-      throw thrown;
-    }
+    transaction(db, act);
   }
 }

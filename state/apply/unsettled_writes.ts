@@ -1,8 +1,6 @@
 import type { Principal, Timestamp } from "../../9p/mod.ts";
-import type { SetAttributes, Write } from "../operation/mod.ts";
+import type { Logged, SetAttributes, Span, Write } from "../operation/mod.ts";
 import type { IndexWriter } from "../store/mod.ts";
-import type { Span } from "../volume/mod.ts";
-import type { Place } from "./applier.ts";
 
 /** The writes to a file since its last version. */
 export interface FileWrites {
@@ -48,7 +46,7 @@ export class UnsettledWrites {
     return first;
   }
 
-  note(operation: Write | SetAttributes, { number, segment, position }: Place, lost?: string): void {
+  note(operation: Write | SetAttributes, { number, segment, position }: Logged, lost?: string): void {
     const { ino } = operation;
     let file = this.#files.get(ino);
     if (operation.kind === "attributes" && operation.size === undefined) {

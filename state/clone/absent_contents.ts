@@ -2,9 +2,10 @@ import type { DatabaseSync } from "node:sqlite";
 import { decodeDescriptor } from "../chunks/mod.ts";
 import {
   AbsentRows,
+  fileContents,
+  rowsOf,
   SqliteTreeIndex,
   type TreeEdgeColumns,
-  unpackNode,
   unpackTreeEdge,
   unpackTreeNode,
 } from "../store/mod.ts";
@@ -29,27 +30,14 @@ export function noteContents(db: DatabaseSync): void {
   }
 }
 
-/** The descriptors of all files, current and past. */
-export function* fileContents(db: DatabaseSync): Generator<Uint8Array> {
-  for (const table of ["node", "node_past"]) {
-    const rows = db.prepare(`SELECT ino, data FROM ${table}`).iterate();
-    for (const { ino, data } of rows as Iterable<{ ino: number; data: Uint8Array }>) {
-      const { content } = unpackNode(ino, data);
-      if (content !== null) yield content;
-    }
-  }
-}
-
 /** The contents that the documents show, of files and of conflict files. */
 function* shownIn(db: DatabaseSync): Generator<Content> {
-  const nodes = db.prepare("SELECT id, data FROM tree_node").iterate();
-  for (const { id, data } of nodes as unknown as Iterable<{ id: NodeId; data: Uint8Array }>) {
+  for (const { id, data } of rowsOf<{ id: NodeId; data: Uint8Array }>(db, "SELECT id, data FROM tree_node")) {
     const { content } = unpackTreeNode(id, undefined, data);
     if (content) yield content;
   }
-  const edges = db.prepare("SELECT node, slot, parent, name, data FROM tree_edge WHERE version <> ''")
-    .iterate();
-  for (const row of edges as unknown as Iterable<TreeEdgeColumns>) {
+  const edges = "SELECT node, slot, parent, name, data FROM tree_edge WHERE version <> ''";
+  for (const row of rowsOf<TreeEdgeColumns>(db, edges)) {
     const { version } = unpackTreeEdge(row);
     if (version) yield version;
   }

@@ -8,7 +8,7 @@ import { NineError } from "../../os/mod.ts";
 import { type Disk, realDisk } from "../disk/mod.ts";
 import { DATABASE, DatabaseGuard, fileIdentity, PACKS } from "../guard/mod.ts";
 import { copyKey, KEY_BYTES } from "../record/mod.ts";
-import { openDatabase, RowsReader, run, type Value } from "../store/mod.ts";
+import { metaOf, openDatabase, RowsReader, run, type Value } from "../store/mod.ts";
 import { cloningFolder, FRAME, type Frame, lockFolder } from "../volume/mod.ts";
 import { noteContents } from "./absent_contents.ts";
 import { type LackingFiles, lackingFiles, markAbsent } from "./lacking_contents.ts";
@@ -281,7 +281,7 @@ export class Clone implements Disposable {
   }
 
   #idOf(): IdOf {
-    return chunkIds(this.#db!.prepare("SELECT value FROM meta WHERE key = 'key'").get()!.value as Uint8Array);
+    return chunkIds(metaOf(this.#db!, "key") as Uint8Array);
   }
 
   /** Turns the clone into a volume. Throws EIO and leaves no volume if the received data is unsound. */
@@ -389,12 +389,10 @@ export class Clone implements Disposable {
     const db = this.#db!;
     for (const sql of this.#indexes) run(db, sql);
     run(db, "COMMIT");
-    const meta = db.prepare("SELECT value FROM meta WHERE key = ?");
-    const { value } = (meta.get("volume") ?? {}) as { value?: unknown };
-    if (value !== this.#head!.volume) {
+    if (metaOf(db, "volume") !== this.#head!.volume) {
       throw new NineError("EINVAL", "The other copy sent two volume identities");
     }
-    if (meta.get("key") === undefined) {
+    if (metaOf(db, "key") === undefined) {
       throw new NineError("EINVAL", "The other copy did not send the key that names chunks");
     }
     if (db.prepare("SELECT 1 FROM copy WHERE key = ?").get(copyKey(this.#secret).publicKey) === undefined) {
@@ -432,10 +430,7 @@ export class Clone implements Disposable {
     put.run("incarnation", new Uint8Array(randomBytes(8)));
     put.run("secret", this.#secret);
     if (this.contents !== "whole") put.run(CHOICE, this.contents);
-    const { value } = (db.prepare("SELECT value FROM meta WHERE key = 'applied'").get() ?? { value: 0 }) as {
-      value: number;
-    };
-    return value;
+    return (metaOf(db, "applied") ?? 0) as number;
   }
 }
 

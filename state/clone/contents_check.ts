@@ -2,7 +2,8 @@ import { DatabaseSync } from "node:sqlite";
 import { chunkIds, ID_BYTES, type IdOf, Packs } from "../chunks/mod.ts";
 import { realDisk } from "../disk/mod.ts";
 import { DATABASE, PACKS } from "../guard/mod.ts";
-import { isThere } from "./cloned_packs.ts";
+import { metaOf, rowsOf } from "../store/mod.ts";
+import { type ClonedChunk, isThere } from "./cloned_packs.ts";
 
 /** How far packs have arrived: all before `pack`, and that one up to `end`. */
 export interface Reached {
@@ -27,15 +28,12 @@ export class ContentsCheck implements Disposable {
     this.#packs = new Packs(realDisk(folder), PACKS);
     using db = new DatabaseSync(`${folder}/${DATABASE}`, { readOnly: true });
     const { count } = db.prepare("SELECT count(*) AS count FROM chunk").get() as { count: number };
-    const { key } = db.prepare("SELECT value AS key FROM meta WHERE key = 'key'").get() as {
-      key: Uint8Array;
-    };
-    this.#idOf = chunkIds(key);
+    this.#idOf = chunkIds(metaOf(db, "key") as Uint8Array);
     this.#ids = new Uint8Array(count * ID_BYTES);
     this.#places = new Uint32Array(count * 3);
-    const rows = db.prepare("SELECT id, pack, offset, length FROM chunk ORDER BY pack, offset").iterate();
+    const rows = rowsOf<ClonedChunk>(db, "SELECT id, pack, offset, length FROM chunk ORDER BY pack, offset");
     let at = 0;
-    for (const { id, pack, offset, length } of rows as unknown as Iterable<Row>) {
+    for (const { id, pack, offset, length } of rows) {
       this.#ids.set(id, at * ID_BYTES);
       this.#places.set([pack, offset, length], 3 * at++);
     }
@@ -54,11 +52,4 @@ export class ContentsCheck implements Disposable {
   [Symbol.dispose](): void {
     this.#packs.close();
   }
-}
-
-interface Row {
-  readonly id: Uint8Array;
-  readonly pack: number;
-  readonly offset: number;
-  readonly length: number;
 }

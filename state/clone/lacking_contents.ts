@@ -2,13 +2,18 @@ import type { DatabaseSync } from "node:sqlite";
 import { ChunkReader, decodeDescriptor, Packs } from "../chunks/mod.ts";
 import type { Disk } from "../disk/mod.ts";
 import { PACKS } from "../guard/mod.ts";
-import { AbsentRows, ChunkRows, SqliteTreeIndex, unpackNode } from "../store/mod.ts";
-import { fileContents } from "./absent_contents.ts";
+import {
+  AbsentRows,
+  ChunkRows,
+  fileContents,
+  IndexWriter,
+  metaOf,
+  nodesIn,
+  SqliteTreeIndex,
+} from "../store/mod.ts";
 
 /** The most paths that a report lists. */
 const NAMED_MAX = 20;
-const ROOT_INO = 1;
-const DEPTH_MAX = 10_000;
 
 /** Marks damaged chunks as absent in the open transaction, so that they are fetched from another replica. */
 export function markAbsent(db: DatabaseSync, disk: Disk, damaged: readonly Uint8Array[]): void {
@@ -41,11 +46,10 @@ export function lackingFiles(db: DatabaseSync, disk: Disk): LackingFiles {
   using reader = readerOf(db, disk);
   const paths: string[] = [];
   let count = 0;
-  const rows = db.prepare("SELECT ino, data FROM node").iterate();
-  for (const { ino, data } of rows as Iterable<{ ino: number; data: Uint8Array }>) {
-    const { content } = unpackNode(ino, data);
+  const index = new IndexWriter(db);
+  for (const { ino, content } of nodesIn(db)) {
     if (content === null || reader.chunks.lacking(decodeDescriptor(content)).next().done) continue;
-    const path = pathOf(db, ino);
+    const path = index.pathOf(ino);
     if (path === undefined) continue;
     count++;
     if (paths.length < NAMED_MAX) paths.push(path);
@@ -54,20 +58,7 @@ export function lackingFiles(db: DatabaseSync, disk: Disk): LackingFiles {
 }
 
 function readerOf(db: DatabaseSync, disk: Disk): Disposable & { readonly chunks: ChunkReader } {
-  const { value } = db.prepare("SELECT value FROM meta WHERE key = 'key'").get() as { value: Uint8Array };
-  const chunks = new ChunkReader({ packs: new Packs(disk, PACKS), index: new ChunkRows(db), key: value });
+  const key = metaOf(db, "key") as Uint8Array;
+  const chunks = new ChunkReader({ packs: new Packs(disk, PACKS), index: new ChunkRows(db), key });
   return { chunks, [Symbol.dispose]: () => chunks.close() };
-}
-
-/** Undefined for a file without a name. */
-function pathOf(db: DatabaseSync, ino: number): string | undefined {
-  const edgeTo = db.prepare("SELECT parent, name FROM edge WHERE ino = ? LIMIT 1");
-  const names: string[] = [];
-  for (let at = ino; at !== ROOT_INO;) {
-    const edge = edgeTo.get(at) as { parent: number; name: string } | undefined;
-    if (edge === undefined || names.length > DEPTH_MAX) return undefined;
-    names.unshift(edge.name);
-    at = edge.parent;
-  }
-  return names.map((name) => `/${name}`).join("");
 }

@@ -2,9 +2,9 @@ import type { DatabaseSync } from "node:sqlite";
 import { S } from "../../9p/mod.ts";
 import { decodeDescriptor } from "../chunks/mod.ts";
 import type { ContentWriter } from "../contents/mod.ts";
-import { type ChunkRowsWriter, isPartName, unpackNode } from "../store/mod.ts";
+import { type ChunkRowsWriter, isPartName, nodesIn, unpackNode } from "../store/mod.ts";
 import { ContentTally } from "./content_tally.ts";
-import { currentRows, IN_SNAPSHOT, keptForCopies, pastRows } from "./file_rows.ts";
+import { IN_SNAPSHOT, keptForCopies, pastRows } from "./file_rows.ts";
 
 /** An SQL condition on a row `gone` of `edge_past`: its file never had another name, and has none now. */
 const IS_ONLY_NAME = "NOT EXISTS (SELECT 1 FROM edge WHERE ino = gone.ino) AND NOT EXISTS " +
@@ -68,7 +68,7 @@ function markPurged(
   if (parts === undefined) return;
   const staying = new ContentTally(contents);
   for (const { content } of others) staying.add(content);
-  for (const { content } of currentRows(db)) staying.add(content);
+  for (const { content } of nodesIn(db)) staying.add(content);
   for (const  of of["snapshots", "history"] as const) {
     for (const { node } of pastRows(db, of)) staying.add(node.content);
   }

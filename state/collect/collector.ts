@@ -2,10 +2,12 @@ import type { DatabaseSync } from "node:sqlite";
 import { copyLive, decodeDescriptor, orphanPacks, type PlacedChunk, unusedRanges } from "../chunks/mod.ts";
 import {
   type ChunkRowsWriter,
+  fileContents,
   KEPT,
+  metaOf,
   packKept,
   recordsByAge,
-  run,
+  transaction,
   unpackKept,
   unpackNode,
 } from "../store/mod.ts";
@@ -82,12 +84,11 @@ export class Collector {
     const [horizon, endOfHours, endOfDays] = [everything, hourly, daily].map((days) =>
       Math.max(floor, lastOlderThan(days))
     );
-    this.#db.exec(
-      "BEGIN IMMEDIATE; CREATE TEMP TABLE kept(seq INTEGER PRIMARY KEY); CREATE TEMP TABLE whole(seq INTEGER PRIMARY KEY)",
-    );
-    try {
-      const meta = this.#db.prepare("SELECT value FROM meta WHERE key = ?");
-      const before = unpackKept((meta.get(KEPT) as { value: Uint8Array } | undefined)?.value);
+    return transaction(this.#db, () => {
+      this.#db.exec(
+        "CREATE TEMP TABLE kept(seq INTEGER PRIMARY KEY); CREATE TEMP TABLE whole(seq INTEGER PRIMARY KEY)",
+      );
+      const before = unpackKept(metaOf(this.#db, KEPT) as Uint8Array | undefined);
       const addWhole = this.#db.prepare("INSERT INTO whole VALUES(?)");
       for (const seq of before.points) addWhole.run(seq);
       this.#db.exec(
@@ -113,12 +114,8 @@ export class Collector {
       );
       if (!this.#isMore) this.#forgetMoments(from);
       this.#db.exec("DROP TABLE kept; DROP TABLE whole");
-      run(this.#db, "COMMIT");
       return gone;
-    } catch (thrown) {
-      this.#rollback();
-      throw thrown;
-    }
+    });
   }
 
   /** Deletes up to `max` rows that ended by `horizon` and are in no kept record. Returns their number. */
@@ -176,7 +173,7 @@ export class Collector {
 
   dropParts(): void {
     this.#fetched.flush();
-    this.#transaction(() => {
+    transaction(this.#db, () => {
       this.#isMore = !dropAbandonedParts(this.#db, this.#contents, this.#chunks, this.#rowsMax);
     });
   }
@@ -185,7 +182,7 @@ export class Collector {
   purge(path: readonly string[]): void {
     this.#fetched.flush();
     const purge = new Purge(this.#db, this.#contents, path);
-    this.#transaction(() => {
+    transaction(this.#db, () => {
       this.#isMore = !purge.apply(this.#chunks, this.#rowsMax);
       this.#db.prepare("INSERT OR REPLACE INTO meta(key, value) VALUES(?, 1)").run(IS_ERASING);
     });
@@ -200,7 +197,7 @@ export class Collector {
     this.#fetched.flush();
     const live = this.#live();
     const isLive = (id: Uint8Array) => live.has(id);
-    if (this.#chunks.hasAbsent) this.#transaction(() => this.#chunks.absent.keepOnly(isLive));
+    if (this.#chunks.hasAbsent) transaction(this.#db, () => this.#chunks.absent.keepOnly(isLive));
     const isErasing = this.#isErasing();
     const changed: number[] = [];
     let rowsLeft = this.#rowsMax;
@@ -256,7 +253,7 @@ export class Collector {
   #removeDead(dead: PlacedChunk[], max: number): void {
     this.#isMore ||= dead.length > max;
     const removed = dead.sort((a, b) => a.offset - b.offset).slice(0, max);
-    if (removed.length > 0) this.#transaction(() => removed.forEach(({ id }) => this.#chunks.remove(id)));
+    if (removed.length > 0) transaction(this.#db, () => removed.forEach(({ id }) => this.#chunks.remove(id)));
   }
 
   #move(pack: number, isLive: (id: Uint8Array) => boolean, onDamage: (reason: string) => void): void {
@@ -267,7 +264,7 @@ export class Collector {
     try {
       const { moved, dead, damaged } = copyLive(store, this.#chunks, pack, isLive);
       store.packs.syncBlocking();
-      this.#transaction(() => {
+      transaction(this.#db, () => {
         for (const { id, ...place } of moved) this.#chunks.add(id, place);
         // The live chunks are in another pack by now.
         if (damaged.length === 0) this.#chunks.removeIn(pack);
@@ -281,34 +278,13 @@ export class Collector {
     }
   }
 
-  #transaction(act: () => void): void {
-    run(this.#db, "BEGIN IMMEDIATE");
-    try {
-      act();
-      run(this.#db, "COMMIT");
-    } catch (thrown) {
-      this.#rollback();
-      throw thrown;
-    }
-  }
-
-  /** On a full disk SQLite has already rolled back. */
-  #rollback(): void {
-    if (this.#db.isTransaction) this.#db.exec("ROLLBACK");
-  }
-
   /** The mark phase: the ids of all chunks that are still needed. */
   #live(): LiveIds {
     const live = new LiveIds();
-    for (const table of ["node", "node_past"]) {
-      const rows = this.#db.prepare(`SELECT ino, data FROM ${table}`).iterate();
-      for (const { ino, data } of rows as Iterable<{ ino: number; data: Uint8Array }>) {
-        const { content } = unpackNode(ino, data);
-        if (content === null) continue;
-        const descriptor = decodeDescriptor(content);
-        if (descriptor.id !== undefined && descriptor.depth === 0) live.add(descriptor.id);
-        else for (const id of this.#contents.reader.ids(descriptor)) live.add(id);
-      }
+    for (const content of fileContents(this.#db)) {
+      const descriptor = decodeDescriptor(content);
+      if (descriptor.id !== undefined && descriptor.depth === 0) live.add(descriptor.id);
+      else for (const id of this.#contents.reader.ids(descriptor)) live.add(id);
     }
     for (const { content } of keptForCopies(this.#db, this.#contents.reader)) {
       for (const id of this.#contents.reader.ids(decodeDescriptor(content))) live.add(id);

@@ -1,10 +1,10 @@
 import type { DatabaseSync } from "node:sqlite";
 import { NineError, S } from "../../9p/mod.ts";
 import type { ContentWriter } from "../contents/mod.ts";
-import type { NodeRow } from "../store/mod.ts";
+import { type NodeRow, nodesIn } from "../store/mod.ts";
 import type { Usage, UsageReport } from "../volume/mod.ts";
 import { ContentTally } from "./content_tally.ts";
-import { currentRows, keptForCopies, pastRows } from "./file_rows.ts";
+import { keptForCopies, pastRows } from "./file_rows.ts";
 import { filesInHistory, namesInHistory, NOW } from "./names_in_history.ts";
 
 const ENTRIES_MAX = 10_000;
@@ -49,7 +49,7 @@ export function diskUsage(db: DatabaseSync, contents: ContentWriter, path: reado
     if (path.length > 0 && kind !== "history") { for (const { node } of rows()) tally.add(node.content); }
   }
 
-  count("current", () => currentRows(db).map((node) => ({ node, since: NOW - 1 })));
+  count("current", () => nodesIn(db).map((node) => ({ node, since: NOW - 1 })));
   count("snapshots", () => pastRows(db, "snapshots"));
   count("history", () => pastRows(db, "history"));
   const sumOf = ({ current, snapshots, history }: Usage) => current + snapshots + history;

@@ -14,12 +14,6 @@ export interface PastRow {
   readonly node: NodeRow;
 }
 
-export function* currentRows(db: DatabaseSync): Generator<NodeRow> {
-  for (const { ino, data } of db.prepare("SELECT ino, data FROM node").iterate()) {
-    yield unpackNode(ino as number, data as Uint8Array);
-  }
-}
-
 /** The past rows that belong to a snapshot, or those that belong to none. Newest first. */
 export function* pastRows(db: DatabaseSync, of: "snapshots" | "history"): Generator<PastRow> {
   const rows = db.prepare(

@@ -1,7 +1,8 @@
 import type { DatabaseSync } from "node:sqlite";
 import type { ContentWriter } from "../contents/mod.ts";
+import { nodesIn } from "../store/mod.ts";
 import { ContentTally } from "./content_tally.ts";
-import { currentRows, pastRows } from "./file_rows.ts";
+import { pastRows } from "./file_rows.ts";
 
 /** The approximate size of a past row in the database, with its indexes. */
 const ROW_BYTES = 256;
@@ -12,7 +13,7 @@ const ROW_BYTES = 256;
  */
 export function historyFloor(db: DatabaseSync, contents: ContentWriter, bytesMax: number): number {
   const tally = new ContentTally(contents);
-  for (const { content } of currentRows(db)) tally.add(content);
+  for (const { content } of nodesIn(db)) tally.add(content);
   for (const { node } of pastRows(db, "snapshots")) tally.add(node.content);
   let bytes = 0;
   for (const { node, until } of pastRows(db, "history")) {

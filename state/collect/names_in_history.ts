@@ -1,6 +1,6 @@
 import type { DatabaseSync } from "node:sqlite";
+import { ROOT_INO } from "../store/mod.ts";
 
-const ROOT_INO = 1;
 /** The `until` of a name that still exists. */
 export const NOW = Number.MAX_SAFE_INTEGER;
 

@@ -1,12 +1,11 @@
 import { Buffer } from "node:buffer";
 import type { DatabaseSync } from "node:sqlite";
-import { S } from "../../9p/mod.ts";
 import { decodeDescriptor } from "../chunks/mod.ts";
 import type { ContentWriter } from "../contents/mod.ts";
-import type { ChunkRowsWriter, NodeRow } from "../store/mod.ts";
+import { type ChunkRowsWriter, isDirectory, type NodeRow, nodesIn } from "../store/mod.ts";
 import type { PurgeReport } from "../volume/mod.ts";
 import { ContentTally } from "./content_tally.ts";
-import { currentRows, IN_SNAPSHOT, keptForCopies, type PastRow, pastRows } from "./file_rows.ts";
+import { IN_SNAPSHOT, keptForCopies, type PastRow, pastRows } from "./file_rows.ts";
 import {
   type FileInHistory,
   filesInHistory,
@@ -35,7 +34,7 @@ export class Purge {
     this.#names = [...namesInHistory(db, path)];
     this.#files = filesInHistory(db, this.#names);
     this.#staying = new ContentTally(contents);
-    for (const node of currentRows(db)) {
+    for (const node of nodesIn(db)) {
       this.#staying.add(node.content);
       if (this.#files.has(node.ino) && !isDirectory(node)) this.#current.set(node.ino, node);
     }
@@ -134,10 +133,6 @@ export class Purge {
 
 function contentsOf(rows: readonly PastRow[]): Set<string> {
   return new Set(rows.map(({ node }) => keyOf(node.content)));
-}
-
-function isDirectory({ mode }: NodeRow): boolean {
-  return (mode & S.IFMT) === S.IFDIR;
 }
 
 function keyOf(content: Uint8Array | null | undefined): string {

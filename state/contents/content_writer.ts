@@ -18,9 +18,9 @@ import {
 import { Errno, errnoOf, NineError } from "../../os/mod.ts";
 import { type Disk, diskFull, RoomBudget } from "../disk/mod.ts";
 import type { LogReader } from "../log/mod.ts";
-import { Extents, type ExtentSource } from "../operation/mod.ts";
+import { Extents, type ExtentSource, type Span } from "../operation/mod.ts";
 import type { NodeRow } from "../store/mod.ts";
-import { PACKS, type Span } from "../volume/mod.ts";
+import { PACKS } from "../volume/mod.ts";
 import { NewChunks } from "./new_chunks.ts";
 
 /** Bytes taken from the log at once. */
@@ -54,11 +54,7 @@ export class ContentWriter {
     { ino, content, size }: NodeRow,
     spans: readonly Span[],
   ): { content: Uint8Array | null; size: number } {
-    const extents = new Extents(size);
-    for (const span of spans) {
-      if (span.start === undefined) extents.cut(span.end);
-      else extents.write(span.start, span.end, span);
-    }
+    const extents = new Extents(size, spans);
     this.#wroteChunks = true;
     const { store, room } = this;
     const copied = extents.written.reduce(
@@ -201,7 +197,7 @@ export class ContentWriter {
     const now = {
       size: extents.size,
       read: (offset: number, into: Uint8Array) => void extents.read(source, offset, into),
-      zerosAt: (offset: number) => offset < extents.baseEnd ? 0 : nextWritten(extents, offset) - offset,
+      zerosAt: (offset: number) => offset < extents.baseEnd ? 0 : extents.nextWritten(offset) - offset,
     };
     // Cutting the tail together with the body restores the canonical form. That needs the end of the content
     // locally.
@@ -218,15 +214,4 @@ export class ContentWriter {
   #source(base: ExtentSource["base"]): ExtentSource {
     return { log: (segment, position, into) => this.#log.read(segment, position, into), base };
   }
-}
-
-/** The first written offset at or after `offset`, or the file's size if there is none. */
-function nextWritten({ written, size }: Extents, offset: number): number {
-  let [low, high] = [0, written.length];
-  while (low < high) {
-    const middle = (low + high) >>> 1;
-    if (written[middle].end <= offset) low = middle + 1;
-    else high = middle;
-  }
-  return Math.max(offset, written[low]?.start ?? size);
 }

@@ -1,10 +1,9 @@
 import { decodeDescriptor, encodeDescriptor } from "../chunks/mod.ts";
-import type { IndexWriter, NodeRow } from "../store/mod.ts";
+import { type IndexWriter, type NodeRow, ROOT_INO } from "../store/mod.ts";
 import { MERGE_BYTES_MAX, type Merger, type MergeRequest, type MergeRules } from "../tree/mod.ts";
 import type { ContentWriter } from "./content_writer.ts";
 import { mergedText } from "./merged_text.ts";
 
-const ROOT_INO = 1;
 const DEPTH_MAX = 1000;
 
 /** Decides which files are mergeable text, and merges them. */

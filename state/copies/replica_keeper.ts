@@ -1,5 +1,12 @@
 import { decodeDescriptor, type Descriptor } from "../chunks/mod.ts";
-import type { AbsentRows, FoundRow, HeldFiles, IndexWriter, ReplicaRows } from "../store/mod.ts";
+import {
+  type AbsentRows,
+  type FoundRow,
+  type HeldFiles,
+  type IndexWriter,
+  type ReplicaRows,
+  ROOT_INO,
+} from "../store/mod.ts";
 import type { DemandStore, Refused, Stored, SyncStore } from "../sync/mod.ts";
 import type { NodeId } from "../tree/mod.ts";
 import type { News, Rights } from "../volume/mod.ts";
@@ -9,7 +16,6 @@ import { type DocumentKeeper, MergedFiles, type RemoteState } from "../documents
 import type { ContentsChoice } from "./exchange_messages.ts";
 import { Rejoin } from "./rejoin.ts";
 
-const ROOT_INO = 1;
 /**
  * Keys in `meta`. CHOICE holds the `ContentsChoice`. FOUND is 1 if absent chunks have arrived since text
  * merges were last retried.

@@ -52,8 +52,6 @@ interface Row {
   readonly signed: SignedRecord;
 }
 
-const ROWS_AT_ONCE = 256;
-
 /**
  * Resolves a fork by yielding. Two replicas wrote as `author` from record `number` on. This replica's branch,
  * and every record here that depends on it, is rewritten as records of new authors with this replica's key.
@@ -113,22 +111,17 @@ function branchesFrom(
     return [each, oldest === undefined ? state.number : oldest - 1] as const;
   }));
   const isIn = (each: Author, upTo: number) => upTo >= (branches.get(each)?.from ?? Infinity);
-  for (let id = 0;;) {
-    const page = journal.after(id, ROWS_AT_ONCE);
-    for (const { id: at, ...signed } of page) {
-      id = at;
-      const { record } = signed;
-      const isFirst = record.author === author && record.number === number;
-      if (
-        isFirst || isIn(record.author, record.number) ||
-        record.seen.some((each) => isIn(each.author, each.number))
-      ) {
-        if (!branches.has(record.author)) branches.set(record.author, branchAt(record, numbers));
-        rows.push({ id, signed });
-      }
-      numbers.set(record.author, record.number);
+  for (const { id, ...signed } of journal.all()) {
+    const { record } = signed;
+    const isFirst = record.author === author && record.number === number;
+    if (
+      isFirst || isIn(record.author, record.number) ||
+      record.seen.some((each) => isIn(each.author, each.number))
+    ) {
+      if (!branches.has(record.author)) branches.set(record.author, branchAt(record, numbers));
+      rows.push({ id, signed });
     }
-    if (page.length < ROWS_AT_ONCE) break;
+    numbers.set(record.author, record.number);
   }
   for (const [each, branch] of branches) {
     noteBefore(journal, each, branch, rows, numbersBefore(branches, branch.before));

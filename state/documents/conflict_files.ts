@@ -1,8 +1,7 @@
 import { S } from "../../9p/mod.ts";
-import type { IndexWriter, SqliteTreeIndex } from "../store/mod.ts";
+import { type IndexWriter, ROOT_INO, type SqliteTreeIndex } from "../store/mod.ts";
 import { type EdgeRow, lostName, type NodeId, parseVersionId, ROOT, versionId } from "../tree/mod.ts";
 import { parseFileId } from "./file_id.ts";
-import { folderPath } from "./folder_path.ts";
 
 /** A file that is shown under a conflict name. Paths start at the volume's root. */
 export interface Conflict {
@@ -23,7 +22,6 @@ export interface Conflict {
 
 /** With more conflicts than this, `changes` reports none. */
 const TOLD_MAX = 1000;
-const ROOT_INO = 1;
 
 /** Lists the conflict files of a volume. */
 export class ConflictFiles {
@@ -112,7 +110,7 @@ export class ConflictFiles {
     | undefined {
     const lost = lostName(name);
     if (lost === undefined) return undefined;
-    const [row, id, folder] = [this.#index.node(ino), this.#index.id(ino), folderPath(this.#index, parent)];
+    const [row, id, folder] = [this.#index.node(ino), this.#index.id(ino), this.#index.pathOf(parent)];
     if (row === undefined || id === undefined || folder === undefined) return undefined;
     if ((row.mode & S.IFMT) === S.IFDIR) return undefined;
     const node = id as NodeId;
@@ -145,6 +143,6 @@ export class ConflictFiles {
   }
 
   #pathOf(node: NodeId): string | undefined {
-    return folderPath(this.#index, this.#inoOf(node));
+    return this.#index.pathOf(this.#inoOf(node));
   }
 }

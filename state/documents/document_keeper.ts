@@ -31,12 +31,12 @@ import { checkAll, type Refused } from "../sync/mod.ts";
 import { attributesOf } from "./attributes.ts";
 import type { RenamedKey } from "./author_fork.ts";
 import { areConcurrent, type Arrivals, arrivalsOfRecords, arrivalsOfState } from "./causality.ts";
-import { numbersIn, type RemoteState } from "./remote_state.ts";
+import type { RemoteState } from "./remote_state.ts";
 import { type ContentWriter, TextMerger } from "../contents/mod.ts";
 import { DocumentOperations } from "./document_operations.ts";
 import { inConflict, keepMergedTexts } from "./migrate_format_5.ts";
 import { nodesOf } from "./reconcile.ts";
-import { ReplicaProgress } from "./replica_progress.ts";
+import { numbersOf, ReplicaProgress } from "./replica_progress.ts";
 import { Compaction } from "./compaction.ts";
 import { AffectedNodes } from "./affected_nodes.ts";
 
@@ -234,7 +234,7 @@ export class DocumentKeeper {
    */
   merge(state: RemoteState, seq: number, sec: number): Set<NodeId> {
     state.checkNoFork(this.#journal);
-    this.#arrivals = arrivalsOfState(numbersIn(this.#journal), numbersIn(state.journal));
+    this.#arrivals = arrivalsOfState(numbersOf(this.#journal.authors), numbersOf(state.journal.authors));
     const { documents, updated } = this.#writer.adopt(state.merged(this.#documents, this.#journal));
     // Save the documents first: adopting the other journal may delete records that they are loaded from.
     this.#compaction.noteChanged(this.#documents.received(documents, this.#journal.lastId));

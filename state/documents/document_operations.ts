@@ -1,6 +1,6 @@
 import type { Timestamp } from "../../9p/mod.ts";
 import type { Create, Link, Operation, Rename, SetAttributes } from "../operation/mod.ts";
-import type { IndexWriter, NodeRow, SqliteTreeIndex } from "../store/mod.ts";
+import { type IndexWriter, type NodeRow, ROOT_INO, sameTime, type SqliteTreeIndex } from "../store/mod.ts";
 import {
   type At,
   type Author,
@@ -15,8 +15,6 @@ import { attributesOf, FLAGS_XATTR } from "./attributes.ts";
 import { type FileRef, orphanId, parseFileId } from "./file_id.ts";
 import type { TextMerger } from "../contents/mod.ts";
 import type { AffectedNodes } from "./affected_nodes.ts";
-
-const ROOT_INO = 1;
 
 export interface DocumentOperationsOptions {
   readonly author: Author;
@@ -253,8 +251,4 @@ export class DocumentOperations {
     affected.compare(shown.parent);
     return own;
   }
-}
-
-function sameTime(a: Timestamp, b: Timestamp): boolean {
-  return a.sec === b.sec && a.nsec === b.nsec;
 }

@@ -1,6 +1,5 @@
 import type { IndexWriter, SqliteTreeIndex } from "../store/mod.ts";
 import { compareBytes, type NodeId } from "../tree/mod.ts";
-import { folderPath } from "./folder_path.ts";
 
 /** How many merged files are remembered. */
 const MERGED_MAX = 1000;
@@ -29,7 +28,7 @@ export class MergedFiles {
     const added = this.count - count;
     const paths = this.#nodes.slice(added === 0 ? this.#nodes.length : -added).flatMap((node) => {
       const edge = index.edgeTo(index.inoOf(node) ?? 0);
-      const folder = edge && folderPath(index, edge.parent);
+      const folder = edge && index.pathOf(edge.parent);
       return folder === undefined ? [] : [`${folder}/${edge!.name}`];
     });
     return [...new Set(paths)].sort();

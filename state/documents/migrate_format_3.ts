@@ -2,7 +2,7 @@ import { randomBytes } from "node:crypto";
 import type { DatabaseSync } from "node:sqlite";
 import { automerge, loadWithChanges } from "../automerge/mod.ts";
 import { copyKey, newCopyKey } from "../record/mod.ts";
-import { type IndexWriter, Journal, run, SqliteTreeIndex, StoredDocuments } from "../store/mod.ts";
+import { type IndexWriter, Journal, SqliteTreeIndex, StoredDocuments, transaction } from "../store/mod.ts";
 import { authorOf, directoryOf, type DocId, packValue, parseKey, View } from "../tree/mod.ts";
 
 /**
@@ -11,8 +11,7 @@ import { authorOf, directoryOf, type DocId, packValue, parseKey, View } from "..
  * its first record.
  */
 export function migrateFromFormat3(db: DatabaseSync, index: IndexWriter): void {
-  run(db, "BEGIN IMMEDIATE");
-  try {
+  transaction(db, () => {
     index.setMeta("incarnation", new Uint8Array(randomBytes(8)));
     index.setMeta("secret", newCopyKey());
     const author = authorOf(index.meta("incarnation") as Uint8Array);
@@ -45,9 +44,5 @@ export function migrateFromFormat3(db: DatabaseSync, index: IndexWriter): void {
     journal.append(index.seq + 1, time ?? 0, [new Map()]);
     index.setMeta("seq", index.seq += 1);
     db.exec("DROP TABLE change_before; DELETE FROM meta WHERE key = 'isOfFormat3'");
-    run(db, "COMMIT");
-  } catch (thrown) {
-    if (db.isTransaction) run(db, "ROLLBACK");
-    throw thrown;
-  }
+  });
 }

@@ -1,6 +1,14 @@
 import { Buffer } from "node:buffer";
 import { S } from "../../9p/mod.ts";
-import { type EdgeFound, type IndexWriter, type NodeRow, sameAttributes } from "../store/mod.ts";
+import {
+  type EdgeFound,
+  type IndexWriter,
+  isDirectory,
+  type NodeRow,
+  sameAttributes,
+  sameBytes,
+  sameTime,
+} from "../store/mod.ts";
 import {
   type Attributes,
   creatorOf,
@@ -345,16 +353,4 @@ function fieldsOf({ row, attributes, version }: Wanted) {
 function isSame(row: NodeRow, attributes: Attributes): boolean {
   return (row.mode & S.IFMT) === (modeOf(attributes) & S.IFMT) && row.target === attributes.target &&
     row.rdev === attributes.rdev;
-}
-
-function isDirectory({ mode }: NodeRow): boolean {
-  return (mode & S.IFMT) === S.IFDIR;
-}
-
-function sameTime(a: NodeRow["mtime"], b: NodeRow["mtime"]): boolean {
-  return a.sec === b.sec && a.nsec === b.nsec;
-}
-
-function sameBytes(a: Uint8Array | null, b: Uint8Array | null): boolean {
-  return a === b || a !== null && b !== null && Buffer.compare(a, b) === 0;
 }

@@ -24,8 +24,7 @@ import {
   ROOT,
   unpackValue,
 } from "../tree/mod.ts";
-
-const RECORDS_AT_ONCE = 256;
+import { numbersOf } from "./replica_progress.ts";
 
 type Numbers = ReadonlyMap<Author, number>;
 
@@ -64,7 +63,7 @@ export class RemoteState {
     this.#db = db;
     this.documents = new StoredDocuments(db, automerge);
     this.journal = new Journal(db, self);
-    this.#numbers = numbersIn(this.journal);
+    this.#numbers = numbersOf(this.journal.authors);
     this.#clockMax = clockMax(this.#numbers.values().reduce((sum, number) => sum + number, 0));
   }
 
@@ -115,7 +114,7 @@ export class RemoteState {
     own: Documents & Pick<StoredDocuments, "ids">,
     journal: Journal,
   ): Generator<[DocId, Key, Uint8Array[]]> {
-    const numbers = numbersIn(journal);
+    const numbers = numbersOf(journal.authors);
     for (const id of new Set([...this.documents.ids(), ...own.ids()])) {
       const [mine, theirs] = [own.get(id), this.documents.get(id)];
       for (const key of new Set([...mine?.keys() ?? [], ...theirs?.keys() ?? []])) {
@@ -162,7 +161,7 @@ export class RemoteState {
 
   /** The values that this replica has not seen, in the shape of records' changes. */
   *unseen(journal: Journal): Generator<ReadonlyMap<DocId, { key: Key; payload: Uint8Array }[]>> {
-    const numbers = numbersIn(journal);
+    const numbers = numbersOf(journal.authors);
     for (const id of this.documents.ids()) {
       const document = this.documents.get(id);
       const puts = document?.keys().flatMap((key) =>
@@ -209,34 +208,24 @@ export class RemoteState {
     const found: SignedRecord[] = [];
     const last = new Map<Author, SignedRecord>();
     const bad = new Set<Author>();
-    for (let id = 0;;) {
-      const page = this.journal.after(id, RECORDS_AT_ONCE);
-      for (const { id: at, ...signed } of page) {
-        id = at;
-        const { author, number, previous } = signed.record;
-        const state = states.get(author);
-        if (state === undefined) continue;
-        const before = last.get(author);
-        const follows = before === undefined ||
-          before.record.number + 1 === number && compareBytes(before.hash, previous) === 0;
-        const isGood = follows && compareBytes(hashOf(signed.record), signed.hash) === 0 &&
-          verifySignature(state.key, signed.hash, signed.signature);
-        if (!isGood) bad.add(author);
-        last.set(author, signed);
-        found.push(signed);
-      }
-      if (page.length < RECORDS_AT_ONCE) break;
+    for (const signed of this.journal.all()) {
+      const { author, number, previous } = signed.record;
+      const state = states.get(author);
+      if (state === undefined) continue;
+      const before = last.get(author);
+      const follows = before === undefined ||
+        before.record.number + 1 === number && compareBytes(before.hash, previous) === 0;
+      const isGood = follows && compareBytes(hashOf(signed.record), signed.hash) === 0 &&
+        verifySignature(state.key, signed.hash, signed.signature);
+      if (!isGood) bad.add(author);
+      last.set(author, signed);
+      found.push(signed);
     }
     for (const [author, { hash }] of last) {
       if (compareBytes(hash, states.get(author)!.hash) !== 0) bad.add(author);
     }
     return found.filter(({ record }) => !bad.has(record.author));
   }
-}
-
-/** The journal's version vector. */
-export function numbersIn({ authors }: Journal): Numbers {
-  return new Map(Array.from(authors.entries(), ([author, { number }]) => [author, number]));
 }
 
 function heldIn(doc: DocId, key: Key, values: readonly Uint8Array[] = []): Held[] {

@@ -3,6 +3,7 @@ import { existsSync, readdirSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
 import { DatabaseSync } from "node:sqlite";
 import { DATABASE } from "../guard/mod.ts";
+import { metaOf } from "../store/mod.ts";
 
 /** A replica's folder, its volume's id, and the 32 secret bytes of its key. */
 export interface Signing {
@@ -24,9 +25,8 @@ export function isKeyInUse({ folder, volume, secret }: Signing): boolean {
     if (name.startsWith(".") || name === basename(folder) || !existsSync(path)) return false;
     try {
       using db = new DatabaseSync(path, { readOnly: true });
-      const metaOf = (key: string) => db.prepare("SELECT value FROM meta WHERE key = ?").get(key)?.value;
-      const other = metaOf("secret");
-      return metaOf("volume") === volume && other instanceof Uint8Array &&
+      const other = metaOf(db, "secret");
+      return metaOf(db, "volume") === volume && other instanceof Uint8Array &&
         Buffer.compare(other, secret) === 0;
     } catch {
       return false;

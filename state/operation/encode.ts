@@ -1,4 +1,3 @@
-import type { Timestamp } from "../../9p/mod.ts";
 import { NineError } from "../../9p/mod.ts";
 import { type Operation, RECORD_TYPES } from "./operation.ts";
 import { Packer, Unpacker } from "./packer.ts";
@@ -16,8 +15,7 @@ const UNCHANGED = -1;
 
 export function encode(operation: Operation): Encoded {
   const type = RECORD_TYPES[operation.kind];
-  packer.begin().text(operation.by);
-  time(packer, operation.time);
+  packer.begin().text(operation.by).time(operation.time);
   switch (operation.kind) {
     case "create":
       packer.integer(operation.ino).integer(operation.parent).integer(operation.eid).text(operation.name)
@@ -36,9 +34,7 @@ export function encode(operation: Operation): Encoded {
       break;
     case "attributes":
       packer.integer(operation.ino).u32(operation.mode).text(operation.uid).text(operation.gid)
-        .u8(operation.flags);
-      time(packer, operation.atime);
-      time(packer, operation.mtime);
+        .u8(operation.flags).time(operation.atime).time(operation.mtime);
       packer.integer(operation.size ?? UNCHANGED);
       break;
     case "write":
@@ -68,7 +64,7 @@ export function encode(operation: Operation): Encoded {
 /** Decodes a record. Byte fields are views of the payload. Throws EIO if the record is not an operation. */
 export function decode(type: number, payload: Uint8Array): Operation {
   const from = new Unpacker(payload);
-  const common = { by: from.text(), time: timeOf(from) };
+  const common = { by: from.text(), time: from.time() };
   switch (type) {
     case RECORD_TYPES.create:
       return {
@@ -124,8 +120,8 @@ export function decode(type: number, payload: Uint8Array): Operation {
         uid: from.text(),
         gid: from.text(),
         flags: from.u8(),
-        atime: timeOf(from),
-        mtime: timeOf(from),
+        atime: from.time(),
+        mtime: from.time(),
         size: sizeOf(from),
       };
     case RECORD_TYPES.write:
@@ -146,14 +142,6 @@ export function decode(type: number, payload: Uint8Array): Operation {
       return { kind: "receive", ...common };
   }
   throw new NineError("EIO", `A record of type ${type}, which this version does not support`);
-}
-
-function time(into: Packer, { sec, nsec }: Timestamp): void {
-  into.integer(sec).u32(nsec);
-}
-
-function timeOf(from: Unpacker): Timestamp {
-  return { sec: from.integer(), nsec: from.u32() };
 }
 
 function integersOf(from: Unpacker): number[] {

@@ -1,7 +1,8 @@
 import { NineError } from "../../os/mod.ts";
+import type { Span } from "./logged.ts";
 
 /** A piece of a file that is in the log. */
-export interface Logged {
+export interface Piece {
   readonly segment: number;
   /** The offset of the piece's first byte in the segment. */
   readonly position: number;
@@ -15,7 +16,7 @@ export interface ExtentSource {
   base(offset: number, into: Uint8Array): void;
 }
 
-interface Extent extends Logged {
+interface Extent extends Piece {
   readonly start: number;
   end: number;
 }
@@ -29,9 +30,13 @@ export class Extents {
   /** The written ranges, sorted and disjoint. */
   readonly #written: Extent[] = [];
 
-  /** `size` is that of the last version. */
-  constructor(size: number) {
+  /** `size` is that of the last version, and `spans` came after it. */
+  constructor(size: number, spans: readonly Span[] = []) {
     this.size = this.baseEnd = size;
+    for (const span of spans) {
+      if (span.start === undefined) this.cut(span.end);
+      else this.write(span.start, span.end, span);
+    }
   }
 
   /** The written ranges that are still visible, in order. */
@@ -39,7 +44,7 @@ export class Extents {
     return this.#written;
   }
 
-  write(start: number, end: number, { segment, position, lost }: Logged): void {
+  write(start: number, end: number, { segment, position, lost }: Piece): void {
     if (start >= end) return;
     const added = { start, end, segment, position, lost };
     const last = this.#written.at(-1);
@@ -58,7 +63,7 @@ export class Extents {
   }
 
   /** The place of a range of the file in the log. Undefined unless the range is contiguous there. */
-  placeOf(offset: number, length: number): Logged | undefined {
+  placeOf(offset: number, length: number): Piece | undefined {
     const first = this.#after(offset);
     const found = this.#written.at(first);
     if (found === undefined || found.start > offset) return undefined;
@@ -72,6 +77,11 @@ export class Extents {
       }
     }
     return { segment, position: offset + shift };
+  }
+
+  /** The first written offset at or after `offset`, or the file's size if there is none. */
+  nextWritten(offset: number): number {
+    return Math.max(offset, this.#written[this.#after(offset)]?.start ?? this.size);
   }
 
   /** Fills `into` from `offset` on, and returns the number of bytes read. */

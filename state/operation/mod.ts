@@ -5,6 +5,7 @@
  */
 export { decode, encode, type Encoded } from "./encode.ts";
 export { Extents, type ExtentSource } from "./extents.ts";
+export type { LeftFile, Logged, Span } from "./logged.ts";
 export type * from "./operation.ts";
 export { RECORD_TYPES } from "./operation.ts";
 export { Packer, Unpacker } from "./packer.ts";

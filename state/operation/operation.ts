@@ -155,3 +155,6 @@ export const RECORD_TYPES: { readonly [Kind in Operation["kind"]]: number } = {
   restore: 13,
   receive: 14,
 };
+
+/** The fields of one kind of operation, without those that all kinds have. */
+export type Fields<Kind extends Operation["kind"]> = Omit<Extract<Operation, { kind: Kind }>, keyof Of<Kind>>;

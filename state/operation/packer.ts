@@ -1,5 +1,6 @@
 import { crc32 } from "node:zlib";
 import { NineError } from "../../os/mod.ts";
+import type { Timestamp } from "../../9p/mod.ts";
 
 const utf8 = new TextEncoder();
 const fromUtf8 = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
@@ -39,6 +40,10 @@ export class Packer {
     this.#view.setFloat64(this.#length, value, true);
     this.#length += 8;
     return this;
+  }
+
+  time({ sec, nsec }: Timestamp): this {
+    return this.integer(sec).u32(nsec);
   }
 
   text(value: string): this {
@@ -113,6 +118,10 @@ export class Unpacker {
 
   integer(): number {
     return this.#view.getFloat64(this.#take(8), true);
+  }
+
+  time(): Timestamp {
+    return { sec: this.integer(), nsec: this.u32() };
   }
 
   text(): string {

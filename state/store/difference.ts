@@ -1,6 +1,6 @@
 import { NineError, S } from "../../9p/mod.ts";
 import type { ChangeReader, Named, Span } from "./change_reader.ts";
-import type { NodeRow } from "./node_row.ts";
+import { isDirectory, type NodeRow, ROOT_INO, sameTime } from "./node_row.ts";
 import type { PastReader } from "./past_reader.ts";
 
 /** The change to one name. Paths start at the root of the volume. */
@@ -12,7 +12,6 @@ export type Difference =
 /** The ways in which a file can differ. `kind` means a change of type, such as from a file to a folder. */
 export type Aspect = "kind" | "contents" | "target" | "mode" | "owner" | "time" | "attributes";
 
-const ROOT_INO = 1;
 const NAMES_MAX = 1_000_000;
 const DEPTH_MAX = 10_000;
 
@@ -81,13 +80,10 @@ class Comparison {
     for (const { ino } of come) {
       const after = this.past.node(ino, to);
       if (after === undefined || !isDirectory(after) || this.past.node(ino, from) !== undefined) continue;
-      for (let eid = 0;;) {
-        const page = this.past.list(ino, to, eid, 1000);
+      for (const page of this.past.pages(ino, to)) {
         for (const edge of page) come.push({ ...edge, parent: ino });
         checkBound(come.length);
         yield;
-        if (page.length < 1000) break;
-        eid = page[page.length - 1].eid;
       }
     }
   }
@@ -163,10 +159,6 @@ function keyOf({ parent, name, ino }: Named): string {
   return `${parent}/${ino}/${name}`;
 }
 
-function isDirectory({ mode }: NodeRow): boolean {
-  return (mode & S.IFMT) === S.IFDIR;
-}
-
 function aspectsOf(before: NodeRow, after: NodeRow): Aspect[] {
   if ((before.mode & S.IFMT) !== (after.mode & S.IFMT)) return ["kind"];
   const what: Aspect[] = [];
@@ -174,11 +166,9 @@ function aspectsOf(before: NodeRow, after: NodeRow): Aspect[] {
   if (before.target !== after.target || before.rdev !== after.rdev) what.push("target");
   if (before.mode !== after.mode || before.flags !== after.flags) what.push("mode");
   if (before.uid !== after.uid || before.gid !== after.gid) what.push("owner");
-  const { mtime: a } = before;
-  const { mtime: b } = after;
   // Do not report an mtime that is implied: by a directory's added and removed names, or by new contents.
   const isImplied = isDirectory(after) || what.includes("contents");
-  if (!isImplied && (a.sec !== b.sec || a.nsec !== b.nsec)) what.push("time");
+  if (!isImplied && !sameTime(before.mtime, after.mtime)) what.push("time");
   return what;
 }
 
@@ -194,7 +184,7 @@ export function sameAttributes(
   return a.size === b.size && [...a].every(([name, value]) => sameBytes(value, b.get(name) ?? null));
 }
 
-function sameBytes(a: Uint8Array | null, b: Uint8Array | null): boolean {
+export function sameBytes(a: Uint8Array | null, b: Uint8Array | null): boolean {
   if (a === null || b === null) return a === b;
   return a.length === b.length && a.every((byte, i) => byte === b[i]);
 }

@@ -1,7 +1,10 @@
 import type { DatabaseSync, StatementSync } from "node:sqlite";
 import type { EdgeRow } from "./edge_row.ts";
-import { edgeSum, type NodeRow, packNode, unpackNode, xattrSum } from "./node_row.ts";
+import { edgeSum, type NodeRow, packNode, ROOT_INO, unpackNode, xattrSum } from "./node_row.ts";
 import { statementsOf } from "./statements.ts";
+import { nodesIn } from "./queries.ts";
+
+const DEPTH_MAX = 10_000;
 
 /** A file's row, cached for one transaction. */
 interface Held {
@@ -175,6 +178,19 @@ export class IndexWriter {
     return this.#sql.edgeTo.get(ino) as { parent: number; name: string } | undefined;
   }
 
+  /** A file's path in the volume: "" for the root, `/a/b` for others. Undefined if it is unreachable. */
+  pathOf(ino: number | undefined): string | undefined {
+    let path = "";
+    let at = ino;
+    for (let depth = 0; at !== ROOT_INO; depth++) {
+      const edge = at === undefined || depth > DEPTH_MAX ? undefined : this.edgeTo(at);
+      if (edge === undefined) return undefined;
+      path = `/${edge.name}${path}`;
+      at = edge.parent;
+    }
+    return path;
+  }
+
   /** The names that match a GLOB pattern, in any order. Scans all names, a million in 0.1 s. */
   named(pattern: string): Iterable<{ readonly parent: number; readonly name: string; readonly ino: number }> {
     return this.#sql.named.iterate(pattern) as Iterable<
@@ -231,10 +247,7 @@ export class IndexWriter {
   }
 
   *contents(): Generator<Uint8Array> {
-    for (const { ino, data } of this.#sql.nodes.iterate() as Iterable<{ ino: number; data: Uint8Array }>) {
-      const { content } = unpackNode(ino, data);
-      if (content !== null) yield content;
-    }
+    for (const { content } of nodesIn(this.#db)) if (content !== null) yield content;
   }
 
   addOrphan(ino: number): void {
@@ -303,7 +316,6 @@ const SQL = {
   meta: "SELECT value FROM meta WHERE key = ?",
   setMeta: "INSERT OR REPLACE INTO meta(key, value) VALUES(?, ?)",
   removeMeta: "DELETE FROM meta WHERE key = ?",
-  nodes: "SELECT ino, data FROM node",
   node: "SELECT id, since, data FROM node WHERE ino = ?",
   putNode: "INSERT OR REPLACE INTO node(ino, id, since, data) VALUES(?, ?, ?, ?)",
   removeNode: "DELETE FROM node WHERE ino = ?",

@@ -1,4 +1,4 @@
-import type { DatabaseSync, StatementSync } from "node:sqlite";
+import type { DatabaseSync, SQLInputValue, StatementSync } from "node:sqlite";
 import {
   Authors,
   type AuthorState,
@@ -29,6 +29,8 @@ export interface JournalBounds {
 }
 
 export const JOURNAL_BOUNDS: JournalBounds = { records: 8192, bytes: 64 * 1024 * 1024 };
+/** How many records one query reads. */
+const PAGE = 256;
 
 /** A journal record, with its local id. */
 export interface Entry {
@@ -63,7 +65,7 @@ export class Journal {
     this.#records = (this.#sql.count.get() as { records: number }).records;
     this.#bytes = (this.#sql.countBytes.get() as { bytes: number }).bytes;
     this.#lastId = Number((this.#sql.lastId.get() as { value: number } | undefined)?.value ?? 0);
-    this.#authors = this.#readAuthors();
+    this.#authors = readAuthors(this.#sql.authors, this.#sql.copies);
   }
 
   /** The stored state of every author whose records are here. */
@@ -154,16 +156,10 @@ export class Journal {
   }
 
   /** Replaces the record with this id. The caller must update the authors' state with `setAuthor`. */
-  replace(id: number, { record, hash, signature }: SignedRecord): void {
-    const { author, number, previous, time, key, vouches, seen, changes } = record;
-    const packedSeen = packSeen(new Map(seen.map((each) => [each.author, each.number])));
-    const keys = new Uint8Array(vouches.flatMap((each) => [...each]));
-    this.#sql.replace.run(
-      ...[authorBytes(author), number, previous, time, key ?? null, keys, packedSeen] as const,
-      ...[packExtensions(record.extensions), hash, signature, id] as const,
-    );
+  replace(id: number, signed: SignedRecord): void {
+    this.#sql.replace.run(...columnsOf(signed), id);
     this.#sql.removeChanges.run(id);
-    for (const [doc, bytes] of changes) this.#sql.addChange.run(doc, id, bytes);
+    for (const [doc, bytes] of signed.record.changes) this.#sql.addChange.run(doc, id, bytes);
   }
 
   /**
@@ -209,7 +205,7 @@ export class Journal {
     }
     this.#sql.setLastId.run(this.#lastId = last + before);
     this.#sql.settle.run(this.#lastId, this.#lastId);
-    this.#authors = this.#readAuthors();
+    this.#authors = readAuthors(this.#sql.authors, this.#sql.copies);
     this.#records = (this.#sql.count.get() as { records: number }).records;
     this.#bytes = (this.#sql.countBytes.get() as { bytes: number }).bytes;
     return last;
@@ -218,6 +214,16 @@ export class Journal {
   /** Records after number `id`, oldest first, at most `max`. */
   after(id: number, max: number): (SignedRecord & { readonly id: number })[] {
     return (this.#sql.after.all(id, max) as unknown as JournalRow[]).map((row) => this.#recordOf(row));
+  }
+
+  /** All records, in the order of their ids. */
+  *all(): Generator<SignedRecord & { readonly id: number }> {
+    for (let id = 0;;) {
+      const page = this.after(id, PAGE);
+      yield* page;
+      if (page.length < PAGE) return;
+      id = page[page.length - 1].id;
+    }
   }
 
   /** An author's record, if it is in the journal. */
@@ -297,25 +303,10 @@ export class Journal {
     );
   }
 
-  #add(seq: number, { record, hash, signature }: SignedRecord): Entry {
-    const { author, number, previous, time, key, vouches, seen, changes } = record;
+  #add(seq: number, signed: SignedRecord): Entry {
+    const { changes } = signed.record;
     const id = ++this.#lastId;
-    const packedSeen = packSeen(new Map(seen.map((each) => [each.author, each.number])));
-    const keys = new Uint8Array(vouches.flatMap((each) => [...each]));
-    this.#sql.add.run(
-      id,
-      seq,
-      authorBytes(author),
-      number,
-      previous,
-      time,
-      key ?? null,
-      keys,
-      packedSeen,
-      packExtensions(record.extensions),
-      hash,
-      signature,
-    );
+    this.#sql.add.run(id, seq, ...columnsOf(signed));
     for (const [doc, bytes] of changes) {
       this.#sql.addChange.run(doc, id, bytes);
       this.#bytes += bytes.byteLength;
@@ -333,10 +324,6 @@ export class Journal {
   #putAuthor(author: Author): void {
     const { key, number, hash, seen } = this.#authors.get(author)!;
     this.#sql.putAuthor.run(authorBytes(author), key, number, hash, packSeen(seen));
-  }
-
-  #readAuthors(): Authors {
-    return readAuthors(this.#sql.authors, this.#sql.copies);
   }
 }
 
@@ -370,6 +357,15 @@ interface JournalRow {
   readonly extensions: Uint8Array;
   readonly hash: Uint8Array;
   readonly signature: Uint8Array;
+}
+
+/** The columns of `JournalRow` after its id, in that order. */
+function columnsOf({ record, hash, signature }: SignedRecord): SQLInputValue[] {
+  const { author, number, previous, time, key = null, vouches, seen, extensions } = record;
+  const keys = new Uint8Array(vouches.flatMap((each) => [...each]));
+  const packedSeen = packSeen(new Map(seen.map((each) => [each.author, each.number])));
+  const packed = [keys, packedSeen, packExtensions(extensions)];
+  return [authorBytes(author), number, previous, time, key, ...packed, hash, signature];
 }
 
 function signedOf(row: JournalRow, changes: readonly { doc: DocId; bytes: Uint8Array }[]): SignedRecord {

@@ -13,7 +13,7 @@ export {
   type StatementRow,
 } from "./copies/replica_rows.ts";
 export { copiesSeen, type CopySeen } from "./copies/copies_seen.ts";
-export { type Difference, differences, sameAttributes, sameContents } from "./difference.ts";
+export { type Difference, differences, sameAttributes, sameBytes, sameContents } from "./difference.ts";
 export type { EdgeRow } from "./edge_row.ts";
 export { IndexReader } from "./index_reader.ts";
 export {
@@ -56,11 +56,22 @@ export {
   databaseStateOf as standingOf,
   volumeIdIn,
 } from "./copies/database_state.ts";
-export { edgeSum, type NodeRow, packNode, unpackNode, xattrSum } from "./node_row.ts";
+export {
+  edgeSum,
+  isDirectory,
+  newNode,
+  type NodeRow,
+  packNode,
+  ROOT_INO,
+  sameTime,
+  unpackNode,
+  xattrSum,
+} from "./node_row.ts";
 export { columnsOf, packRows, RowsReader, type Value } from "./rows_stream.ts";
 export { UntrimmedDocuments, UntrimmedDocuments as Untrimmed } from "./untrimmed_documents.ts";
 export { believedSec, mayBeBehind, recordsByAge } from "./copies/wrong_clock.ts";
-export { FORMAT, formatOf, openDatabase, run } from "./schema.ts";
+export { fileContents, metaOf, nodesIn, rowsOf, run, transaction } from "./queries.ts";
+export { FORMAT, formatOf, openDatabase } from "./schema.ts";
 export { statementsOf } from "./statements.ts";
 export { lostName, newConflictName, ownAuthor } from "./conflict_name.ts";
 export { type MeshNames, nodeNames } from "./copies/node_names.ts";

@@ -1,6 +1,8 @@
 import { crc32 } from "node:zlib";
-import { NineError, type Principal, type Timestamp } from "../../9p/mod.ts";
-import { Packer, Unpacker } from "../operation/mod.ts";
+import { NineError, type Principal, S, type Timestamp } from "../../9p/mod.ts";
+import { type Fields, Packer, Unpacker } from "../operation/mod.ts";
+
+export const ROOT_INO = 1;
 
 export interface NodeRow {
   readonly ino: number;
@@ -32,6 +34,28 @@ export interface NodeRow {
   author?: string;
 }
 
+/** The row of a file that was just created, before it gets its name. */
+export function newNode(
+  { ino, mode, uid, gid, flags, rdev, target }: Omit<Fields<"create">, "parent" | "eid" | "name">,
+  time: Timestamp,
+  version: number,
+): NodeRow {
+  return {
+    ...{ ino, mode, uid, gid, muid: uid, flags, nlink: 0, folders: 0, rdev, target, version },
+    size: (mode & S.IFMT) === S.IFLNK ? utf8.encode(target).byteLength : 0,
+    ...{ atime: time, mtime: time, ctime: time, btime: time, content: null },
+  };
+}
+
+export function isDirectory({ mode }: NodeRow): boolean {
+  return (mode & S.IFMT) === S.IFDIR;
+}
+
+export function sameTime(a: Timestamp, b: Timestamp): boolean {
+  return a.sec === b.sec && a.nsec === b.nsec;
+}
+
+const utf8 = new TextEncoder();
 const packer = new Packer();
 
 /**
@@ -41,8 +65,7 @@ const packer = new Packer();
 export function packNode(row: NodeRow): Uint8Array {
   packer.begin().u32(0).integer(row.ino).u32(row.mode).u8(row.flags).u32(row.nlink).integer(row.size)
     .integer(row.folders).integer(row.rdev).integer(row.version)
-    .integer(row.atime.sec).u32(row.atime.nsec).integer(row.mtime.sec).u32(row.mtime.nsec)
-    .integer(row.ctime.sec).u32(row.ctime.nsec).integer(row.btime.sec).u32(row.btime.nsec)
+    .time(row.atime).time(row.mtime).time(row.ctime).time(row.btime)
     .text(row.uid).text(row.gid).text(row.muid).text(row.target).bytes(row.content);
   // Last, because older releases read the rows that a clone sends, and ignore anything after the contents.
   if (row.author !== undefined) packer.text(row.author);
@@ -98,10 +121,10 @@ export function unpackNode(ino: number, packed: Uint8Array): NodeRow {
     folders,
     rdev,
     version,
-    atime: { sec: from.integer(), nsec: from.u32() },
-    mtime: { sec: from.integer(), nsec: from.u32() },
-    ctime: { sec: from.integer(), nsec: from.u32() },
-    btime: { sec: from.integer(), nsec: from.u32() },
+    atime: from.time(),
+    mtime: from.time(),
+    ctime: from.time(),
+    btime: from.time(),
     uid: from.text(),
     gid: from.text(),
     muid: from.text(),

@@ -12,6 +12,7 @@ import { statementsOf } from "./statements.ts";
 const TIME_NAME = /^\d{4}-\d\d-\d\d(T\d\d:\d\d(:\d\d)?Z?)?$/;
 /** The tree after one record of the journal. */
 const RECORD_NAME = /^@\d{1,15}$/;
+const PAGE = 1000;
 
 /** A snapshot: a name for the tree after one journal record. */
 export interface SnapshotRow {
@@ -140,6 +141,16 @@ export class PastReader {
       checkEdge({ eid, parent, name, ino, sum });
       return { eid, name, ino };
     });
+  }
+
+  /** All of `list`. Each page is read when the one before it has been handled. */
+  *pages(parent: number, seq: number): Generator<EdgeRow[]> {
+    for (let eid = 0;;) {
+      const page = this.list(parent, seq, eid, PAGE);
+      yield page;
+      if (page.length < PAGE) return;
+      eid = page[page.length - 1].eid;
+    }
   }
 
   xattrs(ino: number, seq: number): Map<string, Uint8Array> {

@@ -1,6 +1,7 @@
 import { DatabaseSync } from "node:sqlite";
 import { NineError } from "../../os/mod.ts";
 import { RecordTimes } from "./record_times.ts";
+import { run, transaction } from "./queries.ts";
 
 /**
  * The storage format that this version writes. A store with a higher number is from a newer version, and is
@@ -191,14 +192,6 @@ export function openDatabase(path: string): DatabaseSync {
   return db;
 }
 
-/**
- * Runs one statement. Unlike with `exec`, its errors carry SQLite's code, which tells a full disk from
- * damage.
- */
-export function run(db: DatabaseSync, sql: string): void {
-  db.prepare(sql).all();
-}
-
 function migrate(db: DatabaseSync, path: string): void {
   let format = formatOf(db);
   if (format > FORMAT) {
@@ -208,18 +201,12 @@ function migrate(db: DatabaseSync, path: string): void {
     );
   }
   for (; format < FORMAT; format++) {
-    run(db, "BEGIN IMMEDIATE");
-    try {
+    transaction(db, () => {
       const migration = MIGRATIONS[format];
       if (typeof migration === "string") db.exec(migration);
       else migration(db);
       db.exec(`PRAGMA user_version = ${format + 1}`);
-      run(db, "COMMIT");
-    } catch (thrown) {
-      // On a full disk SQLite has already rolled back.
-      if (db.isTransaction) db.exec("ROLLBACK");
-      throw thrown;
-    }
+    });
   }
 }
 

@@ -215,7 +215,7 @@ export class StoredDocuments implements Documents {
    */
   mend(): string[] {
     const mended: string[] = [];
-    for (const { doc: id } of this.#sql.ids.all() as { doc: DocId }[]) {
+    for (const id of this.ids()) {
       const { root, saved, sum } = this.#sql.get.get(id) as unknown as DocumentRow;
       if (sum === null || crc32(saved!) === sum) continue;
       this.drop(id);
@@ -248,7 +248,7 @@ export class StoredDocuments implements Documents {
 
   /** Yields every document, for verification. The caller must be done with each before it takes the next. */
   *all(): Generator<TreeDocument> {
-    for (const { doc } of this.#sql.ids.all() as { doc: DocId }[]) {
+    for (const doc of this.ids()) {
       const document = this.get(doc);
       if (document !== undefined) yield document;
     }

@@ -11,7 +11,6 @@ import type {
   NodeId,
   NodeRow,
   Slot,
-  Time,
   Version,
 } from "../tree/mod.ts";
 
@@ -47,8 +46,8 @@ export function packTreeNode(row: NodeRow): Uint8Array {
   for (const [name, value] of xattrs) packer.text(name).bytes(value);
   packer.u8(touched ? 1 : 0);
   if (touched) {
-    packer.integer(touched.stamp.at).text(touched.stamp.author).text(touched.doc).text(touched.key);
-    timeInto(touched.time);
+    packer.integer(touched.stamp.at).text(touched.stamp.author).text(touched.doc).text(touched.key)
+      .time(touched.time);
   }
   return packer.sealed();
 }
@@ -79,7 +78,7 @@ export function unpackTreeNode(id: NodeId, alias: NodeId | undefined, packed: Ui
       stamp: stampOf(from),
       doc: from.text() as DocId,
       key: from.text() as Key,
-      time: timeOf(from),
+      time: from.time(),
     }
     : undefined;
   return { id, records, home, attributes, content, isMerged, kept, xattrs, nlink, shows, alias, touched };
@@ -131,8 +130,7 @@ export function unpackTreeEdge({ node, slot, parent, name, data }: TreeEdgeColum
 }
 
 function attributesInto({ kind, mode, uid, gid, atime, mtime, ctime, target, rdev }: Attributes): void {
-  packer.u8(KINDS.indexOf(kind)).u32(mode).text(uid).text(gid);
-  for (const time of [atime, mtime, ctime]) timeInto(time);
+  packer.u8(KINDS.indexOf(kind)).u32(mode).text(uid).text(gid).time(atime).time(mtime).time(ctime);
   packer.text(target).integer(rdev);
 }
 
@@ -142,17 +140,16 @@ function attributesOf(from: Unpacker): Attributes {
     mode: from.u32(),
     uid: from.text(),
     gid: from.text(),
-    atime: timeOf(from),
-    mtime: timeOf(from),
-    ctime: timeOf(from),
+    atime: from.time(),
+    mtime: from.time(),
+    ctime: from.time(),
     target: from.text(),
     rdev: from.integer(),
   };
 }
 
 function versionInto({ stamp, size, descriptor, mtime, text, bases = [] }: Version): void {
-  packer.integer(stamp.at).text(stamp.author).integer(size).bytes(descriptor).u8(Number(text));
-  timeInto(mtime);
+  packer.integer(stamp.at).text(stamp.author).integer(size).bytes(descriptor).u8(Number(text)).time(mtime);
   packer.u8(bases.length);
   for (const { stamps, size, descriptor } of bases) {
     packer.u8(stamps.length);
@@ -167,7 +164,7 @@ function versionOf(from: Unpacker): Version {
     size: from.integer(),
     descriptor: from.bytes()!.slice(),
     text: from.u8() === 1,
-    mtime: timeOf(from),
+    mtime: from.time(),
   };
   const bases = Array.from({ length: from.u8() }, () => ({
     stamps: Array.from({ length: from.u8() }, () => stampOf(from)),
@@ -179,12 +176,4 @@ function versionOf(from: Unpacker): Version {
 
 function stampOf(from: Unpacker): Version["stamp"] {
   return { at: from.integer(), author: from.text() as Author };
-}
-
-function timeInto({ sec, nsec }: Time): void {
-  packer.integer(sec).u32(nsec);
-}
-
-function timeOf(from: Unpacker): Time {
-  return { sec: from.integer(), nsec: from.u32() };
 }

@@ -4,6 +4,7 @@ import { S, type Timestamp } from "../../9p/mod.ts";
 import { automerge } from "../automerge/mod.ts";
 import {
   type NodeRow,
+  ROOT_INO,
   SqliteTreeIndex,
   statementsOf,
   StoredDocuments,
@@ -26,7 +27,6 @@ import { mergedText } from "../contents/mod.ts";
 
 type Stored = Pick<Content, "size" | "descriptor">;
 
-const ROOT_INO = 1;
 const NOTHING = new Uint8Array(0);
 
 /**

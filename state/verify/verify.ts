@@ -11,7 +11,10 @@ import {
   edgeSum,
   FORMAT,
   formatOf,
+  metaOf,
   type NodeRow,
+  ROOT_INO,
+  rowsOf,
   type TreeEdgeColumns,
   unpackNode,
   unpackTreeEdge,
@@ -45,7 +48,6 @@ export interface Verified {
 type OnProgress = (progress: Pick<Verified, "files" | "bytes">) => void;
 
 const PROBLEMS_MAX = 1000;
-const ROOT_INO = 1;
 /** The oldest format whose rows of files and names have the current layout. */
 const OLDEST = 3;
 
@@ -140,7 +142,7 @@ class Verification {
     readonly onProgress: OnProgress | undefined,
     readonly format: number,
   ) {
-    const key = this.#meta("key") as Uint8Array | undefined;
+    const key = metaOf(this.db, "key") as Uint8Array | undefined;
     this.#chunks = new ChunkReader({
       packs: new Packs(disk, PACKS),
       index: new ChunkRows(db),
@@ -193,7 +195,7 @@ class Verification {
     const { first } = this.db.prepare("SELECT min(number) AS first FROM unsettled").get() as {
       first: number | null;
     };
-    const from = Math.min(first ?? Infinity, Number(this.#meta("applied") ?? 0) + 1);
+    const from = Math.min(first ?? Infinity, Number(metaOf(this.db, "applied") ?? 0) + 1);
     const { synced } = log;
     // An unsynced record may be unfinished: its process was killed, or a node is writing it now.
     const onDamage = ({ first, last, segment, offset }: LogDamage) => {
@@ -217,9 +219,7 @@ class Verification {
   }
 
   #nodes(): void {
-    for (
-      const { ino, data } of this.db.prepare("SELECT ino, data FROM node").iterate() as Iterable<NodeData>
-    ) {
+    for (const { ino, data } of rowsOf<NodeData>(this.db, "SELECT ino, data FROM node")) {
       this.#attempt(`file ${ino}`, () => {
         const row = unpackNode(ino, data);
         const { nlink, size, folders: foldersSaid, mode } = row;
@@ -233,11 +233,7 @@ class Verification {
   }
 
   #edges(): void {
-    for (
-      const edge of this.db.prepare("SELECT eid, parent, name, ino, sum FROM edge").iterate() as Iterable<
-        EdgeData
-      >
-    ) {
+    for (const edge of rowsOf<EdgeData>(this.db, "SELECT eid, parent, name, ino, sum FROM edge")) {
       const { parent, ino } = edge;
       this.#names++;
       const what = this.#edgeSum(edge);
@@ -295,11 +291,7 @@ class Verification {
   }
 
   #past(): void {
-    for (
-      const { ino, data } of this.db.prepare("SELECT ino, data FROM node_past").iterate() as Iterable<
-        NodeData
-      >
-    ) {
+    for (const { ino, data } of rowsOf<NodeData>(this.db, "SELECT ino, data FROM node_past")) {
       const what = `A past version of file ${ino}`;
       this.#attempt(what, () => this.#content(unpackNode(ino, data), what));
     }
@@ -368,12 +360,6 @@ class Verification {
 
   #problem(text: string): void {
     if (this.problems.length < PROBLEMS_MAX) this.problems.push(text);
-  }
-
-  #meta(key: string): unknown {
-    return (this.db.prepare("SELECT value FROM meta WHERE key = ?").get(key) as
-      | { value: unknown }
-      | undefined)?.value;
   }
 }
 

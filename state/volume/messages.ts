@@ -1,6 +1,7 @@
-import type { Principal, Timestamp } from "../../9p/mod.ts";
+import type { Principal } from "../../9p/mod.ts";
 import type { SignedRecord } from "../record/mod.ts";
 import type { FileUse, JournalBounds } from "../store/mod.ts";
+import type { LeftFile } from "../operation/mod.ts";
 import type { Frame } from "./copies/exchange_port.ts";
 import type { Question } from "./reports.ts";
 
@@ -38,30 +39,6 @@ export interface KeeperOptions {
   readonly copyDays?: number;
   /** The home's key file, whose key new replicas sign with. Without it, each replica gets its own key. */
   readonly keyFile?: string;
-}
-
-/** A logged write to a file, or a truncation. */
-export interface Span {
-  /** The operation's number. */
-  readonly number: number;
-  /** The start of a write. Undefined for a truncation. */
-  readonly start: number | undefined;
-  /** The end of a write, or the new size after a truncation. */
-  readonly end: number;
-  readonly segment: number;
-  readonly position: number;
-  /** The reason, if the data cannot be read. */
-  readonly lost?: string;
-}
-
-/** A file whose writes could not be settled, for example because data that they depend on is damaged. */
-export interface LeftFile {
-  readonly ino: number;
-  readonly version: number;
-  readonly by: Principal;
-  /** The time of the last write. Undefined if the file's times were set after it. */
-  readonly time: Timestamp | undefined;
-  readonly spans: readonly Span[];
 }
 
 /** The files whose writes stay in the log because packs had no room, and how many bytes each needs. */

@@ -5,6 +5,7 @@
  * @module
  */
 export { DATABASE, DATABASE_LOG, GUARD, LOG, PACKS } from "../guard/mod.ts";
+export type { LeftFile, Span } from "../operation/mod.ts";
 export { haveNothingToTell, knownAtRest, STATEMENT_SEC, volumeIdAt } from "./closed_volume.ts";
 export { cloningFolder } from "./copies/cloning_folder.ts";
 export { lockFolder } from "./folder_lock.ts";
@@ -20,17 +21,16 @@ export {
   COPY_DAYS,
   type FromWorker,
   type KeeperOptions,
-  type LeftFile,
   type LostWrite,
   type News,
   type Owned,
   RETENTION,
   type Retention,
   type Rights,
-  type Span,
   type Together,
   type ToWorker,
 } from "./messages.ts";
+export { now } from "./now.ts";
 export type { VolumeStoreOptions } from "./options.ts";
 export type { PurgeReport, Question, Usage, UsageReport } from "./reports.ts";
 export { VolumeStore } from "./volume_store.ts";

@@ -1,7 +1,5 @@
 import { NineError, S } from "../../9p/mod.ts";
-import type { IndexReader, SnapshotRow } from "../store/mod.ts";
-
-const ROOT_INO = 1;
+import { type IndexReader, ROOT_INO, type SnapshotRow } from "../store/mod.ts";
 
 /** Throws ENOENT if the snapshot lacks the path, and ENOTDIR if a non-directory is in the way now. */
 export function checkRestorable(

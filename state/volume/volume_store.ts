@@ -3,7 +3,7 @@ import { ChunkReader, type Content, decodeDescriptor, Packs } from "../chunks/mo
 import { diskFull, realDisk } from "../disk/mod.ts";
 import { DATABASE, PACKS } from "../guard/mod.ts";
 import type { Log } from "../log/mod.ts";
-import type { Operation } from "../operation/mod.ts";
+import type { LeftFile, Logged, Operation } from "../operation/mod.ts";
 import { IndexReader, isPartName } from "../store/mod.ts";
 import { CollectionScheduler } from "./space/collection_scheduler.ts";
 import type { ExchangePort } from "./copies/exchange_port.ts";
@@ -14,7 +14,6 @@ import { GroupCommit } from "./group_commit.ts";
 import {
   COPY_DAYS,
   type FromWorker,
-  type LeftFile,
   type News,
   RETENTION,
   type Retention,
@@ -34,7 +33,7 @@ import { IncomingChanges } from "./copies/incoming_changes.ts";
 import { IdleWatch } from "./idle_watch.ts";
 import { Snapshots } from "./snapshots.ts";
 import type { FreeSpace } from "./space/free_space.ts";
-import { type Logged, LogWriter } from "./space/log_writer.ts";
+import { LogWriter } from "./space/log_writer.ts";
 import { LogShrinker } from "./space/log_shrinker.ts";
 import type { StateWorker } from "./state_worker.ts";
 import { statusOf } from "./status.ts";

@@ -3,7 +3,14 @@ import { type Disk, diskFull } from "../disk/mod.ts";
 import { Errno, errnoOf } from "../../os/mod.ts";
 import { DATABASE, type DatabaseGuard, fileIdentity, LOG } from "../guard/mod.ts";
 import { LogReader } from "../log/mod.ts";
-import { ChunkRowsWriter, IndexWriter, mayBeBehind, openDatabase, ReplicaRows } from "../store/mod.ts";
+import {
+  ChunkRowsWriter,
+  IndexWriter,
+  mayBeBehind,
+  openDatabase,
+  ReplicaRows,
+  ROOT_INO,
+} from "../store/mod.ts";
 import type { Author, NodeId } from "../tree/mod.ts";
 import type {
   KeeperOptions,
@@ -29,7 +36,7 @@ import {
 import { Collector, FreePages } from "../collect/mod.ts";
 import { ContentWriter, FetchedChunks } from "../contents/mod.ts";
 import { Eviction, ReplicaKeeper } from "../copies/mod.ts";
-import { addRoot, nameVolume, ROOT_INO } from "./new_volume.ts";
+import { addRoot, nameVolume } from "./new_volume.ts";
 
 /** Nodes per transaction when migrating an older volume. */
 const RECONCILED_AT_ONCE = 1000;

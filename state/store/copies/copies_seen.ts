@@ -1,7 +1,9 @@
 import type { DatabaseSync } from "node:sqlite";
 import { copyKey, unpackSeen } from "../../record/mod.ts";
 import { authorOf } from "../../tree/mod.ts";
+import { metaOf } from "../queries.ts";
 import { believedSec } from "./wrong_clock.ts";
+import type { CopyRow, StatementRow } from "./replica_rows.ts";
 
 /** A replica of the volume, as far as this one knows it. */
 export interface CopySeen {
@@ -31,18 +33,14 @@ export function copiesSeen(db: DatabaseSync, nowSec: number, retentionSec?: numb
     const presentSec = Math.floor(Date.now() / 1000);
     return copiesSeen(db, presentSec, presentSec - nowSec);
   }
-  const meta = (key: string) => db.prepare("SELECT value FROM meta WHERE key = ?").get(key)?.value;
-  const self = authorOf(meta("incarnation") as Uint8Array);
-  const own = hex(copyKey(meta("secret") as Uint8Array).publicKey);
+  const self = authorOf(metaOf(db, "incarnation") as Uint8Array);
+  const own = hex(copyKey(metaOf(db, "secret") as Uint8Array).publicKey);
   const authors = db.prepare("SELECT author, number FROM author").all() as unknown as AuthorRow[];
   const here = authors.map(({ author, number }) => ({ author: authorOf(author), number }));
   const statements = (db.prepare("SELECT author, key, time, heard, numbers FROM statement WHERE slot = 0")
     .all() as unknown as StatementRow[]).filter(({ author }) => authorOf(author) !== self);
-  const copies = db.prepare("SELECT key, since, name FROM copy ORDER BY since, key").all() as unknown as {
-    key: Uint8Array;
-    since: number;
-    name: string | null;
-  }[];
+  const copies = db.prepare("SELECT key, since, name FROM copy ORDER BY since, key")
+    .all() as unknown as CopyRow[];
   let believed: number | undefined;
   const leftOut = (sec: number): Pick<CopySeen, "isLeftOut"> =>
     sec < nowSec - retentionSec && sec < (believed ??= believedSec(db, nowSec)) - retentionSec
@@ -74,14 +72,6 @@ export function copiesSeen(db: DatabaseSync, nowSec: number, retentionSec?: numb
 interface AuthorRow {
   readonly author: Uint8Array;
   readonly number: number;
-}
-
-interface StatementRow {
-  readonly author: Uint8Array;
-  readonly key: Uint8Array;
-  readonly time: number;
-  readonly heard: number;
-  readonly numbers: Uint8Array;
 }
 
 function textOf(sec: number): string {

@@ -1,5 +1,6 @@
 import { DatabaseSync } from "node:sqlite";
 import { FORMAT, formatOf } from "../schema.ts";
+import { metaOf } from "../queries.ts";
 
 /** The facts that decide whether a database can be served read-only, without starting its Worker. */
 export interface DatabaseState {
@@ -13,26 +14,18 @@ export interface DatabaseState {
 
 /** Reads those facts. Undefined if the database has another format, or its creation was interrupted. */
 export function databaseStateOf(path: string): DatabaseState | undefined {
-  const db = new DatabaseSync(path, { readOnly: true });
-  try {
-    if (formatOf(db) !== FORMAT) return undefined;
-    const { applied, place, isAnyLeft } = db.prepare(SQL).get() as Record<string, number | string | null>;
-    if (typeof applied !== "number" || typeof place !== "string") return undefined;
-    return { applied, place, isAnyLeft: isAnyLeft !== 0 };
-  } finally {
-    db.close();
-  }
+  using db = new DatabaseSync(path, { readOnly: true });
+  if (formatOf(db) !== FORMAT) return undefined;
+  const { applied, place, isAnyLeft } = db.prepare(SQL).get() as Record<string, number | string | null>;
+  if (typeof applied !== "number" || typeof place !== "string") return undefined;
+  return { applied, place, isAnyLeft: isAnyLeft !== 0 };
 }
 
 /** The volume id in a database of any format. Undefined if its creation was interrupted. */
 export function volumeIdIn(path: string): string | undefined {
-  const db = new DatabaseSync(path, { readOnly: true });
-  try {
-    const { value } = db.prepare("SELECT value FROM meta WHERE key = 'volume'").get() ?? {};
-    return typeof value === "string" ? value : undefined;
-  } finally {
-    db.close();
-  }
+  using db = new DatabaseSync(path, { readOnly: true });
+  const value = metaOf(db, "volume");
+  return typeof value === "string" ? value : undefined;
 }
 
 const SQL = `SELECT

@@ -1,6 +1,7 @@
 import { createHash } from "node:crypto";
 import { DatabaseSync } from "node:sqlite";
 import { PURGED } from "../absent_rows.ts";
+import { metaOf } from "../queries.ts";
 
 /** A summary of a replica's state, enough to decide that two replicas have nothing to exchange. */
 export interface SyncState {
@@ -19,19 +20,14 @@ export interface SyncState {
 
 /** Reads the summary from a database that has no writer. */
 export function syncStateIn(path: string): SyncState {
-  const db = new DatabaseSync(path, { readOnly: true });
-  try {
-    const meta = (key: string) => db.prepare("SELECT value FROM meta WHERE key = ?").get(key)?.value;
-    const incarnation = meta("incarnation") as Uint8Array;
-    const told = db.prepare("SELECT heard FROM statement WHERE author = ? AND slot = 0").get(incarnation);
-    return {
-      ...{ volume: String(meta("volume")), incarnation, absent: countLacking(db) },
-      digest: digestOf(db, DIGESTED),
-      told: Number(told?.heard ?? 0),
-    };
-  } finally {
-    db.close();
-  }
+  using db = new DatabaseSync(path, { readOnly: true });
+  const incarnation = metaOf(db, "incarnation") as Uint8Array;
+  const told = db.prepare("SELECT heard FROM statement WHERE author = ? AND slot = 0").get(incarnation);
+  return {
+    ...{ volume: String(metaOf(db, "volume")), incarnation, absent: countLacking(db) },
+    digest: digestOf(db, DIGESTED),
+    told: Number(told?.heard ?? 0),
+  };
 }
 
 /**

@@ -1,16 +1,8 @@
 import { diskFull } from "../../disk/mod.ts";
 import { Errno, errnoOf } from "../../../os/mod.ts";
 import type { Log } from "../../log/mod.ts";
-import { encode, type Operation, type Write } from "../../operation/mod.ts";
+import { encode, type Logged, type Operation, type Write } from "../../operation/mod.ts";
 import type { FreeSpace } from "./free_space.ts";
-
-/** An operation's place in the log. */
-export interface Logged {
-  readonly number: number;
-  /** For a write: the place of its data. The segment is negative for a spool. */
-  readonly segment: number;
-  readonly position: number;
-}
 
 /** A file's writes go to a spool after this many bytes since its last version. */
 const SPOOL_AFTER_BYTES = 1024 * 1024;
