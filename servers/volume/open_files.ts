@@ -23,11 +23,11 @@ interface Open {
   readonly descriptors: Map<Descriptor, Place>;
   isWritten: boolean;
   /** Set by the first request for a lock. */
-  isLocked: (() => boolean) | undefined;
+  isLocked?: () => boolean;
   /** The name that the file had until a merge took it away. */
-  former: Name | undefined;
+  former?: Name;
   /** Set while that merge has left the file without any name: this file, and the others of its database. */
-  stranded: readonly Open[] | undefined;
+  stranded?: readonly Open[];
 }
 
 interface Name {
@@ -161,10 +161,7 @@ export class OpenFiles {
   #track(place: Place, descriptor: Descriptor): Open {
     let open = this.#open.get(place.inode);
     if (open === undefined) {
-      open = {
-        ...{ descriptors: new Map(), isWritten: false },
-        ...{ isLocked: undefined, former: undefined, stranded: undefined },
-      };
+      open = { descriptors: new Map(), isWritten: false };
       this.#open.set(place.inode, open);
     }
     open.descriptors.set(descriptor, place);

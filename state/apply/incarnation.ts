@@ -136,8 +136,4 @@ export class Incarnation {
     for (const ino of claimed) if (!held.has(ino)) applier.forget(ino);
     return changed;
   }
-
-  free(): void {
-    this.documents.free();
-  }
 }

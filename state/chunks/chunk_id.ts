@@ -33,7 +33,3 @@ export function isSameId(one: Uint8Array, other: Uint8Array): boolean {
   for (let i = 0; i < ID_BYTES; i++) if (one[i] !== other[i]) return false;
   return true;
 }
-
-export function hex(id: Uint8Array): string {
-  return Array.from(id, (byte) => byte.toString(16).padStart(2, "0")).join("");
-}

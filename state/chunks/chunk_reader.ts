@@ -1,6 +1,6 @@
 import { VerifiedChunks } from "./verified_chunks.ts";
 import { Errno, errnoOf, NineError, reasonOf } from "../../os/mod.ts";
-import { chunkIds, chunkSum, hex, type IdOf, isSameId } from "./chunk_id.ts";
+import { chunkIds, chunkSum, type IdOf, isSameId } from "./chunk_id.ts";
 import type { ChunkIndex, ChunkPlace } from "./chunk_index.ts";
 import { CHUNK_MAX } from "./cut.ts";
 import type { Descriptor } from "./descriptor.ts";
@@ -83,7 +83,7 @@ export class ChunkReader {
     // The entries of an absent list are unknown.
     if (depth === 0 || this.isAbsent(id)) return;
     // Eight lists crafted by a peer can reach one chunk by 2^96 paths.
-    const name = `${depth} ${size} ${hex(id)}`;
+    const name = `${depth} ${size} ${id.toHex()}`;
     if (entered.has(name)) return;
     if (entered.size >= ENTERED_MAX) entered.clear();
     entered.add(name);
@@ -179,14 +179,14 @@ export class ChunkReader {
     if (place === undefined && this.isAbsent(id)) {
       throw new NineError(
         "EIO",
-        `Chunk ${hex(id)} is missing here: run lux9 sync with a copy that has it`,
+        `Chunk ${id.toHex()} is missing here: run lux9 sync with a copy that has it`,
       );
     }
-    if (place === undefined) throw new NineError("EIO", `The index has no chunk ${hex(id)}`);
+    if (place === undefined) throw new NineError("EIO", `The index has no chunk ${id.toHex()}`);
     if (place.length > CHUNK_MAX || place.keyId !== 0) {
       throw new NineError(
         "EIO",
-        `The index has chunk ${hex(id)} with ${place.length} bytes and key ${place.keyId}; ` +
+        `The index has chunk ${id.toHex()} with ${place.length} bytes and key ${place.keyId}; ` +
           `at most ${CHUNK_MAX} bytes and key 0 can be read`,
       );
     }
@@ -232,7 +232,7 @@ export class ChunkReader {
       this.#onDamaged?.();
       throw new NineError(
         "EIO",
-        `Chunk ${hex(id)} is damaged: the ${place.length} bytes at ${place.offset} of ` +
+        `Chunk ${id.toHex()} is damaged: the ${place.length} bytes at ${place.offset} of ` +
           `${this.packs.path(place.pack)} are not the ones that were written`,
       );
     }
@@ -455,7 +455,7 @@ export class Content {
   ): void {
     const reader = this.#reader;
     if (place.length !== length) {
-      throw new NineError("EIO", `Chunk ${hex(id)} has ${place.length} bytes instead of ${length}`);
+      throw new NineError("EIO", `Chunk ${id.toHex()} has ${place.length} bytes instead of ${length}`);
     }
     const isChecked = reader.checked.has(place);
     if (!isChecked && to - from < length) return reader.readPart(id, place, within, into.subarray(from, to));

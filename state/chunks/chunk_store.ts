@@ -86,7 +86,7 @@ export class ChunkStore implements ChunkSink {
     } catch {
       return false;
     }
-    if (!isSame(found, bytes)) return false;
+    if (Buffer.compare(found, bytes) !== 0) return false;
     this.checked.add(place);
     return true;
   }
@@ -119,8 +119,4 @@ export class ContentBuilder {
     this.#cutter.finish();
     return this.#lists.finish();
   }
-}
-
-function isSame(one: Uint8Array, other: Uint8Array): boolean {
-  return Buffer.compare(one, other) === 0;
 }

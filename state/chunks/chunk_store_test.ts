@@ -4,7 +4,7 @@ import { Buffer } from "node:buffer";
 import * as fc from "fast-check";
 import { type Random, realDisk, seeded, SimulatedDisk } from "../disk/mod.ts";
 import { chunkStore, KEY, MemoryIndex, randomBytes } from "./fixture.ts";
-import { chunkSum, hex } from "./chunk_id.ts";
+import { chunkSum } from "./chunk_id.ts";
 import { ListBuilder } from "./list.ts";
 import {
   CHUNK_MAX,
@@ -122,7 +122,7 @@ Deno.test("a content of many chunks has lists of lists, of which a change leaves
   const into = new Uint8Array(5);
   reader.read(two, 30_000 * (65536 + 5), into);
   assert.deepEqual([...into], [1, 30_000 & 255, 30_000 >> 8, 0, 5]);
-  assert.equal(new Set([...reader.ids(one)].map(hex)).size, chunks);
+  assert.equal(new Set([...reader.ids(one)].map((id) => id.toHex())).size, chunks);
 });
 
 Deno.test("adjacent chunks are read by one call, and each is verified once", () => {
@@ -200,9 +200,8 @@ Deno.test("a flipped bit anywhere is EIO that names chunk, pack and place, and n
     )!;
     assert.throws(() => readAll(reader, descriptor, 10_000), {
       code: "EIO",
-      message: `Chunk ${
-        hex(isBad.id)
-      } is damaged: the ${isBad.length} bytes at ${isBad.offset} of packs/000001 are not the ones that were written`,
+      message:
+        `Chunk ${isBad.id.toHex()} is damaged: the ${isBad.length} bytes at ${isBad.offset} of packs/000001 are not the ones that were written`,
     });
     flip();
     assert.ok(Buffer.compare(readAll(reader, descriptor, 10_000), bytes) === 0);

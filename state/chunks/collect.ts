@@ -1,4 +1,4 @@
-import { hex, isSameId } from "./chunk_id.ts";
+import { isSameId } from "./chunk_id.ts";
 import type { PackContents, PlacedChunk } from "./chunk_index.ts";
 import type { PackWriter } from "./packs.ts";
 import type { ChunkStore } from "./chunk_store.ts";
@@ -96,7 +96,7 @@ function damageOf(
   }
   // The id is a hash of the plaintext, so only a holder of the key can verify an encrypted chunk.
   if (keyId !== 0 || isSameId(store.idOf(into), id)) return undefined;
-  return `Chunk ${hex(id)} is damaged: the ${into.length} bytes at ${offset} of ${
+  return `Chunk ${id.toHex()} is damaged: the ${into.length} bytes at ${offset} of ${
     store.packs.path(pack)
   } are not the ones that were written`;
 }

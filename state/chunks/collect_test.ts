@@ -1,7 +1,6 @@
 import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";
 import { type Disk, realDisk, seeded, SimulatedDisk } from "../disk/mod.ts";
-import { hex } from "./chunk_id.ts";
 import { chunkStore, KEY, MemoryIndex, randomBytes } from "./fixture.ts";
 import {
   ChunkReader,
@@ -24,8 +23,10 @@ function filled(disk: Disk = new SimulatedDisk()) {
     seed: i,
   }));
   const live = contents.filter(({ seed }) => seed % 2 === 0);
-  const ids = new Set(live.flatMap(({ descriptor }) => [...made.reader.ids(descriptor)].map(hex)));
-  return { ...made, live, isLive: (id: Uint8Array) => ids.has(hex(id)) };
+  const ids = new Set(
+    live.flatMap(({ descriptor }) => [...made.reader.ids(descriptor)].map((id) => id.toHex())),
+  );
+  return { ...made, live, isLive: (id: Uint8Array) => ids.has(id.toHex()) };
 }
 
 function check(reader: ChunkReader, live: readonly { descriptor: Descriptor; seed: number }[]): void {
@@ -38,7 +39,7 @@ function check(reader: ChunkReader, live: readonly { descriptor: Descriptor; see
 
 function commit(index: MemoryIndex, { moved, dead }: Collected): void {
   for (const chunk of moved) index.add(chunk.id, chunk);
-  for (const { id } of dead) index.chunks.delete(hex(id));
+  for (const { id } of dead) index.chunks.delete(id.toHex());
 }
 
 Deno.test("collecting a pack keeps its live chunks, and frees the rest", () => {
@@ -113,6 +114,6 @@ Deno.test("a damaged chunk stays where it is, and is named", () => {
   disk.open("packs/000001").pwrite(new Uint8Array(5), chunk.offset + 7);
   const { moved, damaged } = copyLive(store, index, 1, isLive);
   assert.deepEqual(damaged.map(({ chunk }) => chunk), [chunk]);
-  assert.match(damaged[0].reason, new RegExp(`${hex(chunk.id)} is damaged`));
+  assert.match(damaged[0].reason, new RegExp(`${chunk.id.toHex()} is damaged`));
   assert.ok(moved.length > 0 && moved.every(({ pack }) => pack > 1));
 });

@@ -1,5 +1,4 @@
 import { type Disk, type Random, seeded, SimulatedDisk } from "../disk/mod.ts";
-import { hex } from "./chunk_id.ts";
 import {
   type ChunkPlace,
   ChunkReader,
@@ -20,11 +19,11 @@ export class MemoryIndex implements PackContents {
 
   find(id: Uint8Array): PlacedChunk | undefined {
     this.finds++;
-    return this.chunks.get(hex(id));
+    return this.chunks.get(id.toHex());
   }
 
   add(id: Uint8Array, place: ChunkPlace): void {
-    this.chunks.set(hex(id), { ...place, id: id.slice() });
+    this.chunks.set(id.toHex(), { ...place, id: id.slice() });
   }
 
   *inPack(pack: number): Generator<PlacedChunk> {

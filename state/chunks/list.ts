@@ -65,6 +65,16 @@ export class List {
     return isZero(id) ? undefined : id;
   }
 
+  /** The entries that are not holes, as contents of their own. `depth` is that of this list. */
+  parts(depth: number): (Descriptor & { readonly id: Uint8Array })[] {
+    const parts = [];
+    for (let i = 0; i < this.count; i++) {
+      const id = this.id(i);
+      if (id) parts.push({ id: id.slice(), depth: depth - 1, size: this.ends[i] - this.start(i) });
+    }
+    return parts;
+  }
+
   /** The entry that holds the byte at `offset`, which is less than the list's size. */
   at(offset: number): number {
     let low = 0;

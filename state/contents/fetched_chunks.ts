@@ -36,7 +36,7 @@ export class FetchedChunks {
    * too.
    */
   has(id: Uint8Array, by: object): boolean {
-    const name = nameOf(id);
+    const name = id.toHex();
     this.#spared.get(name)?.by.add(by);
     return this.#pending.has(name);
   }
@@ -47,8 +47,8 @@ export class FetchedChunks {
    */
   put(id: Uint8Array, bytes: Uint8Array, by: object | undefined): boolean {
     const { store } = this.#contents;
-    const name = nameOf(id);
-    if (nameOf(store.idOf(bytes)) !== name) return false;
+    const name = id.toHex();
+    if (store.idOf(bytes).toHex() !== name) return false;
     if (by) this.spare(id, by);
     if (this.#pending.has(name)) return true;
     this.#contents.admitFetched(bytes.length);
@@ -61,7 +61,7 @@ export class FetchedChunks {
 
   /** Protects a chunk from garbage collection until the exchange `by` is released. */
   spare(id: Uint8Array, by: object): void {
-    const name = nameOf(id);
+    const name = id.toHex();
     const spared = this.#spared.get(name);
     if (spared) spared.by.add(by);
     else this.#spared.set(name, { id: id.slice(), by: new Set([by]) });
@@ -104,8 +104,4 @@ export class FetchedChunks {
   *spared(): Generator<Uint8Array> {
     for (const { id } of this.#spared.values()) yield id;
   }
-}
-
-function nameOf(id: Uint8Array): string {
-  return String.fromCharCode(...id);
 }

@@ -5,5 +5,5 @@
  */
 export { ContentWriter } from "./content_writer.ts";
 export { FetchedChunks } from "./fetched_chunks.ts";
-export { mergedText } from "./merged_text.ts";
+export { bytesOf, mergedText } from "./merged_text.ts";
 export { TextMerger } from "./text_merger.ts";

@@ -1,8 +1,8 @@
-import { decodeDescriptor, encodeDescriptor } from "../chunks/mod.ts";
+import { encodeDescriptor } from "../chunks/mod.ts";
 import { type IndexWriter, type NodeRow, ROOT_INO } from "../store/mod.ts";
 import { MERGE_BYTES_MAX, type Merger, type MergeRequest, type MergeRules } from "../tree/mod.ts";
 import type { ContentWriter } from "./content_writer.ts";
-import { mergedText } from "./merged_text.ts";
+import { bytesOf, mergedText } from "./merged_text.ts";
 
 const DEPTH_MAX = 1000;
 
@@ -35,11 +35,11 @@ export class TextMerger {
     if (content === null) return true;
     // An absent content cannot be inspected, so it does not count as text and is not kept as a merge base.
     return !this.#contents.lacks(content) &&
-      this.rules.merges(path, this.#bytesOf({ size, descriptor: content }));
+      this.rules.merges(path, bytesOf(this.#contents.reader, { size, descriptor: content }));
   }
 
   merge(request: MergeRequest): ReturnType<Merger> {
-    const merged = mergedText(request, (content) => this.#bytesOf(content));
+    const merged = mergedText(request, this.#contents.reader);
     if (merged === undefined) return "unmergeable";
     if (merged.byteLength === 0) return { size: 0, descriptor: new Uint8Array(0) };
     return { size: merged.byteLength, descriptor: encodeDescriptor(this.#contents.put(merged)) };
@@ -55,11 +55,5 @@ export class TextMerger {
       at = edge.parent;
     }
     return names.length > 0 ? names : [""];
-  }
-
-  #bytesOf({ size, descriptor }: { readonly size: number; readonly descriptor: Uint8Array }): Uint8Array {
-    const bytes = new Uint8Array(size);
-    if (size > 0) this.#contents.reader.read(decodeDescriptor(descriptor), 0, bytes);
-    return bytes;
   }
 }

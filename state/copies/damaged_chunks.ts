@@ -35,10 +35,7 @@ export function* damagedPieces(
     try {
       if (piece.depth === 0) return void reader.chunk(piece.id);
       const { list } = reader.list(piece.id, piece.size);
-      for (let i = 0; i < list.count; i++) {
-        const id = list.id(i);
-        if (id) yield* look({ id: id.slice(), depth: piece.depth - 1, size: list.ends[i] - list.start(i) });
-      }
+      for (const part of list.parts(piece.depth)) yield* look(part);
     } catch {
       left--;
       yield piece;

@@ -2,6 +2,7 @@ import type { DatabaseSync } from "node:sqlite";
 import { type ChunkReader, decodeDescriptor, type Descriptor } from "../chunks/mod.ts";
 import { type ChunkRowsWriter, SqliteTreeIndex, unpackNode } from "../store/mod.ts";
 import { MERGE_BYTES_MAX } from "../tree/mod.ts";
+import type { Piece } from "../sync/mod.ts";
 
 /** Bounds on one transaction, during which clients wait. */
 const FILES_AT_ONCE = 2000;
@@ -84,11 +85,7 @@ export class Eviction {
     entered.add(nameOf(id));
     let parts: Descriptor[];
     try {
-      const { list } = this.#reader.list(id, size);
-      parts = Array.from({ length: list.count }, (_, i) => ({
-        ...{ id: list.id(i)?.slice(), depth: depth - 1 },
-        size: list.ends[i] - list.start(i),
-      }));
+      parts = this.#reader.list(id, size).list.parts(depth);
     } catch {
       // The list is absent or damaged, so its children are unknown.
       return;
@@ -96,8 +93,6 @@ export class Eviction {
     for (const part of parts) yield* this.#leaves(part, entered);
   }
 }
-
-type Piece = Descriptor & { readonly id: Uint8Array };
 
 function nameOf(id: Uint8Array): string {
   return String.fromCharCode(...id);

@@ -2,7 +2,6 @@ import { Buffer } from "node:buffer";
 import type { SignedRecord } from "../record/mod.ts";
 import { NineError, reasonOf } from "../../os/mod.ts";
 import {
-  type Demand,
   Demands,
   type DemandStore,
   type Ending,
@@ -68,43 +67,34 @@ const BEFORE_ALL_PACKS: PackPlace = { pack: 0, offset: 0 };
 
 interface ExchangeSession {
   readonly id: number;
-  session: Session | undefined;
+  session?: Session;
   /** A dry run, which ends once the amounts to exchange are known. */
   isDry: boolean;
   /** The snapshot that a clone or state transfer reads from. */
-  source: Promise<StateSource> | undefined;
+  source?: Promise<StateSource>;
   /** Handles messages if the exchange has no sync session. */
-  hears: ((message: Uint8Array) => Promise<void>) | undefined;
-  whenForgotten: (() => void) | undefined;
+  hears?: (message: Uint8Array) => Promise<void>;
+  whenForgotten?: () => void;
   unread: number;
-  whenRead: (() => void) | undefined;
+  whenRead?: () => void;
   /** Serialises the handling of frames. */
   turn: Promise<void>;
-  progress: ReturnType<typeof setInterval> | undefined;
+  progress?: ReturnType<typeof setInterval>;
 }
 
 /** Runs this replica's open exchanges in the state Worker. */
 export class ExchangeSessions {
   readonly #options: ExchangeSessionsOptions;
   readonly #open = new Map<number, ExchangeSession>();
-  readonly #demands: Demands;
+  /** The readers that wait for bytes which are not on this replica. */
+  readonly demands: Demands;
 
   constructor(options: ExchangeSessionsOptions) {
     this.#options = options;
-    this.#demands = new Demands(
+    this.demands = new Demands(
       options.demandStore,
       (id, unmet) => options.post({ kind: "demanded", id, unmet }),
     );
-  }
-
-  /** A reader waits for bytes that are not on this replica. */
-  demand(id: number, demand: Demand): void {
-    this.#demands.add(id, demand);
-  }
-
-  /** Cancels a demand. */
-  undemand(id: number): void {
-    this.#demands.remove(id);
   }
 
   frame({ id, frame: { kind, payload } }: Extract<ToWorker, { kind: "exchange" }>): void {
@@ -116,7 +106,7 @@ export class ExchangeSessions {
       // End a dry run here, since it may have no further message to send.
       this.#endDryRun(exchange);
       this.#options.post({ kind: "exchangeTook", id, bytes: payload.byteLength });
-    }).catch((thrown) => this.#end(exchange, { failed: reasonOf(thrown) }));
+    }).catch(this.#failing(exchange));
   }
 
   read(id: number, bytes: number): void {
@@ -149,19 +139,7 @@ export class ExchangeSessions {
   #exchange(id: number): ExchangeSession {
     let exchange = this.#open.get(id);
     if (exchange === undefined) {
-      exchange = {
-        ...{
-          id,
-          session: undefined,
-          isDry: false,
-          source: undefined,
-          hears: undefined,
-          whenForgotten: undefined,
-          unread: 0,
-          whenRead: undefined,
-        },
-        ...{ turn: Promise.resolve(), progress: undefined },
-      };
+      exchange = { id, isDry: false, unread: 0, turn: Promise.resolve() };
       this.#open.set(id, exchange);
     }
     return exchange;
@@ -184,8 +162,8 @@ export class ExchangeSessions {
       exchange.source = this.#options.clone(keyIn(wish));
       const isWhole = wish.contents !== "on-demand";
       const from = isWhole ? this.#awaitStart(exchange) : Promise.resolve(BEFORE_ALL_PACKS);
-      exchange.source.then((source) => this.#sendClone(exchange, source, isWhole, from)).catch((thrown) =>
-        this.#end(exchange, { failed: reasonOf(thrown) })
+      exchange.source.then((source) => this.#sendClone(exchange, source, isWhole, from)).catch(
+        this.#failing(exchange),
       );
       return;
     }
@@ -205,9 +183,7 @@ export class ExchangeSessions {
     exchange.session = new Session(store);
     exchange.isDry = isDry;
     this.#tellProgress(exchange, () => exchange.session!.summary);
-    this.#run(exchange, exchange.session, store).catch((thrown) =>
-      this.#end(exchange, { failed: reasonOf(thrown) })
-    );
+    this.#run(exchange, exchange.session, store).catch(this.#failing(exchange));
   }
 
   async #choose(exchange: ExchangeSession, { contents, evictsUpTo }: Wish): Promise<void> {
@@ -266,9 +242,7 @@ export class ExchangeSessions {
         isSaying = false;
       }
     };
-    const peer = this.#demands.meet(() =>
-      say().catch((thrown) => this.#end(exchange, { failed: reasonOf(thrown) }))
-    );
+    const peer = this.demands.meet(() => say().catch(this.#failing(exchange)));
     exchange.hears = (message) => Promise.resolve(peer.receive(message));
     exchange.whenForgotten = () => peer.leave();
   }
@@ -349,7 +323,7 @@ export class ExchangeSessions {
         if (!this.#open.has(exchange.id)) return;
         await say(message);
       }
-    }).catch((thrown) => this.#end(exchange, { failed: reasonOf(thrown) }));
+    }).catch(this.#failing(exchange));
   }
 
   #rejoin(exchange: ExchangeSession): void {
@@ -374,6 +348,11 @@ export class ExchangeSessions {
     while (exchange.unread >= UNREAD_BYTES_MAX && this.#open.has(exchange.id)) {
       await new Promise<void>((wake) => exchange.whenRead = wake);
     }
+  }
+
+  /** A handler that ends the exchange with what was thrown. */
+  #failing(exchange: ExchangeSession): (thrown: unknown) => void {
+    return (thrown) => this.#end(exchange, { failed: reasonOf(thrown) });
   }
 
   /** Sends the final report and ends the exchange. */

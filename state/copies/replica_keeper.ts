@@ -1,17 +1,9 @@
 import { decodeDescriptor, type Descriptor } from "../chunks/mod.ts";
-import {
-  type AbsentRows,
-  type FoundRow,
-  type HeldFiles,
-  type IndexWriter,
-  type ReplicaRows,
-  ROOT_INO,
-} from "../store/mod.ts";
+import { type FoundRow, type HeldFiles, ROOT_INO } from "../store/mod.ts";
 import type { DemandStore, Refused, Stored, SyncStore } from "../sync/mod.ts";
 import type { NodeId } from "../tree/mod.ts";
-import type { News, Rights } from "../volume/mod.ts";
-import type { ContentWriter, FetchedChunks } from "../contents/mod.ts";
-import { ReplicaStore, type ReplicaStoreOptions } from "./replica_store.ts";
+import type { News } from "../volume/mod.ts";
+import { type ReplicaParts, ReplicaStore, type ReplicaStoreOptions } from "./replica_store.ts";
 import { type DocumentKeeper, MergedFiles, type RemoteState } from "../documents/mod.ts";
 import type { ContentsChoice } from "./exchange_messages.ts";
 import { Rejoin } from "./rejoin.ts";
@@ -29,24 +21,13 @@ export type CopyOptions =
   & { readonly contents?: ContentsChoice };
 
 /** The parts of the Keeper that this class uses. The Keeper owns all transactions. */
-export interface ReplicaKeeperOptions {
-  readonly index: IndexWriter;
-  readonly contents: ContentWriter;
-  readonly copies: ReplicaRows;
-  readonly absent: AbsentRows;
-  readonly fetched: FetchedChunks;
+export interface ReplicaKeeperOptions extends ReplicaParts {
   /** A function, since the Keeper replaces the object when the replica takes a new author. */
   documents(): DocumentKeeper;
-  /** Which members may write. */
-  rights(): Rights | undefined;
-  /** Seconds since 1970. */
-  nowSec(): number;
   /** Turns pending writes into versions, in a transaction of its own. */
   settleAll(): void;
   /** Runs `act` in a transaction that becomes a point in the volume's history. */
   within(act: () => void): void;
-  /** Runs a small write in a transaction of its own. */
-  write(act: () => void): void;
   /** Makes the index show what the tree shows for these nodes. `held` lists the open files. */
   reconcile(nodes: Set<NodeId>, version: number, held: HeldFiles): void;
   makeDurable(): void;

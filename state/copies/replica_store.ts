@@ -35,15 +35,23 @@ const DAMAGED_MAX = 4096;
  */
 const STATEMENTS_OF_KEY = 16;
 
-export interface ReplicaStoreOptions {
+/** The parts of a replica that outlast an exchange. */
+export interface ReplicaParts {
   readonly index: IndexWriter;
-  readonly documents: DocumentKeeper;
   readonly contents: ContentWriter;
   readonly copies: ReplicaRows;
   readonly absent: AbsentRows;
   readonly fetched: FetchedChunks;
   /** Which members may write. */
   rights(): Rights | undefined;
+  /** Seconds since 1970. */
+  nowSec(): number;
+  /** Runs a small write in a transaction of its own. */
+  write(act: () => void): void;
+}
+
+export interface ReplicaStoreOptions extends ReplicaParts {
+  readonly documents: DocumentKeeper;
   /** The member at the other end, if the connection has authenticated one. */
   readonly peer?: string;
   /** This replica's display name. */
@@ -52,12 +60,8 @@ export interface ReplicaStoreOptions {
   readonly heals: boolean;
   /** Fetch contents only when they are read, unless a merge needs them. */
   readonly isOnDemand: boolean;
-  /** Seconds since 1970. */
-  nowSec(): number;
   /** Makes all commits durable. */
   durable(): void;
-  /** Runs a write in a transaction of its own. */
-  write(act: () => void): void;
   take(records: readonly SignedRecord[], absent: readonly Stored[]): Promise<readonly Refused[]>;
 }
 
@@ -104,7 +108,7 @@ export class ReplicaStore implements SyncStore, Disposable {
       if (oldest === undefined || oldest > has + 1) return { author, number: has + 1 };
     }
     const within = journal.lastWithin(after);
-    if (within >= this.#options.documents.trimmed) return;
+    if (within >= this.#options.documents.compaction.trimmed) return;
     const { author } = journal.after(within, 1)[0].record;
     return { author, number: (after.get(author) ?? 0) + 1 };
   }
@@ -173,13 +177,7 @@ export class ReplicaStore implements SyncStore, Disposable {
   piecesOf({ id, depth, size }: Piece): Piece[] {
     const { fetched, contents } = this.#options;
     fetched.flush();
-    const { list } = contents.reader.list(id, size);
-    const pieces: Piece[] = [];
-    for (let i = 0; i < list.count; i++) {
-      const child = list.id(i);
-      if (child) pieces.push({ id: child.slice(), depth: depth - 1, size: list.ends[i] - list.start(i) });
-    }
-    return pieces;
+    return contents.reader.list(id, size).list.parts(depth);
   }
 
   chunk(id: Uint8Array): Uint8Array | undefined {
@@ -249,10 +247,10 @@ export class ReplicaStore implements SyncStore, Disposable {
     if (statement.author === documents.author || !copies.has(statement.key)) return;
     const author = authorBytes(statement.author);
     const rows = copies.statements();
-    const before = rows.filter((row) => compare(row.author, author) === 0);
+    const before = rows.filter((row) => compareBytes(row.author, author) === 0);
     const newest = before.find(({ slot }) => slot === 0);
     const said = newest && unpackStatement(newest.bytes);
-    if (said && (compare(said.key, statement.key) !== 0 || !isNewer(statement, said))) return;
+    if (said && (compareBytes(said.key, statement.key) !== 0 || !isNewer(statement, said))) return;
     // Keep the previous statement: it counts until all records that the speaker had written by the new one
     // are here.
     const here = documents.journal.authors.get(statement.author)?.number ?? 0;
@@ -264,15 +262,15 @@ export class ReplicaStore implements SyncStore, Disposable {
       if (newest && counts) copies.putStatement({ ...newest, slot: 1 });
       copies.putStatement(rowOf(statement, this.nowSec()));
     });
-    documents.heard();
+    documents.compaction.heard();
   }
 
   /** The statement to evict if this key already has the most that are kept. */
   #oldestOver(rows: readonly StatementRow[], key: Uint8Array): StatementRow | undefined {
     const own = authorBytes(this.#options.documents.author);
-    const ofKey = rows.filter((row) => row.slot === 0 && compare(row.key, key) === 0);
+    const ofKey = rows.filter((row) => row.slot === 0 && compareBytes(row.key, key) === 0);
     if (ofKey.length < STATEMENTS_OF_KEY) return undefined;
-    return ofKey.filter(({ author }) => compare(author, own) !== 0)
+    return ofKey.filter(({ author }) => compareBytes(author, own) !== 0)
       .reduce((oldest, row) => isBefore(row, oldest) ? row : oldest);
   }
 
@@ -297,8 +295,4 @@ function isBefore(
   b: Pick<StatementRow, "author" | "time">,
 ): boolean {
   return a.time < b.time || a.time === b.time && compareBytes(a.author, b.author) < 0;
-}
-
-function compare(a: Uint8Array, b: Uint8Array): number {
-  return a.length === b.length && a.every((byte, i) => byte === b[i]) ? 0 : 1;
 }

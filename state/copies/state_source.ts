@@ -10,20 +10,18 @@ import { newPackMessage, packHead, type PackPlace, STATE, stateMessage } from ".
 
 /** The entries of `meta` that a clone inherits. Never its author, signing key or place. */
 export const CLONED_META = [
-  ...[
-    "volume",
-    "key",
-    "seq",
-    "applied",
-    "lastIno",
-    "lastEid",
-    "lastNumber",
-    "lastRecord",
-    "clock",
-    "shared",
-    "kept",
-    "trimmed",
-  ],
+  "volume",
+  "key",
+  "seq",
+  "applied",
+  "lastIno",
+  "lastEid",
+  "lastNumber",
+  "lastRecord",
+  "clock",
+  "shared",
+  "kept",
+  "trimmed",
 ] as const;
 
 const ROWS_BYTES = 256 * 1024;

@@ -62,14 +62,15 @@ export interface DocumentKeeperOptions {
 export class DocumentKeeper {
   readonly key: CopyKey;
   readonly #index: IndexWriter;
-  readonly #author: Author;
+  readonly author: Author;
   readonly #documents: StoredDocuments;
-  readonly #journal: Journal;
+  readonly journal: Journal;
   readonly #writer: TreeWriter;
-  readonly #tree: SqliteTreeIndex;
+  /** The rows of the documents' shown tree. */
+  readonly tree: SqliteTreeIndex;
   readonly #affected: AffectedNodes;
   readonly #operations: DocumentOperations;
-  readonly #compaction: Compaction;
+  readonly compaction: Compaction;
   readonly #texts: TextMerger;
   readonly #progress: ReplicaProgress;
   /** The last number that the Worker allocated. These are odd, and the main isolate's are even. */
@@ -84,44 +85,44 @@ export class DocumentKeeper {
     { copies, retentionSec, nowSec, isReader, journal, merge }: DocumentKeeperOptions,
   ) {
     this.#index = index;
-    this.#author = authorOf(index.meta("incarnation") as Uint8Array);
+    this.author = authorOf(index.meta("incarnation") as Uint8Array);
     this.#lastNumber = Number(index.meta("lastNumber") ?? 1);
     this.#documents = new StoredDocuments(db, automerge);
     this.key = copyKey(index.meta("secret") as Uint8Array);
-    this.#journal = new Journal(db, { author: this.#author, key: this.key }, journal);
+    this.journal = new Journal(db, { author: this.author, key: this.key }, journal);
     this.#texts = new TextMerger(index, contents, new MergeRules(merge));
-    this.#tree = new SqliteTreeIndex(db);
-    this.#affected = new AffectedNodes(this.#tree, index);
+    this.tree = new SqliteTreeIndex(db);
+    this.#affected = new AffectedNodes(this.tree, index);
     this.#writer = new TreeWriter({
       documents: this.#documents,
-      index: this.#tree,
+      index: this.tree,
       merge: (request) => this.#texts.merge(request),
-      author: this.#author,
+      author: this.author,
       clock: Number(index.meta("clock") ?? 0),
-      number: this.#journal.number,
+      number: this.journal.number,
       shared: () => Number(index.meta("shared") ?? 0),
-      newNode: () => nodeId(this.#author, this.#lastNumber += 2),
+      newNode: () => nodeId(this.author, this.#lastNumber += 2),
       saves: {
         isText: (node, at) => this.#operations.isText(node, at),
         goesOn: (node, as) => this.#operations.goesOn(node, as),
       },
     });
     this.#operations = new DocumentOperations({
-      ...{ author: this.#author, index, tree: this.#tree, writer: this.#writer, affected: this.#affected },
+      ...{ author: this.author, index, tree: this.tree, writer: this.#writer, affected: this.#affected },
       texts: this.#texts,
-      newNode: () => nodeId(this.#author, this.#lastNumber += 2),
-      lastNode: () => nodeId(this.#author, this.#lastNumber),
+      newNode: () => nodeId(this.author, this.#lastNumber += 2),
+      lastNode: () => nodeId(this.author, this.#lastNumber),
     });
-    this.#compaction = new Compaction({
+    this.compaction = new Compaction({
       ...{
         documents: this.#documents,
-        journal: this.#journal,
-        tree: this.#tree,
+        journal: this.journal,
+        tree: this.tree,
         writer: this.#writer,
         index,
       },
       progress: this.#progress = new ReplicaProgress({
-        ...{ copies, journal: this.#journal, author: this.#author, key: this.key, retentionSec, nowSec },
+        ...{ copies, journal: this.journal, author: this.author, key: this.key, retentionSec, nowSec },
         believedSec: () => believedSec(db, nowSec()),
       }),
       untrimmed: new UntrimmedDocuments(db),
@@ -137,7 +138,7 @@ export class DocumentKeeper {
 
   /** The permanent node id of a file that was created on this replica. */
   idOf(ino: number): NodeId {
-    return nodeId(this.#author, ino);
+    return nodeId(this.author, ino);
   }
 
   /** Allocates an inode number in the Worker. These are odd, and the main isolate's are even. */
@@ -161,7 +162,7 @@ export class DocumentKeeper {
 
   /** Call in each transaction before its first change. */
   begin(seq: number, sec: number): void {
-    for (let count = this.#journal.tellSeen(seq, sec); count > 0; count--) {
+    for (let count = this.journal.tellSeen(seq, sec); count > 0; count--) {
       this.#writer.passRecord();
     }
   }
@@ -174,8 +175,8 @@ export class DocumentKeeper {
   }
 
   #write(seq: number, sec: number, records: readonly Changes[]): void {
-    const entries = this.#journal.append(seq, sec, records);
-    this.#compaction.noteChanged(this.#documents.changed(entries));
+    const entries = this.journal.append(seq, sec, records);
+    this.compaction.noteChanged(this.#documents.changed(entries));
     this.keepNumber();
   }
 
@@ -183,19 +184,6 @@ export class DocumentKeeper {
   keepNumber(): void {
     this.#index.setMeta("clock", this.#writer.clock);
     this.#index.setMeta("lastNumber", this.#lastNumber);
-  }
-
-  get journal(): Journal {
-    return this.#journal;
-  }
-
-  get author(): Author {
-    return this.#author;
-  }
-
-  /** The rows of the documents' shown tree. */
-  get tree(): SqliteTreeIndex {
-    return this.#tree;
   }
 
   /** After a commit: the nodes whose index rows may differ from the tree. */
@@ -212,19 +200,19 @@ export class DocumentKeeper {
     seq: number,
     sec: number,
   ): { nodes: Set<NodeId>; edges: readonly EdgeRow[]; refused: readonly Refused[] } {
-    const { good, refused } = checkAll(this.#journal.authors, records, {
-      hashOf: (author, number) => this.#journal.hashOf(author, number),
+    const { good, refused } = checkAll(this.journal.authors, records, {
+      hashOf: (author, number) => this.journal.hashOf(author, number),
       isContent: ({ size, descriptor }) => isDescriptorOf(size, descriptor),
     });
     const incoming = good.map((each) => each.incoming);
     const { documents, updated } = this.#writer.receive(incoming);
     this.#arrivals = arrivalsOfRecords(incoming);
-    this.#journal.receive(seq, sec, good.map(({ signed }) => signed));
-    this.#compaction.noteChanged(this.#documents.received(documents, this.#journal.lastId));
+    this.journal.receive(seq, sec, good.map(({ signed }) => signed));
+    this.compaction.noteChanged(this.#documents.received(documents, this.journal.lastId));
     this.#affected.forget();
     this.keepNumber();
     // A statement counts once all of its speaker's records have arrived, so more may be stable now.
-    if (good.length > 0) this.heard();
+    if (good.length > 0) this.compaction.heard();
     return { nodes: nodesOf([updated]), edges: updated.rows.edges, refused };
   }
 
@@ -233,22 +221,22 @@ export class DocumentKeeper {
    * affected nodes.
    */
   merge(state: RemoteState, seq: number, sec: number): Set<NodeId> {
-    state.checkNoFork(this.#journal);
-    this.#arrivals = arrivalsOfState(numbersOf(this.#journal.authors), numbersOf(state.journal.authors));
-    const { documents, updated } = this.#writer.adopt(state.merged(this.#documents, this.#journal));
+    state.checkNoFork(this.journal);
+    this.#arrivals = arrivalsOfState(numbersOf(this.journal.authors), numbersOf(state.journal.authors));
+    const { documents, updated } = this.#writer.adopt(state.merged(this.#documents, this.journal));
     // Save the documents first: adopting the other journal may delete records that they are loaded from.
-    this.#compaction.noteChanged(this.#documents.received(documents, this.#journal.lastId));
-    this.#compaction.saveAll();
-    const last = this.#journal.adopt(seq, sec, state.newer(this.#journal));
+    this.compaction.noteChanged(this.#documents.received(documents, this.journal.lastId));
+    this.compaction.saveAll();
+    const last = this.journal.adopt(seq, sec, state.newer(this.journal));
     // The other replica may have trimmed on the basis of any record that it has. A replica that lacks one may
     // have written to a trimmed node.
-    this.#compaction.noteTrimmed(last);
+    this.compaction.noteTrimmed(last);
     this.begin(seq, sec);
-    this.#writer.putAgain([...state.toRewrite((node) => this.#tree.edges(node).length > 0)]);
+    this.#writer.putAgain([...state.toRewrite((node) => this.tree.edges(node).length > 0)]);
     const { records, updates } = this.#writer.commit();
     this.#write(seq, sec, records);
     this.#affected.forget();
-    this.heard();
+    this.compaction.heard();
     return nodesOf([updated, ...updates]);
   }
 
@@ -264,7 +252,7 @@ export class DocumentKeeper {
     sec: number,
   ): Set<NodeId> {
     const rows = edges.filter(({ version, shown }) =>
-      version?.stamp.author === this.#author && shown && version.size > 0 && isGone(version.descriptor)
+      version?.stamp.author === this.author && shown && version.size > 0 && isGone(version.descriptor)
     );
     if (rows.length === 0) return new Set();
     this.begin(seq, sec);
@@ -276,13 +264,13 @@ export class DocumentKeeper {
 
   /** Whether the last `receive` or `merge` brought together concurrent contents of these two files. */
   areConcurrent(a: NodeId, b: NodeId): boolean {
-    return areConcurrent({ tree: this.#tree, documents: this.#documents }, this.#arrivals, [a, b]);
+    return areConcurrent({ tree: this.tree, documents: this.#documents }, this.#arrivals, [a, b]);
   }
 
   /** Applies the keys that `yieldBranch` renamed, in the open transaction. Returns the affected nodes. */
   rename(renamed: readonly RenamedKey[]): Set<NodeId> {
     const { documents, updated } = this.#writer.adopt(renamed);
-    this.#compaction.noteChanged(this.#documents.received(documents, this.#journal.lastId));
+    this.compaction.noteChanged(this.#documents.received(documents, this.journal.lastId));
     for (const id of documents) if (this.#documents.get(id)?.keys().length === 0) this.#documents.remove(id);
     this.#affected.forget();
     this.keepNumber();
@@ -291,7 +279,7 @@ export class DocumentKeeper {
 
   /** Admits a replica's key to the volume, with a record of its own. */
   letIn(key: Uint8Array, seq: number, sec: number): void {
-    this.#journal.append(seq, sec, [new Map()], [key]);
+    this.journal.append(seq, sec, [new Map()], [key]);
     this.#writer.passRecord();
     this.keepNumber();
   }
@@ -310,7 +298,7 @@ export class DocumentKeeper {
   /** Rebuilds damaged documents and tree rows, in the open transaction. Returns a message for each repair. */
   mend(): string[] {
     const mended = this.#documents.mend();
-    const damage = this.#tree.firstDamage();
+    const damage = this.tree.firstDamage();
     if (damage === undefined) return mended;
     this.remake();
     return [...mended, `The tree's rows were rebuilt from the documents: ${damage}`];
@@ -318,10 +306,10 @@ export class DocumentKeeper {
 
   /** Rebuilds the tree's rows from the documents, in the open transaction. */
   remake(): void {
-    this.#tree.clear();
+    this.tree.clear();
     const keys = new Map<DocId, string[]>();
     for (const document of this.#documents.all()) keys.set(document.id, document.keys());
-    new View(this.#tree, (id) => this.#documents.get(id), (request) => this.#texts.merge(request)).update(
+    new View(this.tree, (id) => this.#documents.get(id), (request) => this.#texts.merge(request)).update(
       keys,
     );
     this.#documents.trim();
@@ -329,12 +317,12 @@ export class DocumentKeeper {
 
   /** Migration from format 5: stores each merged text as a version, as part of the batch. */
   keepMerged(): void {
-    keepMergedTexts(this.#tree, this.#writer);
+    keepMergedTexts(this.tree, this.#writer);
   }
 
   /** Migration from format 5, after that batch: decides all conflicts again. Returns the affected nodes. */
   decideAnew(): Set<NodeId> {
-    return nodesOf([this.#writer.refresh(inConflict(this.#tree))]);
+    return nodesOf([this.#writer.refresh(inConflict(this.tree))]);
   }
 
   /**
@@ -342,32 +330,7 @@ export class DocumentKeeper {
    * nodes.
    */
   mergeAgain(): Set<NodeId> {
-    return nodesOf([this.#writer.refresh(this.#tree.conflicted())]);
-  }
-
-  /** Call when another replica's statement arrives. */
-  heard(): void {
-    this.#compaction.heard();
-  }
-
-  /** Queues the documents that a collection of history should shrink too. */
-  collect(): void {
-    this.#compaction.collect();
-  }
-
-  /** Whether `tidy` has work. Work that is not urgent counts only if `isIdle`. */
-  isUntidy(isIdle: boolean): boolean {
-    return this.#compaction.isDue(isIdle);
-  }
-
-  /** Does one step of compaction. */
-  tidy(seq: number, sec: number): void {
-    this.#compaction.step(seq, sec);
-  }
-
-  /** See `Compaction.trimmed`. */
-  get trimmed(): number {
-    return this.#compaction.trimmed;
+    return nodesOf([this.#writer.refresh(this.tree.conflicted())]);
   }
 
   free(): void {

@@ -1,4 +1,4 @@
-import { Malformed, Packer, type Time, type Unpacker } from "./bytes.ts";
+import { compareTimes, Malformed, Packer, type Time, type Unpacker } from "./bytes.ts";
 import type { Author } from "./id.ts";
 import { compareBytes, compareStamps, type Stamp } from "./stamp.ts";
 
@@ -66,7 +66,7 @@ export function packAttributes(
   creator: Author,
 ): void {
   const { stamp, stamps, kind, ctime, atime, mtime } = record;
-  const oneTime = same(ctime, atime) && same(ctime, mtime);
+  const oneTime = compareTimes(ctime, atime) === 0 && compareTimes(ctime, mtime) === 0;
   let flags = oneTime ? ONE_TIME : 0;
   ATTRIBUTE_GROUPS.forEach((group, i) => {
     if (compareStamps(stamps[group], stamp) !== 0) flags |= 1 << i;
@@ -141,8 +141,4 @@ function packed(record: AttributesRecord): Uint8Array {
   const packer = new Packer();
   packAttributes(packer, record, record.stamp.author);
   return packer.take();
-}
-
-function same(a: Time, b: Time): boolean {
-  return a.sec === b.sec && a.nsec === b.nsec;
 }

@@ -86,8 +86,11 @@ function unpackBase(unpacker: Unpacker, node: NodeId): Base {
   const count = unpacker.number(BASE_STAMPS_MAX);
   if (count === 0) throw new Malformed("A content was made from a missing version");
   const stamps = Array.from({ length: count }, () => unpacker.stamp(creatorOf(node)));
+  return { stamps, ...unpackStored(unpacker) };
+}
+
+export function unpackStored(unpacker: Unpacker): Stored {
   return {
-    stamps,
     size: unpacker.number(Number.MAX_SAFE_INTEGER),
     descriptor: unpacker.bytes(DESCRIPTOR_BYTES_MAX),
   };

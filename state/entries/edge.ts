@@ -1,6 +1,6 @@
 import { type AttributesRecord, packAttributes, unpackAttributes } from "./attributes.ts";
 import { compareTimes, Malformed, Packer, type Time, Unpacker } from "./bytes.ts";
-import { DESCRIPTOR_BYTES_MAX, type Stored } from "./content.ts";
+import { type Stored, unpackStored } from "./content.ts";
 import { type Author, creatorOf, type NodeId } from "./id.ts";
 import { isName, NAME_BYTES_MAX } from "./name.ts";
 import type { Stamp } from "./stamp.ts";
@@ -112,13 +112,6 @@ export function unpackEdge(bytes: Uint8Array, node: NodeId): Edge {
     throw new Malformed("An edge and its attributes disagree on what the node is");
   }
   return { name, directory, counter, stamp, time, removed, attributes };
-}
-
-function unpackStored(unpacker: Unpacker): Stored {
-  return {
-    size: unpacker.number(Number.MAX_SAFE_INTEGER),
-    descriptor: unpacker.bytes(DESCRIPTOR_BYTES_MAX),
-  };
 }
 
 function packStamps(packer: Packer, stamps: readonly Stamp[], creator: Author): void {

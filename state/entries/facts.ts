@@ -5,10 +5,11 @@ import type { TreeDocument } from "./document.ts";
 import { type Edge, unpackEdge } from "./edge.ts";
 import { payloadOf } from "./dot.ts";
 import { creatorOf, type DocId, type NodeId, ROOT } from "./id.ts";
-import { type Key, keyOf, type KeyParts, type Slot } from "./key.ts";
+import { type Key, keyOf, type KeyParts, parseKey, type Slot } from "./key.ts";
 import { directoryOf } from "./placement.ts";
 import { type Touch, unpackStamp, unpackTouch, unpackXattr, type Xattr } from "./small_entries.ts";
 import { compareBytes, compareStamps, compareText, type Stamp, type VersionId, versionId } from "./stamp.ts";
+import type { EntryLocations } from "./entry_locations.ts";
 
 /**
  * All entries of one node, decoded, without the malformed ones. The result does not depend on the order of
@@ -204,6 +205,25 @@ export class FactsReader {
   #setAside(doc: DocId, key: Key, reason: string): void {
     this.#problems.push({ doc, key, reason });
   }
+}
+
+/** The facts of a node whose entries are at these locations. Entries that are malformed are ignored. */
+export function readFacts(
+  node: NodeId,
+  locations: EntryLocations,
+  documentOf: (id: DocId) => TreeDocument | undefined,
+): Facts {
+  const reader = new FactsReader(node, []);
+  for (const [doc, parts] of locations) {
+    const document = documentOf(doc);
+    if (!document) continue;
+    for (const part of parts) {
+      const key = keyOf(node, part);
+      const known = parseKey(key);
+      if (known) reader.add(doc, known, document.get(key));
+    }
+  }
+  return reader.facts();
 }
 
 function partOf(slot: Slot): string {

@@ -38,6 +38,7 @@ export {
   type Facts,
   FactsReader,
   type Problem,
+  readFacts,
   touchesOf,
   versionsByRemoval,
 } from "./facts.ts";

@@ -26,7 +26,7 @@ export function lostName(name: string): string | undefined {
  * act as a recipe, since a recipe ends in `.fn`. `spareBytes` stay free for a further suffix.
  */
 export function conflictName(name: string, author: Author, hash: string, spareBytes = 0): string {
-  const suffix = `.conflict-${hex(authorBytes(author)).slice(0, 8)}-${hash}`;
+  const suffix = `.conflict-${authorBytes(author).toHex().slice(0, 8)}-${hash}`;
   return withinBytes(lostName(name) ?? name, NAME_BYTES_MAX - suffix.length - spareBytes) + suffix;
 }
 
@@ -41,10 +41,4 @@ function withinBytes(text: string, bytesMax: number): string {
     end += character.length;
   }
   return text.slice(0, end);
-}
-
-export function hex(bytes: Uint8Array): string {
-  let text = "";
-  for (const byte of bytes) text += (byte < 16 ? "0" : "") + byte.toString(16);
-  return text;
 }

@@ -155,15 +155,9 @@ export class LogReader {
           }
           const { isWhole, ...expanded } = this.#spools.expand(payload);
           const record = { ...expanded, number, type: type - SPOOLED, segment, offset: payloadAt };
+          const bytes = scan.at - offset;
           if (isWhole) yield record;
-          else {report({
-              segment,
-              offset,
-              bytes: scan.at - offset,
-              first: number,
-              last: number,
-              found: record,
-            });}
+          else report({ segment, offset, bytes, first: number, last: number, found: record });
           continue;
         }
         if (

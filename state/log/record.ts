@@ -34,8 +34,7 @@ export function seal(
 ): void {
   const length = head + (body === undefined ? 0 : body.length);
   put32(into, 4, length);
-  put32(into, 8, number % TWO32);
-  put32(into, 12, Math.floor(number / TWO32));
+  put64(into, 8, number);
   into[16] = type;
   let crc = crc32(into.subarray(4, RECORD_HEADER + head), salt + offset >>> 0);
   if (body !== undefined) crc = crc32(body, crc);
@@ -51,7 +50,7 @@ export function lengthAt(bytes: Uint8Array, at: number): number {
  * The number that a header claims, unchecked. Above 2^53 it is inexact, but never equals an expected number.
  */
 export function numberAt(bytes: Uint8Array, at: number): number {
-  return get32(bytes, at + 8) + get32(bytes, at + 12) * TWO32;
+  return get64(bytes, at + 8);
 }
 
 /** Whether the record at `at` in `bytes` matches its CRC. `offset` is the record's offset in its segment. */

@@ -1,6 +1,6 @@
 import { crc32 } from "node:zlib";
 import type { DiskFile } from "../disk/mod.ts";
-import { get32, isWhole, lengthAt, numberAt, PAYLOAD_MAX, put32, RECORD_HEADER } from "./record.ts";
+import { get32, isWhole, lengthAt, numberAt, PAYLOAD_MAX, put32, put64, RECORD_HEADER } from "./record.ts";
 
 /**
  * Repair tries every bit of a record up to this length. Of a longer record it tries only the beginning, which
@@ -42,8 +42,7 @@ function repairInMemory(record: Uint8Array, salt: number, at: number, expected: 
   const sumOf = () => crc32(record.subarray(4), salt + at >>> 0);
   const isRight = () => sumOf() === get32(record, 0);
   const found = record.slice(8, 16);
-  put32(record, 8, expected % 2 ** 32);
-  put32(record, 12, Math.floor(expected / 2 ** 32));
+  put64(record, 8, expected);
   if (isRight()) return true;
   record.set(found, 8);
   if (bits(sumOf() ^ get32(record, 0)) === 1) {

@@ -1,4 +1,4 @@
-import type { Author } from "../tree/mod.ts";
+import { type Author, compareBytes } from "../tree/mod.ts";
 import type { Statement } from "./protocol/statement.ts";
 import type { Numbers } from "./protocol/vector.ts";
 
@@ -43,7 +43,7 @@ export function acknowledged(options: AcknowledgedOptions): Acknowledged {
   // Start from this replica's vector. Each other replica can only lower it.
   const upTo = new Map(here);
   for (const { key, sinceSec } of copies) {
-    const said = statements.filter((each) => nameOf(each.key) === nameOf(key) && isRecent(each.time));
+    const said = statements.filter((each) => compareBytes(each.key, key) === 0 && isRecent(each.time));
     if (said.length === 0) {
       if (!isRecent(sinceSec)) leftOut.push(key);
       else upTo.clear();
@@ -65,8 +65,4 @@ export function acknowledged(options: AcknowledgedOptions): Acknowledged {
 
 function isWhole({ author, numbers }: Statement, here: Numbers): boolean {
   return (numbers.get(author) ?? 0) <= (here.get(author) ?? 0);
-}
-
-function nameOf(key: Uint8Array): string {
-  return String.fromCharCode(...key);
 }

@@ -86,3 +86,8 @@ function breakCycle(
   if (fallsBack === undefined) positions.set(newestFirst[0], LOST);
   else positions.set(fallsBack, at(fallsBack) + 1);
 }
+
+/** The edge that a directory has at this position. */
+export function edgeAt(candidates: readonly Candidate[], position: Position): Candidate {
+  return position === LOST ? { ...candidates[0], parent: ROOT } : candidates[position];
+}

@@ -1,6 +1,7 @@
 import {
   type Attributes,
   type Base,
+  baseOf,
   type Candidate,
   compareStamps,
   compareText,
@@ -17,6 +18,7 @@ import {
   type Version,
   versionsByRemoval,
 } from "../entries/mod.ts";
+import type { EdgeRow } from "./rows.ts";
 
 /**
  * A node's state according to its own entries alone: its live places, its contents and its conflict files.
@@ -156,10 +158,12 @@ function distinctContents(versions: readonly Version[]): readonly Version[] {
   return versions.filter((version, i) => versions.findIndex((other) => isSameContent(version, other)) === i);
 }
 
-/** Applies the result of a text merge. If it failed, all sides but the newest become conflict files. */
-export function afterMerge(state: NodeState, merged: ReturnType<Merger>): NodeState {
+/** Merges the sides of a text. If that fails, all sides but the newest become conflict files. */
+export function afterMerge(node: NodeId, state: NodeState, merge: Merger): NodeState {
   const { content, sides, losers } = state;
   if (!content || sides.length === 0) return state;
+  const base = baseOf(sides);
+  const merged = base === "nothing" ? "unmergeable" : merge({ node, base, sides });
   if (merged === "unmergeable") {
     return { ...state, sides: [], losers: distinctContents([...sides.slice(0, -1).reverse(), ...losers]) };
   }
@@ -195,4 +199,25 @@ function latest(touches: readonly { readonly stamp: Stamp; readonly time: Time }
 
 export function compareTouches(a: Touch, b: Touch): number {
   return compareStamps(a.stamp, b.stamp) || compareTimes(a.time, b.time);
+}
+
+/** The row of a place, before the names in its directory are decided. */
+export function rowOf(node: NodeId, place: Place, displaced = false, alive = place.alive): EdgeRow {
+  const { slot, edge, saved } = place;
+  return {
+    node,
+    slot,
+    version: undefined,
+    parent: edge.parent,
+    name: edge.name,
+    counter: edge.counter,
+    author: edge.stamp.author,
+    directory: edge.directory,
+    removed: edge.removed !== undefined,
+    ...saved ? { saved } : {},
+    displaced,
+    alive,
+    shown: undefined,
+    conflict: false,
+  };
 }

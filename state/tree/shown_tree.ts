@@ -1,5 +1,4 @@
 import {
-  baseOf,
   type Candidate,
   directoryOf,
   type DocId,
@@ -18,7 +17,7 @@ import {
   type TreeDocument,
 } from "../entries/mod.ts";
 import { conflictNames, decideName } from "./name_conflicts.ts";
-import { breakCycles, LOST } from "./cycles.ts";
+import { breakCycles, edgeAt } from "./cycles.ts";
 import type { EdgeRow, NodeRow } from "./rows.ts";
 import {
   afterMerge,
@@ -26,7 +25,7 @@ import {
   type Merger,
   type NodeState,
   nodeStateOf,
-  type Place,
+  rowOf,
   shownAttributes,
 } from "./node_state.ts";
 
@@ -157,7 +156,7 @@ class Tree {
     const { node, attributes, xattrs } = facts;
     this.#whole.set(node, doc);
     if (!attributes || attributes.kind === "directory") return this.add(facts);
-    const state = this.#merged(facts, nodeStateOf(facts));
+    const state = afterMerge(node, nodeStateOf(facts), this.#merge);
     if (state.losers.length > 0) return this.add(facts);
     const alive = state.places.filter((place) => place.alive);
     // Skip a file without a name, although the index may still have it because it is open.
@@ -201,22 +200,18 @@ class Tree {
     const positions = breakCycles(directories, { parentOf, candidates });
     for (const [node, facts] of this.#facts) {
       const position = positions.get(node);
-      const held = position === undefined
-        ? undefined
-        : position === LOST
-        ? { ...candidates(node)[0], parent: ROOT }
-        : candidates(node)[position];
-      const state = this.#merged(facts, nodeStateOf(facts, held));
+      const held = position === undefined ? undefined : edgeAt(candidates(node), position);
+      const state = afterMerge(node, nodeStateOf(facts, held), this.#merge);
       this.#states.set(node, state);
       const displaced = position !== undefined && position !== 0;
       for (const place of state.places) {
         const alive = place.alive || displaced && facts.attributes !== undefined;
-        this.#add({ ...rowOf(node, place), displaced, alive });
+        this.#add(rowOf(node, place, displaced, alive));
       }
       const { beside } = state;
       if (!beside) continue;
       for (const version of state.losers) {
-        this.#add({ ...rowOf(node, beside), version, displaced, alive: true, conflict: true });
+        this.#add({ ...rowOf(node, beside, displaced, true), version, conflict: true });
       }
     }
   }
@@ -225,14 +220,6 @@ class Tree {
     const rows = this.#rows.get(row.parent);
     if (rows) rows.push(row);
     else this.#rows.set(row.parent, [row]);
-  }
-
-  #merged(facts: Facts, state: NodeState): NodeState {
-    const { sides } = state;
-    if (sides.length === 0) return state;
-    const base = baseOf(sides);
-    const merged = base === "nothing" ? "unmergeable" : this.#merge({ node: facts.node, base, sides });
-    return afterMerge(state, merged);
   }
 
   #isAlive(row: EdgeRow): boolean {
@@ -284,23 +271,4 @@ class Tree {
       xattrs: facts.xattrs,
     });
   }
-}
-
-function rowOf(node: NodeId, { slot, edge, alive, saved }: Place): EdgeRow {
-  return {
-    node,
-    slot,
-    version: undefined,
-    parent: edge.parent,
-    name: edge.name,
-    counter: edge.counter,
-    author: edge.stamp.author,
-    directory: edge.directory,
-    removed: edge.removed !== undefined,
-    ...saved ? { saved } : {},
-    displaced: false,
-    alive,
-    shown: undefined,
-    conflict: false,
-  };
 }

@@ -1,5 +1,4 @@
 import {
-  baseOf,
   type Candidate,
   directoryOf,
   type DocId,
@@ -12,14 +11,13 @@ import {
   packEntryLocations,
   parseKey,
   type Problem,
-  ROOT,
   TOUCHED_KEY,
   touchesOf,
   type TreeDocument,
   unpackEntryLocations,
 } from "../entries/mod.ts";
 import { areIdentical, conflictNames, decideName } from "./name_conflicts.ts";
-import { breakCycles, LOST, type Position } from "./cycles.ts";
+import { breakCycles, edgeAt, type Position } from "./cycles.ts";
 import { RowBuffer, sameRow } from "./row_buffer.ts";
 import type { EdgeRow, NodeRow, RowChanges, TreeIndex } from "./rows.ts";
 import {
@@ -29,6 +27,7 @@ import {
   type NodeState,
   nodeStateOf,
   type Place,
+  rowOf,
   shownAttributes,
 } from "./node_state.ts";
 
@@ -155,7 +154,7 @@ class Update {
     let touched = row.touched;
     // The key that gave the time has changed, so any other key may now be the newest.
     if (touched?.doc === document.id && touching.some(({ key }) => key === touched?.key)) touched = undefined;
-    const all = touched === undefined && row.touched !== undefined ? this.#allTouching(directory) : undefined;
+    const isOutdated = touched === undefined;
     const newest = (from: TreeDocument, { key, node }: { key: Key; node: NodeId | undefined }) => {
       for (const touch of touchesOf(from, key, node)) {
         if (!touched || compareTouches(touch, touched) > 0) touched = { ...touch, doc: from.id, key };
@@ -163,27 +162,22 @@ class Update {
     };
     for (const each of touching) newest(document, each);
     // Scan all keys only if the time went back. Honest replicas write ever newer stamps.
-    if (all && row.touched && (!touched || compareTouches(touched, row.touched) < 0)) {
-      for (const { from, key, node } of all()) newest(from, { key, node });
+    if (isOutdated && row.touched && (!touched || compareTouches(touched, row.touched) < 0)) {
+      for (const { from, key, node } of this.#allTouching(directory)) newest(from, { key, node });
     }
     if (touched === row.touched) return;
     this.rows.setNode({ ...row, touched });
     nodes.add(directory);
   }
 
-  #allTouching(
-    directory: NodeId,
-  ): () => Iterable<{ from: TreeDocument; key: Key; node: NodeId | undefined }> {
-    const shards = this.#shardsOf.bind(this);
-    return function* () {
-      for (const from of shards(directory)) {
-        for (const key of from.keys()) {
-          const parts = parseKey(key);
-          if (parts?.kind === "edge") yield { from, key, node: parts.node };
-          else if (key === TOUCHED_KEY) yield { from, key, node: undefined };
-        }
+  *#allTouching(directory: NodeId): Iterable<{ from: TreeDocument; key: Key; node: NodeId | undefined }> {
+    for (const from of this.#shardsOf(directory)) {
+      for (const key of from.keys()) {
+        const parts = parseKey(key);
+        if (parts?.kind === "edge") yield { from, key, node: parts.node };
+        else if (key === TOUCHED_KEY) yield { from, key, node: undefined };
       }
-    };
+    }
   }
 
   /** All documents of a directory on this replica. A shard exists only if the one above it does. */
@@ -228,9 +222,8 @@ class Update {
   /** Recomputes a node's rows, and notes the names and directories that this affects. */
   #updateNode(node: NodeId, position: Position | undefined): void {
     const facts = this.#factsOf(node);
-    const held = position === undefined ? undefined : this.#effectiveEdge(facts, position);
-    let state = nodeStateOf(facts, held);
-    if (state.sides.length > 0) state = this.#merged(facts, state);
+    const held = position === undefined ? undefined : edgeAt(this.#candidates(node), position);
+    const state = afterMerge(node, nodeStateOf(facts, held), this.#merge);
     const row = this.#row(node);
     const displaced = position !== undefined && position !== 0;
     const places = new Set<EdgeRow>();
@@ -269,37 +262,9 @@ class Update {
     }
   }
 
-  #effectiveEdge(facts: Facts, position: Position): Candidate | undefined {
-    const candidates = facts.places.get("") ?? [];
-    return position === LOST ? { ...candidates[0], parent: ROOT } : candidates[position];
-  }
-
-  #merged(facts: Facts, state: NodeState): NodeState {
-    const { node } = facts;
-    const { sides } = state;
-    const base = baseOf(sides);
-    const merged = base === "nothing" ? "unmergeable" : this.#merge({ node, base, sides });
-    return afterMerge(state, merged);
-  }
-
   #place(place: Place, node: NodeRow, displaced: boolean, facts: Facts): EdgeRow {
-    const { slot, edge, saved } = place;
-    return {
-      node: facts.node,
-      slot,
-      version: undefined,
-      parent: edge.parent,
-      name: edge.name,
-      counter: edge.counter,
-      author: edge.stamp.author,
-      directory: edge.directory,
-      removed: edge.removed !== undefined,
-      ...saved ? { saved } : {},
-      displaced,
-      alive: place.alive || facts.attributes !== undefined && edge.directory && (displaced || node.shows > 0),
-      shown: undefined,
-      conflict: false,
-    };
+    const isKept = facts.attributes !== undefined && place.edge.directory && (displaced || node.shows > 0);
+    return rowOf(facts.node, place, displaced, place.alive || isKept);
   }
 
   /** Replaces a node's edge rows. A row that did not move keeps its shown name until names are decided. */

@@ -12,7 +12,6 @@ import {
   unpackNode,
 } from "../store/mod.ts";
 import {
-  type Content,
   type DocId,
   isOnlyIn,
   type Merger,
@@ -23,9 +22,8 @@ import {
   type Version,
 } from "../tree/mod.ts";
 import { fileId, FLAGS_XATTR, flagsOf } from "../documents/mod.ts";
-import { mergedText } from "../contents/mod.ts";
-
-type Stored = Pick<Content, "size" | "descriptor">;
+import { bytesOf, mergedText } from "../contents/mod.ts";
+import type { ChunkReader } from "../chunks/mod.ts";
 
 const NOTHING = new Uint8Array(0);
 
@@ -43,7 +41,7 @@ export class DocumentsCheck {
 
   constructor(
     readonly db: DatabaseSync,
-    readonly bytesOf: (content: Stored) => Uint8Array,
+    readonly chunks: ChunkReader,
     readonly problem: (text: string) => void,
     readonly onFile: () => void,
   ) {
@@ -119,13 +117,13 @@ export class DocumentsCheck {
   /** Only the index holds the result of a text merge, so this merges again and compares. */
   #merger(): Merger {
     return (request) => {
-      const merged = mergedText(request, this.bytesOf);
+      const merged = mergedText(request, this.chunks);
       if (merged === undefined) return "unmergeable";
       const found = this.#found?.node === request.node ? this.#found.row : this.#rowOfNode(request.node);
       const { size, content } = found ?? { size: 0, content: null };
       const descriptor = content ?? NOTHING;
       const isSame = size === merged.byteLength &&
-        Buffer.compare(merged, this.bytesOf({ size, descriptor })) === 0;
+        Buffer.compare(merged, bytesOf(this.chunks, { size, descriptor })) === 0;
       return { size: merged.byteLength, descriptor: isSame ? descriptor : NOTHING };
     };
   }

@@ -154,7 +154,7 @@ class Verification {
     const check = () => {
       new DocumentsCheck(
         this.db,
-        (content) => this.#bytesOf(content),
+        this.#chunks,
         (text) => this.#problem(text),
         () => this.#reportProgress(),
       ).run();
@@ -309,12 +309,6 @@ class Verification {
     for (const edge of edges as Iterable<TreeEdgeColumns>) {
       this.#attempt("The tree", () => unpackTreeEdge(edge));
     }
-  }
-
-  #bytesOf({ size, descriptor }: { readonly size: number; readonly descriptor: Uint8Array }): Uint8Array {
-    const bytes = new Uint8Array(size);
-    if (size > 0) this.#chunks.read(decodeDescriptor(descriptor), 0, bytes);
-    return bytes;
   }
 
   #edgeSum({ eid, parent, name, ino, sum }: EdgeData): string {

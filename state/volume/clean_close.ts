@@ -20,14 +20,16 @@ export function appliedAtCleanClose(disk: Disk, folder: string): number | undefi
     // Without room the Worker cannot start, so it cannot check a large database either.
     const frozen = frozenIndex(folder);
     if (!isGuarded(disk, frozen === undefined ? DATABASE_BYTES_MAX : Infinity)) return undefined;
-    const standing = databaseStateOf(frozen ?? path);
-    if (standing === undefined || standing.isAnyLeft || standing.place !== fileIdentity(path)) {
-      return undefined;
-    }
-    return standing.applied;
+    return appliedIfSettled(path, frozen);
   } catch {
     return undefined;
   }
+}
+
+/** The database's last operation, unless a Worker has work to do first. `from` is the name to open it by. */
+export function appliedIfSettled(path: string, from = path): number | undefined {
+  const state = databaseStateOf(from);
+  return state && !state.isAnyLeft && state.place === fileIdentity(path) ? state.applied : undefined;
 }
 
 /**

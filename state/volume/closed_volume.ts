@@ -1,8 +1,9 @@
 import { realDisk } from "../disk/mod.ts";
-import { DATABASE, fileIdentity, LOG } from "../guard/mod.ts";
+import { DATABASE, LOG } from "../guard/mod.ts";
 import { Log } from "../log/mod.ts";
-import { databaseStateOf, type SyncState, syncStateIn, volumeIdIn } from "../store/mod.ts";
+import { type SyncState, syncStateIn, volumeIdIn } from "../store/mod.ts";
 import { lockFolder } from "./folder_lock.ts";
+import { appliedIfSettled } from "./clean_close.ts";
 
 /** A replica repeats its statement after this many seconds, so that its peers know that it still exists. */
 export const STATEMENT_SEC = 24 * 3600;
@@ -13,21 +14,17 @@ export const STATEMENT_SEC = 24 * 3600;
  */
 export function knownAtRest(folder: string): SyncState | undefined {
   const path = `${folder}/${DATABASE}`;
-  const lock = lockFolder(folder);
+  using _ = lockFolder(folder);
   try {
-    const standing = databaseStateOf(path);
-    if (standing === undefined || standing.isAnyLeft || standing.place !== fileIdentity(path)) {
-      return undefined;
-    }
-    const log = new Log(realDisk(folder), LOG, { after: standing.applied });
-    const isWhole = log.last === standing.applied && log.torn === undefined && log.damage.length === 0;
+    const applied = appliedIfSettled(path);
+    if (applied === undefined) return undefined;
+    const log = new Log(realDisk(folder), LOG, { after: applied });
+    const isWhole = log.last === applied && log.torn === undefined && log.damage.length === 0;
     log.close();
     return isWhole ? syncStateIn(path) : undefined;
   } catch {
     // Opening the volume reports the problem.
     return undefined;
-  } finally {
-    lock.close();
   }
 }
 

@@ -27,11 +27,7 @@ export function statusOf(options: StatusOptions): Record<string, unknown> {
   return {
     folder,
     volume: index.meta("volume"),
-    incarnation: Array.from(
-      index.meta("incarnation") as Uint8Array,
-      (byte) => byte.toString(16).padStart(2, "0"),
-    )
-      .join(""),
+    incarnation: (index.meta("incarnation") as Uint8Array).toHex(),
     ...index.counts(),
     operations: log.last,
     waiting: log.last - index.applied,

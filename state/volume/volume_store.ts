@@ -210,7 +210,6 @@ export class VolumeStore {
         if (error.errno === Errno.ENOSPC) space.release("applying");
         this.#progress.unstarted(error);
         this.#failAll(error);
-        this.#onDemand.fail(error);
         this.#progress.trouble(error);
         this.#onClosed?.();
       },
@@ -473,9 +472,7 @@ export class VolumeStore {
       await closed;
     }
     await this.#shrinker.dropAll();
-    const closedError = new NineError("EBADF", `The volume in ${this.folder} was closed`);
-    this.#failAll(closedError);
-    this.#onDemand.fail(closedError);
+    this.#failAll(new NineError("EBADF", `The volume in ${this.folder} was closed`));
     this.contents.close();
     this.log.close();
     await this.state.terminate();
@@ -499,7 +496,7 @@ export class VolumeStore {
     this.#questions.fail(error);
     this.#incoming.fail(error);
     this.#exchanges.fail(error);
-    this.#exchanges.clear();
+    this.#onDemand.fail(error);
   }
 
   /** Whether the Worker has work to do, or soon will. */
@@ -634,7 +631,6 @@ export class VolumeStore {
   #died(error: NineError): void {
     this.options.onTrouble?.(error.message);
     this.#failAll(error);
-    this.#onDemand.fail(error);
     if (this.#onClosed !== undefined) return this.#onClosed();
     this.#readingIndex(() => {
       // Only other copies make the Worker change files by itself.

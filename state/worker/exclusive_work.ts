@@ -1,7 +1,6 @@
 import type { HeldFiles } from "../store/mod.ts";
 import { NineError } from "../../os/mod.ts";
-import type { Refused } from "../sync/mod.ts";
-import type { FromWorker, News, ToWorker } from "../volume/mod.ts";
+import type { FromWorker, ToWorker } from "../volume/mod.ts";
 import type { Keeper } from "./keeper.ts";
 
 /**
@@ -60,6 +59,20 @@ export class ExclusiveWork {
     this.ask();
   }
 
+  /** Adds a job, and resolves with its result after the main isolate was notified. See `Incoming`. */
+  run<T>(act: (keeper: Keeper, last: number, held: HeldFiles) => T, { merges = false } = {}): Promise<T> {
+    return new Promise((done, failed) =>
+      this.add({
+        act(keeper, last, held) {
+          const result = act(keeper, last, held);
+          return () => done(result);
+        },
+        failed,
+        merges,
+      })
+    );
+  }
+
   /** Asks the main isolate to block changes, if a job or a report is waiting and it was not asked already. */
   ask(): void {
     if (this.#isHoldAsked || this.#waiting.length === 0 && this.#changed.size === 0) return;
@@ -111,15 +124,4 @@ export class ExclusiveWork {
     const { came, went } = keeper.conflicts.changes();
     if (came.length + went.length > 0) this.#options.post({ kind: "conflicts", came, went });
   }
-}
-
-/** A job that merges other replicas' records. `done` receives those that were refused. */
-export function receiving(news: News, done: (refused: readonly Refused[]) => void): Omit<Incoming, "failed"> {
-  return {
-    merges: true,
-    act(keeper, last, held) {
-      const refused = keeper.copy.receive(news, last, held);
-      return () => done(refused);
-    },
-  };
 }

@@ -147,11 +147,7 @@ export class Keeper implements Disposable {
       documents: () => this.#incarnation.documents,
       nowSec: () => surroundings.nowSec(),
       settleAll: () => this.#settleAll(),
-      within: (act) =>
-        this.#within(() => {
-          act();
-          return this.applied;
-        }),
+      within: (act) => this.#within(act),
       write: (act) => this.#transactions.write(act),
       rights: () => this.#rights,
       reconcile: (nodes, version, held) => {
@@ -168,7 +164,7 @@ export class Keeper implements Disposable {
     this.#collector = new Collector(this.#db, chunks, this.#contents, this.#fetched);
     this.#freePages = new FreePages(this.#db, guard);
     this.#incarnation = this.#newIncarnation();
-    undone.defer(() => this.#incarnation.free());
+    undone.defer(() => this.#incarnation.documents.free());
     if (this.#index.node(ROOT_INO) === undefined) {
       addRoot(this.#index, this.#incarnation.documents, options.owned);
     }
@@ -222,7 +218,6 @@ export class Keeper implements Disposable {
     this.#transaction(() => {
       for (const ino of this.#unsettled.inos) this.#incarnation.applier.settle(ino);
       for (const ino of orphans) this.#incarnation.applier.forget(ino);
-      return { applied: this.applied };
     });
     // No logged operation records this. If a power loss undid it, later operations would be replayed without
     // it, and a snapshot among them would lack earlier writes.
@@ -313,7 +308,6 @@ export class Keeper implements Disposable {
     if (unsettled.length === 0) return;
     this.#transaction(() => {
       for (const ino of unsettled) this.#incarnation.applier.settle(ino);
-      return { applied: this.applied };
     });
     // Writes that wait in the log must not end up on top of another replica's version.
     if (this.waiting().size > 0) throw diskFull("the copy");
@@ -324,7 +318,6 @@ export class Keeper implements Disposable {
     this.#within(() => {
       this.#index.setMeta("incarnation", this.#surroundings.randomBytes(8));
       this.#renew();
-      return this.applied;
     });
     this.makeDurable();
   }
@@ -342,14 +335,13 @@ export class Keeper implements Disposable {
       const renamed = yieldBranch({ db: this.#db, index: this.#index, journal, key, self }, author, number);
       this.#renew();
       this.#reconcile(this.#incarnation.documents.rename(renamed), version, (ino) => held.has(ino));
-      return this.applied;
     });
     this.makeDurable();
   }
 
   /** Reloads the documents, after the stored ones were changed behind their cache. */
   #renew(): void {
-    this.#incarnation.free();
+    this.#incarnation.documents.free();
     this.#incarnation = this.#newIncarnation();
   }
 
@@ -393,9 +385,9 @@ export class Keeper implements Disposable {
    * only urgent steps run. Returns whether there was a step to run. Snapshots and history are not affected.
    */
   tidy(isIdle: boolean): boolean {
-    if (this.#incarnation.documents.isUntidy(isIdle)) {
+    if (this.#incarnation.documents.compaction.isDue(isIdle)) {
       this.#transactions.record(() => {
-        this.#incarnation.documents.tidy(this.#index.seq, this.#surroundings.nowSec());
+        this.#incarnation.documents.compaction.step(this.#index.seq, this.#surroundings.nowSec());
         return this.applied;
       });
     } else if (!isIdle || !this.#freePages.release()) return false;
@@ -427,7 +419,7 @@ export class Keeper implements Disposable {
     const packs = this.#collector.move((reason) => problems.push(reason));
     const { isMore } = this.#collector;
     if (!isMore) {
-      this.#incarnation.documents.collect();
+      this.#incarnation.documents.compaction.collect();
       this.#freePages.collected();
     }
     return { packs, problems, isMore };
@@ -503,9 +495,11 @@ export class Keeper implements Disposable {
   }
 
   /** Runs local operations as one transaction and one journal record. */
-  #transaction(act: () => Pick<AppliedBatch, "applied"> & Partial<AppliedBatch>): void {
-    this.#within(() => {
-      const { applied, sec = this.#surroundings.nowSec() } = act();
+  #transaction(act: () => AppliedBatch | undefined): void {
+    this.#record(() => {
+      const batch = act();
+      const applied = batch?.applied ?? this.applied;
+      const sec = batch?.sec ?? this.#surroundings.nowSec();
       const updates = this.#incarnation.documents.commit(this.#index.seq, sec);
       // It is not known here which files are open, so keep all orphans. The next start deletes them.
       this.#reconcile(this.#incarnation.documents.beyond(updates), applied, () => true);
@@ -513,7 +507,15 @@ export class Keeper implements Disposable {
     });
   }
 
-  #within(act: () => number): void {
+  /** Runs a transaction that applies no operation of the log. */
+  #within(act: () => void): void {
+    this.#record(() => {
+      act();
+      return this.applied;
+    });
+  }
+
+  #record(act: () => number): void {
     this.#transactions.record(() => {
       const applied = act();
       this.#unsettled.write(this.#index);
@@ -531,14 +533,10 @@ export class Keeper implements Disposable {
 
   #migrateFromFormat5(): void {
     const { documents } = this.#incarnation;
-    this.#transaction(() => {
-      documents.keepMerged();
-      return { applied: this.applied };
-    });
+    this.#transaction(() => void documents.keepMerged());
     this.#within(() => {
       this.#reconcile(documents.decideAnew(), this.applied, () => true);
       this.#index.removeMeta(IS_OF_FORMAT_5);
-      return this.applied;
     });
     this.makeDurable();
   }
@@ -550,10 +548,7 @@ export class Keeper implements Disposable {
   #reconcileAll(): void {
     const { tree } = this.#incarnation.documents;
     for (let nodes = tree.after("", RECONCILED_AT_ONCE); nodes.length > 0;) {
-      this.#within(() => {
-        this.#reconcile(new Set(nodes), this.applied, () => true);
-        return this.applied;
-      });
+      this.#within(() => this.#reconcile(new Set(nodes), this.applied, () => true));
       nodes = tree.after(nodes[nodes.length - 1], RECONCILED_AT_ONCE);
     }
   }

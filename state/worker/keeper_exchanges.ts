@@ -2,7 +2,7 @@ import type { Ending } from "../sync/mod.ts";
 import type { Author } from "../tree/mod.ts";
 import type { FromWorker } from "../volume/mod.ts";
 import { ExchangeSessions, type Next, StateSource } from "../copies/mod.ts";
-import { type ExclusiveWork, receiving } from "./exclusive_work.ts";
+import type { ExclusiveWork } from "./exclusive_work.ts";
 import type { Keeper } from "./keeper.ts";
 import { recoveryAfter } from "./fork_recovery.ts";
 
@@ -21,53 +21,34 @@ export function keeperExchanges(
 ): ExchangeSessions {
   /** Runs `act`, then captures this replica's state at a moment when it includes all local changes. */
   const stateAfter = (act: (keeper: Keeper) => void) =>
-    new Promise<StateSource>((done, failed) =>
-      exclusiveWork.add({
-        act(keeper) {
-          act(keeper);
-          const source = new StateSource(folder());
-          return () => done(source);
-        },
-        failed,
-      })
-    );
+    exclusiveWork.run((keeper) => {
+      act(keeper);
+      return new StateSource(folder());
+    });
 
   /** Recovers from a fork or from lost records, by giving one of the two replicas a new author. */
   const putRight = (ending: Ending, self: Author, id: number) => {
     if (ending.kind === "gone" && ending.whose === "mine") return Promise.resolve<Next>("rejoin");
     if (recoveryAfter(keeper(), ending, self) === undefined) return Promise.resolve(undefined);
-    return new Promise<Next>((done, failed) =>
-      exclusiveWork.add({
-        merges: true,
-        act(keeper, last, held) {
-          // Another exchange may have done the recovery already.
-          const act = recoveryAfter(keeper, ending, self);
-          if (act) {
-            act(last, held);
-            // The other exchanges' view of this replica is now stale.
-            exchanges.end(id);
-          } else keeper.makeDurable();
-          return () => done("again");
-        },
-        failed,
-      })
-    );
+    return exclusiveWork.run((keeper, last, held): Next => {
+      // Another exchange may have done the recovery already.
+      const act = recoveryAfter(keeper, ending, self);
+      if (act) {
+        act(last, held);
+        // The other exchanges' view of this replica is now stale.
+        exchanges.end(id);
+      } else keeper.makeDurable();
+      return "again";
+    }, { merges: true });
   };
 
   const evict = async (seq: number) => {
     let began: { readonly keeper: Keeper; readonly step: () => boolean } | undefined;
-    const step = () =>
-      new Promise<boolean>((done, failed) =>
-        exclusiveWork.add({
-          act(keeper) {
-            if (began?.keeper !== keeper) began = { keeper, step: keeper.evicting(seq) };
-            const isLeft = began.step();
-            return () => done(isLeft);
-          },
-          failed,
-        })
-      );
-    while (await step());
+    const step = (keeper: Keeper) => {
+      if (began?.keeper !== keeper) began = { keeper, step: keeper.evicting(seq) };
+      return began.step();
+    };
+    while (await exclusiveWork.run(step));
   };
 
   const exchanges = new ExchangeSessions({
@@ -88,32 +69,17 @@ export function keeperExchanges(
       }),
     rejoin: () => keeper().copy.rejoin(folder()),
     merge: (state, absent, id) =>
-      new Promise((done, failed) =>
-        exclusiveWork.add({
-          merges: true,
-          act(keeper, last, held) {
-            keeper.copy.merge(state, absent, last, held);
-            // The other exchanges' view of this replica is now stale.
-            exchanges.end(id);
-            return done;
-          },
-          failed,
-        })
-      ),
-    settle: () =>
-      new Promise((done, failed) =>
-        exclusiveWork.add({
-          act(keeper) {
-            // The job itself only syncs: running it settles all files, and reports the resulting changes.
-            keeper.makeDurable();
-            return done;
-          },
-          failed,
-        })
-      ),
+      exclusiveWork.run((keeper, last, held) => {
+        keeper.copy.merge(state, absent, last, held);
+        // The other exchanges' view of this replica is now stale.
+        exchanges.end(id);
+      }, { merges: true }),
+    // The job itself only syncs: running it settles all files, and reports the resulting changes.
+    settle: () => exclusiveWork.run((keeper) => keeper.makeDurable()),
     take: (records, absent) =>
-      new Promise((done, failed) =>
-        exclusiveWork.add({ ...receiving({ records, chunks: [], absent }, done), failed })
+      exclusiveWork.run(
+        (keeper, last, held) => keeper.copy.receive({ records, chunks: [], absent }, last, held),
+        { merges: true },
       ),
     evict,
     putRight,

@@ -3,7 +3,7 @@ import { supervised } from "../../supervisor/mod.ts";
 import { reasonOf } from "../../os/mod.ts";
 import { realDisk } from "../disk/mod.ts";
 import { DatabaseGuard } from "../guard/mod.ts";
-import { ExclusiveWork, receiving } from "./exclusive_work.ts";
+import { ExclusiveWork } from "./exclusive_work.ts";
 import { Keeper } from "./keeper.ts";
 import { keeperExchanges } from "./keeper_exchanges.ts";
 import { PageChecks } from "./page_checks.ts";
@@ -135,18 +135,19 @@ function take(message: ToWorker): void {
       return keeper?.configure(message.settings);
     case "receive":
       return exclusiveWork.add({
-        ...receiving(
-          message.news,
-          (refused) => scope.postMessage({ kind: "taken", refused: refused.map(({ reason }) => reason) }),
-        ),
+        merges: true,
+        act(keeper, last, held) {
+          const refused = keeper.copy.receive(message.news, last, held).map(({ reason }) => reason);
+          return () => scope.postMessage({ kind: "taken", refused });
+        },
         failed: (thrown) => scope.postMessage({ kind: "untaken", ...errorMessage(thrown) }),
       });
     case "exchange":
       return exchanges.frame(message);
     case "demand":
-      return exchanges.demand(message.id, message);
+      return exchanges.demands.add(message.id, message);
     case "undemand":
-      return exchanges.undemand(message.id);
+      return exchanges.demands.remove(message.id);
     case "exchangeRead":
       return exchanges.read(message.id, message.bytes);
     case "exchangeClosed":

@@ -25,10 +25,10 @@ export class Fetching {
     const needed = this.#walk.next(WANT_MAX - this.#asked.size);
     const ids: Uint8Array[] = [];
     for (const { id, root } of needed) {
-      const roots = this.#asked.get(nameOf(id));
+      const roots = this.#asked.get(id.toHex());
       if (roots) roots.add(root);
       else {
-        this.#asked.set(nameOf(id), new Set([root]));
+        this.#asked.set(id.toHex(), new Set([root]));
         ids.push(id);
       }
     }
@@ -49,21 +49,13 @@ export class Fetching {
   /** Throws Malformed for a chunk that was not requested, or whose bytes do not match its id. */
   receive({ chunks }: Chunks): void {
     for (const { id, bytes } of chunks) {
-      const roots = this.#asked.get(nameOf(id));
-      if (!roots) throw new Malformed(`Chunk ${hex(id)} arrived, but was not requested`);
+      const roots = this.#asked.get(id.toHex());
+      if (!roots) throw new Malformed(`Chunk ${id.toHex()} arrived, but was not requested`);
       if (bytes && !this.#store.putChunk(id, bytes)) {
-        throw new Malformed(`Chunk ${hex(id)} arrived damaged, with ${bytes.length} bytes`);
+        throw new Malformed(`Chunk ${id.toHex()} arrived damaged, with ${bytes.length} bytes`);
       }
-      this.#asked.delete(nameOf(id));
+      this.#asked.delete(id.toHex());
       if (!bytes) { for (const root of roots) this.#walk.giveUp(root); }
     }
   }
-}
-
-function nameOf(id: Uint8Array): string {
-  return String.fromCharCode(...id);
-}
-
-function hex(id: Uint8Array): string {
-  return Array.from(id, (byte) => byte.toString(16).padStart(2, "0")).join("");
 }

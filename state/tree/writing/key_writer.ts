@@ -7,7 +7,6 @@ import {
   type Documents,
   type Edge,
   type Facts,
-  FactsReader,
   type Key,
   keyOf,
   type NodeId,
@@ -18,6 +17,7 @@ import {
   packVersion,
   parseKey,
   placeFor,
+  readFacts,
   type Slot,
   type Stamp,
   unpackEntryLocations,
@@ -248,15 +248,7 @@ export class KeyWriter {
 
   /** Reads a node's entries from the documents that the index lists for it. */
   factsOf(node: NodeId): Facts {
-    const reader = new FactsReader(node, []);
-    for (const [doc, parts] of unpackEntryLocations(this.index.node(node)?.records ?? "")) {
-      const document = this.documents.get(doc);
-      for (const part of document ? parts : []) {
-        const key = keyOf(node, part);
-        const known = parseKey(key);
-        if (known && document) reader.add(doc, known, document.get(key));
-      }
-    }
-    return reader.facts();
+    const locations = unpackEntryLocations(this.index.node(node)?.records ?? "");
+    return readFacts(node, locations, (doc) => this.documents.get(doc));
   }
 }

@@ -6,7 +6,6 @@ import {
   directoryOf,
   type DocId,
   type Facts,
-  FactsReader,
   type Key,
   keyOf,
   type KeyParts,
@@ -19,6 +18,7 @@ import {
   packXattr,
   parseKey,
   payloadOf,
+  readFacts,
   ROOT,
   type Slot,
   type Touch,
@@ -263,15 +263,7 @@ class LiveEntries {
   }
 
   #factsOf(node: NodeId, records: ReturnType<typeof unpackEntryLocations>): Facts {
-    const reader = new FactsReader(node, []);
-    for (const [doc, keys] of records) {
-      const document = doc === this.#old.id ? this.#old : this.#document(doc);
-      for (const part of document ? keys : []) {
-        const known = parseKey(keyOf(node, part));
-        if (known && document) reader.add(doc, known, document.get(keyOf(node, part)));
-      }
-    }
-    return reader.facts();
+    return readFacts(node, records, (doc) => doc === this.#old.id ? this.#old : this.#document(doc));
   }
 }
 

@@ -72,9 +72,6 @@ export class ExchangePorts {
   /** Makes the next read of every exchange fail. */
   fail(error: NineError): void {
     for (const exchange of this.#open.values()) exchange.end(error);
-  }
-
-  clear(): void {
     this.#open.clear();
   }
 }

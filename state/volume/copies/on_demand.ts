@@ -1,6 +1,7 @@
 import { Buffer } from "node:buffer";
 import { NineError } from "../../../os/mod.ts";
 import type { FromWorker, ToWorker } from "../messages.ts";
+import { orAborted } from "../../../lib/or_aborted.ts";
 
 /** Fetches are aligned blocks of this size, small enough to cross a slow link before the timeout. */
 const FETCH_BYTES = 2 * 1024 * 1024;
@@ -55,16 +56,9 @@ export class OnDemand {
   /** Resolves when the bytes are stored here. Throws EIO, with advice, if no peer delivers them in time. */
   async fetch(wanted: Wanted, signal: AbortSignal): Promise<void> {
     signal.throwIfAborted();
-    const aborted = Promise.withResolvers<never>();
-    const abort = () => aborted.reject(signal.reason);
-    signal.addEventListener("abort", abort, { once: true });
-    try {
-      const met = this.#options.meet?.();
-      if (met !== undefined) await Promise.race([met, aborted.promise]);
-      await Promise.race([this.#fetched(wanted), aborted.promise]);
-    } finally {
-      signal.removeEventListener("abort", abort);
-    }
+    const met = this.#options.meet?.();
+    if (met !== undefined) await orAborted(met, signal);
+    await orAborted(this.#fetched(wanted), signal);
   }
 
   /** Handles the Worker's answer to a fetch. */
