@@ -159,11 +159,7 @@ export class OpenFiles {
   }
 
   #track(place: Place, descriptor: Descriptor): Open {
-    let open = this.#open.get(place.inode);
-    if (open === undefined) {
-      open = { descriptors: new Map(), isWritten: false };
-      this.#open.set(place.inode, open);
-    }
+    const open = this.#open.getOrInsert(place.inode, { descriptors: new Map(), isWritten: false });
     open.descriptors.set(descriptor, place);
     return open;
   }

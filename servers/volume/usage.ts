@@ -79,10 +79,9 @@ export class Usage {
    */
   reserve({ ino }: Inode, bytes: number): Disposable | undefined {
     if (this.#charged === undefined || bytes === 0) return undefined;
-    const reserved = this.#reserved.get(ino) ?? { bytes, holders: 0 };
+    const reserved = this.#reserved.getOrInsert(ino, { bytes, holders: 0 });
     reserved.bytes = Math.max(reserved.bytes, bytes);
     reserved.holders++;
-    this.#reserved.set(ino, reserved);
     this.#recount(ino);
     return {
       [Symbol.dispose]: () => {
@@ -170,8 +169,7 @@ export class Usage {
     const bytes = this.#atLeastReserved(ino, size);
     const before = this.#charged!.get(ino);
     if (before) this.#add(before.account, -before.bytes, -1);
-    let account = this.#accounts.get(user);
-    if (account === undefined) this.#accounts.set(user, account = { bytes: 0, files: 0 });
+    const account = this.#accounts.getOrInsert(user, { bytes: 0, files: 0 });
     this.#charged!.set(ino, { account, bytes });
     this.#add(account, bytes, 1);
   }

@@ -245,11 +245,7 @@ class Restorer {
 
   /** Whether a file of the snapshot keeps its identity. Must first be asked before the file moves. */
   #keeps(ino: number): boolean {
-    const known = this.#isKept.get(ino);
-    if (known !== undefined) return known;
-    const keeps = this.#canKeep(ino);
-    this.#isKept.set(ino, keeps);
-    return keeps;
+    return this.#isKept.getOrInsertComputed(ino, () => this.#canKeep(ino));
   }
 
   #canKeep(ino: number): boolean {

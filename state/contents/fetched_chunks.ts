@@ -61,10 +61,7 @@ export class FetchedChunks {
 
   /** Protects a chunk from garbage collection until the exchange `by` is released. */
   spare(id: Uint8Array, by: object): void {
-    const name = id.toHex();
-    const spared = this.#spared.get(name);
-    if (spared) spared.by.add(by);
-    else this.#spared.set(name, { id: id.slice(), by: new Set([by]) });
+    this.#spared.getOrInsertComputed(id.toHex(), () => ({ id: id.slice(), by: new Set() })).by.add(by);
   }
 
   /**

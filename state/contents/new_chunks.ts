@@ -52,9 +52,8 @@ export class NewChunks implements ChunkSink {
     if (logged === undefined || logged.segment > 0) {
       this.#placed.push({ id, place: store.append(id, bytes) });
     } else {
-      const chunks = this.#spooled.get(logged.segment) ?? [];
+      const chunks = this.#spooled.getOrInsert(logged.segment, []);
       chunks.push({ id, offset: logged.position, length: bytes.length, sum: chunkSum(id, bytes) });
-      this.#spooled.set(logged.segment, chunks);
     }
     return id;
   }

@@ -98,7 +98,7 @@ export class ExchangeSessions {
   }
 
   frame({ id, frame: { kind, payload } }: Extract<ToWorker, { kind: "exchange" }>): void {
-    const exchange = this.#exchange(id);
+    const exchange = this.#open.getOrInsert(id, { id, isDry: false, unread: 0, turn: Promise.resolve() });
     exchange.turn = exchange.turn.then(async () => {
       if (!this.#open.has(id)) return;
       if (kind === FRAME.message) await (exchange.session?.receive(payload) ?? exchange.hears?.(payload));
@@ -134,15 +134,6 @@ export class ExchangeSessions {
       exchange.session?.cut();
       this.#end(exchange, { failed: "This copy left the exchange: try again" });
     }
-  }
-
-  #exchange(id: number): ExchangeSession {
-    let exchange = this.#open.get(id);
-    if (exchange === undefined) {
-      exchange = { id, isDry: false, unread: 0, turn: Promise.resolve() };
-      this.#open.set(id, exchange);
-    }
-    return exchange;
   }
 
   async #wish(exchange: ExchangeSession, payload: Uint8Array): Promise<void> {

@@ -84,10 +84,6 @@ export class ReplicaStore implements SyncStore, Disposable {
     };
   }
 
-  nowSec(): number {
-    return this.#options.nowSec();
-  }
-
   authors(): Authors {
     const { durable, documents } = this.#options;
     durable();
@@ -225,7 +221,7 @@ export class ReplicaStore implements SyncStore, Disposable {
     const last = stored.find(({ slot, said }) => slot === 0 && said.author === documents.author);
     const own = last?.said;
     const numbers = numbersOf(documents.journal.authors);
-    const now = this.nowSec();
+    const now = this.#options.nowSec();
     const isSame = own !== undefined && own.numbers.size === numbers.size &&
       [...numbers].every(([author, number]) => own.numbers.get(author) === number);
     const others = stored.filter(({ slot, said }) => slot === 0 && said.author !== documents.author);
@@ -260,7 +256,7 @@ export class ReplicaStore implements SyncStore, Disposable {
     write(() => {
       if (oldest) copies.removeStatements(oldest.author);
       if (newest && counts) copies.putStatement({ ...newest, slot: 1 });
-      copies.putStatement(rowOf(statement, this.nowSec()));
+      copies.putStatement(rowOf(statement, this.#options.nowSec()));
     });
     documents.compaction.heard();
   }

@@ -95,9 +95,7 @@ function touches(changes: readonly Change[], unit: number, end: number): Map<num
   for (const change of changes) {
     const until = change.bytes === undefined ? end : change.offset + change.bytes.length;
     for (let at = Math.floor(change.offset / unit); at * unit < until; at++) {
-      const those = touched.get(at);
-      if (those === undefined) touched.set(at, [change]);
-      else those.push(change);
+      touched.getOrInsert(at, []).push(change);
     }
   }
   return touched;

@@ -31,9 +31,7 @@ export class AffectedNodes {
   /** An operation adds this name, to both the index and the tree. */
   addedName(node: NodeId, parent: NodeId, name: string): void {
     this.#toCompare.add(parent);
-    const given = this.#added.get(node);
-    if (given) given.push({ parent, name });
-    else this.#added.set(node, [{ parent, name }]);
+    this.#added.getOrInsert(node, []).push({ parent, name });
   }
 
   /** An operation removes this name, from both the index and the tree. */

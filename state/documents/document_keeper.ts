@@ -114,13 +114,7 @@ export class DocumentKeeper {
       lastNode: () => nodeId(this.author, this.#lastNumber),
     });
     this.compaction = new Compaction({
-      ...{
-        documents: this.#documents,
-        journal: this.journal,
-        tree: this.tree,
-        writer: this.#writer,
-        index,
-      },
+      ...{ documents: this.#documents, journal: this.journal, tree: this.tree, writer: this.#writer, index },
       progress: this.#progress = new ReplicaProgress({
         ...{ copies, journal: this.journal, author: this.author, key: this.key, retentionSec, nowSec },
         believedSec: () => believedSec(db, nowSec()),

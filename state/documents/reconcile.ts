@@ -21,7 +21,7 @@ import {
   type Version,
 } from "../tree/mod.ts";
 import { FLAGS_XATTR, flagsOf, modeOf } from "./attributes.ts";
-import { fileId, orphanId, parseFileId } from "./file_id.ts";
+import { fileId, nodeOf, orphanId } from "./file_id.ts";
 
 export interface ReconcileOptions {
   readonly index: IndexWriter;
@@ -125,17 +125,15 @@ class Pass {
     const alias = was && !is ? tree.node(node)?.alias : undefined;
     if (alias !== undefined) this.#nodes.add(alias);
     if (was && !is) {
-      for (const inside of index.inside(ino)) this.#add(index.id(inside));
+      for (const inside of index.inside(ino)) {
+        const child = nodeOf(index, inside);
+        if (child !== undefined) this.#nodes.add(child);
+      }
     } else if (is && !was) {
       for (const member of [node, ...tree.aliases(node)]) {
         for (const row of tree.inside(member)) this.#nodes.add(row.node);
       }
     }
-  }
-
-  #add(id: string | undefined): void {
-    const ref = id === undefined ? undefined : parseFileId(id);
-    if (ref !== undefined) this.#nodes.add(ref.node);
   }
 
   #passInode(node: NodeId): void {
@@ -258,8 +256,8 @@ class Pass {
       if (there?.ino === ino) continue;
       if (there !== undefined) {
         this.#takeName(dir, there);
-        const ref = parseFileId(index.id(there.ino) ?? "");
-        if (ref !== undefined) this.#again.add(ref.node);
+        const loser = nodeOf(index, there.ino);
+        if (loser !== undefined) this.#again.add(loser);
       }
       index.addEdge(dir, { eid: index.nextEid(), name, ino });
       const row = index.change(ino)!;
@@ -330,9 +328,7 @@ class Pass {
   }
 
   #edgesOf(node: NodeId): readonly EdgeRow[] {
-    let edges = this.#edges.get(node);
-    if (edges === undefined) this.#edges.set(node, edges = this.#options.tree.edges(node));
-    return edges;
+    return this.#edges.getOrInsertComputed(node, () => this.#options.tree.edges(node));
   }
 }
 

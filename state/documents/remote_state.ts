@@ -186,9 +186,7 @@ export class RemoteState {
       if (parts.kind === "edge") this.#needed.add(directoryOf(doc));
     } else if (kept.length === 0) {
       const { payload } = [...there, ...before].at(-1)!;
-      const dropped = this.#dropped.get(parts.node);
-      if (dropped) dropped.push([doc, key, payload]);
-      else this.#dropped.set(parts.node, [[doc, key, payload]]);
+      this.#dropped.getOrInsert(parts.node, []).push([doc, key, payload]);
     }
   }
 

@@ -125,9 +125,7 @@ export class FactsReader {
         if (edge.directory && parts.slot !== "") throw new Malformed("A directory has a second name");
         if (node === ROOT) throw new Malformed("The root is in a directory");
         this.#see(edge.stamp);
-        const edges = this.#places.get(parts.slot);
-        if (edges) edges.push(edge);
-        else this.#places.set(parts.slot, [edge]);
+        this.#places.getOrInsert(parts.slot, []).push(edge);
         if (edge.attributes) {
           this.#see(edge.attributes.stamp);
           this.#attributes.push({ record: edge.attributes, doc });

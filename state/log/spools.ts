@@ -75,9 +75,7 @@ export class SpoolReader {
   }
 
   protected file(segment: number): DiskFile {
-    let file = this.files.get(segment);
-    if (file === undefined) this.files.set(segment, file = this.disk.open(spoolPath(this.folder, segment)));
-    return file;
+    return this.files.getOrInsertComputed(segment, () => this.disk.open(spoolPath(this.folder, segment)));
   }
 
   #pread(segment: number, position: number, into: Uint8Array): number {

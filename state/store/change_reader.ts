@@ -47,10 +47,7 @@ export class ChangeReader {
   *gone({ from, to }: Span): Generator<Named[]> {
     for (let at = { until: from, eid: Number.MAX_SAFE_INTEGER };;) {
       const rows = this.#sql.gone.all(at.until, at.eid, to, PAGE) as unknown as NameGone[];
-      yield rows.flatMap((row) => {
-        checkEdge(row);
-        return row.since <= from ? [named(row)] : [];
-      });
+      yield rows.map(checked).filter((_, i) => rows[i].since <= from);
       if (rows.length < PAGE) return;
       at = rows[rows.length - 1];
     }
@@ -59,10 +56,7 @@ export class ChangeReader {
   /** The names that a directory gained after record `from`, and still had after `to`. */
   come(parent: number, { from, to }: Span): Named[] {
     const rows = this.#sql.come.all(parent, from, to, parent, from, to, to) as unknown as NameRow[];
-    return rows.map((row) => {
-      checkEdge(row);
-      return named(row);
-    });
+    return rows.map(checked);
   }
 
   /** At most `max` of the files that a directory has or had. */
@@ -83,10 +77,7 @@ export class ChangeReader {
   /** The names of a file after record `seq`, each with the record that added it. */
   namesOf(ino: number, seq: number): (Named & { readonly since: number })[] {
     const rows = this.#sql.namesOf.all(ino, seq, ino, seq, seq) as unknown as (NameRow & { since: number })[];
-    return rows.map((row) => {
-      checkEdge(row);
-      return { ...named(row), since: row.since };
-    });
+    return rows.map((row) => ({ ...checked(row), since: row.since }));
   }
 }
 
@@ -98,7 +89,8 @@ interface Gone {
 type NameGone = NameRow & Gone;
 type FileGone = Gone & { readonly ino: number };
 
-function named({ eid, parent, name, ino }: NameRow): Named {
+function checked({ eid, parent, name, ino, sum }: NameRow): Named {
+  checkEdge({ eid, parent, name, ino, sum });
   return { eid, parent, name, ino };
 }
 

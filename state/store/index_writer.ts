@@ -3,6 +3,7 @@ import type { EdgeRow } from "./edge_row.ts";
 import { edgeSum, type NodeRow, packNode, ROOT_INO, unpackNode, xattrSum } from "./node_row.ts";
 import { statementsOf } from "./statements.ts";
 import { nodesIn } from "./queries.ts";
+import type { Named } from "./change_reader.ts";
 
 const DEPTH_MAX = 10_000;
 
@@ -192,10 +193,8 @@ export class IndexWriter {
   }
 
   /** The names that match a GLOB pattern, in any order. Scans all names, a million in 0.1 s. */
-  named(pattern: string): Iterable<{ readonly parent: number; readonly name: string; readonly ino: number }> {
-    return this.#sql.named.iterate(pattern) as Iterable<
-      { readonly parent: number; readonly name: string; readonly ino: number }
-    >;
+  named(pattern: string): Iterable<Omit<Named, "eid">> {
+    return this.#sql.named.iterate(pattern) as Iterable<Omit<Named, "eid">>;
   }
 
   namesOf(ino: number): (EdgeFound & { readonly parent: number })[] {

@@ -69,9 +69,7 @@ export class SqliteTreeIndex implements TreeIndex {
    * revive. With `isAlone` there is no other replica, so removed files are left out.
    */
   *kept(isAlone: boolean): Generator<Pick<Version, "size" | "descriptor"> & { readonly isRemoved: boolean }> {
-    for (
-      const { id, data } of this.#sql.kept.iterate() as unknown as Iterable<{ id: NodeId; data: Uint8Array }>
-    ) {
+    for (const { id, data } of this.#sql.kept.iterate() as Iterable<{ id: NodeId; data: Uint8Array }>) {
       const { kept, nlink } = unpackTreeNode(id, undefined, data);
       if (nlink > 0 || !isAlone) yield* kept.map((version) => ({ ...version, isRemoved: nlink === 0 }));
     }

@@ -100,9 +100,7 @@ class Multimap<T> {
   }
 
   add(key: string, thing: T): void {
-    const bag = this.#bags.get(key);
-    if (bag) bag.add(thing);
-    else this.#bags.set(key, new Set([thing]));
+    this.#bags.getOrInsertComputed(key, () => new Set()).add(thing);
   }
 
   remove(key: string, thing: T): void {

@@ -217,9 +217,7 @@ class Tree {
   }
 
   #add(row: EdgeRow): void {
-    const rows = this.#rows.get(row.parent);
-    if (rows) rows.push(row);
-    else this.#rows.set(row.parent, [row]);
+    this.#rows.getOrInsert(row.parent, []).push(row);
   }
 
   #isAlive(row: EdgeRow): boolean {

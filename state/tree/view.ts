@@ -135,9 +135,7 @@ class Update {
       }
       nodes.add(parts.node);
       const records = this.#recordsOf(parts.node);
-      const known = records.get(document.id);
-      if (known) known.add(parts.part);
-      else records.set(document.id, new Set([parts.part]));
+      records.getOrInsertComputed(document.id, () => new Set()).add(parts.part);
       if (parts.kind === "edge") touching.push({ key, node: parts.node });
     }
     if (touching.length > 0) this.#touch(document, directory, touching, nodes);

@@ -9,21 +9,25 @@ import { checkRestorable } from "./restorable.ts";
 /** The most open files that a restore operation can list. */
 const HELD_MAX = 1_000_000;
 
-export interface SnapshotsOptions {
+/** What a change of the whole volume needs, during which clients wait: a restore or a merge. */
+export interface GatedOptions {
   readonly progress: IndexProgress;
   readonly gate: ChangeGate;
   index(): IndexReader;
   /** Logs an operation, and returns its number. */
   append(operation: Operation): number;
+  /** Settles all written files. */
+  settle(): void;
+  heldFiles(): number[];
+}
+
+export interface SnapshotsOptions extends GatedOptions {
   /** Resolves when the index has every operation up to `number`, by default the last. */
   caughtUp(number?: number): Promise<void>;
   /** The running garbage collection, if any. */
   collecting(): Promise<void> | undefined;
-  /** Settles all written files. */
-  settle(): void;
   /** Throws ENOSPC while writes wait in the log for room: a snapshot would lack them. */
   checkRoom(): void;
-  heldFiles(): number[];
 }
 
 export class Snapshots {

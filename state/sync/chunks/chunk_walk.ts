@@ -98,9 +98,7 @@ export class ChunkWalk {
   #relate(one: number, other: number): void {
     if (one === other) return;
     for (const [from, to] of [[one, other], [other, one]]) {
-      const related = this.#related.get(from);
-      if (related) related.add(to);
-      else this.#related.set(from, new Set([to]));
+      this.#related.getOrInsertComputed(from, () => new Set()).add(to);
     }
     if (this.#givenUp.has(one)) this.giveUp(other);
   }

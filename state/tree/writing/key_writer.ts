@@ -189,9 +189,7 @@ export class KeyWriter {
 
   /** Notes a changed key for the next index update. */
   markDirty(doc: DocId, key: Key, node: NodeId | undefined = parseKey(key)?.node): void {
-    const keys = this.#dirty.get(doc);
-    if (keys) keys.add(key);
-    else this.#dirty.set(doc, new Set([key]));
+    this.#dirty.getOrInsertComputed(doc, () => new Set()).add(key);
     if (node === undefined) return;
     this.#dirtyNodes.add(node);
     this.#removed.delete(node);

@@ -90,7 +90,7 @@ export class ExchangePort {
     if (next !== undefined) return next;
     if (this.#failure !== undefined) throw this.#failure;
     if (this.#isEnded) return new Uint8Array();
-    return this.#waitFor(max, signal);
+    return this.#news(signal).then(() => this.read(max, signal));
   }
 
   /** Reads a whole frame instead of bytes. Undefined at the end of the stream. */
@@ -150,11 +150,6 @@ export class ExchangePort {
     }
     this.#rest = first.subarray(max);
     return first.subarray(0, max);
-  }
-
-  async #waitFor(max: number, signal: AbortSignal): Promise<Uint8Array> {
-    await this.#news(signal);
-    return this.read(max, signal);
   }
 
   async #news(signal: AbortSignal): Promise<void> {

@@ -1,26 +1,15 @@
 import { errnoOf, type NineError, reasonOf } from "../../../9p/mod.ts";
 import type { Log } from "../../log/mod.ts";
-import type { Operation } from "../../operation/mod.ts";
-import type { IndexReader } from "../../store/mod.ts";
-import type { IndexProgress } from "../index_progress.ts";
-import type { ChangeGate } from "../change_gate.ts";
 import type { News } from "../messages.ts";
 import { now } from "../now.ts";
+import type { GatedOptions } from "../snapshots.ts";
 import type { OpenWrites } from "./open_writes.ts";
 import type { StateWorker } from "../state_worker.ts";
 
-export interface IncomingChangesOptions {
+export interface IncomingChangesOptions extends GatedOptions {
   readonly log: Log;
   readonly state: StateWorker;
-  readonly progress: IndexProgress;
-  readonly gate: ChangeGate;
   readonly openWrites: OpenWrites;
-  index(): IndexReader;
-  /** Logs an operation, and returns its number. */
-  append(operation: Operation): number;
-  /** Settles all written files. */
-  settle(): void;
-  heldFiles(): number[];
   mergeRefusal(): string | undefined;
 }
 
