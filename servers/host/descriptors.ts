@@ -240,7 +240,7 @@ export class Descriptors {
       for (const place of [...this.#cached]) if (place.usedMs < before) this.release(place);
       if (this.#cached.size === 0) this.#rest();
     }, SWEEP_MS);
-    if (typeof timer === "number") Deno.unrefTimer(timer);
+    Deno.unrefTimer(Number(timer));
     return timer;
   }
 

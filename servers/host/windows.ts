@@ -106,7 +106,7 @@ export class Windows {
       const before = Date.now() - IDLE_MS;
       for (const window of [...this.#all]) if (window.usedMs < before) this.#unmap(window);
     }, IDLE_MS);
-    if (typeof timer === "number") Deno.unrefTimer(timer);
+    Deno.unrefTimer(Number(timer));
     return timer;
   }
 }

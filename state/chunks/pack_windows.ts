@@ -74,7 +74,7 @@ export class PackWindows {
       const before = performance.now() - IDLE_MS;
       for (const [key, { usedMs }] of [...this.#windows]) if (usedMs < before) this.#unmap(key);
     }, IDLE_MS);
-    if (typeof timer === "number") Deno.unrefTimer(timer);
+    Deno.unrefTimer(Number(timer));
     return timer;
   }
 }

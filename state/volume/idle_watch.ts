@@ -43,7 +43,6 @@ export class IdleWatch {
       this.#timer = undefined;
       if (state.isRunning) this.watch();
     }, Math.max(leftMs, BUSY_MS));
-    if (typeof this.#timer === "number") Deno.unrefTimer(this.#timer);
   }
 
   close(): void {

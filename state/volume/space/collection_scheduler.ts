@@ -46,7 +46,6 @@ export class CollectionScheduler {
   constructor(options: CollectionSchedulerOptions) {
     this.#options = options;
     this.#timer = setInterval(() => this.#runScheduled(), COLLECT_MS);
-    if (typeof this.#timer === "number") Deno.unrefTimer(this.#timer);
   }
 
   get running(): Promise<void> | undefined {
@@ -88,7 +87,6 @@ export class CollectionScheduler {
       this.#afterChange = undefined;
       this.#runScheduled();
     }, Math.max(AFTER_CHANGE_MS, this.#tookMs / TIME_PART_MAX));
-    if (typeof this.#afterChange === "number") Deno.unrefTimer(this.#afterChange);
   }
 
   /** An unfinished upload was removed. History does not keep it, so collecting gives its room back. */
@@ -99,7 +97,6 @@ export class CollectionScheduler {
       if (this.#running === undefined) this.#run(true, undefined).catch(() => {});
       else this.partRemoved();
     }, Math.max(AFTER_PART_MS, this.#tookMs));
-    if (typeof this.#afterPart === "number") Deno.unrefTimer(this.#afterPart);
   }
 
   /** The Worker is done. `isFreed`: no unused chunk had to stay in a pack. */

@@ -122,7 +122,6 @@ export class LogShrinker {
     const isWaiting = space.waiting.size > 0;
     if (this.#isClosed || this.isRunning || !isWaiting && log.bytes < this.#leftBytes + GROWN_BYTES) return;
     this.#timer = setTimeout(() => void this.#whenQuiet(isWaiting), isWaiting ? RESUME_MS : QUIET_MS);
-    if (typeof this.#timer === "number") Deno.unrefTimer(this.#timer);
   }
 
   async #whenQuiet(isWaiting: boolean): Promise<void> {
