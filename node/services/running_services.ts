@@ -13,6 +13,7 @@ import type {
 
 /** Starts services in the order of their needs, changes their configuration, and stops them in reverse. */
 export class RunningServices implements Services {
+  /** The keys of all declarations, for `parseConfig`. */
   readonly keys: ConfigKeys;
   readonly declarations: readonly Declaration[];
   readonly #running = new Map<object, Service>();
@@ -56,12 +57,14 @@ export class RunningServices implements Services {
     }));
   }
 
+  /** The changes of all services, or the first refusal. */
   async verify(next: Config, isEdit = false): Promise<Change[]> {
     const changes: Change[] = [];
     for (const service of this.all) changes.push(...await service.verify?.(next, isEdit) ?? []);
     return changes;
   }
 
+  /** Applies to all in the order of starting, and then throws the first failure. To go back, apply the earlier configuration. */
   async apply(config: Config, isEdit = false): Promise<void> {
     this.config = config;
     await runAll(this.all.map((service) => () => service.apply?.(config, isEdit)));

@@ -2,7 +2,7 @@ import type { Call, Duplex, ErrorReport, FileServer, Later, Listener, Principal 
 import type { Namespace } from "../../namespace/mod.ts";
 import type { CtlFile } from "../../servers/ctl/mod.ts";
 import type { AuditLog } from "../audit/mod.ts";
-import type { Change, Config, ConfigKeys, Configuration, ConfigWith } from "../config/mod.ts";
+import type { Change, ConfigKeys, Configuration, ConfigWith } from "../config/mod.ts";
 import type { FileServers, TopPath, TopPaths } from "../mounts/mod.ts";
 import type { NodePolicies } from "../policies/node_policies.ts";
 import type { ChangingUsers } from "../users/mod.ts";
@@ -82,17 +82,11 @@ export interface ServiceState {
 
 /** All services of a node. The caller runs one `verify` or `apply` at a time. */
 export interface Services {
-  /** The keys of all declarations, for `parseConfig`. */
-  readonly keys: ConfigKeys;
   /** What clients see. Complete once the services that wrap it have started. */
   readonly tree: FileServer<object, unknown>;
   /** Resolves when all have started. */
   readonly started: Promise<void>;
   states(): ServiceState[];
-  /** The changes of all services, or the first refusal. */
-  verify(next: Config, isEdit?: boolean): Promise<Change[]>;
-  /** Applies to all in the order of starting, and then throws the first failure. To go back, apply the earlier configuration. */
-  apply(config: Config, isEdit?: boolean): Promise<void>;
   onError(report: ErrorReport): void;
 }
 

@@ -14,6 +14,7 @@ import {
   type User,
 } from "../../9p/mod.ts";
 import { type EdgeRow, type NodeRow, ROOT_INO } from "../../state/store/mod.ts";
+import { checkRootAname } from "../../lib/aname.ts";
 import { readAfterFetch } from "./absent_contents.ts";
 import { attrOf } from "./inode.ts";
 import type { StoredContent, VolumeStore } from "./store.ts";
@@ -118,9 +119,7 @@ export function snapshots(
 
   return {
     attach(aname) {
-      if (aname !== "" && aname !== "/") {
-        throw new NineError("ENOENT", `No tree ${JSON.stringify(aname)} is exported`);
-      }
+      checkRootAname(aname);
       return root;
     },
     qid,

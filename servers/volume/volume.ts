@@ -19,6 +19,7 @@ import {
 } from "../../9p/mod.ts";
 import { newNode } from "../../state/store/mod.ts";
 import type { Logged } from "../../state/operation/mod.ts";
+import { checkRootAname } from "../../lib/aname.ts";
 import { isSystemXattr, permissionsOf } from "./access_list.ts";
 import { fetchAround, readAfterFetch } from "./absent_contents.ts";
 import { attrOf, Inode } from "./inode.ts";
@@ -107,9 +108,7 @@ export function volume(
 
   return {
     attach(aname) {
-      if (aname !== "" && aname !== "/") {
-        throw new NineError("ENOENT", `No tree ${JSON.stringify(aname)} is exported`);
-      }
+      checkRootAname(aname);
       return tree.root;
     },
     qid: (place) => place.inode.qid(),
