@@ -2,6 +2,8 @@ import { setImmediate } from "node:timers";
 import { errnoOf, type Later, NineError, reasonOf } from "../../9p/mod.ts";
 import { CHANGE, type Change, type Refusal, type Unnamed } from "../ledger/mod.ts";
 import { type Host, isConditional, type Output, type Replica } from "../replica/mod.ts";
+import { orAborted } from "../../lib/or_aborted.ts";
+import { pause } from "../../lib/pause.ts";
 import type { Journal } from "./journal.ts";
 
 /** How long a request waits for a quorum. */
@@ -153,7 +155,7 @@ export class Agreement {
         this.#diskError = new NineError(errnoOf(thrown), `/agreed cannot be written: ${reasonOf(thrown)}`),
       );
       if (this.#isClosed) return;
-      await new Promise((next) => setTimeout(next, DISK_RETRY_MS));
+      await pause(DISK_RETRY_MS);
       return this.stir();
     }
     send(output.send);
@@ -172,18 +174,9 @@ export class Agreement {
   }
 
   async #within<T>(awaited: Promise<T>, signal: AbortSignal, otherwise: string): Promise<T> {
-    signal.throwIfAborted();
-    const { promise, resolve, reject } = Promise.withResolvers<T>();
-    const abort = () => reject(signal.reason);
-    const timer = setTimeout(() => reject(this.#diskError ?? this.#timedOut(otherwise)), FINAL_MS);
-    signal.addEventListener("abort", abort);
-    awaited.then(resolve);
-    try {
-      return await promise;
-    } finally {
-      clearTimeout(timer);
-      signal.removeEventListener("abort", abort);
-    }
+    const late = Promise.withResolvers<never>();
+    using _timer = setTimeout(() => late.reject(this.#diskError ?? this.#timedOut(otherwise)), FINAL_MS);
+    return await orAborted(Promise.race([awaited, late.promise]), signal);
   }
 
   #timedOut(otherwise: string): NineError {

@@ -43,7 +43,8 @@ export class AntiEntropy implements Disposable {
   readonly #options: AntiEntropyOptions;
   readonly #schedule = new AntiEntropySchedule({ random: Math.random });
   readonly #met = new ConnectedPeers();
-  readonly #volume: string;
+  /** The volume's id, the same for all replicas. */
+  readonly volume: string;
   readonly #confirmation: StateConfirmation;
   readonly #requests: PeerRequests;
   readonly #healing = new Healing();
@@ -60,7 +61,7 @@ export class AntiEntropy implements Disposable {
   constructor(options: AntiEntropyOptions) {
     this.#options = options;
     const { store } = options;
-    this.#volume = String(store.index.meta("volume"));
+    this.volume = String(store.index.meta("volume"));
     this.survey = new Survey({
       ...{ store, met: this.#met, isDamaged: () => this.#healing.isWanted },
       isDenied: () => this.unconfirmed?.deniedBy !== undefined,
@@ -120,11 +121,6 @@ export class AntiEntropy implements Disposable {
     return this.#isClosed;
   }
 
-  /** The volume's id, the same for all replicas. */
-  get volume(): string {
-    return this.#volume;
-  }
-
   /**
    * Runs anti-entropy with a peer until the stream ends, or serves it a first copy. If both sides dialled at once, a peer
    * has two streams for a moment. Protocol violations go to `onTrouble`.
@@ -135,7 +131,7 @@ export class AntiEntropy implements Disposable {
     const met = this.#met.with(peer);
     const leads = this.#options.self.key < peer.key;
     const connection: PeerConnection = new PeerConnection({
-      ...{ link, store: this.#options.store, volume: this.#volume, isFirst: leads },
+      ...{ link, store: this.#options.store, volume: this.volume, isFirst: leads },
       has: () => this.#heads(),
       holding: () => this.survey.answer(),
       onHas: (has) => {
@@ -249,8 +245,7 @@ export class AntiEntropy implements Disposable {
     this.#timer = setTimeout(
       () => this.#runDue(),
       Math.min(Math.max(1, nextMs - performance.now()), 2 ** 30),
-    );
-    Deno.unrefTimer(this.#timer as unknown as number);
+    ).unref();
   }
 
   #hint(key: string): { has: string; told: string[] } {

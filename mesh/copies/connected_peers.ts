@@ -61,10 +61,9 @@ export class ConnectedPeers {
   }
 
   with(peer: PeerIdentity): ConnectedPeer {
-    let met = this.#met.get(peer.key);
-    if (met === undefined) {
+    return this.#met.getOrInsertComputed(peer.key, () => {
       const connections: PeerConnection[] = [];
-      met = {
+      return {
         ...{ peer, open: new Set(), connections },
         asked: { name: peer.name, send: (tree) => connections.at(-1)?.sendTree(tree) },
         ...{
@@ -75,9 +74,7 @@ export class ConnectedPeers {
           needsStateTransfer: false,
         },
       };
-      this.#met.set(peer.key, met);
-    }
-    return met;
+    });
   }
 
   /** Removes a connection, and the peer with its last one. */

@@ -36,7 +36,7 @@ export class ExchangeDriver {
       }
       if (frame === undefined) return;
       if (frame.kind === FRAME.message) yield frame.payload;
-      else this.#told = parseTold(frame);
+      else this.#told = JSON.parse(new TextDecoder().decode(frame.payload)) as Told;
     }
   }
 
@@ -53,8 +53,4 @@ export class ExchangeDriver {
     this.#aborter.abort();
     this.#exchange.close();
   }
-}
-
-function parseTold({ payload }: Frame): Told {
-  return JSON.parse(new TextDecoder().decode(payload)) as Told;
 }

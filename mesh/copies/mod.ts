@@ -25,5 +25,4 @@ export type { Amount, Holding } from "./wire/peer_frames.ts";
 export type { Unconfirmed } from "./unconfirmed.ts";
 export { type AuthorHere, isAuthority, takenWork, volumeRights, workOf } from "./volume_rights.ts";
 export { chooseContents } from "./choose_contents.ts";
-export { within } from "./within.ts";
 export { firstCopy, type FirstCopyOptions } from "./first_copy/first_copy.ts";

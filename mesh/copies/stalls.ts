@@ -57,8 +57,7 @@ export class Stalls implements Disposable {
       this.#timer = undefined;
       for (const met of this.#waiting()) this.#ask(met);
       this.watch();
-    }, this.#stallMs / LOOKS);
-    Deno.unrefTimer(this.#timer as unknown as number);
+    }, this.#stallMs / LOOKS).unref();
   }
 
   [Symbol.dispose](): void {

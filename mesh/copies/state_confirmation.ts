@@ -56,8 +56,7 @@ export class StateConfirmation implements Disposable {
     this.#askedMs.set(peer, nowMs);
     peer.send({ has });
     clearTimeout(this.#timer);
-    this.#timer = setTimeout(() => this.#options.onAgain(), ASK_MS);
-    Deno.unrefTimer(this.#timer as unknown as number);
+    this.#timer = setTimeout(() => this.#options.onAgain(), ASK_MS).unref();
   }
 
   [Symbol.dispose](): void {

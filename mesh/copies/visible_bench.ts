@@ -1,8 +1,8 @@
 /** How long a small file takes to be visible on another node, without a network between them: `deno run -A mesh/copies/visible_bench.ts`. */
+import { pause } from "../../lib/pause.ts";
 import { connect, get, put, withNodes } from "./_volumes.ts";
 
 const ROUNDS = 100;
-const pause = (ms: number) => new Promise((done) => setTimeout(done, ms));
 
 await withNodes(2, async (nodes) => {
   const stores = nodes.map(({ store }) => store);

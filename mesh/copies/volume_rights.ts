@@ -1,4 +1,3 @@
-import { Buffer } from "node:buffer";
 import {
   accessTo,
   type Body,
@@ -37,7 +36,7 @@ export interface AuthorHere extends Count {
 /** The version vector of the local replicas, restricted to a member's authors. */
 export function workOf({ volumeKeys }: Membership, member: Key, authors: Iterable<AuthorHere>): Count[] {
   return Array.from(authors)
-    .filter(({ key }) => volumeKeys.get(Buffer.from(key).toString("hex")) === member)
+    .filter(({ key }) => volumeKeys.get(key.toHex()) === member)
     .map(({ author, number }) => ({ author, number }));
 }
 
@@ -56,7 +55,7 @@ export function takenWork(
   if (own === undefined || own.removed || own.role !== "admin" && own.role !== "member") return [];
   const taken = new Map<Key, Count[]>();
   for (const { author, number, key } of authors) {
-    const member = membership.members.get(membership.volumeKeys.get(Buffer.from(key).toString("hex")) ?? "");
+    const member = membership.members.get(membership.volumeKeys.get(key.toHex()) ?? "");
     if (member === undefined || member.key === self || accessTo(shared, member) === "write") continue;
     if (number <= (membership.counts.get(author) ?? 0)) continue;
     taken.set(member.key, [...taken.get(member.key) ?? [], { author, number }]);

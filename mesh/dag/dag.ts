@@ -128,7 +128,7 @@ export class Dag {
     for (const ref of block.parents) {
       const parent = this.#vertex(ref);
       if (parent === undefined) {
-        this.#waiting.set(ref.id, [...this.#waiting.get(ref.id) ?? [], held]);
+        this.#waiting.getOrInsert(ref.id, []).push(held);
         return [];
       }
       parents.push(parent);

@@ -58,7 +58,7 @@ export class Ghostdag {
     if (chain < 0) chain = reach.length;
     reach[chain] = this.#chainLengths[chain] = (reach[chain] ?? 0) + 1;
 
-    const twins = this.#slots.get(slot) ?? [];
+    const twins = this.#slots.getOrInsert(slot, []);
     const vertex: Vertex = {
       id,
       parents,
@@ -75,7 +75,6 @@ export class Ghostdag {
       unpaid: selected && added === 0 ? selected.unpaid + 1 : 0,
     };
     twins.push(vertex);
-    this.#slots.set(slot, twins);
     return vertex;
   }
 

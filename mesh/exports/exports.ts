@@ -24,12 +24,7 @@ export class Exports {
 
   /** The exports for the node of that name. */
   to(node: string): readonly Export[] {
-    let exports = this.#byNode.get(node);
-    if (!exports) {
-      exports = this.#all.filter(({ to }) => to.includes(node));
-      this.#byNode.set(node, exports);
-    }
-    return exports;
+    return this.#byNode.getOrInsertComputed(node, () => this.#all.filter(({ to }) => to.includes(node)));
   }
 
   /** The user for a connection whose other end has proven to be that node. */

@@ -81,11 +81,11 @@ const payloads = new WeakMap<Block, Payload | undefined>();
 
 /** Undefined where it is malformed. */
 export function payloadOf(block: Block): Payload | undefined {
-  if (payloads.has(block)) return payloads.get(block);
-  try {
-    payloads.set(block, PAYLOAD.parse(JSON.parse(block.payload)));
-  } catch {
-    payloads.set(block, undefined);
-  }
-  return payloads.get(block);
+  return payloads.getOrInsertComputed(block, () => {
+    try {
+      return PAYLOAD.parse(JSON.parse(block.payload));
+    } catch {
+      return undefined;
+    }
+  });
 }

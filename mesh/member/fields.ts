@@ -16,7 +16,7 @@ export function bytes(count?: number): z.ZodType<Uint8Array, Uint8Array> {
 /** Bytes of a fixed length on the wire, and hexadecimal text here. */
 export function hex(count: number): z.ZodCodec<z.ZodType<Uint8Array, Uint8Array>, z.ZodString> {
   return z.codec(bytes(count), z.string().length(count * 2).regex(HEX), {
-    decode: hexOf,
+    decode: (bytes) => bytes.toHex(),
     encode: (text) => Uint8Array.fromHex(text),
   });
 }
@@ -29,12 +29,11 @@ export const NAME = z.string().regex(/^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$/);
 /** Seconds since 1970. */
 export const TIME = z.int().min(0).max(2 ** 40);
 
-export function hexOf(bytes: Uint8Array): string {
-  return bytes.toHex();
-}
-
-export function bytesOf(text: string): Uint8Array {
-  return new Uint8Array(Buffer.from(text, "hex"));
+/** Throws EINVAL unless `NAME` allows it. */
+export function checkName(name: string, of: "mesh" | "node"): void {
+  if (NAME.safeParse(name).success) return;
+  const rule = "up to 64 letters, digits, dots, underscores and dashes, a letter or digit first";
+  throw new NineError("EINVAL", `${JSON.stringify(name)} is no name for a ${of}: it must be ${rule}`);
 }
 
 /** Canonical CBOR (RFC 8949), with the shortest forms and sorted keys: equal values have equal bytes. */

@@ -107,10 +107,9 @@ class EarlyOperations {
 
   /** Returns false if it is waiting already. */
   hold(operation: Operation, missing: OperationId): boolean {
-    const same = this.#waiting.get(missing);
-    if (same?.some(({ id }) => id === operation.id)) return false;
-    if (same) same.push(operation);
-    else this.#waiting.set(missing, [operation]);
+    const same = this.#waiting.getOrInsert(missing, []);
+    if (same.some(({ id }) => id === operation.id)) return false;
+    same.push(operation);
     this.#bytes += operation.bytes.length;
     for (const oldest of this.#waiting.keys()) {
       if (this.#bytes <= EARLY_BYTES_MAX) break;

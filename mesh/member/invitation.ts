@@ -1,6 +1,6 @@
 import { createHash } from "node:crypto";
 import { z } from "zod";
-import { KEY, NAME, OPERATION_ID, pack, SIGNATURE, unpack } from "./fields.ts";
+import { checkName, KEY, NAME, OPERATION_ID, pack, SIGNATURE, unpack } from "./fields.ts";
 import { NineError } from "../../os/mod.ts";
 import type { InvitationLine } from "./invitation_line.ts";
 import { isSignedBy, joinStatement, type Signer, signerOf } from "./key.ts";
@@ -18,14 +18,7 @@ export function invite(secret: Uint8Array, terms: Omit<Invite, "kind" | "key">):
 
 /** The request to join as `key`, with the name `name` if that is free. Throws EINVAL for an invalid name. */
 export function joinRequest({ mesh, secret }: InvitationLine, key: Key, name: string): Uint8Array {
-  if (!NAME.safeParse(name).success) {
-    throw new NineError(
-      "EINVAL",
-      `${
-        JSON.stringify(name)
-      } is no name for a node: up to 64 letters, digits, dots, underscores and dashes, a letter or digit first`,
-    );
-  }
+  checkName(name, "node");
   const signer = invitationSigner(secret);
   const proof = signer.sign(joinStatement(mesh, key, name));
   return pack(z.encode(REQUEST, { mesh, invitation: signer.key, name, proof }));

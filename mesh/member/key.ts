@@ -19,7 +19,7 @@ export function newSecretKey(): string {
 export function signerOf(secret: string | Uint8Array): Signer {
   try {
     const key = signingKey(typeof secret === "string" ? secretInPem(secret) : secret);
-    return { key: Buffer.from(key.publicKey).toString("hex"), sign: key.sign };
+    return { key: key.publicKey.toHex(), sign: key.sign };
   } catch (thrown) {
     throw new NineError("EINVAL", `That is no Ed25519 secret key: ${reasonOf(thrown)}`);
   }

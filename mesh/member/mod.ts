@@ -6,7 +6,7 @@
  * @module
  */
 export type { Received } from "./operation_sync.ts";
-export { NAME } from "./fields.ts";
+export { checkName, NAME } from "./fields.ts";
 export { admit, invitationSigner, invite, joinRequest } from "./invitation.ts";
 export { type InvitationLine, invitationLine, parseInvitation } from "./invitation_line.ts";
 export { isSignedBy, newSecretKey, type Signer, signerOf, volumeKeyStatement } from "./key.ts";

@@ -172,7 +172,7 @@ export class Operations implements Iterable<Operation> {
     const isOther = this.#scattered.add(entry);
     this.#decisions.add(entry);
     if (isOther) this.#decisions.decideAll();
-    for (const key of basis.grants.keys()) this.#grants.set(key, [...this.#grants.get(key) ?? [], entry]);
+    for (const key of basis.grants.keys()) this.#grants.getOrInsert(key, []).push(entry);
     this.#membership = undefined;
     return true;
   }

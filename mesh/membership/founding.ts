@@ -1,6 +1,6 @@
 import { agreedJournal, startJournal } from "../home/mod.ts";
 import { NineError } from "../../os/mod.ts";
-import { type Key, NAME } from "../member/mod.ts";
+import { checkName, type Key } from "../member/mod.ts";
 import { StoredMembership } from "./stored_membership.ts";
 import { MeshFolder } from "./mesh_folder.ts";
 
@@ -16,15 +16,8 @@ export interface Founding {
 /** Founds a mesh with this home as its only member. Throws EEXIST if it is in one. The caller holds the home's lock. */
 export function foundMesh(home: string, { mesh, node, recovery }: Founding): StoredMembership {
   checkInNoMesh(home);
-  for (const [of, name] of [["mesh", mesh], ["node", node]]) {
-    if (NAME.safeParse(name).success) continue;
-    throw new NineError(
-      "EINVAL",
-      `${
-        JSON.stringify(name)
-      } is no name for a ${of}: it must be up to 64 letters, digits, dots, underscores and dashes, a letter or digit first`,
-    );
-  }
+  checkName(mesh, "mesh");
+  checkName(node, "node");
   const kept = new StoredMembership(MeshFolder.of(home), "new");
   kept.write({ kind: "found", name: mesh, founder: node, recovery });
   startJournal(agreedJournal(home, kept.key));

@@ -1,5 +1,6 @@
 import { type Duplex, NineError } from "../../9p/mod.ts";
 import { FrameReader } from "../../lib/frame_reader.ts";
+import { onAbort } from "../../lib/or_aborted.ts";
 
 /** A frame is `length[4] kind[1]` and `length` bytes. */
 const HEAD_BYTES = 5;
@@ -62,16 +63,13 @@ export class FrameStream {
 
   /** The next frame. Throws EPROTO if the stream has ended, or the signal's reason. */
   async next(signal: AbortSignal): Promise<Frame> {
-    const close = () => this.close();
-    signal.addEventListener("abort", close, { once: true });
+    using _listener = onAbort(signal, () => this.close());
     try {
       const { value, done } = await this.#incoming.next();
       if (!done) return value;
     } catch (thrown) {
       signal.throwIfAborted();
       throw thrown;
-    } finally {
-      signal.removeEventListener("abort", close);
     }
     signal.throwIfAborted();
     throw new NineError("EPROTO", "The other node closed the connection without an answer");
@@ -111,11 +109,7 @@ export class FrameStream {
 
   async #write(bytes: Uint8Array): Promise<void> {
     if (this.#isClosed) throw new NineError("EPIPE", "The connection to the other node is closed");
-    const timer = setTimeout(() => this.close(), WRITE_MS);
-    try {
-      for (let done = 0; done < bytes.byteLength;) done += await this.#duplex.write(bytes.subarray(done));
-    } finally {
-      clearTimeout(timer);
-    }
+    using _timer = setTimeout(() => this.close(), WRITE_MS);
+    for (let done = 0; done < bytes.byteLength;) done += await this.#duplex.write(bytes.subarray(done));
   }
 }

@@ -2,7 +2,7 @@ import { z } from "zod";
 
 /** The kinds of frames on a `member` stream. */
 export const MEMBER = {
-  /** JSON: the sender's `About`, as the first frame and whenever it changes. */
+  /** JSON: the sender's `About`, as the first frame. */
   about: 1,
   /** A message of `Operations`. */
   operations: 2,

@@ -47,8 +47,8 @@ export class MemberStreams {
     this.#streams.get(key)?.close();
     this.#streams.set(key, stream);
     const send = (kind: number, payload: Uint8Array) => void stream.send(kind, payload).catch(() => {});
-    send(MEMBER.about, this.#about());
-    send(MEMBER.operations, kept.hello());
+    send(MEMBER.about, new TextEncoder().encode(JSON.stringify(this.#options.about())));
+    send(MEMBER.operations, kept.operations.hello());
     this.#options.onStream?.(key);
     const take = ({ kind, payload }: Frame) => {
       if (kind === MEMBER.about) this.#options.onAbout(key, parseAbout(payload));
@@ -57,7 +57,7 @@ export class MemberStreams {
         for (const reply of replies) send(MEMBER.operations, reply);
         if (refused.length > 0) onTrouble(key, refused[0]);
       } else if (kind === MEMBER.ping) send(MEMBER.pong, payload.slice(0, PING_BYTES));
-      else if (kind === MEMBER.pong) this.#pongs.get(textOf(payload))?.();
+      else if (kind === MEMBER.pong) this.#pongs.get(payload.toHex())?.();
       // Other kinds come from a later version, and are ignored.
     };
     const budget = new TimeBudget();
@@ -93,23 +93,21 @@ export class MemberStreams {
     const answered = Promise.withResolvers<void>();
     const late = () =>
       answered.reject(new NineError("ETIMEDOUT", `${name} did not answer within ${PING_MS / 1000} s`));
-    const timer = setTimeout(late, PING_MS);
-    this.#pongs.set(textOf(nonce), answered.resolve);
+    using _timer = setTimeout(late, PING_MS);
+    this.#pongs.set(nonce.toHex(), answered.resolve);
     const started = performance.now();
     try {
       stream.send(MEMBER.ping, nonce).catch(answered.reject);
       await answered.promise;
       return performance.now() - started;
     } finally {
-      clearTimeout(timer);
-      this.#pongs.delete(textOf(nonce));
+      this.#pongs.delete(nonce.toHex());
     }
   }
 
   /** Sends this node's new operations to all connected members. */
   tell(written: readonly Operation[]): void {
-    const messages = this.#options.kept.tell(written);
-    for (const message of messages) this.#sendAll(MEMBER.operations, message);
+    for (const message of this.#options.kept.tell(written)) this.#sendAll(MEMBER.operations, message);
   }
 
   /** Resolves when every connected member has processed all earlier messages, or its ping has timed out. */
@@ -122,13 +120,8 @@ export class MemberStreams {
   compare(): void {
     this.#comparing ??= setTimeout(() => {
       this.#comparing = undefined;
-      this.#sendAll(MEMBER.operations, this.#options.kept.hello());
+      this.#sendAll(MEMBER.operations, this.#options.kept.operations.hello());
     }, COMPARE_MS);
-  }
-
-  /** Sends this node's current `About` to all members. */
-  renew(): void {
-    this.#sendAll(MEMBER.about, this.#about());
   }
 
   close(): void {
@@ -137,17 +130,9 @@ export class MemberStreams {
     for (const stream of [...this.#streams.values()]) stream.close();
   }
 
-  #about(): Uint8Array {
-    return new TextEncoder().encode(JSON.stringify(this.#options.about()));
-  }
-
   #sendAll(kind: number, payload: Uint8Array): void {
     for (const stream of this.#streams.values()) stream.send(kind, payload).catch(() => {});
   }
-}
-
-function textOf(bytes: Uint8Array): string {
-  return bytes.toString();
 }
 
 function parseAbout(payload: Uint8Array): About {

@@ -10,5 +10,5 @@ export { StoredMembership } from "./stored_membership.ts";
 export type { LocalSettings } from "./local_settings.ts";
 export { versionTrouble } from "./member_streams.ts";
 export { MeshFolder } from "./mesh_folder.ts";
-export { pause, Redial } from "./redial.ts";
+export { Redial } from "./redial.ts";
 export { type MeshConfig, type MeshEvent, type MeshPart, RunningMesh } from "./running_mesh.ts";

@@ -1,5 +1,6 @@
 import { backOffMs } from "../../os/mod.ts";
 import type { Key } from "../member/mod.ts";
+import { pause } from "../../lib/pause.ts";
 
 const FIRST_MS = 500;
 const LAST_MS = 30_000;
@@ -51,11 +52,4 @@ export class Redial {
       );
     }
   }
-}
-
-export function pause(ms: number, signal: AbortSignal): Promise<void> {
-  return new Promise((done) => {
-    const timer = setTimeout(done, ms);
-    signal.addEventListener("abort", () => (clearTimeout(timer), done()), { once: true });
-  });
 }

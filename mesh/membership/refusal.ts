@@ -2,7 +2,7 @@ import type { Duplex } from "../../9p/mod.ts";
 import { NineError } from "../../9p/mod.ts";
 import type { Key } from "../member/mod.ts";
 import { TimeBudget } from "../../lib/time_budget.ts";
-import { FrameStream } from "./frame_stream.ts";
+import { type Frame, FrameStream } from "./frame_stream.ts";
 import type { StoredMembership } from "./stored_membership.ts";
 import { MESSAGE_BYTES_MAX } from "./member_protocol.ts";
 
@@ -25,8 +25,7 @@ export async function askWhyRefused(duplex: Duplex, kept: StoredMembership): Pro
   try {
     for (const message of kept.tell()) await stream.send(REFUSAL.operations, message);
     await stream.send(REFUSAL.end, new Uint8Array());
-    const { kind, payload } = await stream.next(AbortSignal.timeout(MESSAGE_MS));
-    await take(stream, kept, kind, payload);
+    await take(stream, kept, await stream.next(AbortSignal.timeout(MESSAGE_MS)));
   } finally {
     stream.close();
   }
@@ -37,17 +36,15 @@ export async function tellWhyRefused(
   stream: FrameStream,
   key: Key,
   kept: StoredMembership,
-  first: { readonly kind: number; readonly payload: Uint8Array },
+  first: Frame,
 ): Promise<void> {
-  if (kept.membership.members.has(key)) await take(stream, kept, first.kind, first.payload);
+  if (kept.membership.members.has(key)) await take(stream, kept, first);
   else {
     if (strangers.isHeard) throw new NineError("EAGAIN", "Another unknown node is being heard");
     strangers.isHeard = true;
-    await take(stream, kept, first.kind, first.payload, strangers.budget).finally(() =>
-      strangers.isHeard = false
-    );
+    await take(stream, kept, first, strangers.budget).finally(() => strangers.isHeard = false);
   }
-  for (const message of kept.tellWhy(key)) await stream.send(REFUSAL.operations, message);
+  for (const message of kept.operations.tellWhy(key)) await stream.send(REFUSAL.operations, message);
   await stream.send(REFUSAL.end, new Uint8Array());
   // The asking node closes the stream when it has read everything.
   await stream.next(AbortSignal.timeout(MESSAGE_MS)).catch(() => {});
@@ -57,8 +54,7 @@ export async function tellWhyRefused(
 async function take(
   stream: FrameStream,
   kept: StoredMembership,
-  kind: number,
-  payload: Uint8Array,
+  { kind, payload }: Frame,
   budget = new TimeBudget(),
 ): Promise<void> {
   while (kind !== REFUSAL.end) {

@@ -8,7 +8,7 @@ import type { StoredMembership } from "./stored_membership.ts";
 /** The first member asks the second why it is refused. */
 async function ask(asks: StoredMembership, answers: StoredMembership): Promise<void> {
   const [here, there] = duplexPair();
-  const answered = serveJoin({ key: asks.key, kind: "join", duplex: there, from: "here" }, answers);
+  const answered = serveJoin({ key: asks.key, kind: "join", duplex: there }, answers);
   await askWhyRefused(here, asks);
   await answered;
 }
@@ -63,5 +63,5 @@ Deno.test("askWhyRefused: a node admitted by a removed admin learns that it is o
 Deno.test("askWhyRefused: a member of another mesh changes nothing and is told nothing", async () => {
   const [[alpha], [stranger]] = [twoMembers(), twoMembers()];
   await ask(stranger, alpha);
-  assert.deepEqual([alpha.members.length, alpha.tellWhy(stranger.key)], [2, []]);
+  assert.deepEqual([alpha.members.length, alpha.operations.tellWhy(stranger.key)], [2, []]);
 });

@@ -1,6 +1,7 @@
 import { type Duplex, NineError, reasonOf } from "../../9p/mod.ts";
 import type { Count, InvitationLine, Key, Member, Operation } from "../member/mod.ts";
-import { type Net, type NetCheck, type Peer, type PeerStream, startNet } from "../net/mod.ts";
+import { type Kind, type Net, type NetCheck, type Peer, type PeerStream, startNet } from "../net/mod.ts";
+import { Serial } from "../../lib/serial.ts";
 import { joinBy, serveJoin } from "./join.ts";
 import { askWhyRefused } from "./refusal.ts";
 import type { StoredMembership } from "./stored_membership.ts";
@@ -76,7 +77,7 @@ export class RunningMesh {
   #config: MeshConfig;
   #net: Net | undefined;
   /** The network is opened and closed by one caller at a time. */
-  #netTurn: Promise<unknown> = Promise.resolve();
+  readonly #netTurn = new Serial();
   #asking: ReturnType<typeof setInterval> | undefined;
   readonly #askedMs = new Map<Key, number>();
   #settings: LocalSettings;
@@ -222,7 +223,7 @@ export class RunningMesh {
   }
 
   /** Opens a stream to a member. Throws EHOSTUNREACH while it is away. */
-  async connect(key: Key, kind: Parameters<Net["connect"]>[1], signal?: AbortSignal): Promise<Duplex> {
+  async connect(key: Key, kind: Kind, signal?: AbortSignal): Promise<Duplex> {
     if (this.#net !== undefined) return await this.#net.connect(key, kind, signal);
     const why = this.isPaused ? "the mesh is paused here: lux9 mesh resume" : "this node has left the mesh";
     throw new NineError("ENOTCONN", `${this.nameOf(key)} cannot be reached: ${why}`);
@@ -256,7 +257,7 @@ export class RunningMesh {
 
   /** Closes the network, and opens it with the current configuration unless the mesh is paused. */
   #reopen(): Promise<void> {
-    const done = this.#netTurn.then(async () => {
+    return this.#netTurn.run(async () => {
       if (this.#net !== undefined) {
         await this.#closeNet();
         this.#renew();
@@ -264,8 +265,6 @@ export class RunningMesh {
       if (!this.isPaused && !this.#isClosed) await this.#open(this.kept.membership.id);
       this.#renew();
     });
-    this.#netTurn = done.catch(() => {});
-    return done;
   }
 
   async #open(mesh: string): Promise<void> {

@@ -20,7 +20,8 @@ const SAVE_MS = 500;
 /** The mesh's operations, stored in the home. This node's own operation is on disk before any peer hears of it. */
 export class StoredMembership {
   readonly #folder: MeshFolder;
-  readonly #operations: Operations;
+  /** Callers must not change them. */
+  readonly operations: Operations;
   readonly #signer: Signer;
   readonly secret: string;
   /** What was wrong with the file, for the log. */
@@ -35,7 +36,7 @@ export class StoredMembership {
   /** Throws ENOENT if the home is in no mesh, unless it is founding one or joining the one with that id. */
   constructor(folder: MeshFolder, joining?: "new" | OperationId) {
     this.#folder = folder;
-    this.#operations = new Operations(joining === "new" ? undefined : joining);
+    this.operations = new Operations(joining === "new" ? undefined : joining);
     const { operations, damage } = folder.operations();
     if (operations.length === 0 && joining === undefined) {
       throw new NineError("ENOENT", damage ?? "This home is in no mesh: lux9 mesh init NAME founds one");
@@ -43,7 +44,7 @@ export class StoredMembership {
     let trouble = damage;
     for (const bytes of operations) {
       try {
-        this.#operations.add(bytes);
+        this.operations.add(bytes);
       } catch (thrown) {
         trouble ??= `An operation of the mesh that was kept is not valid: ${reasonOf(thrown)}`;
       }
@@ -57,19 +58,14 @@ export class StoredMembership {
     return this.#signer.key;
   }
 
-  /** Callers must not change them. */
-  get operations(): Operations {
-    return this.#operations;
-  }
-
   get membership(): Membership {
-    return this.#operations.membership;
+    return this.operations.membership;
   }
 
   /** This node as a member; undefined before it is admitted. */
   get self(): Member | undefined {
-    if (this.#operations.size === 0) return undefined;
-    return this.membership.members.get(this.key) ?? this.#operations.annulled(this.key);
+    if (this.operations.size === 0) return undefined;
+    return this.membership.members.get(this.key) ?? this.operations.annulled(this.key);
   }
 
   /** The current members, the most senior first. */
@@ -87,7 +83,7 @@ export class StoredMembership {
 
   /** Signs and adds an operation, by default with this node's key. Throws EACCES if the signer may not. */
   write(body: Body, signer: Signer = this.#signer): void {
-    const written = this.#operations.write(body, signer, Math.floor(Date.now() / 1000));
+    const written = this.operations.write(body, signer, Math.floor(Date.now() / 1000));
     // A node that lost an operation in a crash and signed another in its place would look like a fork.
     this.save();
     this.added.emit(written, true);
@@ -95,7 +91,7 @@ export class StoredMembership {
 
   /** Takes a peer's message. Throws EPROTO for an invalid one. */
   receive(message: Uint8Array): Received {
-    const received = this.#operations.receive(message);
+    const received = this.operations.receive(message);
     if (received.added.length > 0) {
       this.#saveSoon();
       this.added.emit(received.added, false);
@@ -105,7 +101,7 @@ export class StoredMembership {
 
   /** Saves all operations durably. Does nothing before the node is admitted, as the home is in no mesh until then. */
   save(): void {
-    if (this.self !== undefined) this.#folder.save(this.#operations);
+    if (this.self !== undefined) this.#folder.save(this.operations);
   }
 
   /** Saves the operations that are not on disk yet. */
@@ -123,22 +119,13 @@ export class StoredMembership {
 
   #saveLater(): Promise<void> {
     this.#saving = undefined;
-    return this.#writing = this.#writing.then(() => this.#folder.saveLater(this.#operations)).catch((
+    return this.#writing = this.#writing.then(() => this.#folder.saveLater(this.operations)).catch((
       thrown,
     ) => this.saveFailed.emit(reasonOf(thrown)));
   }
 
-  hello(): Uint8Array {
-    return this.#operations.hello();
-  }
-
   /** Packs these operations, by default all, into messages. */
-  tell(operations: Iterable<Operation> = this.#operations): Uint8Array[] {
-    return this.#operations.tell(operations);
-  }
-
-  /** The messages for a node that asks why this one refuses it. */
-  tellWhy(key: Key): Uint8Array[] {
-    return this.#operations.tellWhy(key);
+  tell(operations: Iterable<Operation> = this.operations): Uint8Array[] {
+    return this.operations.tell(operations);
   }
 }

@@ -59,10 +59,10 @@ export class Admission {
     if (kind.startsWith(BACK)) return callBacks.answer(key, kind.slice(BACK.length), stream);
     this.hold(key, kind, stream);
     if (kind.startsWith(JOIN)) return void this.#bringIn(key, kind.slice(JOIN.length), stream);
-    if (kind.startsWith(JOINS)) return this.#give(kind.slice(JOINS.length), "join", stream, "relayed");
+    if (kind.startsWith(JOINS)) return this.#give(kind.slice(JOINS.length), "join", stream);
     if (kind === "try") return stream.close();
     if (kind === "libp2p") return this.options.detours().carry(key, stream);
-    this.#give(key, kind as Kind, stream, stream.address);
+    this.#give(key, kind as Kind, stream);
   }
 
   /** Registers a stream, opened by either end, so that it is closed when its member is removed. */
@@ -86,9 +86,9 @@ export class Admission {
     for (const stream of [...this.#joins]) stream.close();
   }
 
-  #give(key: Key, kind: Kind, stream: MemberStream, from: string): void {
+  #give(key: Key, kind: Kind, stream: MemberStream): void {
     try {
-      this.options.onStream({ key, kind, duplex: stream, from });
+      this.options.onStream({ key, kind, duplex: stream });
     } catch (thrown) {
       stream.close();
       this.options.report({ message: reasonOf(thrown), key, address: stream.address });

@@ -1,6 +1,7 @@
 import { randomBytes } from "node:crypto";
 import type { MemberStream } from "../tls/mod.ts";
 import { NineError } from "../../os/mod.ts";
+import { onAbort } from "../../lib/or_aborted.ts";
 import type { HeldLink } from "./link/held_link.ts";
 import type { Key } from "./types.ts";
 
@@ -21,15 +22,13 @@ export class CallBacks {
     signal.throwIfAborted();
     const id = randomBytes(16).toString("hex");
     const answered = Promise.withResolvers<MemberStream>();
-    const abort = () => answered.reject(signal.reason);
-    signal.addEventListener("abort", abort, { once: true });
+    using _listener = onAbort(signal, () => answered.reject(signal.reason));
     this.#calls.set(id, { key, answered });
     try {
       link.call(id, kind);
       return await answered.promise;
     } finally {
       this.#calls.delete(id);
-      signal.removeEventListener("abort", abort);
     }
   }
 

@@ -1,19 +1,16 @@
 import { type PortStream, RelayWorker } from "../relay/mod.ts";
 import { escapeText } from "../../lib/escape.ts";
-import { orAborted } from "../../lib/or_aborted.ts";
+import { onAbort, orAborted } from "../../lib/or_aborted.ts";
 import { NineError, reasonOf } from "../../os/mod.ts";
-import { answer, type MemberStream, readKind, type Refusal, requestKind, writeAll } from "../tls/mod.ts";
+import { answer, type Incoming, type MemberStream, readKind, requestKind, writeAll } from "../tls/mod.ts";
 import type { Pair } from "./link/pair.ts";
-import type { Key, NetReport } from "./types.ts";
+import type { Key } from "./types.ts";
 
-export interface DetourOptions {
+export interface DetourOptions extends Incoming {
   readonly secret: string;
   readonly pairs: ReadonlyMap<Key, Pair>;
   /** Opens a direct stream to a relay, for libp2p to run on. */
   openCarrier(relay: Key): Promise<MemberStream>;
-  judge(key: Key, kind: string): Refusal | undefined;
-  take(key: Key, kind: string, stream: MemberStream): void;
-  report(report: NetReport): void;
 }
 
 /** Relays that two members use for each other. Both know the same ones, and take the first by key. */
@@ -27,7 +24,6 @@ const KIND_MS = 5000;
 
 interface Carrier {
   readonly stream: MemberStream;
-  readonly reserved: Promise<void>;
   neededAt: number;
 }
 
@@ -68,15 +64,10 @@ export class Detours {
 
   /** Throws EHOSTUNREACH if there is no route, the other end's refusal of `kind`, or the reason of `signal`. */
   async open(key: Key, kind: string, signal: AbortSignal): Promise<MemberStream> {
-    let failure: unknown = new NineError(
-      "EHOSTUNREACH",
-      `No member can bring this node to ${key.slice(0, 8)}`,
-    );
-    let isFirst = true;
+    let failure: unknown;
     for (const relay of this.to(key)) {
       let stream: PortStream | undefined;
-      const abort = () => stream?.close();
-      signal.addEventListener("abort", abort, { once: true });
+      using _listener = onAbort(signal, () => stream?.close());
       try {
         await orAborted(this.#carrier(relay), signal);
         stream = await this.#running().connect(relay, key, signal);
@@ -86,13 +77,10 @@ export class Detours {
       } catch (thrown) {
         stream?.close();
         signal.throwIfAborted();
-        if (isFirst) failure = thrown;
-        isFirst = false;
-      } finally {
-        signal.removeEventListener("abort", abort);
+        failure ??= thrown;
       }
     }
-    throw failure;
+    throw failure ?? new NineError("EHOSTUNREACH", `No member can bring this node to ${key.slice(0, 8)}`);
   }
 
   /** Lets a member use this node as a relay. */
@@ -141,27 +129,21 @@ export class Detours {
   #carrier(relay: Key): Promise<Carrier> {
     const known = this.#carriers.get(relay);
     if (known) return Promise.resolve(known);
-    let opening = this.#opening.get(relay);
-    if (!opening) {
-      opening = this.#openCarrier(relay).finally(() => this.#opening.delete(relay));
-      this.#opening.set(relay, opening);
-    }
-    return opening;
+    const open = () => this.#openCarrier(relay).finally(() => this.#opening.delete(relay));
+    return this.#opening.getOrInsertComputed(relay, open);
   }
 
   async #openCarrier(relay: Key): Promise<Carrier> {
     this.#resting.set(relay, performance.now() + REST_MS);
     const stream = await this.options.openCarrier(relay);
-    stream.closed.subscribe(() => {
-      this.#carriers.delete(relay);
-    });
+    stream.closed.subscribe(() => this.#carriers.delete(relay));
     const worker = this.#running();
     if (!worker.carry(relay, true, stream)) {
       throw new NineError("EHOSTUNREACH", "The relay Worker does not run");
     }
     const reserved = worker.reserve(relay);
     reserved.catch(() => stream.close());
-    const carrier = { stream, reserved, neededAt: performance.now() };
+    const carrier = { stream, neededAt: performance.now() };
     this.#carriers.set(relay, carrier);
     await reserved;
     return carrier;
@@ -174,7 +156,7 @@ export class Detours {
 
   /** libp2p has proven the other end's key. The stream then names its kind, as a direct one does. */
   async #receive(key: Key, stream: PortStream): Promise<void> {
-    const late = setTimeout(() => stream.close(), KIND_MS);
+    using _timer = setTimeout(() => stream.close(), KIND_MS);
     try {
       const kind = await readKind(stream);
       const refusal = this.options.judge(key, kind);
@@ -184,8 +166,6 @@ export class Detours {
       stream.close();
     } catch {
       stream.close();
-    } finally {
-      clearTimeout(late);
     }
   }
 }

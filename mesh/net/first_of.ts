@@ -1,35 +1,35 @@
 import { Errno, NineError } from "../../os/mod.ts";
+import type { MemberStream } from "../tls/mod.ts";
 
 /**
  * Races attempts as RFC 8305 does with addresses: each starts `staggerMs` after the one before, or as soon as one fails.
- * Returns the first success and aborts the others; their late results go to `drop`. If all fail, throws the first refusal,
+ * Returns the first success and aborts the others; their late streams are closed. If all fail, throws the first refusal,
  * or else the first attempt's error.
  */
-export async function firstOf<T, R>(
-  candidates: readonly T[],
-  attempt: (candidate: T, signal: AbortSignal) => Promise<R>,
-  options: { readonly staggerMs: number; readonly signal: AbortSignal; drop(result: R): void },
-): Promise<R> {
-  const { staggerMs, drop } = options;
+export async function firstOf(
+  attempts: readonly ((signal: AbortSignal) => Promise<MemberStream>)[],
+  staggerMs: number,
+  outer: AbortSignal,
+): Promise<MemberStream> {
   const aborter = new AbortController();
-  const signal = AbortSignal.any([options.signal, aborter.signal]);
-  const { promise, resolve, reject } = Promise.withResolvers<R>();
+  const signal = AbortSignal.any([outer, aborter.signal]);
+  const { promise, resolve, reject } = Promise.withResolvers<MemberStream>();
   const failures: unknown[] = [];
   let next = 0;
   let isDone = false;
   let timer: ReturnType<typeof setTimeout> | undefined;
   const start = () => {
     clearTimeout(timer);
-    if (isDone || next >= candidates.length) return;
+    if (isDone || next >= attempts.length) return;
     const place = next++;
-    if (next < candidates.length) timer = setTimeout(start, staggerMs);
-    attempt(candidates[place], signal).then((result) => {
-      if (isDone) return drop(result);
+    if (next < attempts.length) timer = setTimeout(start, staggerMs);
+    attempts[place](signal).then((stream) => {
+      if (isDone) return stream.close();
       isDone = true;
-      resolve(result);
+      resolve(stream);
     }, (thrown) => {
       failures[place] = thrown;
-      if (Object.keys(failures).length === candidates.length) reject(failures.find(isAnswer) ?? failures[0]);
+      if (Object.keys(failures).length === attempts.length) reject(failures.find(isAnswer) ?? failures[0]);
       else start();
     });
   };

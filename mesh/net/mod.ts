@@ -4,5 +4,5 @@
  * @module
  */
 export { isOpen } from "./entrances.ts";
-export { startNet } from "./net.ts";
-export type { Key, Kind, Net, NetCheck, NetOptions, NetReport, Peer, PeerStream } from "./types.ts";
+export { type Net, startNet } from "./net.ts";
+export type { Key, Kind, NetCheck, NetOptions, NetReport, Peer, PeerStream } from "./types.ts";

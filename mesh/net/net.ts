@@ -1,18 +1,18 @@
 import { type Duplex, formatAddress, NineError, parseAddress, reasonOf } from "../../9p/mod.ts";
-import { Identity, isKey, Listener, Lobby } from "../tls/mod.ts";
+import { Identity, type Incoming, isKey, Listener, Lobby } from "../tls/mod.ts";
 import { AddressBook } from "./address_book.ts";
 import { Admission } from "./admission.ts";
 import { CallBacks } from "./call_back.ts";
 import { Detours } from "./detours.ts";
 import { Discovery } from "./discovery.ts";
 import { type Entrance, entrancesBy, isOpenToAll, readEntrances } from "./entrances.ts";
-import { type About, HINT_BYTES_MAX, TWINS_MAX } from "./link/held_frames.ts";
+import { type About, TWINS_MAX } from "./link/held_frames.ts";
 import type { AnyKind } from "./kinds.ts";
 import { Listeners } from "./listeners.ts";
 import { Pair } from "./link/pair.ts";
 import { Reachability } from "./reachability.ts";
 import { Routes } from "./routes.ts";
-import type { Key, Kind, Net, NetCheck, NetOptions, Peer } from "./types.ts";
+import type { Key, Kind, NetCheck, NetOptions, Peer } from "./types.ts";
 
 /** How long a connection has to prove its key. */
 const PROOF_MS = 10_000;
@@ -36,7 +36,7 @@ const ADDRESSES_MAX = 16;
 
 /** Listens, and connects to the members that are allowed. Throws EINVAL for an invalid address. */
 export async function startNet(options: NetOptions): Promise<Net> {
-  const net = new MeshNet(options);
+  const net = new Net(options);
   try {
     await net.discover();
     return net;
@@ -46,7 +46,8 @@ export async function startNet(options: NetOptions): Promise<Net> {
   }
 }
 
-class MeshNet implements Net {
+/** This node's connections to the members of a mesh. */
+export class Net implements AsyncDisposable {
   readonly #identity: Identity;
   readonly #lobby = new Lobby(LOBBY);
   readonly #listeners: Listeners;
@@ -70,17 +71,20 @@ class MeshNet implements Net {
 
   constructor(readonly options: NetOptions) {
     this.#identity = new Identity(options.secret);
+    const incoming: Incoming = {
+      judge: (key, kind) => this.#admission.judge(key, kind),
+      take: (key, kind, stream) => this.#admission.take(key, kind as AnyKind, stream),
+      report: (report) => options.onReport?.(report),
+    };
     this.#listeners = new Listeners({
       listen: options.listen,
       port: options.port,
       open: (host, port) =>
         new Listener(host, port, {
+          ...incoming,
           identity: this.#identity,
           proofMs: PROOF_MS,
           lobby: this.#lobby,
-          judge: (key, kind) => this.#admission.judge(key, kind),
-          take: (key, kind, stream) => this.#admission.take(key, kind as AnyKind, stream),
-          report: (report) => options.onReport?.(report),
         }),
       report: (message) => options.onReport?.({ message }),
     });
@@ -102,9 +106,7 @@ class MeshNet implements Net {
         this.#admission.hold(relay, "libp2p", stream);
         return stream;
       },
-      judge: (key, kind) => this.#admission.judge(key, kind),
-      take: (key, kind, stream) => this.#admission.take(key, kind as AnyKind, stream),
-      report: (report) => options.onReport?.(report),
+      ...incoming,
     });
     this.#routes = new Routes({
       identity: this.#identity,
@@ -137,14 +139,17 @@ class MeshNet implements Net {
     return this.options.beatMs ?? BEAT_MS;
   }
 
+  /** The port that was chosen for port 0. */
   get chosenPort(): number | undefined {
     return this.#listeners.chosenPort;
   }
 
+  /** Why this node does not listen at an address. It keeps trying. */
   get listenFailure(): string | undefined {
     return this.#listeners.failure;
   }
 
+  /** Keys that two processes use at once, as this node or a connected member sees it. This node's key may be among them. */
   twins(): Set<Key> {
     const told = [...this.#pairs.values()].flatMap((pair) => pair.toldTwins);
     return new Set([...this.#twinsSeen(), ...told]);
@@ -165,12 +170,19 @@ class MeshNet implements Net {
     this.#discovery?.ask();
   }
 
+  /**
+   * Opens a stream to a member: directly if possible, else through a relay. The other end has proven that it holds `key`.
+   *
+   * Throws EHOSTUNREACH if the member cannot be reached now, EACCES if it refuses this node, ENOTCONN if the net is closed,
+   * and the reason of `signal`.
+   */
   async connect(key: Key, kind: Kind, signal?: AbortSignal): Promise<Duplex> {
     const stream = await this.#routes.open(key, kind, signal);
     this.#admission.hold(key, kind, stream);
     return stream;
   }
 
+  /** Sets the keys that may connect. All others lose their connections at once. */
   allow(keys: Iterable<Key>): void {
     if (this.#closing.signal.aborted) return;
     const allowed = new Set([...keys].filter((key) => isKey(key) && key !== this.key));
@@ -186,26 +198,26 @@ class MeshNet implements Net {
     }
   }
 
-  publish(bytes: Uint8Array): void {
-    if (bytes.length > HINT_BYTES_MAX) {
-      throw new NineError("EMSGSIZE", `A hint has ${bytes.length} bytes; allowed: ${HINT_BYTES_MAX}`);
-    }
-    for (const pair of this.#pairs.values()) pair.link?.hint(bytes);
-  }
-
+  /** The members that are allowed, without this node. */
   peers(): Peer[] {
     return [...this.#pairs.values()].map(({ peer }) => peer);
   }
 
+  /** Where others may reach this node: `tcp!host!port`, best first. */
   addresses(): string[] {
     return this.#reachability.addresses;
   }
 
+  /**
+   * The members through which a new node can join if it cannot reach this one, as `learn` takes them: `tcp!HOST!PORT!KEY`.
+   * Empty if this node is publicly reachable, or no member relays.
+   */
   entrances(): string[] {
     if (isOpenToAll(this.addresses())) return [];
     return entrancesBy(this.#direct().map(({ key, link }) => [key, link!] as const));
   }
 
+  /** Adds addresses of `key` to the known ones. The one that last worked is tried first. */
   learn(key: Key, addresses: readonly string[]): void {
     const entrances = readEntrances(addresses);
     // Only a joining node needs them, for one invitation at a time.
@@ -220,6 +232,7 @@ class MeshNet implements Net {
     return { ...await this.#reachability.check(), relays: this.#detours.relays };
   }
 
+  /** Ends all connections, timers and Workers. */
   async close(): Promise<void> {
     if (this.#closing.signal.aborted) return;
     this.#closing.abort();
@@ -243,7 +256,6 @@ class MeshNet implements Net {
       dial: (signal, onlyDirect) =>
         onlyDirect ? this.#routes.openDirect(key, "hold", signal) : this.#routes.open(key, "hold", signal),
       about: (pair) => this.#about(pair),
-      onHint: (bytes) => this.options.onHint?.({ from: key, bytes }),
       onAbout: (about) => this.#learnFrom(key, about),
       onTry: (addresses) => this.#reachability.try(key, addresses),
       onCall: (id, kind) => this.#admission.callBack(key, id, kind),

@@ -21,7 +21,6 @@ Deno.test("connect: each end knows who the other one is, and bytes go both ways"
   const [stream] = b.streams;
   assert.equal(stream.key, a.net.key);
   assert.equal(stream.kind, "sync 7f");
-  assert.match(stream.from, /^tcp!127\.0\.0\.1!\d+$/);
   await duplex.write(bytesOf("from a"));
   assert.equal(await read(stream), "from a");
   await stream.duplex.write(bytesOf("from b"));

@@ -1,5 +1,6 @@
 import { Errno, errnoOf, formatAddress, NineError } from "../../9p/mod.ts";
 import { dialDirect, type Identity, type MemberStream, type TcpAddress } from "../tls/mod.ts";
+import { pause } from "../../lib/pause.ts";
 import type { AddressBook } from "./address_book.ts";
 import type { CallBacks } from "./call_back.ts";
 import type { Detours } from "./detours.ts";
@@ -52,7 +53,7 @@ export class Routes {
     const detour = async (signal: AbortSignal) => {
       // A relay may become known while unresponsive addresses are tried.
       while (!isTried && !signal.aborted && this.options.detours.to(key).length === 0) {
-        await rest(LOOK_MS, signal);
+        await pause(LOOK_MS, signal);
       }
       return await this.#openDetour(key, kind, signal);
     };
@@ -63,11 +64,7 @@ export class Routes {
       : isBehind
       ? [back, direct, detour]
       : [direct, back, detour];
-    return await firstOf(ways, (open, signal) => open(signal), {
-      staggerMs: OTHER_WAY_MS,
-      signal: this.#within(signal),
-      drop: (stream) => stream.close(),
-    });
+    return await firstOf(ways, OTHER_WAY_MS, this.#within(signal));
   }
 
   async openDirect(key: Key, kind: AnyKind, signal?: AbortSignal): Promise<MemberStream> {
@@ -94,11 +91,7 @@ export class Routes {
       dialDirect(identity, entrance.address, entrance.key, `join ${key}`, signal)
     );
     const direct = (signal: AbortSignal) => this.openDirect(key, "join", signal);
-    return await firstOf([direct, ...through], (open, signal) => open(signal), {
-      staggerMs: OTHER_WAY_MS,
-      signal: this.#within(signal),
-      drop: (stream) => stream.close(),
-    });
+    return await firstOf([direct, ...through], OTHER_WAY_MS, this.#within(signal));
   }
 
   async #callBack(key: Key, kind: AnyKind, signal: AbortSignal): Promise<MemberStream> {
@@ -112,12 +105,8 @@ export class Routes {
   }
 
   async #openDetour(key: Key, kind: AnyKind, signal?: AbortSignal): Promise<MemberStream> {
-    const stream = await this.options.detours.open(
-      key,
-      kind,
-      this.#within(signal, AbortSignal.timeout(DIAL_MS)),
-    );
-    return this.#checked(key, kind, stream);
+    const late = this.#within(signal, AbortSignal.timeout(DIAL_MS));
+    return this.#checked(key, kind, await this.options.detours.open(key, kind, late));
   }
 
   /** Races a member's addresses, and takes the first stream. */
@@ -133,11 +122,10 @@ export class Routes {
     }
     const late = AbortSignal.timeout(DIAL_MS);
     try {
-      const stream = await firstOf(
-        addresses,
-        (address, signal) => dialDirect(identity, address, key, kind, signal),
-        { staggerMs: STAGGER_MS, signal: this.#within(signal, late), drop: (stream) => stream.close() },
+      const dials = addresses.map((address) => (signal: AbortSignal) =>
+        dialDirect(identity, address, key, kind, signal)
       );
+      const stream = await firstOf(dials, STAGGER_MS, this.#within(signal, late));
       book.worked(key, stream.address);
       return this.#checked(key, kind, stream);
     } catch (thrown) {
@@ -156,7 +144,7 @@ export class Routes {
     for (let i = 0; discovery && i < LOOK_TIMES && !closing.aborted; i++) {
       signal?.throwIfAborted();
       if (i % 10 === 0) discovery.ask();
-      await rest(LOOK_MS, closing);
+      await pause(LOOK_MS, closing);
       const found = book.of(key).filter((address) => !before.has(formatAddress(address)));
       if (found.length > 0) return found;
     }
@@ -177,16 +165,4 @@ export class Routes {
   #within(...signals: (AbortSignal | undefined)[]): AbortSignal {
     return AbortSignal.any([this.options.closing, ...signals.filter((signal) => signal !== undefined)]);
   }
-}
-
-/** Sleeps, and ends early if the signal aborts. */
-async function rest(ms: number, signal: AbortSignal): Promise<void> {
-  if (signal.aborted) return;
-  const { promise, resolve } = Promise.withResolvers<void>();
-  const wake = () => resolve();
-  const timer = setTimeout(wake, ms);
-  signal.addEventListener("abort", wake, { once: true });
-  await promise;
-  clearTimeout(timer);
-  signal.removeEventListener("abort", wake);
 }

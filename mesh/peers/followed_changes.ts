@@ -1,5 +1,6 @@
 import { type Call, Errno, errnoOf, type FileServer, O, type Principal } from "../../9p/mod.ts";
 import type { ChangeEvent, Namespace } from "../../namespace/mod.ts";
+import { pause } from "../../lib/pause.ts";
 import { changesIn } from "./changes_in.ts";
 import { OwnChanges } from "./own_changes.ts";
 
@@ -88,16 +89,4 @@ function at(place: string, { path, from, ...rest }: ChangeEvent): ChangeEvent {
   const above = place === "/" ? "" : place;
   const below = (name: string) => name === "/" ? place : above + name;
   return { ...rest, path: below(path), ...(from === undefined ? {} : { from: below(from) }) };
-}
-
-function pause(ms: number, signal: AbortSignal): Promise<void> {
-  return new Promise((done) => {
-    const end = () => {
-      clearTimeout(timer);
-      signal.removeEventListener("abort", end);
-      done();
-    };
-    const timer = setTimeout(end, ms);
-    signal.addEventListener("abort", end);
-  });
 }

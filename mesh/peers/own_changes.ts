@@ -1,4 +1,5 @@
 import type { ChangeEvent, Namespace } from "../../namespace/mod.ts";
+import { pause } from "../../lib/pause.ts";
 
 /** How long a peer's event waits for the matching local one, which may come later. */
 const HELD_MS = 100;
@@ -23,15 +24,13 @@ export class OwnChanges {
   async without(changes: readonly ChangeEvent[]): Promise<ChangeEvent[]> {
     const open = changes.filter((change) => !this.#take(keyOf(change)));
     if (open.length === 0) return [];
-    await new Promise((done) => setTimeout(done, HELD_MS));
+    await pause(HELD_MS);
     return open.filter((change) => !this.#take(keyOf(change)));
   }
 
   #add(key: string): void {
     if (this.#count >= REMEMBERED_MAX) this.#forget();
-    const times = this.#made.get(key);
-    if (times) times.push(this.now());
-    else this.#made.set(key, [this.now()]);
+    this.#made.getOrInsert(key, []).push(this.now());
     this.#count++;
   }
 

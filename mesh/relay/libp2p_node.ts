@@ -8,8 +8,9 @@ import { peerIdFromPublicKey } from "@libp2p/peer-id";
 import { yamux } from "@libp2p/yamux";
 import { type Multiaddr, multiaddr } from "@multiformats/multiaddr";
 import { createLibp2p, type Libp2p } from "libp2p";
-import { Buffer } from "node:buffer";
 import { createPrivateKey } from "node:crypto";
+import { Serial } from "../../lib/serial.ts";
+import { pause } from "../../lib/pause.ts";
 import { bridge } from "./bridge.ts";
 import { CarriedConnection } from "./carried_connection.ts";
 
@@ -39,7 +40,7 @@ export class Libp2pNode {
   /** By key: resolves when libp2p has upgraded the stream to a connection. */
   readonly #carried = new Map<string, Promise<unknown>>();
   readonly #reserved = new Set<string>();
-  #reserving: Promise<void> = Promise.resolve();
+  readonly #reserving = new Serial();
 
   private constructor(readonly libp2p: Libp2p, readonly inner: Inner) {}
 
@@ -121,16 +122,12 @@ export class Libp2pNode {
 
   /** One after the other: of two at once, libp2p 3.5.2 never ends the second. */
   reserve(relay: string): Promise<void> {
-    const reserving = this.#reserving.then(() => this.#reserve(relay));
-    this.#reserving = reserving.catch(() => {});
-    return reserving;
-  }
-
-  async #reserve(relay: string): Promise<void> {
-    if (this.#reserved.has(relay)) return;
-    await this.#isCarried(relay);
-    await this.inner.transportManager.listen([addressOf(peerOf(relay)).encapsulate("/p2p-circuit")]);
-    this.#reserved.add(relay);
+    return this.#reserving.run(async () => {
+      if (this.#reserved.has(relay)) return;
+      await this.#isCarried(relay);
+      await this.inner.transportManager.listen([addressOf(peerOf(relay)).encapsulate("/p2p-circuit")]);
+      this.#reserved.add(relay);
+    });
   }
 
   async connect(relay: string, key: string): Promise<MessagePort> {
@@ -162,7 +159,7 @@ export class Libp2pNode {
     while (true) {
       const connection = this.libp2p.getConnections(peer).find(({ status }) => status === "open");
       if (connection || !isSecond || performance.now() - start > SECOND_MS) return connection;
-      await new Promise((wake) => setTimeout(wake, SECOND_MS / 20));
+      await pause(SECOND_MS / 20);
     }
   }
 
@@ -186,9 +183,9 @@ function addressOf(peer: PeerId): Multiaddr {
 }
 
 function peerOf(key: string): PeerId {
-  return peerIdFromPublicKey(publicKeyFromRaw(new Uint8Array(Buffer.from(key, "hex"))));
+  return peerIdFromPublicKey(publicKeyFromRaw(Uint8Array.fromHex(key)));
 }
 
 function keyOf(peer: PeerId): string {
-  return Buffer.from(peer.publicKey!.raw).toString("hex");
+  return peer.publicKey!.raw.toHex();
 }

@@ -8,7 +8,6 @@ export class PortStream implements Duplex {
   readonly isRelayed = true;
   heardAt = performance.now();
   readonly closed = new Subscribers();
-  readonly #ended = Promise.withResolvers<void>();
   readonly #chunks: Uint8Array[] = [];
   #unconsumed = 0;
   #hasEnded = false;
@@ -22,11 +21,6 @@ export class PortStream implements Duplex {
 
   get isClosed(): boolean {
     return this.#isClosed;
-  }
-
-  /** Resolves when it is closed. */
-  get ended(): Promise<void> {
-    return this.#ended.promise;
   }
 
   async read(into: Uint8Array): Promise<number | null> {
@@ -67,7 +61,6 @@ export class PortStream implements Duplex {
     this.port.close();
     this.#wake();
     this.closed.emit();
-    this.#ended.resolve();
   }
 
   #receive(data: ArrayBuffer | number | null): void {

@@ -2,6 +2,7 @@ import { type Duplex, NineError } from "../../9p/mod.ts";
 import { Child, type Instance, type Run, WorkerThread } from "../../supervisor/mod.ts";
 import type { Key } from "../member/mod.ts";
 import { splice } from "../tls/mod.ts";
+import { orAborted } from "../../lib/or_aborted.ts";
 import type { FromWorker, ToWorker } from "./messages.ts";
 import { PortStream } from "./port_stream.ts";
 
@@ -55,17 +56,11 @@ export class RelayWorker {
   /** Opens a stream to `key` through `relay`. libp2p proves the key. Throws EHOSTUNREACH if that route fails. */
   async connect(relay: Key, key: Key, signal?: AbortSignal): Promise<PortStream> {
     const asked = this.#ask((id) => ({ type: "connect", id, relay, key }));
-    const aborted = Promise.withResolvers<never>();
-    const abort = () => aborted.reject(signal!.reason);
-    signal?.addEventListener("abort", abort, { once: true });
     try {
-      signal?.throwIfAborted();
-      return this.#hold(new PortStream((await Promise.race([asked, aborted.promise]))!));
+      return this.#hold(new PortStream((await orAborted(asked, signal))!));
     } catch (thrown) {
       asked.then((late) => late && new PortStream(late).close(), () => {});
       throw thrown;
-    } finally {
-      signal?.removeEventListener("abort", abort);
     }
   }
 
@@ -110,8 +105,7 @@ export class RelayWorker {
 
   #hold(stream: PortStream): PortStream {
     this.#streams.add(stream);
-    const forget = () => this.#streams.delete(stream);
-    stream.ended.then(forget);
+    stream.closed.subscribe(() => this.#streams.delete(stream));
     return stream;
   }
 

@@ -18,14 +18,17 @@ let node: Promise<Libp2pNode> | undefined;
 
 scope.onmessage = ({ data }) => {
   if (data.type === "start") {
-    node = Libp2pNode.start(data.secret, (key, port) => post({ type: "incoming", key, port }, [port]));
+    node = Libp2pNode.start(
+      data.secret,
+      (key, port) => scope.postMessage({ type: "incoming", key, port }, [port]),
+    );
     // A failure ends the Worker, and the supervisor starts another one.
-    node.then(() => post({ type: "ready" }), reportError);
+    node.then(() => scope.postMessage({ type: "ready" }), reportError);
     return;
   }
   obey(data).catch((thrown) => {
     if (data.type === "carry") data.port.postMessage(null);
-    else post({ type: "failed", id: data.id, reason: reasonOf(thrown) });
+    else scope.postMessage({ type: "failed", id: data.id, reason: reasonOf(thrown) });
   });
 };
 
@@ -34,12 +37,8 @@ async function obey(message: Exclude<ToWorker, { type: "start" }>): Promise<void
   if (message.type === "carry") return await libp2p.carry(message.key, message.isDialler, message.port);
   if (message.type === "reserve") {
     await libp2p.reserve(message.relay);
-    return post({ type: "done", id: message.id });
+    return scope.postMessage({ type: "done", id: message.id });
   }
   const port = await libp2p.connect(message.relay, message.key);
-  post({ type: "done", id: message.id, port }, [port]);
-}
-
-function post(message: FromWorker, transfer: Transferable[] = []): void {
-  scope.postMessage(message, transfer);
+  scope.postMessage({ type: "done", id: message.id, port }, [port]);
 }

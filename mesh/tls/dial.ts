@@ -1,4 +1,5 @@
 import { type Address, formatAddress, NineError, reasonOf } from "../../9p/mod.ts";
+import { onAbort } from "../../lib/or_aborted.ts";
 import { certificate, SERVER_NAME } from "./certificate.ts";
 import type { Identity } from "./identity.ts";
 import { readAnswer } from "./kind_request.ts";
@@ -31,8 +32,7 @@ export async function dialDirect(
 ): Promise<TlsStream> {
   const text = formatAddress(address);
   let stream: TlsStream | undefined;
-  const abort = () => stream?.close();
-  signal.addEventListener("abort", abort, { once: true });
+  using _listener = onAbort(signal, () => stream?.close());
   try {
     stream = await startTls(address, text, key, signal);
     signal.throwIfAborted();
@@ -44,8 +44,6 @@ export async function dialDirect(
     stream?.close();
     signal.throwIfAborted();
     throw dialError(text, thrown);
-  } finally {
-    signal.removeEventListener("abort", abort);
   }
 }
 

@@ -1,5 +1,6 @@
 import { randomBytes } from "node:crypto";
 import { type ErrnoName, formatAddress, NineError, reasonOf } from "../../9p/mod.ts";
+import { pause } from "../../lib/pause.ts";
 import type { Identity } from "./identity.ts";
 import { escapeText } from "../../lib/escape.ts";
 import type { Lobby } from "./lobby.ts";
@@ -16,6 +17,7 @@ import {
 import { tuneSocket } from "./sockets.ts";
 import { readExactly, TlsStream, writeAll } from "./tls_stream.ts";
 import type { Key } from "../member/mod.ts";
+import type { MemberStream } from "./stream.ts";
 
 /** A refused connection, or a failure in the background. */
 export interface ListenReport {
@@ -27,15 +29,19 @@ export interface ListenReport {
   readonly address?: string;
 }
 
-export interface ListenOptions {
+/** Judges and takes the streams that others open. */
+export interface Incoming {
+  /** Accepts or refuses a stream. Called only after the client has proven `key`. */
+  judge(key: Key, kind: string): Refusal | undefined;
+  take(key: Key, kind: string, stream: MemberStream): void;
+  report(report: ListenReport): void;
+}
+
+export interface ListenOptions extends Incoming {
   readonly identity: Identity;
   /** How long a connection has to prove its key. */
   readonly proofMs: number;
   readonly lobby: Lobby;
-  /** Accepts or refuses a stream. Called only after the client has proven `key`. */
-  judge(key: Key, kind: string): Refusal | undefined;
-  take(key: Key, kind: string, stream: TlsStream): void;
-  report(report: ListenReport): void;
 }
 
 /** The pause after a failed accept, as when descriptors have run out. */
@@ -80,7 +86,7 @@ export class Listener {
       } catch (thrown) {
         if (this.#isClosed) return;
         this.options.report({ message: `Cannot take a connection: ${reasonOf(thrown)}` });
-        await new Promise((wake) => setTimeout(wake, REST_MS));
+        await pause(REST_MS);
       }
     }
   }

@@ -11,6 +11,7 @@ import { Listener } from "./listen.ts";
 import { Lobby } from "./lobby.ts";
 import { GREETING_BYTES, proof, readGreeting } from "./proof.ts";
 import { readExactly, TlsStream } from "./tls_stream.ts";
+import type { MemberStream } from "./stream.ts";
 
 const PROOF_MS = 300;
 
@@ -18,7 +19,7 @@ interface Door extends AsyncDisposable {
   readonly identity: Identity;
   readonly lobby: Lobby;
   readonly address: TcpAddress;
-  readonly taken: { key: string; kind: string; stream: TlsStream }[];
+  readonly taken: { key: string; kind: string; stream: MemberStream }[];
   readonly reports: string[];
   /** A connection whose client has proven nothing. */
   knock(): Promise<TlsStream>;

@@ -6,7 +6,7 @@
 export { dialDirect, type TcpAddress } from "./dial.ts";
 export { Identity, isKey } from "./identity.ts";
 export { readKind, requestKind } from "./kind_request.ts";
-export { Listener, type ListenReport } from "./listen.ts";
+export { type Incoming, Listener, type ListenReport } from "./listen.ts";
 export { Lobby } from "./lobby.ts";
 export { answer, type Refusal } from "./proof.ts";
 export { splice } from "./splice.ts";

@@ -1,4 +1,5 @@
 import type { Duplex } from "../../9p/mod.ts";
+import { writeAll } from "./tls_stream.ts";
 
 /** The size of the copy buffer. */
 const CHUNK_BYTES = 256 * 1024;
@@ -11,9 +12,7 @@ export async function splice(one: Duplex, other: Duplex): Promise<void> {
 async function carry(from: Duplex, to: Duplex): Promise<void> {
   const bytes = new Uint8Array(CHUNK_BYTES);
   try {
-    for (let count; (count = await from.read(bytes)) !== null;) {
-      for (let at = 0; at < count;) at += await to.write(bytes.subarray(at, count));
-    }
+    for (let count; (count = await from.read(bytes)) !== null;) await writeAll(to, bytes.subarray(0, count));
   } finally {
     from.close();
     to.close();

@@ -2,8 +2,9 @@ import { backOffMs } from "../../os/mod.ts";
 import { Errno, errnoOf, NineError, reasonOf } from "../../os/mod.ts";
 import { accessTo, type Member, type OperationId, type SharedVolume } from "../member/mod.ts";
 import type { CloneProgress, ContentsChoice } from "../../state/worker/mod.ts";
-import { firstCopy, isAuthority, within } from "../copies/mod.ts";
-import { pause, type RunningMesh } from "../membership/mod.ts";
+import { firstCopy, isAuthority } from "../copies/mod.ts";
+import type { RunningMesh } from "../membership/mod.ts";
+import { pause, within } from "../../lib/pause.ts";
 import type { VolumeHost } from "./volume_host.ts";
 
 export interface FetchOptions {

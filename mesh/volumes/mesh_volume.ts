@@ -1,4 +1,3 @@
-import { Buffer } from "node:buffer";
 import { setTimeout as sleep } from "node:timers/promises";
 import { type Duplex, reasonOf } from "../../9p/mod.ts";
 import { accessTo, type Key, type Member, type Membership, type OperationId } from "../member/mod.ts";
@@ -100,7 +99,12 @@ export class MeshVolume {
     );
     for (const { key } of others) {
       if (!same.includes(key)) {
-        lacks.set(key, await this.#antiEntropy.survey.own.unseenBy(this.#keysOf(key).map(bytesOf)));
+        lacks.set(
+          key,
+          await this.#antiEntropy.survey.own.unseenBy(
+            this.#keysOf(key).map((hex) => Uint8Array.fromHex(hex)),
+          ),
+        );
       }
     }
     if (this.#antiEntropy.isClosed) return { copies: [] };
@@ -216,8 +220,4 @@ function connectedStatus(
     ...holding?.missing && { missing: holding.missing },
     ...isOutdated && { isOutdated },
   };
-}
-
-function bytesOf(hex: string): Uint8Array {
-  return Buffer.from(hex, "hex");
 }

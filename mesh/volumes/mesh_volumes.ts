@@ -1,4 +1,3 @@
-import { Buffer } from "node:buffer";
 import { setTimeout as sleep } from "node:timers/promises";
 import { type Call, NineError, reasonOf } from "../../9p/mod.ts";
 import {
@@ -167,21 +166,15 @@ export class MeshVolumes implements MeshPart {
 
   /** The version vector of a member's records in the open replicas: these stay valid after its removal. */
   countsOf(member: Key): Count[] {
-    return workOf(
-      this.#mesh.kept.membership,
-      member,
-      [...this.#open.values()].flatMap(({ store }) => store.index.authors()),
-    );
+    const authors = [...this.#open.values()].flatMap(({ store }) => store.index.authors());
+    return workOf(this.#mesh.kept.membership, member, authors);
   }
 
   changed(): void {
     if (this.#isClosed) return;
     this.#tellPolicies();
-    const { volumes } = this.#mesh.kept.membership;
-    const { self } = this.#mesh.kept;
     for (const [id, wanted] of this.#volumesHere) {
-      const shared = volumes.get(id);
-      if (shared !== undefined && accessTo(shared, self!) !== undefined) this.#start(id, wanted);
+      if (this.#accessTo(id) !== undefined) this.#start(id, wanted);
       else this.#close(id);
     }
     for (const copy of this.#open.values()) copy.renew();
@@ -374,7 +367,7 @@ export class MeshVolumes implements MeshPart {
   /** Claims a volume key, so that the records signed with it count as this member's. */
   #claim({ publicKey, sign }: ReturnType<typeof copyKey>): void {
     const { kept } = this.#mesh;
-    const key = hex(publicKey);
+    const key = publicKey.toHex();
     if (kept.membership.volumeKeys.get(key) === kept.key) return;
     const proof = sign(volumeKeyStatement(kept.membership.id, kept.key));
     kept.write({ kind: "volume-keys", keys: [{ key, proof }] });
@@ -391,8 +384,4 @@ export class MeshVolumes implements MeshPart {
       `The mesh shares no volume ${JSON.stringify(name)}; it shares ${names || "none"}`,
     );
   }
-}
-
-function hex(bytes: Uint8Array): string {
-  return Buffer.from(bytes).toString("hex");
 }

@@ -4,7 +4,8 @@ import type { OperationId } from "../member/mod.ts";
 import { secretIn } from "../../state/identity/mod.ts";
 import type { VolumeStore } from "../../state/volume/mod.ts";
 import type { CloneProgress } from "../../state/worker/mod.ts";
-import { type LocalSettings, pause, type RunningMesh } from "../membership/mod.ts";
+import type { LocalSettings, RunningMesh } from "../membership/mod.ts";
+import { pause } from "../../lib/pause.ts";
 import { fetchFirstCopy } from "./fetch_first_copy.ts";
 import type { VolumeHost } from "./volume_host.ts";
 

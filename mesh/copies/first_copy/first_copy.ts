@@ -1,6 +1,7 @@
 import { type Duplex, NineError } from "../../../9p/mod.ts";
 import { startWorker } from "../../../os/mod.ts";
 import type { Cloned, CloneProgress, ContentsChoice } from "../../../state/worker/mod.ts";
+import { onAbort } from "../../../lib/or_aborted.ts";
 import type { FromCopyWorker, ToCopyWorker } from "./first_copy_messages.ts";
 import { type CopyHolder, HolderLink } from "./holder_link.ts";
 import { closeSchema, openSchema, parseHello, parseJson, PEER, PEER_PROTOCOL } from "../wire/peer_frames.ts";
@@ -47,12 +48,11 @@ export async function firstCopy(stream: Duplex, options: FirstCopyOptions): Prom
   const check = startWorker(new URL("../../../state/clone/rows_check_worker.ts", import.meta.url), "check");
   const { port1: checkPort, port2 } = new MessageChannel();
   check.postMessage({ kind: "listen", port: port2 }, [port2]);
-  const say = (message: ToCopyWorker) => worker.postMessage(message);
+  const say = (message: ToCopyWorker, transfer: Transferable[] = []) => worker.postMessage(message, transfer);
   const holderLinks: HolderLink[] = [];
   const readHolder = async (holder: number) => {
     const payload = await (holderLinks[holder] ??= new HolderLink(holders[holder], volume)).read();
-    const message: ToCopyWorker = { kind: "fromHolder", holder, payload };
-    worker.postMessage(message, payload ? [payload.buffer as ArrayBuffer] : []);
+    say({ kind: "fromHolder", holder, payload }, payload ? [payload.buffer as ArrayBuffer] : []);
   };
   const done = Promise.withResolvers<Cloned>();
   // It may be rejected before it is awaited.
@@ -61,17 +61,16 @@ export async function firstCopy(stream: Duplex, options: FirstCopyOptions): Prom
   // The peer's keep-alives are no progress: it also sends them while its volume is stuck.
   let movedMs = performance.now();
   let rows = 0;
-  const stop = () => {
-    done.reject(signal?.reason);
+  const stop = (reason: unknown) => {
+    done.reject(reason);
     link.close();
   };
-  signal?.addEventListener("abort", stop, { once: true });
+  using _listener = onAbort(signal, () => stop(signal!.reason));
   const alive = setInterval(() => {
     link.send({ kind: PEER.alive, channel: CHANNEL, payload: new Uint8Array() }).catch(() => {});
     const stillMs = performance.now() - movedMs;
     if (stillMs < stallMs + rows * CHECK_MS_PER_ROW) return;
-    done.reject(new NineError("ETIMEDOUT", `The copy made no progress for ${Math.round(stillMs / 1000)} s`));
-    link.close();
+    stop(new NineError("ETIMEDOUT", `The copy made no progress for ${Math.round(stillMs / 1000)} s`));
   }, Math.min(ALIVE_MS, stallMs));
   worker.onerror = check.onerror = (event) => {
     event.preventDefault();
@@ -107,21 +106,11 @@ export async function firstCopy(stream: Duplex, options: FirstCopyOptions): Prom
         if (!isGreeted) {
           parseHello(frame, volume);
           isGreeted = true;
-          const start: ToCopyWorker = {
-            kind: "start",
-            folder,
-            contents,
-            keyFile,
-            checkPort,
-            holders: holders.length,
-          };
-          worker.postMessage(start, [checkPort]);
+          say({ kind: "start", folder, contents, keyFile, checkPort, holders: holders.length }, [checkPort]);
         } else if (frame.kind === PEER.message && frame.channel === CHANNEL) {
           const { payload } = frame;
           room.ahead += payload.byteLength;
-          worker.postMessage({ kind: "message", payload } satisfies ToCopyWorker, [
-            payload.buffer as ArrayBuffer,
-          ]);
+          say({ kind: "message", payload }, [payload.buffer as ArrayBuffer]);
           while (room.ahead > AHEAD_BYTES && !link.isClosed) {
             await new Promise<void>((next) => room.wake = next);
           }
@@ -147,7 +136,6 @@ export async function firstCopy(stream: Duplex, options: FirstCopyOptions): Prom
     return cloned;
   } finally {
     clearInterval(alive);
-    signal?.removeEventListener("abort", stop);
     room.wake();
     link.close();
     for (const each of holderLinks) each.close();

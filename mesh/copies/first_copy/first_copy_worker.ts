@@ -10,6 +10,7 @@ import {
   STATE,
   type Wish,
 } from "../../../state/worker/mod.ts";
+import { within } from "../../../lib/pause.ts";
 import type { FromCopyWorker, ToCopyWorker } from "./first_copy_messages.ts";
 import { freePayload } from "../wire/peer_frames.ts";
 
@@ -68,9 +69,7 @@ function holdersOf(count: number): Holders {
       while (fromHolders.length === 0) {
         const leftMs = untilMs - performance.now();
         if (leftMs <= 0) throw new NineError("ETIMEDOUT", `No contents came for ${SILENT_MS / 1000} s`);
-        const timer = setTimeout(() => wake?.(), leftMs);
-        await new Promise<void>((next) => wake = next);
-        clearTimeout(timer);
+        await within(leftMs, new Promise<void>((next) => wake = next));
       }
       const { holder, payload } = fromHolders.shift()!;
       if (payload !== undefined) scope.postMessage({ kind: "readHolder", holder });

@@ -2,7 +2,7 @@ import type { VolumeStore } from "../../../state/volume/mod.ts";
 import { NineError } from "../../../os/mod.ts";
 import type { ConnectedPeers } from "../connected_peers.ts";
 import type { Holding } from "../wire/peer_frames.ts";
-import { within } from "../within.ts";
+import { within } from "../../../lib/pause.ts";
 import { OwnHolding } from "./own_holding.ts";
 import { type PeerState, peerStates } from "./peer_states.ts";
 

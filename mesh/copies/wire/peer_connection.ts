@@ -130,9 +130,7 @@ export class PeerConnection {
   async serve(): Promise<void> {
     const { link, volume } = this.#options;
     let isGreeted = false;
-    link.sendJson(PEER.hello, 0, { protocol: PEER_PROTOCOL, volume, answers: true }).catch(() =>
-      link.close()
-    );
+    this.#post(PEER.hello, 0, { protocol: PEER_PROTOCOL, volume, answers: true });
     try {
       for await (const frame of link.frames()) {
         if (isGreeted) await this.#take(frame);
@@ -152,22 +150,19 @@ export class PeerConnection {
 
   /** Sends a hint, which may be lost. */
   tell(known: PeerKnown): void {
-    const { link } = this.#options;
-    link.sendJson(PEER.known, 0, known).catch(() => link.close());
+    this.#post(PEER.known, 0, known);
   }
 
   /** Asks for the digest of the peer's tree, or answers with this one's. */
   sendTree(tree: PeerTree): void {
-    const { link } = this.#options;
-    link.sendJson(PEER.tree, 0, tree).catch(() => link.close());
+    this.#post(PEER.tree, 0, tree);
   }
 
   /** Opens a channel and runs an exchange in it. `open` is the request to the peer. */
   async exchange(open: PeerOpen, part: ExchangePart): Promise<Outcome> {
     const channel = this.#last += 2;
     // Not awaited: the channel must be registered before the peer can answer.
-    const sent = this.#options.link.sendJson(PEER.open, channel, open);
-    sent.catch(() => this.close());
+    this.#post(PEER.open, channel, open);
     return await this.#run(channel, part);
   }
 
@@ -175,10 +170,15 @@ export class PeerConnection {
     this.#options.link.close();
   }
 
+  /** Sends without waiting. A failure closes the connection. */
+  #post(kind: number, channel: number, value: unknown): void {
+    this.#options.link.sendJson(kind, channel, value).catch(() => this.close());
+  }
+
   #newQuestions(): HoldingQuestions {
     const { link, has, holding } = this.#options;
     return new HoldingQuestions({
-      ask: (number) => void link.sendJson(PEER.question, 0, { number, has: has() }).catch(() => link.close()),
+      ask: (number) => this.#post(PEER.question, 0, { number, has: has() }),
       answer: (answer) => link.sendJson(PEER.answer, 0, answer),
       own: holding,
     });
@@ -219,7 +219,7 @@ export class PeerConnection {
   }
 
   #opened(channel: number, open: PeerOpen): void {
-    const { link, isFirst, onOpen } = this.#options;
+    const { isFirst, onOpen } = this.#options;
     // This side opens no channels to a peer without a replica, so that peer may use any number.
     const isTheirs = this.#isNew || channel % 2 === (isFirst ? 0 : 1);
     if (!isTheirs || channel <= this.#heard || this.#channels.size >= CHANNELS_MAX) {
@@ -231,7 +231,7 @@ export class PeerConnection {
     this.#heard = channel;
     const part = this.#isTooOften() ? "busy" : onOpen(open);
     if (typeof part !== "string") return void this.#run(channel, part).catch(() => this.close());
-    link.sendJson(PEER.close, channel, { failed: part } satisfies PeerClose).catch(() => link.close());
+    this.#post(PEER.close, channel, { failed: part } satisfies PeerClose);
   }
 
   /** Opens are rate-limited because an exchange costs this side more than it costs the peer to ask. */

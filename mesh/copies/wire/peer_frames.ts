@@ -1,6 +1,7 @@
 import { z } from "zod";
 import type { FrameFormat } from "../../../lib/frame_reader.ts";
 import { NineError } from "../../../os/mod.ts";
+import { concatenate } from "../../../lib/concatenate.ts";
 
 /**
  * The protocol between two replicas of a volume. A frame is `length[4] kind[1] channel[4]`, little-endian, and `length`
@@ -123,10 +124,7 @@ export type PeerOpen = z.infer<typeof openSchema>;
 export type PeerClose = z.infer<typeof closeSchema>;
 
 export function packPeerFrame(frame: PeerFrame): Uint8Array {
-  const bytes = new Uint8Array(HEAD_BYTES + frame.payload.byteLength);
-  bytes.set(packHead(frame));
-  bytes.set(frame.payload, HEAD_BYTES);
-  return bytes;
+  return concatenate([packHead(frame), frame.payload]);
 }
 
 /** The header before the payload. */

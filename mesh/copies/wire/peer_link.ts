@@ -1,5 +1,7 @@
 import { type Duplex, NineError } from "../../../9p/mod.ts";
 import { FrameReader } from "../../../lib/frame_reader.ts";
+import { Serial } from "../../../lib/serial.ts";
+import { pause } from "../../../lib/pause.ts";
 import { jsonPayload, packHead, packPeerFrame, PEER_FRAMES, type PeerFrame } from "./peer_frames.ts";
 
 const READ_BYTES = 256 * 1024;
@@ -14,7 +16,7 @@ const PACED_BYTES = 64 * 1024;
 /** Sends and receives frames over a stream to a peer, within a bandwidth limit. */
 export class PeerLink {
   readonly #stream: Duplex;
-  #writing: Promise<void> = Promise.resolve();
+  readonly #writing = new Serial();
   #isClosed = false;
   readonly #bytesPerSecond: () => number | undefined;
   /** The time at which the bytes written so far are within the limit. */
@@ -35,9 +37,8 @@ export class PeerLink {
     const buffer = new Uint8Array(READ_BYTES);
     for (;;) {
       let count: number | null;
-      let into: Uint8Array;
+      const into = reader.room ?? buffer;
       try {
-        into = reader.room ?? buffer;
         count = await this.#stream.read(into);
       } catch (thrown) {
         if (this.#isClosed) return;
@@ -55,13 +56,11 @@ export class PeerLink {
 
   /** Sends frames in order. Resolves when the stream has accepted this one; rejects with EPIPE once the link is closed. */
   send(frame: PeerFrame): Promise<void> {
-    const sent = this.#writing.then(async () => {
+    return this.#writing.run(async () => {
       if (frame.payload.byteLength <= COPIED_BYTES) return await this.#write(packPeerFrame(frame));
       await this.#write(packHead(frame));
       await this.#write(frame.payload);
     });
-    this.#writing = sent.catch(() => {});
-    return sent;
   }
 
   sendJson(kind: number, channel: number, value: unknown): Promise<void> {
@@ -89,12 +88,8 @@ export class PeerLink {
   }
 
   async #writeSome(bytes: Uint8Array): Promise<number> {
-    const timer = setTimeout(() => this.close(), WRITE_MS);
-    try {
-      return await this.#stream.write(bytes);
-    } finally {
-      clearTimeout(timer);
-    }
+    using _timer = setTimeout(() => this.close(), WRITE_MS);
+    return await this.#stream.write(bytes);
   }
 
   /** Delays of up to 20 ms are not slept but carried over, so short messages do not wait. */
@@ -103,6 +98,6 @@ export class PeerLink {
     if (bytesPerSecond === undefined) return;
     const nowMs = performance.now();
     this.#pacedMs = Math.max(this.#pacedMs, nowMs) + bytes / bytesPerSecond * 1000;
-    if (this.#pacedMs > nowMs + 20) await new Promise((done) => setTimeout(done, this.#pacedMs - nowMs));
+    if (this.#pacedMs > nowMs + 20) await pause(this.#pacedMs - nowMs);
   }
 }

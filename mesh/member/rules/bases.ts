@@ -81,9 +81,7 @@ export class Bases {
     const { body } = entry.operation;
     if (body.kind !== "admit") return;
     const invitation = this.#history.get(body.invitation) as Entry;
-    const joined = this.#joined.get(invitation);
-    if (joined) joined.push(entry);
-    else this.#joined.set(invitation, [entry]);
+    this.#joined.getOrInsert(invitation, []).push(entry);
   }
 
   /** Throws EPROTO with the reason. */

@@ -9,17 +9,11 @@ export type Of<K extends Body["kind"]> = Entry & {
 
 /** The operations that count, by kind, oldest first. */
 export class CountedOperations {
-  readonly #byKind = new Map<Body["kind"], Entry[]>();
+  readonly #byKind: ReadonlyMap<Body["kind"], readonly Entry[]>;
 
   constructor(history: History, decisions: Decisions) {
-    for (const entry of history.entries) {
-      if (!decisions.counts(entry)) continue;
-      const { kind } = entry.operation.body;
-      const list = this.#byKind.get(kind);
-      if (list) list.push(entry);
-      else this.#byKind.set(kind, [entry]);
-    }
-    for (const list of this.#byKind.values()) list.sort(compareAge);
+    const counted = history.entries.filter((entry) => decisions.counts(entry)).sort(compareAge);
+    this.#byKind = Map.groupBy(counted, ({ operation }) => operation.body.kind);
   }
 
   of<K extends Body["kind"]>(kind: K): readonly Of<K>[] {

@@ -87,8 +87,8 @@ export class Decisions {
   /** Takes a new operation, on which nothing depends yet. */
   add(entry: Entry): void {
     const { uses, dependsOn } = this.#bases.of(entry);
-    for (const { key } of uses) push(this.#users, key, entry);
-    for (const each of dependsOn) push(this.#dependents, each, entry);
+    for (const { key } of uses) this.#users.getOrInsert(key, []).push(entry);
+    for (const each of dependsOn) this.#dependents.getOrInsert(each, []).push(entry);
     this.#decideWhetherCounts(entry);
     if (memberChanged(entry) === undefined) return;
 
@@ -125,7 +125,7 @@ export class Decisions {
   #apply(change: Entry): void {
     const member = memberChanged(change);
     if (member === undefined || !this.counts(change)) return;
-    push(this.#changes, member, change);
+    this.#changes.getOrInsert(member, []).push(change);
     if (change.operation.body.kind !== "role") this.#removals.add(change);
     for (const entry of this.#users.get(member) ?? []) {
       if (this.counts(entry)) this.#decideWhetherCounts(entry);
@@ -205,10 +205,4 @@ export class Decisions {
 function memberChanged({ operation: { body, author } }: Entry): Key | undefined {
   if (body.kind === "remove" || body.kind === "role") return body.member;
   return body.kind === "leave" ? author : undefined;
-}
-
-function push<K>(lists: Map<K, Entry[]>, key: K, entry: Entry): void {
-  const list = lists.get(key);
-  if (list) list.push(entry);
-  else lists.set(key, [entry]);
 }

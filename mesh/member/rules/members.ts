@@ -48,8 +48,9 @@ export function membersOf(
 function grantsOf(history: History, counting: CountedOperations): Map<Key, Entry[]> {
   const [first] = history.entries;
   const grants = new Map<Key, Entry[]>([[first.operation.author, [first]]]);
-  for (const entry of counting.of("admit")) add(grants, entry.operation.body.key, entry);
-  for (const entry of counting.of("role")) add(grants, entry.operation.body.member, entry);
+  const grant = (key: Key, entry: Entry) => grants.getOrInsert(key, []).push(entry);
+  for (const entry of counting.of("admit")) grant(entry.operation.body.key, entry);
+  for (const entry of counting.of("role")) grant(entry.operation.body.member, entry);
   return grants;
 }
 
@@ -118,10 +119,4 @@ function countsOf(
   for (const key of counts.keys()) for (const change of decisions.changesOf(key)) add(key, change);
   for (const entry of counting.of("taken")) add(entry.operation.body.member, entry);
   return counts;
-}
-
-function add(lists: Map<Key, Entry[]>, key: Key, entry: Entry): void {
-  const list = lists.get(key);
-  if (list) list.push(entry);
-  else lists.set(key, [entry]);
 }

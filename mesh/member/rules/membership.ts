@@ -45,17 +45,13 @@ function invitationsOf(
   decisions: Decisions,
   counting: CountedOperations,
 ): Map<OperationId, Invitation> {
-  const joined = new Map<OperationId, Key[]>();
-  for (const { operation: { body: { invitation, key } } } of counting.of("admit")) {
-    const before = joined.get(invitation);
-    if (before) before.push(key);
-    else joined.set(invitation, [key]);
-  }
+  const admissions = Map.groupBy(counting.of("admit"), ({ operation }) => operation.body.invitation);
   const invitations = new Map<OperationId, Invitation>();
   for (const entry of counting.of("invite")) {
     const { id, author, body: { kind: _, ...terms } } = entry.operation;
     const isVoid = !decisions.hasNow(bases.of(entry).uses[0]);
-    invitations.set(id, { id, by: author, ...terms, joined: joined.get(id) ?? [], isVoid });
+    const joined = admissions.get(id)?.map(({ operation }) => operation.body.key) ?? [];
+    invitations.set(id, { id, by: author, ...terms, joined, isVoid });
   }
   return invitations;
 }

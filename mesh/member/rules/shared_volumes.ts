@@ -61,8 +61,7 @@ function holdersOf(
   const holders = new Map<OperationId, Map<Key, boolean>>();
   for (const { operation: { author, body } } of counting.of("copy")) {
     if (!isPresent(members, author)) continue;
-    const ofVolume = holders.get(body.share) ?? new Map<Key, boolean>();
-    holders.set(body.share, ofVolume.set(author, body.isHeld));
+    holders.getOrInsert(body.share, new Map()).set(author, body.isHeld);
   }
   return holders;
 }

@@ -6,7 +6,7 @@ import { readExactly } from "../../tls/mod.ts";
  * The frames of a held link: `type[1] length[4] body[length]`, the length little-endian.
  *
  *     Ping   any 8 bytes                Pong   the same
- *     Hint   what `publish` was given   About  where this member and those that it is connected with can be reached, as JSON
+ *     Hint   unused, and ignored        About  where this member and those that it is connected with can be reached, as JSON
  *     Try    addresses, as JSON: can the other end reach this one there?     Reached  those of them where it can
  *     Call   `ID KIND`: the other end is asked to open a stream              Decline  `ID REASON`: it cannot
  */
@@ -21,11 +21,10 @@ export enum Held {
   Decline,
 }
 
-export const HINT_BYTES_MAX = 16 * 1024;
 const BYTES_MAX: Readonly<Record<Held, number>> = {
   [Held.Ping]: 8,
   [Held.Pong]: 8,
-  [Held.Hint]: HINT_BYTES_MAX,
+  [Held.Hint]: 16 * 1024,
   [Held.About]: 64 * 1024,
   [Held.Try]: 8 * 1024,
   [Held.Reached]: 8 * 1024,

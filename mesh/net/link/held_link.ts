@@ -1,5 +1,6 @@
 import { type MemberStream, writeAll } from "../../tls/mod.ts";
 import { NineError, reasonOf } from "../../../os/mod.ts";
+import { pause } from "../../../lib/pause.ts";
 import {
   type About,
   Held,
@@ -13,7 +14,6 @@ import {
 } from "./held_frames.ts";
 
 export interface HeldLinkOptions {
-  onHint(bytes: Uint8Array): void;
   onAbout(about: About): void;
   /** Called when the ping that left at that time is answered. */
   onPong?(sentAt: number): void;
@@ -26,14 +26,14 @@ export interface HeldLinkOptions {
   onEnd(reason: string): void;
 }
 
-/** The most frames that wait for a slow member. Beyond it, the oldest hint is dropped. */
+/** The most frames that wait for a slow member. Beyond it, new ones are dropped. */
 const QUEUE_MAX = 64;
 /** The most concurrent call-backs for one member. */
 const ANSWERING_MAX = 32;
 /** The rate limit for reading one member's frames. */
 const FRAMES_A_SECOND = 500;
 
-/** The stream that two members hold open. It carries heartbeats, addresses and hints. */
+/** The stream that two members hold open. It carries heartbeats, addresses and call-backs. */
 export class HeldLink {
   readonly startedAt = performance.now();
   latencyMs: number | undefined;
@@ -60,10 +60,6 @@ export class HeldLink {
     this.#send(Held.Ping, new Uint8Array(new Float64Array([performance.now()]).buffer));
   }
 
-  hint(bytes: Uint8Array): void {
-    this.#send(Held.Hint, bytes);
-  }
-
   /** Sends this node's `About`, unless it is unchanged. */
   tell(about: About): void {
     const text = JSON.stringify(about);
@@ -83,11 +79,10 @@ export class HeldLink {
   async askReached(addresses: readonly string[], maxMs: number): Promise<string[]> {
     const reached = this.#reached ??= Promise.withResolvers<string[]>();
     this.#send(Held.Try, writeJson(addresses));
-    const late = setTimeout(() => reached.resolve([]), maxMs);
+    using _timer = setTimeout(() => reached.resolve([]), maxMs);
     try {
       return (await reached.promise).filter((address) => addresses.includes(address));
     } finally {
-      clearTimeout(late);
       this.#reached = undefined;
     }
   }
@@ -101,12 +96,7 @@ export class HeldLink {
   }
 
   #send(type: Held, body: Uint8Array): void {
-    if (this.#isEnded) return;
-    if (this.#queue.length >= QUEUE_MAX) {
-      const hint = this.#queue.findIndex(({ type }) => type === Held.Hint);
-      if (hint < 0) return;
-      this.#queue.splice(hint, 1);
-    }
+    if (this.#isEnded || this.#queue.length >= QUEUE_MAX) return;
     this.#queue.push({ type, frame: heldFrame(type, body) });
     if (!this.#isWriting) this.#write().catch((thrown) => this.close(reasonOf(thrown)));
   }
@@ -127,7 +117,7 @@ export class HeldLink {
       this.#take(type, body);
       if (count < FRAMES_A_SECOND) continue;
       const restMs = second + 1000 - performance.now();
-      if (restMs > 0) await new Promise((wake) => setTimeout(wake, restMs));
+      if (restMs > 0) await pause(restMs);
       second = performance.now();
       count = 0;
     }
@@ -135,13 +125,12 @@ export class HeldLink {
 
   #take(type: Held, body: Uint8Array): void {
     if (type === Held.Ping) this.#send(Held.Pong, body);
-    else if (type === Held.Hint) this.options.onHint(body);
     else if (type === Held.About) this.options.onAbout(this.about = readAbout(body));
     else if (type === Held.Call) this.#answer(...readCall(body));
     else if (type === Held.Decline) this.options.onDecline(...readCall(body));
     else if (type === Held.Try) this.#try(readAddresses(body));
     else if (type === Held.Reached) this.#reached?.resolve(readAddresses(body));
-    else if (body.length === 8) {
+    else if (type === Held.Pong && body.length === 8) {
       const sentAt = new DataView(body.buffer).getFloat64(0, true);
       const latencyMs = performance.now() - sentAt;
       // A pong must echo a recent time of this end's clock.
@@ -165,12 +154,7 @@ export class HeldLink {
   async #try(addresses: readonly string[]): Promise<void> {
     if (this.#isTrying) return;
     this.#isTrying = true;
-    try {
-      this.#send(Held.Reached, writeJson(await this.options.onTry(addresses)));
-    } catch {
-      this.#send(Held.Reached, writeJson([]));
-    } finally {
-      this.#isTrying = false;
-    }
+    this.#send(Held.Reached, writeJson(await this.options.onTry(addresses).catch(() => [])));
+    this.#isTrying = false;
   }
 }

@@ -13,7 +13,6 @@ function link(): { link: HeldLink; other: PortStream; ends: string[]; asked: str
   const ends: string[] = [];
   const asked: string[][] = [];
   const link = new HeldLink(new PortStream(port1), {
-    onHint() {},
     onAbout() {},
     onTry: (addresses) => Promise.resolve([...addresses]),
     onCall: (_id, kind) => (asked.push([kind]), Promise.reject(new NineError("EACCES", "no"))),

@@ -1,22 +1,17 @@
 import type { MemberStream } from "../../tls/mod.ts";
 import { Errno, errnoOf, reasonOf } from "../../../os/mod.ts";
 import type { About } from "./held_frames.ts";
-import { HeldLink } from "./held_link.ts";
+import { HeldLink, type HeldLinkOptions } from "./held_link.ts";
 import { redialMs } from "./redial.ts";
 import { Twins } from "./twins.ts";
 import type { Key, Peer } from "../types.ts";
 
-export interface PairOptions {
+export interface PairOptions extends Omit<HeldLinkOptions, "onPong" | "onEnd"> {
   readonly own: Key;
   readonly beatMs: number;
   /** Opens the link: only directly, or by any route. */
   dial(signal: AbortSignal, onlyDirect: boolean): Promise<MemberStream>;
   about(pair: Pair): About;
-  onHint(bytes: Uint8Array): void;
-  onAbout(about: About): void;
-  onTry(addresses: readonly string[]): Promise<string[]>;
-  onCall(id: string, kind: string): Promise<void>;
-  onDecline(id: string, reason: string): void;
   onPeer(peer: Peer): void;
 }
 
@@ -170,7 +165,7 @@ export class Pair {
 
   #linkOn(stream: MemberStream): HeldLink {
     const link: HeldLink = new HeldLink(stream, {
-      onHint: (bytes) => this.options.onHint(bytes),
+      ...this.options,
       onAbout: (about) => {
         if (about.run !== undefined) this.#twins.met(about.run, performance.now());
         this.#toldTwins = about.twins ?? [];
@@ -179,9 +174,6 @@ export class Pair {
         this.options.onAbout(about);
       },
       onPong: (sentAt) => link.about?.run !== undefined && this.#twins.answered(link.about.run, sentAt),
-      onTry: (addresses) => this.options.onTry(addresses),
-      onCall: (id, kind) => this.options.onCall(id, kind),
-      onDecline: (id, reason) => this.options.onDecline(id, reason),
       onEnd: (reason) => this.#lost(link, reason),
     });
     return link;

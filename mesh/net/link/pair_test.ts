@@ -35,30 +35,6 @@ Deno.test("members connect by themselves, once, and tell each other the addresse
   assert.equal(seen.filter(({ way }) => way === "direct").length, 2);
 });
 
-Deno.test("hints reach all connected members, and one that does not read delays nobody", async () => {
-  const heard: string[] = [];
-  const onHint = ({ bytes }: { bytes: Uint8Array }) => heard.push(new TextDecoder().decode(bytes));
-  // A busy machine is no reason to take a member for away, which would lose hints.
-  await using a = await testNet({ beatMs: 1000 });
-  await using b = await testNet({ beatMs: 1000, onHint });
-  await using c = await testNet({ beatMs: 1000, onHint });
-  await using proxy = new Proxy(portOf(c.net));
-  for (const { net } of [a, b, c]) net.allow([a.net.key, b.net.key, c.net.key]);
-  a.net.learn(b.net.key, b.net.addresses());
-  a.net.learn(c.net.key, [proxy.address]);
-  await until("they are connected", () => a.net.peers().every(({ way }) => way === "direct"));
-  a.net.publish(new TextEncoder().encode("news"));
-  await until("both have heard", () => heard.length === 2);
-  proxy.pull();
-  const start = performance.now();
-  const large = new Uint8Array(16 * 1024);
-  for (let i = 0; i < 1000; i++) a.net.publish(large);
-  a.net.publish(new TextEncoder().encode("the last"));
-  await until("b has heard the last", () => heard.includes("the last"));
-  assertTook(performance.now() - start, 1000, "a thousand hints");
-  assert.throws(() => a.net.publish(new Uint8Array(16 * 1024 + 1)), /allowed: 16384/);
-});
-
 Deno.test("a connection that hangs is noticed within three beats, ends all streams, and comes back", async () => {
   await using a = await testNet({ beatMs: BEAT_MS });
   await using b = await testNet({ beatMs: BEAT_MS, listen: ["tcp!127.0.0.1!0"] });
@@ -108,7 +84,6 @@ Deno.test("Pair: a direct link replaces a relayed one, and relayed streams are c
     beatMs: 60_000,
     dial: (_signal, onlyDirect) => Promise.reject(tried.push(onlyDirect)),
     about: () => about,
-    onHint() {},
     onAbout() {},
     onTry: () => Promise.resolve([]),
     onCall: () => Promise.resolve(),
@@ -142,7 +117,7 @@ function quietPair(beatMs: number): Pair & Disposable {
     beatMs,
     dial: () => new Promise(() => {}),
     about: () => ({ addresses: [], seen: "", relays: false, others: {} }),
-    ...{ onHint() {}, onAbout() {}, onDecline() {}, onPeer() {} },
+    ...{ onAbout() {}, onDecline() {}, onPeer() {} },
     onTry: () => Promise.resolve([]),
     onCall: () => Promise.resolve(),
   });
