@@ -30,7 +30,11 @@ export class Database implements Disposable {
 
   /** The first row of a query. */
   get<Row>(sql: string, ...values: SQLInputValue[]): Row | undefined {
-    return this.#prepared(sql).get(...values) as Row | undefined;
+    try {
+      return this.#prepared(sql).get(...values) as Row | undefined;
+    } catch (thrown) {
+      throw this.#explained(thrown);
+    }
   }
 
   all<Row>(sql: string, ...values: SQLInputValue[]): Row[] {
@@ -39,7 +43,11 @@ export class Database implements Disposable {
 
   /** Returns the number of rows that changed. */
   run(sql: string, ...values: SQLInputValue[]): number {
-    return Number(this.#prepared(sql).run(...values).changes);
+    try {
+      return Number(this.#prepared(sql).run(...values).changes);
+    } catch (thrown) {
+      throw this.#explained(thrown);
+    }
   }
 
   /**

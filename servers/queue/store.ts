@@ -1,4 +1,4 @@
-import { existsSync, rmSync, writeFileSync } from "node:fs";
+import { appendFileSync, existsSync, statSync, truncateSync } from "node:fs";
 import { Database, Errno, errnoOf, NineError } from "lux9";
 
 export const PRIORITIES = ["high", "normal", "low"] as const;
@@ -17,6 +17,8 @@ export const LIMITS = {
 
 /** Disk space that is kept for acknowledgements, without which a full disk could not be drained. Twice SQLite's log. */
 const RESERVE_BYTES = 8 * 1024 * 1024;
+/** The reserve is freed in steps, as another program may take at once all that SQLite does not. */
+const RESERVE_STEP_BYTES = 256 * 1024;
 
 const SCHEMA = `
   CREATE TABLE queues (
@@ -49,12 +51,12 @@ export interface NewMessage {
 export class Store implements Disposable {
   readonly #db: Database;
   readonly #reserve: string;
-  #hasReserve: boolean;
+  #reservedBytes: number;
 
   constructor(folder: string, readonly limits = LIMITS) {
     this.#db = new Database(`${folder}/queue.db`, [SCHEMA]);
     this.#reserve = `${folder}/reserve`;
-    this.#hasReserve = existsSync(this.#reserve);
+    this.#reservedBytes = statSync(this.#reserve, { throwIfNoEntry: false })?.size ?? 0;
   }
 
   find(name: string): Queue | undefined {
@@ -167,31 +169,49 @@ export class Store implements Disposable {
   }
 
   #grow<T>(change: () => T): T {
-    try {
-      if (!this.#hasReserve) writeFileSync(this.#reserve, new Uint8Array(RESERVE_BYTES));
-    } catch (thrown) {
-      rmSync(this.#reserve, { force: true });
-      if ((thrown as { code?: string }).code !== "ENOSPC") throw thrown;
-      throw new NineError(
-        "ENOSPC",
-        "The disk is full, and nothing was stored: read messages, or free some space",
-      );
-    }
-    this.#hasReserve = true;
+    if (this.#reservedBytes < RESERVE_BYTES) this.#fillReserve();
     return this.#db.transaction(change);
   }
 
   /** Not synced: a loss of power that undoes such a change loses no message. */
   #shrink(sql: string, ...values: number[]): number {
-    const change = () => this.#db.transaction(() => this.#db.run(sql, ...values), { syncs: false });
+    for (let round = 0;; round++) {
+      try {
+        return this.#db.transaction(() => this.#db.run(sql, ...values), { syncs: false });
+      } catch (thrown) {
+        if (errnoOf(thrown) !== Errno.ENOSPC || round > 0 && this.#reservedBytes === 0) throw thrown;
+        if (round > 0) this.#cutReserve(Math.max(0, this.#reservedBytes - RESERVE_STEP_BYTES));
+        this.#checkpoint();
+      }
+    }
+  }
+
+  #fillReserve(): void {
+    this.#checkpoint();
     try {
-      return change();
+      appendFileSync(this.#reserve, new Uint8Array(RESERVE_BYTES - this.#reservedBytes));
+      this.#reservedBytes = RESERVE_BYTES;
+    } catch (thrown) {
+      if ((thrown as { code?: string }).code !== "ENOSPC") throw thrown;
+      if (existsSync(this.#reserve)) this.#cutReserve(this.#reservedBytes);
+      throw new NineError(
+        "ENOSPC",
+        "The disk is full, and nothing was stored: read messages, or free some space",
+      );
+    }
+  }
+
+  #cutReserve(bytes: number): void {
+    truncateSync(this.#reserve, bytes);
+    this.#reservedBytes = bytes;
+  }
+
+  /** Frees the space of deleted messages, and lets SQLite write its log from the start, in space that the log keeps. */
+  #checkpoint(): void {
+    try {
+      this.#db.get("PRAGMA wal_checkpoint(RESTART)");
     } catch (thrown) {
       if (errnoOf(thrown) !== Errno.ENOSPC) throw thrown;
-      rmSync(this.#reserve, { force: true });
-      this.#hasReserve = false;
-      this.#db.get("PRAGMA wal_checkpoint(TRUNCATE)");
-      return change();
     }
   }
 }

@@ -46,6 +46,30 @@ Deno.test("queue starts on a disk that it has filled, is drained, and takes mess
   queue.stop();
 });
 
+Deno.test("queue is drained while another program takes all space that becomes free", async ({ name }) => {
+  if (!skipUnless(name, MOUNTS)) return;
+  await using disk = await smallDisk();
+  const takeAll = () =>
+    assert.throws(() => {
+      for (;;) Deno.writeFileSync(`${disk.stateFolder}/ballast`, new Uint8Array(1 << 20), { append: true });
+    }, /No space/);
+  await using first = await connect(queue.default, disk);
+  await first.mkdir("/q");
+  for (let i = 0; i < 40; i++) await first.writeFile("/q/send", valueOf(i));
+  for (let i = 0; i < 40;) {
+    queue.stop();
+    takeAll();
+    await using tree = await connect(queue.default, disk);
+    for (const end = i + 20; i < end; i++) {
+      assert.ok(await tree.readText("/q/next") === valueOf(i), `Message ${i}`);
+      takeAll();
+      await assert.rejects(tree.writeFile("/q/send", valueOf(i)), { code: "ENOSPC" });
+      takeAll();
+    }
+  }
+  queue.stop();
+});
+
 Deno.test("kv keeps its values and transactions on a full disk, and goes on when there is room", async ({ name }) => {
   if (!skipUnless(name, MOUNTS)) return;
   await using disk = await smallDisk();
