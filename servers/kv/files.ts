@@ -133,10 +133,10 @@ export function kvFiles(
     // Editors and cp -p set modes, owners and times, and would fail if that were refused.
     setattr(node, { size }, file, { user }) {
       if (size === undefined || node.kind !== "key") return;
-      if (file && canWrite(file.flags)) return opens.truncate(file, size);
+      if (file && canWrite(file.flags)) return opens.truncate(file, size, user.name);
       const own = opens.open(node, O.WRONLY, user.name);
       try {
-        opens.truncate(own, size);
+        opens.truncate(own, size, user.name);
         opens.sync(own, user.name);
       } finally {
         opens.close(own);
@@ -212,7 +212,7 @@ export function kvFiles(
     },
     write({ view }, file, offset, data, { user }) {
       if (data.length === 0) return 0;
-      if (file) opens.write(file, offset, data);
+      if (file) opens.write(file, offset, data, user.name);
       else command(view, new TextDecoder().decode(data.subarray(0, 100)).trim(), user.name);
       return data.length;
     },

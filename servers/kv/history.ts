@@ -137,13 +137,17 @@ export class History {
       if (entry.set.length + entry.removed.length >= LOGGED_KEYS_MAX) entry.more++;
       else (value ? entry.set : entry.removed).push(name);
     }
-    for (const unit of ["keys", "bytes"] as const) {
-      if (next[unit] <= Math.max(this.limits[unit], before[unit])) continue;
-      const limit = `the limit is ${this.limits[unit]}: remove keys`;
-      throw new NineError("EDQUOT", `The store would have ${next[unit]} ${unit}; ${limit}`);
-    }
+    this.#checkLimits(before, next);
     const sql = "INSERT INTO commits VALUES (?, ?, ?, ?, ?)";
     this.db.run(sql, next.id, next.keys, next.bytes, next.retiredBytes, JSON.stringify(entry));
+  }
+
+  /** Throws if a commit that gives a key a value of this size would exceed a limit now. */
+  checkValue(name: string, size: number): void {
+    const head = this.head();
+    const old = this.find(head.id, "name", name);
+    const [keys, bytes] = [head.keys + (old ? 0 : 1), head.bytes + size - (old?.size ?? 0)];
+    this.#checkLimits(head, { ...head, keys, bytes });
   }
 
   /** The updates that lead from the present to an earlier commit. */
@@ -171,5 +175,13 @@ export class History {
     )!;
     this.db.run("DELETE FROM versions WHERE until <= ?", id);
     this.db.run("DELETE FROM commits WHERE id < ?", id);
+  }
+
+  #checkLimits(before: Totals, next: Totals): void {
+    for (const unit of ["keys", "bytes"] as const) {
+      if (next[unit] <= Math.max(this.limits[unit], before[unit])) continue;
+      const limit = `the limit is ${this.limits[unit]}: remove keys`;
+      throw new NineError("EDQUOT", `The store would have ${next[unit]} ${unit}; ${limit}`);
+    }
   }
 }

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { served } from "../../9p/client/_served.ts";
 import { type FileServer, O, Tree } from "../../9p/mod.ts";
+import { until } from "../../tests/slowness.ts";
 import { remote } from "../remote/mod.ts";
 import { kvFiles } from "./files.ts";
 import { LIMITS, type Limits, VALUE_BYTES_MAX } from "./limits.ts";
@@ -154,6 +155,43 @@ Deno.test("kv: a transaction sees its snapshot, and commits all or nothing", asy
     await end();
   }
   assert.deepEqual([await it.names("/tx"), (await it.status()).commit], [[], 6]);
+});
+
+Deno.test("kv: a transaction that has lost a write cannot commit the others", async () => {
+  await using it = await rig();
+  const losses = {
+    "a failed write": () => assert.rejects(it.put("/tx/t/keys/b", "x".repeat(VALUE_BYTES_MAX + 1))),
+    async "a lost client"() {
+      const other = await it.as("ann");
+      await (await other.openOrCreate("/tx/t/keys/b")).write(0, bytes("half"));
+      await other.client[Symbol.asyncDispose]();
+      await until("the key is closed", async () => !(await it.tree.stat("/tx/t/keys/b").catch(() => {})));
+    },
+  };
+  for (const [name, lose] of Object.entries(losses)) {
+    await it.tree.mkdir("/tx/t");
+    await it.put("/tx/t/keys/a", "A");
+    await lose();
+    await assert.rejects(it.put("/tx/t/ctl", "commit"), { code: "EIO" }, name);
+    await it.tree.remove("/tx/t");
+  }
+  assert.deepEqual(await it.keys(), {});
+});
+
+Deno.test("kv: a limit refuses the write, as shells do not check close", async () => {
+  await using it = await rig({ keys: 2, bytes: 10 });
+  const refuses = async (name: string, text: string) => {
+    await using file = await it.tree.openOrCreate(`/keys/${name}`);
+    await assert.rejects(file.write(0, bytes(text)), { code: "EDQUOT" }, name);
+    await file.close().catch(() => {});
+  };
+  await it.put("/keys/a", "123456");
+  await refuses("b", "12345");
+  await it.put("/keys/b", "1234");
+  await refuses("c", "1");
+  await refuses("a", "1234567");
+  await it.put("/keys/a", "abcdef");
+  assert.deepEqual(await it.keys(), { a: "abcdef", b: "1234" });
 });
 
 Deno.test("kv: a commit fails where anything that its transaction has seen has changed", async () => {

@@ -1,7 +1,7 @@
 import { canWrite, NineError, O } from "lux9";
 import type { Key } from "./history.ts";
 import { OPEN_BYTES_MAX, OPENS_MAX, VALUE_BYTES_MAX } from "./limits.ts";
-import { randomId, type Store } from "./store.ts";
+import { PRESENT, randomId, type Store } from "./store.ts";
 
 /** Names a key in the present store or in a transaction. */
 export interface KeyAddress {
@@ -20,6 +20,8 @@ export interface Contents {
   state: "stored" | "draft" | "failed";
   /** With O_APPEND: the bytes from here on are added to the value that the key has by then. */
   appendedAt: number | undefined;
+  /** It is among the `drafts` of its transaction. */
+  isCounted?: boolean;
 }
 
 export interface OpenFile {
@@ -87,15 +89,16 @@ export class OpenFiles {
     return this.#add({ key: undefined, flags: O.RDONLY, contents });
   }
 
-  write({ contents, flags }: OpenFile, offset: number, data: Uint8Array): void {
+  write(file: OpenFile, offset: number, data: Uint8Array, user: string): void {
+    const { contents, flags } = file;
     const at = flags & O.APPEND ? contents.bytes.length : offset;
-    this.#resize(contents, Math.max(contents.bytes.length, at + data.length));
+    this.#resize(file, Math.max(contents.bytes.length, at + data.length), user);
     contents.bytes.set(data, at);
   }
 
-  truncate({ contents }: OpenFile, size: number): void {
-    this.#resize(contents, size);
-    contents.appendedAt = undefined;
+  truncate(file: OpenFile, size: number, user: string): void {
+    this.#resize(file, size, user);
+    file.contents.appendedAt = undefined;
   }
 
   /** Stores the draft. As on a disk, writes to a key that was removed meanwhile go nowhere. */
@@ -112,6 +115,8 @@ export class OpenFiles {
       view.update([{ ...key, value }], { user, action: "write" });
       this.newKeys.delete(key as NewKey);
     }
+    if (contents.isCounted) this.store.countDraft(address.view, -1);
+    contents.isCounted = false;
     contents.state = "stored";
     if (flags & O.APPEND) contents.appendedAt = contents.bytes.length;
   }
@@ -133,10 +138,17 @@ export class OpenFiles {
     return file;
   }
 
-  #resize(contents: Contents, size: number): void {
+  #resize({ key: address, contents }: OpenFile, size: number, user: string): void {
     if (contents.state === "failed") throw failed();
     contents.state = "failed";
+    if (address && address.view !== PRESENT && !contents.isCounted) {
+      this.store.countDraft(address.view, 1);
+      contents.isCounted = true;
+    }
     checkSize(size);
+    // Storing checks the limits too, but shells do not see an error of close.
+    const key = address?.view === PRESENT && this.locate(address, user);
+    if (key) this.store.history.checkValue(key.name, size);
     this.#checkRoom(0, size - contents.bytes.length);
     if (size !== contents.bytes.length) contents.bytes = resized(contents.bytes, size);
     contents.state = "draft";

@@ -71,17 +71,28 @@ export class Store implements Disposable {
       base: this.history.head().id,
       usedMs: this.now(),
       hasListed: 0,
+      drafts: 0,
     };
     this.#db.transaction(() => {
       this.#expire();
-      this.#db.run("INSERT INTO transactions VALUES (?, ?, ?, ?, ?, ?)", ...Object.values(row));
+      this.#db.run("INSERT INTO transactions VALUES (?, ?, ?, ?, ?, ?, ?)", ...Object.values(row));
     });
     return row;
   }
 
+  /** On disk, so that a draft which a crash has lost still counts. The next synced change syncs this one too. */
+  countDraft(id: number, change: 1 | -1): void {
+    const sql = "UPDATE transactions SET drafts = drafts + ? WHERE id = ?";
+    this.#db.transaction(() => this.#db.run(sql, change, id), { syncs: false });
+  }
+
   /** Ends the transaction, also where it has a conflict. After any other error it stays open. */
   commit(transaction: Transaction): void {
-    const { id, name, user, base } = transaction.row;
+    const { id, name, user, base, drafts } = transaction.row;
+    // The writer may not know: shells do not check close.
+    if (drafts > 0) {
+      throw new NineError("EIO", `A write to a key of ${name} was not stored: abort it, and begin again`);
+    }
     const updates = transaction.updates();
     const conflict = updates.length > 0 ? transaction.conflict() : undefined;
     this.#db.transaction(() => {

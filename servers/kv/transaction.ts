@@ -6,7 +6,7 @@ import { TRANSACTION_BYTES_MAX, TRANSACTION_KEYS_MAX } from "./limits.ts";
 export const TRANSACTIONS_SCHEMA = `
   CREATE TABLE transactions (
     id INTEGER PRIMARY KEY, name TEXT NOT NULL, user TEXT NOT NULL,
-    base INTEGER NOT NULL, usedMs INTEGER NOT NULL, hasListed INTEGER NOT NULL) STRICT;
+    base INTEGER NOT NULL, usedMs INTEGER NOT NULL, hasListed INTEGER NOT NULL, drafts INTEGER NOT NULL) STRICT;
   CREATE TABLE touched (
     tx INTEGER NOT NULL REFERENCES transactions ON DELETE CASCADE, name TEXT NOT NULL,
     file INTEGER, timeMs INTEGER, value BLOB, PRIMARY KEY (tx, name)) STRICT;
@@ -22,6 +22,8 @@ export interface TransactionRow {
   readonly base: number;
   readonly usedMs: number;
   readonly hasListed: number;
+  /** Files that were written, and have not been stored since. If none of them is open, their writes are lost. */
+  readonly drafts: number;
 }
 
 /**
