@@ -31,6 +31,9 @@ Examples:
     .action(cat);
 }
 
+/** These hide the error of a translator or a recipe, or the reason why a server is down. */
+const VAGUE: readonly number[] = [Errno.EIO, Errno.EINVAL, Errno.ENOTCONN];
+
 async function cat(given: string[], options: Where & { final?: boolean }): Promise<void> {
   const { paths, where } = await locate(given, options);
   const agreed = options.final ? await loadAgreed() : undefined;
@@ -43,9 +46,7 @@ async function cat(given: string[], options: Where & { final?: boolean }): Promi
     } catch (thrown) {
       failed++;
       warn(`${visible(path)}: ${reasonOf(thrown)}`);
-      // These two errnos hide the error of a translator or a recipe.
-      const isVague = errnoOf(thrown) === Errno.EIO || errnoOf(thrown) === Errno.EINVAL;
-      const reason = isVague
+      const reason = VAGUE.includes(errnoOf(thrown))
         ? await (await loadControl()).reasonOnPath(tree, cleanPath(path), thrown)
         : undefined;
       if (reason !== undefined) note(`    ${reason}`);
