@@ -1,5 +1,5 @@
 import { z } from "zod";
-import { GRANTS, LIMITS } from "../../supervisor/confine/schema.ts";
+import { GRANTS, LIMITS, parseAddress } from "../../supervisor/confine/schema.ts";
 import { VOLUME_NAME, VOLUME_NAME_PROBLEM } from "../home/mod.ts";
 
 /** Names of /proc that are the node's own. */
@@ -57,7 +57,16 @@ export const SERVERS = z.record(SERVER_NAME, SERVER_ENTRY).superRefine((all, con
     context.addIssue({ code: "custom", path, message });
   const names = Object.keys(all);
   if (names.length > 256) return refuse([], `has ${names.length} servers; the limit is 256`);
-  for (const [name, { at, needs = [] }] of Object.entries(all)) {
+  const listeners = new Map<number | undefined, { name: string; address: string }[]>();
+  for (const [name, { at, needs = [], grants }] of Object.entries(all)) {
+    // For swaps, listeners have SO_REUSEPORT: the kernel would deal the connections out to both servers.
+    for (const address of grants?.listen ?? []) {
+      const port = parseAddress(address)?.port;
+      const onPort = listeners.get(port) ?? [];
+      const other = onPort.find((one) => one.name !== name && overlap(one.address, address));
+      if (other) refuse([name, "grants", "listen"], `${other.name} listens on ${other.address} already`);
+      else listeners.set(port, [...onPort, { name, address }]);
+    }
     const first = names.find((other) => all[other].at === at);
     if (at !== undefined && first !== name) refuse([name, "at"], `is the path of ${first} already`);
     const missing = needs.find((need) => !names.includes(need));
@@ -67,6 +76,14 @@ export const SERVERS = z.record(SERVER_NAME, SERVER_ENTRY).superRefine((all, con
     if (reached.has(name)) refuse([name, "needs"], `leads back to ${name}, so it could never start`);
   }
 }).optional();
+
+/** Whether two listeners on one port would get connections to the same host. */
+function overlap(...addresses: [string, string]): boolean {
+  const [a, b] = addresses.map(parseAddress);
+  if (!a || !b) return false;
+  const covers = (wide: string, host: string) => wide === "::" || wide === "0.0.0.0" && !host.includes(":");
+  return a.host === b.host || covers(a.host, b.host) || covers(b.host, a.host);
+}
 
 const INTERPRETER = /(^|\/)(python|perl|ruby|lua|php|node|bash|sh)[\d.]*$/;
 

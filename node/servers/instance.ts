@@ -177,8 +177,10 @@ export class ServerInstance {
     process.exited.then(async (reason) => {
       // The last words of a program that fails to start usually say why.
       const last = await within(EXIT_MS, output);
-      const isTold = this.#reason !== undefined || this.#isReady || last === undefined;
-      this.#end(isTold ? this.#reason ?? reason : `${reason}: ${last}`);
+      if (this.#reason !== undefined || this.#isReady) this.#end(this.#reason ?? reason);
+      else if (last !== undefined) this.#end(`${reason}: ${last}`);
+      else if (load || !reason.startsWith("exited")) this.#end(reason);
+      else this.#end(`${reason} before it answered in 9P on its standard output`);
     });
   }
 

@@ -62,8 +62,8 @@ export async function launchOf(
   const isTrusted = isHost || grants.unconfined === true;
   const own = version ? [version.folder, packages] : [];
   const { words, env, runtime } = denoCommand(cache, {
-    read: [...own, ...grants.read ?? []],
-    write: [state, ...grants.write ?? [], ...grants.devices ?? []],
+    read: [...own, ...await withRealPaths(grants.read ?? [])],
+    write: await withRealPaths([state, ...grants.write ?? [], ...grants.devices ?? []]),
     net: [...grants.connect ?? [], ...grants.listen ?? []],
     isTrusted,
   });
@@ -92,6 +92,12 @@ export function machineGrants({ grants = {} }: WantedServer, home: string): Gran
   const { tree: _tree, secrets: _secrets, ...rest } = grants;
   const paths = (list: readonly string[] | undefined) => list?.map((path) => pathIn(home, path));
   return { ...rest, read: paths(rest.read), write: paths(rest.write), devices: paths(rest.devices) };
+}
+
+/** Deno compares paths as text, and a server may resolve a symlink before it opens a file. */
+async function withRealPaths(paths: readonly string[]): Promise<string[]> {
+  const real = await Promise.all(paths.map((path) => Deno.realPath(path).catch(() => path)));
+  return [...new Set([...paths, ...real])];
 }
 
 function pathIn(home: string, path: string): string {

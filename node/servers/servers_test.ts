@@ -206,6 +206,12 @@ mounts: [{at: /bound, bind: /base/folder}]
     assert.throws(() => node.parse("servers: {a: {builtin: kv, needs: [b]}}"), /names b, which is not/);
     assert.throws(() => node.parse("servers: {a: {builtin: kv, module: m}}"), /exactly one of/);
     assert.throws(() => node.parse("servers: {a: {builtin: kv, at: /}}"), /would hide/);
+    const listening = (...addresses: string[]) =>
+      node.parse(`servers: {${addresses.map((at, i) => `s${i}: {module: m, grants: {listen: ["${at}"]}}`)}}`);
+    listening("127.0.0.1:80", "127.0.0.2:80", "0.0.0.0:81");
+    for (const other of ["127.0.0.1:80", "0.0.0.0:80", "[::]:80"]) {
+      assert.throws(() => listening("127.0.0.1:80", other), /s0 listens on 127.0.0.1:80 already/);
+    }
     await assert.rejects(
       node.plan("servers: {a: {module: none.ts}}"),
       /lux9.yaml:1:\d+: the server a: Cannot read/,
@@ -235,6 +241,33 @@ mounts: [{at: /bound, bind: /base/folder}]
     await node.apply(yaml());
     assert.deepEqual(await names(node, "/srv"), ["base", "late", "user"]);
   });
+});
+
+Deno.test("a module uses granted folders with a comma or a symlink in their paths, and no others", async () => {
+  await using node = await hostingNode();
+  const folder = `${node.home}/mine`;
+  for (const name of ["a,b", "real", "other"]) {
+    Deno.mkdirSync(`${folder}/${name}`, { recursive: true });
+    Deno.writeTextFileSync(`${folder}/${name}/file`, name);
+  }
+  Deno.symlinkSync("real", `${folder}/link`);
+  const module = node.source(
+    "paths.ts",
+    `import { files, folder } from "lux9";
+    const fileIn = (name) => ({
+      read: () => Deno.readTextFile("${folder}/" + name + "/file"),
+      write: (text) => Deno.writeTextFile("${folder}/" + name + "/file", text),
+    });
+    export default files(folder({}, fileIn));`,
+  );
+  await node.order("add", "comma", { module, grants: { write: [`${folder}/a,b`] } });
+  await node.client.writeFile("/srv/comma/a,b", "new");
+  assert.equal(await node.read("/srv/comma/a,b"), "new");
+  await assert.rejects(node.read("/srv/comma/other"), { errno: Errno.EACCES });
+  await assert.rejects(node.client.writeFile("/srv/comma/other", "new"), { errno: Errno.EACCES });
+  await node.order("add", "link", { module, grants: { read: [`${folder}/link`] } });
+  assert.deepEqual([await node.read("/srv/link/link"), await node.read("/srv/link/real")], ["real", "real"]);
+  await assert.rejects(node.order("add", "mute", { exec: ["true"] }), /code 0 before it answered in 9P/);
 });
 
 Deno.test("an isolated host that is killed during a copy gives a correct copy", async () => {

@@ -1,3 +1,4 @@
+import { dirname } from "node:path";
 import { installed, PLAIN_ENV, PLAIN_FLAGS } from "./installation.ts";
 
 /** What Deno lets the server's code do. The kernel's fences are the first line; these are the second. */
@@ -54,9 +55,9 @@ function registryEnv(): Record<string, string> {
 
 function flagsOf({ read, write, net = [], isTrusted }: Permissions): string[] {
   if (isTrusted) return ["--allow-all"];
-  // An empty list would allow everything. Deno reads two commas as one that belongs to the name.
+  // An empty list would allow everything.
   const allow = (kind: string, list: readonly string[]) =>
-    list.length === 0 ? [] : [`--allow-${kind}=${list.map((one) => one.replaceAll(",", ",,")).join(",")}`];
+    list.length === 0 ? [] : [`--allow-${kind}=${list.map(withoutComma).join(",")}`];
   return [
     // The environment holds nothing but the variables above, and many npm packages read it.
     "--allow-env",
@@ -66,4 +67,9 @@ function flagsOf({ read, write, net = [], isTrusted }: Permissions): string[] {
     // Deno has no form for one port of any host. The kernel holds the server to the port.
     ...net.some((address) => address.startsWith("*:")) ? ["--allow-net"] : allow("net", net),
   ];
+}
+
+/** Deno's lists have no escape for a comma, so Deno is given a folder above. The kernel holds the server to the path. */
+function withoutComma(path: string): string {
+  return path.includes(",") ? withoutComma(dirname(path)) : path;
 }

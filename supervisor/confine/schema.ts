@@ -2,6 +2,8 @@
 import { z } from "zod";
 import { parseAddress } from "./address.ts";
 
+export { parseAddress };
+
 const PATHS = z.array(z.string().min(1).max(4095).regex(/^[^\0]*$/, "A path has no NUL")).max(100).optional();
 
 const ADDRESSES = z.array(
