@@ -33,14 +33,19 @@ export interface Versions<V> {
 }
 
 export interface SwapState<V> extends Versions<V> {
-  /** Until `endMs`, a death brings `before` back. */
-  readonly probation?: { readonly endMs: number; readonly before: Versions<V> };
+  /** Until `endMs`, a death brings `before` back, with what is left of its own probation. */
+  readonly probation?: { readonly endMs: number; readonly before: Omit<SwapState<V>, "swap"> };
   readonly swap?: Swap<V>;
 }
 
-interface Swap<V> {
+interface SwapOrder<V> {
   readonly next: V;
   readonly probationMs: number;
+  /** It comes from a configuration. */
+  readonly isApplied: boolean;
+}
+
+interface Swap<V> extends SwapOrder<V> {
   readonly job: SwapJob;
   readonly endMs: number;
   /** The old instance was told to stop. */
@@ -50,7 +55,7 @@ interface Swap<V> {
 }
 
 export type SwapEvent<V> =
-  | { readonly kind: "swap"; readonly next: V; readonly probationMs: number }
+  | { readonly kind: "swap" } & SwapOrder<V>
   /** After `load`, `isServing` says whether an old instance serves. After `save`, `keepsFiles` whether it has state on disk. */
   | { readonly kind: "done"; readonly isServing?: boolean; readonly keepsFiles?: boolean }
   /** `died`: the supervisor's instance crashed or hung. `cancel`: the supervisor is stopping it on request. */
@@ -97,7 +102,7 @@ export function swapStep<V extends { readonly id: string }>(
   switch (event.kind) {
     case "swap":
       if (swap) throw new Error("A swap is under way already");
-      return run(state, { next: event.next, probationMs: event.probationMs }, "load", nowMs);
+      return run(state, event, "load", nowMs);
     case "done":
       return swap ? proceed(state, swap, event, nowMs) : [state];
     case "failed":
@@ -114,7 +119,7 @@ export function swapStep<V extends { readonly id: string }>(
         : [state];
       if (!probation) return [after, ...actions];
       return [
-        { ...probation.before, swap: after.swap },
+        { ...versionsAt(probation.before, nowMs), swap: after.swap },
         ...actions,
         note("fallback", event.reason),
         { kind: "record", isFallback: true },
@@ -138,7 +143,7 @@ const LATE: Readonly<Record<SwapJob, string>> = {
   hold: "the old version did not finish its requests",
   save: "the old version did not save its state",
   stop: "the old version did not stop",
-  switch: "it did not start",
+  switch: "it did not start and restore the state",
   return: "it did not start",
 };
 
@@ -164,14 +169,9 @@ function proceed<V extends { readonly id: string }>(
       }];
     case "restart":
     case "switch": {
-      const { current, previous } = state;
       const handOver: SwapAction[] = swap.job === "switch" ? [{ kind: "promote" }, { kind: "release" }] : [];
       return [
-        {
-          current: swap.next,
-          previous: swap.next.id === current.id ? previous : current,
-          probation: { endMs: nowMs + swap.probationMs, before: { current, previous } },
-        },
+        swapped(versionsAt(state, nowMs), swap, nowMs),
         ...handOver,
         note("swapped"),
         { kind: "record", isFallback: false },
@@ -179,6 +179,31 @@ function proceed<V extends { readonly id: string }>(
       ];
     }
   }
+}
+
+function swapped<V extends { readonly id: string }>(
+  before: SwapState<V>,
+  { next, probationMs, isApplied }: SwapOrder<V>,
+  nowMs: number,
+): SwapState<V> {
+  const { current, probation } = before;
+  const endMs = nowMs + probationMs;
+  if (next.id === current.id) {
+    // The same code again must still prove itself.
+    return {
+      ...before,
+      probation: { before, ...probation, endMs: Math.max(endMs, probation?.endMs ?? 0) },
+    };
+  }
+  // A configuration was undone. A crash must not bring its version back.
+  if (isApplied && next.id === probation?.before.current.id) return versionsAt(probation.before, nowMs);
+  return { current: next, previous: current, probation: { endMs, before } };
+}
+
+/** Without a swap, and without the probations that have ended. */
+function versionsAt<V>({ current, previous, probation }: SwapState<V>, nowMs: number): SwapState<V> {
+  if (!probation || probation.endMs <= nowMs) return { current, previous };
+  return { current, previous, probation: { ...probation, before: versionsAt(probation.before, nowMs) } };
 }
 
 function fail<V>(state: SwapState<V>, swap: Swap<V>, reason: string, nowMs: number): Step<V> {

@@ -57,10 +57,10 @@ class Simulation {
     if (this.keepsFiles) this.disk = this.acknowledged;
   }
 
-  swap(next = { id: `v${++this.#versions}` }): void {
+  swap(next = { id: `v${++this.#versions}` }, isApplied = false): void {
     if (this.swaps.swap) return;
     this.unanswered++;
-    this.toSwaps({ kind: "swap", next, probationMs: PROBATION_MS });
+    this.toSwaps({ kind: "swap", next, probationMs: PROBATION_MS, isApplied });
   }
 
   /** Whatever is under way succeeds. */
@@ -207,7 +207,7 @@ Deno.test("swapStep: with step, keeps its invariants in random histories, and re
         const kind = random.weighted(weights);
         if (kind === "pass") server.pass(random.pick([1, 100, 6000, 40_000]));
         else if (kind === "command") server.command(random.pick(["start", "stop", "restart"] as const));
-        else if (kind === "back") server.swap(server.swaps.previous);
+        else if (kind === "back") server.swap(server.swaps.previous, i % 2 === 0);
         else server[kind]();
       }
       server.command("restart");
@@ -257,4 +257,29 @@ Deno.test("swapStep: a death in probation brings both versions back, a later one
     finish(server);
     assert.deepEqual([server.serving!.version.id, server.swaps.previous!.id], ["v1", "first"]);
   }
+});
+
+/** Swaps for each version, a moment apart, and returns the versions that serve after each of three deaths. */
+function afterDeaths(ids: string[], isApplied = false): string {
+  const server = running(false);
+  for (const id of ids) {
+    server.swap({ id }, isApplied);
+    finish(server);
+    server.pass(100);
+  }
+  return [1, 2, 3].map(() => {
+    server.exit();
+    server.pass(1000);
+    finish(server);
+    return server.serving!.version.id;
+  }).join(" ");
+}
+
+Deno.test("swapStep: a further swap does not end a probation", () => {
+  assert.equal(afterDeaths(["a", "b"]), "a first first");
+  assert.equal(afterDeaths(["a", "a"]), "first first first");
+});
+
+Deno.test("swapStep: a version whose configuration was undone does not come back", () => {
+  assert.equal(afterDeaths(["a", "first"], true), "first first first");
 });

@@ -14,7 +14,7 @@ import { machineGrants } from "./launch.ts";
 import { showInProc } from "./proc_folder.ts";
 import { HostedServer } from "./server.ts";
 import { codeOf } from "./swap/mod.ts";
-import { checkCode } from "./versions.ts";
+import { checkCode, unnamedCopy } from "./versions.ts";
 
 /** The servers of a node, as the configuration in force has them. */
 export class HostedServers {
@@ -43,12 +43,19 @@ export class HostedServers {
     }
     for (const [name, entry] of wanted) {
       const running = this.all.get(name);
-      const keys = running ? changedKeys(running.entry, entry) : [];
+      const kept = running?.swaps.recorder.isOutdated(entry) ? codeOf(running.entry) : {};
+      const keys = running ? changedKeys(running.entry, { ...entry, ...kept }) : [];
       if (running && keys.length === 0) continue;
       if (!running) {
         add("add", `start the server ${name} (${sourceOf(entry)})${entry.at ? ` at ${entry.at}` : ""}`);
       } else if (isSwap(running, next, keys)) {
-        add("change", `swap the server ${name} for ${sourceOf(entry)}`);
+        const digest = await unnamedCopy(this.node.home, name, entry);
+        const code = digest
+          ? `the node's copy ${digest} of ${
+            sourceOf(entry)
+          } (lux9 server swap ${name} reads the source again)`
+          : sourceOf(entry);
+        add("change", `swap the server ${name} for ${code}`);
       } else if (needsNewProcess(keys)) {
         add("change", `replace the server ${name}: ${keys.join(", ")}`, running);
       } else add("change", `change the server ${name}: ${keys.join(", ")}`);
@@ -81,7 +88,7 @@ export class HostedServers {
         continue;
       }
       const swaps = isSwap(running, config, changedKeys({ ...entry, ...running.swaps.code }, entry));
-      if (swaps && !running.swaps.recorder.isPending) swapped.set(running, running.entry);
+      if (swaps && !running.swaps.recorder.isOutdated(entry)) swapped.set(running, running.entry);
       // Only a swap changes the code.
       const next = { ...entry, ...config.servers?.[name] && codeOf(running.entry) };
       const keys = changedKeys(running.entry, next);

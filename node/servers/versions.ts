@@ -94,9 +94,19 @@ export async function checkCode(home: string, name: string, entry: WantedServer)
   if (source !== undefined && !await readPin(home, name, entry)) await sizeOf(source);
 }
 
-/** Makes an entry without `version` take its source anew, after the code that it had has failed. */
+/** The digest of the copy that an entry would run instead of its source, if its `version` does not say so. */
+export async function unnamedCopy(
+  home: string,
+  name: string,
+  entry: WantedServer,
+): Promise<string | undefined> {
+  const digest = (await readPin(home, name, entry))?.digest;
+  return digest === entry.version ? undefined : digest;
+}
+
+/** Makes an entry that does not name its copy take its source anew, after that copy has failed. */
 export async function unpin(home: string, name: string, entry: WantedServer): Promise<void> {
-  if (entry.version === undefined) await rm(pinFile(home, name, entry), { force: true });
+  if (await unnamedCopy(home, name, entry)) await rm(pinFile(home, name, entry), { force: true });
 }
 
 /** Removes the copies that are old, and that no configuration and no history of swaps names, so that every rollback finds its code. */

@@ -23,18 +23,19 @@ Deno.test("a node that is killed in a swap starts the old version, and one kille
       return askServers(tree, [verb, "c", JSON.stringify({ module: `${home}/c.ts`, ...entry })]);
     }
 
-    await order("add", "one", "", { at: "/c", probation: 600 });
+    await order("add", "one", "", { at: "/c" });
     await tree.writeFile("/c/add", "x");
     order("swap", "never", "return new Promise(() => {});").catch(() => {});
     await until("the old version has stopped", async () => (await status()).swap === "switch");
     await killAndStart();
     assert.deepEqual([await read("/c/version"), await read("/c/count")], ["one", "1"]);
 
-    await order("swap", "two");
+    await order("swap", "two", "", { probation: 600 });
     await tree.writeFile("/c/add", "x");
     await killAndStart();
     assert.deepEqual([await read("/c/version"), await read("/c/count")], ["two", "2"]);
     assert.match(await read("/proc/c/history"), / swapped /);
+    assert.ok((await status()).probationSeconds > 100);
     Deno.kill((await status()).pid, "SIGKILL");
     await until("the old version is back", async () => await read("/c/version").catch(() => {}) === "one");
     assert.equal(await read("/c/count"), "2");

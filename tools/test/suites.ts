@@ -59,7 +59,7 @@ const CPU_SEC: Readonly<Record<string, number>> = {
   "tests/configuration/random_test.ts": 15,
   "node/servers/bad_server_test.ts": 4,
   "node/servers/servers_test.ts": 8,
-  "node/servers/swap/swap_test.ts": 8,
+  "node/servers/swap/swap_test.ts": 12,
   "node/scheduler/dispatcher_test.ts": 2,
   "node/services/scheduler_test.ts": 2,
   "node/services/list_test.ts": 3,

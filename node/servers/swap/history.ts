@@ -10,6 +10,8 @@ const VERSIONS = z.object({ current: CODE, previous: CODE.optional() });
 const STORED = VERSIONS.extend({
   /** During a probation: the versions that a death brings back. */
   before: VERSIONS.optional(),
+  /** What was left of that probation. */
+  probationSeconds: z.number().optional(),
   steps: z.array(z.object({ time: z.string(), step: z.string(), text: z.string() })),
 });
 
@@ -17,6 +19,7 @@ export type Step = z.infer<typeof STORED>["steps"][number];
 
 export interface Remembered extends Versions<Version> {
   readonly before?: Versions<Version> | undefined;
+  readonly probationSeconds?: number | undefined;
 }
 
 /** The steps of a server's swaps, and its versions, in a file of the home. lux9.yaml alone decides which version starts. */
@@ -42,13 +45,15 @@ export class History {
     );
     if (!stored) return undefined;
     this.steps.unshift(...stored.steps.slice(-STEPS_MAX));
-    return { ...versionsOf(stored), before: stored.before && versionsOf(stored.before) };
+    const { before, probationSeconds } = stored;
+    return { ...versionsOf(stored), before: before && versionsOf(before), probationSeconds };
   }
 
   /** Writes happen in the order of the calls. */
   write(versions: Remembered): Promise<void> {
     const before = versions.before && codesOf(versions.before);
-    const text = JSON.stringify({ ...codesOf(versions), before, steps: this.steps });
+    const { probationSeconds } = versions;
+    const text = JSON.stringify({ ...codesOf(versions), before, probationSeconds, steps: this.steps });
     const writing = this.#written.then(() => replaceFile(this.file, text));
     this.#written = writing.catch(() => {});
     return writing;

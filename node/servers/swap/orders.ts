@@ -5,7 +5,7 @@ import { keepVersion } from "../versions.ts";
 import type { Swapped, Swapper } from "./swapper.ts";
 import { type Code, codeOf } from "./version.ts";
 
-const probation = z.number().min(0).max(100_000).optional();
+const probation = z.number().min(0).max(100_000, "at most 100000 seconds, about 27 hours").optional();
 
 /** The JSON behind `rollback NAME` and `swap NAME` in /servers.ctl. */
 export const ROLLBACK_ORDER = z.strictObject({ probation });

@@ -1,6 +1,8 @@
+import { isDeepStrictEqual } from "node:util";
 import { errnoOf, NineError, reasonOf } from "../../../os/mod.ts";
-import { type Configuration, type ServerEntry, serverIn } from "../../config/mod.ts";
-import type { Code } from "./version.ts";
+import { type ServerEntry, serverIn } from "../../config/mod.ts";
+import type { Hosting } from "../hosting.ts";
+import { type Code, codeOf } from "./version.ts";
 
 const RETRY_MS = 10_000;
 
@@ -10,15 +12,17 @@ export class Recorder {
   written: Promise<void> = Promise.resolve();
   /** Set from a failed write until a later one succeeds. */
   trouble: string | undefined;
+  /** Meanwhile, the code that the configuration still names. */
+  #outdated: Code | undefined;
   #pending = 0;
   #retry: ReturnType<typeof setTimeout> | undefined;
   #isClosed = false;
 
-  constructor(readonly name: string, readonly configuration: Configuration, readonly code: () => Code) {}
+  constructor(readonly name: string, readonly node: Hosting, readonly code: () => Code) {}
 
-  /** The configuration is about to be edited, so the version that it names may be out of date. */
-  get isPending(): boolean {
-    return this.#pending > 0;
+  /** Whether a configuration's code is no order to swap, because it is about to be overwritten. */
+  isOutdated(code: Code): boolean {
+    return this.#pending > 0 || isDeepStrictEqual(codeOf(code), this.#outdated);
   }
 
   /** Edits the configuration once `after` has resolved. If that fails, it is tried again until it works. */
@@ -34,7 +38,7 @@ export class Recorder {
   }
 
   async #write(reason: string, after: Promise<unknown>): Promise<void> {
-    const { name, configuration } = this;
+    const { name, node: { configuration } } = this;
     this.#pending++;
     try {
       await after;
@@ -44,8 +48,9 @@ export class Recorder {
           configuration.parse(text).servers?.[name] &&
           serverIn(text, name, this.code() as Partial<ServerEntry>),
       );
-      this.trouble = undefined;
+      this.trouble = this.#outdated = undefined;
     } catch (thrown) {
+      this.#outdated ??= codeOf(this.node.config.servers?.[name] ?? {});
       this.trouble = `has changed its version, but a restarted node would run the other one (${
         reasonOf(thrown)
       })`;

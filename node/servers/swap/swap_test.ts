@@ -105,6 +105,58 @@ Deno.test("swap: a server with its state in memory", async (t) => {
   });
 });
 
+Deno.test("swap: a server and its configuration", async (t) => {
+  await using node = await hostingNode();
+  const module = (version: string, more = "") =>
+    node.source(`${version}.ts`, counterSource(version, { more }));
+  await node.order("add", "c", { module: module("one"), at: "/c", probation: 600 });
+  async function crashTo(version: string): Promise<void> {
+    await node.write("/proc/c/ctl", "kill");
+    await until(
+      "the old version is back",
+      async () => await node.read("/c/version").catch(() => {}) === version,
+    );
+  }
+
+  await t.step("a failed version stays away while lux9.yaml cannot be written", async () => {
+    await node.order("swap", "c", { module: module("two") });
+    const [file, yaml] = [`${node.home}/lux9.yaml`, yamlOf(node)];
+    Deno.removeSync(file);
+    Deno.mkdirSync(file);
+    await crashTo("one");
+    await until("the write has failed", async () => /restarted node/.test((await node.status("c")).trouble));
+    Deno.removeSync(file);
+    Deno.writeTextFileSync(file, yaml);
+    const changes = await node.apply(yaml);
+    assert.deepEqual([await node.read("/c/version"), changes], ["one", []]);
+    await node.order("swap", "c");
+  });
+
+  await t.step("a fixed module is read again, although the entry has the version of another", async () => {
+    const yaml = yamlOf(node).replace("one.ts", "three.ts");
+    module("three");
+    await node.apply(yaml);
+    await crashTo("one");
+    await until("lux9.yaml is as before", () => yamlOf(node).includes("one.ts"));
+    node.source("three.ts", counterSource("fixed"));
+    await node.apply(yaml);
+    assert.equal(await node.read("/c/version"), "fixed");
+  });
+
+  await t.step("a plan says that a copy would run, and not the source", async () => {
+    const yaml = `servers: {c: {module: ${module("four")}, at: /c}}`;
+    assert.match((await node.apply(yaml)).join(), /four\.ts$/);
+    await node.order("swap", "c", { module: node.source("four.ts", counterSource("edited")) });
+    assert.match((await node.plan(yaml))[0].text, /the node's copy \w+ of .*four\.ts/);
+  });
+
+  await t.step("a version that cannot save says how to get rid of it", async () => {
+    const source = counterSource("bad").replace("({ count })", "({ f() {} })");
+    await node.order("swap", "c", { module: node.source("bad.ts", source) });
+    await assert.rejects(node.order("rollback", "c"), /save failed.*lux9 server stop c/);
+  });
+});
+
 Deno.test("swap: a server with a state folder", async (t) => {
   await using node = await hostingNode();
   const module = (version: string, more = "") =>

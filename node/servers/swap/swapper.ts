@@ -43,7 +43,6 @@ export interface Swapped {
 interface Running extends PromiseWithResolvers<Swapped> {
   readonly jobs: SwapJobs;
   readonly isApplied: boolean;
-  readonly probationSeconds: number;
   job?: AbortController;
   pauseMs?: number;
 }
@@ -77,7 +76,7 @@ export class Swapper {
     const { history, state } = foldersOf(node.home, server.name);
     this.#stateFolder = state;
     this.history = new History(history);
-    this.recorder = new Recorder(server.name, node.configuration, () => this.code);
+    this.recorder = new Recorder(server.name, node, () => this.code);
     this.#state = { current: new Version(server.entry) };
     this.#queue = this.#remember();
   }
@@ -112,11 +111,15 @@ export class Swapper {
     const { swap, probation, previous } = this.#state;
     return {
       ...swap && { swap: swap.job },
-      ...probation &&
-        { probationSeconds: Math.max(0, Math.ceil((probation.endMs - performance.now()) / 1000)) },
+      ...probation && { probationSeconds: this.#probationSeconds },
       ...previous && { previous: `${previous}` },
       ...this.spare.pid !== undefined && { sparePid: this.spare.pid },
     };
+  }
+
+  /** What is left of the probation. */
+  get #probationSeconds(): number {
+    return Math.max(0, Math.ceil(((this.#state.probation?.endMs ?? 0) - performance.now()) / 1000));
   }
 
   /** Resolves when the new version serves. If it throws, the old one does. `code` is asked for when the swap has its turn. */
@@ -215,8 +218,8 @@ export class Swapper {
     const stored = await this.history.read();
     const { current } = this.#state;
     if (stored?.current.id !== current.id || this.#isClosed) return;
-    const { previous, before } = stored;
-    const endMs = performance.now() + (this.#server.entry.probation ?? PROBATION_SECONDS) * 1000;
+    const { previous, before, probationSeconds = PROBATION_SECONDS } = stored;
+    const endMs = performance.now() + probationSeconds * 1000;
     this.#state = { current, previous, probation: before && { endMs, before } };
     this.#setTimer();
   }
@@ -227,8 +230,8 @@ export class Swapper {
     probationSeconds ??= entry.probation ?? PROBATION_SECONDS;
     const wasStopped = child.state.phase.name === "stopped";
     const jobs = new SwapJobs(this.#server, this.#stateFolder, next);
-    const { promise } = this.#running = { jobs, isApplied, probationSeconds, ...Promise.withResolvers() };
-    this.#take({ kind: "swap", next, probationMs: probationSeconds * 1000 });
+    const { promise } = this.#running = { jobs, isApplied, ...Promise.withResolvers() };
+    this.#take({ kind: "swap", next, probationMs: probationSeconds * 1000, isApplied });
     try {
       return await promise;
     } catch (thrown) {
@@ -310,21 +313,29 @@ export class Swapper {
         return this.#note(action.step, action.reason, before);
       case "record":
         if (action.isFallback) return this.#record(`server ${server.name} failed in probation`);
-        this.#kept = running.jobs.saved && { saved: running.jobs.saved, atMs: Date.now() };
+        if (!this.#state.probation) this.#kept = undefined;
+        else if (!before.probation || before.current.id !== this.#state.current.id) {
+          this.#kept = running.jobs.saved && { saved: running.jobs.saved, atMs: Date.now() };
+        }
         this.#fallback = undefined;
         this.dropSpare();
         return this.#record(running.isApplied ? undefined : `server swap ${server.name}`);
-      case "answer":
+      case "answer": {
         if (action.failure === undefined) {
           return running.resolve({
             pauseMs: running.pauseMs ?? null,
-            probationSeconds: running.probationSeconds,
+            probationSeconds: this.#probationSeconds,
           });
         }
         void this.#writeHistory().catch(() => {});
-        return running.reject(
-          new NineError("EIO", `The server ${server.name} was not swapped: ${action.failure}`),
-        );
+        let message = `The server ${server.name} was not swapped: ${action.failure}`;
+        if (before.swap?.job === "save" && server.isServing) {
+          message = `${
+            message.replace(/\.$/, "")
+          }. To swap without its state in memory, run lux9 server stop ${server.name} first`;
+        }
+        return running.reject(new NineError("EIO", message));
+      }
     }
   }
 
@@ -342,7 +353,7 @@ export class Swapper {
 
   #note(step: SwapNote, reason: string | undefined, before: SwapState<Version>): void {
     const { current } = this.#state;
-    const { jobs, pauseMs, probationSeconds } = this.#running ?? {};
+    const { jobs, pauseMs } = this.#running ?? {};
     const texts: Record<SwapNote, () => string> = {
       load: () => `loading ${jobs!.version} beside ${current}`,
       restart: () => "nothing serves, so the new version starts without a state",
@@ -353,7 +364,7 @@ export class Swapper {
       return: () => `starting ${current} again`,
       swapped: () =>
         `${current} serves${pauseMs === undefined ? "" : ` after a pause of ${pauseMs} ms`}, ` +
-        `on probation for ${probationSeconds} s`,
+        `on probation for ${this.#probationSeconds} s`,
       failed: () => `${jobs!.version}: ${reason}`,
       passed: () => `${current} has passed its probation`,
       fallback: () => `went back to ${current}, because ${before.current} died in probation: ${reason}`,
@@ -363,7 +374,7 @@ export class Swapper {
     if (step === "fallback") this.#fallback = text;
     if (step === "swapped" || step === "failed" || step === "fallback") this.#log(`${step}: ${text}`);
     if (step !== "passed") return;
-    this.#kept = undefined;
+    if (!this.#kept?.isDue) this.#kept = undefined;
     void this.#writeHistory().catch(() => {});
   }
 
@@ -376,9 +387,12 @@ export class Swapper {
 
   #writeHistory(): Promise<void> {
     const { current, previous, probation } = this.#state;
-    return this.#isClosed
-      ? Promise.resolve()
-      : this.history.write({ current, previous, before: probation?.before });
+    return this.#isClosed ? Promise.resolve() : this.history.write({
+      current,
+      previous,
+      before: probation?.before,
+      probationSeconds: this.#probationSeconds,
+    });
   }
 
   #await(end: Promise<unknown>): void {
