@@ -1,5 +1,7 @@
 import { renameSync } from "node:fs";
 import { join } from "node:path";
+import { Serial } from "../../lib/serial.ts";
+import { type Later, then } from "../../9p/mod.ts";
 import { Result } from "./result.ts";
 import type { NineError } from "../../os/mod.ts";
 import { aboutOf, isWhole, readResult, removeFile } from "./result_file.ts";
@@ -66,7 +68,7 @@ export class ResultCache {
   );
   /** Long results that are being checked, one after the other: each is read whole. */
   readonly #checking = new Map<string, Promise<Result | undefined>>();
-  #lastCheck: Promise<unknown> = Promise.resolve();
+  readonly #checks = new Serial();
 
   /** Loads the results that are already in the folder, which is created if missing. */
   constructor(readonly folder: string, options: CacheOptions = {}) {
@@ -120,11 +122,8 @@ export class ResultCache {
    * The result of that key, which the caller must release. Asynchronous if it is long and has not been
    * checked since the start; undefined where there is none, or its file was removed from outside.
    */
-  get(key: string): Result | undefined | Promise<Result | undefined> {
-    const found = this.#find(key);
-    return found instanceof Promise
-      ? found.then((result) => this.#held(key, result))
-      : this.#held(key, found);
+  get(key: string): Later<Result | undefined> {
+    return then(this.#find(key), (result) => this.#held(key, result));
   }
 
   #held(key: string, result: Result | undefined): Result | undefined {
@@ -137,21 +136,17 @@ export class ResultCache {
     }
   }
 
-  #find(key: string): Result | undefined | Promise<Result | undefined> {
+  #find(key: string): Later<Result | undefined> {
     const entry = this.#entries.get(key);
     if (!entry) return undefined;
     this.#use(key, entry);
     if (entry.result) return entry.result;
-    const found = this.#load(key);
-    if (found instanceof Promise) {
-      return found.then((result) => {
-        // A concurrent reader may have loaded it; all must share one object.
-        const now = this.#entries.get(key);
-        if (now?.result) return now.result;
-        return this.#loaded(key, now, result);
-      });
-    }
-    return this.#loaded(key, entry, found);
+    return then(this.#load(key), (result) => {
+      // A concurrent reader may have loaded it; all must share one object.
+      const now = this.#entries.get(key);
+      if (now?.result) return now.result;
+      return this.#loaded(key, now, result);
+    });
   }
 
   #use(key: string, entry: Entry): void {
@@ -295,7 +290,7 @@ export class ResultCache {
     }
   }
 
-  #load(key: string): Result | undefined | Promise<Result | undefined> {
+  #load(key: string): Later<Result | undefined> {
     const path = join(this.folder, key);
     const about = aboutOf(path);
     if (!about) return undefined;
@@ -306,15 +301,11 @@ export class ResultCache {
 
   /** Concurrent callers share one check. */
   #checkLong(about: About, path: string, key: string): Promise<Result | undefined> {
-    let check = this.#checking.get(key);
-    if (!check) {
-      check = this.#lastCheck.then(() => isWhole(path, about))
-        .then((isWhole) => isWhole ? new Result(key, about, path) : undefined)
-        .finally(() => this.#checking.delete(key));
-      this.#checking.set(key, check);
-      this.#lastCheck = check;
-    }
-    return check;
+    const check = async () => await isWhole(path, about) ? new Result(key, about, path) : undefined;
+    return this.#checking.getOrInsertComputed(
+      key,
+      () => this.#checks.run(check).finally(() => this.#checking.delete(key)),
+    );
   }
 }
 

@@ -17,8 +17,7 @@ export class Shares {
   /** Adds a result, as the one used last, and returns the share that it is now in. */
   add(user: string, key: string, bytes: number): Share {
     const name = this.#shares.has(user) || this.#shares.size < USERS_MAX ? user : OTHERS;
-    let share = this.#shares.get(name);
-    if (!share) this.#shares.set(name, share = { user: name, keys: new Set(), bytes: 0 });
+    const share = this.#shares.getOrInsertComputed(name, () => ({ user: name, keys: new Set(), bytes: 0 }));
     share.keys.add(key);
     share.bytes += bytes;
     return share;

@@ -1,3 +1,4 @@
+import { pause } from "../../lib/pause.ts";
 import type { Result } from "./result.ts";
 import { writeResult } from "./result_file.ts";
 
@@ -42,10 +43,7 @@ export class WriteBehind {
 
   async #writeAll(): Promise<void> {
     for (const [key, result] of this.#waiting) {
-      while (this.#mayWait()) {
-        const leftMs = Math.max(0, this.#putAtMs + WRITE_AFTER_MS - performance.now());
-        await new Promise((wake) => setTimeout(wake, leftMs));
-      }
+      while (this.#mayWait()) await pause(Math.max(0, this.#putAtMs + WRITE_AFTER_MS - performance.now()));
       // It may have been evicted meanwhile.
       if (this.isKept(result)) await writeResult(result);
       this.#waiting.delete(key);

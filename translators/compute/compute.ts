@@ -15,6 +15,7 @@ import type { FailureReason, Preopen, RunResult } from "../engine/mod.ts";
 import type { Library, Module } from "../library/mod.ts";
 import { runLimits } from "../manifest/mod.ts";
 import { argvOf, type Stage, withCommaHint } from "../pipeline/mod.ts";
+import { orElse } from "../../lib/later.ts";
 import type { Askers } from "./askers.ts";
 import { Evaluation, type StageReport } from "./evaluation.ts";
 import { type Input, Inputs, resultInput } from "./input.ts";
@@ -128,16 +129,10 @@ export class Compute {
   #steps(stages: readonly Stage[], steps: Step[]): Later<Step[]> {
     if (steps.length === stages.length) return steps;
     const stage = stages[steps.length];
-    const refuse = (thrown: unknown): never => {
+    const found = orElse(() => this.library.get(stage.name), (thrown) => {
       throw withCommaHint(thrown, stages, steps.length);
-    };
-    let found: Later<Module>;
-    try {
-      found = this.library.get(stage.name);
-    } catch (thrown) {
-      return refuse(thrown);
-    }
-    return then(found instanceof Promise ? found.catch(refuse) : found, (module) => {
+    });
+    return then(found, (module) => {
       const argv = argvOf(stage, module.manifest);
       const { name, hash, manifest: { version } } = module;
       steps.push({

@@ -16,11 +16,7 @@ export class Dependents {
     if (before && before.length === inputs.length && before.every((path, i) => path === inputs[i])) return;
     this.#forget(output);
     this.#inputsOf.set(output, inputs);
-    for (const input of inputs) {
-      let outputs = this.#outputsOf.get(input);
-      if (!outputs) this.#outputsOf.set(input, outputs = new Set());
-      outputs.add(output);
-    }
+    for (const input of inputs) this.#outputsOf.getOrInsertComputed(input, () => new Set()).add(output);
     this.#pairs += inputs.length;
     while (this.#pairs > PAIRS_MAX) this.#forget(this.#inputsOf.keys().next().value!);
   }

@@ -1,5 +1,6 @@
 import type { About, Result } from "../cache/mod.ts";
 import { NineError } from "../../os/mod.ts";
+import { onAbort } from "../../lib/or_aborted.ts";
 import { type Input, UNWANTED } from "./input.ts";
 import { versionOf } from "./key.ts";
 import type { SharedRun } from "./shared_run.ts";
@@ -41,7 +42,7 @@ export class Evaluation {
   #run: SharedRun | undefined;
   /** Its output is that of the whole pipeline, and can be read as it comes. */
   #isLast = false;
-  #holders = 1;
+  #isWanted = true;
   #waiting: PromiseWithResolvers<void> | undefined;
 
   /** `user` is who asks. */
@@ -66,7 +67,7 @@ export class Evaluation {
 
   /** False when nobody wants the result any more. */
   get isWanted(): boolean {
-    return this.#holders > 0;
+    return this.#isWanted;
   }
 
   /** The exact length, once it is known. */
@@ -83,13 +84,8 @@ export class Evaluation {
     return this.#result !== undefined || this.#failure !== undefined;
   }
 
-  hold(): this {
-    this.#holders++;
-    return this;
-  }
-
   release(): void {
-    if (--this.#holders > 0) return;
+    this.#isWanted = false;
     this.#result?.release();
     this.fail(UNWANTED);
   }
@@ -149,13 +145,8 @@ export class Evaluation {
   async #unlessAborted(change: Promise<void>, signal: AbortSignal): Promise<void> {
     const { promise: aborted, reject } = Promise.withResolvers<never>();
     const giveUp = () => reject(new NineError("EINTR", `The read of ${this.path} was cancelled`));
-    if (signal.aborted) giveUp();
-    else signal.addEventListener("abort", giveUp, { once: true });
-    try {
-      await Promise.race([change, aborted]);
-    } finally {
-      signal.removeEventListener("abort", giveUp);
-    }
+    using _listener = onAbort(signal, giveUp);
+    await Promise.race([change, aborted]);
   }
 
   /** Fills `into` from `offset` on, at once where the bytes are there; 0 at the end. */

@@ -2,6 +2,7 @@ import { createHash } from "node:crypto";
 import type { Later } from "../../9p/mod.ts";
 import { ioBuffer } from "../../lib/io_buffer.ts";
 import { turns } from "../../lib/turns.ts";
+import { onAbort } from "../../lib/or_aborted.ts";
 
 /** Bytes that are read and hashed in one turn: 0.2 ms. */
 export const PIECE_BYTES = 256 * 1024;
@@ -33,12 +34,9 @@ export class HashJobs {
    * The hash of the file of that identity. With `isRacy` the file may have changed under the same identity,
    * so the caller does not join a running job. Rejects with the signal's reason when that is aborted.
    */
-  hash(identity: string, isRacy: boolean, file: Hashable, signal: AbortSignal): Promise<string> {
+  async hash(identity: string, isRacy: boolean, file: Hashable, signal: AbortSignal): Promise<string> {
+    signal.throwIfAborted();
     const { promise, resolve, reject } = Promise.withResolvers<string>();
-    if (signal.aborted) {
-      reject(signal.reason);
-      return promise;
-    }
     const holder: Holder = { file, resolve, reject };
     let holders = this.#open.get(identity);
     if (holders) holders.add(holder);
@@ -47,13 +45,12 @@ export class HashJobs {
       this.#run(identity, isRacy, holders);
     }
     const held = holders;
-    const leave = () => {
+    using _listener = onAbort(signal, () => {
       held.delete(holder);
       if (held.size === 0) this.#close(identity, held);
       reject(signal.reason);
-    };
-    signal.addEventListener("abort", leave, { once: true });
-    return promise.finally(() => signal.removeEventListener("abort", leave));
+    });
+    return await promise;
   }
 
   async #run(identity: string, isRacy: boolean, holders: Set<Holder>): Promise<void> {

@@ -1,7 +1,7 @@
 import { type Call, type Later, reasonOf, then } from "../../9p/mod.ts";
 import { Asking } from "./asking.ts";
 import { Inputs, UNWANTED } from "./input.ts";
-import { always } from "./later.ts";
+import { always } from "../../lib/later.ts";
 import type { Evaluation, InputReport, StageReport } from "./evaluation.ts";
 import type { Outputs } from "./outputs.ts";
 
@@ -29,6 +29,16 @@ export interface Explanation {
   readonly failure?: string;
 }
 
+/** A request for one output. */
+export interface Request {
+  /** Collects the opened inputs. */
+  readonly inputs: Inputs;
+  readonly call: Call;
+  readonly asking: Asking;
+  /** False: only a cached result is wanted. */
+  readonly start: boolean;
+}
+
 /** A file that is computed when it is read. */
 export abstract class Output {
   constructor(readonly outputs: Outputs) {}
@@ -38,12 +48,7 @@ export abstract class Output {
   abstract get path(): string;
 
   /** Opens what it is made from, as the user who asks, and evaluates. */
-  protected abstract begin(
-    inputs: Inputs,
-    call: Call,
-    asking: Asking,
-    start: boolean,
-  ): Later<Evaluation | undefined>;
+  protected abstract begin(request: Request): Later<Evaluation | undefined>;
 
   /** The evaluation for the inputs as they are now; with `start` false, undefined unless the result is there already. */
   evaluate(call: Call, start = true): Later<Evaluation | undefined> {
@@ -57,10 +62,8 @@ export abstract class Output {
     const inputs = new Inputs(call.signal);
     // By session and tag the guard knows the holder of a borrow.
     const { user, session, tag } = call;
-    return always(
-      () => this.begin(inputs, { user, session, tag, signal: inputs.signal }, further, start),
-      () => inputs.release(),
-    );
+    const request = { inputs, call: { user, session, tag, signal: inputs.signal }, asking: further, start };
+    return always(() => this.begin(request), () => inputs.release());
   }
 
   /** The attributes for a listing: cached, or computed within a small time budget. Never fails. */

@@ -5,11 +5,10 @@ import type { Compute } from "./compute.ts";
 import { Attempts } from "./attempts.ts";
 import { Dependents } from "./dependents.ts";
 import type { Evaluation } from "./evaluation.ts";
-import { type Input, type Inputs, resultInput, textInput } from "./input.ts";
-import { always } from "./later.ts";
-import type { Asking } from "./asking.ts";
+import { type Input, resultInput, textInput } from "./input.ts";
+import { always } from "../../lib/later.ts";
 import { HashJobs } from "./hash_jobs.ts";
-import { Output } from "./output.ts";
+import { Output, type Request } from "./output.ts";
 import { Patience } from "./patience.ts";
 import { PatientWait } from "./patient_wait.ts";
 import { FILES_MAX, findPlaces, pathOf, type Place } from "./places.ts";
@@ -79,17 +78,11 @@ export class Outputs {
   }
 
   /** Opens one more input; false where it is not there without a run, and none is to be started. */
-  add(
-    inputs: Inputs,
-    node: object,
-    path: string,
-    call: Call,
-    asking: Asking,
-    start: boolean,
-  ): Later<boolean> {
+  add(request: Request, node: object, path: string): Later<boolean> {
+    const { inputs, call, asking, start } = request;
     asking.count();
     const computed = this.options.outputOf(node);
-    if (computed) return this.#addComputed(inputs, computed, path, call, asking, start);
+    if (computed) return this.#addComputed(request, computed, path);
     return then(this.openStored(node, path, call, start, asking.shared.pins), (input) => {
       if (!input) return false;
       inputs.list.push(input);
@@ -110,19 +103,16 @@ export class Outputs {
   }
 
   async #addComputed(
-    inputs: Inputs,
-    computed: Output,
+    { inputs, call, asking, start }: Request,
+    output: Output,
     path: string,
-    call: Call,
-    asking: Asking,
-    start: boolean,
   ): Promise<boolean> {
-    let evaluation = asking.evaluated(computed.id);
+    let evaluation = asking.evaluated(output.id);
     if (!evaluation) {
-      evaluation = await computed.evaluateFor(asking, call, start);
+      evaluation = await output.evaluateFor(asking, call, start);
       if (!evaluation) return false;
       // From here on the request releases it, whatever happens.
-      asking.keep(computed.id, evaluation);
+      asking.keep(output.id, evaluation);
     }
     const result = await evaluation.result(call.signal);
     call.signal.throwIfAborted();
@@ -171,12 +161,8 @@ class RecipeOutput extends Output {
     return path.slice(0, slash) + (options.outputName(path.slice(slash)) ?? path.slice(slash));
   }
 
-  protected async begin(
-    inputs: Inputs,
-    call: Call,
-    asking: Asking,
-    start: boolean,
-  ): Promise<Evaluation | undefined> {
+  protected async begin(request: Request): Promise<Evaluation | undefined> {
+    const { inputs, call, asking, start } = request;
     const { options: { files, root, beyond, compute, outputOf, inputPath }, dependents } = this.outputs;
     const recipePath = pathOf(files, this.recipe);
     const pins = { bytesLeft: RECIPE_BYTES_MAX };
@@ -194,12 +180,12 @@ class RecipeOutput extends Output {
       if (path.endsWith("/")) folders.add(path);
     };
     const dir = files.parent(this.recipe);
-    const tree = { server: files, root: root(), beyond };
+    const search = { server: files, root: root(), beyond, call, breathe, onLook };
     const places: Place[] = [];
     try {
       for (const one of from ?? []) {
         const where = one.startsWith("/") ? inputPath?.(recipePath, one) ?? one : one;
-        for (const place of await findPlaces(tree, dir, where, call, breathe, onLook)) {
+        for (const place of await findPlaces(search, dir, where)) {
           // A glob beside the output finds the output too.
           if (outputOf(place.node)?.id === this.id && /[*?[]/.test(one)) continue;
           places.push(place);
@@ -218,7 +204,7 @@ class RecipeOutput extends Output {
     }
     for (const { node, path } of places) {
       await breathe();
-      if (!await this.outputs.add(inputs, node, path, call, asking, start)) return undefined;
+      if (!await this.outputs.add(request, node, path)) return undefined;
     }
     call.signal.throwIfAborted();
     inputs.opened();
@@ -242,15 +228,11 @@ class PathOutput extends Output {
     return this;
   }
 
-  protected begin(
-    inputs: Inputs,
-    call: Call,
-    asking: Asking,
-    start: boolean,
-  ): Later<Evaluation | undefined> {
+  protected begin(request: Request): Later<Evaluation | undefined> {
+    const { inputs, call, start } = request;
     const { options: { files, compute } } = this.outputs;
     const path = pathOf(files, this.target);
-    return then(this.outputs.add(inputs, this.target, path, call, asking, start), (isThere) => {
+    return then(this.outputs.add(request, this.target, path), (isThere) => {
       if (!isThere) return undefined;
       call.signal.throwIfAborted();
       inputs.opened();
@@ -273,12 +255,7 @@ class InputOutput extends Output {
     return this;
   }
 
-  protected begin(
-    inputs: Inputs,
-    call: Call,
-    _asking: Asking,
-    start: boolean,
-  ): Later<Evaluation | undefined> {
+  protected begin({ inputs, call, start }: Request): Later<Evaluation | undefined> {
     inputs.list.push(this.openInput());
     inputs.opened();
     return this.outputs.options.compute.evaluate(this.path, this.stages, inputs, call, start);

@@ -1,3 +1,5 @@
+import { within } from "../../lib/pause.ts";
+
 /**
  * How long listings may wait for results: a share of the time that goes by, saved up to a bound. So `ls -l` shows the
  * lengths of what is quickly computed, and a folder of slow recipes is listed all the same.
@@ -22,12 +24,9 @@ export class Patience {
     const start = this.#refill();
     const limitMs = Math.min(this.onceMsMax, this.#leftMs);
     if (limitMs < 1) return undefined;
-    let timer: ReturnType<typeof setTimeout> | undefined;
-    const late = new Promise<undefined>((done) => timer = setTimeout(() => done(undefined), limitMs));
     try {
-      return await Promise.race([promise, late]);
+      return await within(limitMs, promise);
     } finally {
-      clearTimeout(timer);
       this.#leftMs = Math.max(0, this.#leftMs - (this.now() - start));
     }
   }

@@ -9,13 +9,18 @@ export interface Place {
   readonly path: string;
 }
 
-/** Where places are looked for. */
-export interface PlacedTree {
+/** Where places are looked for, and for whom. */
+export interface Search {
   readonly server: Server;
   /** Where absolute paths start. */
   readonly root: object;
   /** Names at its top that recipes do not reach. */
   readonly beyond: ReadonlySet<string>;
+  readonly call: Call;
+  /** Yields between walks, and throws if the result is no longer wanted. */
+  breathe(): Promise<void>;
+  /** Called with the answer's other dependencies: listed folders (ending in `/`), links and missing names. */
+  onLook(path: string): void;
 }
 
 /** How many files one recipe may read. */
@@ -41,19 +46,10 @@ export function pathOf(server: Server, node: object): string {
 
 /**
  * The files that a path or glob stands for, as the user who asks sees them, in the order of their names. A
- * relative path starts at `dir`. ENOENT where there is none, EPERM for what recipes do not reach. `breathe`
- * yields between walks, and throws if the result is no longer wanted. `onLook` is called with the answer's
- * other dependencies: listed folders (ending in `/`), links and missing names.
+ * relative path starts at `dir`. ENOENT where there is none, EPERM for what recipes do not reach.
  */
-export async function findPlaces(
-  tree: PlacedTree,
-  dir: object,
-  text: string,
-  call: Call,
-  breathe: () => Promise<void>,
-  onLook: (path: string) => void = () => {},
-): Promise<Place[]> {
-  const { server, root } = tree;
+export async function findPlaces(search: Search, dir: object, text: string): Promise<Place[]> {
+  const { root, breathe } = search;
   const isAbsolute = text.startsWith("/");
   const names = text.split("/").filter((name) => name !== "" && name !== ".");
   let nodes: object[] = [isAbsolute ? root : dir];
@@ -64,12 +60,12 @@ export async function findPlaces(
       if (isGlob(name)) {
         const wantsDirectories = i < names.length - 1;
         for (const pattern of readings(name)) {
-          const found = await matching(server, root, node, pattern, wantsDirectories, call, breathe, onLook);
+          const found = await matching(search, node, pattern, wantsDirectories);
           next.push(...found);
           if (found.length > 0) break;
         }
       } else {
-        const found = await step(server, root, node, literal(name), call, nodes.length > 1, onLook);
+        const found = await step(search, node, literal(name), nodes.length > 1);
         if (found) next.push(found);
       }
       if (next.length > FILES_MAX) {
@@ -78,13 +74,13 @@ export async function findPlaces(
     }
     nodes = next;
     // Before anything there is looked at.
-    if (nodes.length === 1) reachable(tree, nodes[0]);
+    if (nodes.length === 1) reachable(search, nodes[0]);
   }
   if (nodes.length === 0) throw new NineError("ENOENT", `${text} matches no file`);
   const places: Place[] = [];
   for (const node of nodes) {
     await breathe();
-    places.push({ node, path: reachable(tree, node) });
+    places.push({ node, path: reachable(search, node) });
   }
   return places;
 }
@@ -95,7 +91,7 @@ function folderOf(server: Server, dir: object): string {
   return path === "/" ? path : `${path}/`;
 }
 
-function reachable({ server, beyond }: PlacedTree, node: object): string {
+function reachable({ server, beyond }: Search, node: object): string {
   const path = pathOf(server, node);
   if (path.length > PATH_CHARS_MAX) {
     throw new NineError(
@@ -115,14 +111,12 @@ function reachable({ server, beyond }: PlacedTree, node: object): string {
 
 /** One name further, through relative symbolic links; undefined where a glob led to a place that has no such name. */
 async function step(
-  server: Server,
-  root: object,
+  search: Search,
   from: object,
   name: string,
-  call: Call,
   mayMiss: boolean,
-  onLook: (path: string) => void,
 ): Promise<object | undefined> {
+  const { server, root, call, onLook } = search;
   const left = [name];
   let links = 0;
   let at = from;
@@ -165,22 +159,19 @@ async function step(
 }
 
 async function matching(
-  server: Server,
-  root: object,
+  search: Search,
   dir: object,
   pattern: string,
   wantsDirectories: boolean,
-  call: Call,
-  breathe: () => Promise<void>,
-  onLook: (path: string) => void,
 ): Promise<object[]> {
+  const { server, breathe, onLook } = search;
   if (!(server.qid(dir).type & Qt.DIR)) return [];
   onLook(folderOf(server, dir));
-  const names = await namesIn(server, dir, pattern, wantsDirectories, call, breathe);
+  const names = await namesIn(search, dir, pattern, wantsDirectories);
   const found: object[] = [];
   for (const name of names) {
     await breathe();
-    const node = await step(server, root, dir, name, call, true, onLook);
+    const node = await step(search, dir, name, true);
     if (node && (server.qid(node).type & Qt.DIR) !== 0 === wantsDirectories) found.push(node);
     if (found.length > FILES_MAX) break;
   }
@@ -189,12 +180,10 @@ async function matching(
 
 /** The matching names, sorted. Links are included, as they may lead to a file or a directory. */
 async function namesIn(
-  server: Server,
+  { server, call, breathe }: Search,
   dir: object,
   pattern: string,
   wantsDirectories: boolean,
-  call: Call,
-  breathe: () => Promise<void>,
 ): Promise<string[]> {
   if (!server.list) return [];
   const names: string[] = [];

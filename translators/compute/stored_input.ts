@@ -10,13 +10,14 @@ import {
   S,
   then,
 } from "../../9p/mod.ts";
+import { pause } from "../../lib/pause.ts";
 import { type HashJobs, PIECE_BYTES } from "./hash_jobs.ts";
 import { ageMs, GRAIN_MS, isRacy } from "../../lib/clock_grain.ts";
 import { evictOldest } from "../../lib/evict_oldest.ts";
 import { ioBuffer } from "../../lib/io_buffer.ts";
 import { turns } from "../../lib/turns.ts";
 import { type Input, SHORT_BYTES } from "./input.ts";
-import { orElse } from "./later.ts";
+import { orElse } from "../../lib/later.ts";
 
 const HASHES_MAX = 20_000;
 
@@ -127,9 +128,7 @@ class StoredInput implements Input {
     if (!this.#options.start || attr.size <= SHORT_BYTES || waitMs <= 0 || waitMs > 2 * GRAIN_MS) {
       return this.#examine(attr);
     }
-    return new Promise((wake) => setTimeout(wake, Math.ceil(waitMs) + 1))
-      .then(() => this.#look())
-      .then((attr) => this.#examine(attr));
+    return pause(Math.ceil(waitMs) + 1).then(() => this.#look()).then((attr) => this.#examine(attr));
   }
 
   #examine(attr: Attr): Later<this | undefined> {

@@ -104,7 +104,9 @@ async function readModule(
     using file = await Deno.open(path);
     const { size, isFile } = await file.stat();
     if (!isFile) return { kind: "unreadable", message: `${path} is not a regular file` };
-    if (size > bytesMax) return oversized(size, bytesMax);
+    if (size > bytesMax) {
+      return { kind: "oversized", message: `The module has ${size} bytes; the limit is ${bytesMax}` };
+    }
     const bytes = new Uint8Array(size);
     for (let at = 0; at < size;) {
       const count = await file.read(bytes.subarray(at));
@@ -115,8 +117,4 @@ async function readModule(
   } catch (error) {
     return { kind: "unreadable", message: (error as Error).message };
   }
-}
-
-export function oversized(bytes: number, bytesMax: number): CompileAnswer {
-  return { kind: "oversized", message: `The module has ${bytes} bytes; the limit is ${bytesMax}` };
 }

@@ -3,8 +3,8 @@ import { fileURLToPath } from "node:url";
 import { leaveRemovedDirectory, NO_INSPECTOR, reasonOf } from "../../os/mod.ts";
 import { type CompileAnswer, type CompileOrder, COMPILING } from "./compile_process.ts";
 import { FairQueue } from "./fair_queue.ts";
-import { failure } from "./failure.ts";
-import type { FailureReason, ModuleSource, RunFailure } from "./run.ts";
+import { EngineError } from "./failure.ts";
+import type { FailureReason, ModuleSource } from "./run.ts";
 
 const PROGRAM = fileURLToPath(new URL("./compile_process.ts", import.meta.url));
 /** Reading a module and starting take some of both; a hostile module gets no more than this for itself. */
@@ -17,21 +17,10 @@ export interface CompilerOptions {
   readonly processesMax: number;
 }
 
-/** Why a module was not compiled, as thrown. */
-export class CompileFailure extends Error {
-  constructor(readonly failure: RunFailure) {
-    super(failure.error.message);
-  }
-}
-
-interface Job {
-  readonly start: () => void;
-}
-
 /** Compiles modules, each in a process of its own, a few at a time, callers in turn. */
 export class Compiler {
   readonly #options: CompilerOptions;
-  readonly #queue = new FairQueue<Job>({ callerMax: 16, totalMax: 64 });
+  readonly #queue = new FairQueue<() => void>({ callerMax: 16, totalMax: 64 });
   readonly #running = new Set<Deno.ChildProcess>();
   #busy = 0;
   #isClosed = false;
@@ -50,7 +39,7 @@ export class Compiler {
   ): Promise<string> {
     const { moduleBytesMax, compileMsMax } = this.#options;
     if ("bytes" in source && source.bytes.length > moduleBytesMax) {
-      throw refusal(
+      throw new EngineError(
         "oversized module",
         `The module has ${source.bytes.length} bytes; the limit is ${moduleBytesMax}`,
       );
@@ -91,9 +80,9 @@ export class Compiler {
   #turn(caller: string): Promise<void> {
     const { promise, resolve } = Promise.withResolvers<void>();
     try {
-      this.#queue.push(caller, { start: resolve });
+      this.#queue.push(caller, resolve);
     } catch (error) {
-      throw refusal("queue", `Too many modules wait to be compiled: ${reasonOf(error)}`);
+      throw new EngineError("queue", `Too many modules wait to be compiled: ${reasonOf(error)}`);
     }
     this.#next();
     return promise;
@@ -101,14 +90,14 @@ export class Compiler {
 
   #next(): void {
     if (this.#busy >= this.#options.processesMax) return;
-    const job = this.#queue.shift();
-    if (job === undefined) return;
+    const start = this.#queue.shift();
+    if (start === undefined) return;
     this.#busy++;
-    job.start();
+    start();
   }
 
   async #run(order: CompileOrder, bytes: Uint8Array | undefined): Promise<void> {
-    if (this.#isClosed) throw refusal("unavailable", "The engine is closed");
+    if (this.#isClosed) throw new EngineError("unavailable", "The engine is closed");
     const { compileMsMax } = this.#options;
     leaveRemovedDirectory();
     const child = new Deno.Command(Deno.execPath(), {
@@ -132,22 +121,21 @@ export class Compiler {
     }).spawn();
     this.#running.add(child);
     let isLate = false;
-    const timer = setTimeout(() => {
+    using _timer = setTimeout(() => {
       isLate = true;
       kill(child);
     }, compileMsMax);
     try {
       const [output] = await Promise.all([child.output(), bytes && feed(child, bytes)]);
-      if (this.#isClosed) throw refusal("aborted", "The engine was closed");
+      if (this.#isClosed) throw new EngineError("aborted", "The engine was closed");
       if (isLate || output.signal === "SIGXCPU" || output.signal === "SIGKILL") {
-        throw refusal(
+        throw new EngineError(
           "slow compile",
           `Compiling the module timed out after ${compileMsMax} ms`,
         );
       }
       accept(output);
     } finally {
-      clearTimeout(timer);
       this.#running.delete(child);
     }
   }
@@ -170,12 +158,12 @@ function accept({ stdout, stderr, code, signal }: Deno.CommandOutput): void {
   } catch {
     const words = new TextDecoder().decode(stderr.subarray(-400)).trim();
     const how = signal ? `was ended by ${signal}` : `ended with code ${code}`;
-    throw refusal(
+    throw new EngineError(
       isCompiling ? "invalid module" : "engine",
       `The process that compiled the module ${how}: ${JSON.stringify(words)}`,
     );
   }
-  if (answer.kind !== "compiled") throw refusal(REASONS[answer.kind], answer.message);
+  if (answer.kind !== "compiled") throw new EngineError(REASONS[answer.kind], answer.message);
 }
 
 async function feed(child: Deno.ChildProcess, bytes: Uint8Array): Promise<void> {
@@ -190,8 +178,4 @@ function kill(child: Deno.ChildProcess): void {
   } catch {
     // It has ended.
   }
-}
-
-function refusal(reason: FailureReason, message: string): CompileFailure {
-  return new CompileFailure(failure(reason, message));
 }

@@ -31,6 +31,15 @@ export function failure(reason: FailureReason, message: string): RunFailure {
   return { reason, error: new NineError(ERRNOS[reason], message) };
 }
 
+/** A failure outside the guest, as thrown. */
+export class EngineError extends Error {
+  constructor(readonly reason: FailureReason, message: string) {
+    super(message);
+  }
+}
+
+export const CANCELLED = "The run was cancelled: nothing waits for its result any more";
+
 /** A result without a run. */
 export function failedResult(failure: RunFailure): RunResult {
   const nothing = new Uint8Array(0);

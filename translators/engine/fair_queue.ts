@@ -43,25 +43,19 @@ export class FairQueue<T> {
     if (!this.has(item) && this.size >= totalMax) {
       throw new NineError("ENOBUFS", `${this.size} runs are already waiting, which is the limit`);
     }
-    if (!this.#note(caller, item)) return;
-    if (own === undefined) this.#waiting.set(caller, [item]);
-    else own.push(item);
+    if (this.#note(caller, item)) this.#waiting.getOrInsert(caller, []).push(item);
   }
 
   /** Puts an item that lost its turn back at the front of the caller's queue, ignoring the bounds. */
   pushBack(caller: string, item: T): void {
-    if (!this.#note(caller, item)) return;
-    const own = this.#waiting.get(caller);
-    if (own === undefined) this.#waiting.set(caller, [item]);
-    else own.unshift(item);
+    if (this.#note(caller, item)) this.#waiting.getOrInsert(caller, []).unshift(item);
   }
 
   /** Adds the caller to the item. Returns false if it was there already. */
   #note(caller: string, item: T): boolean {
-    const callers = this.#callers.get(item);
-    if (callers?.has(caller)) return false;
-    if (callers === undefined) this.#callers.set(item, new Set([caller]));
-    else callers.add(caller);
+    const callers = this.#callers.getOrInsert(item, new Set());
+    if (callers.has(caller)) return false;
+    callers.add(caller);
     return true;
   }
 

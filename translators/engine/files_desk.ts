@@ -9,8 +9,10 @@ import {
   O,
   then,
 } from "../../9p/mod.ts";
+import { always } from "../../lib/later.ts";
 import { DATA_BYTES_MAX, type FileOp, LIST_MAX, type NodeCard } from "./remote_files.ts";
 import type { Preopen } from "./run.ts";
+import type { RunOrder } from "./messages.ts";
 
 /** Nodes that a run has walked to and does not hold: the oldest is forgotten. */
 const PASSING_MAX = 4096;
@@ -53,9 +55,7 @@ export class FilesDesk {
   #scratch: Uint8Array | undefined;
 
   /** The roots, in the order of the preopens, and which of them are of one server. */
-  admit(
-    preopens: readonly Preopen[],
-  ): { card: NodeCard; guestPath: string; writable: boolean; server: number }[] {
+  admit(preopens: readonly Preopen[]): RunOrder["preopens"] {
     const servers: unknown[] = [];
     return preopens.map(({ server, root, writable, call, guestPath }) => {
       if (!servers.includes(server)) servers.push(server);
@@ -92,14 +92,9 @@ export class FilesDesk {
         return asValue(server.getattr(node, this.#handle(known, ask.handle), call));
       case "setattr":
         this.#mayWrite(tree);
+        need(server, "setattr", "cannot change attributes");
         return done(
-          need(server.setattr, "cannot change attributes").call(
-            server,
-            node,
-            ask.change,
-            this.#handle(known, ask.handle),
-            call,
-          ),
+          server.setattr(node, ask.change, this.#handle(known, ask.handle), call),
         );
       case "open":
         if (canWrite(ask.flags) || ask.flags & O.TRUNC) this.#mayWrite(tree);
@@ -112,8 +107,9 @@ export class FilesDesk {
         this.#mayWrite(tree);
         this.#mayOpen();
         checkNewName(ask.name);
+        need(server, "create", "cannot make files");
         return then(
-          need(server.create, "cannot make files").call(server, node, ask.name, ask.what, ask.flags, call),
+          server.create(node, ask.name, ask.what, ask.flags, call),
           (created) => {
             const made = this.#intern(tree, created.node);
             return { value: { ...cardOf(made), handle: this.#newHandle(made, created.handle) } };
@@ -122,8 +118,9 @@ export class FilesDesk {
       case "make":
         this.#mayWrite(tree);
         checkNewName(ask.name);
+        need(server, "make", "cannot make directories");
         return then(
-          need(server.make, "cannot make directories").call(server, node, ask.name, ask.what, call),
+          server.make(node, ask.name, ask.what, call),
           (made) => this.#card(tree, made),
         );
       case "close":
@@ -133,23 +130,17 @@ export class FilesDesk {
       case "write": {
         this.#mayWrite(tree);
         const handle = this.#handle(known, ask.handle);
+        need(server, "write", "cannot write data");
         return asValue(
-          need(server.write, "cannot write data").call(server, node, handle, ask.offset, ask.data, call),
+          server.write(node, handle, ask.offset, ask.data, call),
         );
       }
       case "list": {
         const handle = this.#handle(known, ask.handle);
         const max = Math.min(ask.max, LIST_MAX);
+        need(server, "list", "cannot list directories");
         return then(
-          need(server.list, "cannot list directories").call(
-            server,
-            node,
-            handle,
-            ask.cookie,
-            max,
-            ask.withAttr,
-            call,
-          ),
+          server.list(node, handle, ask.cookie, max, ask.withAttr, call),
           (entries) => ({ value: entries.slice(0, LIST_MAX) }),
         );
       }
@@ -157,32 +148,31 @@ export class FilesDesk {
         return done(server.fsync?.(node, this.#handle(known, ask.handle), ask.dataOnly, call));
       case "remove":
         this.#mayWrite(tree);
-        return done(need(server.remove, "cannot remove files").call(server, node, call));
+        need(server, "remove", "cannot remove files");
+        return done(server.remove(node, call));
       case "rename": {
         this.#mayWrite(tree);
         checkNewName(ask.name);
         const dir = this.#sameTree(known, ask.dir);
+        need(server, "rename", "cannot rename files");
         return done(
-          need(server.rename, "cannot rename files").call(server, node, dir, ask.name, ask.noReplace, call),
+          server.rename(node, dir, ask.name, ask.noReplace, call),
         );
       }
       case "link": {
         this.#mayWrite(tree);
         checkNewName(ask.name);
+        need(server, "link", "cannot make links");
         return done(
-          need(server.link, "cannot make links").call(
-            server,
-            node,
-            this.#sameTree(known, ask.dir),
-            ask.name,
-            call,
-          ),
+          server.link(node, this.#sameTree(known, ask.dir), ask.name, call),
         );
       }
       case "readlink":
-        return asValue(need(server.readlink, "has no links").call(server, node, call));
+        need(server, "readlink", "has no links");
+        return asValue(server.readlink(node, call));
       case "statfs":
-        return asValue(need(server.statfs, "cannot report its free space").call(server, node, call));
+        need(server, "statfs", "cannot report its free space");
+        return asValue(server.statfs(node, call));
     }
   }
 
@@ -190,14 +180,8 @@ export class FilesDesk {
     const { server, call } = known.tree;
     this.#scratch ??= new Uint8Array(DATA_BYTES_MAX);
     const into = this.#scratch.subarray(0, count);
-    const read = need(server.read, "has no data").call(
-      server,
-      known.node,
-      this.#handle(known, handle),
-      offset,
-      into,
-      call,
-    );
+    need(server, "read", "has no data");
+    const read = server.read(known.node, this.#handle(known, handle), offset, into, call);
     return typeof read === "number" ? { raw: into.subarray(0, read) } : read.then((raw) => ({ raw }));
   }
 
@@ -250,11 +234,9 @@ export class FilesDesk {
   }
 
   #forgetOldest(): void {
-    for (const id of this.#passing) {
-      this.#passing.delete(id);
-      this.#forget(this.#nodes.get(id)!);
-      return;
-    }
+    const [id] = this.#passing;
+    this.#passing.delete(id);
+    this.#forget(this.#nodes.get(id)!);
   }
 
   #forget(known: KnownNode): void {
@@ -293,16 +275,8 @@ export class FilesDesk {
     if (open === undefined) throw new NineError("EBADF", `The run has no open file ${id}`);
     this.#handles.delete(id);
     const { server, call } = open.node.tree;
-    const drop = () => server.drop?.(open.node.node);
-    let closed: Later<void>;
-    try {
-      closed = server.close?.(open.node.node, open.handle, call);
-    } catch (error) {
-      drop();
-      throw error;
-    }
-    if (closed instanceof Promise) return closed.finally(drop);
-    drop();
+    const { node } = open.node;
+    return always(() => server.close?.(node, open.handle, call), () => server.drop?.(node));
   }
 
   #quietly(action: () => Later<void>): void {
@@ -319,10 +293,12 @@ function cardOf({ id, tree, node }: KnownNode): NodeCard {
   return { node: id, qid: tree.server.qid(node), name: tree.server.name(node) };
 }
 
-// deno-lint-ignore no-explicit-any
-function need<F extends (...args: any[]) => unknown>(f: F | undefined, what: string): F {
-  if (f === undefined) throw new NineError("EOPNOTSUPP", `The file server ${what}`);
-  return f;
+function need<K extends keyof Tree["server"]>(
+  server: Tree["server"],
+  method: K,
+  what: string,
+): asserts server is Tree["server"] & Required<Pick<Tree["server"], K>> {
+  if (server[method] === undefined) throw new NineError("EOPNOTSUPP", `The file server ${what}`);
 }
 
 function asValue(value: Later<unknown>): Later<Reply> {

@@ -1,3 +1,4 @@
+import { evictOldest } from "../../lib/evict_oldest.ts";
 import { readCompiled } from "./compiled_file.ts";
 import type { ModuleTicket } from "./messages.ts";
 import { moduleOf, type Native, Owned, type Pointer, takeErrorText } from "../wasmtime/mod.ts";
@@ -61,13 +62,10 @@ export class LoadedModules {
     const linked = new Owned(
       "linked module",
       Deno.UnsafePointer.create(slot[0]),
-      (pre) => native.wasmtime_instance_pre_delete(pre),
+      native.wasmtime_instance_pre_delete,
     );
-    for (const oldest of this.#linked.keys()) {
-      if (this.#linked.size < LINKED_MAX) break;
-      this.drop(oldest);
-    }
     this.#linked.set(ticket.key, linked);
+    evictOldest(this.#linked, LINKED_MAX, (key) => this.drop(key));
     return linked;
   }
 

@@ -1,9 +1,11 @@
 import { createHash } from "node:crypto";
 import { join } from "node:path";
-import { CompileFailure, Compiler, type CompilerOptions } from "./compiler.ts";
+import { evictOldest } from "../../lib/evict_oldest.ts";
+import { Compiler, type CompilerOptions } from "./compiler.ts";
 import type { ModuleTicket } from "./messages.ts";
 import type { ModuleSource } from "./run.ts";
 import { fingerprint } from "../wasmtime/mod.ts";
+import { EngineError } from "./failure.ts";
 
 /** Modules in memory that nobody uses at the moment and that are kept all the same. */
 const LOADED_MAX = 64;
@@ -45,7 +47,7 @@ export class ModuleStore {
   readonly #compiler: Compiler;
   readonly #known = new Map<string, Known>();
   readonly #coming = new Map<string, Promise<Known>>();
-  readonly #failures = new Map<string, { error: CompileFailure; until: number }>();
+  readonly #failures = new Map<string, { error: EngineError; until: number }>();
   #isPrepared = false;
 
   constructor(options: ModuleStoreOptions) {
@@ -63,7 +65,10 @@ export class ModuleStore {
       this.#known.set(key, known);
       return this.#pin(known);
     }
-    return this.#come(key, source, metered, library, caller).then((known) => this.#pin(known));
+    // Concurrent runs of a module share one compilation.
+    const make = () =>
+      this.#make(key, source, metered, library, caller).finally(() => this.#coming.delete(key));
+    return this.#coming.getOrInsertComputed(key, make).then((known) => this.#pin(known));
   }
 
   /** The compiled file turned out to be of no use. */
@@ -76,21 +81,6 @@ export class ModuleStore {
 
   close(): void {
     this.#compiler.close();
-  }
-
-  #come(
-    key: string,
-    source: ModuleSource,
-    metered: boolean,
-    library: string,
-    caller: string,
-  ): Promise<Known> {
-    let coming = this.#coming.get(key);
-    if (coming === undefined) {
-      coming = this.#make(key, source, metered, library, caller).finally(() => this.#coming.delete(key));
-      this.#coming.set(key, coming);
-    }
-    return coming;
   }
 
   async #make(
@@ -111,7 +101,7 @@ export class ModuleStore {
         await Deno.rename(made, file);
         await this.#prune(file);
       } catch (error) {
-        if (error instanceof CompileFailure) this.#remember(key, error);
+        if (error instanceof EngineError) this.#remember(key, error);
         throw error;
       }
     }
@@ -155,18 +145,15 @@ export class ModuleStore {
     }
   }
 
-  #remember(key: string, error: CompileFailure): void {
+  #remember(key: string, error: EngineError): void {
     const keepMs = {
       "invalid module": INVALID_MS,
       "link": INVALID_MS,
       "slow compile": SLOW_MS,
-    }[error.failure.reason as string];
+    }[error.reason as string];
     if (keepMs === undefined) return;
-    for (const oldest of this.#failures.keys()) {
-      if (this.#failures.size < FAILURES_MAX) break;
-      this.#failures.delete(oldest);
-    }
     this.#failures.set(key, { error, until: performance.now() + keepMs });
+    evictOldest(this.#failures, FAILURES_MAX);
   }
 
   async #prepare(): Promise<void> {

@@ -1,3 +1,4 @@
+import { pause } from "../../lib/pause.ts";
 import { callersOf } from "./callers.ts";
 import { NineError, reasonOf, startWorker } from "../../os/mod.ts";
 import { Precedence } from "../../lib/precedence.ts";
@@ -8,6 +9,7 @@ import { FilesDesk } from "./files_desk.ts";
 import type { Engines, FromWorker, HostAsk, Outcome, ToWorker } from "./messages.ts";
 import type { Pin } from "./module_store.ts";
 import type { CallerTerms, FailureReason, RunRequest } from "./run.ts";
+import { CANCELLED, EngineError } from "./failure.ts";
 
 /** Input up to that size goes along with the order. */
 const STDIN_INLINE_BYTES_MAX = 1024 * 1024;
@@ -38,19 +40,12 @@ export interface PoolOptions {
   readonly program: URL;
 }
 
-/** A failure that the guest did not cause. */
-export class PoolFailure extends Error {
-  constructor(readonly reason: FailureReason, message: string) {
-    super(message);
-  }
-}
-
 interface Job {
   readonly request: RunRequest;
   readonly pin: Pin;
   readonly askedAt: number;
   readonly resolve: (outcome: Outcome) => void;
-  readonly reject: (failure: PoolFailure) => void;
+  readonly reject: (failure: EngineError) => void;
   attempts: number;
   /** Part of the output was shown: another attempt would show it twice. */
   isShown: boolean;
@@ -113,7 +108,7 @@ export class Pool {
     return this.#queue.size;
   }
 
-  /** Runs the module once there is a Worker for it. Rejects with a PoolFailure. */
+  /** Runs the module once there is a Worker for it. Rejects with a EngineError. */
   run(request: RunRequest, pin: Pin): Promise<Outcome & { inputError?: unknown }> {
     const { promise, resolve, reject } = Promise.withResolvers<Outcome & { inputError?: unknown }>();
     const finish = () => {
@@ -137,11 +132,11 @@ export class Pool {
     };
     const abort = () => this.#abort(job);
     try {
-      if (this.#isClosed) throw new PoolFailure("unavailable", "The engine is closed");
+      if (this.#isClosed) throw new EngineError("unavailable", "The engine is closed");
       this.#payerOf(job);
       this.#enqueue(job);
     } catch (error) {
-      reject(error instanceof NineError ? new PoolFailure("queue", reasonOf(error)) : error);
+      reject(error instanceof NineError ? new EngineError("queue", reasonOf(error)) : error);
       return promise;
     }
     request.signal?.addEventListener("abort", abort);
@@ -164,11 +159,11 @@ export class Pool {
   async close(): Promise<void> {
     this.#isClosed = true;
     for (let job = this.#queue.shift(); job !== undefined; job = this.#queue.shift()) {
-      job.reject(new PoolFailure("aborted", "The engine was closed"));
+      job.reject(new EngineError("aborted", "The engine was closed"));
     }
     const until = performance.now() + LOST_MS;
     for (const member of this.#members) if (member.current) member.desk.stop(member.current.run);
-    while (this.busy > 0 && performance.now() < until) await new Promise((resolve) => setTimeout(resolve, 5));
+    while (this.busy > 0 && performance.now() < until) await pause(5);
     for (const member of [...this.#members]) this.#lose(member, "aborted", "The engine was closed");
     for (const timer of this.#lingering) clearTimeout(timer);
     clearInterval(this.#watch);
@@ -198,11 +193,7 @@ export class Pool {
   }
 
   #abort(job: Job): void {
-    if (this.#queue.remove(job)) {
-      return job.reject(
-        new PoolFailure("aborted", "The run was cancelled: nothing waits for its result any more"),
-      );
-    }
+    if (this.#queue.remove(job)) return job.reject(new EngineError("aborted", CANCELLED));
     for (const { current, desk } of this.#members) if (current?.job === job) desk.stop(current.run);
   }
 
@@ -215,19 +206,19 @@ export class Pool {
         // Asked again, as the caller's other runs may have used up the time meanwhile.
         payer = this.#payerOf(job);
       } catch (refusal) {
-        job.reject(refusal as PoolFailure);
+        job.reject(refusal as EngineError);
         continue;
       }
       this.#assign(this.#idle.pop() ?? this.#startWorker(), job, payer);
     }
   }
 
-  /** The first of the job's callers who has time left. Throws a PoolFailure if none has. */
+  /** The first of the job's callers who has time left. Throws a EngineError if none has. */
   #payerOf({ request }: Job): string {
     const callers = callersOf(request);
     const refusals = callers.map((caller) => this.#options.terms?.refusal(caller));
     if (refusals.includes(undefined)) return callers[refusals.indexOf(undefined)];
-    throw new PoolFailure("quota", refusals[0]!);
+    throw new EngineError("quota", refusals[0]!);
   }
 
   #charge({ isReady, current }: Member): void {
@@ -310,7 +301,7 @@ export class Pool {
       member.worker.postMessage(order);
     } catch (error) {
       this.#rest(member);
-      job.reject(new PoolFailure("engine", `The run could not be handed to a Worker: ${reasonOf(error)}`));
+      job.reject(new EngineError("engine", `The run could not be handed to a Worker: ${reasonOf(error)}`));
     }
   }
 
@@ -320,7 +311,7 @@ export class Pool {
     member.current!.files.close();
     member.current = undefined;
     this.#idle.push(member);
-    this.#ended();
+    this.#options.clockwork.add(-1);
     if (this.#members.size > this.#options.workersMax) {
       this.#retiring ??= setTimeout(() => this.#retire(), EXTRA_IDLE_MS);
     }
@@ -337,10 +328,6 @@ export class Pool {
       const message: ToWorker = { kind: "end" };
       member.worker.postMessage(message);
     }
-  }
-
-  #ended(): void {
-    this.#options.clockwork.add(-1);
   }
 
   #hear(member: Member, message: FromWorker): void {
@@ -458,16 +445,16 @@ export class Pool {
         !job.request.preopens?.some(({ writable }) => writable) && !job.request.signal?.aborted;
       if (mayRepeat) {
         for (const name of callersOf(job.request)) this.#queue.pushBack(name, job);
-      } else job.reject(new PoolFailure(reason, message));
+      } else job.reject(new EngineError(reason, message));
     }
     this.#dispatch();
   }
 
   #linger(): void {
-    if (this.#isClosed) return this.#ended();
+    if (this.#isClosed) return this.#options.clockwork.add(-1);
     const timer = setTimeout(() => {
       this.#lingering.delete(timer);
-      this.#ended();
+      this.#options.clockwork.add(-1);
     }, LINGER_MS);
     timer.unref();
     this.#lingering.add(timer);

@@ -16,6 +16,7 @@ import type { FromWorker, HostAsk, Outcome, RunOrder } from "./messages.ts";
 import { Output, Tail } from "./output.ts";
 import { GUEST_CALL, type NodeCard, RemoteFiles } from "./remote_files.ts";
 import { RunStop } from "./stop.ts";
+import { CANCELLED } from "./failure.ts";
 
 const START = new TextEncoder().encode("_start");
 const MEMORY = new TextEncoder().encode("memory");
@@ -111,12 +112,8 @@ export class Runner {
       this.checkpoint();
       const { linked, loaded } = this.#modules.link(order.module);
       if (loaded !== undefined) outcome.loaded = loaded;
-      const process = this.#newProcess(order, output, stderr);
-      try {
-        this.#enterStore(order, linked.ptr(), process, outcome);
-      } finally {
-        closeQuietly(process);
-      }
+      using process = this.#newProcess(order, output, stderr);
+      this.#enterStore(order, linked.ptr(), process, outcome);
     } catch (thrown) {
       outcome.failure = failureOf(thrown);
     } finally {
@@ -144,9 +141,7 @@ export class Runner {
   }
 
   #whyStop(): RunStop | undefined {
-    if (this.#line.isStopped(this.#run)) {
-      return new RunStop("aborted", "The run was cancelled: nothing waits for its result any more");
-    }
+    if (this.#line.isStopped(this.#run)) return new RunStop("aborted", CANCELLED);
     if (performance.now() < this.#deadline) return undefined;
     return new RunStop("deadline", `The run timed out: its time limit is ${this.#wallMs} ms`);
   }
@@ -326,15 +321,6 @@ export class Runner {
       return false;
     }, () => Math.min(WAIT_MS_MAX, this.#deadline - performance.now()));
     return this.#line.take();
-  }
-}
-
-/** Closes the files that the guest left open. The main isolate closes any that fail here. */
-function closeQuietly(process: WasiProcess): void {
-  try {
-    process.close();
-  } catch {
-    // Said above.
   }
 }
 

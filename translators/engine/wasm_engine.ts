@@ -1,12 +1,12 @@
+import { orAborted } from "../../lib/or_aborted.ts";
 import { callersOf } from "./callers.ts";
 import { errnoOf, NineError, reasonOf, startWorker } from "../../os/mod.ts";
 import { Clockwork, CLOCKWORK_BYTES } from "./clockwork.ts";
-import { CompileFailure } from "./compiler.ts";
-import { failedResult, failure, resultOf } from "./failure.ts";
+import { CANCELLED, EngineError, failedResult, failure, resultOf } from "./failure.ts";
 import { findLibrary, MEMORY_BYTES_MAX, TABLE_ELEMENTS_MAX } from "../wasmtime/mod.ts";
 import type { Engines, FromKeeper, KeeperStart } from "./messages.ts";
-import { ModuleStore } from "./module_store.ts";
-import { Pool, PoolFailure } from "./pool.ts";
+import { ModuleStore, type Pin } from "./module_store.ts";
+import { Pool } from "./pool.ts";
 import type { CallerTerms, Limits, ModuleSource, RunFailure, RunRequest, RunResult } from "./run.ts";
 
 export interface WasmEngineOptions {
@@ -127,9 +127,7 @@ export class WasmEngine {
       check(request);
       const { pool, library } = this.#started ?? await this.#start();
       for (let attempt = 1;; attempt++) {
-        if (request.signal?.aborted) {
-          throw new PoolFailure("aborted", "The run was cancelled: nothing waits for its result any more");
-        }
+        if (request.signal?.aborted) throw new EngineError("aborted", CANCELLED);
         const pinned = this.#store.pin(
           request.module,
           request.limits.fuel !== undefined,
@@ -156,8 +154,7 @@ export class WasmEngine {
   }
 
   #failureOf(error: unknown): RunFailure {
-    if (error instanceof CompileFailure) return error.failure;
-    if (error instanceof PoolFailure) return failure(error.reason, error.message);
+    if (error instanceof EngineError) return failure(error.reason, error.message);
     if (this.#unavailable !== undefined) return this.#unavailable;
     if (error instanceof NineError) return { reason: "engine", error };
     return failure("engine", reasonOf(error));
@@ -171,7 +168,7 @@ export class WasmEngine {
   }
 
   #start(): Promise<Started> {
-    if (this.#isClosed) return Promise.reject(new PoolFailure("unavailable", "The engine is closed"));
+    if (this.#isClosed) return Promise.reject(new EngineError("unavailable", "The engine is closed"));
     return this.#starting ??= this.#startOnce().catch((error) => {
       // The library may be installed later, so the next run looks again, at the cost of one stat.
       this.#starting = undefined;
@@ -267,21 +264,12 @@ function inputFailure(thrown: unknown): RunFailure {
   };
 }
 
-async function unlessAborted<T extends { release(): void }>(
-  coming: Promise<T>,
-  signal: AbortSignal | undefined,
-): Promise<T> {
-  if (signal === undefined) return await coming;
-  const { promise, reject } = Promise.withResolvers<never>();
-  const abort = () =>
-    reject(new PoolFailure("aborted", "The run was cancelled: nothing waits for its result any more"));
-  signal.addEventListener("abort", abort);
+async function unlessAborted(coming: Promise<Pin>, signal: AbortSignal | undefined): Promise<Pin> {
   try {
-    return await Promise.race([coming, promise]);
+    return await orAborted(coming, signal);
   } catch (error) {
-    if (signal.aborted) coming.then((pin) => pin.release(), () => {});
-    throw error;
-  } finally {
-    signal.removeEventListener("abort", abort);
+    if (!signal?.aborted) throw error;
+    coming.then((pin) => pin.release(), () => {});
+    throw new EngineError("aborted", CANCELLED);
   }
 }

@@ -3,6 +3,7 @@ import { join } from "node:path";
 import { errnoOf, type Later, NineError, reasonOf } from "../../9p/mod.ts";
 import { type Capability, defaultManifest, type Manifest, NAME, parseManifest } from "../manifest/mod.ts";
 import { isRacy } from "../../lib/clock_grain.ts";
+import { statIfThere } from "../../os/mod.ts";
 import type { Grants } from "./grants.ts";
 import { Health } from "./health.ts";
 import type { Module } from "./module.ts";
@@ -119,12 +120,8 @@ export class Library {
 }
 
 function statOf(path: string): Deno.FileInfo | undefined {
-  try {
-    const info = Deno.statSync(path);
-    return info.isFile ? info : undefined;
-  } catch {
-    return undefined;
-  }
+  const info = statIfThere(path);
+  return info?.isFile ? info : undefined;
 }
 
 function readManifest(path: string, { size }: Deno.FileInfo, name: string): Manifest {

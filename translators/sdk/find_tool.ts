@@ -1,4 +1,4 @@
-import { reasonOf } from "../../os/mod.ts";
+import { reasonOf, statIfThere } from "../../os/mod.ts";
 import { type LanguageName, LANGUAGES, type Tool } from "./languages.ts";
 
 export interface ToolFound {
@@ -29,7 +29,7 @@ export async function findTool({ probe, answer }: Tool, folder?: string): Promis
     return { found: false, detail: reasonOf(thrown) };
   }
   if (answer === "folder") {
-    const found = await isFolder(text);
+    const found = statIfThere(text)?.isDirectory === true;
     return { found, detail: found ? text : `${text.slice(0, DETAIL_CHARS_MAX)} is missing` };
   }
   const version = answer.exec(text)?.[1];
@@ -41,13 +41,5 @@ export async function missingTool(language: LanguageName): Promise<string | unde
   for (const tool of LANGUAGES[language].tools) {
     const { found, detail } = await findTool(tool);
     if (!found) return `${tool.name} is missing (${detail.split("\n")[0]}): ${tool.install}`;
-  }
-}
-
-async function isFolder(path: string): Promise<boolean> {
-  try {
-    return (await Deno.stat(path)).isDirectory;
-  } catch {
-    return false;
   }
 }

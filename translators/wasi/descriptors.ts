@@ -93,12 +93,9 @@ export class Descriptors {
 }
 
 export function checkRights(descriptor: Descriptor, rights: number): void {
-  if ((descriptor.rights & rights) !== rights) throw lacking(descriptor, rights);
-}
-
-function lacking(descriptor: Descriptor, rights: number): WasiError {
+  if ((descriptor.rights & rights) === rights) return;
   const missing = (rights & ~descriptor.rights).toString(16);
-  return new WasiError(
+  throw new WasiError(
     "NOTCAPABLE",
     `A descriptor of kind ${descriptor.kind} without the rights 0x${missing}`,
   );

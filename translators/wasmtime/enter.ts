@@ -1,5 +1,5 @@
 import { collectGarbage } from "./garbage.ts";
-import { Owned, type Pointer } from "./owned.ts";
+import { Owned } from "./owned.ts";
 import type { Native } from "./symbols.ts";
 import { takeErrorText, takeText, VEC_BYTES } from "./vector.ts";
 
@@ -56,7 +56,7 @@ export function enter(
 }
 
 function leave(native: Native, error: Deno.PointerValue, trap: Deno.PointerValue): Left {
-  using ownedTrap = trap && new Owned("trap", trap, (pointer: Pointer) => native.wasm_trap_delete(pointer));
+  using ownedTrap = trap && new Owned("trap", trap, native.wasm_trap_delete);
   if (error !== null) return { message: lastLine(takeErrorText(native, error)) };
   const code = new Uint8Array(1);
   const isCoded = native.wasmtime_trap_code(ownedTrap!.ptr(), code);

@@ -25,7 +25,6 @@ export class GuestMemory {
   readonly #kept = new Map<number, { size: number; memory: MemoryView }>();
   #context: Deno.PointerValue = null;
   #isFound = false;
-  #base: Deno.PointerValue = null;
   #size = -1;
   #now = NO_MEMORY;
 
@@ -42,7 +41,6 @@ export class GuestMemory {
   /** The store is about to go, and its memory with it. */
   end(): void {
     this.#isFound = false;
-    this.#base = null;
     this.#size = -1;
     this.#now = NO_MEMORY;
   }
@@ -69,8 +67,8 @@ export class GuestMemory {
     if (size === this.#size) return this.#now;
     this.#size = size;
     collectGarbage?.();
-    this.#base = this.#native.wasmtime_memory_data(this.#context, this.#memory);
-    this.#now = this.#base === null || size === 0 ? NO_MEMORY : this.#viewOf(this.#base, size);
+    const base = this.#native.wasmtime_memory_data(this.#context, this.#memory);
+    this.#now = base === null || size === 0 ? NO_MEMORY : this.#viewOf(base, size);
     return this.#now;
   }
 

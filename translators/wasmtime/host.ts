@@ -55,7 +55,7 @@ export class Host {
     const linker = new Owned(
       "linker",
       native.wasmtime_linker_new(engine),
-      (l) => native.wasmtime_linker_delete(l),
+      native.wasmtime_linker_delete,
     );
     WASI_FUNCTIONS.forEach((wasi, i) => {
       using type = newFunctionType(native, wasi);
@@ -149,5 +149,5 @@ function newFunctionType(native: Native, { params, results }: WasiFunction): Own
     return bytes;
   };
   const type = native.wasm_functype_new(vec(params), vec(results));
-  return new Owned("function type", type, (t) => native.wasm_functype_delete(t));
+  return new Owned("function type", type, native.wasm_functype_delete);
 }

@@ -1,5 +1,5 @@
 import { createHash } from "node:crypto";
-import { NineError } from "../../os/mod.ts";
+import { NineError, statIfThere } from "../../os/mod.ts";
 import { type Library, SYMBOLS } from "./symbols.ts";
 
 export const WASMTIME_VERSION = "50.0.1";
@@ -20,11 +20,7 @@ export function findLibrary(): string {
   const named = Deno.env.get("LUX9_WASMTIME");
   // The launcher says where it is, as an installed program may not be written to.
   const path = named || Deno.env.get("LUX9_WASMTIME_INSTALLED") || decodeURIComponent(BESIDE.pathname);
-  try {
-    if (Deno.statSync(path).isFile) return path;
-  } catch {
-    // Said below.
-  }
+  if (statIfThere(path)?.isFile) return path;
   throw new NineError(
     "ENOSYS",
     named

@@ -3,7 +3,7 @@ import type { Native } from "./symbols.ts";
 import { takeBytes, takeErrorText, VEC_BYTES } from "./vector.ts";
 
 export function moduleOf(native: Native, pointer: Deno.PointerValue): Owned {
-  return new Owned("module", pointer, (module) => native.wasmtime_module_delete(module));
+  return new Owned("module", pointer, native.wasmtime_module_delete);
 }
 
 /** A module from its .wasm. It is the only place that compiles, and cannot be interrupted. */

@@ -59,18 +59,18 @@ function testWith(native: Native, settings: Settings): void {
   using linker = new Owned(
     "linker",
     native.wasmtime_linker_new(engine.ptr()),
-    (l) => native.wasmtime_linker_delete(l),
+    native.wasmtime_linker_delete,
   );
   refuse(native, native.wasmtime_linker_instantiate_pre(linker.ptr(), module.ptr(), out));
   using linked = new Owned(
     "linked module",
     Deno.UnsafePointer.create(slot[0]),
-    (p) => native.wasmtime_instance_pre_delete(p),
+    native.wasmtime_instance_pre_delete,
   );
   using store = new Owned(
     "store",
     native.wasmtime_store_new(engine.ptr(), null, null),
-    (s) => native.wasmtime_store_delete(s),
+    native.wasmtime_store_delete,
   );
   new Guest(native, engine, store, linked, settings).test();
 }

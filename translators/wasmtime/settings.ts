@@ -1,4 +1,4 @@
-import { Owned, type Pointer } from "./owned.ts";
+import { Owned } from "./owned.ts";
 import type { Native } from "./symbols.ts";
 import { WASMTIME_VERSION } from "./library.ts";
 
@@ -45,11 +45,7 @@ export function newEngine(native: Native, { metered }: Settings, storesMax: numb
   native.wasmtime_config_memory_may_move_set(c, false);
   using pooling = newPooling(native, storesMax);
   native.wasmtime_pooling_allocation_strategy_set(c, pooling.ptr());
-  return engineOf(native, native.wasm_engine_new_with_config(config.consume()));
-}
-
-export function engineOf(native: Native, pointer: Deno.PointerValue): Owned {
-  return new Owned("engine", pointer, (engine: Pointer) => native.wasm_engine_delete(engine));
+  return new Owned("engine", native.wasm_engine_new_with_config(config.consume()), native.wasm_engine_delete);
 }
 
 /** Slots that stay mapped make a fresh instance cheap, and Workers do not fight over the kernel's memory map. */
@@ -57,7 +53,7 @@ function newPooling(native: Native, storesMax: number): Owned {
   const pooling = new Owned(
     "pooling configuration",
     native.wasmtime_pooling_allocation_config_new(),
-    (p) => native.wasmtime_pooling_allocation_config_delete(p),
+    native.wasmtime_pooling_allocation_config_delete,
   );
   const p = pooling.ptr();
   native.wasmtime_pooling_allocation_config_total_core_instances_set(p, storesMax);

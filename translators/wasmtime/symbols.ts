@@ -40,8 +40,6 @@ export const SYMBOLS = {
   wasmtime_config_wasm_relaxed_simd_deterministic_set: { parameters: ["pointer", "bool"], result: "void" },
   /** `void wasmtime_config_cranelift_nan_canonicalization_set(wasm_config_t *config, bool enable);` */
   wasmtime_config_cranelift_nan_canonicalization_set: { parameters: ["pointer", "bool"], result: "void" },
-  /** `void wasmtime_config_cranelift_opt_level_set(wasm_config_t *config, wasmtime_opt_level_t level);` */
-  wasmtime_config_cranelift_opt_level_set: { parameters: ["pointer", "u8"], result: "void" },
   /** `void wasmtime_config_memory_may_move_set(wasm_config_t *config, bool enable);` */
   wasmtime_config_memory_may_move_set: { parameters: ["pointer", "bool"], result: "void" },
   /** `wasmtime_pooling_allocation_config_t *wasmtime_pooling_allocation_config_new(void);` */

@@ -1,4 +1,4 @@
-import type { Later } from "../../9p/mod.ts";
+type Later<T> = T | Promise<T>;
 
 /** Like try/finally for a `Later`. A synchronous result costs no microtask. */
 export function always<T>(act: () => Later<T>, end: () => void): Later<T> {
@@ -14,10 +14,10 @@ export function always<T>(act: () => Later<T>, end: () => void): Later<T> {
   return value;
 }
 
-/** Like `always`, but `undo` runs only on failure. */
-export function orElse<T>(act: () => Later<T>, undo: () => void): Later<T> {
+/** Like `always`, but `undo` runs only on failure. It may throw a better error. */
+export function orElse<T>(act: () => Later<T>, undo: (thrown: unknown) => void): Later<T> {
   const failed = (thrown: unknown): never => {
-    undo();
+    undo(thrown);
     throw thrown;
   };
   try {
