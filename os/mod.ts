@@ -10,8 +10,9 @@ export { Errno, type ErrnoName, errnoName } from "./errno.ts";
 export { errnoOf, NineError, reasonOf, unless, withoutStack } from "./error.ts";
 export { exists, statIfThere } from "./exists.ts";
 export { isWithin, joinPath, resolvePath } from "./path.ts";
+export { removeQuietly } from "./remove_quietly.ts";
 export { replaceFile, replaceFileSync, syncFile } from "./replace_file.ts";
-export { leaveRemovedDirectory, startWorker } from "./start_worker.ts";
+export { leaveRemovedDirectory, startWorker, type WorkerScope } from "./start_worker.ts";
 export { Subscribers } from "./subscribers.ts";
 
 /** Flags for `deno run`, so that SIGUSR1 does not open the inspector. The launcher has the same. */

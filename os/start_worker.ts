@@ -15,3 +15,10 @@ export function leaveRemovedDirectory(): void {
     Deno.chdir("/");
   }
 }
+
+/** `self` in a Worker, with the types of the messages that it receives and sends. */
+export interface WorkerScope<Received, Sent> {
+  onmessage: ((event: MessageEvent<Received>) => void) | null;
+  postMessage(message: Sent, transfer?: Transferable[]): void;
+  close(): void;
+}

@@ -10,7 +10,7 @@ Deno.test("runCommand: an invitation with a wrong option does not remove the mem
   const [kept] = twoMembers();
   const volumes = { countsOf: () => [] } as unknown as MeshVolumes;
   const invite = (uses: string) => {
-    const line = ControlLine.of(`invite ${"ab".repeat(32)} expires=4000000000 uses=${uses} replaces=beta`);
+    const line = new ControlLine(`invite ${"ab".repeat(32)} expires=4000000000 uses=${uses} replaces=beta`);
     return runCommand(line, { kept } as RunningMesh, volumes, {} as Call);
   };
   await assert.rejects(invite("many"), /uses is "many"/);

@@ -9,8 +9,8 @@ export class ControlLine {
   /** The verb's syntax, for error messages. */
   readonly #usage: string;
 
-  constructor(words: readonly string[]) {
-    const [verb = "", ...rest] = words;
+  constructor(line: string) {
+    const [verb = "", ...rest] = splitWords(line);
     const usage = USAGES[verb as keyof typeof USAGES];
     if (usage === undefined) throw new NineError("EINVAL", `${JSON.stringify(verb)}: write ${MESH_USAGE}`);
     this.verb = verb;
@@ -25,10 +25,6 @@ export class ControlLine {
       this.#options.set(name, value.join("="));
     }
     if (this.#names.length < wanted) throw this.#wrong(`${this.#names.length} names, not ${wanted}`);
-  }
-
-  static of(line: string): ControlLine {
-    return new ControlLine(splitWords(line));
   }
 
   /** The positional word at that index. */

@@ -73,11 +73,7 @@ export class OperationSync {
     return this.#heads(false);
   }
 
-  tell(operations: Iterable<Operation>): Uint8Array[] {
-    return this.#tell(operations, false);
-  }
-
-  #tell(operations: Iterable<Operation>, isProof: boolean): Uint8Array[] {
+  tell(operations: Iterable<Operation>, isProof = false): Uint8Array[] {
     const messages: Uint8Array[][] = [];
     let bytesLeft = 0;
     for (const { bytes } of operations) {
@@ -150,7 +146,7 @@ export class OperationSync {
 
   /** The proofs that these keys are scattered, for a peer that still accepts their operations. */
   #prove(keys: ReadonlySet<Key>): Uint8Array[] {
-    return [...keys].flatMap((key) => this.#tell(this.#scattered.proofOf(key), true));
+    return [...keys].flatMap((key) => this.tell(this.#scattered.proofOf(key), true));
   }
 
   #heads(isAnswer: boolean): Uint8Array {

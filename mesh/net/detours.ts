@@ -100,7 +100,7 @@ export class Detours {
       for (const relay of this.to(key)) {
         const carrier = this.#carriers.get(relay);
         if (carrier) carrier.neededAt = now;
-        else if (!link && this.#mayAsk(relay, now)) {
+        else if (!link && now >= (this.#resting.get(relay) ?? 0)) {
           found.push(key);
           this.#carrier(relay).catch((thrown) =>
             this.options.report({ message: `No relay: ${reasonOf(thrown)}`, key: relay })
@@ -118,10 +118,6 @@ export class Detours {
 
   close(): void {
     this.#worker.close();
-  }
-
-  #mayAsk(relay: Key, now: number): boolean {
-    return now >= (this.#resting.get(relay) ?? 0);
   }
 
   readonly #opening = new Map<Key, Promise<Carrier>>();

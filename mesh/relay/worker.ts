@@ -1,15 +1,12 @@
 /** The relay Worker's entry: it serves the main isolate's requests with one libp2p node. */
-import { surviveAbandonedPromises } from "../../os/mod.ts";
+import { surviveAbandonedPromises, type WorkerScope } from "../../os/mod.ts";
 import { reasonOf } from "../../os/mod.ts";
 import { supervised } from "../../supervisor/mod.ts";
 import { Libp2pNode } from "./libp2p_node.ts";
 import type { FromWorker, ToWorker } from "./messages.ts";
 
 /** Deno's types here are those of a window. */
-const scope = self as unknown as {
-  onmessage: ((event: MessageEvent<ToWorker>) => void) | null;
-  postMessage(message: FromWorker, transfer?: Transferable[]): void;
-};
+const scope = self as unknown as WorkerScope<ToWorker, FromWorker>;
 
 supervised();
 surviveAbandonedPromises();

@@ -7,17 +7,12 @@ export class Identity implements Signer {
   readonly key: Key;
   /** Its certificate as a TLS server. */
   readonly certificate: string;
-  readonly #signer: Signer;
+  readonly sign: Signer["sign"];
 
   /** Takes the member's secret as PEM, which TLS needs too. Throws EINVAL if it is no Ed25519 secret. */
   constructor(readonly pem: string) {
-    this.#signer = signerOf(pem);
-    this.key = this.#signer.key;
-    this.certificate = certificate(this.key, (bytes) => this.sign(bytes));
-  }
-
-  sign(bytes: Uint8Array): Uint8Array {
-    return this.#signer.sign(bytes);
+    ({ key: this.key, sign: this.sign } = signerOf(pem));
+    this.certificate = certificate(this.key, this.sign);
   }
 }
 

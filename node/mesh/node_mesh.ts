@@ -75,7 +75,7 @@ export class NodeMesh {
 
   /** Runs a line of `/mesh/ctl`, or the rest of a line of `/ctl` that starts with `mesh`. */
   async command(text: string, by: Call): Promise<void> {
-    const line = ControlLine.of(text);
+    const line = new ControlLine(text);
     if (line.verb === "init") return await this.#found(line);
     if (line.verb === "join") return await this.#join(line);
     const mesh = this.#mesh;

@@ -3,8 +3,8 @@ import { join } from "node:path";
 import { Serial } from "../../lib/serial.ts";
 import { type Later, then } from "../../9p/mod.ts";
 import { Result } from "./result.ts";
-import type { NineError } from "../../os/mod.ts";
-import { aboutOf, isWhole, readResult, removeFile } from "./result_file.ts";
+import { type NineError, removeQuietly } from "../../os/mod.ts";
+import { aboutOf, isWhole, readResult } from "./result_file.ts";
 import { RoomBeside } from "./room_beside.ts";
 import { type Share, Shares } from "./shares.ts";
 import { Spool } from "./spool.ts";
@@ -257,7 +257,7 @@ export class ResultCache {
 
   #remove(key: string): void {
     this.#forget(key);
-    removeFile(join(this.folder, key));
+    removeQuietly(join(this.folder, key));
   }
 
   /** Evicts results to fit these bytes and files; false if that is not enough. */

@@ -1,6 +1,7 @@
 import { createHash } from "node:crypto";
 import { closeSync, fstatSync, openSync, readSync } from "node:fs";
 import { dirname } from "node:path";
+import { removeQuietly } from "../../os/mod.ts";
 import type { Result } from "./result.ts";
 import { concatenate } from "../../lib/concatenate.ts";
 import { Slice } from "../../lib/turns.ts";
@@ -72,15 +73,8 @@ export async function writeResult({ path, bytes, about }: Result): Promise<void>
       await write();
     });
   } catch {
-    removeFile(path);
+    removeQuietly(path);
   }
-}
-
-/** It may have been removed from outside. */
-export function removeFile(path: string): void {
-  try {
-    Deno.removeSync(path);
-  } catch { /* There is nothing to be done about it. */ }
 }
 
 /** What `use` finds in the file; undefined where that fails. */

@@ -1,5 +1,4 @@
-import { removeFile } from "./result_file.ts";
-import type { NineError } from "../../os/mod.ts";
+import { type NineError, removeQuietly } from "../../os/mod.ts";
 import type { RoomBeside } from "./room_beside.ts";
 
 /** The file that a run writes a long output to. It takes room until the output is kept, or its last reader has gone. */
@@ -38,7 +37,7 @@ export class Spool {
   /** Removes the file. */
   discard(): void {
     if (this.#bytes === 0) return;
-    removeFile(this.path);
+    removeQuietly(this.path);
     this.end();
   }
 }

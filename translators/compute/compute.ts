@@ -19,7 +19,7 @@ import { orElse } from "../../lib/later.ts";
 import type { Askers } from "./askers.ts";
 import { Evaluation, type StageReport } from "./evaluation.ts";
 import { type Input, Inputs, resultInput } from "./input.ts";
-import { keyOf, seedOf } from "./key.ts";
+import { keyOf } from "./key.ts";
 import type { Runner } from "./runner.ts";
 import { SharedRun } from "./shared_run.ts";
 import { standardInput } from "./standard_input.ts";
@@ -261,7 +261,7 @@ export class Compute {
         args: [module.name, ...argv],
         env,
         limits: runLimits(module.manifest.limits),
-        seed: seedOf(key),
+        seed: Uint8Array.fromHex(key),
         stdin: bytes ? { kind: "bytes", bytes } : { kind: "stream", size, read },
         preopens,
         output: { inlineBytesMax: INLINE_BYTES_MAX, spool: spool.path, onProgress },

@@ -29,11 +29,6 @@ function listed(parts: readonly string[]): string {
   return text;
 }
 
-/** The 32 bytes that the random generator of the run with that key starts from. */
-export function seedOf(key: string): Uint8Array {
-  return Uint8Array.fromHex(key);
-}
-
 /** A qid's version for bytes of that hash: never 0, which stands for an unknown length. */
 export function versionOf(hash: string): number {
   return Number.parseInt(hash.slice(0, 8), 16) || 1;

@@ -93,9 +93,7 @@ export class FilesDesk {
       case "setattr":
         this.#mayWrite(tree);
         need(server, "setattr", "cannot change attributes");
-        return done(
-          server.setattr(node, ask.change, this.#handle(known, ask.handle), call),
-        );
+        return done(server.setattr(node, ask.change, this.#handle(known, ask.handle), call));
       case "open":
         if (canWrite(ask.flags) || ask.flags & O.TRUNC) this.#mayWrite(tree);
         this.#mayOpen();
@@ -119,10 +117,7 @@ export class FilesDesk {
         this.#mayWrite(tree);
         checkNewName(ask.name);
         need(server, "make", "cannot make directories");
-        return then(
-          server.make(node, ask.name, ask.what, call),
-          (made) => this.#card(tree, made),
-        );
+        return then(server.make(node, ask.name, ask.what, call), (made) => this.#card(tree, made));
       case "close":
         return done(this.#close(ask.handle));
       case "read":
@@ -131,9 +126,7 @@ export class FilesDesk {
         this.#mayWrite(tree);
         const handle = this.#handle(known, ask.handle);
         need(server, "write", "cannot write data");
-        return asValue(
-          server.write(node, handle, ask.offset, ask.data, call),
-        );
+        return asValue(server.write(node, handle, ask.offset, ask.data, call));
       }
       case "list": {
         const handle = this.#handle(known, ask.handle);
@@ -155,17 +148,13 @@ export class FilesDesk {
         checkNewName(ask.name);
         const dir = this.#sameTree(known, ask.dir);
         need(server, "rename", "cannot rename files");
-        return done(
-          server.rename(node, dir, ask.name, ask.noReplace, call),
-        );
+        return done(server.rename(node, dir, ask.name, ask.noReplace, call));
       }
       case "link": {
         this.#mayWrite(tree);
         checkNewName(ask.name);
         need(server, "link", "cannot make links");
-        return done(
-          server.link(node, this.#sameTree(known, ask.dir), ask.name, call),
-        );
+        return done(server.link(node, this.#sameTree(known, ask.dir), ask.name, call));
       }
       case "readlink":
         need(server, "readlink", "has no links");

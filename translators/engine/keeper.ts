@@ -3,15 +3,11 @@
  * does nothing but move their epochs on: whatever becomes of the others, guests are interrupted in time.
  */
 import { Clockwork } from "./clockwork.ts";
-import { errnoOf, reasonOf } from "../../os/mod.ts";
+import { errnoOf, reasonOf, type WorkerScope } from "../../os/mod.ts";
 import { checkLibrary, type Native, newEngine, openLibrary, selfTest } from "../wasmtime/mod.ts";
 import type { Engines, FromKeeper, KeeperStart } from "./messages.ts";
 
-const scope = self as unknown as {
-  onmessage: (event: MessageEvent<KeeperStart>) => void;
-  postMessage(message: FromKeeper): void;
-  close(): void;
-};
+const scope = self as unknown as WorkerScope<KeeperStart, FromKeeper>;
 
 scope.onmessage = ({ data }) => {
   try {

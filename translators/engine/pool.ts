@@ -1,11 +1,12 @@
 import { pause } from "../../lib/pause.ts";
+import { type Later, then } from "../../9p/mod.ts";
 import { callersOf } from "./callers.ts";
-import { NineError, reasonOf, startWorker } from "../../os/mod.ts";
+import { NineError, reasonOf, removeQuietly, startWorker } from "../../os/mod.ts";
 import { Precedence } from "../../lib/precedence.ts";
 import type { Clockwork } from "./clockwork.ts";
 import { ANSWER_BYTES_MAX, MainControl, newControl } from "./control.ts";
 import { FairQueue, type QueueBounds } from "./fair_queue.ts";
-import { FilesDesk } from "./files_desk.ts";
+import { FilesDesk, type Reply } from "./files_desk.ts";
 import type { Engines, FromWorker, HostAsk, Outcome, ToWorker } from "./messages.ts";
 import type { Pin } from "./module_store.ts";
 import type { CallerTerms, FailureReason, RunRequest } from "./run.ts";
@@ -371,17 +372,9 @@ export class Pool {
       desk.refuse(call, thrown);
     };
     try {
-      if (ask.op === "stdin") {
-        const into = member.scratch.subarray(0, Math.min(ask.count, ANSWER_BYTES_MAX));
-        const count = readInput(current.job.request, ask.offset, into);
-        if (typeof count === "number") return desk.answer(call, undefined, into.subarray(0, count));
-        count.then(
-          (count) => member.current === current && desk.answer(call, undefined, into.subarray(0, count)),
-          (thrown) => member.current === current && refuse(thrown),
-        );
-        return;
-      }
-      const reply = current.files.answer(ask);
+      const reply = ask.op === "stdin"
+        ? readInput(current.job.request, ask.offset, member.scratch.subarray(0, ask.count))
+        : current.files.answer(ask);
       if (!(reply instanceof Promise)) return desk.answer(call, reply.value, reply.raw);
       reply.then(
         (reply) => member.current === current && desk.answer(call, reply.value, reply.raw),
@@ -440,7 +433,8 @@ export class Pool {
       current.files.close();
       this.#linger();
       const { job } = current;
-      removeSpool(job.request);
+      // The partial output, if the Worker had written any.
+      removeQuietly(job.request.output.spool);
       const mayRepeat = reason === "engine" && !this.#isClosed && job.attempts < 2 && !job.isShown &&
         !job.request.preopens?.some(({ writable }) => writable) && !job.request.signal?.aborted;
       if (mayRepeat) {
@@ -467,19 +461,8 @@ function isInline(
   return request.stdin.kind === "bytes" && request.stdin.bytes.length <= STDIN_INLINE_BYTES_MAX;
 }
 
-/** Fills `into` from there on. */
-function readInput({ stdin }: RunRequest, offset: number, into: Uint8Array): number | Promise<number> {
-  if (stdin.kind === "stream") return stdin.read(offset, into);
-  const part = stdin.bytes.subarray(offset, offset + into.length);
-  into.set(part);
-  return part.length;
-}
-
-/** Removes the partial output of a lost Worker. */
-function removeSpool({ output }: RunRequest): void {
-  try {
-    Deno.removeSync(output.spool);
-  } catch {
-    // It had written none.
-  }
+/** The input from that offset on, at most as long as `into`. A stream is read into it. */
+function readInput({ stdin }: RunRequest, offset: number, into: Uint8Array): Later<Reply> {
+  if (stdin.kind === "bytes") return { raw: stdin.bytes.subarray(offset, offset + into.length) };
+  return then(stdin.read(offset, into), (count) => ({ raw: into.subarray(0, count) }));
 }

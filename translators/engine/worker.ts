@@ -1,14 +1,10 @@
 /** The isolate of a pool's Worker: runs what it is told to, one thing after the other. */
 import { openLibrary } from "../wasmtime/mod.ts";
-import { reasonOf } from "../../os/mod.ts";
+import { reasonOf, type WorkerScope } from "../../os/mod.ts";
 import type { FromWorker, Outcome, ToWorker } from "./messages.ts";
 import { Runner } from "./runner.ts";
 
-const scope = self as unknown as {
-  onmessage: (event: MessageEvent<ToWorker>) => void;
-  postMessage(message: FromWorker, transfer?: Transferable[]): void;
-  close(): void;
-};
+const scope = self as unknown as WorkerScope<ToWorker, FromWorker>;
 
 /** Up to this size, copying is faster than transferring the buffer. */
 const COPIED_BYTES_MAX = 16 * 1024;

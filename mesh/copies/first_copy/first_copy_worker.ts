@@ -11,14 +11,12 @@ import {
   type Wish,
 } from "../../../state/worker/mod.ts";
 import { within } from "../../../lib/pause.ts";
+import type { WorkerScope } from "../../../os/mod.ts";
 import type { FromCopyWorker, ToCopyWorker } from "./first_copy_messages.ts";
 import { freePayload } from "../wire/peer_frames.ts";
 
 /** Deno's types here are those of a window. */
-const scope = self as unknown as {
-  onmessage: ((event: MessageEvent<ToCopyWorker>) => void) | null;
-  postMessage(message: FromCopyWorker): void;
-};
+const scope = self as unknown as WorkerScope<ToCopyWorker, FromCopyWorker>;
 
 /** The shortest interval between progress messages. */
 const PROGRESS_MS = 200;

@@ -10,55 +10,57 @@ import type { WasiProcess } from "../process.ts";
 import { Right } from "../rights.ts";
 
 /** fd_read and fd_write: the way that most bytes take. Refusals are numbers here, since programs try what they may. */
-function move(
-  process: WasiProcess,
-  memory: GuestMemory,
-  writes: boolean,
-  fd: number,
-  list: number,
-  count: number,
-  result: number,
-): number {
-  const descriptor = process.descriptors.at(fd);
-  if (!descriptor) return Errno.BADF;
-  if (descriptor.kind === "directory") return Errno.ISDIR;
-  // POSIX's word for a descriptor that was opened for the other direction.
-  if (!(descriptor.rights & (writes ? Right.FD_WRITE : Right.FD_READ))) return Errno.BADF;
-  const errno = checkIovecs(memory, list, count);
-  if (errno) return errno;
-  if (!isInside(memory, result, 4)) return Errno.FAULT;
-  let done: number;
-  if (descriptor.kind === "file") {
-    const { position } = descriptor;
-    done = moveIovecs(memory, list, count, descriptor, writes, position);
-    if (writes) descriptor.wrote(done);
-    else descriptor.position = position + done;
-  } else done = moveIovecs(memory, list, count, descriptor, writes, 0);
-  memory.view.setUint32(result, done, true);
-  return Errno.SUCCESS;
+function move(writes: boolean) {
+  return (
+    process: WasiProcess,
+    memory: GuestMemory,
+    fd: number,
+    list: number,
+    count: number,
+    result: number,
+  ): number => {
+    const descriptor = process.descriptors.at(fd);
+    if (!descriptor) return Errno.BADF;
+    if (descriptor.kind === "directory") return Errno.ISDIR;
+    // POSIX's word for a descriptor that was opened for the other direction.
+    if (!(descriptor.rights & (writes ? Right.FD_WRITE : Right.FD_READ))) return Errno.BADF;
+    const errno = checkIovecs(memory, list, count);
+    if (errno) return errno;
+    if (!isInside(memory, result, 4)) return Errno.FAULT;
+    let done: number;
+    if (descriptor.kind === "file") {
+      const { position } = descriptor;
+      done = moveIovecs(memory, list, count, descriptor, writes, position);
+      if (writes) descriptor.wrote(done);
+      else descriptor.position = position + done;
+    } else done = moveIovecs(memory, list, count, descriptor, writes, 0);
+    memory.view.setUint32(result, done, true);
+    return Errno.SUCCESS;
+  };
 }
 
 /** fd_pread and fd_pwrite: at an offset, past the position. */
-function moveAt(
-  process: WasiProcess,
-  memory: GuestMemory,
-  writes: boolean,
-  fd: number,
-  list: number,
-  count: number,
-  offset: bigint,
-  result: number,
-): number {
-  const file = fileOf(process, fd, 0, "SPIPE");
-  if (!(file.rights & (writes ? Right.FD_WRITE : Right.FD_READ))) return Errno.BADF;
-  checkRights(file, Right.FD_SEEK);
-  const at = BigInt.asUintN(64, offset);
-  if (at > OFFSET_MAX) return writes ? Errno.FBIG : Errno.INVAL;
-  const errno = checkIovecs(memory, list, count);
-  if (errno) return errno;
-  checkInside(memory, result, 4);
-  memory.view.setUint32(result, moveIovecs(memory, list, count, file, writes, Number(at)), true);
-  return Errno.SUCCESS;
+function moveAt(writes: boolean) {
+  return (
+    process: WasiProcess,
+    memory: GuestMemory,
+    fd: number,
+    list: number,
+    count: number,
+    offset: bigint,
+    result: number,
+  ): number => {
+    const file = fileOf(process, fd, 0, "SPIPE");
+    if (!(file.rights & (writes ? Right.FD_WRITE : Right.FD_READ))) return Errno.BADF;
+    checkRights(file, Right.FD_SEEK);
+    const at = BigInt.asUintN(64, offset);
+    if (at > OFFSET_MAX) return writes ? Errno.FBIG : Errno.INVAL;
+    const errno = checkIovecs(memory, list, count);
+    if (errno) return errno;
+    checkInside(memory, result, 4);
+    memory.view.setUint32(result, moveIovecs(memory, list, count, file, writes, Number(at)), true);
+    return Errno.SUCCESS;
+  };
 }
 
 /** The regular file with these rights; on streams the errno is what POSIX has there. */
@@ -119,28 +121,10 @@ function tell(process: WasiProcess, memory: GuestMemory, fd: number, result: num
 }
 
 export const IO_FUNCTIONS: readonly WasiFunction[] = [
-  wasiFunction(
-    "fd_read",
-    "iiii",
-    (process, memory, fd, list, count, result) => move(process, memory, false, fd, list, count, result),
-  ),
-  wasiFunction(
-    "fd_write",
-    "iiii",
-    (process, memory, fd, list, count, result) => move(process, memory, true, fd, list, count, result),
-  ),
-  wasiFunction(
-    "fd_pread",
-    "iiiIi",
-    (process, memory, fd, list, count, offset, result) =>
-      moveAt(process, memory, false, fd, list, count, offset, result),
-  ),
-  wasiFunction(
-    "fd_pwrite",
-    "iiiIi",
-    (process, memory, fd, list, count, offset, result) =>
-      moveAt(process, memory, true, fd, list, count, offset, result),
-  ),
+  wasiFunction("fd_read", "iiii", move(false)),
+  wasiFunction("fd_write", "iiii", move(true)),
+  wasiFunction("fd_pread", "iiiIi", moveAt(false)),
+  wasiFunction("fd_pwrite", "iiiIi", moveAt(true)),
   wasiFunction("fd_seek", "iIii", seek),
   wasiFunction("fd_tell", "ii", tell),
 ];
