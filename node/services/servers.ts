@@ -46,11 +46,9 @@ export const servers = declareService({
       },
       status() {
         const troubles = [...hosted?.all.values() ?? []].flatMap(({ name, trouble }) =>
-          trouble ? `${name} ${trouble}` : []
+          trouble ? `${name} ${trouble}: see lux9 server logs ${name}` : []
         );
-        return troubles.length > 0
-          ? { serverTrouble: `${troubles.join("; ")}: see lux9 server logs NAME` }
-          : {};
+        return troubles.length > 0 ? { serverTrouble: troubles.join("; ") } : {};
       },
       verify: async (next) => isUsed(next) ? (await loaded()).verify(next) : [],
       apply,
