@@ -1,4 +1,5 @@
 import { Errno, type ErrnoName, NineError, reasonOf } from "../os/mod.ts";
+import { orAborted } from "../lib/or_aborted.ts";
 import { type Address, formatAddress } from "./address.ts";
 import type { Duplex } from "./server/connection.ts";
 
@@ -15,8 +16,10 @@ export async function dial(address: Address, signal?: AbortSignal): Promise<Dupl
     ? Deno.connect({ transport: "unix", path: address.path })
     : connectTcp(address.host, address.port, signal);
   try {
-    return await unlessAborted(connecting, signal);
+    return await orAborted(connecting, signal);
   } catch (thrown) {
+    // A connection that is made after the abort has no owner.
+    connecting.then((late) => late.close(), () => {});
     signal?.throwIfAborted();
     throw dialError(address, thrown);
   }
@@ -26,22 +29,6 @@ async function connectTcp(hostname: string, port: number, signal?: AbortSignal):
   const connection = await Deno.connect({ hostname, port, signal });
   connection.setNoDelay(true);
   return connection;
-}
-
-/** A connection that comes too late is closed. */
-async function unlessAborted(connecting: Promise<Deno.Conn>, signal?: AbortSignal): Promise<Deno.Conn> {
-  if (!signal) return await connecting;
-  const aborted = Promise.withResolvers<never>();
-  const abort = () => aborted.reject(signal.reason);
-  signal.addEventListener("abort", abort, { once: true });
-  try {
-    return await Promise.race([connecting, aborted.promise]);
-  } catch (thrown) {
-    connecting.then((late) => late.close(), () => {});
-    throw thrown;
-  } finally {
-    signal.removeEventListener("abort", abort);
-  }
 }
 
 const ADVICE: Partial<Record<ErrnoName, string>> = {

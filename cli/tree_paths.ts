@@ -1,20 +1,15 @@
 import { namesOf, pathOf, Qt, type Tree } from "../9p/client_only.ts";
 import type { RemoteEntry } from "../9p/mod.ts";
 import { mapConcurrently } from "../lib/slots.ts";
-import { Errno, errnoOf } from "../os/mod.ts";
+import { Errno, errnoOf, unless } from "../os/mod.ts";
 
 /** Files of one directory that are removed at a time. */
 const REMOVED_MAX = 64;
 
 /** Whether there is a directory, following links. */
 export async function isDirectory(tree: Tree, path: string): Promise<boolean> {
-  try {
-    const { qid } = await tree.stat(path, { follow: true });
-    return (qid.type & Qt.DIR) !== 0;
-  } catch (thrown) {
-    if (errnoOf(thrown) === Errno.ENOENT) return false;
-    throw thrown;
-  }
+  const attr = await unless(["ENOENT"], tree.stat(path, { follow: true }));
+  return attr !== undefined && (attr.qid.type & Qt.DIR) !== 0;
 }
 
 /** The path without `.`, `..` and doubled slashes. */

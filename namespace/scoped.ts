@@ -1,5 +1,6 @@
 import { type Call, canWrite, type FileServer, NineError, O, Qt, type Scope, then } from "../9p/mod.ts";
 import { Access, accessAt } from "../policies/mod.ts";
+import { filteredPage } from "../lib/filtered_page.ts";
 import { namesIn } from "./aliases.ts";
 import type { Node } from "./node.ts";
 import type { Positions } from "./positions.ts";
@@ -66,16 +67,11 @@ export function scoped(server: Server, tree: Tree, positions: Positions): Server
 
   const list: NonNullable<Server["list"]> = (dir, handle, cookie, max, withAttr, call) => {
     const { scopes } = call.user;
-    const listed = server.list!(dir, handle, cookie, max, withAttr, call);
-    if (!scopes || Math.max(accessTo(scopes, dir), commonAccess(dir)) >= Access.READ) return listed;
-    return then(listed, (entries) => {
-      const shown = entries.filter(({ name }) => {
-        const mounted = dir.point?.children.get(name)?.node;
-        return (mounted ? accessTo(scopes, mounted) : accessTo(scopes, dir, name)) > Access.NONE;
-      });
-      // An empty answer would end the listing.
-      if (shown.length > 0 || entries.length === 0) return shown;
-      return list(dir, handle, entries.at(-1)!.cookie, max, withAttr, call);
+    const page = (from: typeof cookie) => server.list!(dir, handle, from, max, withAttr, call);
+    if (!scopes || Math.max(accessTo(scopes, dir), commonAccess(dir)) >= Access.READ) return page(cookie);
+    return filteredPage(cookie, page, ({ name }) => {
+      const mounted = dir.point?.children.get(name)?.node;
+      return (mounted ? accessTo(scopes, mounted) : accessTo(scopes, dir, name)) > Access.NONE;
     });
   };
 

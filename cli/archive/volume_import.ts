@@ -16,6 +16,7 @@ import {
   writeFrom,
 } from "../../9p/mod.ts";
 import type { TarEntry, TarReader } from "../tar/mod.ts";
+import { unless } from "../../os/mod.ts";
 
 export interface ImportOptions {
   readonly principals: Principals;
@@ -143,14 +144,11 @@ class Importing {
     const { signal } = this.#options;
     const { dir, name } = await this.#at(names);
     await using file = dir;
-    const what = { mode: S.IFREG | 0o600 };
-    try {
-      await file.create(name, what, O.WRONLY | O.EXCL, signal);
-    } catch (thrown) {
-      if (errnoOf(thrown) !== Errno.EEXIST) throw thrown;
-      await this.#remove(file, name);
-      await file.create(name, what, O.WRONLY | O.EXCL, signal);
-    }
+    await this.#replacing(
+      file,
+      name,
+      () => file.create(name, { mode: S.IFREG | 0o600 }, O.WRONLY | O.EXCL, signal),
+    );
     try {
       await write(file);
     } catch (thrown) {
@@ -169,15 +167,7 @@ class Importing {
     const { signal } = this.#options;
     const { dir, name } = await this.#at(names);
     await using parent = dir;
-    const replacing = async (make: () => Promise<void>) => {
-      try {
-        await make();
-      } catch (thrown) {
-        if (errnoOf(thrown) !== Errno.EEXIST) throw thrown;
-        await this.#remove(parent, name);
-        await make();
-      }
-    };
+    const replacing = (make: () => Promise<void>) => this.#replacing(parent, name, make);
     switch (entry.kind) {
       case "directory":
         return await this.#makeFolder(parent, name, path, entry);
@@ -245,20 +235,24 @@ class Importing {
     const { signal } = this.#options;
     const name = names[names.length - 1];
     const above = names.slice(0, -1);
-    try {
-      return { dir: await this.#root.walk(above, signal), name };
-    } catch (thrown) {
-      if (errnoOf(thrown) !== Errno.ENOENT) throw thrown;
-    }
+    const there = await unless(["ENOENT"], this.#root.walk(above, signal));
+    if (there) return { dir: there, name };
     let dir = await this.#root.clone(signal);
     for (const folder of above) {
       await using parent = dir;
-      await parent.make(folder, { mode: S.IFDIR | 0o755 }, signal).catch((thrown) => {
-        if (errnoOf(thrown) !== Errno.EEXIST) throw thrown;
-      });
+      await unless(["EEXIST"], parent.make(folder, { mode: S.IFDIR | 0o755 }, signal));
       dir = await parent.walk([folder], signal);
     }
     return { dir, name };
+  }
+
+  /** Makes a file, in place of one that has its name. */
+  async #replacing(dir: RemoteFile, name: string, make: () => Promise<unknown>): Promise<void> {
+    await make().catch(async (thrown) => {
+      if (errnoOf(thrown) !== Errno.EEXIST) throw thrown;
+      await this.#remove(dir, name);
+      await make();
+    });
   }
 
   async #remove(dir: RemoteFile, name: string): Promise<void> {

@@ -75,10 +75,10 @@ async function run(pipeline: string, file: string | undefined, options: RunOptio
     await using engine = localEngine(home, steps.length);
     results = await runPipeline(steps, {
       engine,
-      stdin: stdinOf(input.file),
-      write(bytes) {
+      stdin: stdinOf(input ?? Deno.stdin),
+      async write(bytes) {
         progress.end();
-        return writeAll(Deno.stdout, bytes);
+        for (let done = 0; done < bytes.byteLength;) done += await Deno.stdout.write(bytes.subarray(done));
       },
       folder: folder.path,
       timeMs,
@@ -117,29 +117,22 @@ function timeOf(text: string | undefined): number {
   return ms;
 }
 
-interface Opened extends Disposable {
-  readonly file: { read(into: Uint8Array): Promise<number | null> };
-}
-
-async function openInput(path: string | undefined): Promise<Opened> {
+async function openInput(path: string | undefined): Promise<Deno.FsFile | undefined> {
   const isStandard = path === undefined || path === "-";
   try {
-    await using stack = new AsyncDisposableStack();
     const info = await Deno.stat(isStandard ? "/proc/self/fd/0" : path);
     if (info.isDirectory) {
       throw new NineError("EISDIR", "It is a directory: a module reads one file");
     }
     await checkOutputOf(info);
-    const file = isStandard ? Deno.stdin : stack.use(await Deno.open(path));
-    const opened = stack.move();
-    return { file, [Symbol.dispose]: () => void opened.disposeAsync() };
+    return isStandard ? undefined : await Deno.open(path);
   } catch (thrown) {
     throw new Exit("failed", `${isStandard ? "The standard input" : visible(path)}: ${reasonOf(thrown)}`);
   }
 }
 
 /** Read once, in order: it may be a pipe. */
-function stdinOf(file: Opened["file"]): Stdin {
+function stdinOf(file: Pick<Deno.FsFile, "read">): Stdin {
   let at = 0;
   let isEnded = false;
   return {
@@ -153,13 +146,6 @@ function stdinOf(file: Opened["file"]): Stdin {
       return count ?? 0;
     },
   };
-}
-
-async function writeAll(
-  file: { write(bytes: Uint8Array): Promise<number> },
-  bytes: Uint8Array,
-): Promise<void> {
-  for (let done = 0; done < bytes.byteLength;) done += await file.write(bytes.subarray(done));
 }
 
 /** Prints a module's standard error, with its name before each line. */

@@ -1,6 +1,6 @@
 import type { Command } from "commander";
-import { type Address, formatAddress, parseAddress, reasonOf } from "../../9p/mod.ts";
-import { asUsage, Exit } from "../exit.ts";
+import { type Address, formatAddress, reasonOf } from "../../9p/mod.ts";
+import { Exit } from "../exit.ts";
 import { escapeJson } from "../../lib/escape.ts";
 import { temporaryFolder } from "../folders.ts";
 import { print, table, visible } from "../output.ts";
@@ -9,7 +9,6 @@ import { type Passed, Summary } from "../trace/follower.ts";
 import { durationText } from "../trace/latencies.ts";
 import { proxy } from "../trace/proxy.ts";
 import { addressOf, type Where, withWhere } from "../reach.ts";
-import { withUserFolder } from "../../node/users/mod.ts";
 
 interface Options extends Where {
   listen?: string;
@@ -38,11 +37,11 @@ Examples:
 }
 
 async function trace(address: string | undefined, options: Options): Promise<void> {
-  const target = address === undefined ? addressOf(options) : parsed(address);
+  const target = addressOf(address === undefined ? options : { addr: address });
   const folder = options.listen === undefined
     ? Deno.makeTempDirSync({ dir: temporaryFolder(), prefix: "lux9-trace-" })
     : undefined;
-  const here: Address = folder ? { net: "unix", path: `${folder}/9p` } : parsed(options.listen!);
+  const here: Address = folder ? { net: "unix", path: `${folder}/9p` } : addressOf({ addr: options.listen });
   const summary = new Summary();
   const started = performance.now();
   const seconds = () => ((performance.now() - started) / 1000).toFixed(6);
@@ -73,10 +72,6 @@ async function trace(address: string | undefined, options: Options): Promise<voi
   }
   if (options.json) print(escapeJson({ summary: summary.rows() }));
   else for (const line of summaryLines(summary)) print(line);
-}
-
-function parsed(text: string): Address {
-  return asUsage(() => parseAddress(withUserFolder(text)));
 }
 
 function listen(address: Address): Deno.Listener {

@@ -1,6 +1,8 @@
 import type { Tree } from "../../9p/mod.ts";
 import { unmount } from "../mount/unmount.ts";
-import { reach } from "../reach.ts";
+import { reach, type Where } from "../reach.ts";
+import { homeOf } from "../home.ts";
+import { Exit } from "../exit.ts";
 import { isMounted, mountPlacement } from "./mounting.ts";
 import {
   isCommitted,
@@ -57,4 +59,13 @@ export async function removeShownFolder(home: string, placement: Placement): Pro
 async function isUp(home: string): Promise<boolean> {
   await using tree = await reach({ home }).catch(() => undefined);
   return tree !== undefined;
+}
+
+/** The home of a command with `--in-place`, which mounts on this machine. */
+export function inPlaceHome({ addr, aname, home }: Where): string {
+  if (addr === undefined && aname === undefined) return homeOf(home);
+  throw new Exit(
+    "usage",
+    "--in-place needs a node of this machine: name it with --home, without --addr and --aname",
+  );
 }

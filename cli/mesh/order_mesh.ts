@@ -18,7 +18,7 @@ export async function meshStatusOf(tree: Tree): Promise<MeshStatus> {
 /** A file of `/mesh`, as text. */
 export async function readMesh(tree: Tree, path: string): Promise<string> {
   try {
-    return new TextDecoder().decode(await tree.readFile(`/mesh/${path}`));
+    return await tree.readText(`/mesh/${path}`);
   } catch (thrown) {
     if (errnoOf(thrown) === Errno.ENOENT && !await tree.stat("/mesh").catch(() => undefined)) {
       throw new Exit("failed", IN_NO_MESH);

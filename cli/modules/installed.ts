@@ -12,6 +12,7 @@ import {
 import { readErrors } from "../../faces/client/control/mod.ts";
 import { escapeLines } from "../../lib/escape.ts";
 import { removeTree } from "../tree_paths.ts";
+import { unless } from "../../os/mod.ts";
 import { MANIFEST, type ModuleFiles, WASM } from "./module_files.ts";
 import { wasmShape } from "./wasm_shape.ts";
 
@@ -50,7 +51,7 @@ export async function install(
   // The manifest first: without a module it has no effect.
   if (manifest !== undefined) await put(tree, `${folder}/${MANIFEST}`, new TextEncoder().encode(manifest));
   await put(tree, `${folder}/${WASM}`, bytes);
-  if (manifest === undefined) await removeIfThere(tree, `${folder}/${MANIFEST}`);
+  if (manifest === undefined) await unless(["ENOENT"], tree.remove(`${folder}/${MANIFEST}`));
 }
 
 async function put(tree: Tree, path: string, bytes: Uint8Array): Promise<void> {
@@ -84,14 +85,6 @@ export async function uninstall(tree: Tree, name: string): Promise<boolean> {
     throw await withReason(tree, folder, thrown);
   }
   return await exists(tree, `${BUILT_IN}/${name}`);
-}
-
-async function removeIfThere(tree: Tree, path: string): Promise<void> {
-  try {
-    await tree.remove(path);
-  } catch (thrown) {
-    if (errnoOf(thrown) !== Errno.ENOENT) throw thrown;
-  }
 }
 
 /** The node's reason for refusing, if it gives one; else the errno's text. */

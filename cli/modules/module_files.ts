@@ -1,7 +1,7 @@
 import { createHash } from "node:crypto";
 import { basename, dirname, join, resolve } from "node:path";
 import { MODULE_BYTES_MAX } from "../../translators/library/mod.ts";
-import { NineError } from "../../os/mod.ts";
+import { NineError, unless } from "../../os/mod.ts";
 import { defaultManifest, type Manifest, NAME, parseManifest } from "../../translators/manifest/mod.ts";
 import { yamlText } from "../../yaml/mod.ts";
 
@@ -9,6 +9,8 @@ export const WASM = "module.wasm";
 export const MANIFEST = "manifest.yaml";
 /** No manifest that `parseManifest` takes is longer. */
 const MANIFEST_BYTES_MAX = 256 * 1024;
+
+const statOf = (path: string) => unless(["ENOENT", "ENOTDIR"], Deno.stat(path));
 
 /** A module as it stands on this machine: its folder, or a `.wasm` alone. */
 export interface ModuleFiles {
@@ -67,15 +69,4 @@ async function readManifest(path: string): Promise<string | undefined> {
     );
   }
   return yamlText(await Deno.readFile(path));
-}
-
-async function statOf(path: string): Promise<Deno.FileInfo | undefined> {
-  try {
-    return await Deno.stat(path);
-  } catch (thrown) {
-    if (thrown instanceof Deno.errors.NotFound || thrown instanceof Deno.errors.NotADirectory) {
-      return undefined;
-    }
-    throw thrown;
-  }
 }

@@ -1,6 +1,6 @@
 import { z } from "zod";
 import { O, Qt, type Tree } from "../../9p/client_only.ts";
-import { Errno, errnoOf, NineError, reasonOf } from "../../os/mod.ts";
+import { Errno, errnoOf, NineError, reasonOf, unless } from "../../os/mod.ts";
 import { EXPLAIN_XATTR, looksLikeRecipe, RECIPE_HEAD_BYTES, recipeName } from "../../servers/computed/mod.ts";
 import { reasonOnPath } from "../../faces/client/control/mod.ts";
 import { Exit } from "../exit.ts";
@@ -54,7 +54,7 @@ export async function explanationOf(tree: Tree, path: string): Promise<Found> {
     await using file = await tree.walk(path, { follow: true });
     if (file.qid.type & Qt.DIR) return { computed: false, what: "a directory, not a computed file" };
     // A stored file lists the attribute if a user has set it. A computed file has it unlisted.
-    const isComputed = !(await listed(() => file.listxattr())).includes(EXPLAIN_XATTR);
+    const isComputed = !(await unless(["EOPNOTSUPP"], file.listxattr()))?.includes(EXPLAIN_XATTR);
     const bytes = isComputed ? await file.getxattr(EXPLAIN_XATTR) : undefined;
     if (bytes) return { computed: true, explanation: parse(bytes, path) };
   } catch (thrown) {
@@ -93,15 +93,6 @@ async function fnFileOf(tree: Tree, path: string): Promise<{ path: string; isRec
     return { path: recipe, isRecipe: looksLikeRecipe(await file.readBytes(0, RECIPE_HEAD_BYTES)) };
   } catch {
     return undefined;
-  }
-}
-
-async function listed(list: () => Promise<string[]>): Promise<string[]> {
-  try {
-    return await list();
-  } catch (thrown) {
-    if (errnoOf(thrown) === Errno.EOPNOTSUPP) return [];
-    throw thrown;
   }
 }
 

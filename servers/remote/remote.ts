@@ -25,6 +25,7 @@ import {
   type Unanswered,
   untilAnswered,
 } from "../../9p/mod.ts";
+import { unless } from "../../os/mod.ts";
 import { afterChange, cloneFor, type Walked, walkWithAttr } from "./chained.ts";
 import { newFile } from "./creation.ts";
 import type { Handle } from "./handle.ts";
@@ -139,13 +140,7 @@ export function remote(to: Address | string | Client | Connect, options: RemoteO
   }
 
   async function identity(file: RemoteFile, signal: AbortSignal): Promise<Uint8Array | undefined> {
-    try {
-      return await file.getxattr(IDENTITY_XATTR, signal);
-    } catch (thrown) {
-      const errno = errnoOf(thrown);
-      if (errno !== Errno.ENODATA && errno !== Errno.EOPNOTSUPP) throw thrown;
-      return undefined;
-    }
+    return await unless(["ENODATA", "EOPNOTSUPP"], file.getxattr(IDENTITY_XATTR, signal));
   }
 
   /** Of the root at once where the other side is away, so that a listing of the directory above never waits. */

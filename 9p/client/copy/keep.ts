@@ -1,5 +1,5 @@
 import { S } from "../../qid.ts";
-import { Errno, errnoOf, reasonOf } from "../../../os/mod.ts";
+import { reasonOf, unless } from "../../../os/mod.ts";
 import type { Change } from "../../server/file_server.ts";
 import type { CopyAttr, CopyFile } from "./side.ts";
 
@@ -71,11 +71,6 @@ async function keepOwner(
 /** Removes access lists that the new file inherited from its directory. */
 export async function dropInherited(made: CopyFile, signal?: AbortSignal): Promise<void> {
   for (const name of ["system.posix_acl_access", "system.posix_acl_default"]) {
-    try {
-      await made.setXattr(name, null, signal);
-    } catch (thrown) {
-      const errno = errnoOf(thrown);
-      if (errno !== Errno.ENODATA && errno !== Errno.EOPNOTSUPP) throw thrown;
-    }
+    await unless(["ENODATA", "EOPNOTSUPP"], made.setXattr(name, null, signal));
   }
 }

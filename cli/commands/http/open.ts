@@ -34,7 +34,7 @@ Examples:
 async function open(options: Options): Promise<void> {
   await using tree = await reach(options);
   const { http = [] }: { http?: string[] } = JSON.parse(
-    new TextDecoder().decode(await tree.readFile("/status.json")),
+    await tree.readText("/status.json"),
   );
   const url = http.find((url) => url.startsWith("http:")) ?? http[0];
   if (url === undefined) {

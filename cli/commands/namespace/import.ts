@@ -1,10 +1,8 @@
 import { resolve } from "node:path";
 import type { Command } from "commander";
-import { formatAddress, parseAddress } from "../../../9p/mod.ts";
+import { formatAddress } from "../../../9p/mod.ts";
 import { control, orderFlags, type OrderOptions } from "../../control.ts";
-import { asUsage } from "../../exit.ts";
-import { withUserFolder } from "../../../node/users/mod.ts";
-import { type Where, withWhere } from "../../reach.ts";
+import { addressOf, type Where, withWhere } from "../../reach.ts";
 
 interface Options extends Where, OrderOptions {
   tree?: string;
@@ -38,6 +36,6 @@ async function importTree(address: string, place: string, options: Options): Pro
 
 /** Paths are made absolute: the node has another working directory. */
 function dialString(text: string): string {
-  const address = asUsage(() => parseAddress(withUserFolder(text)));
+  const address = addressOf({ addr: text });
   return formatAddress(address.net === "unix" ? { net: "unix", path: resolve(address.path) } : address);
 }

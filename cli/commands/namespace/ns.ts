@@ -12,6 +12,6 @@ export function define(command: Command): void {
 async function ns({ json, ...where }: WhereAndJson): Promise<void> {
   await using tree = await reach(where);
   if (json) return printBytes(await tree.readFile("/ns.json"));
-  const text = new TextDecoder().decode(await tree.readFile("/ns"));
+  const text = await tree.readText("/ns");
   for (const line of text.split("\n")) if (line !== "") print(visible(line));
 }

@@ -79,7 +79,7 @@ async function stop(home: string, pid: number): Promise<void> {
 
 async function reportedPid(home: string): Promise<number> {
   await using tree = await reach({ home });
-  const { pid } = JSON.parse(new TextDecoder().decode(await tree.readFile("/status.json")));
+  const { pid } = JSON.parse(await tree.readText("/status.json"));
   if (isHeldBy(home, pid)) return pid;
   throw new Exit("failed", `The node of ${home} runs in another container: run lux9 down there`);
 }

@@ -53,5 +53,5 @@ async function generationsOf(where: Where): Promise<ListedGeneration[]> {
     if (where.addr !== undefined) throw thrown;
   }) ?? undefined;
   if (tree === undefined) return listGenerations(new Generations(homeOf(where.home)));
-  return JSON.parse(new TextDecoder().decode(await tree.readFile("/configuration/generations.json")));
+  return JSON.parse(await tree.readText("/configuration/generations.json"));
 }

@@ -4,8 +4,14 @@ import { remoteSide, S, type Tree } from "../../../9p/mod.ts";
 import { order, volumeOf, volumesOf } from "../../../faces/client/control/mod.ts";
 import { machineSide } from "../../copy/machine_side.ts";
 import { Exit } from "../../exit.ts";
-import { homeOf } from "../../home.ts";
-import { isCommitted, isShared, markShared, readPlacements, replaceFolder } from "../../in_place/mod.ts";
+import {
+  inPlaceHome,
+  isCommitted,
+  isShared,
+  markShared,
+  readPlacements,
+  replaceFolder,
+} from "../../in_place/mod.ts";
 import { meshStatusOf, orderMesh } from "../../mesh/order_mesh.ts";
 import { withMesh } from "../../mesh/with_mesh.ts";
 import { realFolder } from "../../mount/mounts.ts";
@@ -62,14 +68,8 @@ async function share(what: string, options: Options): Promise<void> {
 }
 
 async function shareInPlace(folder: string, options: Options): Promise<void> {
-  const { addr, aname, as, local, with: nodes, readOnly } = options;
-  if (addr !== undefined || aname !== undefined) {
-    throw new Exit(
-      "usage",
-      "--in-place needs a node of this machine: name it with --home, without --addr and --aname",
-    );
-  }
-  const home = homeOf(options.home);
+  const { as, local, with: nodes, readOnly } = options;
+  const home = inPlaceHome(options);
   // The working directory may be about to be set aside.
   Deno.chdir("/");
   await using tree = await reach({ home });

@@ -5,6 +5,7 @@ import { Exit } from "../../exit.ts";
 import { homeOf } from "../../home.ts";
 import {
   checkAdoptable,
+  inPlaceHome,
   isCommitted,
   placementOf,
   readPlacements,
@@ -76,15 +77,9 @@ Examples:
 }
 
 async function subscribe(volume: string, options: Options): Promise<void> {
-  const { addr, aname, inPlace } = options;
+  const { inPlace } = options;
   if (inPlace === undefined) return await withMesh(options, (tree) => subscribeOn(tree, volume, options));
-  if (addr !== undefined || aname !== undefined) {
-    throw new Exit(
-      "usage",
-      "--in-place needs a node of this machine: name it with --home, without --addr and --aname",
-    );
-  }
-  const [home, folder] = [homeOf(options.home), realFolder(inPlace)];
+  const [home, folder] = [inPlaceHome(options), realFolder(inPlace)];
   // The working directory may be about to be set aside.
   Deno.chdir("/");
   await using tree = await reach({ home });

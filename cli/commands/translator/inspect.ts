@@ -1,6 +1,6 @@
 import type { Command } from "commander";
 import { z } from "zod";
-import { Errno, errnoOf, reasonOf, type Tree } from "../../../9p/mod.ts";
+import { Errno, errnoOf, reasonOf } from "../../../9p/mod.ts";
 import { galleryFolder } from "../../../translators/gallery/mod.ts";
 import { MODULE_BYTES_MAX } from "../../../translators/library/mod.ts";
 import { NAME } from "../../../translators/manifest/mod.ts";
@@ -8,7 +8,7 @@ import { folderOf, type Origin, originOf, type Status, statusOf } from "../../..
 import { isGalleryName } from "../../modules/local_modules.ts";
 import { type ModuleFiles, readModuleFiles, WASM } from "../../modules/module_files.ts";
 import { requestText } from "../../modules/requests.ts";
-import { type WasmShape, wasmShape } from "../../modules/wasm_shape.ts";
+import { wasmShape } from "../../modules/wasm_shape.ts";
 import { printJson, printTable, visible } from "../../output.ts";
 import { reach, type Where, type WhereAndJson, withWhere } from "../../reach.ts";
 import { durationText } from "../../trace/latencies.ts";
@@ -76,8 +76,10 @@ async function inspectInstalled(name: string, where: Where): Promise<Inspected> 
     name,
     origin: originOf(folder),
     ...status,
-    stats: parseStats(await textOf(tree, `${folder}/stats.json`)),
-    log: (await textOf(tree, `${folder}/log`)).trimEnd().split("\n").filter((line) => line !== "").slice(
+    stats: parseStats(await tree.readText(`${folder}/stats.json`, TEXT_BYTES_MAX)),
+    log: (await tree.readText(`${folder}/log`, TEXT_BYTES_MAX)).trimEnd().split("\n").filter((line) =>
+      line !== ""
+    ).slice(
       -LOG_LINES,
     ),
     ...await shapeOf(bytes.slice(), name),
@@ -108,17 +110,10 @@ async function shapeOf(
   bytes: Uint8Array<ArrayBuffer>,
   what: string,
 ): Promise<Pick<Inspected, "imports" | "problem">> {
-  let shape: WasmShape;
-  try {
-    shape = await wasmShape(bytes, what);
-  } catch (thrown) {
-    return { problem: reasonOf(thrown) };
-  }
-  return { imports: shape.imports };
-}
-
-async function textOf(tree: Tree, path: string): Promise<string> {
-  return new TextDecoder().decode(await tree.readFile(path, TEXT_BYTES_MAX));
+  return await wasmShape(bytes, what).then(
+    ({ imports }) => ({ imports }),
+    (thrown) => ({ problem: reasonOf(thrown) }),
+  );
 }
 
 function parseStats(text: string): Record<string, number> {
