@@ -85,6 +85,8 @@ export interface Job {
   readonly fids: readonly number[];
   /** How many bytes it writes, or asks to read. */
   readonly bytes: number;
+  /** The data of a Twrite that came by a connection. It is a view, valid only during the call that gets the job. */
+  readonly data?: Uint8Array;
   /** The size of its message, which a gate has to keep while it holds the request. */
   readonly size: number;
   /** The path that it is about. */

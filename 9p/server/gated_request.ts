@@ -45,6 +45,10 @@ export class GatedRequest implements Job {
     );
   }
 
+  get data(): Uint8Array | undefined {
+    return this.message.kind === "Twrite" ? this.message.data : undefined;
+  }
+
   path(): string | undefined {
     const { message, fid, request } = this;
     return fid && pathOf(request.session.server, fid.node, message.kind === "Twalk" ? message.wname : []);

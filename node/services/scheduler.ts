@@ -1,9 +1,13 @@
+import { BORROWS_CTL_PATH } from "../../9p/client_only.ts";
 import { Accounts, type Job, reasonOf } from "../../9p/mod.ts";
 import type { Dispatcher } from "../scheduler/mod.ts";
 import { declareService } from "./service.ts";
 
 const load = (): Promise<typeof import("../scheduler/mod.ts")> =>
   import(import.meta.resolve("../scheduler/mod.ts"));
+
+/** The node's own files in which a read may wait. `/n` and `/sync` carry the contents of files, so limits hold there. */
+const OWN_STREAMS = ["borrows", "log", "mesh"];
 
 /** Keeps the users' accounts, and decides in which order their requests start. */
 export const scheduler = declareService({
@@ -17,9 +21,11 @@ export const scheduler = declareService({
 
     /** No limit keeps the owner from the files that lift it, or that show and stop the node. */
     function isExempt(job: Job): boolean {
-      if (job.user?.standing !== "owner" || job.user.scopes !== undefined) return false;
+      if (job.user?.standing !== "owner" || job.user.scopes !== undefined) return keepsBorrow(job);
       const top = job.path()?.split("/")[1];
-      return top === "" || top !== undefined && paths.of(top)?.kind === "control";
+      if (top === undefined) return false;
+      return top === "" || paths.of(top)?.kind === "control" ||
+        OWN_STREAMS.includes(top) && paths.isControl(top);
     }
 
     return {
@@ -31,3 +37,10 @@ export const scheduler = declareService({
     };
   },
 });
+
+/** Behind its user's large writes, a holder would lose the borrow. Asking for one costs work, and stays limited. */
+function keepsBorrow(job: Job): boolean {
+  const isUpkeep = job.name === "Tread" ||
+    job.bytes <= "release\n".length && /^(renew|release)\n?$/.test(String.fromCharCode(...job.data ?? []));
+  return isUpkeep && job.path() === BORROWS_CTL_PATH;
+}

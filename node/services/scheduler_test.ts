@@ -92,6 +92,31 @@ Deno.test("scheduler: limits, accounts and schedulers on a running node", async 
     assert.ok((await node.json("/quota/users/bob/used.json")).throttledMs > 0);
   });
 
+  await t.step("a borrow is renewed and released behind its user's held writes", async () => {
+    await node.client.mkdir("/m/open", 0o777);
+    await ann.writeFile("/m/open/f", "", 0o666);
+    for (const [user, tree] of [["ann", ann], [OWNER.name, node.client]] as const) {
+      await using borrow = await tree.open("/borrows/ctl", O.RDWR);
+      await using file = await tree.open("/m/out", O.WRONLY);
+      const say = (line: string) =>
+        borrow.write(0, new TextEncoder().encode(line), AbortSignal.timeout(20_000));
+      await say("shared /m/open/f\n");
+      await limit(`${user}/bandwidth`, "1");
+      const held = file.write(0, contents);
+      await until(node, ({ throttled }) => throttled === 1);
+      await say("renew\n");
+      assert.match(new TextDecoder().decode(await borrow.readBytes(0, 1000)), /^held /m);
+      await say("release\n");
+      // Only the owner may also ask for a borrow, and read the log, past the limit.
+      const again = say("shared /m/open/f\n");
+      const refused = assert.rejects(again, { errno: Errno.EINVAL });
+      if (user === "ann") await until(node, ({ throttled }) => throttled === 2);
+      else await Promise.all([refused, tree.readFile("/log/errors")]);
+      await limit(`${user}/bandwidth`, "none");
+      await Promise.all([held, refused]);
+    }
+  });
+
   await t.step(
     "the owner is limited, also in this process, and can lift the limit behind held requests",
     async () => {
