@@ -58,9 +58,7 @@ export async function reach(where: Where, stop?: AbortSignal): Promise<Tree> {
       principals: machinePrincipals(),
       signal,
     });
-    const keys = borrowKeysIn(Deno.env.get(BORROW_VARIABLE));
-    // Another server, which has no borrows, is used as usual.
-    if (keys.length > 0) await joinBorrows(tree, keys, signal).catch(() => {});
+    await joinBorrows(tree, signal);
     return tree;
   } catch (thrown) {
     stop?.throwIfAborted();
@@ -74,9 +72,13 @@ export async function reach(where: Where, stop?: AbortSignal): Promise<Tree> {
   }
 }
 
-/** Under `lux9 borrow`, makes the session act for the holder. */
-async function joinBorrows({ client }: Tree, keys: readonly string[], signal: AbortSignal): Promise<void> {
-  await using whole = await Tree.attach(client, { ...processClaim(), signal });
-  await using file = await whole.open(BORROWS_CTL_PATH, O.WRONLY, signal);
-  await file.write(0, new TextEncoder().encode(`join ${keys.join(" ")}\n`), signal);
+/** Under `lux9 borrow`, makes the session act for the holder. Never throws. */
+export async function joinBorrows({ client }: Tree, signal: AbortSignal): Promise<void> {
+  const keys = borrowKeysIn(Deno.env.get(BORROW_VARIABLE));
+  if (keys.length === 0) return;
+  try {
+    await using whole = await Tree.attach(client, { ...processClaim(), signal });
+    await using file = await whole.open(BORROWS_CTL_PATH, O.WRONLY, signal);
+    await file.write(0, new TextEncoder().encode(`join ${keys.join(" ")}\n`), signal);
+  } catch { /* Another server, which has no borrows, is used as usual. */ }
 }

@@ -1,5 +1,6 @@
 /** Takes back a session's changes, and nobody else's. */
 import { ConditionFailed } from "../files/mod.ts";
+import { explained } from "../http/mod.ts";
 import { Errno, errnoOf, reasonOf } from "../../os/mod.ts";
 import { type Agent, type Found, inspect, journaled, unchanged } from "./change.ts";
 import { type Change, type Journal, newSession, type Session, type State } from "./journal.ts";
@@ -76,7 +77,7 @@ export async function undo(agent: Agent): Promise<Undone> {
         ? CHANGED
         : isFull
         ? "it is not empty"
-        : reasonOf(thrown);
+        : reasonOf(await explained(thrown, files.tree));
       result.kept.push({ path, reason });
     }
   }

@@ -3,7 +3,7 @@ import { BORROW_KEYS_MAX, type BorrowStatus, isBorrowKey } from "../../9p/client
 import { type Call, type FileServer, NineError, serverSide } from "../../9p/mod.ts";
 import { escapeText } from "../../lib/escape.ts";
 import { type Auditor, type Borrows, loadBorrows, type Loan, type Namespace } from "../../namespace/mod.ts";
-import { errnoName } from "../../os/mod.ts";
+import { Errno, errnoName, errnoOf } from "../../os/mod.ts";
 import { ctl, type CtlOptions, quoteWord, splitWords, type Stream } from "../../servers/ctl/mod.ts";
 import { resolveLinks } from "../policies/links.ts";
 import { volumeStore } from "../policies/origins.ts";
@@ -81,6 +81,12 @@ function borrowDialogue(borrows: Borrows, { namespace, audit }: BorrowHost): Str
           lines.end();
         },
       }, call);
+    } catch (thrown) {
+      if (errnoOf(thrown) !== Errno.ENOENT) throw thrown;
+      throw new NineError(
+        "ENOENT",
+        `${request.path} is not in the node's tree: only existing files and folders can be borrowed`,
+      );
     } finally {
       isUsed = loan !== undefined;
     }

@@ -68,6 +68,22 @@ interopTest("lux9 borrow", rigMissing("tar", "timeout"), async (t) => {
     assert.equal(printed, "7\nin");
   });
 
+  await t.step("an agent under the borrow works for its holder, and others learn who that is", async () => {
+    const printed = await script(`cat >agent <<'EOF'
+      echo '{"jsonrpc":"2.0","id":1,"method":"tools/call","params":{"name":"write","arguments":{"path":"/mem/d/f","content":"agent "}}}' |
+        lux9 mcp --home home --scope /mem:write >/dev/null
+      lux9 cat --home home /mem/d/f
+      env -u LUX9_BORROW lux9 mcp undo --home home last 2>&1 | grep -o 'borrowed exclusively'
+      lux9 mcp undo --home home last >/dev/null 2>&1
+      lux9 cat --home home /mem/d/f\nEOF
+      lux9 borrow --others-wait 0 /mem/d -- sh agent
+      lux9 borrow /mem/absent/f -- true 2>&1 || echo $?`);
+    assert.match(
+      printed,
+      /^agent borrowed exclusively\nin\n.*\/mem\/absent\/f is not in the node's tree.*\n1$/,
+    );
+  });
+
   await t.step("it is refused with 75, and ends with a killed holder", async () => {
     const printed = await script(`hold /mem
       lux9 borrow -n --shared /mem/d -- echo ran 2>&1 || echo $?

@@ -4,7 +4,7 @@ import { Files } from "../../../faces/files/mod.ts";
 import { readConfig } from "../../../node/config/mod.ts";
 import { delegatedUname, loadUsers, type Users } from "../../../node/users/mod.ts";
 import { Exit } from "../../exit.ts";
-import { addressOf } from "../../reach.ts";
+import { addressOf, joinBorrows } from "../../reach.ts";
 
 const ANSWER_MS_MAX = 10_000;
 
@@ -48,6 +48,7 @@ export class Connection implements AsyncDisposable {
       await tree[Symbol.asyncDispose]();
       throw new Exit("failed", "The running node is too old to enforce scopes: restart it");
     }
+    await joinBorrows(tree, AbortSignal.timeout(ANSWER_MS_MAX));
     return new Files(tree);
   }
 }
