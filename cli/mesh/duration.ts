@@ -8,5 +8,7 @@ export function secondsOf(text: string): number {
   const [, count, unit] = /^(\d{1,6})([smhdw])$/.exec(text) ?? [];
   const seconds = Number(count) * SECONDS[unit as keyof typeof SECONDS];
   if (seconds > 0 && seconds <= SECONDS_MAX) return seconds;
-  throw new InvalidArgumentError("Write a time of up to a year, as 30m, 12h or 7d.");
+  throw new InvalidArgumentError(
+    "Write a whole number above 0 and a unit, as 90s, 30m, 12h or 7d, for up to a year.",
+  );
 }

@@ -1,7 +1,7 @@
 import type { Command } from "commander";
 import type { Tree } from "../../../9p/mod.ts";
 import { type Kind, parseSetting, type Setting, SETTINGS } from "../../../node/quotas/settings.ts";
-import { Errno, errnoOf, reasonOf } from "../../../os/mod.ts";
+import { Errno, errnoOf, NineError, reasonOf, unless } from "../../../os/mod.ts";
 import { Exit } from "../../exit.ts";
 import { onPath } from "../../on_path.ts";
 import { print, printJson, table, visible } from "../../output.ts";
@@ -21,7 +21,8 @@ interface Use {
 const HELP = `
 NAME is a user, a peer as node:NAME, or a server as srv:NAME. "none" lifts a
 limit. The table shows use, and after "max" the limit. Requests, traffic and
-translator time are totals since the node started.
+translator time are totals since the node started. These limits do not slow the
+mesh's exchange of shared volumes.
 
 Examples:
   lux9 quota
@@ -49,6 +50,7 @@ async function quota(name: string | undefined, options: Options): Promise<void> 
   const kind = options.volume ? "volumes" : "users";
   const settings = checkedSettings(name, kind, options);
   await using tree = await reach(options);
+  if (name !== undefined) await checkName(tree, kind, name);
   for (const setting of settings) {
     const path = `/quota/${kind}/${name}/${setting}`;
     await onPath(path, () => tree.writeFile(path, `${options[setting]}\n`));
@@ -83,6 +85,21 @@ function checkedSettings(name: string | undefined, kind: Kind, options: Options)
     }
   }
   return settings;
+}
+
+async function checkName(tree: Tree, kind: Kind, name: string): Promise<void> {
+  if (await onPath(`/quota/${kind}/${name}`, () => unless(["ENOENT"], tree.stat(`/quota/${kind}/${name}`)))) {
+    return;
+  }
+  await onPath(`/quota/${kind}`, () => tree.stat(`/quota/${kind}`));
+  throw new NineError(
+    "ENOENT",
+    kind === "volumes"
+      ? `There is no volume ${visible(name)}: lux9 volume ls lists them`
+      : `There is no user ${
+        visible(name)
+      } on the node's machine or in lux9.yaml: write a peer as node:NAME, a server as srv:NAME, and a volume with --volume`,
+  );
 }
 
 /** Leaves out the users whose quota the caller may not read. */
