@@ -76,9 +76,9 @@ async function borrow(given: string | undefined, words: string[], options: Optio
       "--list and --end take no path, and exclude each other",
     );
     await using tree = await reach(options);
-    return end === undefined
-      ? await listBorrows(tree, json)
-      : await (await OpenBorrow.open(tree)).say("end", end);
+    // Also for the list: this explains a node without borrows.
+    const open = await OpenBorrow.open(tree);
+    return end === undefined ? await listBorrows(tree, json) : await open.say("end", end);
   }
   checkUsage(given !== "", "The path is empty: is a variable not set?");
   checkUsage(words.length > 0, "Give a path and a command, or --list");

@@ -50,7 +50,7 @@ async function quota(name: string | undefined, options: Options): Promise<void> 
   const kind = options.volume ? "volumes" : "users";
   const settings = checkedSettings(name, kind, options);
   await using tree = await reach(options);
-  if (name !== undefined) await checkName(tree, kind, name);
+  if (name !== undefined) await checkNode(tree, kind, name, settings);
   for (const setting of settings) {
     const path = `/quota/${kind}/${name}/${setting}`;
     await onPath(path, () => tree.writeFile(path, `${options[setting]}\n`));
@@ -87,8 +87,15 @@ function checkedSettings(name: string | undefined, kind: Kind, options: Options)
   return settings;
 }
 
-async function checkName(tree: Tree, kind: Kind, name: string): Promise<void> {
-  if (await onPath(`/quota/${kind}/${name}`, () => unless(["ENOENT"], tree.stat(`/quota/${kind}/${name}`)))) {
+/** Throws unless the node knows the name and all the settings. */
+async function checkNode(tree: Tree, kind: Kind, name: string, settings: readonly Setting[]): Promise<void> {
+  const folder = `/quota/${kind}/${name}`;
+  const files = await onPath(folder, () => unless(["ENOENT"], Array.fromAsync(tree.list(folder))));
+  if (files) {
+    const missing = settings.find((setting) => !files.some((file) => file.name === setting));
+    if (missing) {
+      throw new NineError("EOPNOTSUPP", `The running node is too old for --${missing}: upgrade it`);
+    }
     return;
   }
   await onPath(`/quota/${kind}`, () => tree.stat(`/quota/${kind}`));
