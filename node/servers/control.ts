@@ -70,6 +70,12 @@ async function obey(servers: HostedServers, verb: string, name: string, rest: st
         name,
         checked(z.string().nullable(), parseJson(rest), "The secret"),
       );
+      for (const { entry, swaps } of servers.all.values()) {
+        if (!entry.grants?.secrets?.includes(name)) continue;
+        // A spare has read its secrets already.
+        swaps.dropSpare();
+        swaps.keepSpare();
+      }
       return {};
   }
   throw new NineError("EINVAL", `${JSON.stringify(verb.slice(0, 40))}: write ${USAGE}`);

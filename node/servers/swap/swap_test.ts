@@ -124,7 +124,10 @@ Deno.test("swap: a server and its configuration", async (t) => {
     Deno.removeSync(file);
     Deno.mkdirSync(file);
     await crashTo("one");
-    await until("the write has failed", async () => /restarted node/.test((await node.status("c")).trouble));
+    await until(
+      "the write has failed",
+      async () => /went back.*restarted node/.test((await node.status("c")).trouble),
+    );
     Deno.removeSync(file);
     Deno.writeTextFileSync(file, yaml);
     const changes = await node.apply(yaml);
@@ -143,6 +146,16 @@ Deno.test("swap: a server and its configuration", async (t) => {
     assert.equal(await node.read("/c/version"), "fixed");
   });
 
+  await t.step("so is one whose configuration was undone", async () => {
+    const yaml = yamlOf(node);
+    const tried = yaml.replace(/\w+\.ts/, "undone.ts");
+    module("undone");
+    for (const text of [yaml, tried, yaml]) await node.apply(text);
+    node.source("undone.ts", counterSource("better"));
+    await node.apply(tried);
+    assert.equal(await node.read("/c/version"), "better");
+  });
+
   await t.step("a plan says that a copy would run, and not the source", async () => {
     const yaml = `servers: {c: {module: ${module("four")}, at: /c}}`;
     assert.match((await node.apply(yaml)).join(), /four\.ts$/);
@@ -155,6 +168,29 @@ Deno.test("swap: a server and its configuration", async (t) => {
     await node.order("swap", "c", { module: node.source("bad.ts", source) });
     await assert.rejects(node.order("rollback", "c"), /save failed.*lux9 server stop c/);
   });
+});
+
+Deno.test("spare: it has the newest secret, and a restart does not use it", async () => {
+  await using node = await hostingNode();
+  const source = 'import { files } from "lux9"; export default ({ secrets }) => files({ key: secrets.key });';
+  await node.order("secret", "key", '"old"');
+  await node.order("add", "c", {
+    module: node.source("c.ts", source),
+    spare: true,
+    grants: { secrets: ["key"] },
+  });
+  async function sparePid(): Promise<number> {
+    await until("there is a spare", async () => (await node.status("c")).sparePid !== undefined);
+    return (await node.status("c")).sparePid;
+  }
+  await sparePid();
+  await node.order("secret", "key", '"new"');
+  const first = await sparePid();
+  await node.write("/proc/c/ctl", "kill");
+  await until("the spare has taken over", async () => (await node.status("c")).pid === first);
+  assert.equal(await node.read("/srv/c/key"), "new");
+  const second = await sparePid();
+  assert.notEqual((await node.order("restart", "c")).pid, second);
 });
 
 Deno.test("swap: a server with a state folder", async (t) => {

@@ -88,7 +88,7 @@ export class Swapper {
 
   /** What a person should know, if anything. */
   get trouble(): string | undefined {
-    return this.recorder.trouble ?? this.#fallback;
+    return [this.#fallback, this.recorder.trouble].filter(Boolean).join("; it ") || undefined;
   }
 
   get isSwapping(): boolean {
@@ -181,6 +181,8 @@ export class Swapper {
       phase.name === "stopping" && !(this.#state.swap?.job === "restart" && phase.by === "restart")
     ) {
       this.#fallback = undefined;
+      // A restart is to take up changes of the machine, such as a granted file that was replaced.
+      if (phase.name === "stopping" && phase.by === "restart") this.dropSpare();
       this.#take({
         kind: "cancel",
         reason: `it was ${phase.name === "stopping" ? phase.reason : "stopped"}`,
@@ -266,7 +268,7 @@ export class Swapper {
     this.dropSpare();
   }
 
-  /** The user will fix the source of a version that has failed, and its copy must not run instead. */
+  /** The user will fix the source of a version that has failed or was undone, and its copy must not run instead. */
   async #forget({ id, code }: Version): Promise<void> {
     const { current, previous } = this.#state;
     if (id !== current.id && id !== previous?.id) {
@@ -313,6 +315,7 @@ export class Swapper {
         return this.#note(action.step, action.reason, before);
       case "record":
         if (action.isFallback) return this.#record(`server ${server.name} failed in probation`);
+        this.#await(this.#forget(before.current));
         if (!this.#state.probation) this.#kept = undefined;
         else if (!before.probation || before.current.id !== this.#state.current.id) {
           this.#kept = running.jobs.saved && { saved: running.jobs.saved, atMs: Date.now() };
