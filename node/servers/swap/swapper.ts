@@ -231,11 +231,14 @@ export class Swapper {
     if (this.#isClosed) throw new NineError("ENOENT", `The server ${name} was removed`);
     probationSeconds ??= entry.probation ?? PROBATION_SECONDS;
     const wasStopped = child.state.phase.name === "stopped";
+    const old = this.#state.current;
     const jobs = new SwapJobs(this.#server, this.#stateFolder, next);
     const { promise } = this.#running = { jobs, isApplied, ...Promise.withResolvers() };
     this.#take({ kind: "swap", next, probationMs: probationSeconds * 1000, isApplied });
     try {
-      return await promise;
+      const swapped = await promise;
+      await this.#forget(old);
+      return swapped;
     } catch (thrown) {
       if (wasStopped) child.send("stop");
       await this.#forget(next);
@@ -315,7 +318,6 @@ export class Swapper {
         return this.#note(action.step, action.reason, before);
       case "record":
         if (action.isFallback) return this.#record(`server ${server.name} failed in probation`);
-        this.#await(this.#forget(before.current));
         if (!this.#state.probation) this.#kept = undefined;
         else if (!before.probation || before.current.id !== this.#state.current.id) {
           this.#kept = running.jobs.saved && { saved: running.jobs.saved, atMs: Date.now() };
