@@ -20,6 +20,8 @@ export interface SoakOptions {
 const KILLS_IN_A_ROW = 3;
 const WORK_GAP_MS = 5;
 const WAIT_MS = 60_000;
+/** Deno keeps an eventfd and an epoll from its first Worker on, which may be a broker. */
+const FIRST_WORKER_DESCRIPTORS = 2;
 
 /** Returns a summary. Throws for a lost write, a client's error that no kill explains, or a leak. */
 export async function runSoak(options: SoakOptions): Promise<string> {
@@ -56,10 +58,8 @@ export async function runSoak(options: SoakOptions): Promise<string> {
   for (const subject of subjects) await subject.workload.check(tree);
   await Promise.all(subjects.map((subject) => subject.rest()));
   await until("the node has no more processes than before", () => childrenOf(node.pid) <= before.processes);
-  await until(
-    `the node has at most ${before.descriptors} descriptors`,
-    () => node.descriptors() <= before.descriptors,
-  );
+  const most = before.descriptors + FIRST_WORKER_DESCRIPTORS;
+  await until(`the node has at most ${most} descriptors`, () => node.descriptors() <= most);
   const megabytes = [before.bytes, anonymousBytes(node.pid)].map((bytes) => (bytes / 1e6).toFixed(0));
   return [
     ...subjects.map(({ name, counts }) =>
