@@ -36,7 +36,7 @@ export function denoCommand(cacheFolder: string, permissions: Permissions): Deno
       "--no-prompt",
       "--cached-only",
       `--import-map=${installed("sdk/launch/import_map.json")}`,
-      "--v8-flags=--max-semi-space-size=4",
+      "--v8-flags=--max-semi-space-size=4,--expose-gc",
       ...flagsOf(permissions),
       `--preload=${installed("os/no_inspector.ts")}`,
       installed("sdk/process/main.ts"),
