@@ -1,3 +1,4 @@
+import { setImmediate } from "node:timers";
 import type { Account, Accounts, Gate, GateClient, GateQueue, Job } from "../../9p/mod.ts";
 import { nap } from "../../lib/nap.ts";
 import { PRIORITIES, type Priority } from "../../lib/precedence.ts";
@@ -34,7 +35,8 @@ const REAL_CLOCK: Clock = {
     const timer = setTimeout(act, Math.min(Math.ceil(ms), TIMER_MS_MAX));
     return () => clearTimeout(timer);
   },
-  rest: (act) => void nap().then(act),
+  // The nap begins when the replies of the slice have been sent. Otherwise it would be over before the runtime sleeps.
+  rest: (act) => void setImmediate(() => nap().then(act)),
   soon: (act) => queueMicrotask(act),
 };
 
