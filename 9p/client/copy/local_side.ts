@@ -1,4 +1,4 @@
-import { lchown, lstat, lutimes, realpath, statfs } from "node:fs/promises";
+import type { BigIntStats } from "node:fs";
 import { dirname } from "node:path";
 import { type Identity, machineIdentity } from "../../identity.ts";
 import { NineError, syncFile, unless } from "../../../os/mod.ts";
@@ -8,6 +8,12 @@ import type { Source } from "../writing.ts";
 import type { CopyAttr, CopyFile, CopySide, CopySink, WriteOptions } from "./side.ts";
 
 const NS_PER_SEC = 1_000_000_000n;
+
+let loading: Promise<typeof import("node:fs/promises")> | undefined;
+/** Loaded at its first use: it takes 20 ms, and every server's process imports this module. */
+const fs = () => loading ??= import("node:fs/promises");
+const lstat = async (path: string) => (await fs()).lstat(path, { bigint: true });
+const realpath = async (path: string) => (await fs()).realpath(path);
 
 /**
  * The file system of this machine as one end of a copy, with what Deno can do by itself: extended attributes are not copied,
@@ -28,7 +34,7 @@ export function localSide(): CopySide {
         yield {
           name,
           isDirectory,
-          id: isDirectory ? (await lstat(`${path}/${name}`, { bigint: true })).ino : 0,
+          id: isDirectory ? (await lstat(`${path}/${name}`)).ino : 0,
         };
       }
     },
@@ -63,15 +69,15 @@ export function localSide(): CopySide {
 }
 
 async function stat(path: string, follow = false): Promise<CopyAttr> {
-  return attrOf(await lstat(follow ? await realpath(path) : path, { bigint: true }));
+  return attrOf(await lstat(follow ? await realpath(path) : path));
 }
 
 async function identity(path: string): Promise<Identity> {
-  const { dev, ino } = await lstat(path, { bigint: true });
+  const { dev, ino } = await lstat(path);
   // As makedev(3) packs them.
   const major = dev >> 8n & 0xfffn | dev >> 32n & ~0xfffn;
   const minor = dev & 0xffn | dev >> 12n & 0xffffff00n;
-  const { type } = await statfs(dirname(path));
+  const { type } = await (await fs()).statfs(dirname(path));
   return await machineIdentity({ device: `${major}:${minor}`, magic: Number(type), inode: ino });
 }
 
@@ -91,11 +97,15 @@ class LocalFile implements CopyFile {
   async change({ uid, gid, mode, atime, mtime }: Change): Promise<void> {
     if (uid !== undefined || gid !== undefined) {
       const before = await lstat(this.path);
-      await lchown(this.path, numberOf(uid) ?? before.uid, numberOf(gid) ?? before.gid);
+      await (await fs()).lchown(
+        this.path,
+        numberOf(uid) ?? Number(before.uid),
+        numberOf(gid) ?? Number(before.gid),
+      );
     }
     if (mode !== undefined) await Deno.chmod(this.path, mode);
     if (atime === undefined || mtime === undefined) return;
-    const set = (await Deno.lstat(this.path)).isSymlink ? lutimes : Deno.utime;
+    const set = (await Deno.lstat(this.path)).isSymlink ? (await fs()).lutimes : Deno.utime;
     await set(this.path, seconds(atime), seconds(mtime));
   }
 
@@ -128,7 +138,7 @@ class LocalSink extends LocalFile implements CopySink {
 /** Bytes that are moved at a time. */
 const PART_BYTES = 512 * 1024;
 
-function attrOf(stat: Awaited<ReturnType<typeof lstat>> & { mtimeNs: bigint; atimeNs: bigint }): CopyAttr {
+function attrOf(stat: BigIntStats): CopyAttr {
   return {
     mode: Number(stat.mode),
     uid: `uid:${stat.uid}`,
