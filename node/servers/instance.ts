@@ -24,6 +24,8 @@ export interface InstanceOptions {
 const START_MS = 30_000;
 /** How long a process whose connection has ended may take to exit by itself, which gives the better reason. */
 const EXIT_MS = 200;
+/** How long a program may take over SIGTERM before its input ends, and how often that is tried. */
+const HANG_UP_MS = 20;
 /** Reports that the node has not asked for. A cancelled swap leaves a few. */
 const UNHEARD_MAX = 10_000;
 /** A page's worth of data and a header, also where there is no pool. */
@@ -44,6 +46,7 @@ export class ServerInstance {
   #process: Process | undefined;
   #isSpawned = false;
   #served: Duplex | undefined;
+  #client: Client | undefined;
   #pool: PagePool | undefined;
   #channel: ControlChannel<Report, Order> | undefined;
   /** Known before the process has gone: why it was killed, or what it reported. */
@@ -84,7 +87,7 @@ export class ServerInstance {
       const launch = this.#launch!;
       if (launch.load) void this.send({ kind: "start" });
       else await this.#spawn(launch);
-      const client = await Client.start(this.#served!, {
+      const client = this.#client = await Client.start(this.#served!, {
         sendsFlags: launch.load !== undefined,
         ...this.#options.client,
         ...launch.load && { msize: MODULE_MSIZE },
@@ -108,7 +111,10 @@ export class ServerInstance {
     this.#isStopping = true;
     if (!this.#isReady) this.kill("stopped");
     else if (this.#channel) void this.send({ kind: "stop" });
-    else this.#process!.signal("SIGTERM");
+    else {
+      this.#process!.signal("SIGTERM");
+      this.#hangUpWhenIdle();
+    }
   }
 
   kill(reason: string): void {
@@ -191,6 +197,16 @@ export class ServerInstance {
       if (received.message.kind === "failed") this.#reason ??= received.message.reason;
       this.reports.emit(received);
     }
+  }
+
+  /** Some programs, such as diod, exit only when their input has ended too. */
+  #hangUpWhenIdle(): void {
+    if (this.#isOver) return;
+    clearTimeout(this.#exitTimer);
+    this.#exitTimer = setTimeout(
+      () => this.#client!.inFlight === 0 ? this.#served!.close() : this.#hangUpWhenIdle(),
+      HANG_UP_MS,
+    );
   }
 
   /** The instance is of no use without its connection. */

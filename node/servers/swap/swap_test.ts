@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { O } from "../../../9p/mod.ts";
+import { STOP_MS } from "../../../supervisor/mod.ts";
 import { which } from "../../../tests/interop/command.ts";
 import { until } from "../../../tests/slowness.ts";
 import { type HostingNode, hostingNode } from "../_hosting.ts";
@@ -282,7 +283,9 @@ Deno.test(
       node.order("swap", "c", { exec: ["/bin/false"] }),
       /not swapped: exited with code 1/,
     );
-    assert.match((await node.order("swap", "c", { exec: [...exec, "-t", "2"] })).source, /-t 2$/);
+    const { source, pauseMs } = await node.order("swap", "c", { exec: [...exec, "-t", "2"] });
+    assert.match(source, /-t 2$/);
+    assert.ok(pauseMs < STOP_MS, "diod had to be killed: after SIGTERM, it waits for the end of its input");
     assert.equal(text(await file.readBytes(0, 100)), "text");
     assert.equal(
       await stepsOf(node),
