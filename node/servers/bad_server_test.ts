@@ -2,19 +2,16 @@ import assert from "node:assert/strict";
 import { Errno, IDENTITY_XATTR, S } from "../../9p/mod.ts";
 import { hostingNode, until } from "./_hosting.ts";
 
-/** A mock that takes the 9P connection for itself, and misbehaves when it is asked for certain names. */
+/** A mock that misbehaves, also by writing to its 9P connection, when it is asked for certain names. */
 const MOCK = `
 import { Socket } from "node:net";
-import { Engine, plainAttr, Principals, Qt, S, Service } from "lux9";
-const socket = new Socket({ fd: 3 });
-const pieces = socket[Symbol.asyncIterator]();
-const duplex = {
-  async read(into) {
-    const { value } = await pieces.next();
-    return value ? (into.set(value), value.length) : null;
-  },
-  write: (bytes) => new Promise((done) => socket.write(bytes, () => done(bytes.length))),
-  close() {},
+import { plainAttr, Qt, S } from "lux9";
+// The 9P connection is the socket that carries Rversion.
+let socket;
+const { write } = Socket.prototype;
+Socket.prototype.write = function (bytes, ...rest) {
+  if (bytes[4] === 101) socket ??= this;
+  return write.call(this, bytes, ...rest);
 };
 const frame = (size, type, tag) => Uint8Array.of(size, size >> 8, size >> 16, size >> 24, type, tag, tag >> 8);
 const MISDEEDS = {
@@ -29,7 +26,7 @@ const MODES = { "/": S.IFDIR | 0o755, setuid: S.IFREG | 0o6755, device: S.IFBLK 
 const nodes = {};
 const node = (name) => nodes[name] ??= { name, path: Object.keys(nodes).length + 1 };
 const qid = ({ name, path }) => ({ type: MODES[name] & S.IFDIR && name !== "device" ? Qt.DIR : 0, version: 0, path });
-const server = {
+export default {
   attach: () => node("/"), qid, name: ({ name }) => name, parent: () => node("/"),
   walk(_dir, name, { signal }) {
     if (!MISDEEDS[name]) return node(name);
@@ -41,9 +38,6 @@ const server = {
   getxattr: () => new TextEncoder().encode("stored forged 1"),
   listxattr: () => ["security.capability", "user.lux9.other", "user.color"],
 };
-new Service(new Engine(server, { principals: new Principals() }), { poll: false })
-  .serve(duplex, { address: "mock", identify: (name) => ({ name, groups: new Set(), standing: "owner" }) });
-export default () => new Promise(() => {});
 `;
 
 Deno.test("a bad server costs only itself", async (t) => {
