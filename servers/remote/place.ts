@@ -61,6 +61,7 @@ export class Places {
   /** Counts the versions of the server. Each may give its files other qids, so the first walk after a change goes by name alone. */
   numbering = 0;
   readonly #idle = new Set<Place>();
+  #life: Life | undefined;
 
   /** `keepsQid`: the root's own, whatever it is on the other side. */
   constructor(readonly link: Link, qid: Qid, readonly keepsQid = false) {
@@ -73,6 +74,7 @@ export class Places {
    */
   async bound(place: Place, signal?: AbortSignal, waitMs?: number, user?: User): Promise<Bound> {
     const life = await this.link.life(signal, waitMs);
+    if (life !== this.#life) this.#follow(life);
     const claim = this.link.claimOf(user);
     const uname = claim?.uname;
     if (place.bound?.life === life && place.bound.uname === uname) return place.bound;
@@ -102,6 +104,14 @@ export class Places {
     place.rebind(bound);
     this.#touch(place);
     return bound;
+  }
+
+  /** Drops the idle fids of a connection when it ends. Each would keep it in memory, with its buffers. */
+  #follow(life: Life): void {
+    this.#life = life;
+    life.client.ended.then(() => {
+      for (const place of this.#idle) if (place.bound?.life === life) place.rebind(undefined);
+    });
   }
 
   async #walk(

@@ -1,0 +1,22 @@
+import assert from "node:assert/strict";
+import { served } from "../../9p/client/_served.ts";
+import { Tree } from "../../9p/mod.ts";
+import { mem } from "../mem/mod.ts";
+import { Link } from "./link.ts";
+import { Places } from "./place.ts";
+
+Deno.test("an idle place does not keep a connection that has ended, and is found again on the next", async () => {
+  await using there = await served(mem());
+  await using tree = await Tree.dial(there.address);
+  await tree.writeFile("/file", "text");
+  await using link = new Link(there.address, {});
+  const life = await link.first(new AbortController().signal);
+  const places = new Places(link, life.root.qid);
+  const root = await places.bound(places.root);
+  const place = places.arrived(places.root, "file", await root.file.walk(["file"]), root);
+
+  await life.client[Symbol.asyncDispose]();
+  await life.client.ended;
+  assert.ok(place.bound === undefined, "it still has its fid");
+  assert.ok((await places.bound(place, undefined, 60_000)).life !== life);
+});
