@@ -69,8 +69,8 @@ function markPurged(
   const staying = new ContentTally(contents);
   for (const { content } of others) staying.add(content);
   for (const { content } of nodesIn(db)) staying.add(content);
-  for (const  of of["snapshots", "history"] as const) {
-    for (const { node } of pastRows(db, of)) staying.add(node.content);
+  for (const holder of ["snapshots", "history"] as const) {
+    for (const { node } of pastRows(db, holder)) staying.add(node.content);
   }
   for (const { id, depth, size } of parts.map(({ content }) => decodeDescriptor(content))) {
     if (id === undefined || staying.has(id)) continue;

@@ -7,7 +7,9 @@ import { Rig, rigMissing, sh, until } from "./rig.ts";
 interopTest("a mount whose daemon and sweeper were both killed is replaced", rigMissing(), async () => {
   await using rig = await Rig.start();
   await using dead = await rig.mount();
-  await sh('kill -9 $(grep -l "^PPid:.$1$" /proc/[0-9]*/status | cut -d/ -f3)', `${dead.pid}`);
+  // A child other than the sweeper may end by itself meanwhile.
+  const children = 'grep -sl "^PPid:.$1$" /proc/[0-9]*/status | cut -d/ -f3';
+  await sh(`for pid in $(${children}); do kill -9 $pid && killed=1; done; [ "$killed" ]`, `${dead.pid}`);
   await dead.end("SIGKILL");
   try {
     await assert.rejects(sh('ls "$1"', dead.directory), /not connected/);
