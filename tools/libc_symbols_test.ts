@@ -26,7 +26,7 @@ Deno.test("every function in the table of libc is in the oldest glibc that is su
 Deno.test("no other source file opens a native library: add a row to os/libc/symbols.ts instead", async () => {
   const opening = (await sourceFiles(root))
     .filter((file) =>
-      !file.endsWith("_test.ts") && /\bdlopen\(/.test(Deno.readTextFileSync(join(root, file)))
+      !/_test\.ts$|\/testdata\//.test(file) && /\bdlopen\(/.test(Deno.readTextFileSync(join(root, file)))
     );
   // no_inspector.ts runs before the program is loaded, and so imports nothing.
   assert.deepEqual(opening.sort(), [

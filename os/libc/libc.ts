@@ -53,12 +53,20 @@ export function withLibc<N extends Name, T>(
   use: (c: Pick<Symbols, N>) => T,
 ): T | undefined {
   if (Deno.permissions.querySync({ name: "ffi" }).state !== "granted") return undefined;
-  const library = Deno.dlopen("libc.so.6", Object.fromEntries(names.map((name) => [name, SYMBOLS[name]])));
+  const library = openLibc(names);
   try {
-    return use(library.symbols as unknown as Symbols);
+    return use(library.symbols);
   } finally {
     library.close();
   }
+}
+
+/** Binds functions for the caller alone: unlike those of `c`, no other module can reach them. */
+export function openLibc<N extends Name>(
+  names: readonly N[],
+): { readonly symbols: Pick<Symbols, N>; close(): void } {
+  const library = Deno.dlopen("libc.so.6", Object.fromEntries(names.map((name) => [name, SYMBOLS[name]])));
+  return { symbols: library.symbols as unknown as Symbols, close: () => library.close() };
 }
 
 let isAvailable: boolean | undefined;
