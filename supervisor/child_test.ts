@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { until } from "../tests/slowness.ts";
-import { Child, children, startProcess, WorkerThread } from "./mod.ts";
+import { startProcess } from "./_process.ts";
+import { Child, children, WorkerThread } from "./mod.ts";
 
 Deno.test("Child: a process is restarted after a signal, and gone after close", async () => {
   const child = new Child({

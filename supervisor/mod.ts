@@ -5,6 +5,5 @@
  */
 export { Child, type ChildOptions, children, type Instance, type Run } from "./child.ts";
 export { fileClosed, fileOpened, killPoint, supervised } from "./in_worker.ts";
-export { startProcess } from "./process.ts";
 export { type Command, COMMANDS, type State, STOP_MS } from "./step.ts";
 export { WorkerThread } from "./worker_thread.ts";

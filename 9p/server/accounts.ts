@@ -34,7 +34,7 @@ export class Accounts {
     return this.#byName.get(name) ?? (this.#byName.size < ACCOUNTS_MAX ? this.open(name) : this.#others);
   }
 
-  /** The account of that name, even beyond the bound. */
+  /** The user's own account, which is created even if there are ACCOUNTS_MAX already. */
   open(name: Principal): Account {
     let account = this.#byName.get(name);
     if (account !== undefined) return account;

@@ -83,7 +83,7 @@ export class Borrowers {
 
 /**
  * Whether a holder waits for the lock of a file that is being written. Linux takes it for lseek(2), and for a read of a page
- * that the write has locked. No request comes of that, so the sign is a reader that is silent, and sleeps uninterruptibly.
+ * that the write has locked. The daemon gets no request then, so it looks for an idle reader in uninterruptible sleep.
  */
 async function isHolderStuck({ opens }: Inode): Promise<boolean> {
   for (const { reader } of opens) {

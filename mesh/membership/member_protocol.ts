@@ -23,8 +23,6 @@ export const MESSAGE_BYTES_MAX = 1024 * 1024;
  */
 export const ABILITIES = [] as const;
 
-export type Ability = typeof ABILITIES[number];
-
 export const aboutSchema = z.object({
   protocol: z.number().int().min(1),
   /** The version of lux9. */

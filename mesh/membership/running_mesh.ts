@@ -6,7 +6,7 @@ import { joinBy, serveJoin } from "./join.ts";
 import { askWhyRefused } from "./refusal.ts";
 import type { StoredMembership } from "./stored_membership.ts";
 import type { LocalSettings } from "./local_settings.ts";
-import { ABILITIES, type Ability, type About, MEMBER_PROTOCOL } from "./member_protocol.ts";
+import { ABILITIES, type About, MEMBER_PROTOCOL } from "./member_protocol.ts";
 import { MemberStreams, type MemberStreamsOptions } from "./member_streams.ts";
 import type { MeshFolder } from "./mesh_folder.ts";
 import { Redial } from "./redial.ts";
@@ -163,12 +163,6 @@ export class RunningMesh {
   /** A member's version, abilities and addresses, if it has connected since this node started. */
   about(key: Key): About | undefined {
     return this.#abouts.get(key);
-  }
-
-  /** Whether a member has an ability; undefined if it has not been connected since this node started. */
-  isAble(key: Key, ability: Ability): boolean | undefined {
-    const about = this.about(key);
-    return about && (about.abilities?.includes(ability) ?? false);
   }
 
   nameOf(key: Key): string {

@@ -7,6 +7,7 @@ import { ControlChannel, FD, type Order, type Received, type Report } from "../.
 import { parseReport } from "../../sdk/launch/mod.ts";
 import { type Confined as Process, socketPair, startConfined } from "../../supervisor/confine/mod.ts";
 import type { PagePool, PagePools } from "../../supervisor/pages/mod.ts";
+import { within } from "../../lib/pause.ts";
 import type { Launch } from "./launch.ts";
 import type { ServerLog } from "./server_log.ts";
 
@@ -223,18 +224,5 @@ export class ServerInstance {
     for (const stream of this.#streams) stream.close();
     this.#pool?.close();
     this.#exited.resolve(this.#options.log.withoutSecrets(reason));
-  }
-}
-
-/** Undefined if the promise takes longer. */
-export async function within<T>(ms: number, promise: Promise<T>): Promise<T | undefined> {
-  let timer: ReturnType<typeof setTimeout> | undefined;
-  try {
-    return await Promise.race([
-      promise,
-      new Promise<undefined>((late) => timer = setTimeout(() => late(undefined), ms)),
-    ]);
-  } finally {
-    clearTimeout(timer);
   }
 }

@@ -1,7 +1,7 @@
 import { type Attr, type Call, type Later, pathOfText, plainAttr, type Qid, Qt, S } from "../../9p/mod.ts";
 import type { WantedServer } from "../config/mod.ts";
+import { within } from "../../lib/pause.ts";
 import type { Hosting, Server } from "./hosting.ts";
-import { within } from "./instance.ts";
 import { untrusted } from "./untrusted.ts";
 
 export interface ServerTreeOptions {

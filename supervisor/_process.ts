@@ -1,6 +1,6 @@
 import type { Instance, Run } from "./child.ts";
 
-/** A process as an instance. It was meant to keep running, so any exit is a death. The caller says when it is ready. */
+/** For tests: an unconfined process as an instance. It was meant to keep running, so any exit is a death. The caller says when it is ready. */
 export function startProcess(command: Deno.Command, run: Run): Instance {
   const process = command.spawn();
   process.status.then(({ code, signal }) =>
