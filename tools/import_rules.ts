@@ -109,8 +109,13 @@ export const IMPORT_RULES: readonly ImportRule[] = [
     reason: "relaying takes streams whose ends are proven, and gives such streams",
   },
   {
+    part: "mesh/presence",
+    mayImport: [],
+    reason: "the simulator runs it as a node does; clock and network are arguments",
+  },
+  {
     part: "mesh/net",
-    mayImport: ["9p", "mesh/member", "mesh/relay", "mesh/tls"],
+    mayImport: ["9p", "mesh/member", "mesh/presence", "mesh/relay", "mesh/tls"],
     reason: "connections carry bytes to a proven key, and know nothing of what is in them",
   },
   {
@@ -131,7 +136,7 @@ export const IMPORT_RULES: readonly ImportRule[] = [
   },
   {
     part: "mesh/membership",
-    mayImport: ["9p", "mesh/member", "mesh/net", "mesh/home", "state/disk"],
+    mayImport: ["9p", "mesh/member", "mesh/net", "mesh/presence", "mesh/home", "state/disk"],
     reason: "who is a member and who is there is known without a tree; what to do with members is told to it",
   },
   {

@@ -1,6 +1,16 @@
 import { type Duplex, NineError, reasonOf } from "../../9p/mod.ts";
 import type { Count, InvitationLine, Key, Member, Operation } from "../member/mod.ts";
-import { type Kind, type Net, type NetCheck, type Peer, type PeerStream, startNet } from "../net/mod.ts";
+import { neighboursOf } from "../presence/mod.ts";
+import {
+  degree,
+  type Gossip,
+  type Kind,
+  type Net,
+  type NetCheck,
+  type Peer,
+  type PeerStream,
+  startNet,
+} from "../net/mod.ts";
 import { Serial } from "../../lib/serial.ts";
 import { joinBy, serveJoin } from "./join.ts";
 import { askWhyRefused } from "./refusal.ts";
@@ -37,10 +47,12 @@ export interface MeshConfig {
 export interface MeshPart {
   /** The membership or this node's settings have changed. */
   changed?(): void;
-  /** A member has become reachable, or is reached another way. */
+  /** A member is there now, is reached another way, or has changed between the releases with and without libp2p. */
   met?(member: Member): void;
   /** A member has become unreachable. */
   lost?(member: Member): void;
+  /** `isNeighbour` has changed for some of `peers`. */
+  neighboursChanged?(): void;
   /** Offers a member's incoming stream. Returns whether this part took it. */
   take?(stream: PeerStream, member: Member): boolean;
   /** Called before the connections close, in the reverse order of `use`. */
@@ -69,6 +81,7 @@ export interface MeshEvent {
 /** This node in its mesh: it connects to the members, keeps the membership in step with theirs, and informs its parts. */
 export class RunningMesh {
   readonly kept: StoredMembership;
+  readonly gossip: Gossip = { subscribe: () => () => {}, publish() {} };
   readonly #options: RunningMeshOptions;
   readonly #streams: MemberStreams;
   readonly #abouts = new Map<Key, About>();
@@ -133,6 +146,16 @@ export class RunningMesh {
   /** The other members and how each is reached; empty while paused. */
   get peers(): readonly Peer[] {
     return this.#net?.peers() ?? [];
+  }
+
+  /** Another member, as in `peers`. */
+  peer(key: Key): Peer | undefined {
+    return this.peers.find((peer) => peer.key === key);
+  }
+
+  /** This node's neighbours in the overlay of some members, such as the holders of a volume that are there. */
+  neighboursAmong(keys: Iterable<Key>): Key[] {
+    return neighboursOf(this.kept.key, keys, degree());
   }
 
   /** Where others reach this node. */

@@ -3,6 +3,18 @@
  *
  * @module
  */
+export { degree } from "./degree.ts";
 export { isOpen } from "./entrances.ts";
 export { type Net, startNet } from "./net.ts";
-export type { Key, Kind, NetCheck, NetOptions, NetReport, Peer, PeerStream } from "./types.ts";
+export type {
+  Gossip,
+  Key,
+  Kind,
+  NetCheck,
+  NetOptions,
+  NetReport,
+  Peer,
+  PeerStream,
+  Topic,
+  Verdict,
+} from "./types.ts";

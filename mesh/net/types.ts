@@ -55,6 +55,28 @@ export interface Peer {
   readonly reason?: string;
   /** It was reached, but does not consider this node a member. */
   readonly isRefused?: boolean;
+  /** It is there, runs libp2p, and is one of the few to which this node keeps a connection. Both ends soon agree on that. */
+  readonly isNeighbour: boolean;
+  /** It is there and runs a release without libp2p, so it gets no gossip and expects held streams. It is no neighbour. */
+  readonly isLegacy: boolean;
+}
+
+/** `ignore` drops a message. `reject` also counts it against the member that passed it on. */
+export type Verdict = "accept" | "ignore" | "reject";
+
+export interface Topic {
+  /** Takes a message, and decides whether it is forwarded. `from` is the neighbour that passed it on, not its author. */
+  validate(bytes: Uint8Array, from: Key): Verdict | Promise<Verdict>;
+  /** Whether a member may send and get the topic's messages. It is asked again when the membership changes. Default: all may */
+  admits?(key: Key): boolean;
+}
+
+/** Hints to all members that run libp2p. A message may be lost or come twice, and equal bytes count as one message. */
+export interface Gossip {
+  /** Returns the function that unsubscribes. A subscription outlasts a pause and a restart of libp2p. */
+  subscribe(name: string, topic: Topic): () => void;
+  /** Sends at most 64 KiB. The sender's own `validate` is not called. */
+  publish(name: string, bytes: Uint8Array): void;
 }
 
 /** The result of `lux9 mesh netcheck`. */

@@ -92,6 +92,8 @@ export class Pair {
       since: this.#since,
       reason: this.#link ? undefined : this.#reason,
       ...!this.#link && this.#isRefused && { isRefused: true },
+      isNeighbour: false,
+      isLegacy: this.#link !== undefined,
     };
   }
 

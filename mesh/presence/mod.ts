@@ -1,0 +1,6 @@
+/**
+ * Who is there, and who keeps a connection to whom. All of it is pure: clock and network are arguments.
+ *
+ * @module
+ */
+export { DEGREE, neighboursOf } from "./neighbours.ts";
