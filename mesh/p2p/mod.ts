@@ -1,0 +1,15 @@
+/**
+ * The control plane: libp2p in a supervised Worker, with links to neighbours, circuit relays, multicast DNS and gossip
+ * (docs/decisions/32-relaying.md). It is mechanism: mesh/net decides whom to dial.
+ *
+ * @module
+ */
+export {
+  GOSSIP_BYTES_MAX,
+  type GossipMessage,
+  type Link,
+  type P2p,
+  type P2pOptions,
+  type TopicOptions,
+  type Verdict,
+} from "./types.ts";
