@@ -28,8 +28,15 @@ export async function runCommand(
       return mesh.kept.write({ kind: "role", member: mesh.kept.named(name).key, role }, signerOf(line));
     }
     case "pause":
-    case "resume":
-      return await mesh.pause(line.verb === "pause");
+    case "resume": {
+      const paused = line.verb === "pause";
+      return await (line.maybeAt(0) === undefined ? mesh.pause(paused) : volumes.setMode(name, { paused }));
+    }
+    case "receive-only":
+      if (line.at(1) !== "on" && line.at(1) !== "off") {
+        throw new NineError("EINVAL", `${JSON.stringify(line.at(1))} is no setting: write on or off`);
+      }
+      return await volumes.setMode(name, { receiveOnly: line.at(1) === "on" });
     case "share":
       return await volumes.share(name, line.list("with"), line.has("read-only"));
     case "unshare":
@@ -37,7 +44,8 @@ export async function runCommand(
     case "subscribe": {
       const contents = line.has("contents") ? line.oneOf("contents", CONTENTS) : undefined;
       const [as, at, merge] = ["as", "at", "merge"].map((option) => line.option(option));
-      return await volumes.subscribe({ volume: name, as, at, contents, merge }, by);
+      const receiveOnly = line.has("receive-only") || undefined;
+      return await volumes.subscribe({ volume: name, as, at, contents, merge, receiveOnly }, by);
     }
     case "contents": {
       const contents = CONTENTS.find((one) => one === line.at(1));

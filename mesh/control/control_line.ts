@@ -17,9 +17,10 @@ export class ControlLine {
     this.#usage = usage;
     // Positional words come first, so one may equal the name of an option.
     const wanted = usage.split(" ").slice(1).filter((word) => !word.startsWith("[")).length;
-    this.#names = rest.slice(0, wanted);
+    const optional = usage.match(/ \[[A-Z]+\]/g)?.length ?? 0;
+    this.#names = rest.slice(0, wanted + optional);
     const options = new Set([...usage.matchAll(/\[([a-z-]+)/g)].map(([, name]) => name));
-    for (const word of rest.slice(wanted)) {
+    for (const word of rest.slice(wanted + optional)) {
       const [name, ...value] = word.split("=");
       if (!options.has(name)) throw this.#wrong(`${JSON.stringify(word)} is not expected`);
       this.#options.set(name, value.join("="));
@@ -30,6 +31,11 @@ export class ControlLine {
   /** The positional word at that index. */
   at(place: number): string {
     return this.#names[place];
+  }
+
+  /** The same for a word that may be left out. */
+  maybeAt(place: number): string | undefined {
+    return this.#names.at(place);
   }
 
   has(option: string): boolean {
@@ -72,13 +78,14 @@ const USAGES = {
   "remove-voter": "remove-voter NODE",
   "reset-voters": "reset-voters [recovery=KEY]",
   leave: "leave",
-  pause: "pause",
-  resume: "resume",
+  pause: "pause [VOLUME]",
+  resume: "resume [VOLUME]",
   allow: "allow NODE PATH [write] [compute]",
   deny: "deny NODE PATH",
   share: "share VOLUME [with=NODE,NODE] [read-only]",
   unshare: "unshare VOLUME",
-  subscribe: "subscribe VOLUME [at=PATH] [as=NAME] [contents=whole|on-demand] [merge=NAME]",
+  subscribe: "subscribe VOLUME [at=PATH] [as=NAME] [contents=whole|on-demand] [merge=NAME] [receive-only]",
+  "receive-only": "receive-only VOLUME on|off",
   contents: "contents VOLUME whole|on-demand [if-kept]",
   unsubscribe: "unsubscribe VOLUME [drop] [if-kept]",
 } as const;

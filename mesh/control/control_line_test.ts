@@ -7,6 +7,10 @@ Deno.test("ControlLine: names first, then options", () => {
   assert.equal(line.at(0), "with");
   assert.deepEqual(line.list("with"), ["beta", "gamma"]);
   assert.equal(line.has("read-only"), true);
+  assert.deepEqual(["pause", "pause notes"].map((text) => new ControlLine(text).maybeAt(0)), [
+    undefined,
+    "notes",
+  ]);
   assert.equal(new ControlLine("subscribe notes at=/a=b").option("at"), "/a=b");
   assert.equal(new ControlLine("subscribe notes").oneOf("contents", ["whole", "on-demand"]), "whole");
 });

@@ -18,6 +18,10 @@ const schema = z.object({
       /** Where it is mounted, if not at /vol/NAME. */
       at: z.string().max(4096).optional(),
       contents: z.enum(["whole", "on-demand"]).default("whole"),
+      /** Nothing of it is sent or received. */
+      isPaused: z.boolean().optional(),
+      /** Local changes are refused. */
+      isReceiveOnly: z.boolean().optional(),
     }),
   ).default({}),
 });

@@ -10,7 +10,12 @@ export interface Subscription {
   readonly as?: string;
   readonly at?: string;
   readonly contents?: ContentsChoice;
+  readonly paused?: boolean;
+  readonly receiveOnly?: boolean;
 }
+
+/** The settings of a subscription that commands change later. */
+export type SubscriptionSettings = Pick<Subscription, "contents" | "paused" | "receiveOnly">;
 
 export interface DeclaredSubscriptionsOptions {
   /** The id of the share with that name. Throws if there is none. */

@@ -5,6 +5,7 @@ import type { CloneProgress, ContentsChoice } from "../../state/worker/mod.ts";
 import { firstCopy, isAuthority } from "../copies/mod.ts";
 import type { RunningMesh } from "../membership/mod.ts";
 import { pause, within } from "../../lib/pause.ts";
+import type { Transfers } from "./transfers.ts";
 import type { VolumeHost } from "./volume_host.ts";
 
 export interface FetchOptions {
@@ -16,6 +17,7 @@ export interface FetchOptions {
   readonly name: string;
   readonly contents: ContentsChoice;
   readonly signal: AbortSignal;
+  readonly transfers: Transfers;
   onProgress(progress: CloneProgress): void;
   /** Called with the reason for a delay. The attempts go on. */
   onReason(reason: string): void;
@@ -33,12 +35,14 @@ const HOLDERS_MAX = 4;
 
 /** Makes the first copy of a shared volume from any connected member that has a replica. Retries until it is complete. */
 export async function fetchFirstCopy(
-  { host, mesh, id, name, signal, onReason, onTrouble, ...options }: FetchOptions,
+  { host, mesh, id, name, signal, transfers, onReason, onTrouble, ...options }: FetchOptions,
 ): Promise<void> {
   const folder = host.folderOf(name);
-  const holderOf = ({ key, name }: Member) => ({
-    connect: () => mesh.connect(key, `sync ${id}`, signal),
-    onRefused: (reason: string) => onTrouble(name, reason),
+  const connect = async ({ key, name }: Member) =>
+    transfers.counted(name, await mesh.connect(key, `sync ${id}`, signal));
+  const holderOf = (member: Member) => ({
+    connect: () => connect(member),
+    onRefused: (reason: string) => onTrouble(member.name, reason),
   });
   // In every other round the source sends everything itself. That works even if no replica has some chunk undamaged.
   let isAlone = true;
@@ -56,7 +60,7 @@ export async function fetchFirstCopy(
         await host.makeRoom(name);
         // The round trip ensures that the source has received the operation that claims this node's volume key.
         await within(stallMs, mesh.ping(node));
-        const stream = await mesh.connect(key, `sync ${id}`, signal);
+        const stream = await connect(source);
         const { membership } = mesh.kept;
         const shared = membership.volumes.get(id)!;
         await firstCopy(stream, {

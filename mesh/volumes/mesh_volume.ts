@@ -13,6 +13,7 @@ import {
 } from "../copies/mod.ts";
 import { Redial, type RunningMesh } from "../membership/mod.ts";
 import type { CopyStatus, VolumeStatus } from "./status.ts";
+import type { Transfers } from "./transfers.ts";
 
 /** How long to wait for changes that are in flight to another node. */
 const KEPT_MS = 5000;
@@ -25,6 +26,10 @@ export interface MeshVolumeOptions {
   readonly id: OperationId;
   readonly mesh: RunningMesh;
   readonly store: VolumeStore;
+  /** Every stream to a member goes through its `counted`. */
+  readonly transfers: Transfers;
+  /** Whether the user has paused the volume on this node. `renew` is called when that changes. */
+  isPaused(): boolean;
   /** Whether the policies let this node exchange the volume with that one. */
   maySync(node: string): boolean;
   /** Called when something fails with a member's replica. */
@@ -81,7 +86,7 @@ export class MeshVolume {
     const { key, name } = member;
     this.#streams.set(stream, key);
     try {
-      await this.#antiEntropy.meet({ key, name }, stream);
+      await this.#antiEntropy.meet({ key, name }, this.#options.transfers.counted(name, stream));
     } finally {
       this.#streams.delete(stream);
     }
@@ -193,7 +198,7 @@ export class MeshVolume {
 
   #mayHave(member: Member): boolean {
     const shared = this.#options.mesh.kept.membership.volumes.get(this.#options.id);
-    return shared !== undefined && accessTo(shared, member) !== undefined &&
+    return shared !== undefined && !this.#options.isPaused() && accessTo(shared, member) !== undefined &&
       this.#options.maySync(member.name);
   }
 

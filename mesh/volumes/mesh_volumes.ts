@@ -18,6 +18,7 @@ import { DeclaredSubscriptions, type Subscription } from "./declared_subscriptio
 import { isCopyHere, PendingVolume, type Wanted } from "./pending_volume.ts";
 import { MeshVolume } from "./mesh_volume.ts";
 import type { CopyStatus, VolumeStatus } from "./status.ts";
+import { Transfers } from "./transfers.ts";
 import type { VolumeHost } from "./volume_host.ts";
 
 const OPENING_MS = 5000;
@@ -43,6 +44,7 @@ export class MeshVolumes implements MeshPart {
   readonly #pending = new Map<OperationId, PendingVolume>();
   /** The last `taken` operation that this node wrote for each share. */
   readonly #takenAnnounced = new Map<OperationId, string>();
+  readonly #transfers = new Map<OperationId, Transfers>();
   #isClosed = false;
 
   constructor(options: MeshVolumesOptions) {
@@ -106,7 +108,7 @@ export class MeshVolumes implements MeshPart {
     const [place] = isHere ? [] : await this.#host.makeRoom(name, subscription.merge, by);
     const at = subscription.at ?? place;
     this.#want(shared.id, {
-      ...{ name, contents },
+      ...{ name, contents, isPaused: subscription.paused, isReceiveOnly: subscription.receiveOnly },
       ...at !== undefined && { at },
     });
   }
@@ -117,7 +119,30 @@ export class MeshVolumes implements MeshPart {
    */
   async choose(name: string, contents: ContentsChoice, { ifKept }: { ifKept: boolean }): Promise<void> {
     await this.#choose(name, contents, ifKept ? "if-kept" : true);
-    await this.#host.redeclare(name, contents);
+    await this.#host.redeclare(name, { contents });
+  }
+
+  /** Pauses or resumes the replica, or makes it refuse or accept local changes. */
+  async setMode(name: string, mode: Pick<Subscription, "paused" | "receiveOnly">): Promise<void> {
+    const { id } = this.#named(name);
+    if (this.#mesh.settings.copies[id] === undefined) {
+      throw new NineError("ENOENT", `This node has no copy of ${name}: lux9 subscribe ${name} makes one`);
+    }
+    // First, as a declaration that could not be edited would undo the change at the next start.
+    await this.#host.redeclare(name, mode);
+    this.#setMode(id, mode);
+  }
+
+  #setMode(id: OperationId, { paused, receiveOnly }: Pick<Subscription, "paused" | "receiveOnly">): void {
+    const own = this.#mesh.settings.copies[id];
+    if (own === undefined) return;
+    const [isPaused, isReceiveOnly] = [paused ?? !!own.isPaused, receiveOnly ?? !!own.isReceiveOnly];
+    if (isPaused === !!own.isPaused && isReceiveOnly === !!own.isReceiveOnly) return;
+    const copy = this.#open.get(id);
+    if (copy !== undefined) copy.store.isReceiveOnly = isReceiveOnly;
+    // A pending replica starts again with the new mode. A first copy resumes where it was.
+    else this.#close(id);
+    this.#want(id, { ...own, isPaused, isReceiveOnly });
   }
 
   async #choose(name: string, contents: ContentsChoice, evicts: boolean | "if-kept"): Promise<void> {
@@ -175,7 +200,7 @@ export class MeshVolumes implements MeshPart {
     this.#tellPolicies();
     for (const [id, wanted] of this.#volumesHere) {
       if (this.#accessTo(id) !== undefined) this.#start(id, wanted);
-      else this.#close(id);
+      else this.#detach(id);
     }
     for (const copy of this.#open.values()) copy.renew();
     this.#announceTaken();
@@ -222,7 +247,10 @@ export class MeshVolumes implements MeshPart {
   close(): void {
     this.#isClosed = true;
     this.declared.set([]);
-    for (const id of [...this.#open.keys(), ...this.#pending.keys()]) this.#close(id);
+    for (const id of [...this.#open.keys(), ...this.#pending.keys()]) {
+      if (this.#accessTo(id) === undefined) this.#detach(id);
+      else this.#close(id);
+    }
   }
 
   /** Announces records that were accepted here from members who have since lost the right to write. */
@@ -254,10 +282,12 @@ export class MeshVolumes implements MeshPart {
 
   /** A declaration never frees contents. Its `as` counts only for a new replica. */
   async #fulfil(subscription: Subscription): Promise<void> {
-    const { volume, contents } = subscription;
-    const own = this.#mesh.settings.copies[this.#named(volume).id];
-    if (own === undefined) await this.subscribe(subscription);
-    else if (contents !== undefined && contents !== own.contents) await this.#choose(volume, contents, false);
+    const { volume, contents, paused = false, receiveOnly = false } = subscription;
+    const { id } = this.#named(volume);
+    const own = this.#mesh.settings.copies[id];
+    if (own === undefined) return await this.subscribe(subscription);
+    this.#setMode(id, { paused, receiveOnly });
+    if (contents !== undefined && contents !== own.contents) await this.#choose(volume, contents, false);
   }
 
   /** Ends the subscription. The replica stays as an ordinary volume. */
@@ -266,7 +296,8 @@ export class MeshVolumes implements MeshPart {
     const { [id]: _, ...copies } = this.#mesh.settings.copies;
     this.#mesh.settings = { ...this.#mesh.settings, copies };
     this.#open.get(id)?.store.allow(undefined);
-    this.#close(id);
+    this.#detach(id);
+    this.#transfers.delete(id);
     if (kept.membership.volumes.get(id)?.holders.has(kept.key)) {
       kept.write({ kind: "copy", share: id, isHeld: false });
     }
@@ -303,6 +334,9 @@ export class MeshVolumes implements MeshPart {
         ...{ name: own.name, at: this.#host.placesOf(own.name) },
         ...await copy?.status() ?? { copies: [] },
         ...hasLocalFiles && { hasLocalFiles },
+        ...own.isPaused && { isPaused: true },
+        ...own.isReceiveOnly && { isReceiveOnly: true },
+        transfers: this.#transfers.get(id)?.list() ?? [],
         state: this.#accessTo(id) === undefined ? "alone" : copy !== undefined ? "whole" : "arriving",
         ...(reason ?? copy?.concern) !== undefined && { reason: reason ?? copy?.concern },
         ...progress !== undefined && { bytes: progress.bytes, bytesAll: progress.bytesAll },
@@ -329,8 +363,10 @@ export class MeshVolumes implements MeshPart {
     if (this.#open.has(id) || this.#pending.has(id)) return;
     const onTrouble = (about: string, reason: string) =>
       this.#options.onTrouble(about, `The volume ${wanted.name}: ${reason}`);
+    const transfers = this.#transfers.get(id) ?? new Transfers();
+    this.#transfers.set(id, transfers);
     const coming = new PendingVolume({
-      ...{ ...this.#options, id, wanted, onTrouble },
+      ...{ ...this.#options, id, wanted, transfers, onTrouble },
       claim: (secret) => this.#claim(copyKey(secret)),
       onOpen: (store) => {
         const { kept } = this.#mesh;
@@ -339,7 +375,8 @@ export class MeshVolumes implements MeshPart {
         }
         if (this.#pending.get(id) !== coming) return;
         const maySync = (node: string) => this.#host.maySync(node, wanted.name);
-        const copy = new MeshVolume({ id, mesh: this.#mesh, store, maySync, onTrouble });
+        const isPaused = () => this.#mesh.settings.copies[id]?.isPaused === true;
+        const copy = new MeshVolume({ id, mesh: this.#mesh, store, transfers, isPaused, maySync, onTrouble });
         this.#open.set(id, copy);
         this.#pending.delete(id);
         copy.renew();
@@ -355,6 +392,13 @@ export class MeshVolumes implements MeshPart {
       roles: new Map(this.#mesh.kept.members.map(({ name, role }) => [name, role])),
       shared: this.#volumesHere.map(([, { name }]) => name),
     });
+  }
+
+  /** Closes a replica that is on its own from now on. It receives nothing, so it accepts local changes again. */
+  #detach(id: OperationId): void {
+    const copy = this.#open.get(id);
+    if (copy !== undefined) copy.store.isReceiveOnly = false;
+    this.#close(id);
   }
 
   #close(id: OperationId): void {

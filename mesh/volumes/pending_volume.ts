@@ -7,6 +7,7 @@ import type { CloneProgress } from "../../state/worker/mod.ts";
 import type { LocalSettings, RunningMesh } from "../membership/mod.ts";
 import { pause } from "../../lib/pause.ts";
 import { fetchFirstCopy } from "./fetch_first_copy.ts";
+import type { Transfers } from "./transfers.ts";
 import type { VolumeHost } from "./volume_host.ts";
 
 /** The first delay before opening is tried again; it doubles. */
@@ -21,6 +22,7 @@ export interface PendingVolumeOptions {
   /** The id of the share. */
   readonly id: OperationId;
   readonly wanted: Wanted;
+  readonly transfers: Transfers;
   /** Makes the writes with this secret count as this member's. */
   claim(secret: Uint8Array): void;
   /** Called when the replica is open and mounted. If this throws, everything is tried again. */
@@ -61,12 +63,14 @@ export class PendingVolume {
   }
 
   async #open(signal: AbortSignal): Promise<void> {
-    const { host, mesh, id, wanted: { name, at, contents }, claim, onTrouble } = this.#options;
+    const { host, mesh, id, wanted, transfers, claim, onTrouble } = this.#options;
+    const { name, at, contents, isPaused, isReceiveOnly = false } = wanted;
     const { volume } = mesh.kept.membership.volumes.get(id)!;
     if (!await isCopyHere(host, name, volume)) {
+      if (isPaused) return;
       claim(secretIn(host.keyFile));
       await fetchFirstCopy({
-        ...{ host, mesh, id, name, contents, signal, onTrouble },
+        ...{ host, mesh, id, name, contents, signal, transfers, onTrouble },
         onProgress: (progress) => {
           this.progress = progress;
           this.reason = undefined;
@@ -74,8 +78,11 @@ export class PendingVolume {
         onReason: (reason) => this.reason = reason,
       });
     }
-    await host.mount(name, at);
+    // Before the mount, so that no write gets in first.
     const store = await host.store(name);
+    signal.throwIfAborted();
+    store.isReceiveOnly = isReceiveOnly;
+    await host.mount(name, at);
     signal.throwIfAborted();
     claim(store.index.meta("secret") as Uint8Array);
     this.#options.onOpen(store);

@@ -1,4 +1,5 @@
 import type { Amount, Holding } from "../copies/mod.ts";
+import type { Transfer } from "./transfers.ts";
 
 /** Another member's replica of a shared volume, compared with this node's. */
 export interface CopyStatus {
@@ -18,6 +19,10 @@ export interface CopyStatus {
   readonly missing?: Amount;
   /** Its version reports none of the three, and may mix the writes of two nodes in a file that stays open. */
   readonly isOutdated?: boolean;
+  /** That node has paused the volume, so its state is `away`. */
+  readonly isPaused?: boolean;
+  /** That node refuses local changes. */
+  readonly isReceiveOnly?: boolean;
   readonly reason?: string;
 }
 
@@ -57,6 +62,12 @@ export interface VolumeStatus {
     readonly complete?: readonly string[];
     /** There are files in local folders, which no other node gets. */
     readonly hasLocalFiles?: boolean;
+    /** Nothing is sent or received until the volume is resumed. */
+    readonly isPaused?: boolean;
+    /** Local changes are refused. */
+    readonly isReceiveOnly?: boolean;
+    /** The traffic with each member since this node started, first copies included. */
+    readonly transfers?: readonly Transfer[];
     readonly copies: readonly CopyStatus[];
   };
 }

@@ -1,7 +1,7 @@
 import type { Call } from "../../9p/mod.ts";
 import type { VolumeStore } from "../../state/volume/mod.ts";
-import type { ContentsChoice } from "../../state/worker/mod.ts";
 import type { Role } from "../member/mod.ts";
+import type { SubscriptionSettings } from "./declared_subscriptions.ts";
 
 /** What shared volumes need of the node that stores and mounts them. Volumes go by their local names. */
 export interface VolumeHost {
@@ -27,8 +27,8 @@ export interface VolumeHost {
   mount(name: string, at: string | undefined): Promise<void>;
   /** Deletes the volume, its history and its mounts. */
   drop(name: string, by: Call): Promise<void>;
-  /** If lux9.yaml declares a subscription to that shared volume, sets its `contents`, or removes it for undefined. */
-  redeclare(volume: string, contents: ContentsChoice | undefined): Promise<void>;
+  /** If lux9.yaml declares a subscription to that shared volume, changes these settings in it, or removes it for undefined. */
+  redeclare(volume: string, settings: SubscriptionSettings | undefined): Promise<void>;
   /** Whether the policies let this node exchange the volume with that node. */
   maySync(node: string, name: string): boolean;
   /** Tells the policies each member's role, and which volumes are shared. */

@@ -36,6 +36,8 @@ const subscription = z.strictObject({
   as: volume.optional(),
   at: path.optional(),
   contents: z.enum(["whole", "on-demand"]).optional(),
+  paused: z.boolean().optional(),
+  receiveOnly: z.boolean().optional(),
 });
 
 const days = z.number().min(0).max(100_000);

@@ -6,10 +6,17 @@ export function unsubscribedIn(text: string, volume: string): string | undefined
   return without(text, "subscriptions", volume);
 }
 
-/** The text with another `contents` for a subscription; undefined if it declares none. */
-export function contentsIn(text: string, volume: string, contents: string): string | undefined {
+/** The text with other settings for a subscription; undefined if it declares none. False is the default, and is left out. */
+export function subscriptionSetIn(
+  text: string,
+  volume: string,
+  settings: Readonly<Record<string, string | boolean>>,
+): string | undefined {
   const subscriptions = new EditedList(text, "subscriptions");
   const [entry] = subscriptions.where("volume", volume);
-  entry?.set("contents", contents);
+  for (const [key, value] of Object.entries(settings)) {
+    if (value === false) entry?.delete(key);
+    else entry?.set(key, value);
+  }
   return entry && subscriptions.text();
 }

@@ -5,7 +5,7 @@ import { localIn } from "./edit_local.ts";
 import { mountedIn, unmountedIn } from "./edit_mounts.ts";
 import { quotaIn } from "./edit_quotas.ts";
 import { retentionIn, undeclaredIn } from "./edit_retention.ts";
-import { contentsIn, unsubscribedIn } from "./edit_subscriptions.ts";
+import { subscriptionSetIn, unsubscribedIn } from "./edit_subscriptions.ts";
 
 const TEXT = `# 1
 mounts: # 2
@@ -45,7 +45,10 @@ const EDITS: readonly [key: string, edit: (text: string) => string | undefined, 
     to: ["b", "c"],
   }]],
   ["export", (text) => deniedIn(text, "b", "/a"), undefined],
-  ["subscriptions", (text) => contentsIn(text, "a", "whole"), [{ volume: "a", contents: "whole" }]],
+  ["subscriptions", (text) => subscriptionSetIn(text, "a", { contents: "whole", paused: false }), [{
+    volume: "a",
+    contents: "whole",
+  }]],
   ["subscriptions", (text) => unsubscribedIn(text, "a"), undefined],
   ["quotas", (text) => quotaIn(text, ["users", "1001", "bytes"], undefined), {
     users: { 1001: { bytes: "none" } },

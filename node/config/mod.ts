@@ -26,7 +26,7 @@ export { mountedIn, unmountedIn } from "./edit_mounts.ts";
 export { quotaIn } from "./edit_quotas.ts";
 export { retentionIn, retentionOf, undeclaredIn } from "./edit_retention.ts";
 export { serverIn, serverRemovedIn } from "./edit_servers.ts";
-export { contentsIn, unsubscribedIn } from "./edit_subscriptions.ts";
+export { subscriptionSetIn, unsubscribedIn } from "./edit_subscriptions.ts";
 export { Generations } from "./generations.ts";
 export { type HttpListen, type HttpTls, parseHttpListen } from "./http_listen.ts";
 export { formatListen, type Listen, parseListen } from "./listen.ts";

@@ -3,8 +3,8 @@ import type { VolumeHost } from "../../mesh/volumes/mod.ts";
 import {
   type Config,
   type Configuration,
-  contentsIn,
   mountedIn,
+  subscriptionSetIn,
   undeclaredIn,
   unmountedIn,
   unsubscribedIn,
@@ -61,13 +61,13 @@ export function volumeHost(
         return undeclaredIn(unmounted, name) ?? unmounted;
       });
     },
-    async redeclare(volume, contents) {
+    async redeclare(volume, settings) {
       const declared = node.config.subscriptions?.find((one) => one.volume === volume);
       if (declared === undefined) return;
-      if (contents !== undefined) {
+      if (settings !== undefined) {
         return void await node.configuration.edit(
-          `contents ${volume}`,
-          (text) => contentsIn(text, volume, contents),
+          `${Object.keys(settings).join(" ")} ${volume}`,
+          (text) => subscriptionSetIn(text, volume, settings),
         );
       }
       const { as: name = volume, at = DATA } = declared;

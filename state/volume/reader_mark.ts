@@ -7,6 +7,8 @@ import type { Rights } from "./messages.ts";
  * the mesh sets its rights again.
  */
 const MARK = "reader";
+/** The same for a replica that its user has made receive-only. */
+const RECEIVE_ONLY_MARK = "receive-only";
 const READER: Rights = { isReader: true, members: new Map(), changers: new Set() };
 
 export function rightsAt(folder: string): Rights | undefined {
@@ -14,7 +16,18 @@ export function rightsAt(folder: string): Rights | undefined {
 }
 
 export function markReader(folder: string, isReader: boolean): void {
-  const path = join(folder, MARK);
-  if (!isReader) rmSync(path, { force: true });
+  mark(join(folder, MARK), isReader);
+}
+
+export function isReceiveOnlyAt(folder: string): boolean {
+  return existsSync(join(folder, RECEIVE_ONLY_MARK));
+}
+
+export function markReceiveOnly(folder: string, isReceiveOnly: boolean): void {
+  mark(join(folder, RECEIVE_ONLY_MARK), isReceiveOnly);
+}
+
+function mark(path: string, isSet: boolean): void {
+  if (!isSet) rmSync(path, { force: true });
   else if (!existsSync(path)) writeFileSync(path, "");
 }

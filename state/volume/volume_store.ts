@@ -28,7 +28,7 @@ import { type Opened, openVolume } from "./opening.ts";
 import type { Bounds, VolumeStoreOptions } from "./options.ts";
 import { Questions } from "./questions.ts";
 import type { Reports } from "./reports.ts";
-import { markReader } from "./reader_mark.ts";
+import { isReceiveOnlyAt, markReader, markReceiveOnly } from "./reader_mark.ts";
 import { IncomingChanges } from "./copies/incoming_changes.ts";
 import { IdleWatch } from "./idle_watch.ts";
 import { Snapshots } from "./snapshots.ts";
@@ -38,6 +38,9 @@ import { LogShrinker } from "./space/log_shrinker.ts";
 import type { StateWorker } from "./state_worker.ts";
 import { statusOf } from "./status.ts";
 import { VolumeEvents } from "./volume_events.ts";
+
+/** The operations that a receive-only replica accepts. `settle` and `forget` finish earlier ones. */
+const CHANGES_NO_FILE = new Set<Operation["kind"]>(["receive", "settle", "forget", "snapshot", "unsnapshot"]);
 
 const DAY_SEC = 24 * 3600;
 
@@ -83,6 +86,7 @@ export class VolumeStore {
   #isFrozen = false;
   /** Caches `hasAbsent` until the next renewal. */
   #hasAbsent: boolean | undefined;
+  #isReceiveOnly: boolean | undefined;
   #retention: Retention;
   #nextIno: number;
   #nextEid: number;
@@ -253,6 +257,12 @@ export class VolumeStore {
     if (this.state.options.rights?.isReader && operation.kind !== "receive") {
       throw new NineError("EROFS", "This copy is for reading: its member may not change the volume");
     }
+    if (!CHANGES_NO_FILE.has(operation.kind) && this.isReceiveOnly) {
+      throw new NineError(
+        "EROFS",
+        "This copy is receive-only: change the file on another node, or run lux9 subscribe VOLUME --no-receive-only",
+      );
+    }
     const logged = this.#writer.append(operation);
     this.#groupCommit.begin();
     this.#collections.changed();
@@ -409,6 +419,16 @@ export class VolumeStore {
     this.state.options.rights = rights;
     markReader(this.folder, rights?.isReader === true);
     if (this.state.worker !== undefined) this.state.say({ kind: "rights", rights });
+  }
+
+  /** Whether local changes are refused. Those that were accepted earlier are still recorded and sent. */
+  get isReceiveOnly(): boolean {
+    return this.#isReceiveOnly ??= isReceiveOnlyAt(this.folder);
+  }
+
+  set isReceiveOnly(isReceiveOnly: boolean) {
+    markReceiveOnly(this.folder, isReceiveOnly);
+    this.#isReceiveOnly = isReceiveOnly;
   }
 
   /** Set while peers are waiting for changes, which shortens group commits. */
