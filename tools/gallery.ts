@@ -5,6 +5,7 @@
  * `--write`, what was built replaces them. Compilers and their caches come from the registries into .lux9/gallery/.
  */
 import { createHash } from "node:crypto";
+import { existsSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { parseArgs } from "node:util";
@@ -15,26 +16,13 @@ import { buildRust, noticesOfRust } from "./gallery/rust.ts";
 import type { Place } from "./gallery/place.ts";
 
 interface Recipe {
-  /** Builds the modules and gives their paths, in the order of the names. */
-  readonly build: (names: readonly string[], place: Place) => Promise<readonly string[]>;
+  /** Builds the module and gives its path. */
+  readonly build: (name: string, place: Place) => Promise<string>;
   readonly linked: (name: string, place: Place) => Promise<readonly Linked[]>;
 }
 
 const RUST: Recipe = { build: buildRust, linked: noticesOfRust };
 const C: Recipe = { build: buildC, linked: noticesOfC };
-
-const RECIPES: Readonly<Record<GalleryName, Recipe>> = {
-  csv2json: RUST,
-  grep: RUST,
-  gunzip: RUST,
-  gzip: RUST,
-  head: C,
-  jq: RUST,
-  md2html: RUST,
-  sha256: RUST,
-  sort: RUST,
-  wc: RUST,
-};
 
 const root = dirname(dirname(fileURLToPath(import.meta.url)));
 const gallery = join(root, "translators/gallery");
@@ -64,21 +52,14 @@ try {
 }
 
 async function rebuild(): Promise<number> {
-  const sums = await readSums();
   let differing = 0;
-  for (const recipe of new Set(wanted.map((name) => RECIPES[name]))) {
-    const names = wanted.filter((name) => RECIPES[name] === recipe);
-    const built = await recipe.build(names, place);
-    for (const [i, name] of names.entries()) {
-      const problems = [await compareModule(name, built[i], sums), await compareNotice(name, recipe)];
-      const differs = problems.some((problem) => problem !== "");
-      if (differs) differing++;
-      console.log(`${differs ? "differs" : "same   "}  ${name}${problems.join("")}`);
-    }
-  }
-  if (write) {
-    const lines = GALLERY.map((name) => `${sums.get(name)}  ${name}/module.wasm\n`);
-    await Deno.writeTextFile(sumsFile, lines.join(""));
+  for (const name of wanted) {
+    const recipe = existsSync(join(galleryFolder(name), "Cargo.toml")) ? RUST : C;
+    const built = await recipe.build(name, place);
+    const problems = [await compareModule(name, built), await compareNotice(name, recipe)];
+    const differs = problems.some((problem) => problem !== "");
+    if (differs) differing++;
+    console.log(`${differs ? "differs" : "same   "}  ${name}${problems.join("")}`);
   }
   return differing;
 }
@@ -94,12 +75,17 @@ async function readSums(): Promise<Map<string, string>> {
 }
 
 /** What is wrong with the module, or nothing. */
-async function compareModule(name: GalleryName, built: string, sums: Map<string, string>): Promise<string> {
+async function compareModule(name: GalleryName, built: string): Promise<string> {
+  const sums = await readSums();
   const bytes = await Deno.readFile(built);
   const sum = createHash("sha256").update(bytes).digest("hex");
   const expected = sums.get(name) ?? "none";
   if (write) {
     sums.set(name, sum);
+    const lines = GALLERY.filter((one) => sums.has(one)).map((one) =>
+      `${sums.get(one)}  ${one}/module.wasm\n`
+    );
+    await Deno.writeTextFile(sumsFile, lines.join(""));
     await Deno.writeFile(join(galleryFolder(name), "module.wasm"), bytes);
     await Deno.chmod(join(galleryFolder(name), "module.wasm"), 0o644);
   }

@@ -16,20 +16,15 @@ const FLAGS = [
   "-Wl,-z,stack-size=65536",
 ];
 
-export async function buildC(names: readonly string[], place: Place): Promise<readonly string[]> {
-  const environment = await zig(place);
-  const modules: string[] = [];
-  for (const name of names) {
-    const module = join(place.work, `${name}.wasm`);
-    // From its folder, so that no other path comes in.
-    await run(
-      ["python3", "-m", "ziglang", "cc", ...FLAGS, "-o", module, `${name}.c`],
-      join(place.gallery, name),
-      environment,
-    );
-    modules.push(module);
-  }
-  return modules;
+export async function buildC(name: string, place: Place): Promise<string> {
+  const module = join(place.work, `${name}.wasm`);
+  // From its folder, so that no other path comes in.
+  await run(
+    ["python3", "-m", "ziglang", "cc", ...FLAGS, "-o", module, `${name}.c`],
+    join(place.gallery, name),
+    await zig(place),
+  );
+  return module;
 }
 
 /** The pinned Zig, by pip and into a folder of its own: another version may be installed for other work. */

@@ -1,6 +1,7 @@
 /** The Rust modules: one workspace, translators/gallery/Cargo.toml. */
-import { basename, dirname, join } from "node:path";
+import { dirname, join } from "node:path";
 import { RUST_TARGET } from "../../translators/sdk/mod.ts";
+import { zig } from "./c.ts";
 import { buildLibjq, noticesOfLibjq } from "./libjq.ts";
 import type { Linked } from "./notice.ts";
 import { licenceTexts, textOf } from "./notice.ts";
@@ -9,29 +10,71 @@ import { type Place, requireTools, run } from "./place.ts";
 /** Every engine that Lux9 is used with has 128-bit vectors: memchr and zlib-rs are several times faster with them. */
 const FEATURES = "-Ctarget-feature=+simd128";
 
-export async function buildRust(names: readonly string[], place: Place): Promise<readonly string[]> {
+/** Each module is built alone: Cargo would otherwise give its packages the features that other modules ask for. */
+export async function buildRust(name: string, place: Place): Promise<string> {
   await requireTools("rust", place.gallery);
   const target = join(place.work, "cargo-target");
   await run(["cargo", "fetch", "--quiet", "--locked", "--target", RUST_TARGET], place.gallery);
-  const flags = [FEATURES, ...await remaps(place)];
-  // All of them always: which features a package has depends on who else is built with it.
+  const { packages } = await metadata(place.gallery);
+  const profile = packages.find((one) => isOwn(one, place) && one.name === name)?.metadata?.profile ??
+    "release";
+  const compilesC = (await packagesOf(name, "normal,build", place)).some((one) => one.startsWith("cc v"));
+  const flags = [FEATURES, ...await remaps(packages, place)];
   await run(
-    ["cargo", "build", "--quiet", "--release", "--locked", "--workspace", "--target", RUST_TARGET],
+    ["cargo", "build", "--quiet", "--profile", profile, "--locked", ...selection(name, place)],
     place.gallery,
     {
+      ...compilesC ? await zigForCrates(place) : {},
+      ...name === "jq" ? { LIBJQ_FOLDER: await buildLibjq(place) } : {},
       CARGO_TARGET_DIR: target,
-      LIBJQ_FOLDER: await buildLibjq(place),
       // Takes precedence over all other places for flags.
       CARGO_ENCODED_RUSTFLAGS: flags.join("\x1f"),
       RUSTC_WRAPPER: "",
       CARGO_INCREMENTAL: "0",
     },
   );
-  return names.map((name) => join(target, RUST_TARGET, "release", `${name}.wasm`));
+  return join(target, RUST_TARGET, profile, `${name}.wasm`);
+}
+
+/** By its folder, since a module may have the name of a crate that it uses. */
+function selection(name: string, { gallery }: Place): string[] {
+  return ["--manifest-path", join(gallery, name, "Cargo.toml"), "--target", RUST_TARGET];
+}
+
+function isOwn({ manifest_path }: Package, { gallery }: Place): boolean {
+  return manifest_path.startsWith(gallery);
+}
+
+/** The packages that a module needs when it is built alone, as `NAME vVERSION`. */
+async function packagesOf(name: string, edges: string, place: Place): Promise<string[]> {
+  const command = [
+    "cargo",
+    "tree",
+    "--locked",
+    "--prefix=none",
+    `--edges=${edges}`,
+    ...selection(name, place),
+  ];
+  const tree = await run(command, place.gallery, { CARGO_ENCODED_RUSTFLAGS: FEATURES });
+  return tree.match(/^\S+ v\S+/gm) ?? [];
+}
+
+/** Makes the crate `cc` compile with the pinned Zig. Its own flags name a target that Zig does not know. */
+async function zigForCrates(place: Place): Promise<Record<string, string>> {
+  const environment = await zig(place);
+  const program = join(environment.PYTHONPATH, "ziglang/zig");
+  const tools: Record<string, string> = {};
+  for (const [variable, tool] of [["CC", "cc -target wasm32-wasi -O2 -g0"], ["AR", "ar"]]) {
+    const script = join(place.work, `zig-${variable.toLowerCase()}`);
+    await Deno.writeTextFile(script, `#!/bin/sh\nexec "$ZIG" ${tool} "$@"\n`, { mode: 0o755 });
+    tools[`${variable}_wasm32_wasip1`] = script;
+  }
+  return { ...environment, ...tools, ZIG: program, CRATE_CC_NO_DEFAULTS: "1" };
 }
 
 /** Panics name source files. These give the same names on every machine. */
-async function remaps({ gallery }: Place): Promise<string[]> {
+async function remaps(packages: readonly Package[], place: Place): Promise<string[]> {
+  const { gallery } = place;
   const sysroot = (await run(["rustc", "--print", "sysroot"], gallery)).trim();
   const commit = /^commit-hash: (.*)$/m.exec(await run(["rustc", "-vV"], gallery))?.[1];
   const folders = new Map([
@@ -39,9 +82,9 @@ async function remaps({ gallery }: Place): Promise<string[]> {
     // Where rust-src is installed, rustc finds the sources of the library there.
     [join(sysroot, "lib/rustlib/src/rust"), `/rustc/${commit}`],
   ]);
-  for (const { manifest_path } of (await metadata(gallery)).packages) {
-    const folder = dirname(manifest_path);
-    if (!folder.startsWith(gallery)) folders.set(folder, join("crates", basename(folder)));
+  // The registry's folder and not each package's: other flags make Cargo compile everything again.
+  for (const one of packages) {
+    if (!isOwn(one, place)) folders.set(dirname(dirname(one.manifest_path)), "crates");
   }
   return [...folders].map(([from, to]) => `--remap-path-prefix=${from}=${to}`);
 }
@@ -58,7 +101,8 @@ interface Package {
   license: string | null;
   authors: string[];
   manifest_path: string;
-  targets: { kind: string[] }[];
+  /** `[package.metadata]`: a module may name a profile of the workspace other than `release`. */
+  metadata: { profile?: string } | null;
 }
 
 async function metadata(folder: string): Promise<Metadata> {
@@ -70,17 +114,18 @@ async function metadata(folder: string): Promise<Metadata> {
 /** The packages whose code is in the module: no build scripts, no macros. */
 export async function noticesOfRust(name: string, place: Place): Promise<readonly Linked[]> {
   const { packages, resolve } = await metadata(place.gallery);
+  const used = await packagesOf(name, "normal,no-proc-macro", place);
   const found = new Map<string, Package>();
   const visit = (id: string) => {
     const one = packages.find((one) => one.id === id);
-    if (!one || found.has(id) || one.targets.some(({ kind }) => kind.includes("proc-macro"))) return;
+    if (!one || found.has(id) || !used.includes(`${one.name} v${one.version}`)) return;
     found.set(id, one);
     for (const { pkg, dep_kinds } of resolve.nodes.find((node) => node.id === id)?.deps ?? []) {
       if (dep_kinds.some(({ kind }) => kind === null)) visit(pkg);
     }
   };
-  visit(packages.find((one) => one.name === name)?.id ?? "");
-  const crates = [...found.values()].filter(({ manifest_path }) => !manifest_path.startsWith(place.gallery));
+  visit(packages.find((one) => isOwn(one, place) && one.name === name)?.id ?? "");
+  const crates = [...found.values()].filter((one) => !isOwn(one, place));
   const linked = await Promise.all(crates.map(async (one) => ({
     name: one.name,
     version: one.version,
