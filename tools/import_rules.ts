@@ -18,15 +18,17 @@ export interface ImportRule {
 
 /**
  * Files that may be imported past the door of their part. Either every command loads them, and the whole part would slow its start
- * (cli/start_test.ts), or only a node with servers needs them.
+ * (cli/start_test.ts), or the state Worker does, or only a node with servers needs them.
  */
 export const SIDE_DOORS: readonly string[] = [
   "9p/client_only.ts",
+  "9p/qid.ts",
   "node/home/folder.ts",
   "node/quotas/settings.ts",
   "servers/computed/xattrs.ts",
   "servers/host/mounts/mount_table.ts",
   "servers/remote/handover/mod.ts",
+  "state/volume/for_worker.ts",
   "supervisor/confine/schema.ts",
   "supervisor/swap_step.ts",
 ];
@@ -263,12 +265,12 @@ export const IMPORT_RULES: readonly ImportRule[] = [
     mayImport: [
       "state/chunks",
       "state/disk",
+      "state/guard",
       "state/log",
       "state/operation",
       "state/store",
       "state/text",
       "state/tree",
-      "state/volume",
     ],
     reason: "contents are bytes; which file has them, whoever applies operations knows",
   },

@@ -1,5 +1,6 @@
 import { Buffer } from "node:buffer";
-import { Errno, errnoOf, NineError, reasonOf, type Timestamp } from "../../9p/mod.ts";
+import { Errno, errnoOf, NineError, reasonOf } from "../../os/mod.ts";
+import type { Timestamp } from "../../9p/mod.ts";
 import type {
   Create,
   Link,

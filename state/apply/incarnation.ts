@@ -10,7 +10,8 @@ import {
   type ReplicaRows,
 } from "../store/mod.ts";
 import type { NodeId } from "../tree/mod.ts";
-import { COPY_DAYS, type KeeperOptions, type Rights } from "../volume/mod.ts";
+import { COPY_DAYS } from "../volume/for_worker.ts";
+import type { KeeperOptions, Rights } from "../volume/mod.ts";
 import { Applier } from "./applier.ts";
 import { ConflictFiles, DocumentKeeper, keepOpenFiles, nodeOf, reconcile } from "../documents/mod.ts";
 import type { ContentWriter } from "../contents/mod.ts";

@@ -1,4 +1,4 @@
-import { S } from "../../9p/mod.ts";
+import { S } from "../../9p/qid.ts";
 import { killPoint } from "../../supervisor/mod.ts";
 import { LOG } from "../guard/mod.ts";
 import type { LogDamage, LogReader, LogRecord } from "../log/mod.ts";

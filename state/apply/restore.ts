@@ -1,4 +1,5 @@
-import { NineError, S } from "../../9p/mod.ts";
+import { NineError } from "../../os/mod.ts";
+import { S } from "../../9p/qid.ts";
 import type { Fields, Logged, Operation, Restore } from "../operation/mod.ts";
 import {
   type ChangeReader,

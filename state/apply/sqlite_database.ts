@@ -1,5 +1,6 @@
 import { createHash } from "node:crypto";
-import { S, type Timestamp } from "../../9p/mod.ts";
+import { S } from "../../9p/qid.ts";
+import type { Timestamp } from "../../9p/mod.ts";
 import { type DocumentKeeper, nodeOf, type OpenFilesOptions } from "../documents/mod.ts";
 import {
   type Companion,

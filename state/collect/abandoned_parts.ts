@@ -1,5 +1,5 @@
 import type { DatabaseSync } from "node:sqlite";
-import { S } from "../../9p/mod.ts";
+import { S } from "../../9p/qid.ts";
 import { decodeDescriptor } from "../chunks/mod.ts";
 import type { ContentWriter } from "../contents/mod.ts";
 import { type ChunkRowsWriter, isPartName, nodesIn, unpackNode } from "../store/mod.ts";

@@ -1,5 +1,6 @@
 import type { DatabaseSync } from "node:sqlite";
-import { NineError, S } from "../../9p/mod.ts";
+import { NineError } from "../../os/mod.ts";
+import { S } from "../../9p/qid.ts";
 import type { ContentWriter } from "../contents/mod.ts";
 import { type NodeRow, nodesIn } from "../store/mod.ts";
 import type { Usage, UsageReport } from "../volume/mod.ts";

@@ -20,7 +20,7 @@ import { type Disk, diskFull, RoomBudget } from "../disk/mod.ts";
 import type { LogReader } from "../log/mod.ts";
 import { Extents, type ExtentSource, type Span } from "../operation/mod.ts";
 import type { NodeRow } from "../store/mod.ts";
-import { PACKS } from "../volume/mod.ts";
+import { PACKS } from "../guard/mod.ts";
 import { NewChunks } from "./new_chunks.ts";
 
 /** Bytes taken from the log at once. */

@@ -1,7 +1,7 @@
 import { type ChunkPlace, type ChunkSink, type ChunkStore, chunkSum, type GearTable } from "../chunks/mod.ts";
 import { type LogReader, spoolPath } from "../log/mod.ts";
 import type { Extents } from "../operation/mod.ts";
-import { LOG } from "../volume/mod.ts";
+import { LOG } from "../guard/mod.ts";
 
 /**
  * A spool becomes a pack if its new chunks have at least this size and fill this fraction of it. Otherwise

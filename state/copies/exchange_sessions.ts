@@ -14,7 +14,8 @@ import {
   unpackMessage,
 } from "../sync/mod.ts";
 import type { Author } from "../tree/mod.ts";
-import { FRAME, type FromWorker, type ToWorker } from "../volume/mod.ts";
+import { FRAME } from "../volume/for_worker.ts";
+import type { FromWorker, ToWorker } from "../volume/mod.ts";
 import type { Conflict, RemoteState } from "../documents/mod.ts";
 import type { Rejoin } from "./rejoin.ts";
 import type { CopyOptions } from "./replica_keeper.ts";

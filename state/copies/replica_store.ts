@@ -16,7 +16,8 @@ import {
   unpackStatement,
 } from "../sync/mod.ts";
 import { type Author, authorBytes, compareBytes } from "../tree/mod.ts";
-import { type Rights, STATEMENT_SEC } from "../volume/mod.ts";
+import type { Rights } from "../volume/mod.ts";
+import { STATEMENT_SEC } from "../volume/for_worker.ts";
 import { EXCHANGE_FORMAT } from "./exchange_format.ts";
 import { whyRefused } from "./rights.ts";
 import type { ContentWriter, FetchedChunks } from "../contents/mod.ts";

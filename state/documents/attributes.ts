@@ -1,4 +1,4 @@
-import { S } from "../../9p/mod.ts";
+import { S } from "../../9p/qid.ts";
 import type { NodeRow } from "../store/mod.ts";
 import type { Attributes, Kind } from "../tree/mod.ts";
 

@@ -1,4 +1,4 @@
-import { S } from "../../9p/mod.ts";
+import { S } from "../../9p/qid.ts";
 import { type IndexWriter, ROOT_INO, type SqliteTreeIndex } from "../store/mod.ts";
 import { type EdgeRow, lostName, type NodeId, parseVersionId, ROOT, versionId } from "../tree/mod.ts";
 import { parseFileId } from "./file_id.ts";

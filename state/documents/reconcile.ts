@@ -1,5 +1,5 @@
 import { Buffer } from "node:buffer";
-import { S } from "../../9p/mod.ts";
+import { S } from "../../9p/qid.ts";
 import {
   type EdgeFound,
   type IndexWriter,

@@ -1,4 +1,4 @@
-import { NineError } from "../../9p/mod.ts";
+import { NineError } from "../../os/mod.ts";
 import { type Operation, RECORD_TYPES } from "./operation.ts";
 import { Packer, Unpacker } from "./packer.ts";
 

@@ -1,4 +1,5 @@
-import { NineError, S } from "../../9p/mod.ts";
+import { NineError } from "../../os/mod.ts";
+import { S } from "../../9p/qid.ts";
 import type { ChangeReader, Named, Span } from "./change_reader.ts";
 import { isDirectory, type NodeRow, ROOT_INO, sameTime } from "./node_row.ts";
 import type { PastReader } from "./past_reader.ts";

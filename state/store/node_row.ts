@@ -1,5 +1,7 @@
 import { crc32 } from "node:zlib";
-import { NineError, type Principal, S, type Timestamp } from "../../9p/mod.ts";
+import { NineError } from "../../os/mod.ts";
+import type { Principal, Timestamp } from "../../9p/mod.ts";
+import { S } from "../../9p/qid.ts";
 import { type Fields, Packer, Unpacker } from "../operation/mod.ts";
 
 export const ROOT_INO = 1;

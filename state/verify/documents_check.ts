@@ -1,6 +1,7 @@
 import { Buffer } from "node:buffer";
 import type { DatabaseSync, StatementSync } from "node:sqlite";
-import { S, type Timestamp } from "../../9p/mod.ts";
+import { S } from "../../9p/qid.ts";
+import type { Timestamp } from "../../9p/mod.ts";
 import { automerge } from "../automerge/mod.ts";
 import {
   type NodeRow,

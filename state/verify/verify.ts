@@ -1,6 +1,7 @@
 import { existsSync } from "node:fs";
 import type { DatabaseSync } from "node:sqlite";
-import { NineError, reasonOf, S } from "../../9p/mod.ts";
+import { NineError, reasonOf } from "../../os/mod.ts";
+import { S } from "../../9p/qid.ts";
 import { ChunkReader, decodeDescriptor, type Descriptor, Packs } from "../chunks/mod.ts";
 import { type Disk, readingDisk } from "../disk/mod.ts";
 import { DATABASE, DatabaseGuard, LOG, PACKS } from "../guard/mod.ts";

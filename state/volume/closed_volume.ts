@@ -4,9 +4,7 @@ import { Log } from "../log/mod.ts";
 import { type SyncState, syncStateIn, volumeIdIn } from "../store/mod.ts";
 import { lockFolder } from "./folder_lock.ts";
 import { appliedIfSettled } from "./clean_close.ts";
-
-/** A replica repeats its statement after this many seconds, so that its peers know that it still exists. */
-export const STATEMENT_SEC = 24 * 3600;
+import { STATEMENT_SEC } from "./messages.ts";
 
 /**
  * The sync summary of a volume that was closed cleanly and is not open now, or else undefined. It needs no

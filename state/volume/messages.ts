@@ -5,6 +5,9 @@ import type { LeftFile } from "../operation/mod.ts";
 import type { Frame } from "./copies/exchange_port.ts";
 import type { Question } from "./reports.ts";
 
+/** A replica repeats its statement after this many seconds, so that its peers know that it still exists. */
+export const STATEMENT_SEC = 24 * 3600;
+
 /** The owner and group of a new volume's root directory. */
 export interface Owned {
   readonly uid: Principal;

@@ -6,7 +6,7 @@
  */
 export { DATABASE, DATABASE_LOG, GUARD, LOG, PACKS } from "../guard/mod.ts";
 export type { LeftFile, Span } from "../operation/mod.ts";
-export { haveNothingToTell, knownAtRest, STATEMENT_SEC, volumeIdAt } from "./closed_volume.ts";
+export { haveNothingToTell, knownAtRest, volumeIdAt } from "./closed_volume.ts";
 export { cloningFolder } from "./copies/cloning_folder.ts";
 export { lockFolder } from "./folder_lock.ts";
 export {
@@ -27,6 +27,7 @@ export {
   RETENTION,
   type Retention,
   type Rights,
+  STATEMENT_SEC,
   type Together,
   type ToWorker,
 } from "./messages.ts";

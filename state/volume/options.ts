@@ -42,7 +42,10 @@ export interface VolumeStoreOptions {
   readonly journal?: JournalBounds;
   /** Changes wait above this many unapplied operations. The default is 50,000. */
   readonly behindMax?: number;
-  /** Idle time in milliseconds before the Worker exits. The default is 30 s; Infinity means never. */
+  /**
+   * Idle time in milliseconds before the Worker exits; Infinity means never. The default is 30 s, and five minutes after a
+   * change while `isHurried` is set.
+   */
   readonly restMs?: number;
   /** How long a read waits for contents from another replica. The default is 30 s. */
   readonly waitMs?: number;

@@ -137,7 +137,12 @@ export class VolumeStore {
       onSynced: (last) => state.say({ kind: "logged", last: openWrites.applicable(last) }),
       onTrouble: (error) => this.#progress.trouble(error),
     });
-    this.#idleWatch = new IdleWatch({ state, restMs: options.restMs, isBusy: () => this.#isBusy() });
+    this.#idleWatch = new IdleWatch({
+      state,
+      restMs: options.restMs,
+      isBusy: () => this.#isBusy(),
+      isFollowed: () => this.#groupCommit.isHurried,
+    });
     this.#exchanges = new ExchangePorts(state, log, this.#progress, openWrites);
     this.#onDemand = new OnDemand({
       say: (message) => state.say(message),
@@ -265,6 +270,7 @@ export class VolumeStore {
     }
     const logged = this.#writer.append(operation);
     this.#groupCommit.begin();
+    if (operation.kind !== "receive") this.#idleWatch.changed();
     this.#collections.changed();
     if (operation.kind === "unlink" && isPartName(operation.name)) this.#collections.partRemoved();
     return logged;
@@ -597,7 +603,10 @@ export class VolumeStore {
       this.events.restored.emit(changed);
       this.#incoming.reported();
       this.#gate.open();
-      if (changed.size > 0) this.options.onReceived?.({ from, to: this.index.seq });
+      if (changed.size > 0) {
+        this.#idleWatch.changed();
+        this.options.onReceived?.({ from, to: this.index.seq });
+      }
     } else if (message.kind === "taken") {
       this.#incoming.took(message.refused);
     } else if (message.kind === "untaken") {

@@ -1,8 +1,9 @@
 import type { DatabaseSync } from "node:sqlite";
-import { S } from "../../9p/mod.ts";
+import { S } from "../../9p/qid.ts";
 import { type IndexWriter, newNode, ROOT_INO, run } from "../store/mod.ts";
 import { ROOT } from "../tree/mod.ts";
-import { now, type Owned } from "../volume/mod.ts";
+import { now } from "../volume/for_worker.ts";
+import type { Owned } from "../volume/mod.ts";
 import type { DocumentKeeper } from "../documents/mod.ts";
 import { type ClockAndRandom, secretIn } from "../identity/mod.ts";
 
