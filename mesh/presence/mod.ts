@@ -3,4 +3,4 @@
  *
  * @module
  */
-export { DEGREE, neighboursOf } from "./neighbours.ts";
+export { DEGREE, neighboursOf, overlayOf } from "./neighbours.ts";

@@ -25,15 +25,35 @@ export function neighboursOf(own: string, keys: Iterable<string>, degree = DEGRE
   return [...chosen].sort();
 }
 
+/** The neighbours of every node, as `neighboursOf` chooses them, in O(n log n). */
+export function overlayOf(keys: Iterable<string>, degree = DEGREE): Map<string, string[]> {
+  const all = [...new Set(keys)].sort();
+  if (all.length <= degree + 1) return new Map(all.map((own) => [own, all.filter((key) => key !== own)]));
+  const chosen = new Map(all.map((key) => [key, new Set<string>()]));
+  for (let ring = 0; ring < degree / 2; ring++) {
+    const order = all.map((key) => ({ key, place: placeOf(key, ring) }))
+      .sort((a, b) => a.place < b.place ? -1 : 1);
+    for (const [at, { key }] of order.entries()) {
+      const next = order[(at + 1) % order.length].key;
+      chosen.get(key)!.add(next);
+      chosen.get(next)!.add(key);
+    }
+  }
+  return new Map(Array.from(chosen, ([key, neighbours]) => [key, [...neighbours].sort()]));
+}
+
+function placeOf(key: string, ring: number): string {
+  const digits = ring * ROTATION_DIGITS;
+  return key.slice(digits) + key.slice(0, digits);
+}
+
 /** The nodes before and after `own` on one ring. */
 function beside(own: string, others: readonly string[], ring: number): [string, string] {
-  const digits = ring * ROTATION_DIGITS;
-  const placeOf = (key: string) => key.slice(digits) + key.slice(0, digits);
-  const start = placeOf(own);
+  const start = placeOf(own, ring);
   let first: { key: string; place: string } | undefined;
   let last = first;
   for (const key of others) {
-    const rotated = placeOf(key);
+    const rotated = placeOf(key, ring);
     // Going round from `own`, the places after it come first.
     const place = (rotated > start ? "0" : "1") + rotated;
     if (first === undefined || place < first.place) first = { key, place };

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { createHash } from "node:crypto";
-import { neighboursOf } from "./neighbours.ts";
+import { neighboursOf, overlayOf } from "./neighbours.ts";
 
 function keys(count: number): string[] {
   return Array.from({ length: count }, (_, i) => createHash("sha256").update(`${i}`).digest("hex"));
@@ -31,4 +31,14 @@ Deno.test("neighboursOf: a node that goes changes the neighbours of its neighbou
     neighboursOf(key, rest).join() !== neighboursOf(key, [gone, ...rest]).join()
   );
   assert.deepEqual(changed.sort(), neighboursOf(gone, rest));
+});
+
+Deno.test("overlayOf: gives each node the neighbours that it chooses itself", () => {
+  for (const [count, degree] of [[1, 6], [7, 6], [8, 6], [60, 6], [3, 2], [4, 2], [9, 4]]) {
+    const all = keys(count);
+    assert.deepEqual(
+      overlayOf(all, degree),
+      new Map(all.map((key) => [key, neighboursOf(key, all, degree)])),
+    );
+  }
 });
