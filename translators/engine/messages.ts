@@ -27,6 +27,8 @@ export interface RunOrder {
   seed: Uint8Array;
   /** Absent: asked for in pieces. */
   stdin?: Uint8Array;
+  /** The input's size, if the guest gets it as a regular file. */
+  seekableBytes?: number;
   preopens: readonly { card: NodeCard; guestPath: string; writable: boolean; server: number }[];
   output: { inlineBytesMax: number; spool: string; survivesExitCode: boolean };
 }

@@ -292,6 +292,7 @@ export class Pool {
         limits: request.limits,
         seed: request.seed,
         ...(isInline(request) && { stdin: request.stdin.bytes }),
+        ...(request.isSeekable && { seekableBytes: sizeOf(request.stdin) }),
         preopens: files.admit(request.preopens ?? []),
         output: {
           inlineBytesMax: request.output.inlineBytesMax,
@@ -453,6 +454,10 @@ export class Pool {
     timer.unref();
     this.#lingering.add(timer);
   }
+}
+
+function sizeOf(stdin: RunRequest["stdin"]): number {
+  return stdin.kind === "bytes" ? stdin.bytes.length : stdin.size!;
 }
 
 function isInline(

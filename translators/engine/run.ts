@@ -13,6 +13,8 @@ export interface RunRequest {
   /** 32 bytes: what the guest's random generator starts from. */
   readonly seed: Uint8Array;
   readonly stdin: Stdin;
+  /** The guest gets its input as a regular file, which it can read at any offset. A stream needs a `size` then. */
+  readonly isSeekable?: boolean;
   readonly preopens?: readonly Preopen[];
   readonly output: OutputPlan;
   /** The user. Callers take turns, however many runs one of them asks for. */

@@ -1,5 +1,5 @@
 import { reasonOf } from "../../os/mod.ts";
-import { type Input, RunClock, WasiExit, WasiProcess } from "../wasi/mod.ts";
+import { RunClock, WasiExit, WasiProcess } from "../wasi/mod.ts";
 import { ChaCha20, type Preopen } from "../wasi/mod.ts";
 import { type Answer, WorkerControl } from "./control.ts";
 import {
@@ -11,6 +11,7 @@ import {
   type Pointer,
   TABLES_MAX,
 } from "../wasmtime/mod.ts";
+import { guestInput } from "./guest_input.ts";
 import { LinkError, LoadedModules, StaleModule } from "./loaded_modules.ts";
 import type { FromWorker, HostAsk, Outcome, RunOrder } from "./messages.ts";
 import { Output, Tail } from "./output.ts";
@@ -147,7 +148,7 @@ export class Runner {
   }
 
   #newProcess(
-    { args, env, seed, stdin, preopens, limits }: RunOrder,
+    { args, env, seed, stdin, seekableBytes, preopens, limits }: RunOrder,
     output: Output,
     stderr: Tail,
   ): WasiProcess {
@@ -156,9 +157,10 @@ export class Runner {
     return new WasiProcess({
       args,
       env,
-      stdin: stdin === undefined
-        ? new AskedInput((offset, count) => this.#ask({ op: "stdin", offset, count }))
-        : new BytesInput(stdin),
+      stdin: guestInput(
+        stdin ?? ((offset, count) => this.#ask({ op: "stdin", offset, count }).raw),
+        seekableBytes,
+      ),
       stdout: {
         write: (bytes) => {
           if (output.bytes + bytes.length > limits.outputBytes) {
@@ -349,63 +351,3 @@ function trapFailure({ code, message }: Left): NonNullable<Outcome["failure"]> {
       return { reason: "trap", detail: message };
   }
 }
-
-class BytesInput implements Input {
-  readonly #bytes: Uint8Array;
-  #at = 0;
-
-  constructor(bytes: Uint8Array) {
-    this.#bytes = bytes;
-  }
-
-  read(into: Uint8Array): number {
-    const part = this.#bytes.subarray(this.#at, this.#at + into.length);
-    into.set(part);
-    this.#at += part.length;
-    return part.length;
-  }
-}
-
-/** Input in chunks of the shared memory. What the guest has not taken yet is kept, as other calls use the same memory. */
-class AskedInput implements Input {
-  readonly #ask: (offset: number, count: number) => Answer;
-  readonly #chunk = new Uint8Array(CHUNK_BYTES);
-  #from = 0;
-  #to = 0;
-  #offset = 0;
-  #isAtEnd = false;
-
-  constructor(ask: (offset: number, count: number) => Answer) {
-    this.#ask = ask;
-  }
-
-  read(into: Uint8Array): number {
-    if (into.length === 0) return 0;
-    if (this.#from === this.#to) {
-      if (this.#isAtEnd) return 0;
-      this.#next();
-    }
-    const part = this.#chunk.subarray(this.#from, Math.min(this.#to, this.#from + into.length));
-    into.set(part);
-    this.#from += part.length;
-    return part.length;
-  }
-
-  #next(): void {
-    let raw: Uint8Array;
-    try {
-      raw = this.#ask(this.#offset, CHUNK_BYTES).raw;
-    } catch (thrown) {
-      if (thrown instanceof RunStop) throw thrown;
-      // To go on with half of the input would give half of a result.
-      throw new RunStop("input", `The input could not be read: ${reasonOf(thrown)}`);
-    }
-    this.#chunk.set(raw);
-    this.#from = 0;
-    this.#to = raw.length;
-    this.#offset += raw.length;
-    this.#isAtEnd = raw.length === 0;
-  }
-}
-
-const CHUNK_BYTES = 256 * 1024;

@@ -55,6 +55,10 @@ export const manifestSchema = z.strictObject({
   description: text.default(""),
   input: z.array(z.string().max(255)).max(64).default([]).describe("media types that it reads"),
   output: z.string().max(255).optional().describe("the media type that it writes"),
+  tree: z.boolean().optional().describe("whether it shows its input as a directory"),
+  companions: z.array(z.string().regex(/^[^/\0]{1,32}$/, "must be the end of a file name, as -wal")).max(4)
+    .optional()
+    .describe("for a tree: suffixes of the files beside its input that belong to it"),
   parameters: z.array(parameter).max(PARAMETERS_MAX).default([])
     .describe("in order; an argument without a name is for the first"),
   limits: limits.default({}),

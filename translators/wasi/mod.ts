@@ -11,6 +11,7 @@ export type { Input, Output } from "./descriptor.ts";
 export { IO_BYTES_MAX } from "./descriptor.ts";
 export { DESCRIPTORS_MAX } from "./descriptors.ts";
 export { Errno, type ErrnoName } from "./errno.ts";
+export type { FileInput } from "./file_input.ts";
 export type { WasiFunction, WasmType } from "./function.ts";
 export { WASI_FUNCTIONS, WASI_MODULE } from "./functions.ts";
 export type { GuestMemory } from "./memory.ts";

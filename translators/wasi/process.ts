@@ -9,6 +9,7 @@ import {
   OutputStream,
 } from "./descriptor.ts";
 import { Descriptors, DESCRIPTORS_MAX } from "./descriptors.ts";
+import { type FileInput, openFileInput } from "./file_input.ts";
 import { DIRECTORY_RIGHTS, INPUT_RIGHTS, OUTPUT_RIGHTS, TREE_RIGHTS } from "./rights.ts";
 import { WasiStop } from "./stop.ts";
 
@@ -33,7 +34,7 @@ export interface WasiOptions {
   /** The first is the program's name. */
   readonly args: readonly string[];
   readonly env: readonly (readonly [name: string, value: string])[];
-  readonly stdin: Input;
+  readonly stdin: Input | FileInput;
   readonly stdout: Output;
   readonly stderr: Output;
   readonly preopens: readonly Preopen[];
@@ -62,7 +63,8 @@ export class WasiProcess {
         `${options.preopens.length} preopened directories; the limit is ${DESCRIPTORS_MAX - 3}`,
       );
     }
-    this.descriptors.add(new InputStream(options.stdin, INPUT_RIGHTS));
+    const { stdin } = options;
+    this.descriptors.add("readAt" in stdin ? openFileInput(stdin) : new InputStream(stdin, INPUT_RIGHTS));
     this.descriptors.add(new OutputStream(options.stdout, OUTPUT_RIGHTS));
     this.descriptors.add(new OutputStream(options.stderr, OUTPUT_RIGHTS));
     const devices = new Map<FileServer, bigint>();
