@@ -98,7 +98,7 @@ export class OperationSync {
       );
     }
     const received = unpack(MESSAGE, message, "A message of a member");
-    if (received.kind === "operations") return this.#take(received.operations, received.isProof);
+    if (received.kind === "operations") return this.take(received.operations, received.isProof);
     return { replies: this.#answer(received), added: [], refused: [] };
   }
 
@@ -136,7 +136,7 @@ export class OperationSync {
     ];
   }
 
-  #take(operations: readonly Uint8Array[], isProof: boolean): Received {
+  take(operations: readonly Uint8Array[], isProof: boolean): Received {
     const { added, refused, isBehind, scattered } = this.#intake.take(operations);
     const replies = isProof ? [] : this.#prove(scattered);
     // A batch in causal order always adds something. Only an operation sent unasked, before its parents, needs a comparison.

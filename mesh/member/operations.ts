@@ -144,6 +144,11 @@ export class Operations implements Iterable<Operation> {
     return this.#exchange.receive(message);
   }
 
+  /** Takes one `Operation.bytes` that came unasked, and holds it if its parents are missing. */
+  receiveOne(bytes: Uint8Array): Received {
+    return this.#exchange.take([bytes], false);
+  }
+
   #sign(unsigned: Parameters<typeof signOperation>[0], signer: Signer): Operation {
     const operation = signOperation(unsigned, signer);
     this.#take(operation);

@@ -22,6 +22,8 @@ export class FrameStream {
   #writing: Promise<void> = Promise.resolve();
   #waitingBytes = 0;
   #isClosed = false;
+  /** Grows while a long frame is still arriving, so that a slow link is not taken for a dead one. */
+  bytesRead = 0;
   /** One generator for all readers, because a read may return the start of the next frame too. */
   readonly #incoming: AsyncGenerator<Frame>;
 
@@ -54,6 +56,7 @@ export class FrameStream {
     while (!this.#isClosed) {
       const count = await this.#read(buffer);
       if (count === null || this.#isClosed) return;
+      this.bytesRead += count;
       for (const frame of reader.add(buffer.subarray(0, count))) {
         yield frame;
         if (this.#isClosed) return;

@@ -20,11 +20,12 @@ function node(kept: StoredMembership): Node {
   const versions = new Map<Key, string>();
   const talks = new MemberStreams({
     kept,
+    gossip: { subscribe: () => () => {}, publish() {} },
+    isLegacy: () => false,
     about: () => ({ protocol: MEMBER_PROTOCOL, version: "1.2.3", addresses: [] }),
     onAbout: (key, { version }) => void versions.set(key, version),
     onTrouble: (_, reason) => void troubles.push(reason),
   });
-  kept.added.subscribe((added, isOwn) => isOwn ? talks.tell(added) : talks.compare());
   return { kept, talks, troubles, versions };
 }
 
@@ -52,8 +53,8 @@ Deno.test("MemberStreams: a protocol violation closes the stream, and frames of 
   const [alpha, beta] = twoNodes();
   for (
     const [kind, text, reason] of [
-      [MEMBER.about, "{}", /of itself what cannot be read/],
-      [MEMBER.about, "\xff", /of itself what cannot be read/],
+      [MEMBER.about, "{}", /of itself cannot be read/],
+      [MEMBER.about, "\xff", /of itself cannot be read/],
       [MEMBER.operations, "nonsense", /./],
     ] as const
   ) {

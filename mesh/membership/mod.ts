@@ -8,6 +8,7 @@ export { checkInNoMesh, type Founding, foundMesh } from "./founding.ts";
 export { joinWithoutNode } from "./join_without_node.ts";
 export { StoredMembership } from "./stored_membership.ts";
 export type { LocalSettings } from "./local_settings.ts";
+export type { StreamNeeds } from "./held_streams.ts";
 export { versionTrouble } from "./member_streams.ts";
 export { MeshFolder } from "./mesh_folder.ts";
 export { Redial } from "./redial.ts";

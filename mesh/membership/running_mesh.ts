@@ -1,5 +1,5 @@
 import { type Duplex, NineError, reasonOf } from "../../9p/mod.ts";
-import type { Count, InvitationLine, Key, Member, Operation } from "../member/mod.ts";
+import type { Count, InvitationLine, Key, Member } from "../member/mod.ts";
 import { neighboursOf } from "../presence/mod.ts";
 import {
   degree,
@@ -17,9 +17,9 @@ import { askWhyRefused } from "./refusal.ts";
 import type { StoredMembership } from "./stored_membership.ts";
 import type { LocalSettings } from "./local_settings.ts";
 import { ABILITIES, type About, MEMBER_PROTOCOL } from "./member_protocol.ts";
+import { HeldStreams, type StreamNeeds } from "./held_streams.ts";
 import { MemberStreams, type MemberStreamsOptions } from "./member_streams.ts";
 import type { MeshFolder } from "./mesh_folder.ts";
-import { Redial } from "./redial.ts";
 
 /** The default port for connections of members. */
 const MESH_PORT = 5641;
@@ -85,7 +85,7 @@ export class RunningMesh {
   readonly #options: RunningMeshOptions;
   readonly #streams: MemberStreams;
   readonly #abouts = new Map<Key, About>();
-  readonly #redial: Redial;
+  readonly #held: HeldStreams;
   readonly #parts: MeshPart[] = [];
   #config: MeshConfig;
   #net: Net | undefined;
@@ -109,19 +109,31 @@ export class RunningMesh {
     if (kept.trouble !== undefined) options.onTrouble("mesh", kept.trouble);
     this.#streams = new MemberStreams({
       kept,
+      gossip: this.gossip,
+      isLegacy: (key) => this.peer(key)?.isLegacy === true,
       onStream: options.onStream,
       onAgreed: options.onAgreed,
       about: () => this.#about(),
       onAbout: (key, about) => this.#heard(key, about),
       onTrouble: (key, reason) => options.onTrouble(this.nameOf(key), reason),
     });
-    this.#redial = new Redial((key, signal) => this.#call(key, signal));
+    this.#held = new HeldStreams({
+      own: kept.key,
+      streams: this.#streams,
+      peers: () => this.peers,
+      connect: (key, _carrier, signal) => this.connect(key, "member", signal),
+    });
     kept.saveFailed.subscribe((reason) => options.onTrouble("mesh", reason));
-    kept.added.subscribe((added, isOwn) => this.#added(added, isOwn));
+    kept.added.subscribe(() => this.#renew());
   }
 
   get talks(): Pick<MemberStreams, "has" | "sendAgreed"> {
     return this.#streams;
+  }
+
+  /** Keeps member streams with these members too, beside the neighbours. It replaces the last call's. */
+  holdStreams(needs: StreamNeeds): void {
+    this.#held.need(needs);
   }
 
   get settings(): LocalSettings {
@@ -248,10 +260,12 @@ export class RunningMesh {
 
   /** The round-trip time to a member, ms. */
   async ping(name: string): Promise<number> {
-    return await this.#streams.ping(this.kept.named(name).key, name);
+    const { key } = this.kept.named(name);
+    await this.#held.open(key);
+    return await this.#streams.ping(key, name);
   }
 
-  /** Writes this node's `leave`, and waits until the connected members have it. */
+  /** Writes this node's `leave`, and waits until its neighbours have it. */
   async leave(counts: readonly Count[]): Promise<void> {
     this.#isLeaving = true;
     this.kept.write({ kind: "leave", counts });
@@ -324,7 +338,7 @@ export class RunningMesh {
 
   async #closeNet(): Promise<void> {
     clearInterval(this.#asking);
-    this.#redial.close();
+    this.#held.close();
     this.#streams.close();
     const net = this.#net;
     this.#net = undefined;
@@ -350,18 +364,13 @@ export class RunningMesh {
     const member = this.#member(key);
     if (member === undefined || this.#isClosed) return;
     this.#options.onEvent({ event: way === "direct" ? "connected" : way, node: member.name });
+    this.#held.renew();
     if (way === "away") {
-      this.#redial.stop(key);
+      this.#streams.end(key);
       for (const part of this.#parts) part.lost?.(member);
       return;
     }
-    // The member with the lower key dials.
-    if (this.kept.key < key) this.#redial.start(key);
     for (const part of this.#parts) part.met?.(member);
-  }
-
-  async #call(key: Key, signal: AbortSignal): Promise<void> {
-    await this.#streams.talk(key, await this.connect(key, "member", signal));
   }
 
   #heard(key: Key, about: About): void {
@@ -396,18 +405,13 @@ export class RunningMesh {
     };
   }
 
-  #added(added: readonly Operation[], isOwn: boolean): void {
-    if (isOwn) this.#streams.tell(added);
-    else this.#streams.compare();
-    this.#renew();
-  }
-
   /** Applies the current membership to the network, the events and the parts. */
   #renew(): void {
     const { self } = this.kept;
     if (self === undefined || this.#isClosed || this.#isLeaving) return;
     const others = this.kept.members.filter(({ key }) => key !== this.kept.key);
     this.#net?.allow(self.removed ? [] : others.map(({ key }) => key));
+    this.#held.renew();
     this.#tellOfMembers(self.removed ? [] : others);
     for (const part of this.#parts) part.changed?.();
     if (self.removed && this.#net !== undefined) {
@@ -422,9 +426,7 @@ export class RunningMesh {
       if (!this.#known.has(key)) this.#options.onEvent({ event: "joined", node: name });
     }
     for (const key of this.#known) {
-      if (now.has(key)) continue;
-      this.#redial.stop(key);
-      this.#options.onEvent({ event: "removed", node: this.nameOf(key) });
+      if (!now.has(key)) this.#options.onEvent({ event: "removed", node: this.nameOf(key) });
     }
     this.#known = now;
   }

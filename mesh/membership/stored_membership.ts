@@ -91,7 +91,15 @@ export class StoredMembership {
 
   /** Takes a peer's message. Throws EPROTO for an invalid one. */
   receive(message: Uint8Array): Received {
-    const received = this.operations.receive(message);
+    return this.#keep(this.operations.receive(message));
+  }
+
+  /** Takes the bytes of one operation. An invalid one is among `refused`. */
+  receiveOne(bytes: Uint8Array): Received {
+    return this.#keep(this.operations.receiveOne(bytes));
+  }
+
+  #keep(received: Received): Received {
     if (received.added.length > 0) {
       this.#saveSoon();
       this.added.emit(received.added, false);
