@@ -1,6 +1,6 @@
 import { parseAddress } from "../../9p/mod.ts";
 import type { Key, Member } from "../member/mod.ts";
-import { isOpen, type Peer } from "../net/mod.ts";
+import { isOpen, isYggdrasil, type Peer } from "../net/mod.ts";
 import type { VotersStatus } from "../agreed/mod.ts";
 import type { VolumeStatus } from "../volumes/mod.ts";
 import { type RunningMesh, versionTrouble } from "../membership/mod.ts";
@@ -29,6 +29,8 @@ export interface MeshStatus {
   readonly role: Member["role"];
   readonly state: "running" | "paused" | "removed";
   readonly addresses: readonly string[];
+  /** The one of `addresses` that is in Yggdrasil, if there is one. */
+  readonly yggdrasil?: string;
   /** Why other nodes cannot connect to this one, or not at every address. */
   readonly listenTrouble?: string;
   /** For invitations: the members through which a new node can join if it cannot reach this one. */
@@ -47,6 +49,7 @@ export function meshStatus(mesh: RunningMesh, volumes: readonly VolumeStatus[]):
   const { kept, isPaused } = mesh;
   const { id, name } = kept.membership;
   const self = kept.self!;
+  const yggdrasil = mesh.addresses.find(isInYggdrasil);
   return {
     mesh: name,
     id,
@@ -55,6 +58,7 @@ export function meshStatus(mesh: RunningMesh, volumes: readonly VolumeStatus[]):
     role: self.role,
     state: self.removed ? "removed" : isPaused ? "paused" : "running",
     addresses: mesh.addresses,
+    ...yggdrasil !== undefined && { yggdrasil },
     ...mesh.listenTrouble !== undefined && { listenTrouble: mesh.listenTrouble },
     entrances: mesh.entrances,
     ...forwardOf(mesh),
@@ -88,10 +92,15 @@ export function memberStatus(mesh: RunningMesh): MemberStatus[] {
 }
 
 function forwardOf({ addresses, entrances }: RunningMesh): Pick<MeshStatus, "forward"> {
-  if (addresses.length === 0 || entrances.length > 0 || isOpen(addresses)) return {};
+  if (addresses.every(isInYggdrasil) || entrances.length > 0 || isOpen(addresses)) return {};
   const tcp = addresses.map((text) => parseAddress(text)).filter((address) => address.net === "tcp");
   // A node that announces a host name is assumed to be reachable under it.
   return tcp.every(({ host }) => /^[\d.]+$|:/.test(host)) ? { forward: tcp[0]?.port } : {};
+}
+
+function isInYggdrasil(text: string): boolean {
+  const address = parseAddress(text);
+  return address.net === "tcp" && isYggdrasil(address.host);
 }
 
 function forkedText(name: string): string {

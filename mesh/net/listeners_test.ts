@@ -4,7 +4,7 @@ import { until } from "../../tests/slowness.ts";
 import type { Listener } from "../tls/mod.ts";
 import { testNet } from "./_nets.ts";
 import { Listeners } from "./listeners.ts";
-import { addressesOf, isPublic } from "./own_addresses.ts";
+import { addressesOf, isPublic, isYggdrasil } from "./own_addresses.ts";
 
 Deno.test("Listeners: both families by default, however the kernel treats IPv6", () => {
   const opened = (refuse: (host: string, port: number) => "EBUSY" | "EINVAL" | false) => {
@@ -45,4 +45,12 @@ Deno.test("addressesOf keeps IPv6 among the first four, and an overlay's address
     ["tcp!10.0.0.1!1", "tcp!10.0.1.1!1", "tcp!2001:db8::1!1", "tcp!10.0.2.1!1"],
   );
   assert.deepEqual(["2001:db8::1", "200:1234::1", "fd00::1"].map(isPublic), [true, false, false]);
+});
+
+Deno.test("addressesOf keeps an address of Yggdrasil among the first four", () => {
+  const hosts = ["2001:db8::1", "2001:db8::2", "10.0.0.1", "10.0.1.1", "10.0.2.1", "21e:e795::1"];
+  const interfaces = hosts.map((address) => ({ address }) as Deno.NetworkInterfaceInfo);
+  assert.equal(addressesOf("::", 1, interfaces)[3], "tcp!21e:e795::1!1");
+  const others = ["200::1", "3ff::1", "0200::1", "1ff::1", "400::1", "2001:db8::1", "200.0.0.1"];
+  assert.deepEqual(others.filter(isYggdrasil), ["200::1", "3ff::1", "0200::1"]);
 });

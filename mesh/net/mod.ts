@@ -6,6 +6,7 @@
 export { degree } from "./degree.ts";
 export { isOpen } from "./entrances.ts";
 export { type Net, startNet } from "./net.ts";
+export { isPublic, isYggdrasil } from "./own_addresses.ts";
 export type {
   Gossip,
   Key,

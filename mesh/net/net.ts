@@ -124,6 +124,7 @@ export class Net implements AsyncDisposable {
       identity: this.#identity,
       closing: this.#closing.signal,
       announce: options.announce ?? [],
+      mapped: options.mapped,
       listeners: this.#listeners,
       links: () => this.#direct().map(({ link }) => link!),
     });

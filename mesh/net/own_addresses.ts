@@ -10,9 +10,11 @@ export function addressesOf(
 ): string[] {
   const hosts = WILDCARDS.has(host) ? interfaces.filter(isShared).map(({ address }) => address) : [host];
   const v4 = hosts.filter((address) => !isIPv6(address));
-  const v6 = host === "0.0.0.0" ? [] : hosts.filter(isIPv6);
-  // Lists of addresses are cut short, and must keep one of each family.
-  return [...v4.slice(0, 2), ...v6.slice(0, 1), ...v4.slice(2), ...v6.slice(1)]
+  const all6 = host === "0.0.0.0" ? [] : hosts.filter(isIPv6);
+  const [v6, overlay] = [all6.filter((address) => !isYggdrasil(address)), all6.filter(isYggdrasil)];
+  // Lists of addresses are cut short, and must keep one of each kind.
+  const first = [...v4.slice(0, 2), ...v6.slice(0, 1), ...overlay.slice(0, 1)];
+  return [...first, ...v4.slice(2), ...v6.slice(1), ...overlay.slice(1)]
     .map((host) => formatAddress({ net: "tcp", host, port }));
 }
 
@@ -22,6 +24,11 @@ export function isPublic(host: string): boolean {
   return /^[\d.]+$/.test(host) &&
     !/^(?:0\.|10\.|127\.|169\.254\.|192\.168\.|172\.(?:1[6-9]|2\d|3[01])\.|100\.(?:6[4-9]|[7-9]\d|1[01]\d|12[0-7])\.)/
       .test(host);
+}
+
+/** Whether a host is in 200::/7, the range of Yggdrasil. Only machines that run Yggdrasil reach it, from any network. */
+export function isYggdrasil(host: string): boolean {
+  return /^0?[23][0-9a-f]{2}:/i.test(host);
 }
 
 export function isIPv6(host: string): boolean {

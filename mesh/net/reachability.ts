@@ -4,13 +4,14 @@ import { tcpAddresses } from "./address_book.ts";
 import { isOpen, isOpenToAll } from "./entrances.ts";
 import type { HeldLink } from "./link/held_link.ts";
 import type { Listeners } from "./listeners.ts";
-import { isIPv6, isPublic } from "./own_addresses.ts";
+import { isIPv6, isPublic, isYggdrasil } from "./own_addresses.ts";
 import type { Key, NetCheck } from "./types.ts";
 
 export interface ReachabilityOptions {
   readonly identity: Identity;
   readonly closing: AbortSignal;
   readonly announce: readonly string[];
+  mapped?(): readonly string[];
   readonly listeners: Listeners;
   /** Links to members that are directly connected. */
   links(): HeldLink[];
@@ -22,6 +23,8 @@ const TRY_MS = 3000;
 const ASKED_MAX = 8;
 const SEEN_MAX = 4;
 const TRIED_MAX = 16;
+/** The listeners' addresses that come before the external ones, since lists are cut short: one or two of each kind. */
+const FIRST_OWN = 4;
 
 /** This node's addresses: those it listens at, the configured announcements, and external ones that members have confirmed. */
 export class Reachability {
@@ -31,8 +34,9 @@ export class Reachability {
   constructor(readonly options: ReachabilityOptions) {}
 
   get addresses(): string[] {
-    const { listeners, announce } = this.options;
-    return [...new Set([...listeners.addresses, ...announce, ...this.#found])];
+    const { listeners: { addresses: own }, announce, mapped } = this.options;
+    const external = [...announce, ...mapped?.() ?? [], ...this.#found];
+    return [...new Set([...own.slice(0, FIRST_OWN), ...external, ...own.slice(FIRST_OWN)])];
   }
 
   /** Asks members to try the addresses of this node. */
@@ -45,10 +49,12 @@ export class Reachability {
     this.#found = seen.filter((address) => reached.has(address));
     // A member in the same network reaches an IPv6 address that the router blocks for all others.
     const isReached = (this.addresses.every(isIPv6) ? isOpen : isOpenToAll)([...reached]);
+    const needsNoRouter = this.addresses.length > 0 &&
+      tcpAddresses(this.addresses).every(({ host }) => isYggdrasil(host));
     return {
       reachable: asked.filter((address) => reached.has(address)),
       unreachable: this.addresses.filter((address) => !reached.has(address)),
-      forward: isReached ? undefined : this.options.listeners.ports[0],
+      forward: isReached || needsNoRouter ? undefined : this.options.listeners.ports[0],
     };
   }
 

@@ -27,6 +27,8 @@ export interface NetOptions {
   readonly port?: number;
   /** Further addresses to announce, such as that of a router which forwards a port. */
   readonly announce?: readonly string[];
+  /** The external addresses that a router has mapped to this node now. They are announced too. */
+  mapped?(): readonly string[];
   /** Whether this node relays for members that cannot reach each other. Default: true */
   readonly relay?: boolean;
   /** Whether to look for members in the local network by multicast DNS. Tests pass an interface and port. Default: true */
