@@ -55,6 +55,8 @@ export interface MeshPart {
   neighboursChanged?(): void;
   /** Offers a member's incoming stream. Returns whether this part took it. */
   take?(stream: PeerStream, member: Member): boolean;
+  /** Further addresses of this node, which are announced. */
+  mapped?(): readonly string[];
   /** Called before the connections close, in the reverse order of `use`. */
   close?(): void | Promise<void>;
 }
@@ -308,6 +310,7 @@ export class RunningMesh {
       // Reuses the last port, which the others know.
       port: this.#settings.port ?? (config.listen ? undefined : MESH_PORT),
       announce: config.announce,
+      mapped: () => this.#parts.flatMap((part) => part.mapped?.() ?? []),
       relay: config.relay,
       mdns: config.discover,
       onStream: (stream) => this.#take(stream),
