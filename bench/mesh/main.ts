@@ -2,7 +2,7 @@
  * Nodes of a mesh next to syncthing and automerge-repo, on two hosts of their own:
  *
  *     deno task bench-mesh [--only change|rest|files|large|reads|nodes] [--rounds N] [--changes N] [--files N] [--megabytes N]
- *                          [--nodes N] [--bulk MEGABYTES]
+ *                          [--nodes 5,20,50] [--bulk MEGABYTES]
  *
  * All run at the same time and take turns in each round. A whole run writes its table into docs/benchmarks.md. It ends with 1
  * where a goal is missed, and with 2 where no hosts can be made.
@@ -15,7 +15,8 @@ import { networkMissing } from "../../tests/mesh/network.ts";
 import { cpuName, median, publish, table } from "../report.ts";
 import { AutomergeRepo } from "./automerge_repo.ts";
 import { Lux9 } from "./lux9.ts";
-import { costOfNodes, type Figure, readsOfOthers } from "./nodes.ts";
+import { readsOfOthers } from "./reads.ts";
+import { costOfSizes } from "./sizes.ts";
 import { HOSTS, makeFiles, pause, type Subject } from "./subject.ts";
 import { Syncthing } from "./syncthing.ts";
 
@@ -26,15 +27,15 @@ const { values } = parseArgs({
     changes: { type: "string", default: "40" },
     files: { type: "string", default: "10000" },
     megabytes: { type: "string", default: "1024" },
-    nodes: { type: "string", default: "5" },
-    bulk: { type: "string", default: "256" },
+    nodes: { type: "string", default: "5,20,50" },
+    bulk: { type: "string", default: "16" },
   },
 });
 const rounds = Number(values.rounds);
 const LINK_MS = 1;
 const SMALL_FILE_BYTES = 300;
-/** Longer than Workers wait before they rest. */
-const REST_MS = 40_000;
+/** Longer than direct streams stay open. */
+const REST_MS = 60_000;
 /** A change there takes more than a second. */
 const SLOW_CHANGES = 2;
 
@@ -62,9 +63,9 @@ const ROWS: readonly Row[] = [
     name: "rest",
     what: `the same after ${REST_MS / 1000} s without changes`,
     isDelayed: true,
-    target: "≤ 1 s",
+    target: "≤ 250 ms",
     measure: (subjects) => inTurns(subjects, REST_MS, () => 1),
-    isMet: (own) => Math.max(...own) <= 1000,
+    isMet: (own) => median(own) <= 250,
   },
   {
     name: "files",
@@ -119,20 +120,17 @@ for (const isDelayed of [true, false]) {
     console.error(rows.at(-1)!.join(" | "));
   }
 }
-const figures: Figure[] = [];
+const alone: string[] = [];
 if ("reads".startsWith(values.only)) {
   await using lab = await Lab.meshed(HOSTS);
   console.error("measuring reads");
-  figures.push(...await readsOfOthers(lab));
+  alone.push(await readsOfOthers(lab));
 }
 if ("nodes".startsWith(values.only)) {
-  console.error("measuring nodes");
-  figures.push(...await costOfNodes(Number(values.nodes), Number(values.bulk)));
+  const costs = await costOfSizes(values.nodes.split(",").map(Number), Number(values.bulk));
+  alone.push(costs.table);
+  isMet &&= costs.isMet;
 }
-isMet &&= figures.every((figure) => figure.isMet);
-const costs = figures.map((
-  { what, measured, target, isMet },
-) => [what, measured, target, isMet ? "yes" : "**no**"]);
 const note =
   `${cpuName()}. Medians of ${rounds} interleaved rounds, in brackets the fastest and the slowest; of changes, p50 and p99. ` +
   `The load average at the end was ${Deno.loadavg()[0].toFixed(1)}.`;
@@ -140,7 +138,7 @@ const whole = [
   ...rows.length > 0
     ? [table(["what", "Lux9", "syncthing", "automerge-repo", "target", "met"], rows), note]
     : [],
-  ...costs.length > 0 ? [table(["Lux9 alone", "measured", "target", "met"], costs)] : [],
+  ...alone,
 ].join("\n\n");
 console.log(whole);
 if (values.only === "") await publish("bench-mesh", whole);
