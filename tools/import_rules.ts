@@ -67,7 +67,7 @@ export const IMPORT_RULES: readonly ImportRule[] = [
   },
   {
     part: "supervisor",
-    mayImport: [],
+    mayImport: ["supervisor/confine"],
     reason: "it starts, watches and ends children, and knows nothing of their work",
   },
   {
@@ -410,7 +410,15 @@ export const IMPORT_RULES: readonly ImportRule[] = [
   },
   {
     part: "translators/engine",
-    mayImport: ["9p", "translators/wasi", "translators/wasmtime"],
+    mayImport: [
+      "9p",
+      "supervisor",
+      "supervisor/confine",
+      "translators/gallery",
+      "translators/script",
+      "translators/wasi",
+      "translators/wasmtime",
+    ],
     reason:
       "the engine gives guests WASI and takes files from whatever serves them; node/ wires it to the tree",
   },
@@ -428,6 +436,11 @@ export const IMPORT_RULES: readonly ImportRule[] = [
     part: "translators/recipe",
     mayImport: ["yaml", "translators/pipeline"],
     reason: "a recipe is text about paths and a pipeline",
+  },
+  {
+    part: "translators/sdk",
+    mayImport: ["translators/manifest", "translators/script"],
+    reason: "it builds modules, and runs none",
   },
   {
     part: "translators/library",
