@@ -23,7 +23,7 @@ const ADDRESSES_MAX = 8;
 /** Answers are multicast, so a second one within this time would add nothing (RFC 6762, 6). */
 const ANSWER_REST_MS = 1000;
 
-/** What this needs of the package `multicast-dns`, which has no types. */
+/** What this needs of the package `multicast-dns`. */
 interface Socket extends EventEmitter {
   query(name: string, type: string): void;
   respond(answers: { name: string; type: string; ttl: number; data: unknown }[]): void;
@@ -56,7 +56,7 @@ export class Discovery {
   /** Reports the failure and returns undefined if the port cannot be opened. */
   static async start(options: DiscoveryOptions): Promise<Discovery | undefined> {
     const { default: multicastDns } = await import("multicast-dns");
-    const socket: Socket = multicastDns(options.on && { ...options.on, bind: "0.0.0.0" });
+    const socket = multicastDns(options.on && { ...options.on, bind: "0.0.0.0" }) as unknown as Socket;
     const { promise, resolve, reject } = Promise.withResolvers<void>();
     socket.on("ready", resolve);
     socket.on("error", reject);
