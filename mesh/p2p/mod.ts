@@ -4,6 +4,7 @@
  *
  * @module
  */
+export { startP2p } from "./worker_handle.ts";
 export {
   GOSSIP_BYTES_MAX,
   type GossipMessage,

@@ -14,10 +14,10 @@ export interface P2pOptions extends Incoming {
   readonly mdns: boolean | { readonly port: number };
   /** The heartbeat interval. A link that is silent for three beats has ended. */
   readonly beatMs: number;
-  /** A link has begun, or has changed between relayed and direct. */
+  /** A link has begun, or has moved to another connection. */
   onLink(link: Link): void;
-  /** The last connection with `key` has ended. A Worker that dies ends all links. */
-  onUnlink(key: Key, reason: string): void;
+  /** The last connection with `key` has ended: by missed heartbeats if `isSilent`. A Worker that dies ends all links. */
+  onUnlink(key: Key, reason: string, isSilent: boolean): void;
   /** Multicast DNS has named addresses of a key, `tcp!host!port`. Nothing is proven, and it need not be a member. */
   onFound(key: Key, addresses: readonly string[]): void;
   /** Two processes answer with this key at once. Called again for as long as both keep connecting. */
@@ -60,7 +60,7 @@ export interface TopicOptions {
   isOpenTo?(key: Key): boolean;
 }
 
-/** Messages are identified by their topic and bytes, so the same bytes spread only once within two minutes. */
+/** Messages are identified by their topic and bytes, so the same bytes are validated only once within a minute, whatever the verdict. */
 export const GOSSIP_BYTES_MAX = 128 * 1024;
 
 /**
@@ -75,10 +75,10 @@ export interface P2p {
   /** Asks the local network for libp2p peers. Nothing asks periodically, as every peer there answers. */
   lookAround(): void;
 
-  /** Takes over an accepted socket by its descriptor. Resolves when the other end has proven a member's key, or is closed. */
+  /** Runs libp2p on a duplicate of an accepted socket. `fd` must stay open until this resolves, which it does when the other end has proven a member's key, or is closed. */
   accept(fd: number, address: string): Promise<void>;
   /** Runs libp2p on a proven stream with a node of the first release, until either ends. One of both ends is the dialler. */
-  carry(key: Key, isDialler: boolean, stream: Duplex): void;
+  carry(key: Key, isDialler: boolean, stream: Duplex & { readonly address?: string }): void;
 
   readonly links: ReadonlyMap<Key, Link>;
   /**
@@ -91,7 +91,7 @@ export interface P2p {
   dialThrough(key: Key, relay: Key, signal?: AbortSignal): Promise<Link>;
   /** Ends the link, and the streams on it. */
   hangUp(key: Key, reason: string): void;
-  /** Ends the link unless it carries streams or circuits, or holds a reservation. */
+  /** Ends the link unless it carries streams or circuits, or its member is among the relays of `reserve`. */
   hangUpIfIdle(key: Key): void;
   /** Opens a stream on the link. Throws EHOSTUNREACH without a link, the other end's refusal of `kind`, or the reason of `signal`. */
   open(key: Key, kind: string, signal?: AbortSignal): Promise<MemberStream>;
@@ -103,7 +103,7 @@ export interface P2p {
 
   /** Returns the function that unsubscribes. A topic has one subscriber. */
   subscribe(topic: string, options: TopicOptions): () => void;
-  /** A hint: it is lost without a subscribed neighbour, or while the Worker restarts. Throws EMSGSIZE above `GOSSIP_BYTES_MAX`. */
+  /** A hint: it is lost unless this node and a neighbour subscribe and the Worker runs. Throws EMSGSIZE above `GOSSIP_BYTES_MAX`. */
   publish(topic: string, data: Uint8Array): void;
 
   /** Sentences for `lux9 why /mesh`: a Worker that died, and recent refusals and floods. `name` names a key. */

@@ -1,6 +1,9 @@
 import { randomBytes } from "node:crypto";
 import { type ErrnoName, formatAddress, NineError, reasonOf } from "../../9p/mod.ts";
+import { onAbort } from "../../lib/or_aborted.ts";
 import { pause } from "../../lib/pause.ts";
+import { c, SHUT_RDWR } from "../../os/libc/mod.ts";
+import { holdFirstBytes, sortSocket } from "./first_byte.ts";
 import type { Identity } from "./identity.ts";
 import { escapeText } from "../../lib/escape.ts";
 import type { Lobby } from "./lobby.ts";
@@ -42,15 +45,21 @@ export interface ListenOptions extends Incoming {
   /** How long a connection has to prove its key. */
   readonly proofMs: number;
   readonly lobby: Lobby;
+  /**
+   * Gets the sockets that speak libp2p instead of TLS. `fd` stays open, and keeps its place in the lobby, until the promise
+   * resolves. Without this the port speaks TLS alone.
+   */
+  onLibp2p?(fd: number, address: string): Promise<void>;
 }
 
 /** The pause after a failed accept, as when descriptors have run out. */
 const REST_MS = 100;
 
-/** A port at which members connect. */
+/** A port at which members connect, by TLS or by libp2p. */
 export class Listener {
   readonly #listener: Deno.TlsListener;
   readonly #accepting: Promise<void>;
+  readonly #isShared: boolean;
   readonly port: number;
   #isClosed = false;
 
@@ -70,6 +79,7 @@ export class Listener {
     }
     this.port = (this.#listener.addr as Deno.NetAddr).port;
     tuneSocket(this.#listener.addr);
+    this.#isShared = options.onLibp2p !== undefined && holdFirstBytes(this.#listener.addr);
     this.#accepting = this.#accept();
   }
 
@@ -96,14 +106,26 @@ export class Listener {
     // A listener for both families shows an IPv4 address as one of IPv6 (RFC 4291, 2.5.5.2).
     const hostname = conn.remoteAddr.hostname.replace(/^::ffff:(?=\d+\.)/, "");
     const stream = new TlsStream(conn, formatAddress({ net: "tcp", host: hostname, port }));
-    const leave = this.options.lobby.enter(hostname, () => stream.close());
+    const evicted = new AbortController();
+    const leave = this.options.lobby.enter(hostname, () => evicted.abort());
     if (!leave) return stream.close();
-    const late = setTimeout(() => stream.close(), this.options.proofMs);
+    const late = setTimeout(() => evicted.abort(), this.options.proofMs);
     // Connections that prove no key are not reported, or a flood of them would flood the log.
-    this.#prove(stream).catch(() => stream.close()).finally(() => {
+    this.#admit(stream, evicted.signal).catch(() => stream.close()).finally(() => {
       clearTimeout(late);
       leave();
     });
+  }
+
+  async #admit(stream: TlsStream, evicted: AbortSignal): Promise<void> {
+    const fd = this.#isShared ? await sortSocket(stream.conn, evicted) : undefined;
+    using _listener = onAbort(evicted, () => fd === undefined ? stream.close() : c.shutdown(fd, SHUT_RDWR));
+    if (fd === undefined) return await this.#prove(stream);
+    try {
+      await this.options.onLibp2p!(fd, stream.address);
+    } finally {
+      c.close(fd);
+    }
   }
 
   async #prove(stream: TlsStream): Promise<void> {

@@ -31,7 +31,11 @@ export function hangUp(local: Deno.Addr, remote: Deno.Addr): boolean {
   return withSocket(local, remote, (fd) => c.shutdown(fd, SHUT_RDWR) === 0);
 }
 
-function withSocket(local: Deno.Addr, remote: Deno.Addr | undefined, use: (fd: number) => boolean): boolean {
+export function withSocket(
+  local: Deno.Addr,
+  remote: Deno.Addr | undefined,
+  use: (fd: number) => boolean,
+): boolean {
   const fd = duplicateSocket(local, remote);
   if (fd === undefined) return false;
   const isDone = use(fd);

@@ -86,14 +86,17 @@ export const AF_INET = 2;
 export const AF_INET6 = 10;
 export const SOCK_STREAM = 1;
 export const SHUT_RDWR = 2;
+export const MSG_PEEK = 2;
 export const MSG_DONTWAIT = 0x40;
 export const MSG_NOSIGNAL = 0x4000;
 /** `[level, name]`, as in socket(7) and tcp(7). */
 export const SOCKET_OPTION = {
   SO_SNDBUF: [1, 7],
   SO_KEEPALIVE: [1, 9],
+  SO_RCVLOWAT: [1, 18],
   TCP_NODELAY: [6, 1],
   TCP_KEEPIDLE: [6, 4],
   TCP_KEEPINTVL: [6, 5],
+  TCP_DEFER_ACCEPT: [6, 9],
   TCP_USER_TIMEOUT: [6, 18],
 } as const;

@@ -28,6 +28,14 @@ export function duplicateSocket(local: Deno.Addr, remote?: Deno.Addr): number | 
   }
 }
 
+/** The descriptor of a TCP connection that this thread owns and has not duplicated. It is valid until the connection is closed. */
+export function descriptorOf(local: Deno.Addr, remote: Deno.Addr): number | undefined {
+  const [here, there] = [endpointOf(local), endpointOf(remote)];
+  if (!here || !there) return undefined;
+  for (let fd = 0; fd < DESCRIPTORS_MAX; fd++) if (isBetween(fd, here, there)) return fd;
+  for (const fd of descriptors()) if (fd >= DESCRIPTORS_MAX && isBetween(fd, here, there)) return fd;
+}
+
 function isBetween(fd: number, local: Endpoint, remote: Endpoint | undefined): boolean {
   if (!readLocal(fd) || !isAtEndpoint(sockaddr, local)) return false;
   return readPeer(fd) ? remote !== undefined && isAtEndpoint(sockaddr, remote) : remote === undefined;

@@ -27,6 +27,8 @@ export const SYMBOLS = {
   /** `int close(int fd);` */
   close: { parameters: ["i32"], result: "i32" },
   closeInThread: { name: "close", parameters: ["i32"], result: "i32", nonblocking: true },
+  /** `int dup3(int oldfd, int newfd, int flags);` */
+  dup3: { parameters: ["i32", "i32", "i32"], result: "i32" },
   /** `int fcntl(int fd, int cmd, ... int arg);` */
   fcntl: { parameters: ["i32", "i32", "i32"], result: "i32" },
   /** `int ioctl(int fd, unsigned long request, ... void *arg);` */

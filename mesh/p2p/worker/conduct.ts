@@ -1,0 +1,55 @@
+import { MUTE_MS } from "../messages.ts";
+
+/** What one neighbour may send on one topic: so much a second, and a burst. Duplicates count. */
+export const MESSAGES = { rate: 200, burst: 2000 };
+export const BYTES = { rate: 2 * 1024 * 1024, burst: 16 * 1024 * 1024 };
+/**
+ * The offences that mute a neighbour. An honest one forwards nothing invalid. It does exceed the limit when several of its own
+ * neighbours flood it, but then by no more than their limits together.
+ */
+export const INVALID = { rate: 0.1, burst: 10 };
+export const EXCESS = { rate: 10 * MESSAGES.rate, burst: 5 * MESSAGES.burst };
+
+/** The score of one neighbour's gossip, in token buckets. It outlasts connections. Times are in milliseconds. */
+export class Conduct {
+  readonly #topics = new Map<string | undefined, { messages: Bucket; bytes: Bucket }>();
+  readonly #invalid = new Bucket(INVALID);
+  readonly #excess = new Bucket(EXCESS);
+  #mutedUntil = -Infinity;
+
+  isMuted(now: number): boolean {
+    return now < this.#mutedUntil;
+  }
+
+  /** Says whether a message is within the limits. Each topic has its own, so that a flood of one spares the others. */
+  admit(topic: string | undefined, bytes: number, now: number): boolean {
+    const limits = this.#topics.getOrInsertComputed(
+      topic,
+      () => ({ messages: new Bucket(MESSAGES), bytes: new Bucket(BYTES) }),
+    );
+    if (limits.messages.take(1, now) && limits.bytes.take(bytes, now)) return true;
+    // A large message weighs as much as its share of the limit.
+    const weight = Math.max(1, bytes * MESSAGES.rate / BYTES.rate);
+    if (!this.#excess.take(weight, now)) this.#mutedUntil = now + MUTE_MS;
+    return false;
+  }
+
+  noteInvalid(now: number): void {
+    if (!this.#invalid.take(1, now)) this.#mutedUntil = now + MUTE_MS;
+  }
+}
+
+class Bucket {
+  #used = 0;
+  #at = 0;
+
+  constructor(readonly limit: { readonly rate: number; readonly burst: number }) {}
+
+  take(count: number, now: number): boolean {
+    this.#used = Math.max(0, this.#used - (now - this.#at) * this.limit.rate / 1000);
+    this.#at = now;
+    if (this.#used + count > this.limit.burst) return false;
+    this.#used += count;
+    return true;
+  }
+}

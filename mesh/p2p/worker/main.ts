@@ -1,0 +1,75 @@
+/** The libp2p Worker's entry: it obeys the main isolate with one `Peer`. */
+import {
+  Errno,
+  errnoName,
+  NineError,
+  reasonOf,
+  surviveAbandonedPromises,
+  type WorkerScope,
+} from "../../../os/mod.ts";
+import { supervised } from "../../../supervisor/in_worker.ts";
+import type { FromWorker, Post, Request, ToWorker } from "../messages.ts";
+import { Peer } from "./peer.ts";
+
+/** Deno's types here are those of a window. */
+const scope = self as unknown as WorkerScope<ToWorker, FromWorker>;
+const post: Post = (message, transfer) => scope.postMessage(message, transfer);
+/** The time limit of a request. */
+const REQUEST_MS = 15_000;
+
+supervised();
+surviveAbandonedPromises();
+
+let started: Promise<Peer>;
+const requests = new Map<number, AbortController>();
+
+// `reportError` ends the Worker, and the supervisor starts another one.
+scope.onmessage = ({ data }) => {
+  if (data.type !== "start") return void started.then((peer) => obey(peer, data)).catch(reportError);
+  started = Peer.start(data.settings, post);
+  started.then(() => post({ type: "ready" }), reportError);
+};
+
+function obey(peer: Peer, message: Exclude<ToWorker, { type: "start" }>): void {
+  switch (message.type) {
+    case "allow":
+      return peer.allow(message.members, message.closedTo);
+    case "announce":
+      return peer.announce(message.addresses);
+    case "reserve":
+      return peer.reservations.want(message.relays);
+    case "look":
+      return peer.discovery?.ask();
+    case "carry":
+      return void peer.dialler.carry(message.key, message.isDialler, message.address, message.port);
+    case "hang up":
+      return peer.links.hangUp(message.key, message.reason, message.onlyIdle);
+    case "publish":
+      return peer.gossip.publish(message.topic, message.data);
+    case "verdict":
+      return peer.gossip.decide(message.id, message.verdict);
+    case "request":
+      return void answer(peer, message.id, message.request);
+    case "cancel":
+      return requests.get(message.id)?.abort();
+  }
+}
+
+async function answer({ dialler, links }: Peer, id: number, request: Request): Promise<void> {
+  const aborter = new AbortController();
+  const { signal } = aborter;
+  requests.set(id, aborter);
+  using _timer = setTimeout(() => aborter.abort(new Error(`No answer within ${REQUEST_MS} ms`)), REQUEST_MS);
+  try {
+    if (request.type === "accept") await dialler.accept(request.fd, request.address, signal);
+    else if (request.type === "dial") await dialler.dial(request.key, request.addresses, signal);
+    else if (request.type === "dial through") await dialler.dialThrough(request.key, request.relay, signal);
+    const stream = request.type === "open" ? await links.open(request.key, signal) : undefined;
+    post({ type: "done", id, stream }, stream && [stream.port]);
+  } catch (thrown) {
+    const errno = errnoName(thrown instanceof NineError ? thrown.errno : Errno.EHOSTUNREACH);
+    post({ type: "failed", id, errno, reason: reasonOf(signal.aborted ? signal.reason : thrown) });
+  } finally {
+    requests.delete(id);
+  }
+}

@@ -1,0 +1,137 @@
+import { circuitRelayServer, circuitRelayTransport } from "@libp2p/circuit-relay-v2";
+import { generateKeyPairFromSeed } from "@libp2p/crypto/keys";
+import { identify } from "@libp2p/identify";
+import type { ConnectionGater, MultiaddrConnection, PeerId } from "@libp2p/interface";
+import { noise } from "@libp2p/noise";
+import { yamux } from "@libp2p/yamux";
+import { type Multiaddr, multiaddr } from "@multiformats/multiaddr";
+import { createLibp2p } from "libp2p";
+import { createPrivateKey } from "node:crypto";
+import { isIP } from "node:net";
+import { type Endpoint, type Post, type Settings, WINDOW_BYTES } from "../messages.ts";
+import type { Components } from "./components.ts";
+import { Dialler } from "./dialler.ts";
+import { Gossip } from "./gossip.ts";
+import { Links } from "./links.ts";
+import { LocalDiscovery } from "./local_discovery.ts";
+import { addressOf, STREAMS_MAX } from "./peer_connection.ts";
+import { keyOf } from "./peer_ids.ts";
+import { Reservations, type ReservationStore } from "./reservations.ts";
+
+/** Above the lobby's limit together with the links of the largest mesh. */
+const CONNECTIONS_MAX = 2000;
+
+/** This node's libp2p peer: the settings of libp2p, and the parts that run on it. */
+export class Peer {
+  links!: Links;
+  dialler!: Dialler;
+  gossip!: Gossip;
+  reservations!: Reservations;
+  discovery: LocalDiscovery | undefined;
+  #members = new Set<string>();
+  #addresses: Multiaddr[] = [];
+  #own!: PeerId;
+
+  private constructor(readonly post: Post) {}
+
+  static async start(settings: Settings, post: Post): Promise<Peer> {
+    const peer = new Peer(post);
+    await peer.#start(settings);
+    return peer;
+  }
+
+  allow(members: readonly string[], closedTo: ReadonlyMap<string, readonly string[]>): void {
+    this.#members = new Set(members);
+    this.links.keepOnly(this.#members);
+    this.gossip.allow(this.#members, closedTo);
+  }
+
+  announce(endpoints: readonly Endpoint[]): void {
+    const before = this.#addresses.join();
+    this.#addresses = endpoints.flatMap(({ host, port }) => {
+      try {
+        return [multiaddr(`/${isIP(host) ? `ip${isIP(host)}` : "dns"}/${host}/tcp/${port}/p2p/${this.#own}`)];
+      } catch {
+        return [];
+      }
+    });
+    if (this.#addresses.join() !== before) this.discovery?.announce();
+  }
+
+  async #start(settings: Settings): Promise<void> {
+    const der = createPrivateKey(settings.secret).export({ format: "der", type: "pkcs8" });
+    let components!: Components;
+    let store!: ReservationStore;
+    const libp2p = await createLibp2p({
+      // The last 32 bytes of an Ed25519 secret in PKCS#8 are the seed (RFC 8410).
+      privateKey: await generateKeyPairFromSeed("Ed25519", new Uint8Array(der.subarray(-32))),
+      nodeInfo: { userAgent: "lux9" },
+      // The main isolate listens, and knows the addresses.
+      addresses: { listen: [], announceFilter: () => this.#addresses },
+      transports: [(given) => {
+        components = given as unknown as Components;
+        const limits = { maxInboundStopStreams: STREAMS_MAX, maxOutboundStopStreams: STREAMS_MAX };
+        // The transport would add a listener, never to be freed, whenever a circuit comes without a reservation.
+        const transportManager = { value: { listen: () => Promise.resolve() } };
+        const transport = circuitRelayTransport(limits)(Object.create(given, { transportManager }));
+        store = (transport as unknown as { reservationStore: ReservationStore }).reservationStore;
+        return transport;
+      }],
+      connectionEncrypters: [noise()],
+      // The default window of 16 MiB makes heartbeats wait behind bulk. Links do their own pinging.
+      streamMuxers: [yamux({ enableKeepAlive: false, streamOptions: { maxStreamWindowSize: WINDOW_BYTES } })],
+      connectionMonitor: { enabled: false },
+      connectionGater: this.#gater(),
+      // The defaults are for open networks: 5 connections a second from one host, 10 at a time. Here the lobby bounds strangers.
+      connectionManager: {
+        maxConnections: CONNECTIONS_MAX,
+        inboundConnectionThreshold: CONNECTIONS_MAX,
+        maxIncomingPendingConnections: CONNECTIONS_MAX,
+        reconnectRetries: 0,
+      },
+      services: {
+        // It answers, and does not ask: a link learns what it needs from its first stream.
+        identify: identify({ runOnConnectionOpen: false }),
+        ...settings.relay && {
+          relay: circuitRelayServer({
+            // The default limit of a circuit is 128 KiB and two minutes.
+            reservations: { applyDefaultLimit: false, maxReservations: CONNECTIONS_MAX },
+            maxInboundHopStreams: STREAMS_MAX,
+            maxOutboundHopStreams: STREAMS_MAX,
+            maxOutboundStopStreams: STREAMS_MAX,
+          }),
+        },
+      },
+    });
+    this.#own = libp2p.peerId;
+    this.gossip = await Gossip.start(components, this.post);
+    this.links = await Links.start(libp2p, settings, this.gossip, this.post);
+    this.dialler = new Dialler(components, this.links);
+    this.reservations = new Reservations(store, this.links, this.post);
+    if (settings.mdns === false) return;
+    const port = settings.mdns === true ? undefined : settings.mdns.port;
+    this.discovery = await LocalDiscovery.start(components, port, this.post);
+  }
+
+  #gater(): ConnectionGater {
+    const isStranger = (peer: PeerId) => !this.#members.has(keyOf(peer) ?? "");
+    const refuse = (peer: PeerId, connection: MultiaddrConnection) => {
+      if (!isStranger(peer)) return false;
+      const offence = { kind: "no member", key: keyOf(peer), address: addressOf(connection) } as const;
+      this.post({ type: "offence", offence });
+      return true;
+    };
+    return {
+      // libp2p itself dials nobody. The `Dialler` bypasses its queue.
+      denyDialPeer: () => true,
+      denyDialMultiaddr: () => true,
+      denyOutboundConnection: isStranger,
+      denyInboundEncryptedConnection: refuse,
+      // A member may be removed during its handshake.
+      denyInboundUpgradedConnection: isStranger,
+      denyOutboundUpgradedConnection: isStranger,
+      denyInboundRelayReservation: isStranger,
+      denyOutboundRelayedConnection: (source, target) => isStranger(source) || isStranger(target),
+    };
+  }
+}

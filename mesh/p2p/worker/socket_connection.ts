@@ -1,0 +1,48 @@
+import {
+  AbstractMultiaddrConnection,
+  type AbstractMultiaddrConnectionInit,
+  type SendResult,
+} from "@libp2p/utils";
+import type { Socket } from "node:net";
+
+/** A TCP socket as a connection of libp2p. `@libp2p/tcp` has such a class, but takes no socket that it did not open itself. */
+export class SocketConnection extends AbstractMultiaddrConnection {
+  /** The first byte that came. It tells a failed handshake from a port that speaks another protocol. */
+  firstByte: number | undefined;
+
+  /** `address` is the other end's, `tcp!host!port`. */
+  constructor(readonly socket: Socket, readonly address: string, init: AbstractMultiaddrConnectionInit) {
+    super(init);
+    socket.on("data", (bytes: Uint8Array) => {
+      this.firstByte ??= bytes[0];
+      this.onData(bytes);
+    });
+    socket.on("drain", () => this.safeDispatchEvent("drain"));
+    socket.on("error", (error) => this.abort(error));
+    socket.on("end", () => socket.destroy());
+    socket.on("close", () => this.onTransportClosed());
+  }
+
+  override sendData(data: { subarray(): Uint8Array }): SendResult {
+    // One write, so that a frame's length and its body leave in one packet.
+    const bytes = data.subarray();
+    return { sentBytes: bytes.byteLength, canSendMore: this.socket.write(bytes) };
+  }
+
+  override sendClose(): Promise<void> {
+    this.sendReset();
+    return Promise.resolve();
+  }
+
+  override sendReset(): void {
+    this.socket.destroy();
+  }
+
+  override sendPause(): void {
+    this.socket.pause();
+  }
+
+  override sendResume(): void {
+    this.socket.resume();
+  }
+}
