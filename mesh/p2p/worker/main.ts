@@ -1,6 +1,7 @@
 /** The libp2p Worker's entry: it obeys the main isolate with one `Peer`. */
 import {
   Errno,
+  type ErrnoName,
   errnoName,
   NineError,
   reasonOf,
@@ -67,7 +68,7 @@ async function answer({ dialler, links }: Peer, id: number, request: Request): P
     const stream = request.type === "open" ? await links.open(request.key, signal) : undefined;
     post({ type: "done", id, stream }, stream && [stream.port]);
   } catch (thrown) {
-    const errno = errnoName(thrown instanceof NineError ? thrown.errno : Errno.EHOSTUNREACH);
+    const errno = errnoName(thrown instanceof NineError ? thrown.errno : Errno.EHOSTUNREACH) as ErrnoName;
     post({ type: "failed", id, errno, reason: reasonOf(signal.aborted ? signal.reason : thrown) });
   } finally {
     requests.delete(id);
