@@ -471,6 +471,11 @@ export class Keeper implements Disposable {
     return this.#checkpoints.isComplete && this.#checkpoints.truncateWal();
   }
 
+  /** Empties SQLite's cache, which keeps every page that was ever written until it has 32 MB of them. */
+  freeCache(): void {
+    this.#db.exec("PRAGMA shrink_memory");
+  }
+
   /** Closes the files that the main isolate has removed from the log. */
   forgetDropped(): void {
     this.#log.forgetDropped();

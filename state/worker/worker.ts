@@ -1,6 +1,7 @@
 /** The state Worker: the only writer of a volume's database and packs. */
 import { supervised } from "../../supervisor/mod.ts";
 import { reasonOf } from "../../os/mod.ts";
+import { c } from "../../os/libc/mod.ts";
 import { realDisk } from "../disk/mod.ts";
 import { DatabaseGuard } from "../guard/mod.ts";
 import { ExclusiveWork } from "./exclusive_work.ts";
@@ -19,6 +20,7 @@ const scope = self as unknown as {
 };
 
 const RETRY_MS = 500;
+const FREE_MS = 60_000;
 
 let volume: Extract<ToWorker, { kind: "open" }>;
 /** Lives as long as the Worker. */
@@ -61,6 +63,12 @@ let isResting = false;
 let isCheckpointed = false;
 
 supervised();
+
+// A Worker that never rests would grow with its database, and malloc would keep each page that a burst has used.
+setInterval(() => {
+  keeper?.freeCache();
+  c.malloc_trim(0n);
+}, FREE_MS);
 
 scope.onmessage = ({ data }) => {
   try {
