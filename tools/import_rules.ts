@@ -132,7 +132,7 @@ export const IMPORT_RULES: readonly ImportRule[] = [
   },
   {
     part: "mesh/copies",
-    mayImport: ["9p", "mesh/member", "state/volume", "state/worker"],
+    mayImport: ["9p", "mesh/member", "signing", "state/volume", "state/worker"],
     reason:
       "it keeps copies equal over any stream to a peer; who connects, and who is a member, is told to it",
   },
@@ -152,8 +152,22 @@ export const IMPORT_RULES: readonly ImportRule[] = [
     reason: "commands and idle nodes look at the mesh's files without loading the mesh",
   },
   {
+    part: "mesh/legacy/copies",
+    mayImport: ["mesh/member", "mesh/membership"],
+    reason: "it only keeps streams open, and goes with the support of the release without libp2p",
+  },
+  {
     part: "mesh/volumes",
-    mayImport: ["9p", "mesh/copies", "mesh/member", "mesh/membership", "mesh/net", "state/*"],
+    mayImport: [
+      "9p",
+      "mesh/copies",
+      "mesh/legacy/copies",
+      "mesh/member",
+      "mesh/membership",
+      "mesh/net",
+      "mesh/presence",
+      "state/*",
+    ],
     reason: "it decides which volumes are replicated with whom; node/mesh stores and mounts them",
   },
   {

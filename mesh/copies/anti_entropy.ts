@@ -1,7 +1,10 @@
 import { type Duplex, Errno, errnoOf, reasonOf } from "../../9p/mod.ts";
 import type { Rights, VolumeStore } from "../../state/volume/mod.ts";
 import type { Wish } from "../../state/worker/mod.ts";
-import { AntiEntropySchedule } from "./schedule/anti_entropy_schedule.ts";
+import { type Hint, StreamSchedule } from "./schedule/stream_schedule.ts";
+import type { Overlay } from "./schedule/ties.ts";
+import { Dials, type Refusal } from "./dials.ts";
+import { openFetchChannels } from "./fetch_channels.ts";
 import { Healing } from "./healing.ts";
 import type { PeerState } from "./holding/peer_states.ts";
 import { Survey } from "./holding/survey.ts";
@@ -11,7 +14,7 @@ import { StateConfirmation } from "./state_confirmation.ts";
 import type { Unconfirmed } from "./unconfirmed.ts";
 import { isDone, whyNotDone } from "./outcome.ts";
 import { type ExchangePart, type Outcome, PeerConnection } from "./wire/peer_connection.ts";
-import type { PeerKnown, PeerOpen } from "./wire/peer_frames.ts";
+import type { PeerHello, PeerOpen } from "./wire/peer_frames.ts";
 import { needsStateTransfer, PeerRequests } from "./peer_requests.ts";
 import { PeerLink } from "./wire/peer_link.ts";
 import { Stalls } from "./stalls.ts";
@@ -20,6 +23,8 @@ export interface AntiEntropyOptions {
   readonly store: VolumeStore;
   /** This node as a member. */
   readonly self: PeerIdentity;
+  /** Without it, the caller brings every stream, and all are held. */
+  readonly overlay?: OverlayOptions;
   /**
    * Whether the peer may make a clone that signs with this volume key (64 hexadecimal digits), having vouched for it.
    * Default: no.
@@ -35,14 +40,36 @@ export interface AntiEntropyOptions {
   onTrouble?(peer: PeerIdentity, reason: string): void;
 }
 
-/** An idle channel for reads on demand is closed after this long. */
-const FETCH_MS = 30_000;
+/** What a replica needs to open and close its streams by itself. */
+export interface OverlayOptions {
+  overlayOf(keys: readonly string[]): Overlay;
+  connect(peer: PeerIdentity, signal: AbortSignal): Promise<Duplex>;
+  /** The number of records that this node has written. */
+  written(): number;
+  /** Called with the new heads after a change that came over none of the streams. */
+  onLocalChange(has: string): void;
+}
 
-/** Keeps this node's replica of a volume equal to those of its peers, over one stream to each. */
+/** How a stream came about. */
+export interface StreamOrigin {
+  readonly isDialled?: boolean;
+  /** It runs exchanges from the start, and is not closed when idle. */
+  readonly isHeld?: boolean;
+}
+
+/** Two streams in opposite directions within this time were dialled at once. Later, the peer has given up the first. */
+const AT_ONCE_MS = 5000;
+/** How many authorities are asked to confirm a state transfer. */
+const CONFIRMERS = 2;
+
+/** Keeps this node's replica of a volume equal to those of the other holders. It carries out a `StreamSchedule`. */
 export class AntiEntropy implements Disposable {
   readonly #options: AntiEntropyOptions;
-  readonly #schedule = new AntiEntropySchedule({ random: Math.random });
+  readonly #schedule: StreamSchedule;
   readonly #met = new ConnectedPeers();
+  readonly #dials: Dials;
+  /** The holders that may be dialled. */
+  #holders = new Map<string, PeerIdentity>();
   /** The volume's id, the same for all replicas. */
   readonly volume: string;
   readonly #confirmation: StateConfirmation;
@@ -52,6 +79,8 @@ export class AntiEntropy implements Disposable {
   readonly survey: Survey;
   readonly #stalls: Stalls;
   #lacking = 0;
+  #written: number | undefined;
+  #isOnDemand = false;
   #rights: Rights | undefined;
   #has = "";
   #seq = -1;
@@ -60,14 +89,33 @@ export class AntiEntropy implements Disposable {
 
   constructor(options: AntiEntropyOptions) {
     this.#options = options;
-    const { store } = options;
+    const { store, self, overlay } = options;
+    const overlayOf = overlay?.overlayOf ?? (() => new Map([[self.key, []]]));
+    this.#schedule = new StreamSchedule({ self: self.key, overlayOf, random: Math.random });
+    this.#dials = new Dials({
+      connect: (peer, signal) => overlay!.connect(peer, signal),
+      serve: (peer, stream) => this.meet(peer, stream, { isDialled: true }),
+      onFailed: (peer, { reason, isPaused }, isNew) => {
+        if (reason !== undefined && isNew) options.onTrouble?.(peer, reason);
+        this.#schedule.failed(peer.key, performance.now(), isPaused);
+        this.#chooseConfirmers();
+        this.#runDue();
+      },
+    });
+    const reaching = {
+      met: this.#met,
+      sources: () => this.#sources(),
+      reach: (key: string) => this.#reach(key),
+    };
     this.volume = String(store.index.meta("volume"));
     this.survey = new Survey({
-      ...{ store, met: this.#met, isDamaged: () => this.#healing.isWanted },
+      ...{ ...reaching, store, isDamaged: () => this.#healing.isWanted },
+      dialledMs: (key) => this.#dials.waitedMs(key),
       isDenied: () => this.unconfirmed?.deniedBy !== undefined,
     });
     this.#stalls = new Stalls({
       ...{ met: this.#met, stallMs: options.stallMs, has: () => this.#has },
+      isActive: (key) => this.#schedule.isActive(key),
       onSilent: (met, reason) => this.#trouble(met, reason),
     });
     this.#confirmation = new StateConfirmation({
@@ -98,11 +146,12 @@ export class AntiEntropy implements Disposable {
         this.#heads();
         this.#runDue();
       }),
-      store.events.wanted.subscribe(() => this.#fetch()),
+      store.events.wanted.subscribe((search) => openFetchChannels(reaching, search)),
       store.events.closing.subscribe(() => this[Symbol.dispose]()),
       store.events.damaged.subscribe(() => {
         if (!this.#healing.found(performance.now())) return;
-        this.#schedule.want();
+        this.#tellSchedule();
+        this.#schedule.want(performance.now());
         this.#runDue();
       }),
     ];
@@ -116,45 +165,63 @@ export class AntiEntropy implements Disposable {
     this.#runDue();
   }
 
+  /** Sets the other holders that are there. `denied` are the keys of those with which this node may not exchange. */
+  setHolders(holders: readonly PeerIdentity[], denied: readonly string[] = []): void {
+    if (this.#isClosed) return;
+    const before = this.#holders;
+    this.#holders = new Map(holders.flatMap((peer) => denied.includes(peer.key) ? [] : [[peer.key, peer]]));
+    this.#schedule.setHolders({ keys: holders.map(({ key }) => key), denied }, performance.now());
+    for (const [key, peer] of before) if (!this.#holders.has(key)) this.#dials.forget(peer);
+    this.#chooseConfirmers();
+    this.#hurry();
+    this.#runDue();
+  }
+
+  /** A holder has gossiped its heads. Returns whether they are ahead of this replica's. */
+  gossiped(key: string, has: string): boolean {
+    const isAhead = this.#schedule.gossiped(key, has, performance.now());
+    this.#runDue();
+    return isAhead;
+  }
+
+  /** Why a holder that is there took no stream when it was last dialled. */
+  refusalOf(key: string): Refusal | undefined {
+    return this.#dials.refusalOf(key);
+  }
+
   /** True once it or its volume has been closed. */
   get isClosed(): boolean {
     return this.#isClosed;
   }
 
-  /**
-   * Runs anti-entropy with a peer until the stream ends, or serves it a first copy. If both sides dialled at once, a peer
-   * has two streams for a moment. Protocol violations go to `onTrouble`.
-   */
-  async meet(peer: PeerIdentity, stream: Duplex): Promise<void> {
+  /** Serves a stream to a peer until it ends: anti-entropy, or the peer's first copy. Protocol violations go to `onTrouble`. */
+  async meet(peer: PeerIdentity, stream: Duplex, origin: StreamOrigin = {}): Promise<void> {
     const link = new PeerLink(stream, this.#options.bytesPerSecond);
     if (this.#isClosed) return link.close();
     const met = this.#met.with(peer);
     const leads = this.#options.self.key < peer.key;
+    const told = this.#heads();
     const connection: PeerConnection = new PeerConnection({
+      ...this.#options.overlay && { hello: { has: told, isOnDemand: this.#isOnDemand } },
       ...{ link, store: this.#options.store, volume: this.volume, isFirst: leads },
       has: () => this.#heads(),
       holding: () => this.survey.answer(),
       onHas: (has) => {
+        this.#schedule.used(peer.key, performance.now());
         // Hints leave out what a third peer promised to tell, so this may be the first news.
-        if (met.has !== has) this.#heard(met, { has, told: [], lacks: false });
+        if (met.has !== has) this.#heard(met, { has, told: [], lacks: false, isQuiet: true });
       },
-      onHello: ({ isNew }) => {
-        // A peer without a replica only fetches its first copy.
-        if (isNew) return;
-        met.connections.push(connection);
-        // This supersedes any exchange on an earlier connection.
-        met.turn++;
-        met.isExchanging = false;
-        met.reason ??= this.#stalls.reasonOf(peer);
-        this.#schedule.met(peer.key, leads, performance.now());
-        this.#options.store.isHurried = true;
-        this.#runDue();
+      onHello: (hello) => {
+        if (hello.isPaused) {
+          this.#dials.paused(peer.key);
+          connection.close();
+        } else if (!hello.isNew) this.#greeted(met, connection, { ...origin, hello, told });
       },
-      onKnown: (known) => this.#heard(met, known),
+      onKnown: (known) => this.#heard(met, { ...known, told: this.#met.keysOf(known.told) }),
       onTree: (tree) => {
-        this.#confirmation.heard(met.asked, tree, this.#isAuthority(peer)).catch((thrown) =>
-          this.#trouble(met, reasonOf(thrown))
-        );
+        this.#schedule.used(peer.key, performance.now());
+        this.#confirmation.heard(met.asked, tree, this.#isAuthority(peer))
+          .then(() => this.#chooseConfirmers(), (thrown) => this.#trouble(met, reasonOf(thrown)));
       },
       onOpen: (open) => this.#requests.answer(met, open, leads),
     });
@@ -189,7 +256,9 @@ export class AntiEntropy implements Disposable {
   /** Ends the connections. What was acknowledged stays. */
   [Symbol.dispose](): void {
     this.#isClosed = true;
+    this.#hurry();
     clearTimeout(this.#timer);
+    this.#dials[Symbol.dispose]();
     this.#confirmation[Symbol.dispose]();
     this.survey.own.close();
     this.#stalls[Symbol.dispose]();
@@ -197,47 +266,128 @@ export class AntiEntropy implements Disposable {
     for (const { open } of this.#met) for (const connection of open) connection.close();
   }
 
-  #heard(met: ConnectedPeer, { has, told, lacks }: PeerKnown): void {
-    met.has = has;
-    this.#schedule.heard(met.peer.key, has, this.#met.keysOf(told), lacks, performance.now());
-    this.#confirm(met);
+  /** A peer with a replica has said hello. The connection replaces any earlier one, unless both sides dialled at once. */
+  #greeted(
+    met: ConnectedPeer,
+    connection: PeerConnection,
+    { hello, told, isDialled = false, ...origin }: StreamOrigin & { hello: PeerHello; told: string },
+  ): void {
+    const { peer, opening, connections } = met;
+    const { self, overlay } = this.#options;
+    const nowMs = performance.now();
+    const isHeld = origin.isHeld === true || overlay === undefined || hello.has === undefined;
+    this.#dials.greeted(peer.key);
+    if (!isHeld) {
+      const isAtOnce = connections.some(({ isGone }) => !isGone) && opening?.isDialled === !isDialled &&
+        nowMs < opening.atMs + AT_ONCE_MS;
+      // Both sides keep the stream that the lower key dialled.
+      if (isAtOnce && isDialled !== self.key < peer.key) return connection.close();
+      for (const earlier of connections.splice(0)) earlier.close();
+    }
+    met.opening = isHeld ? undefined : { isDialled, atMs: nowMs };
+    connections.push(connection);
+    // This supersedes any exchange on an earlier connection.
+    met.turn++;
+    met.isExchanging = false;
+    met.reason ??= this.#stalls.reasonOf(peer);
+    this.#schedule.opened(peer.key, { has: hello.has, told, isOnDemand: hello.isOnDemand, isHeld }, nowMs);
+    if (hello.has !== undefined) this.#compared(met, hello.has);
+    this.#hurry();
     this.#runDue();
+  }
+
+  #heard(met: ConnectedPeer, hint: Hint): void {
+    this.#schedule.heard(met.peer.key, hint, performance.now());
+    this.#compared(met, hint.has);
+    this.#runDue();
+  }
+
+  #compared(met: ConnectedPeer, has: string): void {
+    met.has = has;
+    if (has === this.#has) met.equalMs = Date.now();
+    this.#confirm(met);
   }
 
   #left(met: ConnectedPeer, connection: PeerConnection): void {
     const wasInUse = met.connections.at(-1) === connection;
     this.#met.left(met, connection);
-    if (met.connections.length === 0) this.#schedule.left(met.peer.key, performance.now());
+    if (met.connections.length === 0) this.#schedule.closed(met.peer.key, performance.now());
     // The last hint may have been lost with it.
     else if (wasInUse) met.connections.at(-1)!.tell({ ...this.#hint(met.peer.key), lacks: true });
-    if (this.#met.size === 0) this.#options.store.isHurried = false;
+    this.#hurry();
     this.#runDue();
+  }
+
+  /** Changes are applied sooner while some holder waits for them. */
+  #hurry(): void {
+    this.#options.store.isHurried = !this.#isClosed &&
+      (this.#holders.size > 0 || this.#met.keys().length > 0);
+  }
+
+  /** The keys of the peers that can be asked for contents, the likeliest first. */
+  #sources(): string[] {
+    const held = this.#met.keys().filter((key) => !this.#holders.has(key));
+    return [...held, ...this.#schedule.sources()];
+  }
+
+  /** Opens a stream to a holder unless there is one, and keeps it open for a while. */
+  async #reach(key: string): Promise<void> {
+    const peer = this.#holders.get(key);
+    const isOpen = this.#met.find(key)?.connections.at(-1)?.isGone === false;
+    if (!isOpen && peer !== undefined && !this.#isClosed) await this.#dials.dial(peer);
+    this.#schedule.used(key, performance.now());
+  }
+
+  /** An unconfirmed state needs an authority with equal heads, and the tree may have no branch to one. */
+  #chooseConfirmers(): void {
+    const { unconfirmed } = this;
+    const keys = unconfirmed === undefined || unconfirmed.deniedBy !== undefined
+      ? []
+      : this.#schedule.sources().filter((key) => this.#isAuthority(this.#holders.get(key)!));
+    this.#schedule.need(keys.slice(0, CONFIRMERS));
   }
 
   /** Returns the current heads, and passes a change of them to the schedule. */
   #heads(): string {
     if (this.#isClosed) return this.#has;
-    const { index } = this.#options.store;
-    if (index.seq !== this.#seq) {
-      this.#seq = index.seq;
-      this.#has = index.heads();
-      const lacking = index.lacking();
-      this.#schedule.changed(this.#has, lacking > 0);
-      if (lacking > this.#lacking) this.#schedule.want();
-      this.#lacking = lacking;
-    }
+    const { store: { index }, overlay } = this.#options;
+    if (index.seq === this.#seq) return this.#has;
+    const before = { has: this.#has, lacking: this.#lacking, written: this.#written };
+    this.#seq = index.seq;
+    this.#has = index.heads();
+    this.#lacking = index.lacking();
+    this.#written = overlay?.written();
+    this.#isOnDemand = index.meta("contents") === "on-demand";
+    // Records that `lux9 sync` has brought count as local too.
+    const isLocal = before.has !== "" && this.#has !== before.has &&
+      (this.#written !== before.written || ![...this.#met].some(({ isExchanging }) => isExchanging));
+    this.#tellSchedule(isLocal);
+    if (this.#lacking > before.lacking) this.#schedule.want(performance.now());
+    if (isLocal) overlay?.onLocalChange(this.#has);
     return this.#has;
+  }
+
+  #tellSchedule(isLocal = false): void {
+    this.#schedule.changed({
+      ...{ has: this.#has, isLocal, isOnDemand: this.#isOnDemand },
+      ...{ lacks: this.#lacking > 0, isDamaged: this.#healing.isWanted },
+    }, performance.now());
   }
 
   /** Runs the actions that are due, and sets the timer for the next. */
   #runDue(): void {
     if (this.#isClosed) return;
     const { now, nextMs } = this.#schedule.due(performance.now());
-    for (const { peer: key, act, lacks } of now) {
-      const met = this.#met.get(key);
+    for (const action of now) {
+      if (action.act === "dial") {
+        void this.#dials.dial(this.#holders.get(action.peer)!);
+        continue;
+      }
+      const met = this.#met.get(action.peer);
       const connection = met.connections.at(-1)!;
-      if (act === "exchange") void this.#exchange(met, connection);
-      else connection.tell({ ...this.#hint(key), lacks: lacks ?? this.#healing.isWanted });
+      if (action.act === "tell") connection.tell({ ...action.hint, told: toldOf(action.hint.told) });
+      else if (action.act === "exchange") void this.#exchange(met, connection);
+      else if (!connection.hasChannels && !met.isExchanging) connection.close();
     }
     this.#stalls.watch();
     clearTimeout(this.#timer);
@@ -255,8 +405,12 @@ export class AntiEntropy implements Disposable {
   /** Accepts an exchange that the peer begins; undefined if another exchange is bringing the same records. */
   #follow(met: ConnectedPeer, { has, told }: Extract<PeerOpen, { do: "sync" }>): ExchangePart | undefined {
     met.has = has;
-    this.#schedule.heard(met.peer.key, has, this.#met.keysOf(told), false, performance.now());
-    if (this.#schedule.brings(has, performance.now())) return undefined;
+    this.#schedule.heard(
+      met.peer.key,
+      { has, told: this.#met.keysOf(told), lacks: false },
+      performance.now(),
+    );
+    if (this.#schedule.declines(met.peer.key, has, performance.now())) return undefined;
     const turn = this.#began(met);
     return {
       wish: this.#sync(met),
@@ -291,6 +445,7 @@ export class AntiEntropy implements Disposable {
   #rejoined({ peer }: ConnectedPeer, { own }: Outcome): void {
     if (own !== undefined && "rejoined" in own && !this.#isAuthority(peer)) {
       this.#confirmation.took(peer.name);
+      this.#chooseConfirmers();
     }
   }
 
@@ -323,11 +478,14 @@ export class AntiEntropy implements Disposable {
   #ended(met: ConnectedPeer, outcome: Outcome, turn: number): void {
     // The connection has ended meanwhile, and a newer one may have replaced it.
     if (turn !== met.turn || !this.#met.has(met)) return;
+    const now = this.#heads();
     met.isExchanging = false;
     met.needsStateTransfer = needsStateTransfer(outcome);
     const has = isDone(outcome) ? outcome.peer.has : undefined;
-    const now = this.#heads();
-    if (met.isHealing) this.#healing.ended(outcome, this.#met.size - 1, performance.now());
+    if (met.isHealing) {
+      this.#healing.ended(outcome, met.peer.key, this.#sources(), performance.now());
+      this.#tellSchedule();
+    }
     if (has !== undefined) {
       met.has = has;
       met.reason = undefined;
@@ -340,7 +498,7 @@ export class AntiEntropy implements Disposable {
     if (isStalled) this.#stalls.restart(met);
     else if (has !== undefined) this.#stalls.forget(met.peer);
     this.#confirm(met);
-    this.#schedule.ended(met.peer.key, has, performance.now());
+    this.#schedule.ended(met.peer.key, has, performance.now(), outcome.peer.failed === "later");
     this.#runDue();
   }
 
@@ -354,21 +512,6 @@ export class AntiEntropy implements Disposable {
       onIdle: () => this.#idled(met),
     });
     this.#ended(met, outcome, turn);
-  }
-
-  /** Opens a channel to each peer for reads on demand. Resolves when all are ready or have failed. */
-  async #fetch(): Promise<void> {
-    await Promise.all([...this.#met].map((met) => {
-      const connection = met.connections.at(-1);
-      if (connection === undefined) return;
-      return met.fetching ??= new Promise<void>((begun) => {
-        connection.exchange({ do: "fetch" }, { wish: { do: "fetch" }, onBegun: begun, silentMs: FETCH_MS })
-          .finally(() => {
-            met.fetching = undefined;
-            begun();
-          });
-      });
-    }));
   }
 
   #trouble(met: ConnectedPeer, reason: string): void {

@@ -16,16 +16,18 @@ export interface ConnectedPeer {
   readonly peer: PeerIdentity;
   /** All its open connections. */
   readonly open: Set<PeerConnection>;
-  /** The connections that run anti-entropy. The last is in use; a second exists for a moment if both sides dialled at once. */
+  /** The connections that run anti-entropy. The last is in use; a second exists for a moment after a new dial. */
   readonly connections: PeerConnection[];
   readonly asked: AskedPeer;
+  /** How the connection in use came about, unless it is held. */
+  opening?: { readonly isDialled: boolean; readonly atMs: number };
   /** Its last known heads. */
   has?: string;
   isExchanging: boolean;
   /** Incremented with each exchange and each connection, to recognize outdated results. */
   turn: number;
-  /** Set while a channel for reads on demand is open. Resolves when it is ready. */
-  fetching?: Promise<void>;
+  /** Set while a channel for reads on demand is open. Resolves with whether it got ready. */
+  fetching?: Promise<boolean>;
   /** It is fetching its first copy from this node. */
   isCloning: boolean;
   /** The running exchange verifies all local contents. */
@@ -49,6 +51,15 @@ export class ConnectedPeers {
 
   get(key: string): ConnectedPeer {
     return this.#met.get(key)!;
+  }
+
+  find(key: string): ConnectedPeer | undefined {
+    return this.#met.get(key);
+  }
+
+  /** The keys of the peers that have a replica. */
+  keys(): string[] {
+    return [...this.#met].flatMap(([key, { connections }]) => connections.length > 0 ? [key] : []);
   }
 
   /** Whether this entry is still current. */

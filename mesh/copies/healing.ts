@@ -7,6 +7,8 @@ const HEAL_MS = 10 * 60_000;
 export class Healing {
   #isWanted = false;
   #lastMs = -Infinity;
+  /** The peers that this healing has asked. */
+  readonly #asked = new Set<string>();
 
   get isWanted(): boolean {
     return this.#isWanted;
@@ -15,13 +17,15 @@ export class Healing {
   /** A read found damage. Returns whether that starts a healing. */
   found(nowMs: number): boolean {
     if (this.#isWanted || nowMs < this.#lastMs + HEAL_MS) return false;
+    this.#asked.clear();
     return this.#isWanted = true;
   }
 
-  /** A healing exchange has ended. `others`: the number of further peers, which may have chunks that this one lacked. */
-  ended({ own }: Outcome, others: number, nowMs: number): void {
+  /** A healing exchange with `peer` has ended. `peers` are all that can be asked: each may have chunks that this one lacked. */
+  ended({ own }: Outcome, peer: string, peers: readonly string[], nowMs: number): void {
     if (own === undefined || !("ended" in own) || own.ended?.kind !== "done") return;
-    this.#isWanted = own.summary.absent > 0 && others > 0;
+    this.#asked.add(peer);
+    this.#isWanted = own.summary.absent > 0 && peers.some((key) => !this.#asked.has(key));
     this.#lastMs = nowMs;
   }
 }

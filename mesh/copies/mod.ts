@@ -1,5 +1,5 @@
 /**
- * Keeps the replicas of a shared volume equal by anti-entropy, over one stream to each peer. To users a replica is a "copy".
+ * Keeps the replicas of a shared volume equal by anti-entropy, over streams that close when idle. To users a replica is a "copy".
  *
  * A record passes these classes from the wire to the store, and the same ones in reverse to leave:
  *
@@ -12,13 +12,15 @@
  * 7. `ReplicaRows` (state/store): the database's rows about the other replicas.
  *
  * Above them, `MeshVolumes` and `MeshVolume` (mesh/volumes) decide which volumes are replicated with whom. Each open volume
- * has one `AntiEntropy`, which owns its connections and begins exchanges when `AntiEntropySchedule` says so.
+ * has one `AntiEntropy`, which dials, exchanges and closes when the pure `StreamSchedule` says so.
  *
  * `has`, in frames and in the code, is a replica's heads: the number of its records and a digest of them.
  *
  * @module
  */
 export { AntiEntropy, type AntiEntropyOptions } from "./anti_entropy.ts";
+export { refuseAsPaused } from "./wire/refuse_as_paused.ts";
+export { type Heads, SealedHeads } from "./sealed_heads.ts";
 export type { PeerIdentity } from "./connected_peers.ts";
 export type { PeerState } from "./holding/peer_states.ts";
 export type { Amount, Holding } from "./wire/peer_frames.ts";

@@ -13,11 +13,13 @@ export interface StallsOptions {
   readonly stallMs: number | undefined;
   /** This replica's heads. */
   has(): string;
+  /** Whether exchanges run on the stream to that peer. */
+  isActive(key: string): boolean;
   /** Called before the connection to a peer that does not answer is closed. */
   onSilent(met: ConnectedPeer, reason: string): void;
 }
 
-/** Detects stalled peers and closes their connections. The mesh then dials again, and both sides start afresh. */
+/** Detects stalled peers and closes their connections. One side then dials again, and both sides start afresh. */
 export class Stalls implements Disposable {
   readonly #options: StallsOptions;
   readonly #stallMs: number;
@@ -66,8 +68,8 @@ export class Stalls implements Disposable {
 
   #waiting(): ConnectedPeer[] {
     const own = this.#options.has();
-    return [...this.#options.met].filter(({ connections, has, isExchanging }) =>
-      connections.length > 0 && has !== own && !isExchanging
+    return [...this.#options.met].filter(({ peer, connections, has, isExchanging }) =>
+      connections.length > 0 && this.#options.isActive(peer.key) && has !== own && !isExchanging
     );
   }
 

@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from "node:timers/promises";
-import { type Duplex, reasonOf } from "../../9p/mod.ts";
+import { type Duplex, NineError } from "../../9p/mod.ts";
 import { accessTo, type Key, type Member, type Membership, type OperationId } from "../member/mod.ts";
 import type { VolumeStore } from "../../state/volume/mod.ts";
 import type { ContentsChoice } from "../../state/worker/mod.ts";
@@ -9,9 +9,14 @@ import {
   chooseContents,
   isAuthority,
   type PeerState,
+  refuseAsPaused,
   volumeRights,
+  workOf,
 } from "../copies/mod.ts";
-import { Redial, type RunningMesh } from "../membership/mod.ts";
+import { HeldCopies } from "../legacy/copies/mod.ts";
+import type { RunningMesh } from "../membership/mod.ts";
+import { degree } from "../net/mod.ts";
+import { overlayOf } from "../presence/mod.ts";
 import type { CopyStatus, VolumeStatus } from "./status.ts";
 import type { Transfers } from "./transfers.ts";
 
@@ -32,17 +37,22 @@ export interface MeshVolumeOptions {
   isPaused(): boolean;
   /** Whether the policies let this node exchange the volume with that one. */
   maySync(node: string): boolean;
+  /** Called with the heads after a change that was made here. */
+  onLocalChange(has: string): void;
   /** Called when something fails with a member's replica. */
   onTrouble(node: string, reason: string): void;
 }
 
-/** This node's open replica of a shared volume. It dials the members that have one too, and runs anti-entropy with them. */
+/** This node's open replica of a shared volume. It tells its `AntiEntropy` which holders are there, and who may connect. */
 export class MeshVolume {
   readonly store: VolumeStore;
   readonly #options: MeshVolumeOptions;
   readonly #antiEntropy: AntiEntropy;
-  readonly #redial: Redial;
+  readonly #heldCopies: HeldCopies;
   readonly #streams = new Map<Duplex, Key>();
+  /** The other holders that are there, and those of them that may be dialled. */
+  #there = new Set<Key>();
+  #dialled = new Set<Key>();
   #allowed: Membership | undefined;
 
   constructor(options: MeshVolumeOptions) {
@@ -51,6 +61,16 @@ export class MeshVolume {
     const { key, name } = mesh.kept.self!;
     this.#antiEntropy = new AntiEntropy({
       ...{ store, self: { key, name }, bytesPerSecond: () => mesh.bytesPerSecond },
+      overlay: {
+        overlayOf: (keys) => overlayOf(keys, degree()),
+        connect: (peer, signal) => this.#connect(peer.key, signal),
+        written: () =>
+          workOf(mesh.kept.membership, key, store.index.authors()).reduce(
+            (sum, { number }) => sum + number,
+            0,
+          ),
+        onLocalChange: options.onLocalChange,
+      },
       mayAdmit: (peer, volumeKey) => mesh.kept.membership.volumeKeys.get(volumeKey) === peer.key,
       isAuthority: ({ key }) => {
         const { membership } = mesh.kept;
@@ -59,37 +79,60 @@ export class MeshVolume {
       },
       onTrouble: (peer, reason) => onTrouble(peer.name, reason),
     });
-    this.#redial = new Redial((key, signal) => this.#call(key, signal));
+    this.#heldCopies = new HeldCopies({
+      self: key,
+      hold: async (key, signal) => {
+        const peer = { key, name: mesh.nameOf(key) };
+        await this.#antiEntropy.meet(peer, await this.#connect(key, signal), { isHeld: true });
+      },
+      onTrouble: (key, reason) => onTrouble(mesh.nameOf(key), reason),
+    });
   }
 
-  /** Dials the reachable holders, and disconnects members that have lost their access. */
+  /** The holders that may read this replica's heads now. */
+  get recipients(): Key[] {
+    return [...this.#dialled];
+  }
+
+  /** Takes note of who is there, and disconnects members that have gone or lost their access. */
   renew(): void {
-    const { mesh } = this.#options;
-    const { kept } = mesh;
+    const { mesh, id, isPaused } = this.#options;
+    const { members, volumes } = mesh.kept.membership;
+    const shared = volumes.get(id);
+    const there = isPaused() || shared === undefined ? [] : mesh.peers.filter(({ key, way }) => {
+      const member = members.get(key);
+      return way !== "away" && shared.holders.has(key) && member && accessTo(shared, member) !== undefined;
+    });
+    const before = this.#there;
+    this.#there = new Set(there.map(({ key }) => key));
     for (const [stream, key] of [...this.#streams]) {
-      const member = kept.membership.members.get(key);
-      if (member === undefined || !this.#mayHave(member)) stream.close();
+      const hasGone = before.has(key) && !this.#there.has(key);
+      if (hasGone || !this.#mayHave(key)) stream.close();
     }
     this.#allow();
-    const there = new Set(mesh.peers.filter(({ way }) => way !== "away").map(({ key }) => key));
-    const { holders } = kept.membership.volumes.get(this.#options.id) ?? {};
-    // The member with the lower key dials.
-    const called = kept.members.filter((member) =>
-      kept.key < member.key && there.has(member.key) && holders?.has(member.key) && this.#mayHave(member)
-    );
-    this.#redial.only(called.map(({ key }) => key));
+    const allowed = there.filter(({ key }) => this.#mayHave(key));
+    this.#heldCopies.only(allowed.flatMap(({ key, isLegacy }) => isLegacy ? [key] : []));
+    this.#dialled = new Set(allowed.flatMap(({ key, isLegacy }) => isLegacy ? [] : [key]));
+    // A holder that this node's policies deny keeps its place, because the other holders count it.
+    const holders = there.flatMap(({ key, isLegacy }) => isLegacy ? [] : [{ key, name: mesh.nameOf(key) }]);
+    this.#antiEntropy.setHolders(holders, holders.flatMap(({ key }) => this.#dialled.has(key) ? [] : [key]));
   }
 
-  /** Exchanges with a member over that stream until it ends. */
-  async meet(member: Member, stream: Duplex): Promise<void> {
-    if (!this.#mayHave(member)) return stream.close();
-    const { key, name } = member;
-    this.#streams.set(stream, key);
-    try {
-      await this.#antiEntropy.meet({ key, name }, this.#options.transfers.counted(name, stream));
-    } finally {
-      this.#streams.delete(stream);
+  /** Serves a stream that a member has opened, until it ends. */
+  async meet({ key, name }: Member, stream: Duplex): Promise<void> {
+    const { mesh, isPaused } = this.#options;
+    if (!this.#mayHave(key)) {
+      const isTold = isPaused() && this.#isAllowed(key) && !mesh.peer(key)?.isLegacy;
+      return isTold ? await refuseAsPaused(stream, this.#antiEntropy.volume) : stream.close();
     }
+    await this.#antiEntropy.meet({ key, name }, this.#tracked(key, stream));
+  }
+
+  /** A member has gossiped its heads. If a change is coming, the Worker starts now, instead of at one copy after the other. */
+  gossiped(author: Key, has: string): void {
+    if (this.#antiEntropy.isClosed || !this.#antiEntropy.gossiped(author, has)) return;
+    // An exchange that follows reports any failure.
+    if (this.store.state.worker === undefined) this.store.exchange().then((port) => port.close(), () => {});
   }
 
   /** This replica's status and that of the other holders, which are asked for theirs. */
@@ -122,7 +165,7 @@ export class MeshVolume {
       const lacking = !met?.hasSameRecords && lacks.get(key);
       return {
         node: name,
-        ...met === undefined ? { state: "away" } : connectedStatus(met),
+        ...met === undefined ? this.#unconnectedStatus(key) : connectedStatus(met),
         ...behind !== undefined && { behind },
         ...lacking && { lacks: lacking },
       };
@@ -169,8 +212,14 @@ export class MeshVolume {
   }
 
   close(): void {
-    this.#redial.close();
+    this.#heldCopies.close();
     this.#antiEntropy[Symbol.dispose]();
+  }
+
+  #unconnectedStatus(key: Key): Omit<CopyStatus, "node"> {
+    if (!this.#dialled.has(key)) return { state: "away" };
+    const refusal = this.#antiEntropy.refusalOf(key);
+    return refusal === undefined ? { state: "unchecked" } : { state: "away", ...refusal };
   }
 
   /** How many of this replica's records a member lacked, by its latest statement. */
@@ -196,21 +245,37 @@ export class MeshVolume {
     this.#antiEntropy.allow(volumeRights(kept.membership, shared, kept.key));
   }
 
-  #mayHave(member: Member): boolean {
-    const shared = this.#options.mesh.kept.membership.volumes.get(this.#options.id);
-    return shared !== undefined && !this.#options.isPaused() && accessTo(shared, member) !== undefined &&
-      this.#options.maySync(member.name);
+  #mayHave(key: Key): boolean {
+    return !this.#options.isPaused() && this.#isAllowed(key);
   }
 
-  async #call(key: Key, signal: AbortSignal): Promise<void> {
-    const { mesh, id, onTrouble } = this.#options;
-    const member = mesh.kept.membership.members.get(key)!;
-    try {
-      await this.meet(member, await mesh.connect(key, `sync ${id}`, signal));
-    } catch (thrown) {
-      if (!signal.aborted) onTrouble(member.name, reasonOf(thrown));
-      throw thrown;
-    }
+  #isAllowed(key: Key): boolean {
+    const { mesh, id, maySync } = this.#options;
+    const { volumes, members } = mesh.kept.membership;
+    const [shared, member] = [volumes.get(id), members.get(key)];
+    return shared !== undefined && member !== undefined && accessTo(shared, member) !== undefined &&
+      maySync(member.name);
+  }
+
+  async #connect(key: Key, signal: AbortSignal): Promise<Duplex> {
+    const { mesh, id } = this.#options;
+    const stream = await mesh.connect(key, `sync ${id}`, signal);
+    if (this.#mayHave(key)) return this.#tracked(key, stream);
+    stream.close();
+    throw new NineError("EACCES", `${mesh.nameOf(key)} may not have the volume any more`);
+  }
+
+  /** The stream with its bytes counted. `renew` closes it if the member loses its access. */
+  #tracked(key: Key, stream: Duplex): Duplex {
+    const { mesh, transfers } = this.#options;
+    const counted = transfers.counted(mesh.nameOf(key), stream);
+    this.#streams.set(stream, key);
+    return {
+      ...counted,
+      close: () => {
+        if (this.#streams.delete(stream)) counted.close();
+      },
+    };
   }
 }
 
@@ -223,6 +288,7 @@ function connectedStatus(
     ...reason !== undefined && { reason },
     ...holding && { contents: holding.contents, unsent: holding.unsent },
     ...holding?.missing && { missing: holding.missing },
+    ...holding?.isReceiveOnly && { isReceiveOnly: true },
     ...isOutdated && { isOutdated },
   };
 }

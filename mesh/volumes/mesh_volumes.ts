@@ -16,6 +16,7 @@ import { chooseContents, takenWork, workOf } from "../copies/mod.ts";
 import type { MeshPart, RunningMesh } from "../membership/mod.ts";
 import { DeclaredSubscriptions, type Subscription } from "./declared_subscriptions.ts";
 import { isCopyHere, PendingVolume, type Wanted } from "./pending_volume.ts";
+import { HeadsGossip } from "./heads_gossip.ts";
 import { MeshVolume } from "./mesh_volume.ts";
 import type { CopyStatus, VolumeStatus } from "./status.ts";
 import { Transfers } from "./transfers.ts";
@@ -45,12 +46,19 @@ export class MeshVolumes implements MeshPart {
   /** The last `taken` operation that this node wrote for each share. */
   readonly #takenAnnounced = new Map<OperationId, string>();
   readonly #transfers = new Map<OperationId, Transfers>();
+  readonly #heads: HeadsGossip;
   #isClosed = false;
 
   constructor(options: MeshVolumesOptions) {
     this.#options = options;
     this.#mesh = options.mesh;
     this.#host = options.host;
+    this.#heads = new HeadsGossip({
+      mesh: options.mesh,
+      recipientsOf: (id) => this.#open.get(id)?.recipients ?? [],
+      onHeads: (author, { share, has }) => this.#open.get(share)?.gossiped(author, has),
+      onTrouble: (reason) => options.onTrouble("mesh", reason),
+    });
     this.#tellPolicies();
   }
 
@@ -211,7 +219,6 @@ export class MeshVolumes implements MeshPart {
     this.changed();
   }
 
-  /** Stops redialling the member, or the back-off would delay the next connection when it is back. */
   lost(): void {
     this.changed();
   }
@@ -246,6 +253,7 @@ export class MeshVolumes implements MeshPart {
 
   close(): void {
     this.#isClosed = true;
+    this.#heads[Symbol.dispose]();
     this.declared.set([]);
     for (const id of [...this.#open.keys(), ...this.#pending.keys()]) {
       if (this.#accessTo(id) === undefined) this.#detach(id);
@@ -376,7 +384,10 @@ export class MeshVolumes implements MeshPart {
         if (this.#pending.get(id) !== coming) return;
         const maySync = (node: string) => this.#host.maySync(node, wanted.name);
         const isPaused = () => this.#mesh.settings.copies[id]?.isPaused === true;
-        const copy = new MeshVolume({ id, mesh: this.#mesh, store, transfers, isPaused, maySync, onTrouble });
+        const copy = new MeshVolume({
+          ...{ id, mesh: this.#mesh, store, transfers, isPaused, maySync, onTrouble },
+          onLocalChange: (has) => this.#heads.publish({ share: id, has }),
+        });
         this.#open.set(id, copy);
         this.#pending.delete(id);
         copy.renew();

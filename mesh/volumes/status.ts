@@ -4,8 +4,11 @@ import type { Transfer } from "./transfers.ts";
 /** Another member's replica of a shared volume, compared with this node's. */
 export interface CopyStatus {
   readonly node: string;
-  /** `equal`: both have the same records, neither has unsent writes, and a connected node other than this one has all contents. */
-  readonly state: "equal" | "differs" | "exchanging" | "failed" | "away";
+  /**
+   * `equal`: both have the same records, neither has unsent writes, and a connected node other than this one has all contents.
+   * `unchecked`: the node is there, and has not taken a stream in the time that a status waits.
+   */
+  readonly state: "equal" | "differs" | "exchanging" | "failed" | "unchecked" | "away";
   /** When both last had the same records. */
   readonly equalAt?: string;
   /** This replica's number of records minus that one's, as far as it is known. */

@@ -1,4 +1,5 @@
 import { Subscribers } from "../../os/mod.ts";
+import type { FetchSearch } from "./copies/on_demand.ts";
 
 /** The events of an open volume. */
 export class VolumeEvents {
@@ -6,8 +7,8 @@ export class VolumeEvents {
   readonly renewed = new Subscribers();
   /** Follows `renewed`: this replica may have new records. */
   readonly records = new Subscribers();
-  /** A read needs absent contents. Listeners begin exchanges with connected peers, and resolve once these have begun. */
-  readonly wanted = new Subscribers();
+  /** A read needs absent contents. Listeners begin exchanges with further peers, and resolve once these have begun. */
+  readonly wanted = new Subscribers<[FetchSearch]>();
   /** A snapshot is about to be logged: listeners settle the writes before it. */
   readonly snapshot = new Subscribers();
   /** Follows `renewed`: a restore or another replica has changed files. `changed` has their inodes, if these are known. */

@@ -147,7 +147,7 @@ export class VolumeStore {
     this.#onDemand = new OnDemand({
       say: (message) => state.say(message),
       isCarried: () => this.#exchanges.isAny,
-      meet: () => this.events.wanted.emitAndWait(),
+      meet: (search) => this.events.wanted.emitAndWait(search),
       waitMs: options.waitMs,
     });
     const parts = {

@@ -41,6 +41,7 @@ export class OwnHolding {
       contents: index.meta("contents") === "on-demand" ? "on-demand" : "whole",
       unsent: this.#store.unrecorded?.() ?? NOTHING,
       ...missing !== undefined && { missing },
+      ...this.#store.isReceiveOnly && { isReceiveOnly: true },
       hasAll: missing?.files === 0 && this.#isCounted,
     };
   }

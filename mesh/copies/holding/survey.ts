@@ -2,6 +2,7 @@ import type { VolumeStore } from "../../../state/volume/mod.ts";
 import { NineError } from "../../../os/mod.ts";
 import type { ConnectedPeers } from "../connected_peers.ts";
 import type { Holding } from "../wire/peer_frames.ts";
+import type { HoldingQuestions } from "../wire/holding_questions.ts";
 import { within } from "../../../lib/pause.ts";
 import { OwnHolding } from "./own_holding.ts";
 import { type PeerState, peerStates } from "./peer_states.ts";
@@ -10,17 +11,25 @@ import { type PeerState, peerStates } from "./peer_states.ts";
 const SURVEY_MS = 1500;
 /** How long a command that would evict contents waits for a peer's answer. */
 const KEPT_MS = 10_000;
+/** The most holders that a survey dials at once. */
+const DIALS_MAX = 16;
 
 export interface SurveyOptions {
   readonly store: VolumeStore;
   readonly met: ConnectedPeers;
+  /** The keys of the holders that can be asked, with or without a stream. */
+  sources(): readonly string[];
+  /** Opens a stream to the holder unless there is one, and keeps it open for a while. */
+  reach(key: string): Promise<void>;
+  /** How long the holder has been dialled; 0 if it is not. */
+  dialledMs(key: string): number;
   /** Contents here were found to be damaged, and are not healed yet. */
   isDamaged(): boolean;
   /** An authority has another tree for the same records. */
   isDenied(): boolean;
 }
 
-/** Finds out which contents this replica and its connected peers have. */
+/** Finds out which contents this replica and the other holders have. */
 export class Survey {
   readonly own: OwnHolding;
   readonly #options: SurveyOptions;
@@ -51,8 +60,14 @@ export class Survey {
 
   /** Counts the contents here and asks the peers for theirs. Does not wait long, and not again for a peer that is late. */
   async run(): Promise<void> {
-    const answers = this.#questions.map((one) => one.waitedMs < SURVEY_MS ? one.ask() : undefined);
-    await within(SURVEY_MS, Promise.all([this.own.count(), ...answers]));
+    const keys = this.#options.sources().filter((key) => this.#options.dialledMs(key) < SURVEY_MS);
+    await Promise.all([
+      within(SURVEY_MS, this.own.count()),
+      this.#askUntil(keys, SURVEY_MS, async (questions) => {
+        if (questions.waitedMs < SURVEY_MS) await questions.ask();
+        return false;
+      }),
+    ]);
   }
 
   /** Answers a peer's question. */
@@ -72,10 +87,16 @@ export class Survey {
     try {
       const { store } = this.#options;
       await within(SURVEY_MS, Promise.resolve(store.lag()));
-      const answers = await Promise.all(this.#questions.map((one) => within(KEPT_MS, one.askAnew())));
+      const answers: Holding[] = [];
+      const isKept = ({ hasAll, has }: Holding) =>
+        !this.own.isClosed && hasAll && has === store.index.heads();
+      await this.#askUntil(this.#options.sources(), KEPT_MS, async (questions) => {
+        const answer = await questions.askAnew();
+        answers.push(answer);
+        return isKept(answer);
+      });
       if (this.own.isClosed || store.log.last > store.index.applied) return false;
-      const { has, unsent } = this.holding;
-      if (unsent.files > 0 || !answers.some((answer) => answer?.hasAll && answer.has === has)) return false;
+      if (this.holding.unsent.files > 0 || !answers.some(isKept)) return false;
       await act();
       return true;
     } finally {
@@ -83,7 +104,26 @@ export class Survey {
     }
   }
 
-  get #questions() {
-    return [...this.#options.met].flatMap(({ connections }) => connections.at(-1)?.questions ?? []);
+  /** Asks these holders until one `ask` returns true, all have answered or taken no stream, or the time is up. */
+  async #askUntil(
+    keys: readonly string[],
+    ms: number,
+    ask: (questions: HoldingQuestions) => Promise<boolean>,
+  ): Promise<void> {
+    const { met, reach } = this.#options;
+    const enough = Promise.withResolvers<void>();
+    const answers: Promise<unknown>[] = [];
+    const isOpen = (key: string) => (met.find(key)?.connections.length ?? 0) > 0;
+    const [open, closed] = [keys.filter(isOpen), keys.filter((key) => !isOpen(key))];
+    const askEach = async (left: string[]) => {
+      for (let key = left.shift(); key !== undefined; key = left.shift()) {
+        await reach(key);
+        const questions = met.find(key)?.connections.at(-1)?.questions;
+        if (questions) answers.push(ask(questions).then((isEnough) => isEnough && enough.resolve()));
+      }
+    };
+    const lanes = [askEach(open), ...Array.from({ length: DIALS_MAX }, () => askEach(closed))];
+    await within(ms, Promise.race([enough.promise, Promise.all(lanes).then(() => Promise.all(answers))]));
+    closed.length = 0;
   }
 }

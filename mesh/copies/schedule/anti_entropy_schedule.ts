@@ -1,11 +1,11 @@
 import { backOffMs } from "../../../os/mod.ts";
 
 /** The interval at which a peer is sent the heads even if they are unchanged, because hints and inferences may be wrong. */
-const CHECK_MS = 5 * 60_000;
+export const CHECK_MS = 5 * 60_000;
 /** How soon heads are compared with a peer once the promise to tell it is in doubt. */
 const UNSURE_MS = 2000;
 /** Equal replicas still exchange at this interval: exchanges spread every replica's signed statement of what it has. */
-const STATEMENT_MS = 20 * 3600_000;
+export const STATEMENT_MS = 20 * 3600_000;
 /** The first delay before a failed exchange is retried; it doubles. */
 const RETRY_MS = 1000;
 /** Kept short, because no event announces that the cause is gone, as when a full disk has room again. */
@@ -58,6 +58,8 @@ interface Peer {
   told: string | undefined;
   /** An exchange is needed even with equal heads, as one side lacks contents. */
   lacks: boolean;
+  /** Its exchange was declined, so it waits to hear that the records have come another way. */
+  isDeclined: boolean;
   /** `lacks` when the running exchange began. */
   wasLacking: boolean;
   /** When to ask again for missing contents, and how often the peer has been asked. */
@@ -78,7 +80,7 @@ interface Peer {
 }
 
 /**
- * Decides when a replica runs anti-entropy with which peer. Pure: events and the time are arguments, and `due` returns the
+ * Decides when a replica runs anti-entropy with which of the peers that it has an active stream to. Pure: events and the time are arguments, and `due` returns the
  * actions. Heads are a string that starts with the replica's number of records.
  *
  * 1. Of two peers one leads: it begins the exchanges, and the other only sends hints. So two never begin at once.
@@ -104,9 +106,21 @@ export class AntiEntropySchedule {
     this.#lacks = lacks;
   }
 
-  /** Asks for an exchange with every peer, to get missing contents. */
-  want(): void {
-    for (const peer of this.#peers.values()) {
+  /** Whether an exchange is running and not idle. */
+  get isBusy(): boolean {
+    return this.#peers.values().some(({ before, isIdle }) => before !== undefined && !isIdle);
+  }
+
+  /** Whether something is left to do with this peer, as far as this node knows. */
+  differs(key: string): boolean {
+    const peer = this.#peers.get(key);
+    return peer !== undefined && (peer.has !== this.#own || peer.before !== undefined);
+  }
+
+  /** Asks for an exchange with one peer or with all, even if the heads are equal. */
+  want(only?: string): void {
+    for (const [key, peer] of this.#peers) {
+      if (only !== undefined && key !== only) continue;
       peer.lacks = true;
       peer.wants = 0;
     }
@@ -126,13 +140,14 @@ export class AntiEntropySchedule {
       ...{ leads, has: undefined, from: undefined, deferredUntilMs: 0, told: undefined, lacks: this.#lacks },
       ...{ promiseEndMs: 0, before: undefined, startedMs: 0, isIdle: false },
       ...{ failures: 0, notBeforeMs: 0, refused: undefined },
-      ...{ wasLacking: false, wantMs: Infinity, wants: 0, heardMeanwhile: undefined },
+      ...{ wasLacking: false, wantMs: Infinity, wants: 0, heardMeanwhile: undefined, isDeclined: false },
       checkMs: this.#later(nowMs, CHECK_MS),
       statementMs: this.#later(nowMs, STATEMENT_MS),
     });
   }
 
   left(key: string, nowMs: number): void {
+    if (!this.#peers.has(key)) return;
     const hadAll = this.#peers.get(key)?.has === this.#own;
     this.#peers.delete(key);
     this.#doubt(key, [], nowMs);
@@ -169,6 +184,8 @@ export class AntiEntropySchedule {
     peer.heardMeanwhile = has;
     // The peer differs, so it needs this replica's heads again.
     if (has !== this.#own) peer.told = undefined;
+    // Earlier failures must not delay the next change.
+    else if (!peer.lacks && peer.before === undefined) peer.failures = peer.notBeforeMs = 0;
     // The promises of a peer that is not ahead say nothing about the records that are here.
     if (recordsIn(has) <= recordsIn(this.#own)) return;
     for (const other of told) {
@@ -182,10 +199,11 @@ export class AntiEntropySchedule {
     }
   }
 
-  /** Whether a running exchange is already bringing these heads, which are ahead of this replica's. */
-  brings(has: string, nowMs: number): boolean {
-    if (recordsIn(has) <= recordsIn(this.#own)) return false;
-    return [...this.#peers.values()].some((peer) =>
+  /** Whether to decline a peer's exchange, because a running one is already bringing its heads. */
+  declines(key: string, has: string, nowMs: number): boolean {
+    const offering = this.#peers.get(key);
+    if (offering === undefined || recordsIn(has) <= recordsIn(this.#own)) return false;
+    return offering.isDeclined = this.#peers.values().some((peer) =>
       peer.before !== undefined && !peer.isIdle && peer.has === has && nowMs < peer.startedMs + BRINGS_MS
     );
   }
@@ -204,7 +222,7 @@ export class AntiEntropySchedule {
     peer.startedMs = nowMs;
     peer.wasLacking = peer.lacks;
     peer.heardMeanwhile = undefined;
-    peer.isIdle = peer.lacks = false;
+    peer.isIdle = peer.lacks = peer.isDeclined = false;
   }
 
   /** The exchange with this peer is idle, so it no longer holds back others. */
@@ -213,10 +231,13 @@ export class AntiEntropySchedule {
     if (peer !== undefined) peer.isIdle = true;
   }
 
-  /** An exchange has ended. `has`: the peer's heads afterwards, or undefined if the exchange did not finish. */
-  ended(key: string, has: string | undefined, nowMs: number): void {
+  /**
+   * An exchange has ended. `has`: the peer's heads afterwards, or undefined if the exchange did not finish. Returns whether it
+   * finished with other heads than it began with.
+   */
+  ended(key: string, has: string | undefined, nowMs: number): boolean {
     const peer = this.#peers.get(key);
-    if (peer === undefined) return;
+    if (peer === undefined) return false;
     const { before } = peer;
     peer.before = undefined;
     let others = 0;
@@ -231,7 +252,7 @@ export class AntiEntropySchedule {
       const ms = backOffMs({ firstMs: RETRY_MS, lastMs: RETRY_MS_MAX }, peer.failures);
       peer.notBeforeMs = this.#later(nowMs, ms);
       if (peer.failures === FAILURES_TOLD) this.#retractPromises(nowMs);
-      return;
+      return false;
     }
     if (peer.heardMeanwhile !== undefined && recordsIn(peer.heardMeanwhile) > recordsIn(has)) {
       has = peer.heardMeanwhile;
@@ -253,6 +274,7 @@ export class AntiEntropySchedule {
     } else peer.refused = undefined;
     peer.failures = 0;
     peer.notBeforeMs = nowMs + Math.min(nowMs - peer.startedMs, PAUSE_MS_MAX);
+    return pair !== before;
   }
 
   /** The actions that are due, and when to call again if no event comes first. */
@@ -290,6 +312,7 @@ export class AntiEntropySchedule {
       if (tellMs <= nowMs) {
         now.push({ peer: key, act: "tell", ...peer.lacks && { lacks: true } });
         peer.told = this.#own;
+        peer.isDeclined &&= peer.has !== this.#own;
         peer.lacks &&= peer.leads;
         peer.checkMs = this.#later(nowMs, CHECK_MS);
         nextMs = Math.min(nextMs, dueMs, peer.checkMs);
@@ -318,7 +341,7 @@ export class AntiEntropySchedule {
     const { leads, has, lacks, told } = peer;
     // With equal heads there is no exchange, so a hint has to say that they are equal.
     if (leads) return has === this.#own && told === undefined ? 0 : Infinity;
-    if (lacks) return 0;
+    if (lacks || peer.isDeclined && has === this.#own) return 0;
     return told === this.#own || has === this.#own ? Infinity : this.#waitsUntil(peer);
   }
 

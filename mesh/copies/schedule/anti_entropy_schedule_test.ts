@@ -14,7 +14,7 @@ Deno.test("AntiEntropySchedule: all nodes converge soon after changes, connectio
   for (let seed = 1; seed <= amount(300, 5000); seed++) {
     const below = randomFrom(seed);
     const count = 2 + below(6);
-    const world = new ScheduleWorld(count, random(seed), 0.1);
+    const world = new ScheduleWorld(count, random(seed), { failing: 0.1 });
     for (let step = 0; step < 60; step++) {
       const [a, b] = [below(count), below(count)];
       const what = below(10);
@@ -34,13 +34,18 @@ Deno.test("AntiEntropySchedule: all nodes converge soon after changes, connectio
   }
 });
 
-Deno.test("AntiEntropySchedule: one change costs messages in proportion to nodes, not to pairs of nodes", () => {
-  for (const count of [5, 40, 300]) {
-    const world = new ScheduleWorld(count, random(count), 0);
-    world.connectAll();
+Deno.test("AntiEntropySchedule: where all pairs hold a stream, one change costs messages in proportion to nodes", () => {
+  for (const count of [5, 25]) {
+    const world = new ScheduleWorld(count, random(count));
+    for (let a = 0; a < count; a++) for (let b = 0; b < a; b++) world.connect(a, b);
+    for (const node of world.nodes) node.isThere = true;
+    world.run(1000);
     for (const from of [0, count >> 1, count - 1]) {
-      const { messages } = world.spread(from, `${from}`);
-      assert.ok(messages < 2.5 * count, `${messages} messages for a change on node ${from} of ${count}`);
+      const { hints, exchanges } = world.spread(from, `${from}`);
+      assert.ok(
+        hints + exchanges < 2.5 * count,
+        `${hints} and ${exchanges} for a change on node ${from} of ${count}`,
+      );
     }
   }
 });
@@ -57,7 +62,8 @@ Deno.test("AntiEntropySchedule: a node that was away catches up from one peer at
   for (const key of ["b", "d"]) schedule.began(key, 0);
   const { now: none, nextMs } = schedule.due(10);
   assert.deepEqual(none, []);
-  assert.ok(schedule.brings("9-x", 10) && !schedule.brings("10-y", 10) && !schedule.brings("3-z", 10));
+  assert.ok(schedule.declines("c", "9-x", 10));
+  assert.ok(!schedule.declines("c", "10-y", 10) && !schedule.declines("c", "3-z", 10));
   assert.deepEqual(now(nextMs), ["c"]);
   // The others need not send the same records. A peer that has them too gets one hint.
   schedule.changed("9-x", false);

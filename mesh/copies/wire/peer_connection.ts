@@ -79,6 +79,8 @@ export interface PeerConnectionOptions {
   readonly volume: string;
   /** True on exactly one side, which opens the channels with odd numbers. */
   readonly isFirst: boolean;
+  /** The optional fields of this side's hello. */
+  readonly hello?: Pick<PeerHello, "has" | "isOnDemand">;
   /** This replica's current heads. */
   has(): string;
   /** Answers a peer's `question`. */
@@ -121,6 +123,10 @@ export class PeerConnection {
     return this.#options.link.isClosed;
   }
 
+  get hasChannels(): boolean {
+    return this.#channels.size > 0;
+  }
+
   /** Undefined if the peer's version answers no questions. */
   get questions(): HoldingQuestions | undefined {
     return this.#questions;
@@ -130,7 +136,7 @@ export class PeerConnection {
   async serve(): Promise<void> {
     const { link, volume } = this.#options;
     let isGreeted = false;
-    this.#post(PEER.hello, 0, { protocol: PEER_PROTOCOL, volume, answers: true });
+    this.#post(PEER.hello, 0, { protocol: PEER_PROTOCOL, volume, answers: true, ...this.#options.hello });
     try {
       for await (const frame of link.frames()) {
         if (isGreeted) await this.#take(frame);

@@ -56,12 +56,24 @@ export const helloSchema = z.object({
   isNew: z.boolean().default(false),
   /** The sender knows the frames `question` and `answer`. */
   answers: z.boolean().default(false),
+  /** The sender's heads. With them it says that its streams begin quiet, and that either side closes an idle one. */
+  has: has.optional(),
+  /** The sender fetches contents only when they are read. */
+  isOnDemand: z.boolean().optional(),
+  /** The sender has paused the volume, and closes the stream. */
+  isPaused: z.boolean().optional(),
 });
 export const knownSchema = z.object({
   has,
   told,
   /** The sender lacks contents that the receiver may have. */
   lacks: z.boolean().default(false),
+  /** It only compares. Any other hint, like the `open` of an exchange, makes both sides exchange until the stream closes. */
+  isQuiet: z.boolean().optional(),
+  /** With `isQuiet`: the sender is behind, and asks for an exchange unless the receiver is busy. */
+  pulls: z.boolean().optional(),
+  /** Whether the sender wants every change of the receiver at once, although the tree has no branch between them. */
+  follows: z.boolean().optional(),
 });
 export const openSchema = z.discriminatedUnion("do", [
   /** Both sides exchange the records that the other lacks. */
@@ -107,6 +119,8 @@ const holding = z.object({
   missing: amount.optional(),
   /** It has the contents of all current files, and is not about to evict them. */
   hasAll: z.boolean(),
+  /** It refuses local changes. */
+  isReceiveOnly: z.boolean().optional(),
 });
 export const questionSchema = z.object({ number: count, has });
 export const answerSchema = holding.extend({ number: count });

@@ -27,15 +27,26 @@ export interface Wanted {
   readonly withLists: boolean;
 }
 
+/** One read's search for a replica that has its contents. */
+export interface FetchSearch {
+  /** The peers that have been asked, as `meet` names them. */
+  readonly asked: Set<string>;
+  /** Set by `meet` if another call would ask further peers. */
+  hasMore: boolean;
+}
+
+/** The peers that were asked lack the contents, or there are none. */
+class NotFound extends NineError {}
+
 export interface OnDemandOptions {
   say(message: ToWorker): void;
   /** Whether an exchange is open, so that there is a peer to ask. */
   isCarried(): boolean;
   /**
-   * Starts exchanges with the reachable peers, and resolves once they have begun. Undefined if nothing syncs
-   * this volume automatically.
+   * Starts exchanges with some reachable peers that have not been asked yet, and resolves once they have begun.
+   * Undefined if nothing syncs this volume automatically.
    */
-  meet?(): Promise<void> | undefined;
+  meet?(search: FetchSearch): Promise<void> | undefined;
   readonly waitMs?: number;
 }
 
@@ -56,9 +67,17 @@ export class OnDemand {
   /** Resolves when the bytes are stored here. Throws EIO, with advice, if no peer delivers them in time. */
   async fetch(wanted: Wanted, signal: AbortSignal): Promise<void> {
     signal.throwIfAborted();
-    const met = this.#options.meet?.();
-    if (met !== undefined) await orAborted(met, signal);
-    await orAborted(this.#fetched(wanted), signal);
+    const untilMs = performance.now() + (this.#options.waitMs ?? WAIT_MS);
+    for (const search = { asked: new Set<string>(), hasMore: false };;) {
+      const met = this.#options.meet?.(search);
+      if (met !== undefined) await orAborted(met, signal);
+      try {
+        return await orAborted(this.#fetched(wanted), signal);
+      } catch (thrown) {
+        if (!(thrown instanceof NotFound) || !search.hasMore || performance.now() > untilMs) throw thrown;
+        search.hasMore = false;
+      }
+    }
   }
 
   /** Handles the Worker's answer to a fetch. */
@@ -66,7 +85,7 @@ export class OnDemand {
     const reason = unmet === "nobody"
       ? `The contents are on another copy, and none is connected: ${HOW}`
       : "No connected copy has the contents: run lux9 sync with a copy that has them";
-    this.#end(id, unmet && new NineError("EIO", reason));
+    this.#end(id, unmet && new NotFound("EIO", reason));
   }
 
   fail(error: NineError): void {
@@ -80,7 +99,7 @@ export class OnDemand {
     const known = this.#byKey.get(key);
     if (known !== undefined) return this.#waiting.get(known)!.came.promise;
     if (!this.#options.isCarried()) {
-      throw new NineError("EIO", `The contents are on another copy, and none is connected: ${HOW}`);
+      throw new NotFound("EIO", `The contents are on another copy, and none is connected: ${HOW}`);
     }
     if (this.#waiting.size >= WAITING_MAX) {
       throw new NineError(
