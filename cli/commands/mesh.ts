@@ -21,7 +21,7 @@ const COMMANDS: readonly SubcommandRow[] = [
   ["netcheck", "check whether other nodes can reach this one", defineNetcheck],
   ["allow", "let a node read or change a path of this one", defineAllow],
   ["deny", "take back what a node was allowed", defineDeny],
-  ["pause", "disconnect from the other nodes", definePause],
+  ["pause", "disconnect from the other nodes, or hold one volume", definePause],
   ["resume", "connect again after a pause", defineResume],
   ["revoke", "remove a node from the mesh", defineRevoke],
   ["role", "change what a node may do", defineRole],

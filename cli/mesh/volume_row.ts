@@ -14,14 +14,21 @@ export function volumeRow({ name, holders, here, access }: VolumeStatus): string
 }
 
 function hereText(here: Here): string {
-  const { state, at, copies, reason, bytes, bytesAll, conflicts = 0, isEqual, hasLocalFiles } = here;
+  const { state, at, copies, reason, bytes = 0, bytesAll, conflicts = 0, isEqual, hasLocalFiles } = here;
   const why = reason === undefined ? "" : ` (${reason})`;
   if (state === "arriving") {
-    return `arriving${bytesAll ? ` ${Math.floor((bytes ?? 0) / bytesAll * 100)} %` : ""}${why}`;
+    if (here.isPaused) return "paused before its first copy was complete";
+    const part = bytesAll
+      ? ` ${Math.floor(bytes / bytesAll * 100)} %, ${bytesText(bytes)} of ${bytesText(bytesAll)}`
+      : "";
+    return `arriving${part}${why}`;
   }
   if (state === "alone") return `${at.join(" ")} no longer shared with this node`;
   const how = isEqual ? ["equal"] : shortfalls(here);
   const notes = [
+    ...here.isReceiveOnly ? ["receive-only"] : [],
+    ...copies.filter(({ isReceiveOnly }) => isReceiveOnly).map(({ node }) => `receive-only on ${node}`),
+    ...isEqual ? copies.filter(({ isPaused }) => isPaused).map(({ node }) => `paused on ${node}`) : [],
     ...isEqual && [here, ...copies].some(({ missing }) => missing?.files) ? [completeText(here)] : [],
     ...isEqual ? copies.filter(({ isOutdated }) => isOutdated).map(outdatedText) : [],
     ...hasLocalFiles ? ["local folders are on this node only"] : [],
@@ -32,24 +39,31 @@ function hereText(here: Here): string {
 
 /** The reasons why a copy is not equal to the others. */
 export function shortfalls(here: Here): string[] {
-  const { copies, unsent, missing, complete = [] } = here;
+  const { copies, unsent, missing, complete = [], isPaused } = here;
   const connected = copies.filter(({ state }) => state !== "away");
+  const unchecked = copies.filter(({ state }) => state as string === "unchecked");
   const isKept = connected.some(({ node }) => complete.includes(node));
   // A peer counts as complete if it has the files that this node knows of.
   const isBehind = connected.some(({ behind = 0, unsent }) => behind < 0 || unsent?.files);
   return [
+    ...isPaused ? ["paused"] : [],
     ...copies.length === 0 ? ["no other node has a copy"] : [],
-    ...copies.length > 0 && connected.length === 0 ? ["no other copy is connected"] : [],
+    ...!isPaused && copies.length > 0 && connected.length === 0 ? ["no other copy is connected"] : [],
     ...unsent?.files ? [`${amountText(unsent)} not sent yet`] : [],
-    ...copies.flatMap((copy) => copyShortfalls(copy, isKept)),
+    ...copies.flatMap((copy) => copyShortfalls(copy, isKept, isPaused)),
+    ...unchecked.length === 1 ? [`${unchecked[0].node} has not answered yet`] : [],
+    ...unchecked.length > 1 ? [`${unchecked.length} copies have not answered yet`] : [],
     ...missing?.files && !isKept ? [`the contents of ${amountText(missing)} are not here`] : [],
     ...here.complete === undefined || isBehind ? [] : [completeText(here)],
   ];
 }
 
-function copyShortfalls(copy: Copy, isKept: boolean): string[] {
+function copyShortfalls(copy: Copy, isKept: boolean, isPausedHere = false): string[] {
   const { node, state, behind = 0, lacks, unsent, missing, reason, isOutdated, hasSameRecords } = copy;
   const lacking = lacks?.files ? ` and lacks ${amountText(lacks)}` : "";
+  if (copy.isPaused) return [`${node} has paused it${lacking}`];
+  if (state as string === "unchecked") return [];
+  if (isPausedHere) return lacks?.files ? [`${node} lacks ${amountText(lacks)}`] : [];
   if (state === "away") return lacking === "" ? [] : [`${node} is away${lacking}`];
   const found = [
     ...behind > 0 ? [`${node} is ${plural(behind, "record")} behind${lacking}`] : [],

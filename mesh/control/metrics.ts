@@ -1,6 +1,7 @@
 import type { MeshStatus } from "./status.ts";
 
 type Labels = Readonly<Record<string, string>>;
+type Samples = readonly (readonly [Labels, number])[];
 
 /** The text format of Prometheus: https://prometheus.io/docs/instrumenting/exposition_formats/ */
 export function metricsText({ mesh, node, members, volumes }: MeshStatus): string {
@@ -9,6 +10,14 @@ export function metricsText({ mesh, node, members, volumes }: MeshStatus): strin
     here === undefined ? [] : here.copies.map((copy) => ({ ...copy, volume: name }))
   );
   const known = others.filter(({ latencyMs }) => latencyMs !== undefined);
+  const held = volumes.flatMap(({ name, here }) => here === undefined ? [] : [{ ...here, volume: name }]);
+  const flows = held.flatMap(({ volume, transfers = [] }) =>
+    transfers.flatMap((transfer) =>
+      (["received", "sent"] as const).map((direction) =>
+        [{ volume, peer: transfer.node, direction }, transfer[direction]] as const
+      )
+    )
+  );
   return [
     gauge("lux9_mesh_info", "The mesh and the name of this node in it.", [[{ mesh, node }, 1]]),
     gauge(
@@ -31,13 +40,33 @@ export function metricsText({ mesh, node, members, volumes }: MeshStatus): strin
       "1 if the copy here and that of the member are the same.",
       copies.map(({ volume, node, state }) => [{ volume, peer: node }, state === "equal" ? 1 : 0]),
     ),
+    gauge(
+      "lux9_mesh_volume_paused",
+      "1 if the volume is paused on this node.",
+      held.map(({ volume, isPaused }) => [{ volume }, isPaused ? 1 : 0]),
+    ),
+    metric(
+      "counter",
+      "lux9_mesh_volume_transfer_bytes_total",
+      "Bytes of the volume exchanged with the member since this node started.",
+      flows.map(([labels, { bytes }]) => [labels, bytes]),
+    ),
+    gauge(
+      "lux9_mesh_volume_transfer_bytes_per_second",
+      "The rate of the running transfer, over the last seconds.",
+      flows.map(([labels, { bytesPerSecond }]) => [labels, bytesPerSecond]),
+    ),
   ].join("");
 }
 
-function gauge(name: string, help: string, samples: readonly (readonly [Labels, number])[]): string {
+function gauge(name: string, help: string, samples: Samples): string {
+  return metric("gauge", name, help, samples);
+}
+
+function metric(type: "gauge" | "counter", name: string, help: string, samples: Samples): string {
   if (samples.length === 0) return "";
   const lines = samples.map(([labels, value]) => `${name}{${labelsText(labels)}} ${value}\n`);
-  return `# HELP ${name} ${help}\n# TYPE ${name} gauge\n${lines.join("")}`;
+  return `# HELP ${name} ${help}\n# TYPE ${name} ${type}\n${lines.join("")}`;
 }
 
 function labelsText(labels: Labels): string {

@@ -2,6 +2,7 @@ import { parseAddress } from "../../9p/mod.ts";
 import type { Key, Member } from "../member/mod.ts";
 import { isOpen, isYggdrasil, type Peer } from "../net/mod.ts";
 import type { VotersStatus } from "../agreed/mod.ts";
+import type { Mapping } from "../port_mapping/mod.ts";
 import type { VolumeStatus } from "../volumes/mod.ts";
 import { type RunningMesh, versionTrouble } from "../membership/mod.ts";
 
@@ -37,6 +38,8 @@ export interface MeshStatus {
   readonly entrances: readonly string[];
   /** The TCP port to forward to this node, if neither it nor a relaying member has a public address. */
   readonly forward?: number;
+  /** The port mapping at the router; absent unless `mesh.upnp` is set. */
+  readonly upnp?: Mapping;
   readonly members: readonly MemberStatus[];
   readonly volumes: readonly VolumeStatus[];
   /** Subscriptions of lux9.yaml that cannot be fulfilled yet; absent if there are none. */

@@ -62,17 +62,15 @@ class Meter {
   #bytes = 0;
   /** The seconds of the window that had traffic, oldest first. */
   #seconds: { readonly startMs: number; bytes: number }[] = [];
-  /** Where the current transfer began. */
-  #began = { ms: 0, bytes: 0 };
+  /** The total when the current transfer began. */
+  #bytesBefore = 0;
 
   add(count: number, nowMs: number): void {
     const last = this.#seconds.at(-1);
     if (last !== undefined && nowMs < last.startMs + 1000) last.bytes += count;
     else {
       const recent = this.#recent(nowMs);
-      if (recent < TRANSFER_BYTES_MIN) {
-        this.#began = { ms: this.#seconds[0]?.startMs ?? nowMs, bytes: this.#bytes - recent };
-      }
+      if (recent < TRANSFER_BYTES_MIN) this.#bytesBefore = this.#bytes - recent;
       this.#seconds.push({ startMs: nowMs, bytes: count });
     }
     this.#bytes += count;
@@ -81,10 +79,9 @@ class Meter {
   flow(nowMs: number): Flow {
     const [bytes, recent] = [this.#bytes, this.#recent(nowMs)];
     if (recent < TRANSFER_BYTES_MIN) return { bytes, bytesPerSecond: 0 };
-    const fromMs = Math.min(this.#seconds[0].startMs, Math.max(this.#began.ms, nowMs - WINDOW_SEC * 1000));
     // The first bytes fill socket buffers at once, which says nothing about the link.
-    const bytesPerSecond = Math.round(recent * 1000 / Math.max(1000, nowMs - fromMs));
-    return { bytes, bytesPerSecond, bytesSoFar: bytes - this.#began.bytes };
+    const bytesPerSecond = Math.round(recent * 1000 / Math.max(1000, nowMs - this.#seconds[0].startMs));
+    return { bytes, bytesPerSecond, bytesSoFar: bytes - this.#bytesBefore };
   }
 
   /** Drops the seconds that have left the window, and returns the bytes of the others. */

@@ -87,6 +87,7 @@ const mesh = z.strictObject({
   announce: z.array(dial).max(16).optional(),
   relay: z.boolean().optional(),
   discover: z.boolean().optional(),
+  upnp: z.boolean().optional(),
   /** Limits the sync traffic of each connection to a peer. Below the minimum, messages would time out. */
   bytesPerSecond: z.number().int().min(50_000, "must be at least 50000").optional(),
 });

@@ -25,6 +25,7 @@ import { Feed, type Log } from "../../servers/log/mod.ts";
 import { allowedIn, type Config, type Configuration, deniedIn } from "../config/mod.ts";
 import { isInMesh } from "../home/mod.ts";
 import type { NodePolicies } from "../policies/node_policies.ts";
+import { OptionalPortMapping } from "./optional_port_mapping.ts";
 import { type MountedVolumes, volumeHost } from "./volume_host.ts";
 
 /** The parts of the node that the mesh needs. */
@@ -57,6 +58,7 @@ export class NodeMesh {
   readonly #recent = new RecentMessages();
   #mesh: RunningMesh | undefined;
   #volumes: MeshVolumes | undefined;
+  #upnp: OptionalPortMapping | undefined;
 
   constructor(node: MeshHost, parts: NodeMeshParts) {
     this.#node = node;
@@ -107,6 +109,7 @@ export class NodeMesh {
   async configure(config: Config): Promise<void> {
     this.#volumes?.declared.set(config.subscriptions ?? []);
     await this.#mesh?.configure(config.mesh);
+    await this.#upnp?.set(config.mesh?.upnp === true);
   }
 
   async close(): Promise<void> {
@@ -168,10 +171,12 @@ export class NodeMesh {
     const volumes = new MeshVolumes({ mesh, host: volumeHost(this.#node, this.#parts.volumes), onTrouble });
     mesh.use({ close: policies.changed.subscribe(() => volumes.changed()) });
     mesh.use({ close: this.#parts.volumes.volumes.leaving.subscribe((name) => volumes.removed(name)) });
+    const upnp = new OptionalPortMapping(mesh, (reason) => onTrouble("mesh", reason));
     const files = ctl(
       meshFiles({
         status: async () => ({
           ...meshStatus(mesh, await volumes.status()),
+          ...upnp.mapping && { upnp: upnp.mapping },
           ...volumes.declared.waiting.length > 0 && { waiting: volumes.declared.waiting },
           ...agreed.loaded?.links && { agreed: agreed.loaded.voters },
         }),
@@ -180,7 +185,11 @@ export class NodeMesh {
         members: () => memberStatus(mesh),
         copiesWith: (node) => volumes.copiesWith(node),
         ping: (node) => mesh.ping(node),
-        netcheck: () => mesh.netcheck(),
+        async netcheck() {
+          // First, so that the members try the mapped address too.
+          const mapping = await upnp.check();
+          return { ...await mesh.netcheck(), ...mapping && { upnp: mapping } };
+        },
         command: (line, by) => this.command(line, by),
         events: this.#events,
       }),
@@ -190,6 +199,8 @@ export class NodeMesh {
     await namespace.mount(files as FileServer<object>, "/mesh", call, { label: "mesh", create: false });
     this.#mesh = mesh;
     this.#volumes = volumes;
+    this.#upnp = upnp;
+    mesh.use(upnp);
     mesh.use(volumes);
     mesh.use(new MountedPeers(this.#node, mesh, exports, onTrouble));
     // The configuration may have changed while the node was joining.
@@ -199,7 +210,7 @@ export class NodeMesh {
   /** Takes `/mesh` out of the tree, if it is there. */
   #unmount(): void {
     if (this.#mesh !== undefined) this.#node.namespace.unmount("/mesh", this.#node.call, "mesh");
-    this.#mesh = this.#volumes = undefined;
+    this.#mesh = this.#volumes = this.#upnp = undefined;
   }
 
   async #leave(mesh: RunningMesh, volumes: MeshVolumes): Promise<void> {

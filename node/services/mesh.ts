@@ -46,7 +46,9 @@ function meshChanges({ mesh: now = {} }: Config, { mesh: next = {} }: Config, is
     const [before, after] = [now, next].map((settings) => JSON.stringify(settings[name]));
     if (before === after) return [];
     const text = after === undefined ? `set ${name} to its default` : `set ${name} to ${after}`;
-    const effect = isInMesh && name !== "bytesPerSecond" ? "; other nodes connect again" : "";
+    const effect = isInMesh && name !== "bytesPerSecond" && name !== "upnp"
+      ? "; other nodes connect again"
+      : "";
     return [{ key: "mesh", action: "change", text: text + effect }];
   });
 }
@@ -61,6 +63,9 @@ function subscriptionChanges(now: Config, next: Config, isInMesh: boolean): Chan
     const { volume, ...options } = one;
     if (JSON.stringify(before.get(volume)) === JSON.stringify(one)) return [];
     const text = [`subscribe to ${volume}`, ...Object.entries(options).map((option) => option.join(" "))];
+    for (const mode of ["paused", "receiveOnly"] as const) {
+      if (before.get(volume)?.[mode] && one[mode] === undefined) text.push(`${mode} false`);
+    }
     if (!isInMesh) text.push("once this node is in a mesh");
     return [{ key, action: before.has(volume) ? "change" : "add", text: text.join(", ") }];
   }));

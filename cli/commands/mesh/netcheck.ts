@@ -1,5 +1,5 @@
 import type { Command } from "commander";
-import { readMesh } from "../../mesh/order_mesh.ts";
+import { meshStatusOf, readMesh } from "../../mesh/order_mesh.ts";
 import { withMesh } from "../../mesh/with_mesh.ts";
 import { print, printBytes, visible } from "../../output.ts";
 import { type WhereAndJson, withWhere } from "../../reach.ts";
@@ -9,6 +9,7 @@ interface NetCheck {
   readonly unreachable: readonly string[];
   readonly forward?: number;
   readonly relays: readonly string[];
+  readonly upnp?: { readonly address?: string; readonly router?: string; readonly trouble?: string };
 }
 
 export function defineNetcheck(command: Command): void {
@@ -18,7 +19,8 @@ export function defineNetcheck(command: Command): void {
       "after",
       `
 Other nodes try all addresses of this one. Where none works, it names the port
-to forward on the router.
+to forward on the router. With mesh: {upnp: true} in lux9.yaml, the node asks
+the router for that itself, and this shows the answer.
 
 Examples:
   lux9 mesh netcheck`,
@@ -30,14 +32,24 @@ async function netcheck({ json, ...where }: WhereAndJson): Promise<void> {
   await withMesh(where, async (tree) => {
     const text = await readMesh(tree, "netcheck.json");
     if (json) return printBytes(new TextEncoder().encode(text));
-    const { reachable, unreachable, forward, relays }: NetCheck = JSON.parse(text);
-    for (const address of reachable) print(`${visible(address)}  other nodes reach it`);
-    for (const address of unreachable) print(`${visible(address)}  no other node reaches it`);
+    const { reachable, unreachable, forward, relays, upnp }: NetCheck = JSON.parse(text);
+    const { yggdrasil } = await meshStatusOf(tree);
+    const kindOf = (address: string) =>
+      address === upnp?.address
+        ? ` (mapped by the router ${upnp.router})`
+        : address === yggdrasil
+        ? " (Yggdrasil)"
+        : "";
+    for (const address of reachable) print(visible(`${address}  other nodes reach it${kindOf(address)}`));
+    for (const address of unreachable) {
+      print(visible(`${address}  no other node reaches it${kindOf(address)}`));
+    }
     for (const relay of relays) print(`${visible(relay)} relays for this node`);
     if (reachable.length === 0 && unreachable.length === 0) {
       print("No other node is connected that could try");
     }
-    if (forward !== undefined) {
+    if (upnp?.trouble !== undefined) print(visible(upnp.trouble));
+    if (forward !== undefined && upnp?.address === undefined) {
       print(`For nodes in other networks, forward TCP port ${forward} to this machine on your router`);
     }
   });

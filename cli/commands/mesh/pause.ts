@@ -1,31 +1,52 @@
 import type { Command } from "commander";
-import { orderMesh } from "../../mesh/order_mesh.ts";
+import type { Tree } from "../../../9p/mod.ts";
+import { meshStatusOf, orderMesh } from "../../mesh/order_mesh.ts";
 import { withMesh } from "../../mesh/with_mesh.ts";
-import { print } from "../../output.ts";
+import { note, print, shellWord, visible } from "../../output.ts";
 import { type Where, withWhere } from "../../reach.ts";
 
 export function definePause(command: Command): void {
   withWhere(command)
+    .argument("[volume]", "pause only this shared volume")
     .addHelpText(
       "after",
       `
 Nothing is sent or received until lux9 mesh resume, also after a restart. What
-changes meanwhile is exchanged then.
+changes meanwhile is exchanged then. A paused volume can be read and changed on
+this node.
 
 Examples:
-  lux9 mesh pause`,
+  lux9 mesh pause
+  lux9 mesh pause photos`,
     )
-    .action(async (where: Where) => {
-      await withMesh(where, (tree) => orderMesh(tree, ["pause"]));
-      print("Paused: lux9 mesh resume connects again");
+    .action(async (volume: string | undefined, where: Where) => {
+      await withMesh(where, (tree) => orderMesh(tree, volume === undefined ? ["pause"] : ["pause", volume]));
+      print(
+        volume === undefined ? "Paused: lux9 mesh resume connects again" : visible(
+          `The volume ${volume} is paused on this node: lux9 mesh resume ${shellWord(volume)} continues`,
+        ),
+      );
     });
 }
 
 export function defineResume(command: Command): void {
   withWhere(command)
-    .addHelpText("after", "\nExamples:\n  lux9 mesh resume")
-    .action(async (where: Where) => {
-      await withMesh(where, (tree) => orderMesh(tree, ["resume"]));
-      print("Connecting to the other nodes: lux9 mesh peers shows them");
-    });
+    .argument("[volume]", "resume this shared volume")
+    .addHelpText("after", "\nExamples:\n  lux9 mesh resume\n  lux9 mesh resume photos")
+    .action((volume: string | undefined, where: Where) => withMesh(where, (tree) => resume(tree, volume)));
+}
+
+/** The mesh and its volumes are paused separately, so this names what stays paused. */
+async function resume(tree: Tree, volume: string | undefined): Promise<void> {
+  await orderMesh(tree, volume === undefined ? ["resume"] : ["resume", volume]);
+  print(
+    volume === undefined
+      ? "Connecting to the other nodes: lux9 mesh peers shows them"
+      : visible(`The volume ${volume} is resumed`),
+  );
+  const { state, volumes } = await meshStatusOf(tree);
+  if (state === "paused") note("The whole mesh is still paused on this node: lux9 mesh resume");
+  for (const { name, here } of volume === undefined ? volumes : []) {
+    if (here?.isPaused) note(visible(`The volume ${name} stays paused: lux9 mesh resume ${shellWord(name)}`));
+  }
 }

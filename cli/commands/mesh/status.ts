@@ -1,6 +1,7 @@
 import type { Command } from "commander";
 import type { MeshStatus } from "../../../node/mod.ts";
 import { meshStatusOf } from "../../mesh/order_mesh.ts";
+import { transferRows } from "../../mesh/transfer_rows.ts";
 import { volumeRow } from "../../mesh/volume_row.ts";
 import { withMesh } from "../../mesh/with_mesh.ts";
 import { print, printJson, table, visible } from "../../output.ts";
@@ -23,9 +24,10 @@ async function status({ json, ...where }: WhereAndJson): Promise<void> {
 }
 
 function statusLines(
-  { mesh, node, role, state, members, volumes, waiting = [], agreed }: MeshStatus,
+  { mesh, node, role, state, members, volumes, waiting = [], agreed, upnp }: MeshStatus,
 ): string[] {
   const others = members.filter(({ way }) => way !== "self");
+  const transfers = volumes.flatMap(transferRows);
   const note = state === "paused"
     ? " (paused: lux9 mesh resume connects again)"
     : state === "removed"
@@ -36,6 +38,7 @@ function statusLines(
     ...members.flatMap(({ way, trouble }) =>
       way === "self" && trouble !== undefined ? [visible(trouble)] : []
     ),
+    ...upnp?.trouble === undefined ? [] : [visible(upnp.trouble)],
     "",
     ...others.length === 0 ? ["No other nodes: lux9 invite lets one in"] : table(others.map(peerRow)),
     "",
@@ -43,6 +46,7 @@ function statusLines(
       ? ["No shared volumes: lux9 share VOLUME shares one"]
       : table(volumes.map(volumeRow)),
     ...waiting.map(({ volume, reason }) => visible(`Waiting to subscribe to ${volume}: ${reason}`)),
+    ...transfers.length > 0 ? ["", ...table(transfers)] : [],
     ...agreed ? ["", visible(`/agreed: ${agreedText(agreed)}`)] : [],
     ...agreed?.warning ? [visible(agreed.warning)] : [],
   ];

@@ -55,7 +55,9 @@ async function invite({ role, expires, uses, replace, json, ...where }: Options)
     const line = await createInvitation(tree, inviter, { role, until, uses, replace });
     if (forward !== undefined) {
       note(
-        `No node has a public address. To join from another network, forward TCP port ${forward} to this machine`,
+        `No node has a public address. To join from another network, forward TCP port ${forward} to this machine${
+          inviter.yggdrasil === undefined ? "" : ", or run Yggdrasil on the new one too"
+        }`,
       );
     }
     return line;

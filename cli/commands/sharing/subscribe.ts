@@ -30,6 +30,7 @@ interface Options extends Where {
   as?: string;
   local?: string[];
   contents?: string;
+  receiveOnly?: boolean;
   merge?: boolean;
   inPlace?: string;
   yes?: boolean;
@@ -51,6 +52,8 @@ export function define(command: Command): void {
         .choices(["whole", "on-demand"]),
     )
     .option("--yes", "with --contents on-demand: also if no connected node has all contents")
+    .option("--receive-only", "take the changes of other nodes, and refuse changes on this one")
+    .option("--no-receive-only", "accept changes on this node again")
     .option("--merge", "put the files of this node's own volume of that name into it")
     .option("--in-place <dir>", "put this folder's files into it, and mount it in the folder's place")
     .addOption(localOption())
@@ -65,10 +68,12 @@ folder of this machine, which stays as DIR.before.
 
 For a copy that is here already, --contents changes the setting: whole fetches
 what is missing, and on-demand frees the room of files larger than 64 KiB.
+--receive-only and --no-receive-only change such a copy too.
 
 Examples:
   lux9 subscribe notes
   lux9 subscribe photos --contents on-demand
+  lux9 subscribe photos --receive-only
   lux9 subscribe notes --as team-notes --at /notes
   lux9 subscribe Documents --in-place ~/Documents
   lux9 subscribe data --merge`,
@@ -88,7 +93,7 @@ async function subscribe(volume: string, options: Options): Promise<void> {
 
 /** After an interruption, the same command goes on where it was. */
 async function subscribeOn(tree: Tree, volume: string, options: Options): Promise<void> {
-  const { at, as, contents, merge, local, inPlace: folder } = options;
+  const { at, as, contents, merge, local, receiveOnly, inPlace: folder } = options;
   const home = options.addr === undefined ? homeOf(options.home) : undefined;
   const shared = (await meshStatusOf(tree)).volumes.find(({ name }) => name === volume);
   const here = shared?.here;
@@ -119,16 +124,30 @@ async function subscribeOn(tree: Tree, volume: string, options: Options): Promis
     );
   }
 
+  const isReceiveOnly = receiveOnly ?? here?.isReceiveOnly === true;
+  if (own !== undefined && isReceiveOnly) {
+    throw new Exit(
+      "failed",
+      `A receive-only copy takes no files of this node. Merge them with --no-receive-only first, ` +
+        `or have both volumes: lux9 subscribe ${volume} --receive-only --as OTHER`,
+    );
+  }
+
   const goesOn = here?.name === name && (at === undefined || here.at.includes(at)) &&
-    (folder !== undefined || isUnfinished || contents !== undefined || here.state === "arriving");
+    (folder !== undefined || isUnfinished || contents !== undefined || receiveOnly !== undefined ||
+      here.state === "arriving");
   const displaced = placementOf(home, idOf(name));
   if (!goesOn) {
     const before = own !== undefined && own === idOf(name) ? `${name}-${BEFORE}` : undefined;
     const terms = Object.entries({ at, as, contents: copy ? undefined : contents, merge: before })
       .flatMap(([key, value]) => value === undefined ? [] : [`${key}=${value}`]);
+    if (receiveOnly) terms.push("receive-only");
     const order = () => orderMesh(tree, ["subscribe", volume, ...terms]);
     // Until the shared volume has arrived, the folder goes on showing its own.
     await (displaced === undefined ? order() : whileUnmounted(tree, home!, displaced, order));
+  }
+  if (goesOn && receiveOnly !== undefined) {
+    await orderMesh(tree, ["receive-only", volume, receiveOnly ? "on" : "off"]);
   }
   await keepLocal(tree, name, local);
   if (contents !== undefined && goesOn && !copy) await orderMesh(tree, ["contents", volume, contents]);
@@ -136,11 +155,19 @@ async function subscribeOn(tree: Tree, volume: string, options: Options): Promis
   const isAsBefore = !goesOn && copy?.contents === contents;
   if (contents !== undefined && copy && !isAsBefore) await switchContents(tree, volume, contents, options);
   print(`The volume ${visible(volume)} is at ${places.map(shellWord).join(" ")}`);
+  if (receiveOnly !== undefined) {
+    print(
+      receiveOnly ? "It is receive-only: changes on this node are refused" : "It can be changed on this node",
+    );
+  }
 
   const toTakeUp = own ?? displaced?.volume;
   if (toTakeUp !== undefined) await takeUpVolume(tree, home, toTakeUp, name);
   if (folder !== undefined) {
-    await takeUpFolder(tree, home!, folder, { name, isWritable: shared?.access !== "read" });
+    await takeUpFolder(tree, home!, folder, {
+      name,
+      isWritable: shared?.access !== "read" && !isReceiveOnly,
+    });
   }
 }
 
@@ -154,8 +181,9 @@ async function switchContents(tree: Tree, volume: string, contents: string, { ye
   await orderMesh(tree, words);
   let left = "";
   let movedMs = performance.now();
-  await watch(tree, volume, ({ missing, copies }) => {
+  await watch(tree, volume, ({ missing, copies, isPaused }) => {
     if (missing?.files === 0) return true;
+    if (isPaused && missing !== undefined) throw pausedError(volume);
     const now = missing && `${plural(missing.files, "file")} (${bytesText(missing.bytes)})` || "some files";
     if (now !== left || copies.some(({ state }) => state === "exchanging")) movedMs = performance.now();
     progress.tell(`${left = now} to fetch`);
@@ -173,15 +201,26 @@ async function switchContents(tree: Tree, volume: string, contents: string, { ye
 function arrived(tree: Tree, volume: string): Promise<readonly string[]> {
   const told = new Set<string>();
   const startMs = performance.now();
-  return watch(tree, volume, ({ state, at, bytes = 0, bytesAll = 0, reason }) => {
+  return watch(tree, volume, ({ state, at, bytes = 0, bytesAll = 0, reason, isPaused, transfers = [] }) => {
     if (state === "whole") return at;
-    progress.tell(reason === undefined ? `${bytesText(bytes)} of ${bytesText(bytesAll)}` : visible(reason));
+    // A copy that is here already is `arriving` while it is being opened.
+    if (isPaused && performance.now() > startMs + PATIENCE_MS) throw pausedError(volume);
+    const rate = transfers.reduce((sum, { received }) => sum + received.bytesPerSecond, 0);
+    const amount = `${bytesText(bytes)} of ${bytesText(bytesAll)}${rate > 0 ? `, ${bytesText(rate)}/s` : ""}`;
+    progress.tell(reason === undefined ? amount : visible(reason));
     if (reason !== undefined && !told.has(reason) && performance.now() > startMs + PATIENCE_MS) {
       told.add(reason);
       note(`${visible(reason)}. The node goes on trying`);
     }
     return undefined;
   });
+}
+
+function pausedError(volume: string): Exit {
+  return new Exit(
+    "failed",
+    `The volume ${volume} is paused: lux9 mesh resume ${shellWord(volume)} fetches the rest`,
+  );
 }
 
 /** Looks at the copy until `look` returns something. */

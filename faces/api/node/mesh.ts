@@ -30,7 +30,15 @@ const Copy = z.looseObject({
   lacks: Amount.optional().describe("The changed files in these records"),
   missing: Amount.optional().describe("Current files whose contents it has not got"),
   reason: text.optional(),
+  isPaused: z.boolean().optional().describe("That node has paused the volume"),
+  isReceiveOnly: z.boolean().optional().describe("That node refuses local changes"),
 }).openapi("VolumeCopy");
+
+const Flow = z.object({
+  bytes: z.int().describe("Since the node started"),
+  bytesPerSecond: z.int(),
+  bytesSoFar: z.int().optional().describe("Of the running transfer, if there is one"),
+}).openapi("Flow");
 
 const SharedVolume = z.looseObject({
   name: text,
@@ -43,6 +51,9 @@ const SharedVolume = z.looseObject({
     ),
     unsent: Amount.optional().describe("Writes that no other node can have yet"),
     complete: z.array(text).optional().describe("Nodes that have the contents of all current files"),
+    isPaused: z.boolean().optional().describe("Nothing is sent or received"),
+    isReceiveOnly: z.boolean().optional().describe("Local changes are refused"),
+    transfers: z.array(z.object({ node: text, received: Flow, sent: Flow })).optional(),
     copies: z.array(Copy),
   }).optional(),
 }).openapi("SharedVolume");

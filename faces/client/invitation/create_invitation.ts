@@ -6,7 +6,7 @@ import { order } from "../control/mod.ts";
 export const USES_MAX = 1024;
 const SECRET_BYTES = 16;
 /** More make the line longer, and the first ones are the best. */
-const ADDRESSES_MAX = 4;
+const ADDRESSES_MAX = 5;
 
 /** The fields of `/mesh/status.json` that tell a new node where to connect. */
 export interface Inviter {

@@ -120,17 +120,20 @@ function copyText({ here }: Volume, { name, way }: Member): Child {
     return [
       here.state === "alone"
         ? "is no longer shared"
+        : here.isPaused
+        ? "is paused here"
         : here.missing?.files
         ? `lacks the contents of ${plural(here.missing.files, "file")}`
         : here.state === "whole"
         ? "is complete here"
         : "is arriving",
-      why(here.reason),
+      why(here.reason, here.isReceiveOnly && "Receive-only"),
     ];
   }
   const copy = here?.copies.find(({ node }) => node === name);
   if (!copy) return "has a copy there";
   const { state, behind = 0, equalAt, reason } = copy;
+  if (copy.isPaused) return "is paused there";
   if (behind === 0 && copy.missing?.files) {
     return `lacks the contents of ${plural(copy.missing.files, "file")}`;
   }
