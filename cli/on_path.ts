@@ -1,4 +1,4 @@
-import { NineError } from "../os/mod.ts";
+import { Errno, NineError } from "../os/mod.ts";
 import { visible } from "./output.ts";
 
 /** Runs an action, and adds the path to its error: a server's reply does not name it. */
@@ -6,7 +6,9 @@ export async function onPath<T>(path: string, action: () => Promise<T>): Promise
   try {
     return await action();
   } catch (thrown) {
-    if (thrown instanceof NineError) throw new NineError(thrown.errno, `${visible(path)}: ${thrown.message}`);
-    throw thrown;
+    if (!(thrown instanceof NineError)) throw thrown;
+    // A receive-only copy, a snapshot and a computed file all answer so.
+    const hint = thrown.errno === Errno.EROFS ? ": lux9 why PATH tells the reason" : "";
+    throw new NineError(thrown.errno, `${visible(path)}: ${thrown.message}${hint}`);
   }
 }

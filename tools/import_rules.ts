@@ -111,6 +111,11 @@ export const IMPORT_RULES: readonly ImportRule[] = [
     reason: "relaying takes streams whose ends are proven, and gives such streams",
   },
   {
+    part: "mesh/port_mapping",
+    mayImport: ["9p", "supervisor", "mesh/net"],
+    reason: "it asks a router to forward a port, and knows no member",
+  },
+  {
     part: "mesh/presence",
     mayImport: [],
     reason: "the simulator runs it as a node does; clock and network are arguments",

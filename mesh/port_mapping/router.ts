@@ -19,7 +19,7 @@ const client =
 
 type Gateway = Awaited<ReturnType<typeof client.getGateway>>;
 
-/** The library's private sender of SOAP actions. Its own `unmap` names no protocol, which routers refuse. */
+/** The library's private sender of SOAP actions. Its own `unmap` names the internal port instead of the external one. */
 interface Device {
   run(service: string, action: string, args: [string, string | number][]): Promise<Record<string, unknown>>;
 }
