@@ -9,7 +9,10 @@ Deno.test("P2p's links", async (t) => {
   await using b = testPeer();
   allowAll(a, b);
 
-  await t.step("a carried link that falls silent ends after three beats", async () => {
+  await t.step("a link that falls silent ends after three beats, and an idle one lives on", async () => {
+    await using c = testPeer();
+    allowAll(a, b, c);
+    await c.p2p.dial(a.key, [a.address]);
     // A cable between two message channels.
     let isPlugged = true;
     const [near, far] = [new MessageChannel(), new MessageChannel()];
@@ -26,6 +29,7 @@ Deno.test("P2p's links", async (t) => {
     assert.deepEqual(a.unlinks, [{ key: b.key, reason: "It was silent for 3000 ms", isSilent: true }]);
     near.port2.close();
     far.port2.close();
+    assert.deepEqual(c.unlinks, []);
   });
 
   await t.step("two processes with one key are noticed", async () => {

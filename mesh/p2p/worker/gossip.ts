@@ -183,7 +183,7 @@ export class Gossip {
     this.#router.createInboundStream(peer, stream);
   }
 
-  /** Resets the peer's streams, so that a flood is not even parsed. A node opens another one at each beat. */
+  /** Resets the peer's streams, so that a flood is not even parsed. A node opens another one every few beats. */
   #stopHearing(peer: PeerId): void {
     for (
       const stream of this.components.connectionManager.getConnections(peer).flatMap(({ streams }) => streams)

@@ -9,6 +9,8 @@ import { LINK_PROTOCOL, PeerConnection, STREAM_PROTOCOL, STREAMS_MAX } from "./p
 
 /** A spare connection outlives a dead link, so that it can take its place. */
 const SPARE_BEATS = 6;
+/** The interval, in beats, at which failed streams of gossip and reservations are tried again. */
+const CHECK_BEATS = 5;
 /** The most connections with one member. A further one ends the oldest spare. */
 const CONNECTIONS_MAX = 8;
 /** How long an old node has to accept a stream. It sends no heartbeats, and a relay does not always tell that it has gone. */
@@ -19,13 +21,14 @@ const OLD_STREAM_MS = 3000;
  * one, then the newest. The others end when they carry nothing.
  */
 export class Links {
-  /** Emitted at each beat, and when a link has changed. */
+  /** Emitted every few beats, and when a link has changed. */
   readonly checked = new Subscribers();
   readonly #connections = new Map<string, PeerConnection[]>();
   readonly #best = new Map<string, PeerConnection>();
   readonly #known = new WeakMap<Connection, { peer: PeerConnection; greeting: Promise<void> }>();
   /** Carried connections that are still in their handshake. */
   readonly #expected = new Map<string, Promise<unknown>>();
+  #beats = 0;
 
   private constructor(
     readonly libp2p: Libp2p,
@@ -175,6 +178,7 @@ export class Links {
       peer.spareBeats = isSpare ? peer.spareBeats + 1 : 0;
       if (peer.spareBeats >= SPARE_BEATS) peer.close("Another connection has replaced it");
     }
+    if (++this.#beats % CHECK_BEATS !== 0) return;
     // A stream of gossip is reset when its reader is too slow, or has muted this node.
     for (const peer of this.#best.values()) if (peer.speaks === "node") this.#connectGossip(peer);
     this.checked.emit();

@@ -4,8 +4,9 @@ import { NineError } from "../../../os/mod.ts";
 import { RELAYED } from "../messages.ts";
 import type { Link } from "../types.ts";
 import { keyOf } from "./peer_ids.ts";
+import { SocketConnection } from "./socket_connection.ts";
 
-/** Each end of a connection between nodes opens one such stream: `dialledAt[8] length[1] run[length]`, then a byte each beat. */
+/** Each end of a connection between nodes opens one such stream: `dialledAt[8] length[1] run[length]`. */
 export const LINK_PROTOCOL = "/lux9/link/1";
 /** Streams for the main isolate. Each names its kind in its first bytes. */
 export const STREAM_PROTOCOL = "/lux9/stream/1";
@@ -14,11 +15,17 @@ export const STREAMS_MAX = 1024;
 const BUSY = /^\/(?:lux9\/stream|libp2p\/circuit\/relay)\//;
 const GREETING_HEAD_BYTES = 9;
 const GREET_MS = 10_000;
-const BEAT = Uint8Array.of(0);
+/**
+ * A heartbeat is a frame of Noise with the length 0, which js-libp2p skips. A byte on a stream costs twice as much: it
+ * passes the cipher and Yamux, and is answered by a window update.
+ */
+const EMPTY_FRAME = Uint8Array.of(0, 0);
 /** A node has missed three heartbeats when a fourth beat begins. Other peers send none, and only answer pings. */
 const SILENT_BEATS = { node: 4, old: 30, stock: 30 };
 /** The interval, in beats, at which the round trip is measured. */
-const PING_BEATS = 10;
+const PING_BEATS = { node: 30, old: 10, stock: 10 };
+/** Heartbeats are not authenticated, so a link also ends when so many pings in a row are unanswered. */
+const PINGS_MAX = 3;
 const CLOSED_THERE = { reason: "It closed the connection", isSilent: false };
 
 /** Two fields that libp2p's `Connection` declares private. */
@@ -47,6 +54,7 @@ export class PeerConnection {
   #outgoing: Stream | undefined;
   #beats = 0;
   #silentBeats = 0;
+  #unansweredPings = 0;
 
   constructor(readonly connection: Connection) {
     this.#inside = connection as unknown as Inside;
@@ -121,7 +129,7 @@ export class PeerConnection {
     this.speaks = "node";
   }
 
-  /** Reads the other end's greeting, and discards its heartbeats. */
+  /** Reads the other end's greeting, and discards the rest. */
   hear(stream: Stream): void {
     let bytes: number[] | undefined = [];
     stream.addEventListener("message", ({ data }) => {
@@ -143,12 +151,21 @@ export class PeerConnection {
     if (this.speaks === undefined) return;
     const limit = SILENT_BEATS[this.speaks];
     if (++this.#silentBeats >= limit) return this.close(`It was silent for ${(limit - 1) * beatMs} ms`, true);
-    try {
-      if (++this.#beats % PING_BEATS === 2) this.ping().then((isAnswered) => isAnswered && onLatency());
-      if (this.#outgoing?.writeBufferLength === 0) this.#outgoing.send(BEAT);
-    } catch {
-      this.close("It closed the stream of heartbeats");
+    if (++this.#beats % PING_BEATS[this.speaks] === 2) {
+      if (++this.#unansweredPings > PINGS_MAX) return this.close("It does not answer pings", true);
+      this.ping().then((isAnswered) => isAnswered && onLatency());
     }
+    if (this.speaks === "node") this.#sendHeartbeat();
+  }
+
+  #sendHeartbeat(): void {
+    const { maConn } = this.#inside;
+    // Bytes that still wait will do as well, and may end in the middle of a frame.
+    if (maConn.writeStatus !== "writable" || maConn.writeBufferLength > 0) return;
+    if (maConn instanceof SocketConnection) maConn.socket.write(EMPTY_FRAME);
+    else if (!this.isDirect) maConn.send(EMPTY_FRAME);
+    // A carried connection has no Noise.
+    else if (this.#outgoing!.writeStatus === "writable") this.#outgoing!.send(EMPTY_FRAME);
   }
 
   /** Says whether the other end answered. Yamux's ping needs no protocol, so every peer has it. */
@@ -158,8 +175,10 @@ export class PeerConnection {
       () => true,
       () => false,
     );
-    if (isAnswered) this.latencyMs = performance.now() - start;
-    return isAnswered;
+    if (!isAnswered) return false;
+    this.latencyMs = performance.now() - start;
+    this.#unansweredPings = 0;
+    return true;
   }
 
   close(reason: string, isSilent = false): void {
