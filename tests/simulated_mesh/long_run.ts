@@ -4,6 +4,7 @@
  *     deno task simulate-mesh --first 1 --count 100000
  *     deno task simulate-mesh --first 4711 --count 1
  *
+ * The volume spreads in an overlay, whose degree goes by the seed; with `--held` each pair holds a stream.
  * It says how far it is, so that it can go on from there; with `--all` it goes on after a failure. With `--neglects rights` nobody looks at who may change the volume: that has to fail.
  */
 import { parseArgs } from "node:util";
@@ -19,6 +20,7 @@ const { values } = parseArgs({
     count: { type: "string", default: "100000" },
     all: { type: "boolean", default: false },
     neglects: { type: "string" },
+    held: { type: "boolean", default: false },
   },
 });
 const [first, count] = [Number(values.first), Number(values.count)];
@@ -30,7 +32,8 @@ let failed = 0;
 let told = start;
 for (let done = 1; done <= count; done++) {
   try {
-    await simulateMany(first + done - 1, 1, { neglects });
+    const seed = first + done - 1;
+    await simulateMany(seed, 1, { neglects, degree: values.held ? undefined : seed % 3 === 0 ? 6 : 2 });
   } catch (thrown) {
     console.log((thrown as Error).message);
     for (let at = (thrown as Error).cause; at instanceof Error; at = at.cause) console.log(at.stack);

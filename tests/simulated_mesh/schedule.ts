@@ -15,6 +15,8 @@ export interface Schedule {
 }
 
 export interface Tested {
+  /** As in `WorldOptions`. */
+  readonly degree?: number;
   readonly neglects?: Neglect;
   readonly log?: Log;
 }

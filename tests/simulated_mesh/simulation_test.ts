@@ -10,6 +10,10 @@ Deno.test("members and their copies become one, whatever some say", async () => 
   for (const seed of seeds(4, 40)) await simulateMany(seed, 1);
 });
 
+Deno.test("they do so in an overlay too, on a ring and where all are neighbours", async () => {
+  for (const seed of seeds(2, 40)) for (const degree of [2, 6]) await simulateMany(seed, 1, { degree });
+});
+
 Deno.test("schedules that failed once: a crash after leaving, a join at a removed admin, a new role in mid-exchange, nobody left to ask, the same text twice", async () => {
   for (const seed of [200, 962, 1556, 2467, 33137, 33157, 41738, 42233]) await simulate(scheduleOf(seed));
 });

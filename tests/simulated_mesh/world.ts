@@ -5,6 +5,7 @@ import type { Author } from "../../state/tree/mod.ts";
 import { Tokens } from "../../state/tree/simulation.ts";
 import type { Random } from "../fuzz/random.ts";
 import { type Link, Network } from "./network.ts";
+import { OverlayStreams } from "./overlay_streams.ts";
 import { SimulatedNode, VOLUME } from "./simulated_node.ts";
 import { VolumeExchange } from "./volume_exchange.ts";
 
@@ -21,6 +22,8 @@ export interface WorldOptions {
   /** The founder, who is an admin, and those who are there from the start. */
   readonly nodes: readonly Joining[];
   readonly random: Random;
+  /** The most neighbours of a holder in the volume's overlay. Without it, each pair holds a stream, as with old nodes. */
+  readonly degree?: number;
   readonly neglects?: Neglect;
   readonly log?: Log;
 }
@@ -45,6 +48,7 @@ export class World {
   readonly #options: WorldOptions;
   readonly #links: Link[] = [];
   readonly #exchanges = new Map<Link, VolumeExchange>();
+  readonly #overlay: OverlayStreams | undefined;
   readonly #comparing = new Set<SimulatedNode>();
   /** Who reaches whom: those of one number. */
   readonly #part = new Map<SimulatedNode, number>();
@@ -52,6 +56,15 @@ export class World {
   constructor(options: WorldOptions) {
     this.#options = options;
     this.network = new Network(() => this.#fraction());
+    this.#overlay = options.degree === undefined ? undefined : new OverlayStreams({
+      ...{
+        network: this.network,
+        links: this.#links,
+        degree: options.degree,
+        random: () => this.#fraction(),
+      },
+      exchange: (link, onEnded) => this.#session(link, onEnded),
+    });
     const [first, ...others] = options.nodes;
     const founder = this.add(new Node("n1").found(), first.isHonest);
     founder.member.write({ kind: "share", volume: VOLUME, name: "notes", isReadOnly: false });
@@ -144,6 +157,7 @@ export class World {
 
   /** Its copy may have something new. */
   moved(node: SimulatedNode): void {
+    if (this.#overlay) return this.#overlay.moved(node);
     node.schedule.changed(node.has, false);
     this.#look(node);
   }
@@ -151,6 +165,7 @@ export class World {
   /** Does what follows from who belongs to the mesh now. */
   async renewed(node: SimulatedNode): Promise<void> {
     if (!node.renew()) return;
+    this.#overlay?.allowed(node);
     await this.#connect();
     this.#look(node);
     const { shared, membership, key } = node;
@@ -184,6 +199,7 @@ export class World {
       const isForVolume = isUp && a.exchangesWith(b) && b.exchangesWith(a);
       if (isForVolume === link.isForVolume) continue;
       link.isForVolume = isForVolume;
+      if (this.#overlay) continue;
       await this.#exchanges.get(link)?.cut();
       this.#exchanges.delete(link);
       for (const [node, peer, leads] of [[a, b, true], [b, a, false]] as const) {
@@ -192,6 +208,7 @@ export class World {
         this.moved(node);
       }
     }
+    await this.#overlay?.renew(this.nodes);
   }
 
   #isReached({ ends: [a, b] }: Link): boolean {
@@ -239,6 +256,7 @@ export class World {
 
   /** Does what its schedule says. */
   #look(node: SimulatedNode): void {
+    if (this.#overlay) return this.#overlay.look(node);
     const { network } = this;
     node.setTime(network.nowMs);
     const { now, nextMs } = node.schedule.due(network.nowMs);
@@ -261,24 +279,26 @@ export class World {
   }
 
   #exchange(link: Link): VolumeExchange {
-    const { random, neglects } = this.#options;
-    const { network } = this;
     if (this.#exchanges.has(link)) throw new Error("Two exchanges at once");
-    const exchange = new VolumeExchange({
-      ...{ network, link, isSmall: random.once(2), hasRights: neglects !== "rights" },
-      onTaken: (author, number) => this.taken.set(author, Math.max(this.taken.get(author) ?? 0, number)),
-      onMoved: (node) => this.moved(node),
-      onEnded: (isDone) => {
-        this.#exchanges.delete(link);
-        const [a, b] = link.ends;
-        for (const node of link.ends) node.schedule.changed(node.has, false);
-        for (const [node, peer] of [[a, b], [b, a]]) {
-          node.schedule.ended(peer.name, isDone ? peer.has : undefined, network.nowMs);
-        }
-        for (const node of link.ends) this.#look(node);
-      },
+    const exchange = this.#session(link, (isDone) => {
+      this.#exchanges.delete(link);
+      const [a, b] = link.ends;
+      for (const node of link.ends) node.schedule.changed(node.has, false);
+      for (const [node, peer] of [[a, b], [b, a]]) {
+        node.schedule.ended(peer.name, isDone ? peer.has : undefined, this.network.nowMs);
+      }
+      for (const node of link.ends) this.#look(node);
     });
     this.#exchanges.set(link, exchange);
     return exchange;
+  }
+
+  #session(link: Link, onEnded: (isDone: boolean) => void): VolumeExchange {
+    const { random, neglects } = this.#options;
+    return new VolumeExchange({
+      ...{ network: this.network, link, isSmall: random.once(2), hasRights: neglects !== "rights", onEnded },
+      onTaken: (author, number) => this.taken.set(author, Math.max(this.taken.get(author) ?? 0, number)),
+      onMoved: (node) => this.moved(node),
+    });
   }
 }
