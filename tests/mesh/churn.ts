@@ -1,7 +1,7 @@
 /**
  * A mesh in which something happens all the time: nodes write, join, leave, are revoked, killed and cut off.
  *
- *     deno task mesh-churn [--minutes 30] [--seed N]
+ *     deno task mesh-churn [--minutes 60] [--seed N]
  *
  * It prints what each node takes, and ends with 1 where the trees differ at the end, or where a node that was there all the
  * time has kept descriptors, or takes more memory with every minute.
@@ -15,23 +15,26 @@ import { descriptorsKept, mibPerMinute, type Usage, usageOf } from "./usage.ts";
 
 const MINUTE_MS = 60_000;
 const LOOK_MS = 20_000;
-/** After it, the Workers of volumes have ended, which keep databases open. */
-const REST_MS = 45_000;
+/** The Workers of volumes, which keep databases open, end after this long instead of five minutes. */
+const WORKER_REST_MS = 30_000;
+/** After it, those Workers have ended and idle streams are closed. */
+const REST_MS = 75_000;
 const EQUAL_MS = 60_000;
 /** Connections that come and go by themselves. */
 const DESCRIPTORS_SPARE = 8;
 /** In a few minutes, a heap that has not settled looks like a leak. */
-const SLOPE_MINUTES_MIN = 15;
-const MIB_PER_MINUTE_MAX = 1;
+const SLOPE_MINUTES_MIN = 45;
+const MIB_PER_MINUTE_MAX = 0.3;
 
 const { values } = parseArgs({
-  options: { minutes: { type: "string", default: "30" }, seed: { type: "string", default: "1" } },
+  options: { minutes: { type: "string", default: "60" }, seed: { type: "string", default: "1" } },
 });
 const missing = await networkMissing();
 if (missing !== undefined) {
   console.error(missing);
   Deno.exit(2);
 }
+Deno.env.set("LUX9_REST_MS", `${WORKER_REST_MS}`);
 Deno.exit(await churn(Number(values.minutes), new Random(Number(values.seed))) ? 0 : 1);
 
 async function churn(minutes: number, random: Random): Promise<boolean> {
