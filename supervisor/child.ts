@@ -1,10 +1,13 @@
 import { type BackOff, reasonOf } from "../os/mod.ts";
+import type { Fences } from "./confine/mod.ts";
 import { type Action, type Command, type Event, INITIAL, type State, step, troubleOf } from "./step.ts";
 
 /** One life of a child: a Worker or a process. */
 export interface Instance {
   /** Of a process. A Worker has that of its node. */
   readonly pid?: number;
+  /** Of a confined process. */
+  readonly fences?: Fences;
   /** Asks it to finish its work and exit. Without this it is killed. */
   stop?(): void;
   /** Ends it as soon as possible. */

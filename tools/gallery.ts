@@ -12,6 +12,7 @@ import { parseArgs } from "node:util";
 import { GALLERY, galleryFolder, type GalleryName } from "../translators/gallery/mod.ts";
 import { buildC, noticesOfC } from "./gallery/c.ts";
 import { formatNotice, type Linked } from "./gallery/notice.ts";
+import { buildQuickJs, noticesOfQuickJs } from "./gallery/quickjs.ts";
 import { buildRust, noticesOfRust } from "./gallery/rust.ts";
 import type { Place } from "./gallery/place.ts";
 
@@ -22,6 +23,7 @@ interface Recipe {
 }
 
 const RUST: Recipe = { build: buildRust, linked: noticesOfRust };
+const QUICKJS: Recipe = { build: buildQuickJs, linked: noticesOfQuickJs };
 const C: Recipe = { build: buildC, linked: noticesOfC };
 
 const root = dirname(dirname(fileURLToPath(import.meta.url)));
@@ -54,7 +56,7 @@ try {
 async function rebuild(): Promise<number> {
   let differing = 0;
   for (const name of wanted) {
-    const recipe = existsSync(join(galleryFolder(name), "Cargo.toml")) ? RUST : C;
+    const recipe = name === "js" ? QUICKJS : existsSync(join(galleryFolder(name), "Cargo.toml")) ? RUST : C;
     const built = await recipe.build(name, place);
     const problems = [await compareModule(name, built), await compareNotice(name, recipe)];
     const differs = problems.some((problem) => problem !== "");

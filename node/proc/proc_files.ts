@@ -1,6 +1,7 @@
 import { type Call, type FileServer, NineError } from "../../9p/mod.ts";
 import { ctl, type CtlOptions, type CtlTree } from "../../servers/ctl/mod.ts";
 import { escapeText } from "../../lib/escape.ts";
+import { fencesText } from "../../supervisor/confine/mod.ts";
 import { children, COMMANDS } from "../../supervisor/mod.ts";
 import type { AuditLog } from "../audit/mod.ts";
 import { fixedTree } from "../fixed_tree.ts";
@@ -31,6 +32,7 @@ export function procFiles(
     };
     const child = children.get(name);
     if (child === undefined) return described;
+    const fences = child.instance?.fences;
     return {
       ...described,
       log: readable(() => child.log.map(({ time, text }) => `${time} ${escapeText(text)}\n`).join("")),
@@ -58,6 +60,10 @@ export function procFiles(
           child.send(command);
           return child.stopped();
         },
+      },
+      ...fences && {
+        fences: readable(() => fencesText(fences)),
+        "fences.json": readable(() => jsonText(fences)),
       },
       ...procDetails.get(child)?.files,
     };

@@ -1,7 +1,7 @@
 import { Buffer } from "node:buffer";
 import { resolve } from "node:path";
 import { c, F_SETFD, OPEN } from "../../os/libc/mod.ts";
-import { Errno, errnoOf, NineError } from "../../os/mod.ts";
+import { Errno, errnoOf, exists, NineError } from "../../os/mod.ts";
 import { runBroker } from "./broker/broker.ts";
 import { addCapabilities, capabilitiesFor } from "./capabilities.ts";
 import { checked } from "./descriptors.ts";
@@ -26,9 +26,9 @@ export interface ConfinedOptions {
   readonly descriptors: Readonly<Record<number, number>>;
   /** Files and folders that it may read besides the program and the system's libraries. Missing ones are left out. */
   readonly code?: readonly string[];
-  /** Its working directory, which it may write. */
-  readonly stateFolder: string;
-  /** Another folder of its own, which it may write. */
+  /** Its working directory, which it may write. Without one it works in `/`, and the node makes no calls for it. */
+  readonly stateFolder?: string;
+  /** Another folder or file of its own, which it may write. */
   readonly cacheFolder?: string;
   /** The node's home, which no grant may open. */
   readonly home: string;
@@ -76,8 +76,17 @@ export async function startConfined(options: ConfinedOptions): Promise<Confined>
   }
 }
 
+/** Why this machine can confine no process, if that is so. */
+export function whyUnconfinable(landlockAbiMax = Infinity): string | undefined {
+  if (Math.min(landlockAbi(), landlockAbiMax) === 0) return "this kernel has no Landlock";
+  const SETTING = "/proc/sys/vm/memfd_noexec";
+  if (exists(SETTING) && Deno.readTextFileSync(SETTING).trim() === "2") {
+    return "sysctl vm.memfd_noexec=2 forbids the launcher";
+  }
+}
+
 async function planOf(options: ConfinedOptions): Promise<Plan> {
-  const { grants = {} } = options;
+  const { grants = {}, stateFolder } = options;
   const abi = Math.min(landlockAbi(), options.landlockAbiMax ?? Infinity);
   if (abi === 0 && !grants.unconfined) {
     throw new NineError(
@@ -91,25 +100,27 @@ async function planOf(options: ConfinedOptions): Promise<Plan> {
     systemRules(grants),
     checkGrants(grants, options.home),
     existingRules((options.code ?? []).map((path) => resolve(path)), "read"),
-    pathRule(resolve(options.stateFolder), "write"),
+    stateFolder === undefined ? undefined : pathRule(resolve(stateFolder), "write"),
     existingRules(options.cacheFolder === undefined ? [] : [resolve(options.cacheFolder)], "write"),
     Deno.realPath(options.home),
   ]);
-  const own = [...program.rules, ...code, state, ...cache];
+  const own = [...program.rules, ...code, ...state ? [state] : [], ...cache];
   const [capabilities] = await Promise.all([
     capabilitiesFor(granted, own),
     grants.unconfined || checkRules([...own, ...granted], home),
   ]);
   // A server has no UDP, so glibc is to ask name servers by TCP.
   const resolver = grants.connect?.length ? { RES_OPTIONS: "use-vc" } : undefined;
+  const folder = state?.path ?? "/";
   return {
     program: program.path,
-    env: { HOME: state.path, TMPDIR: state.path, PATH: program.searchPath, ...resolver, ...options.env },
+    env: { HOME: folder, TMPDIR: folder, PATH: program.searchPath, ...resolver, ...options.env },
     rules: [...system, ...own, ...granted],
     landlockAbi: abi,
     grants,
     capabilities,
-    hasBroker: true,
+    hasState: state !== undefined,
+    hasBroker: state !== undefined,
   };
 }
 
@@ -135,7 +146,8 @@ async function start(
       );
     }
     steps.add("Close the channel on exec", "fcntl", CHANNEL, F_SETFD, 1);
-    steps.add(`Enter ${options.stateFolder}`, "chdir", options.stateFolder);
+    const { stateFolder = "/" } = options;
+    steps.add(`Enter ${stateFolder}`, "chdir", stateFolder);
     await limiter.addSteps(steps);
     if (!plan.grants.unconfined) addConfinement(steps, plan, launch, free);
     const envp = steps.placeAll(Object.entries(plan.env).map(([name, value]) => `${name}=${value}`));

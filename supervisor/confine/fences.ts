@@ -23,6 +23,7 @@ export interface Confinement {
   readonly landlockAbi: number;
   readonly grants: Grants;
   readonly capabilities: readonly Capability[];
+  readonly hasState: boolean;
   readonly hasBroker: boolean;
 }
 
@@ -35,7 +36,7 @@ export function fencesText({ fences }: Fences): string {
 
 /** All fences but the limits. */
 export function fencesOf(
-  { landlockAbi, grants, capabilities, hasBroker }: Confinement,
+  { landlockAbi, grants, capabilities, hasState, hasBroker }: Confinement,
 ): Record<string, Fence> {
   const yes = (by: string[], detail: string): Fence => ({ holds: "yes", by, detail });
   const listed = (...keys: Exclude<keyof Grants, "unconfined">[]) =>
@@ -44,7 +45,10 @@ export function fencesOf(
   const confining: Record<string, Fence> = {
     files: yes(
       ["landlock"],
-      [`ABI ${landlockAbi}: its code and state folder`, ...listed("read", "write", "devices")].join("; "),
+      [
+        `ABI ${landlockAbi}: its code${hasState ? " and state folder" : ""}`,
+        ...listed("read", "write", "devices"),
+      ].join("; "),
     ),
     attributes: hasBroker
       ? yes(["seccomp", "node"], "changes modes, owners, times and xattrs only where it may write")

@@ -4,7 +4,7 @@
  *
  * @module
  */
-export { type Confined, type ConfinedOptions, startConfined } from "./confined.ts";
+export { type Confined, type ConfinedOptions, startConfined, whyUnconfinable } from "./confined.ts";
 export { socketPair } from "./descriptors.ts";
 export { type Fence, type Fences, fencesText } from "./fences.ts";
 export { checkGrants } from "./grants.ts";

@@ -59,9 +59,10 @@ export interface TestEngine extends AsyncDisposable {
   request(module: RunRequest["module"], more?: Partial<RunRequest>): RunRequest;
 }
 
+/** It runs all modules in Workers, unless `trusts` says otherwise. */
 export function testEngine(options: Partial<WasmEngineOptions> = {}): TestEngine {
   const folder = Deno.makeTempDirSync({ prefix: "lux9-engine-" });
-  const engine = new WasmEngine({ folder: join(folder, "compiled"), ...options });
+  const engine = new WasmEngine({ folder: join(folder, "compiled"), trusts: () => true, ...options });
   let spools = 0;
   return {
     engine,

@@ -1,9 +1,8 @@
 /**
  * A process that compiles one module and ends. A compilation cannot be interrupted or limited in memory
- * inside the node. This process can be killed, has CPU and memory limits, and runs at low priority.
+ * inside the node. This process is confined, can be killed, has CPU and memory limits, and runs at low priority.
  *
- * `deno run compile_process.ts ORDER`: a CompileOrder as JSON; where it names no path the module comes by
- * standard input. It writes the file and prints a CompileAnswer.
+ * `deno run compile_process.ts ORDER`: a CompileOrder as JSON. It writes the file and prints a CompileAnswer.
  */
 import { createHash } from "node:crypto";
 import { c } from "../../os/libc/mod.ts";
@@ -15,9 +14,10 @@ export interface CompileOrder {
   metered: boolean;
   /** Of the .wasm, sha256 in hex. */
   hash: string;
-  path?: string;
+  /** With a length, it comes by standard input. */
+  module: { path: string } | { length: number };
   bytesMax: number;
-  /** The new file. */
+  /** An empty file. */
   into: string;
   cpuSeconds: number;
   dataBytes: number;
@@ -35,7 +35,9 @@ const RLIMIT_DATA = 2;
 const RLIMIT_CORE = 4;
 const NICE = 10;
 
-if (import.meta.main) console.log(JSON.stringify(await compile(JSON.parse(Deno.args[0]))));
+if (import.meta.main && Deno.args.length > 0) {
+  console.log(JSON.stringify(await compile(JSON.parse(Deno.args[0]))));
+}
 
 async function compile(order: CompileOrder): Promise<CompileAnswer> {
   limitMyself(order);
@@ -69,7 +71,7 @@ async function compile(order: CompileOrder): Promise<CompileAnswer> {
   const problem = findProblem(native, module);
   if (problem !== undefined) return { kind: "no entry", message: problem };
   const code = serializeModule(native, module);
-  using file = Deno.openSync(order.into, { write: true, createNew: true, mode: 0o600 });
+  using file = Deno.openSync(order.into, { write: true });
   for (const part of [compiledHead(code), code]) {
     for (let at = 0; at < part.length;) at += file.writeSync(part.subarray(at));
   }
@@ -97,20 +99,18 @@ function limitMyself({ cpuSeconds, dataBytes }: CompileOrder): void {
 
 /** Never more than allowed is read. */
 async function readModule(
-  { path, bytesMax }: CompileOrder,
+  { module, bytesMax }: CompileOrder,
 ): Promise<Uint8Array<ArrayBuffer> | CompileAnswer> {
-  if (path === undefined) return new Uint8Array(await new Response(Deno.stdin.readable).arrayBuffer());
   try {
-    using file = await Deno.open(path);
-    const { size, isFile } = await file.stat();
-    if (!isFile) return { kind: "unreadable", message: `${path} is not a regular file` };
+    using file = "path" in module ? await Deno.open(module.path) : undefined;
+    const size = "length" in module ? module.length : (await file!.stat()).size;
     if (size > bytesMax) {
       return { kind: "oversized", message: `The module has ${size} bytes; the limit is ${bytesMax}` };
     }
     const bytes = new Uint8Array(size);
     for (let at = 0; at < size;) {
-      const count = await file.read(bytes.subarray(at));
-      if (count === null) return { kind: "changed", message: `${path} was truncated while it was read` };
+      const count = (file ?? Deno.stdin).readSync(bytes.subarray(at));
+      if (count === null) return { kind: "changed", message: "The module was truncated while it was read" };
       at += count;
     }
     return bytes;

@@ -1,12 +1,13 @@
-import { join } from "node:path";
-import { fileURLToPath } from "node:url";
-import { leaveRemovedDirectory, NO_INSPECTOR, reasonOf } from "../../os/mod.ts";
+import { dirname, resolve } from "node:path";
+import { reasonOf } from "../../os/mod.ts";
 import { type CompileAnswer, type CompileOrder, COMPILING } from "./compile_process.ts";
 import { FairQueue } from "./fair_queue.ts";
 import { EngineError } from "./failure.ts";
+import { type EngineProcess, startProcess } from "./process/start_process.ts";
 import type { FailureReason, ModuleSource } from "./run.ts";
 
-const PROGRAM = fileURLToPath(new URL("./compile_process.ts", import.meta.url));
+const PROGRAM = new URL("./compile_process.ts", import.meta.url);
+const PRINTED_BYTES_MAX = 32 * 1024;
 /** Reading a module and starting take some of both; a hostile module gets no more than this for itself. */
 const DATA_BYTES_MAX = 3 * 1024 ** 3;
 
@@ -15,13 +16,14 @@ export interface CompilerOptions {
   readonly compileMsMax: number;
   /** Processes at one time. */
   readonly processesMax: number;
+  readonly landlockAbiMax?: number | undefined;
 }
 
-/** Compiles modules, each in a process of its own, a few at a time, callers in turn. */
+/** Compiles modules, each in a confined process of its own, a few at a time, callers in turn. */
 export class Compiler {
   readonly #options: CompilerOptions;
   readonly #queue = new FairQueue<() => void>({ callerMax: 16, totalMax: 64 });
-  readonly #running = new Set<Deno.ChildProcess>();
+  readonly #running = new Set<EngineProcess>();
   #busy = 0;
   #isClosed = false;
 
@@ -46,12 +48,14 @@ export class Compiler {
     }
     await this.#turn(caller);
     try {
-      const into = join(folder, `tmp.${crypto.randomUUID()}`);
+      const into = resolve(folder, `tmp.${crypto.randomUUID()}`);
       const order: CompileOrder = {
         library,
         metered,
         hash: source.hash,
-        ...("path" in source && { path: source.path }),
+        module: "path" in source
+          ? { path: await readablePath(source.path) }
+          : { length: source.bytes.length },
         bytesMax: moduleBytesMax,
         into,
         // Of all its threads together.
@@ -74,7 +78,7 @@ export class Compiler {
   /** Ends what is under way. */
   close(): void {
     this.#isClosed = true;
-    for (const child of this.#running) kill(child);
+    for (const process of this.#running) process.kill();
   }
 
   #turn(caller: string): Promise<void> {
@@ -98,45 +102,36 @@ export class Compiler {
 
   async #run(order: CompileOrder, bytes: Uint8Array | undefined): Promise<void> {
     if (this.#isClosed) throw new EngineError("unavailable", "The engine is closed");
-    const { compileMsMax } = this.#options;
-    leaveRemovedDirectory();
-    const child = new Deno.Command(Deno.execPath(), {
-      args: [
-        "run",
-        "--quiet",
-        "-A",
-        "--no-prompt",
-        "--no-config",
-        "--no-lock",
-        // Else Deno runs no TypeScript in an installed package, which is below node_modules/.
-        "--node-modules-dir=none",
-        "--cached-only",
-        ...NO_INSPECTOR,
-        PROGRAM,
-        JSON.stringify(order),
-      ],
-      stdin: bytes ? "piped" : "null",
-      stdout: "piped",
-      stderr: "piped",
-    }).spawn();
-    this.#running.add(child);
+    const { compileMsMax, landlockAbiMax } = this.#options;
+    await Deno.writeFile(order.into, new Uint8Array(0), { createNew: true, mode: 0o600 });
+    const process = await startProcess({
+      program: PROGRAM,
+      args: [JSON.stringify(order)],
+      folder: dirname(order.into),
+      read: [order.library, ..."path" in order.module ? [order.module.path] : []],
+      write: order.into,
+      landlockAbiMax,
+    });
+    this.#running.add(process);
+    if (this.#isClosed) process.kill();
     let isLate = false;
     using _timer = setTimeout(() => {
       isLate = true;
-      kill(child);
+      process.kill();
     }, compileMsMax);
     try {
-      const [output] = await Promise.all([child.output(), bytes && feed(child, bytes)]);
+      // The process may have exited already; then its answer explains the failure.
+      if (bytes) process.stream.write(bytes).catch(() => {});
+      const printed = await printedBy(process);
+      const end = await process.exited;
       if (this.#isClosed) throw new EngineError("aborted", "The engine was closed");
-      if (isLate || output.signal === "SIGXCPU" || output.signal === "SIGKILL") {
-        throw new EngineError(
-          "slow compile",
-          `Compiling the module timed out after ${compileMsMax} ms`,
-        );
+      if (isLate) {
+        throw new EngineError("slow compile", `Compiling the module timed out after ${compileMsMax} ms`);
       }
-      accept(output);
+      accept(printed, end);
     } finally {
-      this.#running.delete(child);
+      process.stream.close();
+      this.#running.delete(process);
     }
   }
 }
@@ -149,33 +144,39 @@ const REASONS: Readonly<Record<Exclude<CompileAnswer["kind"], "compiled">, Failu
   "no entry": "link",
 };
 
-function accept({ stdout, stderr, code, signal }: Deno.CommandOutput): void {
-  const lines = new TextDecoder().decode(stdout).trimEnd().split("\n");
+function accept(printed: string, end: string): void {
+  const lines = printed.trimEnd().split("\n");
   const isCompiling = lines[0] === COMPILING;
   let answer: CompileAnswer;
   try {
     answer = JSON.parse(lines[Number(isCompiling)]);
   } catch {
-    const words = new TextDecoder().decode(stderr.subarray(-400)).trim();
-    const how = signal ? `was ended by ${signal}` : `ended with code ${code}`;
     throw new EngineError(
       isCompiling ? "invalid module" : "engine",
-      `The process that compiled the module ${how}: ${JSON.stringify(words)}`,
+      `The process that compiled the module ${end}`,
     );
   }
-  if (answer.kind !== "compiled") throw new EngineError(REASONS[answer.kind], answer.message);
+  if (answer.kind === "compiled") return;
+  const reason = Object.hasOwn(REASONS, answer.kind) ? REASONS[answer.kind] : "invalid module";
+  throw new EngineError(reason, String(answer.message));
 }
 
-async function feed(child: Deno.ChildProcess, bytes: Uint8Array): Promise<void> {
-  const writer = child.stdin.getWriter();
-  // The process may have exited already; then its answer explains the failure.
-  await writer.write(bytes).then(() => writer.close()).catch(() => {});
+/** The process is granted this path, so it must be a file. */
+async function readablePath(path: string): Promise<string> {
+  const { isFile } = await Deno.stat(path).catch((thrown) => {
+    throw new EngineError("input", reasonOf(thrown));
+  });
+  if (!isFile) throw new EngineError("input", `${path} is not a regular file`);
+  return resolve(path);
 }
 
-function kill(child: Deno.ChildProcess): void {
-  try {
-    child.kill("SIGKILL");
-  } catch {
-    // It has ended.
+/** All that it prints. It is killed if that is more than an answer. */
+async function printedBy({ stream, kill }: EngineProcess): Promise<string> {
+  const bytes = new Uint8Array(PRINTED_BYTES_MAX);
+  let length = 0;
+  for (let count; length < bytes.length && (count = await stream.read(bytes.subarray(length))) !== null;) {
+    length += count;
   }
+  if (length === bytes.length) kill();
+  return new TextDecoder().decode(bytes.subarray(0, length));
 }

@@ -25,8 +25,23 @@ export function newControl(): SharedArrayBuffer {
 /** What an operation answers: something that JSON can say, bytes, or both. */
 export interface Answer {
   readonly value?: unknown;
-  /** Lies in the shared memory: gone with the next call. */
-  readonly raw: Uint8Array<SharedArrayBuffer>;
+  /** A view that is gone with the next call. */
+  readonly raw: Uint8Array;
+}
+
+/** How a runner hears from the pool while a guest runs. */
+export interface Line {
+  isStopped(run: number): boolean;
+  /**
+   * Sleeps until `isOver`, which is asked again after every wake-up and throws where the run must end. `msMax` is how long
+   * one sleep may be.
+   */
+  wait(isOver: () => boolean, msMax: () => number): void;
+  /** The number for the next call's message. */
+  nextCall(): number;
+  isAnswered(): boolean;
+  /** The answer that has come. Throws a refusal. */
+  take(): Answer;
 }
 
 /** The main isolate's side. */
@@ -79,7 +94,7 @@ export class MainControl {
 }
 
 /** The Worker's side. */
-export class WorkerControl {
+export class WorkerControl implements Line {
   readonly #words: Int32Array<SharedArrayBuffer>;
   readonly #data: Uint8Array<SharedArrayBuffer>;
   #call = 0;
@@ -93,10 +108,6 @@ export class WorkerControl {
     return Atomics.load(this.#words, STOP) === run;
   }
 
-  /**
-   * Sleeps until `isOver`, which is asked again after every wake-up and throws where the run must end. `msMax` is how long
-   * one sleep may be.
-   */
   wait(isOver: () => boolean, msMax: () => number): void {
     for (;;) {
       const seen = Atomics.load(this.#words, WAKE);
@@ -105,7 +116,6 @@ export class WorkerControl {
     }
   }
 
-  /** The number for the next call's message. */
   nextCall(): number {
     this.#call = (this.#call + 1) | 0;
     return this.#call;
@@ -115,7 +125,6 @@ export class WorkerControl {
     return Atomics.load(this.#words, ANSWERED) === this.#call;
   }
 
-  /** The answer that has come, or what it was refused with. */
   take(): Answer {
     const textBytes = this.#words[TEXT_BYTES];
     const errno = this.#words[ERRNO];

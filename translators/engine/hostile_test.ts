@@ -1,6 +1,7 @@
 /**
  * Modules that mean no good, a file each in testdata/hostile/: `;; reason: …` is what its run must fail with,
  * `;; says: …` what the error must say, `;; limits: …` what is allowed beyond the usual. After each, an honest run works.
+ * Each runs in a confined process and in a Worker.
  */
 import assert from "node:assert/strict";
 import { WASI_FUNCTIONS } from "../wasi/mod.ts";
@@ -18,7 +19,8 @@ const LATE_MS = 2000;
 engineTest({
   name: "hostile modules each fail within their limit, and the pool goes on",
   async fn(t) {
-    await using test = testEngine({ workersMax: 1 });
+    let isInWorker = true;
+    await using test = testEngine({ workersMax: 1, trusts: () => isInWorker });
     const { engine, request } = test;
     const honest = command(CAT);
     const run = (module: Source, limits: Partial<Limits> = {}) =>
@@ -36,12 +38,14 @@ engineTest({
       await t.step(name, async () => {
         const { module, reason, says, limits } = read(name);
         const wallMs = reason === "deadline" ? WALL_MS : PATIENCE_MS;
-        const { wallUs, failure, output } = await run(module, { wallMs, ...limits });
-        assert.equal(failure?.reason, reason, failure?.error.message);
-        for (const words of says) assert.ok(failure.error.message.includes(words), failure.error.message);
-        assert.ok(wallUs < (wallMs + LATE_MS) * 1000, `${wallUs} µs`);
-        assert.deepEqual(output, { kind: "bytes", bytes: new Uint8Array(0) });
-        await stillRuns();
+        for (isInWorker of [false, true]) {
+          const { wallUs, failure, output } = await run(module, { wallMs, ...limits });
+          assert.equal(failure?.reason, reason, failure?.error.message);
+          for (const words of says) assert.ok(failure.error.message.includes(words), failure.error.message);
+          assert.ok(wallUs < (wallMs + LATE_MS) * 1000, `${wallUs} µs`);
+          assert.deepEqual(output, { kind: "bytes", bytes: new Uint8Array(0) });
+          await stillRuns();
+        }
       });
     }
     await t.step("bad pointers to every function", async () => {

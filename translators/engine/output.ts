@@ -5,19 +5,31 @@ const PROGRESS_MS = 10;
 /** Size of the write buffer for the file. */
 const GATHER_BYTES = 64 * 1024;
 
+type Spool = Pick<Deno.FsFile, "writeSync" | "close">;
+
+/** The files for long outputs. */
+export interface Spools {
+  open(path: string): Spool;
+  remove(path: string): void;
+}
+
+const ON_DISK: Spools = { open: openSpool, remove: (path) => Deno.removeSync(path) };
+
 /** Where a guest's output goes: into memory at first, and to the spool file once there is more. Lives in the Worker. */
 export class Output {
   readonly #inlineMax: number;
   readonly #path: string;
   readonly #progress: (bytes: number) => void;
+  readonly #spools: Spools;
   #kept = new Uint8Array(0);
   #used = 0;
-  #file: Deno.FsFile | undefined;
+  #file: Spool | undefined;
   #written = 0;
   #told = 0;
   #toldAt = 0;
 
-  constructor(inlineMax: number, path: string, progress: (bytes: number) => void) {
+  constructor(inlineMax: number, path: string, progress: (bytes: number) => void, spools = ON_DISK) {
+    this.#spools = spools;
     this.#inlineMax = inlineMax;
     this.#path = path;
     this.#progress = progress;
@@ -65,7 +77,7 @@ export class Output {
     if (this.#file === undefined) return;
     this.#file.close();
     this.#file = undefined;
-    Deno.removeSync(this.#path);
+    this.#spools.remove(this.#path);
   }
 
   #keep(bytes: Uint8Array, max: number): void {
@@ -81,7 +93,7 @@ export class Output {
   }
 
   #spill(): void {
-    this.#file = openNew(this.#path);
+    this.#file = this.#spools.open(this.#path);
     this.#flush();
   }
 
@@ -103,7 +115,7 @@ export class Output {
 }
 
 /** A user may have deleted the folder, as it is only a cache. */
-function openNew(path: string): Deno.FsFile {
+export function openSpool(path: string): Deno.FsFile {
   const options = { write: true, createNew: true, mode: 0o600 };
   try {
     return Deno.openSync(path, options);
@@ -114,7 +126,7 @@ function openNew(path: string): Deno.FsFile {
   }
 }
 
-function writeAll(file: Deno.FsFile, bytes: Uint8Array): void {
+function writeAll(file: Spool, bytes: Uint8Array): void {
   for (let at = 0; at < bytes.length;) at += file.writeSync(bytes.subarray(at));
 }
 

@@ -1,14 +1,17 @@
 import { pause } from "../../lib/pause.ts";
 import { type Later, then } from "../../9p/mod.ts";
 import { callersOf } from "./callers.ts";
-import { NineError, reasonOf, removeQuietly, startWorker } from "../../os/mod.ts";
+import { NineError, reasonOf, removeQuietly } from "../../os/mod.ts";
 import { Precedence } from "../../lib/precedence.ts";
 import type { Clockwork } from "./clockwork.ts";
-import { ANSWER_BYTES_MAX, MainControl, newControl } from "./control.ts";
+import { ANSWER_BYTES_MAX } from "./control.ts";
 import { FairQueue, type QueueBounds } from "./fair_queue.ts";
 import { FilesDesk, type Reply } from "./files_desk.ts";
-import type { Engines, FromWorker, HostAsk, Outcome, ToWorker } from "./messages.ts";
+import type { Engines, FromWorker, HostAsk, Outcome, RunOrder } from "./messages.ts";
 import type { Pin } from "./module_store.ts";
+import type { Port, PortListener } from "./port.ts";
+import type { Processes } from "./process/processes.ts";
+import { workerPort } from "./worker_port.ts";
 import type { CallerTerms, FailureReason, RunRequest } from "./run.ts";
 import { CANCELLED, EngineError } from "./failure.ts";
 
@@ -26,6 +29,9 @@ const PATIENCE_MS = 500;
 const EXTRA_MAX = 2;
 /** Idle time before an extra Worker exits. */
 const EXTRA_IDLE_MS = 2000;
+/** Confined processes beyond `workersMax` that stay for their users' next runs, and for how long. */
+const SPARE_PROCESSES_MAX = 3;
+const PROCESS_IDLE_MS = 300_000;
 /** How long the clock goes on for a Worker that was given up: its guest may still have to be interrupted, ms. */
 const LINGER_MS = 60_000;
 
@@ -39,11 +45,14 @@ export interface PoolOptions {
   readonly clockwork: Clockwork;
   /** The isolate's program. */
   readonly program: URL;
+  readonly processes: Processes;
 }
 
 interface Job {
   readonly request: RunRequest;
   readonly pin: Pin;
+  /** It may run in a Worker. */
+  readonly isTrusted: boolean;
   readonly askedAt: number;
   readonly resolve: (outcome: Outcome) => void;
   readonly reject: (failure: EngineError) => void;
@@ -56,9 +65,12 @@ interface Job {
   unsubscribe?: () => void;
 }
 
+/** A Worker, or a confined process. */
 interface Member {
-  readonly worker: Worker;
-  readonly desk: MainControl;
+  readonly port: Port;
+  /** The one user whom a process serves: a guest that breaks out there must not see the runs of others. */
+  readonly tenant: string | undefined;
+  restedAt: number;
   readonly scratch: Uint8Array;
   isReady: boolean;
   current?: {
@@ -76,7 +88,8 @@ interface Member {
  * The Workers. They start when there is something to do, and stay. Callers take turns, which is fair as long
  * as runs are short. A run may take as long as its manifest allows, though, and one caller's runs may keep
  * all the Workers: so a waiting caller that has none gets an extra Worker, which exits when idle. With more
- * such callers than extra Workers, they wait for each other.
+ * such callers than extra Workers, they wait for each other. A confined process counts as a Worker while it runs
+ * a guest.
  */
 export class Pool {
   readonly #options: PoolOptions;
@@ -87,6 +100,7 @@ export class Pool {
   readonly #lingering = new Set<ReturnType<typeof setTimeout>>();
   #lastRun = 0;
   #retiring: ReturnType<typeof setTimeout> | undefined;
+  #expiring: ReturnType<typeof setInterval> | undefined;
   #watch: ReturnType<typeof setInterval> | undefined;
   #isClosed = false;
   /** Workers that died or were given up. */
@@ -110,7 +124,7 @@ export class Pool {
   }
 
   /** Runs the module once there is a Worker for it. Rejects with a EngineError. */
-  run(request: RunRequest, pin: Pin): Promise<Outcome & { inputError?: unknown }> {
+  run(request: RunRequest, pin: Pin, isTrusted: boolean): Promise<Outcome & { inputError?: unknown }> {
     const { promise, resolve, reject } = Promise.withResolvers<Outcome & { inputError?: unknown }>();
     const finish = () => {
       request.signal?.removeEventListener("abort", abort);
@@ -119,6 +133,7 @@ export class Pool {
     const job: Job = {
       request,
       pin,
+      isTrusted,
       askedAt: performance.now(),
       attempts: 0,
       isShown: false,
@@ -149,9 +164,9 @@ export class Pool {
   /** Every Worker forgets the module, and one deletes it. */
   drop(key: string, address: bigint | undefined): void {
     let isDeleted = address === undefined;
-    for (const { worker } of this.#members) {
-      const message: ToWorker = isDeleted ? { kind: "drop", key } : { kind: "drop", key, address };
-      worker.postMessage(message);
+    for (const { port, tenant } of this.#members) {
+      if (tenant !== undefined) continue;
+      port.post(isDeleted ? { kind: "drop", key } : { kind: "drop", key, address });
       isDeleted = true;
     }
   }
@@ -163,12 +178,14 @@ export class Pool {
       job.reject(new EngineError("aborted", "The engine was closed"));
     }
     const until = performance.now() + LOST_MS;
-    for (const member of this.#members) if (member.current) member.desk.stop(member.current.run);
+    for (const member of this.#members) if (member.current) member.port.stop(member.current.run);
     while (this.busy > 0 && performance.now() < until) await pause(5);
     for (const member of [...this.#members]) this.#lose(member, "aborted", "The engine was closed");
     for (const timer of this.#lingering) clearTimeout(timer);
     clearInterval(this.#watch);
     clearTimeout(this.#retiring);
+    clearInterval(this.#expiring);
+    await this.#options.processes.close();
   }
 
   /** In the queues of all who wait for it; throws where there is no room in any. */
@@ -195,22 +212,20 @@ export class Pool {
 
   #abort(job: Job): void {
     if (this.#queue.remove(job)) return job.reject(new EngineError("aborted", CANCELLED));
-    for (const { current, desk } of this.#members) if (current?.job === job) desk.stop(current.run);
+    for (const { current, port } of this.#members) if (current?.job === job) port.stop(current.run);
   }
 
   #dispatch(): void {
     while (!this.#isClosed) {
       const job = this.#next();
       if (job === undefined) return;
-      let payer: string;
       try {
         // Asked again, as the caller's other runs may have used up the time meanwhile.
-        payer = this.#payerOf(job);
+        const payer = this.#payerOf(job);
+        this.#assign(this.#memberFor(job.isTrusted ? undefined : payer), job, payer);
       } catch (refusal) {
         job.reject(refusal as EngineError);
-        continue;
       }
-      this.#assign(this.#idle.pop() ?? this.#startWorker(), job, payer);
     }
   }
 
@@ -252,25 +267,24 @@ export class Pool {
     return false;
   }
 
-  #startWorker(): Member {
-    const { library, engines, program } = this.#options;
-    const control = newControl();
-    const worker = startWorker(program, "translator");
+  /** An idle one, or a new one. */
+  #memberFor(tenant: string | undefined): Member {
+    const at = this.#idle.findLastIndex((member) => member.tenant === tenant);
+    if (at >= 0) return this.#idle.splice(at, 1)[0];
+    const { library, engines, program, processes } = this.#options;
+    const listener: PortListener = {
+      hear: (message) => this.#hear(member, message),
+      lose: (reason) => this.#lose(member, "engine", reason),
+    };
     const member: Member = {
-      worker,
-      desk: new MainControl(control),
+      port: tenant === undefined ? workerPort(program, library, engines, listener) : processes.open(listener),
+      tenant,
+      restedAt: 0,
       scratch: new Uint8Array(ANSWER_BYTES_MAX),
       isReady: false,
     };
-    worker.onmessage = ({ data }: MessageEvent<FromWorker>) => this.#hear(member, data);
-    worker.onerror = (event) => {
-      event.preventDefault();
-      this.#lose(member, "engine", `The Worker died: ${event.message}`);
-    };
-    worker.onmessageerror = () => this.#lose(member, "engine", "The Worker sent an invalid message");
-    const start: ToWorker = { kind: "start", library, engines, control };
-    worker.postMessage(start);
     this.#members.add(member);
+    if (tenant !== undefined) this.#retireProcesses();
     return member;
   }
 
@@ -280,10 +294,10 @@ export class Pool {
     const files = new FilesDesk();
     job.attempts++;
     member.current = { run, job, files, payer, startedAt: performance.now(), isStopped: false };
-    this.#options.clockwork.add(1);
+    if (member.tenant === undefined) this.#options.clockwork.add(1);
     this.#watch ??= setInterval(() => this.#look(), LOOK_MS);
     try {
-      const order: ToWorker = {
+      const order: RunOrder = {
         kind: "run",
         run,
         module: job.pin.ticket(),
@@ -300,7 +314,7 @@ export class Pool {
           survivesExitCode: request.output.survivesExitCode ?? false,
         },
       };
-      member.worker.postMessage(order);
+      member.port.post(order);
     } catch (error) {
       this.#rest(member);
       job.reject(new EngineError("engine", `The run could not be handed to a Worker: ${reasonOf(error)}`));
@@ -312,24 +326,41 @@ export class Pool {
     this.#charge(member);
     member.current!.files.close();
     member.current = undefined;
+    member.restedAt = performance.now();
     this.#idle.push(member);
+    if (member.tenant !== undefined) {
+      this.#expiring ??= setInterval(() => this.#retireProcesses(), PROCESS_IDLE_MS / 4).unref();
+      return;
+    }
     this.#options.clockwork.add(-1);
     if (this.#members.size > this.#options.workersMax) {
-      this.#retiring ??= setTimeout(() => this.#retire(), EXTRA_IDLE_MS);
+      this.#retiring ??= setTimeout(() => this.#retireWorkers(), EXTRA_IDLE_MS);
     }
   }
 
-  /** Ends the extra Workers that are idle. */
-  #retire(): void {
+  #retireWorkers(): void {
     this.#retiring = undefined;
-    const { workersMax } = this.#options;
-    while (this.#members.size > workersMax && this.#idle.length > 0) {
-      // The one that has been idle for longest.
-      const member = this.#idle.shift()!;
+    this.#retire(({ tenant }) => tenant === undefined, this.#options.workersMax, Infinity);
+  }
+
+  #retireProcesses(): void {
+    const countMax = this.#options.workersMax + SPARE_PROCESSES_MAX;
+    if (this.#retire(({ tenant }) => tenant !== undefined, countMax, PROCESS_IDLE_MS) > 0) return;
+    clearInterval(this.#expiring);
+    this.#expiring = undefined;
+  }
+
+  /** Ends idle members of one kind that are too many or too old, the oldest first. Returns how many are left. */
+  #retire(isOfKind: (member: Member) => boolean, countMax: number, idleMsMax: number): number {
+    let count = [...this.#members].filter(isOfKind).length;
+    for (const member of this.#idle.filter(isOfKind)) {
+      if (count <= countMax && performance.now() - member.restedAt < idleMsMax) break;
+      this.#idle.splice(this.#idle.indexOf(member), 1);
       this.#members.delete(member);
-      const message: ToWorker = { kind: "end" };
-      member.worker.postMessage(message);
+      member.port.end();
+      count--;
     }
+    return count;
   }
 
   #hear(member: Member, message: FromWorker): void {
@@ -366,19 +397,19 @@ export class Pool {
 
   /** At once where that is possible; else later, unless the run is over by then. */
   #answer(member: Member, call: number, ask: HostAsk): void {
-    const { desk } = member;
+    const { port } = member;
     const current = member.current!;
     const refuse = (thrown: unknown) => {
       if (ask.op === "stdin") current.job.inputError ??= thrown;
-      desk.refuse(call, thrown);
+      port.refuse(call, thrown);
     };
     try {
       const reply = ask.op === "stdin"
         ? readInput(current.job.request, ask.offset, member.scratch.subarray(0, ask.count))
         : current.files.answer(ask);
-      if (!(reply instanceof Promise)) return desk.answer(call, reply.value, reply.raw);
+      if (!(reply instanceof Promise)) return port.answer(call, reply.value, reply.raw);
       reply.then(
-        (reply) => member.current === current && desk.answer(call, reply.value, reply.raw),
+        (reply) => member.current === current && port.answer(call, reply.value, reply.raw),
         (thrown) => member.current === current && refuse(thrown),
       );
     } catch (thrown) {
@@ -413,7 +444,7 @@ export class Pool {
         );
       } else if (lateMs > LATE_MS && !current.isStopped) {
         current.isStopped = true;
-        member.desk.stop(current.run);
+        member.port.stop(current.run);
       }
     }
     // Somebody may have waited long enough by now.
@@ -424,7 +455,7 @@ export class Pool {
   #lose(member: Member, reason: FailureReason, message: string): void {
     if (!this.#members.delete(member)) return;
     this.replaced++;
-    member.worker.terminate();
+    member.port.kill(message);
     const { current } = member;
     if (current === undefined) {
       this.#idle.splice(this.#idle.indexOf(member), 1);
@@ -432,7 +463,7 @@ export class Pool {
       this.#charge(member);
       member.current = undefined;
       current.files.close();
-      this.#linger();
+      if (member.tenant === undefined) this.#linger();
       const { job } = current;
       // The partial output, if the Worker had written any.
       removeQuietly(job.request.output.spool);

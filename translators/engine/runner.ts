@@ -1,7 +1,7 @@
 import { reasonOf } from "../../os/mod.ts";
 import { RunClock, WasiExit, WasiProcess } from "../wasi/mod.ts";
 import { ChaCha20, type Preopen } from "../wasi/mod.ts";
-import { type Answer, WorkerControl } from "./control.ts";
+import type { Answer, Line } from "./control.ts";
 import {
   enter,
   Host,
@@ -14,7 +14,7 @@ import {
 import { guestInput } from "./guest_input.ts";
 import { LinkError, LoadedModules, StaleModule } from "./loaded_modules.ts";
 import type { FromWorker, HostAsk, Outcome, RunOrder } from "./messages.ts";
-import { Output, Tail } from "./output.ts";
+import { Output, type Spools, Tail } from "./output.ts";
 import { GUEST_CALL, type NodeCard, RemoteFiles } from "./remote_files.ts";
 import { RunStop } from "./stop.ts";
 import { CANCELLED } from "./failure.ts";
@@ -37,7 +37,8 @@ type Post = (message: FromWorker) => void;
 export class Runner {
   readonly #native: Native;
   readonly #engines: readonly [Pointer, Pointer];
-  readonly #line: WorkerControl;
+  readonly #line: Line;
+  readonly #spools: Spools | undefined;
   readonly #post: Post;
   readonly #host: Host;
   readonly #modules: LoadedModules;
@@ -60,13 +61,15 @@ export class Runner {
   constructor(
     library: Library,
     engines: readonly [Pointer, Pointer],
-    control: SharedArrayBuffer,
+    line: Line,
     post: Post,
+    spools?: Spools,
   ) {
     const native = library.symbols;
     this.#native = native;
     this.#engines = engines;
-    this.#line = new WorkerControl(control);
+    this.#line = line;
+    this.#spools = spools;
     this.#post = post;
     this.#host = new Host(native);
     this.#modules = new LoadedModules(native, engines, [
@@ -99,6 +102,7 @@ export class Runner {
       order.output.inlineBytesMax,
       order.output.spool,
       (bytes) => this.#post({ kind: "progress", run, bytes }),
+      this.#spools,
     );
     this.#output = output;
     const stderr = new Tail(limits.stderrBytes);

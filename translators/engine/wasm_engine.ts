@@ -7,6 +7,9 @@ import { findLibrary, MEMORY_BYTES_MAX, TABLE_ELEMENTS_MAX } from "../wasmtime/m
 import type { Engines, FromKeeper, KeeperStart } from "./messages.ts";
 import { ModuleStore, type Pin } from "./module_store.ts";
 import { Pool } from "./pool.ts";
+import { Processes } from "./process/processes.ts";
+import { Scripts } from "./scripts.ts";
+import { GALLERY, galleryFolder } from "../gallery/mod.ts";
 import type { CallerTerms, Limits, ModuleSource, RunFailure, RunRequest, RunResult } from "./run.ts";
 
 export interface WasmEngineOptions {
@@ -25,6 +28,11 @@ export interface WasmEngineOptions {
   readonly terms?: CallerTerms;
   /** The Workers' program; another one is for tests. */
   readonly workerProgram?: URL;
+  /** Whether a module may run in a Worker of this process. All others run in confined processes. By default, the gallery but js. */
+  readonly trusts?: (module: ModuleSource) => boolean;
+  /** For tests: another program for the confined processes, and no more of Landlock than an older kernel has. */
+  readonly processProgram?: URL;
+  readonly landlockAbiMax?: number;
 }
 
 export interface EngineStatus {
@@ -44,6 +52,9 @@ export interface EngineStatus {
 const STORES_MAX = navigator.hardwareConcurrency + 64;
 /** The engines of the process, by library: they are made once, and all share them. */
 const engines = new Map<string, Engines>();
+const TRUSTED: ReadonlySet<string> = new Set(
+  GALLERY.filter((name) => name !== "js").map((name) => `${galleryFolder(name)}/module.wasm`),
+);
 
 /** The state of a started engine. */
 interface Started {
@@ -56,6 +67,7 @@ interface Started {
 export class WasmEngine {
   readonly #options: WasmEngineOptions;
   readonly #store: ModuleStore;
+  readonly #scripts: Scripts;
   #starting: Promise<Started> | undefined;
   #started: Started | undefined;
   #unavailable: RunFailure | undefined;
@@ -66,10 +78,13 @@ export class WasmEngine {
   constructor(options: WasmEngineOptions) {
     this.#options = options;
     const cores = navigator.hardwareConcurrency;
+    const moduleBytesMax = options.moduleBytesMax ?? 64 * 1024 ** 2;
+    this.#scripts = new Scripts(moduleBytesMax);
     this.#store = new ModuleStore({
       folder: options.folder,
       folderBytesMax: options.folderBytesMax ?? 1024 ** 3,
-      moduleBytesMax: options.moduleBytesMax ?? 64 * 1024 ** 2,
+      moduleBytesMax,
+      landlockAbiMax: options.landlockAbiMax,
       compileMsMax: options.compileMsMax ?? 60_000,
       processesMax: Math.max(1, Math.floor(cores / 2)),
       onDrop: (key, address) => this.#started?.pool.drop(key, address),
@@ -88,7 +103,8 @@ export class WasmEngine {
   async prepare(module: ModuleSource, metered: boolean, caller: string): Promise<void> {
     try {
       const { library } = await this.#start();
-      (await this.#store.pin(module, metered, library, caller)).release();
+      const resolved = await this.#scripts.resolve({ module });
+      (await this.#store.pin(resolved.module, metered, library, caller)).release();
     } catch (error) {
       throw this.#failureOf(error).error;
     }
@@ -122,9 +138,11 @@ export class WasmEngine {
     return this.close();
   }
 
-  async #run(request: RunRequest): Promise<RunResult> {
+  async #run(asked: RunRequest): Promise<RunResult> {
     try {
-      check(request);
+      check(asked);
+      const isTrusted = (this.#options.trusts ?? isTrustedBuiltIn)(asked.module);
+      const request = isTrusted ? asked : await this.#scripts.resolve(asked);
       const { pool, library } = this.#started ?? await this.#start();
       for (let attempt = 1;; attempt++) {
         if (request.signal?.aborted) throw new EngineError("aborted", CANCELLED);
@@ -136,7 +154,7 @@ export class WasmEngine {
         );
         const pin = pinned instanceof Promise ? await unlessAborted(pinned, request.signal) : pinned;
         try {
-          const { inputError, ...outcome } = await pool.run(request, pin);
+          const { inputError, ...outcome } = await pool.run(request, pin, isTrusted);
           if (outcome.failure?.reason === "stale module" && attempt === 1) {
             await this.#store.stale(pin.ticket());
             continue;
@@ -181,7 +199,8 @@ export class WasmEngine {
     try {
       const library = findLibrary();
       const memory = new SharedArrayBuffer(CLOCKWORK_BYTES);
-      const { callerQueueMax, queueMax, terms, workerProgram } = this.#options;
+      const { callerQueueMax, queueMax, terms, workerProgram, folder, landlockAbiMax, processProgram } =
+        this.#options;
       const workersMax = this.#options.workersMax ?? Math.max(1, navigator.hardwareConcurrency - 1);
       const engines = await startKeeper(library, memory);
       const clockwork = new Clockwork(memory);
@@ -193,6 +212,7 @@ export class WasmEngine {
         terms,
         queue: { callerMax: callerQueueMax ?? 64, totalMax: queueMax ?? 1024 },
         program: workerProgram ?? new URL("./worker.ts", import.meta.url),
+        processes: new Processes({ library, folder, landlockAbiMax, program: processProgram }),
       });
       return this.#started = { library, pool, clockwork };
     } catch (error) {
@@ -200,6 +220,11 @@ export class WasmEngine {
       throw error;
     }
   }
+}
+
+/** js runs code of whoever may read `/x`. */
+function isTrustedBuiltIn(module: ModuleSource): boolean {
+  return "path" in module && TRUSTED.has(module.path);
 }
 
 /** The keeper's isolate lives as long as the clockwork is not ended. */

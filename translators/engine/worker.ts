@@ -1,6 +1,7 @@
 /** The isolate of a pool's Worker: runs what it is told to, one thing after the other. */
 import { openLibrary } from "../wasmtime/mod.ts";
 import { reasonOf, type WorkerScope } from "../../os/mod.ts";
+import { WorkerControl } from "./control.ts";
 import type { FromWorker, Outcome, ToWorker } from "./messages.ts";
 import { Runner } from "./runner.ts";
 
@@ -18,7 +19,7 @@ scope.onmessage = ({ data }) => {
       runner = new Runner(
         openLibrary(data.library),
         [plain, metered],
-        data.control,
+        new WorkerControl(data.control),
         (message) => scope.postMessage(message),
       );
       return scope.postMessage({ kind: "ready" });

@@ -8,6 +8,7 @@ export const GALLERY = [
   "gzip",
   "head",
   "jq",
+  "js",
   "md2html",
   "sha256",
   "sort",

@@ -6,8 +6,8 @@ import { WASMTIME_VERSION } from "./library.ts";
 export const MEMORY_BYTES_MAX = 2 ** 32 - 2 ** 16;
 export const TABLE_ELEMENTS_MAX = 2 ** 18;
 export const TABLES_MAX = 4;
-/** Also from a host call out of a full stack there must be room for JavaScript: V8 has about 1 MiB in all. */
-export const STACK_BYTES_MAX = 256 * 1024;
+/** Also from a host call out of a full stack there must be room for JavaScript: in a Worker, V8 has about 1 MiB in all. */
+const STACK_BYTES_MAX = 256 * 1024;
 /** How much of a memory slot stays resident between runs, cleared instead of unmapped. */
 const RESIDENT_BYTES = 2 * 1024 * 1024;
 
@@ -26,12 +26,19 @@ export function fingerprint({ metered }: Settings): string {
  * specification's deterministic profile has it. What WASI commands do not use is off: it would be one more thing to bound.
  * Address space is set aside for `storesMax` stores at one time.
  */
-export function newEngine(native: Native, { metered }: Settings, storesMax: number): Owned {
+export function newEngine(
+  native: Native,
+  { metered }: Settings,
+  storesMax: number,
+  stackBytes = STACK_BYTES_MAX,
+): Owned {
   const config = new Owned("configuration", native.wasm_config_new(), () => {});
   const c = config.ptr();
   native.wasmtime_config_epoch_interruption_set(c, true);
   native.wasmtime_config_consume_fuel_set(c, metered);
-  native.wasmtime_config_max_wasm_stack_set(c, BigInt(STACK_BYTES_MAX));
+  native.wasmtime_config_max_wasm_stack_set(c, BigInt(stackBytes));
+  // No call is asynchronous, but wasmtime refuses a smaller size.
+  native.wasmtime_config_async_stack_size_set(c, BigInt(stackBytes));
   native.wasmtime_config_cranelift_nan_canonicalization_set(c, true);
   native.wasmtime_config_wasm_relaxed_simd_deterministic_set(c, true);
   native.wasmtime_config_wasm_threads_set(c, false);

@@ -20,6 +20,8 @@ export const SYMBOLS = {
   wasmtime_config_epoch_interruption_set: { parameters: ["pointer", "bool"], result: "void" },
   /** `void wasmtime_config_max_wasm_stack_set(wasm_config_t *config, size_t bytes);` */
   wasmtime_config_max_wasm_stack_set: { parameters: ["pointer", "usize"], result: "void" },
+  /** `void wasmtime_config_async_stack_size_set(wasm_config_t *config, uint64_t bytes);` */
+  wasmtime_config_async_stack_size_set: { parameters: ["pointer", "u64"], result: "void" },
   /** `void wasmtime_config_wasm_threads_set(wasm_config_t *config, bool enable);` */
   wasmtime_config_wasm_threads_set: { parameters: ["pointer", "bool"], result: "void" },
   /** `void wasmtime_config_shared_memory_set(wasm_config_t *config, bool enable);` */

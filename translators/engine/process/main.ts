@@ -1,0 +1,55 @@
+/** A confined process that runs guests, one after the other: `deno run main.ts LIBRARY`. Its orders come by wire.ts. */
+import { c } from "../../../os/libc/mod.ts";
+import { newEngine, openLibrary } from "../../wasmtime/mod.ts";
+import type { Spools } from "../output.ts";
+import { Runner } from "../runner.ts";
+import { SocketLine } from "./socket_line.ts";
+import { GUEST_STACK_BYTES, THREAD_STACK_BYTES } from "./stack.ts";
+import { Ticker } from "./ticker.ts";
+import { PIECE_BYTES_MAX } from "./wire.ts";
+
+const [RLIMIT_STACK, RLIMIT_CORE] = [3, 4];
+
+if (Deno.args.length > 0) serve(Deno.args[0]);
+
+function serve(path: string): never {
+  setLimits();
+  const library = openLibrary(path);
+  const [plain, metered] = [false, true].map((metered) =>
+    newEngine(library.symbols, { metered }, 1, GUEST_STACK_BYTES).consume()
+  );
+  const tickers = [plain, metered].map((engine) => new Ticker(path, engine));
+  const line = new SocketLine();
+  let run = 0;
+  const spools: Spools = {
+    open: () => ({
+      writeSync(bytes) {
+        const piece = bytes.subarray(0, PIECE_BYTES_MAX);
+        line.post({ kind: "output", run, bytes: piece });
+        return piece.length;
+      },
+      close() {},
+    }),
+    // The node does, when it hears of the failure.
+    remove() {},
+  };
+  const runner = new Runner(library, [plain, metered], line, (message) => line.post(message), spools);
+  line.post({ kind: "ready" });
+  for (;;) {
+    const order = line.nextOrder();
+    run = order.run;
+    const { loaded, ...outcome } = tickers[Number(order.module.metered)].during(() => runner.run(order));
+    line.post({ kind: "done", run, outcome });
+    // Nobody shares it here, and the runner keeps it linked.
+    if (loaded !== undefined) runner.drop("", loaded);
+  }
+}
+
+function setLimits(): void {
+  const limits = new BigUint64Array(2);
+  c.setrlimit(RLIMIT_CORE, limits);
+  c.getrlimit(RLIMIT_STACK, limits);
+  if (limits[0] >= THREAD_STACK_BYTES) return;
+  limits[0] = limits[1] < THREAD_STACK_BYTES ? limits[1] : BigInt(THREAD_STACK_BYTES);
+  c.setrlimit(RLIMIT_STACK, limits);
+}

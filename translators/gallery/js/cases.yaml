@@ -1,0 +1,109 @@
+- name: a text is written as it is
+  with: { code: input.toUpperCase() }
+  input: "héllo\n"
+  output: "HÉLLO\n"
+  quiet: true
+
+- name: other values are JSON, and braces are an object
+  with: { code: "{sum: json.reduce((a, b) => a + b), set: new Set(json)}" }
+  input: "[1, 1]"
+  output: "{\n  \"sum\": 2,\n  \"set\": [\n    1\n  ]\n}\n"
+
+- name: statements, console.log, and no value
+  with: { code: "for (const line of lines) console.log(line.length, [line]); undefined" }
+  input: "ab\r\n\r\nc"
+  output: "2 [\"ab\"]\n0 [\"\"]\n1 [\"c\"]\n"
+
+- name: the values of an iterator come one by one
+  with: { code: "lines.values().map((line) => ({ line }))" }
+  input: "a\nb\n"
+  output: "{\"line\":\"a\"}\n{\"line\":\"b\"}\n"
+
+- name: bytes stay bytes
+  with: { code: bytes.toReversed() }
+  inputBase64: /wAK
+  outputBase64: CgD/
+
+- name: its names can be declared again
+  with: { code: "const lines = input.split(' '); lines[1]" }
+  input: a b
+  output: b
+
+- name: UTF-16 and byte order marks
+  with: { code: lines.concat(input).join() }
+  inputBase64: /v8A6QAKAGI=
+  output: "é,b,é\nb"
+
+- name: lines that are not UTF-8 are windows-1252
+  inputBase64: w6kKgPw=
+  output: "é\n€ü"
+  message: windows-1252
+
+- name: TextDecoder replaces as the Encoding Standard says, also in a stream
+  with:
+    code: |
+      const decoder = new TextDecoder();
+      const pieces = [...bytes].map((byte) => decoder.decode(Uint8Array.of(byte), { stream: true }));
+      [new TextDecoder().decode(bytes), pieces.join("") + decoder.decode()].join("|")
+  # BOM, a, a cut 4-byte sequence, b, a surrogate, U+1F600, a cut 3-byte sequence
+  inputBase64: 77u/YfCfmGLtoIDwn5iA4oI=
+  output: "a\uFFFDb\uFFFD\uFFFD\uFFFD😀\uFFFD|a\uFFFDb\uFFFD\uFFFD\uFFFD😀\uFFFD"
+
+- name: a lone surrogate is written as U+FFFD
+  with: { code: "'a\\ud800'" }
+  input: ""
+  output: "a\uFFFD"
+
+- name: promises are awaited, and timers run in their order without waiting
+  with:
+    code: |
+      const order = [];
+      setTimeout(() => order.push(2), 2e6);
+      setTimeout(() => order.push(1), 1e6);
+      await new Promise((resolve) => setTimeout(resolve, 3e6));
+      order.join()
+  input: ""
+  output: "1,2"
+
+- name: structuredClone keeps cycles
+  with: {
+    code: "const a = {m: new Map([[1, [2]]])}; a.a = a; const b = structuredClone(a); [b !== a, b.a === b, b.m.get(1)].join()",
+  }
+  input: ""
+  output: true,true,2
+
+- name: an error names its line
+  with: { code: "1;\nnull.x" }
+  input: ""
+  fails: true
+  message: "line 2: TypeError: cannot read property 'x' of null"
+
+- name: a syntax error names its line
+  with: { code: "1;\n\na b" }
+  input: ""
+  fails: true
+  message: "line 3: SyntaxError"
+
+- name: a rejection that nothing handles is an error
+  with: { code: "Promise.reject(new Error('lost')); 1" }
+  input: ""
+  fails: true
+  message: lost
+
+- name: a promise that is never settled is an error
+  with: { code: "new Promise(() => {})" }
+  input: ""
+  fails: true
+  message: never settled
+
+- name: a function is no result
+  with: { code: input.toUpperCase }
+  input: ""
+  fails: true
+  message: The result is a function
+
+- name: there are no files without a grant
+  with: { code: "Lux9.readFile('/etc/hostname')" }
+  input: ""
+  fails: true
+  message: /etc/hostname

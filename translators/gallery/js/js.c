@@ -1,0 +1,243 @@
+// QuickJS as a WASI command. This file has the few functions that JavaScript cannot have by itself; runtime/ has the rest.
+//
+// `prepare` runs once, when the module is built, and its memory becomes the module's data. So a run begins with a ready
+// interpreter. It must not read arguments, variables or files: libc would remember them.
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+#include <wasi/api.h>
+
+#include "quickjs.h"
+
+// Of the stack in linear memory. QuickJS throws a RangeError there, before wasmtime's own stack is full.
+#define STACK_BYTES_MAX (STACK_BYTES - 64 * 1024)
+#define HOST(name) static JSValue host_##name(JSContext *context, JSValueConst self, int count, JSValueConst *args)
+
+static const char RUNTIME[] = {
+#embed "runtime.js"
+    , 0};
+
+static JSContext *the_context;
+static JSValue on_start, on_rejection;
+
+static JSValue failure(JSContext *context, const char *subject) {
+  return JS_ThrowPlainError(context, "%s: %s", subject, strerror(errno));
+}
+
+static int descriptor(JSContext *context, JSValueConst value) {
+  int32_t fd = -1;
+  JS_ToInt32(context, &fd, value);
+  return fd;
+}
+
+HOST(read) {
+  int fd = descriptor(context, args[0]);
+  int64_t offset = -1;
+  if (!JS_IsUndefined(args[2]) && JS_ToInt64(context, &offset, args[2])) return JS_EXCEPTION;
+  size_t size;
+  uint8_t *into = JS_GetUint8Array(context, &size, args[1]);
+  if (!into) return JS_EXCEPTION;
+  ssize_t got = offset < 0 ? read(fd, into, size) : pread(fd, into, size, offset);
+  return got < 0 ? failure(context, "Cannot read") : JS_NewInt32(context, got);
+}
+
+HOST(write) {
+  int fd = descriptor(context, args[0]);
+  size_t size;
+  const char *text = JS_IsString(args[1]) ? JS_ToCStringLen(context, &size, args[1]) : NULL;
+  const char *bytes = text ? text : (const char *)JS_GetUint8Array(context, &size, args[1]);
+  if (!bytes) return JS_EXCEPTION;
+  ssize_t put = 0;
+  for (size_t at = 0; at < size && put >= 0; at += put) put = write(fd, bytes + at, size - at);
+  JS_FreeCString(context, text);
+  return put < 0 ? failure(context, "Cannot write") : JS_UNDEFINED;
+}
+
+HOST(open) {
+  const char *path = JS_ToCString(context, args[0]);
+  if (!path) return JS_EXCEPTION;
+  int fd = open(path, O_RDONLY);
+  JSValue result = fd < 0 ? failure(context, path) : JS_NewInt32(context, fd);
+  JS_FreeCString(context, path);
+  return result;
+}
+
+HOST(close) {
+  close(descriptor(context, args[0]));
+  return JS_UNDEFINED;
+}
+
+HOST(size) {
+  struct stat info;
+  bool is_file = fstat(descriptor(context, args[0]), &info) == 0 && S_ISREG(info.st_mode);
+  return is_file ? JS_NewInt64(context, info.st_size) : JS_UNDEFINED;
+}
+
+HOST(list) {
+  const char *path = JS_ToCString(context, args[0]);
+  if (!path) return JS_EXCEPTION;
+  DIR *folder = opendir(path);
+  JSValue names = folder ? JS_NewArray(context) : failure(context, path);
+  JS_FreeCString(context, path);
+  if (!folder) return names;
+  uint32_t length = 0;
+  for (struct dirent *entry; (entry = readdir(folder));) {
+    JS_SetPropertyUint32(context, names, length++, JS_NewString(context, entry->d_name));
+  }
+  closedir(folder);
+  return names;
+}
+
+static JSValue strings(JSContext *context, __wasi_errno_t (*sizes)(__wasi_size_t *, __wasi_size_t *),
+                       __wasi_errno_t (*get)(uint8_t **, uint8_t *)) {
+  __wasi_size_t length, size;
+  if (sizes(&length, &size)) abort();
+  uint8_t **starts = js_malloc(context, length * sizeof *starts + size + 1);
+  if (!starts) return JS_EXCEPTION;
+  if (get(starts, (uint8_t *)(starts + length))) abort();
+  JSValue list = JS_NewArray(context);
+  for (uint32_t i = 0; i < length; i++) JS_SetPropertyUint32(context, list, i, JS_NewString(context, (char *)starts[i]));
+  js_free(context, starts);
+  return list;
+}
+
+HOST(args) { return strings(context, __wasi_args_sizes_get, __wasi_args_get); }
+
+HOST(environment) { return strings(context, __wasi_environ_sizes_get, __wasi_environ_get); }
+
+// By table 3-7 of the Unicode Standard. QuickJS's own decoder lets surrogates pass.
+static bool is_utf8(const uint8_t *bytes, size_t size) {
+  for (size_t at = 0; at < size;) {
+    uint8_t first = bytes[at++];
+    if (first < 0x80) continue;
+    if (first < 0xc2 || first > 0xf4) return false;
+    uint8_t low = first == 0xe0 ? 0xa0 : first == 0xf0 ? 0x90 : 0x80;
+    uint8_t high = first == 0xed ? 0x9f : first == 0xf4 ? 0x8f : 0xbf;
+    for (int more = first < 0xe0 ? 1 : first < 0xf0 ? 2 : 3; more > 0; more--, at++, low = 0x80, high = 0xbf) {
+      if (at == size || bytes[at] < low || bytes[at] > high) return false;
+    }
+  }
+  return true;
+}
+
+HOST(decode) {
+  size_t size;
+  const uint8_t *bytes = JS_GetUint8Array(context, &size, args[0]);
+  if (!bytes) return JS_EXCEPTION;
+  return is_utf8(bytes, size) ? JS_NewStringLen(context, (const char *)bytes, size) : JS_UNDEFINED;
+}
+
+HOST(encode) {
+  size_t size;
+  const char *text = JS_ToCStringLen(context, &size, args[0]);
+  if (!text) return JS_EXCEPTION;
+  JSValue bytes = JS_NewUint8ArrayCopy(context, (const uint8_t *)text, size);
+  JS_FreeCString(context, text);
+  return bytes;
+}
+
+HOST(random) {
+  size_t size;
+  uint8_t *into = JS_GetUint8Array(context, &size, args[0]);
+  if (!into) return JS_EXCEPTION;
+  if (__wasi_random_get(into, size)) abort();
+  return JS_UNDEFINED;
+}
+
+static JSValue compiled(JSContext *context, JSValueConst *args, int type) {
+  size_t size;
+  const char *code = JS_ToCStringLen(context, &size, args[0]);
+  const char *name = JS_ToCString(context, args[1]);
+  JSValue function = code && name ? JS_Eval(context, code, size, name, type | JS_EVAL_FLAG_COMPILE_ONLY) : JS_EXCEPTION;
+  JS_FreeCString(context, code);
+  JS_FreeCString(context, name);
+  return function;
+}
+
+HOST(check) {
+  JSValue function = compiled(context, args, JS_EVAL_TYPE_GLOBAL | JS_EVAL_FLAG_ASYNC);
+  if (JS_IsException(function)) return function;
+  JS_FreeValue(context, function);
+  return JS_UNDEFINED;
+}
+
+HOST(evaluate) {
+  JSValue function = compiled(context, args, JS_EVAL_TYPE_GLOBAL | JS_EVAL_FLAG_ASYNC);
+  return JS_IsException(function) ? function : JS_EvalFunction(context, function);
+}
+
+HOST(load) {
+  JSValue module = compiled(context, args, JS_EVAL_TYPE_MODULE);
+  if (JS_IsException(module)) return module;
+  JSModuleDef *definition = JS_VALUE_GET_PTR(module);
+  JSValue done = JS_EvalFunction(context, module);
+  if (JS_IsException(done)) return done;
+  JSValue loaded = JS_NewObject(context);
+  JS_SetPropertyStr(context, loaded, "done", done);
+  JS_SetPropertyStr(context, loaded, "exports", JS_GetModuleNamespace(context, definition));
+  return loaded;
+}
+
+HOST(runJobs) {
+  for (;;) {
+    JSContext *failed;
+    int ran = JS_ExecutePendingJob(JS_GetRuntime(context), &failed);
+    if (ran <= 0) return ran < 0 ? JS_EXCEPTION : JS_UNDEFINED;
+  }
+}
+
+HOST(exit) { _Exit(descriptor(context, args[0])); }
+
+HOST(listen) {
+  on_start = JS_DupValue(context, args[0]);
+  on_rejection = JS_DupValue(context, args[1]);
+  return JS_UNDEFINED;
+}
+
+static void track_rejection(JSContext *context, JSValueConst promise, JSValueConst reason, bool is_handled, void *opaque) {
+  JSValueConst args[] = {promise, reason, JS_NewBool(context, is_handled)};
+  JS_FreeValue(context, JS_Call(context, on_rejection, JS_UNDEFINED, 3, args));
+}
+
+// QuickJS pads the arguments of a call to this many.
+#define ROW(name, arity) JS_CFUNC_DEF(#name, arity, host_##name)
+static const JSCFunctionListEntry FUNCTIONS[] = {
+    ROW(read, 3),     ROW(write, 2),       ROW(open, 1),    ROW(close, 1),  ROW(size, 1),   ROW(list, 1),
+    ROW(args, 0),     ROW(environment, 0), ROW(decode, 1),  ROW(encode, 1), ROW(random, 1), ROW(check, 2),
+    ROW(evaluate, 2), ROW(load, 2),        ROW(runJobs, 0), ROW(exit, 1),   ROW(listen, 2),
+};
+
+// Returns, if all went well. Else it says why: the runtime is broken, or there is no memory to report an error with.
+static void check_result(JSValue result) {
+  if (!JS_IsException(result)) return;
+  const char *text = JS_ToCString(the_context, JS_GetException(the_context));
+  if (!text || !strcmp(text, "null")) text = "out of memory";
+  write(2, text, strlen(text));
+  _Exit(1);
+}
+
+__attribute__((export_name("prepare"))) void prepare(void) {
+  JSRuntime *runtime = JS_NewRuntime();
+  JS_SetMaxStackSize(runtime, STACK_BYTES_MAX);
+  JS_SetHostPromiseRejectionTracker(runtime, track_rejection, NULL);
+  JSContext *context = the_context = JS_NewContext(runtime);
+  JSValue host = JS_NewObject(context);
+  JS_SetPropertyFunctionList(context, host, FUNCTIONS, sizeof FUNCTIONS / sizeof *FUNCTIONS);
+  JS_SetPropertyStr(context, JS_GetGlobalObject(context), "lux9Host", host);
+  check_result(JS_Eval(context, RUNTIME, sizeof RUNTIME - 1, "runtime", JS_EVAL_TYPE_GLOBAL | JS_EVAL_FLAG_STRICT));
+  // Else the first allocations of each run would set off a collection, which touches every page.
+  JS_RunGC(runtime);
+  JS_SetGCThreshold(runtime, 4 * 1024 * 1024);
+}
+
+// Of libc: finds the granted folders.
+void _initialize(void);
+
+__attribute__((export_name("_start"))) void start(void) {
+  _initialize();
+  check_result(JS_Call(the_context, on_start, JS_UNDEFINED, 0, NULL));
+}

@@ -1,0 +1,27 @@
+import { shown } from "./globals.ts";
+
+/** The place in the user's source of a place in the code that runs; undefined if it is in no source. */
+export type Locate = (line: number, column: number) => string | undefined;
+
+/** The file name under which the user's code runs. */
+export const CODE = "code";
+/** A reader sees the last 400 characters of standard error. */
+const MESSAGE_CHARS_MAX = 240;
+const CALLERS_MAX = 2;
+
+/** One line, such as `main.ts:3: TypeError: not a function (called from main.ts:9)`. */
+export function errorText(thrown: unknown, locate: Locate): string {
+  const whole = shown(thrown).trim().replace(/\s*\n\s*/g, " ");
+  const message = whole.length > MESSAGE_CHARS_MAX ? `${whole.slice(0, MESSAGE_CHARS_MAX)}…` : whole;
+  const stack = thrown instanceof Error ? String(thrown.stack) : "";
+  const frames = stack.matchAll(new RegExp(`^ +at (?:.* \\()?${CODE}:(\\d+):(\\d+)\\)?$`, "gm"));
+  const places = [...new Set(frames.flatMap(([, line, column]) => [locate(+line, +column)]))]
+    .filter((place) => place !== undefined);
+  const own = places.filter((place) => !place.startsWith("npm:"));
+  const [first, ...callers] = own.length > 0 ? own : places;
+  const notes = [
+    ...first === places[0] ? [] : [`in ${places[0]}`],
+    ...callers.length === 0 ? [] : [`called from ${callers.slice(0, CALLERS_MAX).join(", ")}`],
+  ];
+  return `${first ? `${first}: ` : ""}${message}${notes.length > 0 ? ` (${notes.join("; ")})` : ""}\n`;
+}

@@ -1,0 +1,47 @@
+/** The functions of js.c. */
+interface Host {
+  /** Without an offset, from the descriptor's position. 0 at the end. */
+  read(fd: number, into: Uint8Array, offset?: number): number;
+  /** A text must have no lone surrogate. */
+  write(fd: number, data: string | Uint8Array): void;
+  /** For reading. */
+  open(path: string): number;
+  close(fd: number): void;
+  /** Undefined for a stream. */
+  size(fd: number): number | undefined;
+  list(path: string): string[];
+  args(): string[];
+  /** `NAME=VALUE` each. */
+  environment(): string[];
+  /** Undefined unless the bytes are UTF-8. */
+  decode(bytes: Uint8Array): string | undefined;
+  /** The text must have no lone surrogate. */
+  encode(text: string): Uint8Array<ArrayBuffer>;
+  random(into: Uint8Array): void;
+  /** Throws the syntax error of a script. */
+  check(code: string, name: string): void;
+  /** Runs a script, which may use `await`, and gives the value of its last statement. */
+  evaluate(code: string, name: string): Promise<{ value: unknown }>;
+  /** Runs a module. */
+  load(code: string, name: string): { done: Promise<void>; exports: Record<string, unknown> };
+  /** Runs the reactions of promises, until there are none. */
+  runJobs(): void;
+  exit(code: number): never;
+  listen(
+    onStart: () => void,
+    onRejection: (promise: object, reason: unknown, isHandled: boolean) => void,
+  ): void;
+}
+
+export const host: Host = Reflect.get(globalThis, "lux9Host");
+Reflect.deleteProperty(globalThis, "lux9Host");
+
+export const [STDIN, STDOUT, STDERR] = [0, 1, 2];
+
+let environment: string[] | undefined;
+
+export function variable(name: string): string | undefined {
+  return (environment ??= host.environment()).find((one) => one.startsWith(`${name}=`))?.slice(
+    name.length + 1,
+  );
+}

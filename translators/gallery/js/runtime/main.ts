@@ -1,0 +1,54 @@
+/** The JavaScript side of the module js. Its top level runs when the module is built, and `start` at each run. */
+import { errorText, type Locate } from "./error_text.ts";
+import { defineGlobals } from "./globals.ts";
+import { host, STDERR, STDIN, variable } from "./host.ts";
+import { Input } from "./input.ts";
+import { locateInOneLiner, runOneLiner } from "./one_liner.ts";
+import { flush } from "./output.ts";
+import { Script } from "./script.ts";
+import { runNextTimer } from "./timers.ts";
+
+/** Rejected promises that have no handler yet, with their reasons. */
+const rejected = new Map<object, unknown>();
+
+defineGlobals();
+// Enough to reach the user's code from inside a package.
+Object.assign(Error, { stackTraceLimit: 64 });
+host.listen(start, (promise, reason, isHandled) => {
+  if (isHandled) rejected.delete(promise);
+  else rejected.set(promise, reason);
+});
+
+function start(): void {
+  const args = host.args().slice(1);
+  const input = new Input(STDIN, variable("LUX9_INPUTS")?.split(",").map((range) => parseInt(range)));
+  const text = variable("LUX9_SCRIPT");
+  if (text === undefined) {
+    const code = args.find((arg) => arg.startsWith("code="))?.slice("code=".length) ?? "input";
+    return finish(runOneLiner(code, input), locateInOneLiner);
+  }
+  const script = new Script(text);
+  finish(script.run(args, input), script.locate);
+}
+
+/** The event loop. It ends with the result, whatever timers are left. */
+function finish(running: Promise<void>, locate: Locate): void {
+  let isDone = false;
+  running.then(() => isDone = true);
+  try {
+    do {
+      host.runJobs();
+      for (const reason of rejected.values()) throw reason;
+    } while (!isDone && runNextTimer());
+    if (!isDone) throw new Error("The result is a promise that is never settled");
+    flush();
+  } catch (thrown) {
+    flush();
+    // QuickJS throws null where it has no memory left for an error.
+    host.write(
+      STDERR,
+      errorText(thrown === null ? "null was thrown: out of memory?" : thrown, locate).toWellFormed(),
+    );
+    host.exit(1);
+  }
+}

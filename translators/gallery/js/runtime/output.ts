@@ -1,0 +1,53 @@
+import { bytesOf } from "./encoding.ts";
+import { host, STDOUT } from "./host.ts";
+
+/** Short texts are gathered, since a write leaves the sandbox. */
+const GATHERED_CHARS_MAX = 32 * 1024;
+
+let gathered = "";
+
+export function print(data: string | Uint8Array): void {
+  if (typeof data === "string") {
+    gathered += data;
+    // The next text may have the other half of a character.
+    if (gathered.length >= GATHERED_CHARS_MAX && !/[\ud800-\udbff]/.test(data.slice(-1))) flush();
+  } else {
+    flush();
+    host.write(STDOUT, data);
+  }
+}
+
+export function flush(): void {
+  if (gathered !== "") host.write(STDOUT, gathered.toWellFormed());
+  gathered = "";
+}
+
+/** Texts and bytes as they are, the pieces of an iterator one by one, and any other value as JSON. */
+export async function printResult(result: unknown): Promise<void> {
+  const value = await result;
+  if (!isIterator(value)) return print(pieceOf(value, 2));
+  if (Symbol.asyncIterator in value) {
+    for await (const piece of value as AsyncIterable<unknown>) print(pieceOf(piece, 0));
+  } else for (const piece of value as Iterable<unknown>) print(pieceOf(piece, 0));
+}
+
+function isIterator(value: unknown): value is object {
+  return typeof value === "object" && value !== null &&
+    (Symbol.asyncIterator in value || Symbol.iterator in value && "next" in value);
+}
+
+function pieceOf(value: unknown, indent: number): string | Uint8Array {
+  if (typeof value === "string") return value;
+  if (value === undefined) return "";
+  if (value instanceof ArrayBuffer || ArrayBuffer.isView(value)) return bytesOf(value);
+  if (typeof value === "bigint") return `${value}\n`;
+  const json = JSON.stringify(value, withCollections, indent);
+  if (json === undefined) throw new TypeError(`The result is a ${typeof value}: return text, bytes or data`);
+  return `${json}\n`;
+}
+
+/** JSON would have `{}` for each. */
+export function withCollections(_: string, value: unknown): unknown {
+  if (value instanceof Map) return Object.fromEntries(value);
+  return value instanceof Set ? [...value] : value;
+}

@@ -1,0 +1,71 @@
+/** A translator that `lux9 translator build` has made. translators/script/script_module.ts describes its text. */
+import { CODE, type Locate } from "./error_text.ts";
+import { host, variable } from "./host.ts";
+import type { Input } from "./input.ts";
+import { print, printResult } from "./output.ts";
+
+type Values = Record<string, string | number | boolean>;
+
+export class Script {
+  readonly #types: Record<string, string>;
+  /** Parsed only after an error. */
+  readonly #places: string;
+  readonly #code: string;
+
+  constructor(text: string) {
+    const first = text.indexOf("\n");
+    const second = text.indexOf("\n", first + 1);
+    this.#types = JSON.parse(text.slice(0, first));
+    this.#places = text.slice(first + 1, second);
+    this.#code = text.slice(second + 1);
+  }
+
+  async run(args: readonly string[], input: Input): Promise<void> {
+    const { done, exports } = host.load(this.#code, CODE);
+    await done;
+    const exported = (name: string) => {
+      const found = exports[name];
+      if (typeof found === "function") return found;
+      throw new TypeError(
+        `The translator exports no ${name === "default" ? "default function" : `function ${name}`}`,
+      );
+    };
+    const values = this.#valuesOf(args);
+    switch (variable("LUX9_TREE")) {
+      case "list":
+        return await printListing(exported("list")(input, values));
+      case "read": {
+        const member = { path: variable("LUX9_MEMBER") ?? "", key: variable("LUX9_KEY") ?? "" };
+        return await printResult(exported("read")(input, member, values));
+      }
+      default:
+        return await printResult(exported("default")(input, values));
+    }
+  }
+
+  readonly locate: Locate = (line, column) => {
+    const { files, lines }: { files: string[]; lines: number[][] } = JSON.parse(this.#places);
+    const row = lines[line - 1] ?? [];
+    let at = 0;
+    while (row[at + 3] < column) at += 3;
+    return row.length === 0 ? undefined : `${files[row[at + 1]]}:${row[at + 2]}`;
+  };
+
+  #valuesOf(args: readonly string[]): Values {
+    const values: Values = {};
+    for (const arg of args) {
+      const sign = arg.indexOf("=");
+      if (sign < 0) continue;
+      const [name, text] = [arg.slice(0, sign), arg.slice(sign + 1)];
+      const type = this.#types[name];
+      values[name] = type === "boolean" ? text === "true" : type === "number" ? Number(text) : text;
+    }
+    return values;
+  }
+}
+
+async function printListing(members: AsyncIterable<unknown> | Promise<Iterable<unknown>>): Promise<void> {
+  for await (const member of await members) {
+    print(`${JSON.stringify(typeof member === "string" ? { path: member } : member)}\n`);
+  }
+}
