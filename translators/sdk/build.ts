@@ -2,6 +2,7 @@ import { userInfo } from "node:os";
 import { isAbsolute, join, normalize } from "node:path";
 import { z } from "zod";
 import { NineError, reasonOf } from "../../os/mod.ts";
+import { bundle, type RunTool } from "./script/bundle.ts";
 
 /** How a translator's folder becomes a module: its `build.json`. */
 export type Recipe = z.infer<typeof schema>;
@@ -13,11 +14,15 @@ const relativePath = z.string().min(1).max(4096).refine(
 
 const schema = z.strictObject({
   /** A program and its arguments; no shell reads them. Run in the folder. */
-  command: z.array(z.string().max(4096)).min(1).max(100),
+  command: z.array(z.string().max(4096)).min(1).max(100).optional(),
+  /** Instead of a command: the main file of TypeScript or JavaScript. */
+  script: relativePath.optional(),
   /** Added to the environment. */
   environment: z.record(z.string().max(256), z.string().max(4096)).default({}),
   /** Where the command leaves the module. */
   output: relativePath.default("module.wasm"),
+}).refine(({ command, script }) => (command === undefined) !== (script === undefined), {
+  error: "must have one of command and script",
 });
 
 const RECIPE = "build.json";
@@ -69,31 +74,43 @@ export async function buildTranslator(
   folder: string,
   { onOutput, environment: common = {} }: BuildOptions = {},
 ): Promise<string> {
-  const { command: [program, ...args], environment, output } = await readRecipe(folder);
-  let code: number;
+  const { command = [], script, environment, output } = await readRecipe(folder);
+  const module = join(folder, MODULE);
+  const run: RunTool = (words, more) =>
+    runIn(folder, words, { ...common, ...more, ...environment }, onOutput);
+  if (script !== undefined) {
+    await Deno.writeFile(module, await bundle(folder, script, run));
+    return module;
+  }
+  const code = await run(command, {});
+  if (code !== 0) throw new NineError("EIO", `${command.join(" ")} in ${folder} failed with code ${code}`);
+  const built = join(folder, output);
+  await checkModule(built);
+  if (built !== module) await Deno.copyFile(built, module);
+  return module;
+}
+
+async function runIn(
+  folder: string,
+  [program, ...args]: readonly string[],
+  environment: Readonly<Record<string, string>>,
+  onOutput: BuildOptions["onOutput"],
+): Promise<number> {
   try {
     const child = new Deno.Command(program, {
       args,
       cwd: folder,
-      env: { ...homeIfUnset(), ...common, ...environment },
+      env: { ...homeIfUnset(), ...environment },
       stdin: "null",
       stdout: onOutput ? "piped" : "inherit",
       stderr: onOutput ? "piped" : "inherit",
     }).spawn();
     if (onOutput) await passOn(child, onOutput);
-    ({ code } = await child.status);
+    return (await child.status).code;
   } catch (thrown) {
     if (!(thrown instanceof Deno.errors.NotFound)) throw thrown;
     throw new NineError("ENOENT", `${program} is not on PATH; lux9 doctor shows how to install it`);
   }
-  if (code !== 0) {
-    throw new NineError("EIO", `${[program, ...args].join(" ")} in ${folder} failed with code ${code}`);
-  }
-  const built = join(folder, output);
-  const module = join(folder, MODULE);
-  await checkModule(built);
-  if (built !== module) await Deno.copyFile(built, module);
-  return module;
 }
 
 /** Compilers keep their caches below $HOME, which cron, systemd and containers may not set. */

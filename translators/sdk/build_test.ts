@@ -10,7 +10,8 @@ import { findTool, missingTool } from "./find_tool.ts";
 import { type LanguageName, LANGUAGES } from "./languages.ts";
 import { newTranslator } from "./new_translator.ts";
 
-for (const language of Object.keys(LANGUAGES) as LanguageName[]) {
+// A script needs the engine: tests/translators/typescript_test.ts.
+for (const language of Object.keys(LANGUAGES).filter((name) => name !== "ts") as LanguageName[]) {
   const name = `buildTranslator: the ${language} template builds, and passes its golden cases`;
   const missing = await missingTool(language);
   if (missing !== undefined) console.log(`SKIP ${name}: ${missing}`);

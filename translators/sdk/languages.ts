@@ -3,7 +3,7 @@
  *
  * Any other language that compiles to WASI preview 1 will do as well; for these the templates are tested.
  */
-export type LanguageName = "rust" | "go" | "c";
+export type LanguageName = "ts" | "rust" | "go" | "c";
 
 export interface Language {
   readonly title: string;
@@ -29,6 +29,7 @@ const ZIGLANG = "0.17.1";
 export const RUST_TARGET = "wasm32-wasip1";
 
 export const LANGUAGES: Readonly<Record<LanguageName, Language>> = {
+  ts: { title: "TypeScript", tools: [] },
   rust: {
     title: "Rust",
     tools: [

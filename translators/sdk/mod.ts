@@ -7,3 +7,4 @@ export { type Language, type LanguageName, LANGUAGES, RUST_TARGET, type Tool } f
 export { findTool, missingTool, type ToolFound } from "./find_tool.ts";
 export { checkTranslatorName, newTranslator } from "./new_translator.ts";
 export { type BuildOptions, buildTranslator, readRecipe, type Recipe } from "./build.ts";
+export { sourceChanges } from "./source_watch.ts";

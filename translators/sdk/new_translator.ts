@@ -1,13 +1,20 @@
-import { join } from "node:path";
+import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
-import { NineError } from "../../os/mod.ts";
+import { exists, NineError } from "../../os/mod.ts";
 import { type LanguageName, LANGUAGES } from "./languages.ts";
+import { DECLARATIONS, writeDeclarations } from "./script/declarations.ts";
 
 const TEMPLATES = fileURLToPath(new URL("templates/", import.meta.url));
 /** Stands for the name in every file of a template. */
 const PLACEHOLDER = "__NAME__";
-/** Files that npm would leave out of the package have other names in the templates. */
-const RENAMED = new Map([["gitignore", ".gitignore"]]);
+/** Files that npm would leave out of the package, or that Deno would take for Lux9's own, have other names in the templates. */
+const RENAMED = new Map([["gitignore", ".gitignore"], ["main.ts.txt", "main.ts"], [
+  "deno.json.txt",
+  "deno.json",
+]]);
+
+/** A template other than the plain one. Its folders KIND and LANGUAGE-KIND are laid over that of the language. */
+export type TemplateKind = "tree";
 
 /** The name of a translator, as manifests have it; EINVAL says what is allowed. */
 export function checkTranslatorName(name: string): void {
@@ -29,6 +36,7 @@ export async function newTranslator(
   folder: string,
   name: string,
   language: LanguageName,
+  kind?: TemplateKind,
 ): Promise<readonly string[]> {
   checkTranslatorName(name);
   if (!Object.hasOwn(LANGUAGES, language)) {
@@ -37,10 +45,22 @@ export async function newTranslator(
       `There is no template for ${language}, only for ${Object.keys(LANGUAGES).join(", ")}`,
     );
   }
+  if (kind !== undefined && !exists(join(TEMPLATES, `${language}-${kind}`))) {
+    throw new NineError("EINVAL", `There is no ${kind} template for ${language}`);
+  }
   await makeEmptyFolder(folder);
-  const made: string[] = [];
-  await copy(join(TEMPLATES, language), folder, "", name, made);
-  return made.sort();
+  const sources = new Map<string, string>();
+  for (const layer of kind === undefined ? [language] : [language, kind, `${language}-${kind}`]) {
+    await findFiles(join(TEMPLATES, layer), "", sources);
+  }
+  for (const [file, source] of sources) {
+    const text = (await Deno.readTextFile(source)).replaceAll(PLACEHOLDER, name);
+    await Deno.mkdir(dirname(join(folder, file)), { recursive: true });
+    await Deno.writeTextFile(join(folder, file), text, { createNew: true });
+  }
+  if (language !== "ts") return [...sources.keys()].sort();
+  await writeDeclarations(folder);
+  return [...sources.keys(), DECLARATIONS].sort();
 }
 
 async function makeEmptyFolder(folder: string): Promise<void> {
@@ -53,23 +73,10 @@ async function makeEmptyFolder(folder: string): Promise<void> {
   }
 }
 
-async function copy(
-  source: string,
-  target: string,
-  path: string,
-  name: string,
-  made: string[],
-): Promise<void> {
-  for await (const entry of Deno.readDir(join(source, path))) {
-    const inner = join(path, entry.name);
-    if (entry.isDirectory) {
-      await Deno.mkdir(join(target, inner));
-      await copy(source, target, inner, name, made);
-    } else {
-      const text = await Deno.readTextFile(join(source, inner));
-      const file = join(path, RENAMED.get(entry.name) ?? entry.name);
-      await Deno.writeTextFile(join(target, file), text.replaceAll(PLACEHOLDER, name), { createNew: true });
-      made.push(file);
-    }
+/** Adds the files below a folder of a template to `sources`, by the paths that they get. */
+async function findFiles(template: string, path: string, sources: Map<string, string>): Promise<void> {
+  for await (const { name, isDirectory } of Deno.readDir(join(template, path))) {
+    if (isDirectory) await findFiles(template, join(path, name), sources);
+    else sources.set(join(path, RENAMED.get(name) ?? name), join(template, path, name));
   }
 }

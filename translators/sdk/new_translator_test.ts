@@ -32,7 +32,8 @@ for (const language of Object.keys(LANGUAGES) as LanguageName[]) {
       }
       const manifest = parse(await readFile(join(folder, "deep/mine/manifest.yaml"), "utf8"));
       equal(manifest.name, "mine-2");
-      ok((await readRecipe(join(folder, "deep/mine"))).command.length > 1);
+      const { command, script } = await readRecipe(join(folder, "deep/mine"));
+      ok(script === undefined ? command!.length > 1 : made.includes(script));
     }));
 }
 
@@ -58,6 +59,9 @@ Deno.test("readRecipe: what leads out of the folder, or is no command, is refuse
     const wrong = [
       "{",
       "[]",
+      "{}",
+      '{"command": ["make"], "script": "main.ts"}',
+      '{"script": "../main.ts"}',
       '{"command": []}',
       '{"command": "make"}',
       '{"command": ["make"], "output": "../x.wasm"}',

@@ -24,8 +24,9 @@ export function defineBuild(command: Command): void {
     .addHelpText(
       "after",
       `
-Runs the command in the folder's build.json with your permissions, and writes module.wasm. Build only folders in which
-you would also run make. lux9 doctor shows which tools are missing.
+Writes module.wasm as the folder's build.json says. TypeScript needs no other tool: its types are checked, and it is
+bundled with its npm packages. For other languages build.json has a command, which runs with your permissions: build
+only folders in which you would also run make. lux9 doctor shows which tools are missing.
 
 Examples:
   lux9 translator build
@@ -34,7 +35,7 @@ Examples:
     .action(build);
 }
 
-async function build(dir: string): Promise<void> {
+export async function build(dir: string): Promise<void> {
   await buildTranslator(dir, Deno.stderr.isTerminal() ? BESIDE_PROGRESS : {});
   const { path, bytes, hash } = await readModuleFiles(dir);
   await wasmShape(bytes, path);

@@ -38,7 +38,7 @@ Examples:
     .action(installAll);
 }
 
-async function installAll(what: string[], { name, all, ...where }: Options): Promise<void> {
+export async function installAll(what: string[], { name, all, ...where }: Options): Promise<void> {
   const wanted = all ? [...what, ...GALLERY] : what.length === 0 ? ["."] : what;
   if (name !== undefined && wanted.length > 1) {
     throw new Exit("usage", `--name ${name} works with one module, not with ${wanted.length}`);

@@ -2,6 +2,12 @@ import { type Command, Option } from "commander";
 import { findTool, type LanguageName, LANGUAGES, newTranslator } from "../../../translators/sdk/mod.ts";
 import { print, visible } from "../../output.ts";
 
+interface Options {
+  lang: LanguageName;
+  dir?: string;
+  tree?: boolean;
+}
+
 export function defineNew(command: Command): void {
   command
     .argument("<name>", "the translator's name, and its folder's unless --dir is given")
@@ -10,6 +16,7 @@ export function defineNew(command: Command): void {
         .choices(Object.keys(LANGUAGES))
         .makeOptionMandatory(),
     )
+    .option("--tree", "one that shows its input as a directory")
     .option("--dir <folder>", "an empty or new folder")
     .addHelpText(
       "after",
@@ -19,14 +26,17 @@ outputs, and build.json with the build command. For a language without a templat
 build.json.
 
 Examples:
-  lux9 translator new shout --lang rust
+  lux9 translator new shout --lang ts
+  lux9 translator new ini --lang rust --tree
   lux9 translator new tidy --lang go --dir ~/src/tidy`,
     )
     .action(make);
 }
 
-async function make(name: string, { lang, dir = name }: { lang: LanguageName; dir?: string }): Promise<void> {
-  for (const file of await newTranslator(dir, name, lang)) print(visible(`${dir}/${file}`));
+async function make(name: string, { lang, dir = name, tree }: Options): Promise<void> {
+  for (const file of await newTranslator(dir, name, lang, tree ? "tree" : undefined)) {
+    print(visible(`${dir}/${file}`));
+  }
   const { title, tools } = LANGUAGES[lang];
   for (const tool of tools) {
     const { found, detail } = await findTool(tool, dir);

@@ -1,0 +1,69 @@
+/** Makes a module of TypeScript or JavaScript by `deno bundle`, which fetches esbuild from the npm registry at its first use. */
+import { tmpdir } from "node:os";
+import { join, relative, resolve } from "node:path";
+import { exists, NineError } from "../../../os/mod.ts";
+import { scriptModule } from "../../script/mod.ts";
+import { typeOf, writeDeclarations } from "./declarations.ts";
+import { placesOf } from "./places.ts";
+
+/** Runs a program in the translator's folder, and gives its exit code. */
+export type RunTool = (command: readonly string[], environment: Record<string, string>) => Promise<number>;
+
+/** Checks the types, and gives the bytes of module.wasm. They name no path of this machine. */
+export async function bundle(folder: string, script: string, run: RunTool): Promise<Uint8Array> {
+  if (!exists(join(folder, script))) {
+    throw new NineError("ENOENT", `${join(folder, script)} is missing: build.json names it as the script`);
+  }
+  const parameters = await writeDeclarations(folder);
+  const cache = await bundlerCache();
+  await using work = new AsyncDisposableStack();
+  const temporary = await Deno.realPath(await Deno.makeTempDir({ prefix: "lux9-bundle-" }));
+  work.defer(() => Deno.remove(temporary, { recursive: true }));
+  const output = join(temporary, "bundle.js");
+  const flags = ["--quiet", "--check", "--platform=browser", "--sourcemap=external", `--output=${output}`];
+  const code = await run([Deno.execPath(), "bundle", ...flags, `./${script}`], {
+    DENO_DIR: cache,
+    DENO_NO_UPDATE_CHECK: "1",
+    DENO_TLS_CA_STORE: Deno.env.get("DENO_TLS_CA_STORE") ?? "system,mozilla",
+  });
+  if (code !== 0) {
+    const advice = exists(join(cache, "dl")) ? "" : `. ${FIRST_BUILD}`;
+    throw new NineError("EIO", `${join(folder, script)} could not be built${advice}`);
+  }
+  const home = await Deno.realPath(folder);
+  // The packages are in npm/REGISTRY/NAME/VERSION. Comments and names in the bundle have these paths too.
+  const packages = new RegExp(`${RegExp.escape(relative(home, join(cache, "npm")))}/[^/]+/`, "g");
+  const { sources, mappings }: { sources: string[]; mappings: string } = JSON.parse(
+    await Deno.readTextFile(`${output}.map`),
+  );
+  const files = sources.map((source) =>
+    relative(home, resolve(temporary, decodeURIComponent(source))).replace(packages, "npm:")
+  );
+  const text = (await Deno.readTextFile(output)).replace(packages, "npm:");
+  refuseImports(text);
+  const types = parameters.flatMap((one) => typeOf(one) === "string" ? [] : [[one.name, typeOf(one)]]);
+  return scriptModule(text, Object.fromEntries(types), placesOf(files, mappings));
+}
+
+const FIRST_BUILD = "The first build fetches esbuild (10 MB) from the npm registry: " +
+  "for a proxy set HTTPS_PROXY, for a mirror NPM_CONFIG_REGISTRY";
+
+/** Apart from Lux9's own packages, whose folder may be read-only. */
+async function bundlerCache(): Promise<string> {
+  const folder = join(Deno.env.get("DENO_DIR") || join(tmpdir(), `lux9-${Deno.uid()}`), "bundler");
+  await Deno.mkdir(folder, { recursive: true });
+  return await Deno.realPath(folder);
+}
+
+/** esbuild leaves the imports of Node's modules in the bundle, each on a line of its own below its file's name. */
+function refuseImports(text: string): void {
+  const found = /^import (?:[^";]+ from )?"(node:[\w/]+)";$/m.exec(text);
+  if (found === null) return;
+  const importer = text.slice(0, found.index).match(/^\/\/ .+$/gm)?.at(-1)?.slice(3) ?? "The script";
+  throw new NineError(
+    "ENOSYS",
+    `${importer} imports ${
+      found[1]
+    }, which a translator does not have. Use a package that also runs in browsers`,
+  );
+}

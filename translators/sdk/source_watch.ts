@@ -1,0 +1,62 @@
+import { createHash } from "node:crypto";
+import { join } from "node:path";
+import { pause } from "../../lib/pause.ts";
+import { NineError, statIfThere, unless } from "../../os/mod.ts";
+import { DECLARATIONS } from "./script/declarations.ts";
+
+/** The files are polled: inotify hears nothing of other machines' changes in a mounted tree. */
+const POLL_MS = 150;
+const FILES_MAX = 10_000;
+/** A larger file counts as changed when its time is. */
+const HASHED_BYTES_MAX = 4 * 1024 * 1024;
+const MADE = new Set(["module.wasm", DECLARATIONS, "deno.lock", "Cargo.lock", "target", "node_modules"]);
+/** Hidden files, and the backups and locks of editors. */
+const NO_SOURCE = /^\.|~$|^#.*#$/;
+
+/**
+ * Yields at once, and again whenever the folder's sources differ from those of the last time. Contents decide, so a build that
+ * writes the same files again does not start itself. Ends when the signal aborts.
+ */
+export async function* sourceChanges(folder: string, signal: AbortSignal): AsyncGenerator<void> {
+  let hashes = new Map<string, string>();
+  const look = async () => {
+    const stamps = await stampsBelow(folder, new Map());
+    const next = new Map<string, string>();
+    for (const [path, stamp] of stamps) next.set(stamp, hashes.get(stamp) ?? await hashOf(path, stamp));
+    hashes = next;
+    return [...stamps].map(([path, stamp]) => `${path}\0${next.get(stamp)}`).sort().join("\0");
+  };
+  let built: string | undefined;
+  let before: string | undefined;
+  for (; !signal.aborted; await pause(POLL_MS, signal)) {
+    const now = await look();
+    // A save may take several steps, so two looks must agree.
+    if (now !== built && now === (before ?? now)) {
+      built = now;
+      yield;
+    }
+    before = now;
+  }
+}
+
+async function stampsBelow(folder: string, stamps: Map<string, string>): Promise<Map<string, string>> {
+  for (const { name, isDirectory } of await unless(["ENOENT"], Array.fromAsync(Deno.readDir(folder))) ?? []) {
+    if (MADE.has(name) || NO_SOURCE.test(name)) continue;
+    const path = join(folder, name);
+    const info = isDirectory ? undefined : statIfThere(path);
+    if (isDirectory) await stampsBelow(path, stamps);
+    else if (info?.isFile) stamps.set(path, `${path} ${info.ino} ${info.size} ${info.ctime?.getTime()}`);
+    if (stamps.size > FILES_MAX) {
+      throw new NineError("E2BIG", `There are more than ${FILES_MAX} files to watch, the last in ${folder}`);
+    }
+  }
+  return stamps;
+}
+
+async function hashOf(path: string, stamp: string): Promise<string> {
+  if ((statIfThere(path)?.size ?? 0) > HASHED_BYTES_MAX) return stamp;
+  return await Deno.readFile(path).then(
+    (bytes) => createHash("sha256").update(bytes).digest("hex"),
+    () => stamp,
+  );
+}
