@@ -9,6 +9,8 @@ import type { MemberStatus, MeshStatus } from "./status.ts";
 export interface MeshFilesOptions {
   status(): Later<MeshStatus>;
   members(): readonly MemberStatus[];
+  /** Tries the routes to members that this node knows of only through others. */
+  checkWays(): Promise<void>;
   /** The status of a member's replicas, by the volume's name. */
   copiesWith(node: string): Later<Readonly<Record<string, CopyStatus>>>;
   /** Measures the round-trip time to a member, ms. */
@@ -35,8 +37,8 @@ export function meshFiles(options: MeshFilesOptions): CtlTree {
   // It is JSON already. Listings leave it out, so that grep -r does not wait in it.
   const events: CtlFile = { isListed: false, stream: ({ user }) => options.events.reader(user) };
   return {
-    ...both("status", () => options.status()),
-    ...both("members", () => options.members()),
+    ...both("status", () => options.checkWays().then(() => options.status())),
+    ...both("members", () => options.checkWays().then(() => options.members())),
     ...both("voters", () => options.voters()),
     ...both("dag", () => options.dag()),
     // Each read probes the network again.

@@ -13,6 +13,10 @@ export interface MemberStatus {
   readonly role: Member["role"];
   /** How it is reached. */
   readonly way: "self" | Peer["way"];
+  /** Other members report that it is there, and this node has found no direct route. `way` is `relayed`. */
+  readonly isUnchecked?: boolean;
+  /** This node keeps a libp2p connection with it. */
+  readonly isNeighbour?: boolean;
   readonly address?: string;
   readonly latencyMs?: number;
   /** When `way` last changed. */
@@ -79,12 +83,15 @@ export function memberStatus(mesh: RunningMesh): MemberStatus[] {
       const trouble = forked ?? listenTrouble;
       return { name, key, role, way: "self", ...trouble !== undefined && { trouble } };
     }
-    const { way = "away", address, latencyMs, since, reason } = peers.get(key) ?? {};
+    const { way = "away", address, latencyMs, since, reason, isUnchecked, isNeighbour } = peers.get(key) ??
+      {};
     const about = mesh.about(key);
     const trouble = forked ??
       (way === "away" ? reason && mesh.withNames(reason) : about && versionTrouble(about));
     return {
       ...{ name, key, role, way },
+      ...isUnchecked && { isUnchecked },
+      ...isNeighbour && { isNeighbour },
       ...address !== undefined && { address },
       ...latencyMs !== undefined && way !== "away" && { latencyMs },
       ...since !== undefined && { since: new Date(since).toISOString() },

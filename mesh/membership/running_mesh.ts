@@ -1,8 +1,7 @@
 import { type Duplex, NineError, reasonOf } from "../../9p/mod.ts";
 import type { Count, InvitationLine, Key, Member } from "../member/mod.ts";
-import { neighboursOf } from "../presence/mod.ts";
 import {
-  degree,
+  type ConnectOptions,
   type Gossip,
   type Kind,
   type Net,
@@ -10,13 +9,15 @@ import {
   type Peer,
   type PeerStream,
   startNet,
+  Topics,
 } from "../net/mod.ts";
+import { within } from "../../lib/pause.ts";
 import { Serial } from "../../lib/serial.ts";
 import { joinBy, serveJoin } from "./join.ts";
 import { askWhyRefused } from "./refusal.ts";
 import type { StoredMembership } from "./stored_membership.ts";
 import type { LocalSettings } from "./local_settings.ts";
-import { ABILITIES, type About, MEMBER_PROTOCOL } from "./member_protocol.ts";
+import { ABILITIES, type About, aboutSchema, MEMBER_PROTOCOL } from "./member_protocol.ts";
 import { HeldStreams, type StreamNeeds } from "./held_streams.ts";
 import { MemberStreams, type MemberStreamsOptions } from "./member_streams.ts";
 import type { MeshFolder } from "./mesh_folder.ts";
@@ -31,8 +32,13 @@ const KEY_DIGITS = 8;
 const ASK_MS = 10_000;
 const LOOK_MS = 1000;
 
+/** How long a status waits for the check of routes, which goes on after that. */
+const CHECK_MS = 500;
+
 /** The most addresses that this node announces. */
 const ADDRESSES_MAX = 32;
+
+const versionSchema = aboutSchema.omit({ addresses: true });
 
 /** The key `mesh` of lux9.yaml. */
 export interface MeshConfig {
@@ -47,7 +53,7 @@ export interface MeshConfig {
 export interface MeshPart {
   /** The membership or this node's settings have changed. */
   changed?(): void;
-  /** A member is there now, is reached another way, or has changed between the releases with and without libp2p. */
+  /** A member is there now, has restarted, is reached another way, or has changed between the releases with and without libp2p. */
   met?(member: Member): void;
   /** A member has become unreachable. */
   lost?(member: Member): void;
@@ -83,7 +89,8 @@ export interface MeshEvent {
 /** This node in its mesh: it connects to the members, keeps the membership in step with theirs, and informs its parts. */
 export class RunningMesh {
   readonly kept: StoredMembership;
-  readonly gossip: Gossip = { subscribe: () => () => {}, publish() {} };
+  readonly #topics = new Topics();
+  readonly gossip: Gossip = this.#topics;
   readonly #options: RunningMeshOptions;
   readonly #streams: MemberStreams;
   readonly #abouts = new Map<Key, About>();
@@ -96,6 +103,8 @@ export class RunningMesh {
   #asking: ReturnType<typeof setInterval> | undefined;
   readonly #askedMs = new Map<Key, number>();
   #settings: LocalSettings;
+  /** Addresses that members have announced since the settings were last saved. */
+  readonly #announced = new Map<Key, readonly string[]>();
   /** The other members as of the last `#renew`. */
   #known = new Set<Key>();
   #isClosed = false;
@@ -123,7 +132,8 @@ export class RunningMesh {
       own: kept.key,
       streams: this.#streams,
       peers: () => this.peers,
-      connect: (key, _carrier, signal) => this.connect(key, "member", signal),
+      connect: (key, carrier, signal) =>
+        this.connect(key, "member", signal, { overLibp2p: carrier === "libp2p" }),
     });
     kept.saveFailed.subscribe((reason) => options.onTrouble("mesh", reason));
     kept.added.subscribe(() => this.#renew());
@@ -164,12 +174,12 @@ export class RunningMesh {
 
   /** Another member, as in `peers`. */
   peer(key: Key): Peer | undefined {
-    return this.peers.find((peer) => peer.key === key);
+    return this.#net?.peer(key);
   }
 
-  /** This node's neighbours in the overlay of some members, such as the holders of a volume that are there. */
-  neighboursAmong(keys: Iterable<Key>): Key[] {
-    return neighboursOf(this.kept.key, keys, degree());
+  /** Tries a direct route to the members that are `isUnchecked`, so that `peers` can say more of them. */
+  async checkWays(): Promise<void> {
+    if (this.#net !== undefined) await within(CHECK_MS, this.#net.checkWays());
   }
 
   /** Where others reach this node. */
@@ -197,9 +207,10 @@ export class RunningMesh {
     return this.#net?.entrances() ?? [];
   }
 
-  /** A member's version, abilities and addresses, if it has connected since this node started. */
+  /** A member's version, abilities and addresses, if it is there or has connected since this node started. */
   about(key: Key): About | undefined {
-    return this.#abouts.get(key);
+    const told = versionSchema.safeParse(this.#net?.about(key)).data;
+    return told ? { ...told, addresses: this.#settings.addresses[key] ?? [] } : this.#abouts.get(key);
   }
 
   nameOf(key: Key): string {
@@ -243,7 +254,8 @@ export class RunningMesh {
   async join(line: InvitationLine, name: string): Promise<void> {
     await this.#open(line.mesh);
     await joinBy(line, name, this.kept, this.#net!);
-    this.#knowAddresses(line.inviter, line.addresses);
+    this.#announced.set(line.inviter, line.addresses);
+    this.#saveAddresses();
     this.#renew();
   }
 
@@ -254,8 +266,8 @@ export class RunningMesh {
   }
 
   /** Opens a stream to a member. Throws EHOSTUNREACH while it is away. */
-  async connect(key: Key, kind: Kind, signal?: AbortSignal): Promise<Duplex> {
-    if (this.#net !== undefined) return await this.#net.connect(key, kind, signal);
+  async connect(key: Key, kind: Kind, signal?: AbortSignal, options?: ConnectOptions): Promise<Duplex> {
+    if (this.#net !== undefined) return await this.#net.connect(key, kind, signal, options);
     const why = this.isPaused ? "the mesh is paused here: lux9 mesh resume" : "this node has left the mesh";
     throw new NineError("ENOTCONN", `${this.nameOf(key)} cannot be reached: ${why}`);
   }
@@ -314,13 +326,24 @@ export class RunningMesh {
       relay: config.relay,
       mdns: config.discover,
       onStream: (stream) => this.#take(stream),
+      about: this.#version(),
       onPeer: (peer) => this.#moved(peer),
+      onNeighbours: () => this.#neighboursChanged(),
+      onRestart: (peer) => {
+        this.#streams.end(peer.key);
+        this.#moved(peer);
+      },
+      onAddresses: (key, addresses) => this.#announced.set(key, addresses),
       onReport: ({ message, key }) => onTrouble(key === undefined ? "mesh" : this.nameOf(key), message),
     });
     // The node may have stopped meanwhile.
     if (this.#isClosed) return await net.close();
     this.#net = net;
-    this.#asking = setInterval(() => void this.#askWhyRefused(), LOOK_MS);
+    this.#topics.attach(net.gossip);
+    this.#asking = setInterval(() => {
+      this.#saveAddresses();
+      void this.#askWhyRefused();
+    }, LOOK_MS);
     const port = net.chosenPort;
     if (port !== undefined && port !== this.#settings.port) this.#remember({ port });
     for (const [key, addresses] of Object.entries(this.#settings.addresses)) net.learn(key, addresses);
@@ -341,6 +364,8 @@ export class RunningMesh {
 
   async #closeNet(): Promise<void> {
     clearInterval(this.#asking);
+    this.#saveAddresses();
+    this.#topics.attach(undefined);
     this.#held.close();
     this.#streams.close();
     const net = this.#net;
@@ -363,10 +388,10 @@ export class RunningMesh {
   }
 
   /** A member has connected, gone away, or is reached another way. */
-  #moved({ key, way }: Peer): void {
+  #moved({ key, way, isUnchecked }: Peer): void {
     const member = this.#member(key);
     if (member === undefined || this.#isClosed) return;
-    this.#options.onEvent({ event: way === "direct" ? "connected" : way, node: member.name });
+    this.#options.onEvent({ event: way === "direct" || isUnchecked ? "connected" : way, node: member.name });
     this.#held.renew();
     if (way === "away") {
       this.#streams.end(key);
@@ -376,17 +401,29 @@ export class RunningMesh {
     for (const part of this.#parts) part.met?.(member);
   }
 
+  #neighboursChanged(): void {
+    if (this.#isClosed) return;
+    this.#held.renew();
+    for (const part of this.#parts) part.neighboursChanged?.();
+  }
+
   #heard(key: Key, about: About): void {
     this.#abouts.set(key, about);
     this.#net?.learn(key, about.addresses);
-    this.#knowAddresses(key, about.addresses);
+    this.#announced.set(key, about.addresses);
+    // A node that has only just joined may be killed before the next interval, and must find its way back.
+    if (this.#settings.addresses[key] === undefined) this.#saveAddresses();
   }
 
-  /** Stores a member's addresses for the next start. */
-  #knowAddresses(key: Key, addresses: readonly string[]): void {
-    const known = this.#settings.addresses[key] ?? [];
-    if (known.join() === addresses.join()) return;
-    this.#remember({ addresses: { ...this.#settings.addresses, [key]: [...addresses] } });
+  /** Stores the members' addresses for the next start. */
+  #saveAddresses(): void {
+    const known = this.#settings.addresses;
+    const fresh = [...this.#announced].filter(([key, addresses]) => known[key]?.join() !== addresses.join());
+    this.#announced.clear();
+    if (fresh.length === 0) return;
+    this.#remember({
+      addresses: { ...known, ...Object.fromEntries(fresh.map(([key, all]) => [key, [...all]])) },
+    });
   }
 
   /** Saves hints that only help the next start. A failure is only reported: a full disk must not cost a connection. */
@@ -400,12 +437,11 @@ export class RunningMesh {
   }
 
   #about(): About {
-    return {
-      protocol: MEMBER_PROTOCOL,
-      version: this.#options.version,
-      abilities: [...ABILITIES],
-      addresses: this.addresses.slice(0, ADDRESSES_MAX),
-    };
+    return { ...this.#version(), addresses: this.addresses.slice(0, ADDRESSES_MAX) };
+  }
+
+  #version(): Omit<About, "addresses"> {
+    return { protocol: MEMBER_PROTOCOL, version: this.#options.version, abilities: [...ABILITIES] };
   }
 
   /** Applies the current membership to the network, the events and the parts. */

@@ -39,6 +39,14 @@ export class AddressBook {
     this.#known.set(key, [address, ...others].slice(0, ADDRESSES_MAX));
   }
 
+  has(key: Key): boolean {
+    return this.#known.has(key);
+  }
+
+  textsOf(key: Key): string[] {
+    return [...this.#known.get(key) ?? []];
+  }
+
   of(key: Key): TcpAddress[] {
     return (this.#known.get(key) ?? []).map((text) => parseAddress(text) as TcpAddress);
   }
@@ -49,6 +57,11 @@ export function tcpAddresses(texts: readonly string[]): TcpAddress[] {
   return texts.map(normal).filter((text) => text !== undefined).map((text) =>
     parseAddress(text) as TcpAddress
   );
+}
+
+/** The host of a TCP address, or "". */
+export function hostOf(text: string): string {
+  return tcpAddresses([text])[0]?.host ?? "";
 }
 
 /** Addresses that are never dialled: unspecified, link-local (where clouds have their own services), multicast. */

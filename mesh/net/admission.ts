@@ -1,19 +1,24 @@
 import { type MemberStream, type Refusal, splice } from "../tls/mod.ts";
 import { NineError, reasonOf } from "../../os/mod.ts";
+import type { OldMembers } from "../legacy/net/mod.ts";
 import type { CallBacks } from "./call_back.ts";
-import type { Detours } from "./detours.ts";
+import type { Comparisons } from "./comparisons.ts";
+import type { Contact } from "./contact.ts";
 import { type AnyKind, isKind } from "./kinds.ts";
-import type { Pair } from "./link/pair.ts";
+import { isMisdeed } from "./records.ts";
+import type { Requests } from "./requests.ts";
 import type { Routes } from "./routes.ts";
 import type { Key, Kind, NetReport, PeerStream } from "./types.ts";
 
 export interface AdmissionOptions {
   readonly relays: boolean;
-  readonly pairs: ReadonlyMap<Key, Pair>;
+  readonly contacts: ReadonlyMap<Key, Contact>;
   readonly callBacks: CallBacks;
   readonly closing: AbortSignal;
-  detours(): Detours;
-  routes(): Routes;
+  readonly old: OldMembers;
+  readonly routes: Routes;
+  readonly requests: Requests;
+  readonly comparisons: Comparisons;
   onStream(stream: PeerStream): void;
   report(report: NetReport): void;
 }
@@ -37,49 +42,54 @@ export class Admission {
   constructor(readonly options: AdmissionOptions) {}
 
   judge(key: Key, kind: string): Refusal | undefined {
-    const { pairs, callBacks, relays } = this.options;
+    const { contacts, callBacks, relays } = this.options;
     const isFull = this.#joins.size >= JOINING_MAX;
     if (kind === "join") return isFull ? "too many streams" : undefined;
     if (relays && isKind(kind) && kind.startsWith(JOIN)) {
-      if (!pairs.get(kind.slice(JOIN.length))?.link) return "no member";
+      if (!contacts.get(kind.slice(JOIN.length))?.isThere) return "no member";
       return isFull ? "too many streams" : undefined;
     }
-    const pair = pairs.get(key);
-    if (!pair) return "no member";
+    const contact = contacts.get(key);
+    if (!contact) return "no member";
     if (!isKind(kind) || (kind === "libp2p" && !relays)) return "no such kind";
     if (kind.startsWith(BACK) && !callBacks.isAwaited(key, kind.slice(BACK.length))) return "no such kind";
-    if (pair.streams.size >= STREAMS_MAX || (isFull && kind.startsWith(JOINS))) return "too many streams";
+    if (contact.streams.size >= STREAMS_MAX || (isFull && kind.startsWith(JOINS))) return "too many streams";
   }
 
   /** Dispatches an incoming stream. */
   take(key: Key, kind: AnyKind, stream: MemberStream): void {
-    const { pairs, callBacks, closing } = this.options;
+    const { contacts, callBacks, closing, old, requests, comparisons, report } = this.options;
     if (closing.aborted) return stream.close();
-    if (kind === "hold") return pairs.get(key)?.adopt(stream, key);
+    if (old.take(key, kind, stream, () => this.hold(key, kind, stream))) return;
     if (kind.startsWith(BACK)) return callBacks.answer(key, kind.slice(BACK.length), stream);
+    // These end with their link, and are no sign that a direct stream works.
+    if (kind === "records") return void comparisons.serve(key, stream);
+    if (kind === "call" || kind === "check") {
+      return void requests.serve(key, kind, stream)
+        .catch((thrown) => isMisdeed(thrown) && report({ message: reasonOf(thrown), key }));
+    }
+    contacts.get(key)?.heard();
     this.hold(key, kind, stream);
     if (kind.startsWith(JOIN)) return void this.#bringIn(key, kind.slice(JOIN.length), stream);
     if (kind.startsWith(JOINS)) return this.#give(kind.slice(JOINS.length), "join", stream);
     if (kind === "try") return stream.close();
-    if (kind === "libp2p") return this.options.detours().carry(key, stream);
     this.#give(key, kind as Kind, stream);
   }
 
   /** Registers a stream, opened by either end, so that it is closed when its member is removed. */
   hold(key: Key, kind: AnyKind, stream: MemberStream): void {
     if (kind === "join" || kind.startsWith(JOIN) || kind.startsWith(JOINS)) return this.#holdJoining(stream);
-    const streams = this.options.pairs.get(key)?.streams;
+    const streams = this.options.contacts.get(key)?.streams;
     // The member was removed a moment ago.
     if (!streams) return stream.close();
     streams.add(stream);
-    stream.closed.subscribe(() => streams.delete(stream));
   }
 
   /** Dials back for a member that cannot dial this node. The stream then counts as opened by that member. */
   async callBack(key: Key, id: string, kind: string): Promise<void> {
     const refusal = kind === "join" ? "no such kind" : this.judge(key, kind);
     if (refusal) throw new NineError("EACCES", refusal);
-    this.take(key, kind as AnyKind, await this.options.routes().openDirect(key, `${BACK}${id}`));
+    this.take(key, kind as AnyKind, await this.options.routes.openDirect(key, `${BACK}${id}`));
   }
 
   close(): void {
@@ -98,7 +108,7 @@ export class Admission {
   /** Relays a stranger to its inviter. */
   async #bringIn(stranger: Key, inviter: Key, stream: MemberStream): Promise<void> {
     try {
-      await splice(stream, await this.options.routes().open(inviter, `${JOINS}${stranger}`));
+      await splice(stream, await this.options.routes.open(inviter, `${JOINS}${stranger}`));
     } catch {
       stream.close();
     }

@@ -2,7 +2,6 @@ import { randomBytes } from "node:crypto";
 import type { MemberStream } from "../tls/mod.ts";
 import { NineError } from "../../os/mod.ts";
 import { onAbort } from "../../lib/or_aborted.ts";
-import type { HeldLink } from "./link/held_link.ts";
 import type { Key } from "./types.ts";
 
 interface Call {
@@ -11,21 +10,21 @@ interface Call {
 }
 
 /**
- * Streams to a member that can dial this node but cannot be dialled, as behind NAT: it is asked over the held link to dial
+ * Streams to a member that can dial this node but cannot be dialled, as behind NAT: it is asked over the link to dial
  * back.
  */
 export class CallBacks {
   readonly #calls = new Map<string, Call>();
 
-  /** Throws EHOSTUNREACH if the member declines, and the reason of `signal`. */
-  async ask(key: Key, link: HeldLink, kind: string, signal: AbortSignal): Promise<MemberStream> {
+  /** `call` sends the request. Throws EHOSTUNREACH if the member declines, and the reason of `signal`. */
+  async ask(key: Key, call: (id: string) => void, signal: AbortSignal): Promise<MemberStream> {
     signal.throwIfAborted();
     const id = randomBytes(16).toString("hex");
     const answered = Promise.withResolvers<MemberStream>();
     using _listener = onAbort(signal, () => answered.reject(signal.reason));
     this.#calls.set(id, { key, answered });
     try {
-      link.call(id, kind);
+      call(id);
       return await answered.promise;
     } finally {
       this.#calls.delete(id);

@@ -1,7 +1,6 @@
 import { formatAddress, parseAddress } from "../../9p/mod.ts";
 import { isKey, type TcpAddress } from "../tls/mod.ts";
 import { tcpAddresses } from "./address_book.ts";
-import type { HeldLink } from "./link/held_link.ts";
 import { isIPv6, isPublic } from "./own_addresses.ts";
 import type { Key } from "./types.ts";
 
@@ -11,12 +10,18 @@ export interface Entrance {
   readonly address: TcpAddress;
 }
 
+/** What a member says of itself. */
+interface Offer {
+  readonly relays: boolean;
+  readonly addresses: readonly string[];
+}
+
 const ENTRANCES_MAX = 2;
 
 /** The publicly reachable relays, as invitations name them: `tcp!HOST!PORT!KEY`. */
-export function entrancesBy(links: Iterable<readonly [Key, HeldLink]>): string[] {
-  return [...links].flatMap(([key, { about }]) => {
-    const open = tcpAddresses(about?.relays ? about.addresses : []).filter(({ host }) => isPublic(host));
+export function entrancesBy(offers: Iterable<readonly [Key, Offer | undefined]>): string[] {
+  return [...offers].flatMap(([key, offer]) => {
+    const open = tcpAddresses(offer?.relays ? offer.addresses : []).filter(({ host }) => isPublic(host));
     const address = open.find(({ host }) => !isIPv6(host)) ?? open.at(0);
     return address ? [{ key, address }] : [];
   })

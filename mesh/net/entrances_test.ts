@@ -1,11 +1,9 @@
 import assert from "node:assert/strict";
 import { entrancesBy, isOpen, readEntrances } from "./entrances.ts";
-import type { HeldLink } from "./link/held_link.ts";
 import { isPublic } from "./own_addresses.ts";
 
 const key = (digit: string) => digit.repeat(64);
-const link = (relays: boolean, ...addresses: string[]) =>
-  ({ about: { relays, addresses, seen: "", others: {} } }) as unknown as HeldLink;
+const link = (relays: boolean, ...addresses: string[]) => ({ relays, addresses });
 
 Deno.test("entrances: publicly reachable relays, as an invitation names them", () => {
   const texts = entrancesBy([

@@ -2,8 +2,9 @@ import type { Kind } from "./types.ts";
 
 /**
  * The kinds of `Kind`, and those that the network uses itself:
- * - `hold`: the link with heartbeats that two members keep open.
- * - `libp2p`: carries relayed connections.
+ * - `records`: compares presence records (comparisons.ts).
+ * - `call`, `check`: requests on a link (requests.ts).
+ * - `hold`, `libp2p`: the held link with an old member, and libp2p carried for it (mesh/legacy/net).
  * - `try`: tests whether a member is reachable at an address.
  * - `back ID`: dials back for a member that cannot dial (call_back.ts).
  * - `join KEY`: a stranger asks a relay for its inviter.
@@ -12,6 +13,9 @@ import type { Kind } from "./types.ts";
  */
 export type AnyKind =
   | Kind
+  | "records"
+  | "call"
+  | "check"
   | "hold"
   | "libp2p"
   | "try"
@@ -20,7 +24,8 @@ export type AnyKind =
   | `joins ${string}`;
 
 export function isKind(text: string): text is AnyKind {
-  return /^(?:9p|member|join|hold|libp2p|try|back [0-9a-f]{32}|joins? [0-9a-f]{64}|sync [!-~]{1,100})$/.test(
-    text,
-  );
+  return /^(?:9p|member|join|records|call|check|hold|libp2p|try|back [0-9a-f]{32}|joins? [0-9a-f]{64}|sync [!-~]{1,100})$/
+    .test(
+      text,
+    );
 }

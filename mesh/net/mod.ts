@@ -1,5 +1,6 @@
 /**
- * Connections between the members of a mesh: each is to a proven key, direct if possible, otherwise relayed.
+ * Who is there, and streams to them. A node keeps libp2p links with a few neighbours, and learns of all other members from
+ * gossiped records. A stream is to a proven key: direct if possible, otherwise relayed.
  *
  * @module
  */
@@ -7,7 +8,9 @@ export { degree } from "./degree.ts";
 export { isOpen } from "./entrances.ts";
 export { type Net, startNet } from "./net.ts";
 export { isPublic, isYggdrasil } from "./own_addresses.ts";
+export { Topics } from "./topics.ts";
 export type {
+  ConnectOptions,
   Gossip,
   Key,
   Kind,

@@ -1,38 +1,36 @@
-import { type Duplex, formatAddress, NineError, parseAddress, reasonOf } from "../../9p/mod.ts";
+import { type Duplex, formatAddress, reasonOf } from "../../9p/mod.ts";
+import { OldMembers } from "../legacy/net/mod.ts";
+import { type P2p, startP2p } from "../p2p/mod.ts";
 import { Identity, type Incoming, isKey, Listener, Lobby } from "../tls/mod.ts";
 import { AddressBook } from "./address_book.ts";
 import { Admission } from "./admission.ts";
 import { CallBacks } from "./call_back.ts";
-import { Detours } from "./detours.ts";
-import { Discovery } from "./discovery.ts";
+import type { Contact } from "./contact.ts";
 import { type Entrance, entrancesBy, isOpenToAll, readEntrances } from "./entrances.ts";
-import { type About, TWINS_MAX } from "./link/held_frames.ts";
 import type { AnyKind } from "./kinds.ts";
+import { LinkRoutes } from "./link_routes.ts";
 import { Listeners } from "./listeners.ts";
-import { Pair } from "./link/pair.ts";
-import { Reachability } from "./reachability.ts";
+import { Presence } from "./presence.ts";
+import { Reachability, type Witness } from "./reachability.ts";
+import { Requests } from "./requests.ts";
 import { Routes } from "./routes.ts";
-import type { Key, Kind, NetCheck, NetOptions, Peer } from "./types.ts";
+import type { ConnectOptions, Gossip, Key, Kind, NetCheck, NetOptions, NetReport, Peer } from "./types.ts";
+import { WayChecks } from "./way_checks.ts";
 
 /** How long a connection has to prove its key. */
 const PROOF_MS = 10_000;
 /** The limits for connections that have proven no key yet: in all, and from one host. */
 const LOBBY = { total: 256, perHost: 32 };
 const BEAT_MS = 1000;
-/** The interval, in beats, at which absent members are looked for by multicast DNS. */
+/** The interval, in beats, at which absent members are looked for by multicast DNS, for each `ASK_MEMBERS` that are there. */
 const ASK_BEATS = 30;
-/** The interval, in beats, at which a failed listener is opened again. */
+const ASK_MEMBERS = 7;
+/** The interval, in beats, at which a failed listener is opened again, and this node's addresses are looked at. */
 const LISTEN_BEATS = 2;
 /** The most non-members whose addresses are kept. */
 const STRANGERS_MAX = 64;
-/** The interval, in beats, at which changed addresses are sent to members. */
-const ABOUT_BEATS = 10;
 /** If the wall clock has run this far ahead of the monotonic one, the machine has slept. */
 const SLEPT_MS = 5000;
-/** The most other members in one `About`, and the most addresses of each. */
-const OTHERS_MAX = 200;
-const OTHERS_ADDRESSES_MAX = 4;
-const ADDRESSES_MAX = 16;
 
 /** Listens, and connects to the members that are allowed. Throws EINVAL for an invalid address. */
 export async function startNet(options: NetOptions): Promise<Net> {
@@ -48,96 +46,125 @@ export async function startNet(options: NetOptions): Promise<Net> {
 
 /** This node's connections to the members of a mesh. */
 export class Net implements AsyncDisposable {
+  readonly gossip: Gossip;
   readonly #identity: Identity;
   readonly #lobby = new Lobby(LOBBY);
   readonly #listeners: Listeners;
-  readonly #run = crypto.randomUUID();
   readonly #book = new AddressBook();
-  readonly #pairs = new Map<Key, Pair>();
-  readonly #admission: Admission;
-  readonly #detours: Detours;
   readonly #callBacks = new CallBacks();
-  /** The relays through which this node can join at an inviter that it cannot reach. */
-  #entrances: { readonly key: Key; readonly entrances: readonly Entrance[] } | undefined;
+  readonly #p2p: P2p;
+  readonly #old: OldMembers;
+  readonly #presence: Presence;
+  readonly #requests: Requests;
+  readonly #admission: Admission;
   readonly #routes: Routes;
   readonly #reachability: Reachability;
-  #discovery: Discovery | undefined;
+  readonly #checks: WayChecks;
+  /** The relays through which this node can join at an inviter that it cannot reach. */
+  #entrances: { readonly key: Key; readonly entrances: readonly Entrance[] } | undefined;
   readonly #closing = new AbortController();
   readonly #beating: ReturnType<typeof setInterval>;
   #beats = 0;
-  #isAboutDue = false;
-  #isAskDue = false;
+  #askedBeat = 0;
+  #announced = "";
   #sleptMs = Date.now() - performance.now();
 
   constructor(readonly options: NetOptions) {
-    this.#identity = new Identity(options.secret);
+    const identity = this.#identity = new Identity(options.secret);
+    const { mesh, mdns = true, beatMs = BEAT_MS } = options;
+    const [book, callBacks, closing] = [this.#book, this.#callBacks, this.#closing.signal];
+    const [run, relays] = [crypto.randomUUID(), options.relay !== false];
+    const report = (report: NetReport) => options.onReport?.(report);
+    const addresses = () => this.addresses();
     const incoming: Incoming = {
       judge: (key, kind) => this.#admission.judge(key, kind),
       take: (key, kind, stream) => this.#admission.take(key, kind as AnyKind, stream),
-      report: (report) => options.onReport?.(report),
+      report,
     };
     this.#listeners = new Listeners({
       listen: options.listen,
       port: options.port,
       open: (host, port) =>
         new Listener(host, port, {
-          ...incoming,
-          identity: this.#identity,
-          proofMs: PROOF_MS,
-          lobby: this.#lobby,
+          ...{ ...incoming, identity, proofMs: PROOF_MS, lobby: this.#lobby },
+          onLibp2p: (fd, address) => this.#p2p.accept(fd, address),
         }),
-      report: (message) => options.onReport?.({ message }),
+      report: (message) => report({ message }),
     });
-    this.#admission = new Admission({
-      relays: options.relay !== false,
-      pairs: this.#pairs,
-      callBacks: this.#callBacks,
-      closing: this.#closing.signal,
-      detours: () => this.#detours,
-      routes: () => this.#routes,
-      onStream: (stream) => options.onStream(stream),
-      report: (report) => options.onReport?.(report),
+    const p2p = this.#p2p = startP2p({
+      ...{ ...incoming, secret: options.secret, run, relay: relays, mdns, beatMs },
+      onLink: (link) => this.#presence.linked(link),
+      onUnlink: (key, reason, isSilent) => this.#presence.unlinked(key, reason, isSilent),
+      onFound: (key, addresses) => this.#find(key, addresses),
+      onTwin: (key) => this.#presence.sawTwin(key),
     });
-    this.#detours = new Detours({
-      secret: options.secret,
-      pairs: this.#pairs,
+    const gossip = this.gossip = gossipOn(p2p, mesh);
+    const onTry = (key: Key, addresses: readonly string[]) => this.#reachability.try(key, addresses);
+    const onCall = (key: Key, id: string, kind: string) => this.#admission.callBack(key, id, kind);
+    const requests = this.#requests = new Requests({ p2p, onCheck: onTry, onCall });
+    const old = this.#old = new OldMembers({
+      ...{ own: identity.key, run, beatMs, relays, p2p, addresses, onTry, onCall },
+      linked: () => this.#presence.members.direct.map(({ key }) => key),
+      addressesOf: (key) => book.textsOf(key),
+      twins: () => this.#presence.twinsSeen,
+      lacks: (key) => this.#contacts.get(key)?.lacksDirectWay ?? false,
+      streamsOf: (key) => this.#contacts.get(key)?.streams,
+      openDirect: (key, kind, signal) => this.#routes.openDirect(key, kind, signal),
       openCarrier: async (relay) => {
         const stream = await this.#routes.openDirect(relay, "libp2p");
         this.#admission.hold(relay, "libp2p", stream);
         return stream;
       },
-      ...incoming,
+      learn: (key, addresses) => this.#presence.learn(key, addresses),
+      onDecline: (key, id, reason) => callBacks.decline(key, id, reason),
+      onLink: (key, reason) => this.#contacts.get(key)?.heldChanged(reason),
+      onChange: () => this.#presence.changed(),
+    });
+    const probe = (key: Key, signal?: AbortSignal) => this.#routes.probe(key, signal);
+    this.#presence = new Presence({
+      ...{ ...options, signer: identity, run, relays, beatMs, p2p, gossip, old, book, addresses, report },
+      ways: (key) => ({
+        dial: (signal, onlyDirect) => links.dial(key, signal, onlyDirect),
+        probe: () => probe(key),
+        held: () => old.link(key),
+      }),
+    });
+    const { members, records: { states }, comparisons } = this.#presence;
+    const links: LinkRoutes = new LinkRoutes({
+      ...{ p2p, old, book, states, probe },
+      isThere: (key) => members.contacts.get(key)?.isThere ?? false,
+      onUse: (key) => members.use(key),
     });
     this.#routes = new Routes({
-      identity: this.#identity,
-      book: this.#book,
-      detours: this.#detours,
-      callBacks: this.#callBacks,
-      closing: this.#closing.signal,
-      discovery: () => this.#discovery,
-      isRelayed: (key) => this.#pairs.get(key)?.link?.isRelayed === true,
-      callable: (key) => this.#pairs.get(key)?.calls ? this.#pairs.get(key)?.link : undefined,
+      ...{ identity, book, callBacks, closing, p2p, old, links, requests, members },
+      lookAround: mdns ? () => this.#lookAround() : undefined,
       entrances: (key) => this.#entrances?.key === key ? this.#entrances.entrances : [],
-      check: (key, kind) => this.#check(key, kind),
     });
+    this.#admission = new Admission({
+      ...{ relays, callBacks, closing, old, requests, comparisons, report },
+      contacts: members.contacts,
+      routes: this.#routes,
+      onStream: (stream) => options.onStream(stream),
+    });
+    this.#checks = new WayChecks(members.contacts, probe);
     this.#reachability = new Reachability({
-      identity: this.#identity,
-      closing: this.#closing.signal,
+      ...{ identity, closing },
       announce: options.announce ?? [],
       mapped: options.mapped,
       listeners: this.#listeners,
-      links: () => this.#direct().map(({ link }) => link!),
+      witnesses: () => this.#witnesses(),
     });
     this.#listeners.open();
-    this.#beating = setInterval(() => this.#reporting(() => this.#beat()), this.#beatMs);
+    this.#announce();
+    this.#beating = setInterval(() => this.#beat(), beatMs);
   }
 
   get key(): Key {
     return this.#identity.key;
   }
 
-  get #beatMs(): number {
-    return this.options.beatMs ?? BEAT_MS;
+  get #contacts(): ReadonlyMap<Key, Contact> {
+    return this.#presence.members.contacts;
   }
 
   /** The port that was chosen for port 0. */
@@ -150,16 +177,15 @@ export class Net implements AsyncDisposable {
     return this.#listeners.failure;
   }
 
-  /** Keys that two processes use at once, as this node or a connected member sees it. This node's key may be among them. */
+  /** Keys that two processes use at once, as this node or a member that is there sees it. This node's key may be among them. */
   twins(): Set<Key> {
-    const told = [...this.#pairs.values()].flatMap((pair) => pair.toldTwins);
-    return new Set([...this.#twinsSeen(), ...told]);
+    return new Set([...this.#presence.twinsSeen, ...this.#presence.twinsTold]);
   }
 
   async discover(): Promise<void> {
     const { mdns = true, mesh } = this.options;
     if (!mdns) return;
-    this.#discovery = await Discovery.start({
+    await this.#old.discover({
       key: this.key,
       mesh,
       on: mdns === true ? undefined : mdns,
@@ -167,8 +193,7 @@ export class Net implements AsyncDisposable {
       onFound: (key, addresses) => this.#find(key, addresses),
       report: (message) => this.options.onReport?.({ message }),
     });
-    this.#discovery?.announce();
-    this.#discovery?.ask();
+    this.#lookAround();
   }
 
   /**
@@ -177,8 +202,8 @@ export class Net implements AsyncDisposable {
    * Throws EHOSTUNREACH if the member cannot be reached now, EACCES if it refuses this node, ENOTCONN if the net is closed,
    * and the reason of `signal`.
    */
-  async connect(key: Key, kind: Kind, signal?: AbortSignal): Promise<Duplex> {
-    const stream = await this.#routes.open(key, kind, signal);
+  async connect(key: Key, kind: Kind, signal?: AbortSignal, options?: ConnectOptions): Promise<Duplex> {
+    const stream = await this.#routes.open(key, kind, signal, options);
     this.#admission.hold(key, kind, stream);
     return stream;
   }
@@ -187,21 +212,32 @@ export class Net implements AsyncDisposable {
   allow(keys: Iterable<Key>): void {
     if (this.#closing.signal.aborted) return;
     const allowed = new Set([...keys].filter((key) => isKey(key) && key !== this.key));
-    for (const [key, pair] of [...this.#pairs]) {
-      if (allowed.has(key)) continue;
-      this.#pairs.delete(key);
-      pair.close("It is no member any more");
-    }
-    for (const key of allowed) {
-      if (this.#pairs.has(key)) continue;
-      this.#pairs.set(key, this.#pair(key));
-      this.#isAskDue = true;
-    }
+    const hasChanged = this.#presence.allow(allowed);
+    // Also if the members are the same: a new role may open or close a topic.
+    this.#p2p.allow(allowed);
+    if (hasChanged && this.#presence.members.edges.size === 0) this.#askedBeat = -Infinity;
   }
 
   /** The members that are allowed, without this node. */
   peers(): Peer[] {
-    return [...this.#pairs.values()].map(({ peer }) => peer);
+    return [...this.#contacts.values()].map(({ peer }) => peer);
+  }
+
+  peer(key: Key): Peer | undefined {
+    return this.#contacts.get(key)?.peer;
+  }
+
+  /** `NetOptions.about` of a member that is there and runs libp2p, as it came. */
+  about(key: Key): unknown {
+    const peer = this.peer(key);
+    return peer && peer.way !== "away" && !peer.isLegacy
+      ? this.#presence.records.states.get(key)?.about
+      : undefined;
+  }
+
+  /** Tries a direct stream to the members that are there and `isUnchecked`. Never throws. */
+  checkWays(): Promise<void> {
+    return this.#checks.run();
   }
 
   /** Where others may reach this node: `tcp!host!port`, best first. */
@@ -215,7 +251,11 @@ export class Net implements AsyncDisposable {
    */
   entrances(): string[] {
     if (isOpenToAll(this.addresses())) return [];
-    return entrancesBy(this.#direct().map(({ key, link }) => [key, link!] as const));
+    const { members, records: { states } } = this.#presence;
+    return entrancesBy([
+      ...members.direct.map(({ key }) => [key, states.get(key)] as const),
+      ...[...this.#old.direct].map(([key, { about }]) => [key, about] as const),
+    ]);
   }
 
   /** Adds addresses of `key` to the known ones. The one that last worked is tried first. */
@@ -224,13 +264,15 @@ export class Net implements AsyncDisposable {
     // Only a joining node needs them, for one invitation at a time.
     if (entrances.length > 0) this.#entrances = { key, entrances };
     for (const { key, address } of entrances) this.#book.learn(key, [formatAddress(address)]);
-    if (!isKey(key) || key === this.key || !this.#book.learn(key, addresses)) return;
-    const pair = this.#pairs.get(key);
-    if (pair && pair.link?.isRelayed !== false) pair.retry();
+    if (this.#contacts.has(key)) this.#presence.learn(key, addresses);
+    else if (isKey(key) && key !== this.key) this.#book.learn(key, addresses);
   }
 
   async netcheck(): Promise<NetCheck> {
-    return { ...await this.#reachability.check(), relays: this.#detours.relays };
+    const checked = await this.#reachability.check();
+    this.#announce();
+    const relays = [...this.#p2p.links.values()].flatMap(({ relay }) => relay ?? []);
+    return { ...checked, relays: [...new Set(relays)] };
   }
 
   /** Ends all connections, timers and Workers. */
@@ -238,108 +280,85 @@ export class Net implements AsyncDisposable {
     if (this.#closing.signal.aborted) return;
     this.#closing.abort();
     clearInterval(this.#beating);
-    this.#detours.close();
-    this.#discovery?.close();
+    // The port closes first: a neighbour whose link ends looks there whether this node has stopped.
+    const listeners = this.#listeners.close();
     this.#lobby.closeAll();
     this.#admission.close();
-    for (const pair of this.#pairs.values()) pair.close("The node stops");
-    await this.#listeners.close();
+    this.#presence.close();
+    this.#old.close();
+    await Promise.all([listeners, this.#p2p.close()]);
   }
 
   [Symbol.asyncDispose](): Promise<void> {
     return this.close();
   }
 
-  #pair(key: Key): Pair {
-    return new Pair(key, {
-      own: this.key,
-      beatMs: this.#beatMs,
-      dial: (signal, onlyDirect) =>
-        onlyDirect ? this.#routes.openDirect(key, "hold", signal) : this.#routes.open(key, "hold", signal),
-      about: (pair) => this.#about(pair),
-      onAbout: (about) => this.#learnFrom(key, about),
-      onTry: (addresses) => this.#reachability.try(key, addresses),
-      onCall: (id, kind) => this.#admission.callBack(key, id, kind),
-      onDecline: (id, reason) => this.#callBacks.decline(key, id, reason),
-      onPeer: (peer) => {
-        // The others learn from `About` which members this node can relay to.
-        this.#isAboutDue = true;
-        this.#reporting(() => this.options.onPeer?.(peer));
-      },
-    });
-  }
-
-  /** Throws if this node may not open such a stream. */
-  #check(key: Key, kind: AnyKind): void {
-    if (this.#closing.signal.aborted) throw new NineError("ENOTCONN", "The mesh is closed on this node");
-    if (kind === "join" || this.#pairs.has(key)) return;
-    throw new NineError("EACCES", `${key.slice(0, 8)} is no member of this mesh`);
-  }
-
   /** Multicast DNS is unauthenticated, so only a few addresses of non-members are kept, for joining. */
   #find(key: Key, addresses: readonly string[]): void {
-    if (this.#pairs.has(key) || this.#book.size < this.#pairs.size + STRANGERS_MAX) {
+    if (this.#contacts.has(key) || this.#book.size < this.#contacts.size + STRANGERS_MAX) {
       this.learn(key, addresses);
     }
   }
 
-  /** For work that a timer begins: an exception there would end the process. */
-  #reporting(work: () => void): void {
+  #lookAround(): void {
+    if (this.options.mdns === false || this.#closing.signal.aborted) return;
+    this.#askedBeat = this.#beats;
+    this.#p2p.lookAround();
+    this.#old.lookAround();
+  }
+
+  /** Returns whether this node's addresses have changed. */
+  #announce(): boolean {
+    const addresses = this.addresses();
+    if (addresses.join() === this.#announced || this.#closing.signal.aborted) return false;
+    this.#announced = addresses.join();
+    this.#p2p.announce(addresses);
+    this.#presence.changed();
+    return true;
+  }
+
+  #beat(): void {
     try {
-      work();
+      const sleptMs = Date.now() - performance.now();
+      let hasMoved = sleptMs - this.#sleptMs > SLEPT_MS;
+      this.#sleptMs = sleptMs;
+      if (++this.#beats % LISTEN_BEATS === 0) {
+        this.#listeners.open();
+        hasMoved = this.#announce() || hasMoved;
+      }
+      const contacts = [...this.#contacts.values()];
+      if (hasMoved) { for (const { redialler } of contacts) redialler.retry(); }
+      this.#old.beat();
+      this.#presence.beat();
+      // Every node in the local network answers, so a large mesh asks less often.
+      const there = contacts.filter(({ isThere }) => isThere).length;
+      const isDue = this.#beats - this.#askedBeat >= ASK_BEATS * Math.ceil((there + 1) / ASK_MEMBERS);
+      const isMissing = there === 0 || contacts.some(({ isWanted, isThere }) => isWanted && !isThere);
+      if (hasMoved || (isDue && isMissing)) this.#lookAround();
     } catch (thrown) {
+      // An exception in a timer would end the process.
       this.options.onReport?.({ message: reasonOf(thrown) });
     }
   }
 
-  #twinsSeen(): Key[] {
-    return [...this.#pairs.values()].filter(({ hasTwin }) => hasTwin).map(({ key }) => key);
-  }
-
-  #beat(): void {
-    const sleptMs = Date.now() - performance.now();
-    const hasSlept = sleptMs - this.#sleptMs > SLEPT_MS;
-    this.#sleptMs = sleptMs;
-    if (++this.#beats % LISTEN_BEATS === 0) this.#listeners.open();
-    for (const pair of this.#pairs.values()) {
-      if (hasSlept) pair.retry();
-      pair.beat();
-      if (this.#isAboutDue || this.#beats % ABOUT_BEATS === 0) pair.link?.tell(this.#about(pair));
-    }
-    this.#isAboutDue = false;
-    const isAway = this.#pairs.size === 0 || [...this.#pairs.values()].some(({ link }) => !link);
-    if (isAway && (hasSlept || this.#isAskDue || this.#beats % ASK_BEATS === 0)) this.#discovery?.ask();
-    this.#isAskDue = false;
-    for (const key of this.#detours.beat()) this.#pairs.get(key)?.retry();
-  }
-
-  #direct(): Pair[] {
-    return [...this.#pairs.values()].filter(({ link }) => link && !link.isRelayed);
-  }
-
-  #about(pair: Pair): About {
-    const others = this.#direct().filter((other) => other !== pair)
-      .slice(0, OTHERS_MAX)
-      .map(({ key }) => [key, this.#book.of(key).slice(0, OTHERS_ADDRESSES_MAX).map(formatAddress)] as const);
-    return {
-      addresses: this.addresses().slice(0, ADDRESSES_MAX),
-      seen: pair.link?.isRelayed === false ? hostOf(pair.link.stream.address) : "",
-      relays: this.options.relay !== false,
-      others: Object.fromEntries(others),
-      run: this.#run,
-      twins: this.#twinsSeen().slice(0, TWINS_MAX),
-    };
-  }
-
-  #learnFrom(key: Key, { addresses, others }: About): void {
-    this.learn(key, addresses);
-    for (const [other, theirs] of Object.entries(others)) {
-      if (this.#pairs.has(other)) this.learn(other, theirs);
-    }
+  #witnesses(): Witness[] {
+    const linked = this.#presence.members.direct.map(({ key }): Witness => ({
+      seen: this.#presence.seenBy(key),
+      askReached: (addresses, maxMs) => this.#requests.check(key, addresses, maxMs),
+    }));
+    return [...linked, ...this.#old.direct.values()];
   }
 }
 
-function hostOf(text: string): string {
-  const address = parseAddress(text);
-  return address.net === "tcp" ? address.host : "";
+/** The topics of one mesh. */
+function gossipOn(p2p: P2p, mesh: string): Gossip {
+  const topicOf = (name: string) => `lux9/${mesh}/${name}`;
+  return {
+    subscribe: (name, topic) =>
+      p2p.subscribe(topicOf(name), {
+        validate: ({ data, from }) => topic.validate(data, from),
+        isOpenTo: topic.admits && ((key) => topic.admits!(key)),
+      }),
+    publish: (name, bytes) => p2p.publish(topicOf(name), bytes),
+  };
 }

@@ -130,11 +130,11 @@ Deno.test("connect: says why it fails, and gives up when told to", async () => {
 });
 
 Deno.test("connect: reaches a member that can only dial out, and gets its reason for declining", async () => {
-  await using a = await testNet({ beatMs: 100 });
-  await using behind = await testNet({ beatMs: 100, listen: [], onStream: echo });
+  await using a = await testNet();
+  await using behind = await testNet({ listen: [], onStream: echo });
   for (const { net } of [a, behind]) net.allow([a.net.key, behind.net.key]);
   behind.net.learn(a.net.key, a.net.addresses());
-  await until("they are connected", () => a.net.peers()[0].way === "direct");
+  await until("they are connected", () => a.net.peers()[0].way === "direct", 15_000);
   const duplexes = await Promise.all(Array.from({ length: 20 }, () => a.net.connect(behind.net.key, "9p")));
   for (const duplex of duplexes) {
     await duplex.write(bytesOf("hello"));

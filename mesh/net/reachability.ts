@@ -2,7 +2,6 @@ import { formatAddress } from "../../9p/mod.ts";
 import { dialDirect, type Identity } from "../tls/mod.ts";
 import { tcpAddresses } from "./address_book.ts";
 import { isOpen, isOpenToAll } from "./entrances.ts";
-import type { HeldLink } from "./link/held_link.ts";
 import type { Listeners } from "./listeners.ts";
 import { isIPv6, isPublic, isYggdrasil } from "./own_addresses.ts";
 import type { Key, NetCheck } from "./types.ts";
@@ -13,8 +12,15 @@ export interface ReachabilityOptions {
   readonly announce: readonly string[];
   mapped?(): readonly string[];
   readonly listeners: Listeners;
-  /** Links to members that are directly connected. */
-  links(): HeldLink[];
+  witnesses(): Witness[];
+}
+
+/** A member that is directly connected. */
+export interface Witness {
+  /** This node's host as the member sees it. */
+  readonly seen: string | undefined;
+  /** Asks at which of these addresses the member reaches this node. Returns none if it does not answer in time. */
+  askReached(addresses: readonly string[], maxMs: number): Promise<string[]>;
 }
 
 /** How long a member tries to reach this node when it is asked to. */
@@ -43,8 +49,8 @@ export class Reachability {
   async check(): Promise<Omit<NetCheck, "relays">> {
     const seen = this.#seen();
     const asked = [...new Set([...seen, ...this.addresses])].slice(0, TRIED_MAX);
-    const links = this.options.links().slice(0, ASKED_MAX);
-    const answers = await Promise.all(links.map((link) => link.askReached(asked, 2 * TRY_MS)));
+    const witnesses = this.options.witnesses().slice(0, ASKED_MAX);
+    const answers = await Promise.all(witnesses.map((one) => one.askReached(asked, 2 * TRY_MS)));
     const reached = new Set(answers.flat());
     this.#found = seen.filter((address) => reached.has(address));
     // A member in the same network reaches an IPv6 address that the router blocks for all others.
@@ -72,7 +78,7 @@ export class Reachability {
 
   /** The public hosts that members see this node as, with its ports: its addresses if a router forwards them. */
   #seen(): string[] {
-    const hosts = new Set(this.options.links().map(({ about }) => about?.seen ?? ""));
+    const hosts = new Set(this.options.witnesses().map(({ seen }) => seen ?? ""));
     return [...hosts].filter(isPublic).slice(0, SEEN_MAX).flatMap((host) =>
       this.options.listeners.ports.map((port) => formatAddress({ net: "tcp", host, port }))
     );

@@ -1,74 +1,85 @@
 import { Errno, errnoOf, formatAddress, NineError } from "../../9p/mod.ts";
 import { dialDirect, type Identity, type MemberStream, type TcpAddress } from "../tls/mod.ts";
+import { firstOf } from "../../lib/first_of.ts";
 import { pause } from "../../lib/pause.ts";
+import type { OldMembers } from "../legacy/net/mod.ts";
+import type { P2p } from "../p2p/mod.ts";
 import type { AddressBook } from "./address_book.ts";
 import type { CallBacks } from "./call_back.ts";
-import type { Detours } from "./detours.ts";
-import type { Discovery } from "./discovery.ts";
 import type { Entrance } from "./entrances.ts";
-import { firstOf } from "./first_of.ts";
-import type { HeldLink } from "./link/held_link.ts";
 import type { AnyKind } from "./kinds.ts";
-import type { Key } from "./types.ts";
+import { DIAL_MS, type LinkRoutes, OTHER_WAY_MS } from "./link_routes.ts";
+import type { Members } from "./members.ts";
+import type { Requests } from "./requests.ts";
+import type { ConnectOptions, Key } from "./types.ts";
 
 export interface RouteOptions {
   readonly identity: Identity;
   readonly book: AddressBook;
-  readonly detours: Detours;
+  readonly members: Members;
+  readonly p2p: Pick<P2p, "open" | "links">;
+  readonly links: LinkRoutes;
+  readonly old: OldMembers;
   readonly callBacks: CallBacks;
+  readonly requests: Requests;
   /** Ends all attempts. */
   readonly closing: AbortSignal;
-  discovery(): Discovery | undefined;
-  /** Whether the link to a member is relayed now. */
-  isRelayed(key: Key): boolean;
-  /** The link of a member that dialled it, and so can be asked to dial back. */
-  callable(key: Key): HeldLink | undefined;
+  /** Asks the local network for members. Undefined if multicast DNS is off. */
+  readonly lookAround: (() => void) | undefined;
   /** The relays through which this node can join at `key`. */
   entrances(key: Key): readonly Entrance[];
-  /** Throws if this node may not open such a stream, or no longer. */
-  check(key: Key, kind: AnyKind): void;
 }
 
 /** The delay before a member's next address is tried. */
 const STAGGER_MS = 250;
-const DIAL_MS = 10_000;
-/** The head start of one route over the next. */
-const OTHER_WAY_MS = 1000;
 /** How often, and at which interval, to look for an answer of multicast DNS. */
 const LOOK_TIMES = 25;
 const LOOK_MS = 100;
 
-/** Finds a route to a member: direct, by a call-back, or through a relay. */
+type Attempt = (signal: AbortSignal) => Promise<MemberStream>;
+
+/** Finds a route for a stream to a member: direct, by a call-back, or on a libp2p link. */
 export class Routes {
   constructor(readonly options: RouteOptions) {}
 
-  /** Opens a stream by any route: first the one that the link uses, and the others soon after. */
-  async open(key: Key, kind: AnyKind, signal?: AbortSignal): Promise<MemberStream> {
-    const { isRelayed, callable, book, check } = this.options;
-    check(key, kind);
+  /** Opens a stream by any route: first the one that is likely to work, and the others soon after. */
+  async open(key: Key, kind: AnyKind, signal?: AbortSignal, options?: ConnectOptions): Promise<MemberStream> {
+    this.#check(key, kind);
     if (kind === "join") return await this.#join(key, signal);
-    let isTried = false;
-    const direct = (signal: AbortSignal) => this.openDirect(key, kind, signal).finally(() => isTried = true);
-    const back = (signal: AbortSignal) => this.#callBack(key, kind, signal);
-    const detour = async (signal: AbortSignal) => {
-      // A relay may become known while unresponsive addresses are tried.
-      while (!isTried && !signal.aborted && this.options.detours.to(key).length === 0) {
-        await pause(LOOK_MS, signal);
-      }
-      return await this.#openDetour(key, kind, signal);
-    };
+    const { members, old } = this.options;
+    const contact = members.contacts.get(key)!;
+    let calledBack: MemberStream | undefined;
+    const direct: Attempt = (signal) => this.openDirect(key, kind, signal);
+    const back: Attempt = async (signal) => calledBack = await this.#callBack(key, kind, signal);
+    const onLink: Attempt = (signal) => this.#openOnLink(key, kind, signal);
+    const { link, route } = contact;
     // A member that dialled the link, and was never reached, may be behind NAT.
-    const isBehind = callable(key) !== undefined && !book.hasWorked(key);
-    const ways = isRelayed(key)
-      ? [detour, direct]
-      : isBehind
-      ? [back, direct, detour]
-      : [direct, back, detour];
-    return await firstOf(ways, OTHER_WAY_MS, this.#within(signal));
+    const hasDialled = link ? !link.isDialler && link.relay === undefined : old.callable(key) !== undefined;
+    const ways = options?.overLibp2p && link
+      ? [onLink, direct, back]
+      : route?.way === "relayed"
+      ? [onLink, direct]
+      : route?.isCalledBack || (hasDialled && !members.isDialable(key))
+      ? [back, direct, onLink]
+      : [direct, back, onLink];
+    const stream = await firstOf(ways, OTHER_WAY_MS, this.#within(signal));
+    const isCalledBack = stream === calledBack;
+    contact.reached({ way: stream.isRelayed ? "relayed" : "direct", address: stream.address, isCalledBack });
+    // A neighbour's link looks for a direct route by itself.
+    if (route?.way === "relayed" && !contact.isWanted) this.probe(key).catch(() => {});
+    return stream;
+  }
+
+  /** Opens and closes a direct stream to a member at its known addresses. Throws why that fails. */
+  async probe(key: Key, signal?: AbortSignal): Promise<void> {
+    this.#check(key, "try");
+    const stream = await this.#dialOne(key, "try", this.options.book.of(key), signal);
+    stream.close();
+    this.options.members.contacts.get(key)?.reached({ way: "direct", address: stream.address });
   }
 
   async openDirect(key: Key, kind: AnyKind, signal?: AbortSignal): Promise<MemberStream> {
-    this.options.check(key, kind);
+    this.#check(key, kind);
     const known = this.options.book.of(key);
     if (known.length === 0) {
       return await this.#dialOne(key, kind, await this.#lookFor(key, [], signal), signal);
@@ -95,18 +106,22 @@ export class Routes {
   }
 
   async #callBack(key: Key, kind: AnyKind, signal: AbortSignal): Promise<MemberStream> {
-    const link = this.options.callable(key);
-    // A link made by a call-back would count as dialled from here, and no further call-back could be requested.
-    if (!link || kind === "hold") {
-      throw new NineError("EHOSTUNREACH", `${key.slice(0, 8)} is not connected directly`);
-    }
+    const { callBacks, links, old, requests } = this.options;
     const late = this.#within(signal, AbortSignal.timeout(DIAL_MS));
-    return this.#checked(key, kind, await this.options.callBacks.ask(key, link, kind, late));
+    const held = old.callable(key);
+    if (!held && old.link(key)) throw new NineError("EHOSTUNREACH", `${key.slice(0, 8)} cannot call back`);
+    if (!held) await links.through(key, late);
+    const call = async (id: string) => {
+      const reason = held ? held.call(id, kind) : await requests.call(key, id, kind);
+      if (typeof reason === "string") callBacks.decline(key, id, reason);
+    };
+    return this.#checked(key, kind, await callBacks.ask(key, call, late));
   }
 
-  async #openDetour(key: Key, kind: AnyKind, signal?: AbortSignal): Promise<MemberStream> {
+  async #openOnLink(key: Key, kind: AnyKind, signal: AbortSignal): Promise<MemberStream> {
     const late = this.#within(signal, AbortSignal.timeout(DIAL_MS));
-    return this.#checked(key, kind, await this.options.detours.open(key, kind, late));
+    await this.options.links.through(key, late);
+    return this.#checked(key, kind, await this.options.p2p.open(key, kind, late));
   }
 
   /** Races a member's addresses, and takes the first stream. */
@@ -116,7 +131,7 @@ export class Routes {
     addresses: readonly TcpAddress[],
     signal?: AbortSignal,
   ): Promise<MemberStream> {
-    const { identity, book, check } = this.options;
+    const { identity, book } = this.options;
     if (addresses.length === 0) {
       throw new NineError("EHOSTUNREACH", `No address of ${key.slice(0, 8)} is known`);
     }
@@ -130,7 +145,7 @@ export class Routes {
       return this.#checked(key, kind, stream);
     } catch (thrown) {
       signal?.throwIfAborted();
-      check(key, kind);
+      this.#check(key, kind);
       if (thrown !== late.reason) throw thrown;
       throw new NineError("EHOSTUNREACH", `${key.slice(0, 8)} did not answer within ${DIAL_MS} ms`);
     }
@@ -138,12 +153,11 @@ export class Routes {
 
   /** Asks the local network for new addresses of a member. */
   async #lookFor(key: Key, known: readonly TcpAddress[], signal?: AbortSignal): Promise<TcpAddress[]> {
-    const { book, closing } = this.options;
-    const discovery = this.options.discovery();
+    const { book, closing, lookAround } = this.options;
     const before = new Set(known.map(formatAddress));
-    for (let i = 0; discovery && i < LOOK_TIMES && !closing.aborted; i++) {
+    for (let i = 0; lookAround && i < LOOK_TIMES && !closing.aborted; i++) {
       signal?.throwIfAborted();
-      if (i % 10 === 0) discovery.ask();
+      if (i % 10 === 0) lookAround();
       await pause(LOOK_MS, closing);
       const found = book.of(key).filter((address) => !before.has(formatAddress(address)));
       if (found.length > 0) return found;
@@ -151,10 +165,17 @@ export class Routes {
     return [];
   }
 
+  /** Throws if this node may not open such a stream, or no longer. */
+  #check(key: Key, kind: AnyKind): void {
+    if (this.options.closing.aborted) throw new NineError("ENOTCONN", "The mesh is closed on this node");
+    if (kind === "join" || this.options.members.contacts.has(key)) return;
+    throw new NineError("EACCES", `${key.slice(0, 8)} is no member of this mesh`);
+  }
+
   /** The member may have been removed while it answered. */
   #checked(key: Key, kind: AnyKind, stream: MemberStream): MemberStream {
     try {
-      this.options.check(key, kind);
+      this.#check(key, kind);
       return stream;
     } catch (thrown) {
       stream.close();

@@ -35,29 +35,46 @@ export interface NetOptions {
   readonly mdns?: boolean | { readonly interface: string; readonly port: number };
   /** The heartbeat interval. A member that is silent for three beats is away. Default: 1000 */
   readonly beatMs?: number;
+  /** The most neighbours. All nodes of a mesh need the same. Default: `degree()` */
+  readonly degree?: number;
+  /** A small value that JSON can hold. Other members read it with `Net.about`. */
+  readonly about?: unknown;
   /** Takes incoming streams: those of members, and those of the kind `join`. */
   onStream(stream: PeerStream): void;
-  /** Called when a member has connected, gone away, or is reached another way. */
+  /** Called when a member has come or gone, when a neighbour is reached another way, and when `isLegacy` has changed. */
   onPeer?(peer: Peer): void;
+  /** Called when `isNeighbour` has changed for some members. */
+  onNeighbours?(): void;
+  /** Called when a member's process has restarted so fast that the member was never away. */
+  onRestart?(peer: Peer): void;
+  /** Called when a member has announced other addresses. */
+  onAddresses?(key: Key, addresses: readonly string[]): void;
   /** Called for a refused connection, or a failure in the background. */
   onReport?(report: NetReport): void;
+}
+
+export interface ConnectOptions {
+  /** Prefers the libp2p link, if there is one. Such a stream takes no socket, but is slower and ends with the Worker. */
+  readonly overLibp2p?: boolean;
 }
 
 /** A member as this node reaches it. */
 export interface Peer {
   readonly key: Key;
   readonly way: "direct" | "relayed" | "away";
+  /** It is there, but this node knows that from other members only, and has no route of its own. `way` is `relayed`. */
+  readonly isUnchecked?: boolean;
   /** The address in use, or the last one: `tcp!host!port`. */
   readonly address?: string;
-  /** The round-trip time. */
+  /** The round-trip time of a heartbeat. Only members with a link have one. */
   readonly latencyMs?: number;
-  /** When `way` last changed, ms since 1970. */
+  /** When it came or went, or its link changed `way`, ms since 1970. */
   readonly since: number;
   /** Why the last attempt to reach it failed. */
   readonly reason?: string;
   /** It was reached, but does not consider this node a member. */
   readonly isRefused?: boolean;
-  /** It is there, runs libp2p, and is one of the few to which this node keeps a connection. Both ends soon agree on that. */
+  /** It is there, runs libp2p, and is one of the few to which this node keeps a connection. The other end mostly agrees. */
   readonly isNeighbour: boolean;
   /** It is there and runs a release without libp2p, so it gets no gossip and expects held streams. It is no neighbour. */
   readonly isLegacy: boolean;
@@ -77,7 +94,7 @@ export interface Topic {
 export interface Gossip {
   /** Returns the function that unsubscribes. A subscription outlasts a pause and a restart of libp2p. */
   subscribe(name: string, topic: Topic): () => void;
-  /** Sends at most 64 KiB. The sender's own `validate` is not called. */
+  /** Sends at most 128 KiB, on a topic that this node subscribes to. The sender's own `validate` is not called. */
   publish(name: string, bytes: Uint8Array): void;
 }
 

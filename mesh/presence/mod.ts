@@ -4,3 +4,6 @@
  * @module
  */
 export { DEGREE, neighboursOf, overlayOf } from "./neighbours.ts";
+export { type LinkState, LinkStates, type Summary } from "./link_states.ts";
+export { Overlay, type Plan } from "./overlay.ts";
+export { redialMs } from "./redial.ts";

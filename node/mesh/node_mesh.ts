@@ -183,6 +183,7 @@ export class NodeMesh {
         voters: async () => (await agreed.load()).voters,
         dag: () => agreed.loaded?.blocks ?? [],
         members: () => memberStatus(mesh),
+        checkWays: () => mesh.checkWays(),
         copiesWith: (node) => volumes.copiesWith(node),
         ping: (node) => mesh.ping(node),
         async netcheck() {

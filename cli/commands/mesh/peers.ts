@@ -24,9 +24,12 @@ async function peers({ json, ...where }: WhereAndJson): Promise<void> {
 }
 
 /** Name, role, route, and the reason why the peer is unreachable. */
-export function peerRow({ name, role, way, address, latencyMs, since, trouble }: MemberStatus): string[] {
+export function peerRow(member: MemberStatus): string[] {
+  const { name, role, way, address, latencyMs, since, trouble } = member;
   const how = way === "away"
     ? since === undefined ? "away" : `away since ${momentText(since)}`
+    : member.isUnchecked
+    ? "there, as other nodes report"
     : [way, address, latencyMs === undefined ? undefined : `${latencyMs.toFixed(1)} ms`]
       .filter((part) => part !== undefined).join(", ");
   return [name, role, how, trouble ?? ""].map(visible);

@@ -1,4 +1,4 @@
-import { backOffMs } from "../../../os/mod.ts";
+import { backOffMs } from "../../os/mod.ts";
 
 /** What the next attempt to reach a member depends on. */
 export interface Attempts {

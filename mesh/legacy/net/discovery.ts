@@ -1,9 +1,9 @@
 import { Buffer } from "node:buffer";
 import { createHash } from "node:crypto";
 import type { EventEmitter } from "node:events";
-import { formatAddress, parseAddress, reasonOf } from "../../9p/mod.ts";
-import { isKey } from "../tls/mod.ts";
-import type { Key } from "./types.ts";
+import { formatAddress, parseAddress, reasonOf } from "../../../9p/mod.ts";
+import { isKey } from "../../tls/mod.ts";
+import type { Key } from "../../member/mod.ts";
 
 export interface DiscoveryOptions {
   readonly key: Key;
@@ -35,8 +35,8 @@ interface Packet {
 }
 
 /**
- * Finds members in the local network, and announces this node, by multicast DNS (RFC 6762). Answers are only hints: the node
- * at an address still has to prove its key.
+ * Finds old members in the local network, and announces this node to them, by multicast DNS (RFC 6762). Answers are only hints:
+ * the node at an address still has to prove its key.
  */
 export class Discovery {
   readonly #mesh: string;

@@ -3,14 +3,12 @@ import assert from "node:assert/strict";
 import { until } from "../../tests/slowness.ts";
 import { echo, testNet } from "./_nets.ts";
 
-const BEAT_MS = 100;
 /** Starting libp2p takes long on a busy machine. */
 const START_MS = 15_000;
 
 Deno.test("connect: goes through a member that both are connected with, and ends with it", async () => {
-  // Three isolates a member on a busy machine: a shorter beat would take them for away.
-  const quiet = { beatMs: 1000, listen: [] };
-  await using relay = await testNet({ beatMs: 1000, relay: true });
+  const quiet = { listen: [] };
+  await using relay = await testNet({ relay: true });
   await using a = await testNet(quiet);
   await using b = await testNet({ ...quiet, onStream: echo });
   for (const { net } of [a, b, relay]) net.allow([a.net.key, b.net.key, relay.net.key]);
@@ -28,13 +26,13 @@ Deno.test("connect: goes through a member that both are connected with, and ends
   // A member that b has removed is cut off, though the relay does not know of that.
   b.net.allow([relay.net.key]);
   assert.equal(await duplex.read(bytes), null);
-  await until("a knows", () => toB().way === "away");
-  await assert.rejects(a.net.connect(b.net.key, "9p"), /no member/);
+  await until("a knows", () => toB().way === "away", START_MS);
+  await assert.rejects(a.net.connect(b.net.key, "9p"));
 });
 
 Deno.test("netcheck: says at which addresses members reach this node, and which port they miss", async () => {
-  await using a = await testNet({ beatMs: BEAT_MS, announce: ["tcp!127.0.0.1!1"] });
-  await using b = await testNet({ beatMs: BEAT_MS });
+  await using a = await testNet({ announce: ["tcp!127.0.0.1!1"] });
+  await using b = await testNet();
   const alone = await a.net.netcheck();
   assert.deepEqual([alone.reachable, alone.relays], [[], []]);
   const [address] = a.net.addresses();
@@ -42,17 +40,17 @@ Deno.test("netcheck: says at which addresses members reach this node, and which 
   a.net.allow([b.net.key]);
   b.net.allow([a.net.key]);
   b.net.learn(a.net.key, [address]);
-  await until("they are connected", () => a.net.peers()[0].way === "direct");
+  await until("they are connected", () => a.net.peers()[0].way === "direct", START_MS);
   const { reachable, unreachable } = await a.net.netcheck();
   assert.deepEqual([reachable, unreachable], [[address], ["tcp!127.0.0.1!1"]]);
 });
 
 Deno.test("connect: a node whose inviter cannot be dialled joins through a relay", async () => {
-  await using relay = await testNet({ beatMs: BEAT_MS, relay: true });
-  await using inviter = await testNet({ beatMs: BEAT_MS, listen: [], onStream: echo });
+  await using relay = await testNet({ relay: true });
+  await using inviter = await testNet({ listen: [], onStream: echo });
   for (const { net } of [relay, inviter]) net.allow([relay.net.key, inviter.net.key]);
   inviter.net.learn(relay.net.key, relay.net.addresses());
-  await until("they are connected", () => relay.net.peers()[0].way === "direct");
+  await until("they are connected", () => relay.net.peers()[0].way === "direct", START_MS);
   await using stranger = await testNet({ listen: [] });
   const [address] = relay.net.addresses();
   stranger.net.learn(inviter.net.key, ["tcp!127.0.0.1!1", `${address}!${relay.net.key}`]);

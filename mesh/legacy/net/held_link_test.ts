@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { NineError } from "../../../9p/mod.ts";
 import { amount } from "../../../tests/amount.ts";
 import { until } from "../../../tests/slowness.ts";
-import { PortStream } from "../../relay/mod.ts";
+import { PortStream } from "../../p2p/port_stream.ts";
 import { writeAll } from "../../tls/mod.ts";
 import { Held, heldFrame, readHeldFrame, writeJson } from "./held_frames.ts";
 import { HeldLink } from "./held_link.ts";

@@ -78,6 +78,8 @@ const about = z.object({
   run: z.string().max(64).optional(),
   /** The members of which the sender sees two runs at once. */
   twins: z.array(z.string().max(64)).max(TWINS_MAX).optional(),
+  /** The sender runs libp2p. Two such nodes hold no link. */
+  libp2p: z.boolean().optional(),
 });
 
 export type About = z.infer<typeof about>;

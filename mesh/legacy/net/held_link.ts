@@ -33,7 +33,7 @@ const ANSWERING_MAX = 32;
 /** The rate limit for reading one member's frames. */
 const FRAMES_A_SECOND = 500;
 
-/** The stream that two members hold open. It carries heartbeats, addresses and call-backs. */
+/** The stream that a member without libp2p holds open with every other. It carries heartbeats, addresses and call-backs. */
 export class HeldLink {
   readonly startedAt = performance.now();
   latencyMs: number | undefined;
@@ -53,6 +53,11 @@ export class HeldLink {
 
   get isRelayed(): boolean {
     return this.stream.isRelayed;
+  }
+
+  /** This node's host as the other end sees it. */
+  get seen(): string | undefined {
+    return this.about?.seen;
   }
 
   ping(): void {

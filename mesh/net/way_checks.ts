@@ -1,0 +1,32 @@
+import type { Contact } from "./contact.ts";
+import type { Key } from "./types.ts";
+
+const AT_ONCE = 8;
+/** A member that took no direct stream is tried again after this long. */
+const AGAIN_MS = 60_000;
+
+/** Finds out, when somebody asks, whether members that are only known through others can be reached directly. */
+export class WayChecks {
+  readonly #triedAt = new WeakMap<Contact, number>();
+  #running: Promise<void> | undefined;
+
+  /** `probe` records its success in the member's contact. */
+  constructor(readonly contacts: ReadonlyMap<Key, Contact>, readonly probe: (key: Key) => Promise<void>) {}
+
+  run(): Promise<void> {
+    return this.#running ??= this.#checkAll().finally(() => this.#running = undefined);
+  }
+
+  async #checkAll(): Promise<void> {
+    const isDue = (contact: Contact) =>
+      contact.isThere && !contact.route &&
+      performance.now() - (this.#triedAt.get(contact) ?? -Infinity) > AGAIN_MS;
+    const due = [...this.contacts.values()].filter(isDue);
+    await Promise.all(Array.from({ length: AT_ONCE }, async () => {
+      for (let contact: Contact | undefined; (contact = due.pop());) {
+        const tried = contact;
+        await this.probe(tried.key).catch(() => this.#triedAt.set(tried, performance.now()));
+      }
+    }));
+  }
+}
