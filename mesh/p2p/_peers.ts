@@ -37,7 +37,8 @@ export function testPeer(options: Partial<P2pOptions> = {}): TestPeer {
     run: crypto.randomUUID(),
     relay: true,
     mdns: false,
-    beatMs: 1000,
+    // A busy machine must not end a link.
+    beatMs: 60_000,
     onLink: () => {},
     onUnlink: (key, reason, isSilent) => seen.unlinks.push({ key, reason, isSilent }),
     onFound: () => {},

@@ -1,16 +1,17 @@
 /** Links that die without a word, that two processes claim, or that run on another stream. */
 import assert from "node:assert/strict";
 import { until } from "../../tests/slowness.ts";
+import { readExactly } from "../tls/mod.ts";
 import { allowAll, testPeer } from "./_peers.ts";
 import { PortStream } from "./port_stream.ts";
 
 Deno.test("P2p's links", async (t) => {
-  await using a = testPeer();
-  await using b = testPeer();
+  await using a = testPeer({ beatMs: 1000 });
+  await using b = testPeer({ beatMs: 1000 });
   allowAll(a, b);
 
   await t.step("a link that falls silent ends after three beats, and an idle one lives on", async () => {
-    await using c = testPeer();
+    await using c = testPeer({ beatMs: 1000 });
     allowAll(a, b, c);
     await c.p2p.dial(a.key, [a.address]);
     // A cable between two message channels.
@@ -54,4 +55,17 @@ Deno.test("P2p's links", async (t) => {
       await until("the lobby is empty", () => a.lobby.size === 0);
     },
   );
+
+  await t.step("a stranger that proposes protocols without end is cut off", async () => {
+    using stranger = await Deno.connect({ hostname: "127.0.0.1", port: Number(a.address.split("!")[2]) });
+    await stranger.write(new TextEncoder().encode("\x13/multistream/1.0.0\n"));
+    await readExactly(stranger, 20);
+    const proposal = new TextEncoder().encode(`\x7f/${"x".repeat(125)}\n`);
+    await assert.rejects(async () => {
+      for (let i = 0; i < 200; i++) {
+        await stranger.write(proposal);
+        await readExactly(stranger, "\x03na\n".length);
+      }
+    });
+  });
 });

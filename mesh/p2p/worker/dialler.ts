@@ -38,6 +38,7 @@ export class Dialler {
     const connection = new SocketConnection(socket, address, this.#init("inbound", multiaddrOf(host, port)));
     try {
       await this.components.upgrader.upgradeInbound(connection, { signal });
+      connection.isProven = true;
     } catch (thrown) {
       connection.abort(thrown as Error);
     }
@@ -93,6 +94,7 @@ export class Dialler {
     let connection: Connection | undefined;
     try {
       connection = await this.components.upgrader.upgradeOutbound(raw, { signal });
+      raw.isProven = true;
       await this.links.greeted(connection, signal);
       // `Links` closes the spare one if two attempts succeed.
       return { close: () => {} };

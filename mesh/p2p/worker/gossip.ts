@@ -146,6 +146,7 @@ export class Gossip {
     const current = this.#router.streamsOutbound.get(id)?.rawStream;
     if (connection.status !== "open" || (current && connection.streams.includes(current))) return;
     current?.abort(new Error("Another connection has replaced this one"));
+    this.#router.streamsOutbound.delete(id);
     this.#add(connection);
     if (isNode) this.#router.direct.add(id);
     const opening = this.#router.createOutboundStream(peer, connection).finally(() =>

@@ -139,6 +139,8 @@ export class Links {
     const [best] = this.#of(key).filter(({ speaks }) => speaks !== undefined)
       .sort((a, b) => Number(b.isDirect) - Number(a.isDirect) || b.dialledAt - a.dialledAt);
     if (!this.#connections.has(key)) this.gossip.disconnect(changed.connection.remotePeer);
+    // Each greeting has moved the gossip to its own connection.
+    if (best) this.#connectGossip(best);
     if (best === before) return;
     if (best === undefined) {
       this.#best.delete(key);
@@ -148,7 +150,6 @@ export class Links {
       // The code of circuits takes a peer's first connection from this array.
       this.libp2p.getConnections(best.connection.remotePeer)
         .sort((a, b) => Number(b === best.connection) - Number(a === best.connection));
-      this.#connectGossip(best);
       this.post({ type: "link", link: best.link });
     }
     this.checked.emit();

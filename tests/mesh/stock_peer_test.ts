@@ -1,0 +1,68 @@
+/** examples/watch_blocks.ts beside a real node, each on a host of its own. */
+import assert from "node:assert/strict";
+import { fileURLToPath } from "node:url";
+import { interopTest } from "../interop/interop_test_case.ts";
+import { until } from "../slowness.ts";
+import { Lab, LabNode } from "./lab.ts";
+import { networkMissing } from "./network.ts";
+
+const EXAMPLE = fileURLToPath(new URL("../../examples/watch_blocks.ts", import.meta.url));
+
+interopTest(
+  "a stock js-libp2p program joins with a reader's key, finds a node by mDNS and prints blocks, until it is revoked",
+  await networkMissing(),
+  async () => {
+    await using lab = await Lab.start(["alpha"]);
+    const [alpha] = lab.nodes;
+    await lab.network.add("watcher");
+    const watcher = new LabNode(lab, "watcher", {});
+    await alpha.run("mesh", "init", "lab", "--name", "alpha");
+    await watcher.run("join", (await alpha.run("invite", "--role", "reader")).trim(), "--name", "watcher");
+
+    const write = (text: string) => alpha.node.asOwner((client) => client.writeFile("/agreed/leader", text));
+    await write("nobody");
+    const [program, ...before] = lab.network.on("watcher");
+    const watch = () => {
+      const args = [
+        ...before,
+        Deno.execPath(),
+        "run",
+        "-A",
+        "--cached-only",
+        EXAMPLE,
+        `${watcher.home}/mesh/key`,
+      ];
+      const child = new Deno.Command(program, { args, stdout: "piped", stderr: "inherit" }).spawn();
+      const lines: string[] = [];
+      const reading = (async () => {
+        for await (const text of child.stdout.pipeThrough(new TextDecoderStream())) lines.push(text);
+      })();
+      return {
+        printed: () => lines.join(""),
+        async [Symbol.asyncDispose]() {
+          child.kill("SIGKILL");
+          await Promise.all([child.status, reading]);
+        },
+      };
+    };
+    {
+      await using example = watch();
+      // Gossip is not repeated, so the first blocks may come before the program has subscribed.
+      await until("it prints a block", async () => {
+        await write("alpha");
+        return example.printed().includes("\n");
+      }, 60_000);
+      const { author, changes } = JSON.parse(example.printed().split("\n")[0]);
+      assert.equal(author, (await alpha.status()).members.find(({ way }) => way === "self")!.key);
+      assert.match(JSON.stringify(changes), /leader/);
+    }
+
+    await alpha.run("mesh", "revoke", "watcher");
+    await using example = watch();
+    await until("the node shows the refusal", async () => {
+      await write("secret");
+      return (await alpha.try("why", "/mesh")).out.includes("Refused a libp2p connection");
+    }, 60_000);
+    assert.equal(example.printed(), "");
+  },
+);
