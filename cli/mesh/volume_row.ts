@@ -41,7 +41,7 @@ function hereText(here: Here): string {
 export function shortfalls(here: Here): string[] {
   const { copies, unsent, missing, complete = [], isPaused } = here;
   const connected = copies.filter(({ state }) => state !== "away");
-  const unchecked = copies.filter(({ state }) => state as string === "unchecked");
+  const unchecked = copies.filter(({ state }) => state === "unchecked");
   const isKept = connected.some(({ node }) => complete.includes(node));
   // A peer counts as complete if it has the files that this node knows of.
   const isBehind = connected.some(({ behind = 0, unsent }) => behind < 0 || unsent?.files);
@@ -62,7 +62,7 @@ function copyShortfalls(copy: Copy, isKept: boolean, isPausedHere = false): stri
   const { node, state, behind = 0, lacks, unsent, missing, reason, isOutdated, hasSameRecords } = copy;
   const lacking = lacks?.files ? ` and lacks ${amountText(lacks)}` : "";
   if (copy.isPaused) return [`${node} has paused it${lacking}`];
-  if (state as string === "unchecked") return [];
+  if (state === "unchecked") return [];
   if (isPausedHere) return lacks?.files ? [`${node} lacks ${amountText(lacks)}`] : [];
   if (state === "away") return lacking === "" ? [] : [`${node} is away${lacking}`];
   const found = [

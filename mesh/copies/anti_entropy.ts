@@ -460,7 +460,8 @@ export class AntiEntropy implements Disposable {
    */
   #sync(met: ConnectedPeer): Partial<Wish> {
     met.isHealing = this.#healing.isWanted;
-    return { do: "sync", name: this.#options.self.name, peer: met.peer.key, heals: met.isHealing };
+    const isBrief = !this.#schedule.relaysStatements(met.peer.key, performance.now());
+    return { do: "sync", name: this.#options.self.name, peer: met.peer.key, heals: met.isHealing, isBrief };
   }
 
   /** Returns the turn to pass to `#ended`. */

@@ -39,6 +39,8 @@ const wish = z.strictObject({
   settles: z.boolean().default(false),
   /** Scan for damaged chunks, and request them from the peer. */
   heals: z.boolean().default(false),
+  /** Send this replica's statement only, and none of the others'. */
+  isBrief: z.boolean().optional(),
   /** The choice for this replica from now on, or for the clone. Unchanged if not given. */
   contents: z.enum(CONTENTS).optional(),
   /** With `choose`: evict the contents of files that have not changed since this transaction. */

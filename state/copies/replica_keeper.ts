@@ -17,7 +17,7 @@ const FOUND = "found";
 
 /** How this replica presents itself in one exchange. `contents` changes its choice permanently. */
 export type CopyOptions =
-  & Pick<ReplicaStoreOptions, "name" | "heals" | "take" | "peer">
+  & Pick<ReplicaStoreOptions, "name" | "heals" | "isBrief" | "take" | "peer">
   & { readonly contents?: ContentsChoice };
 
 /** The parts of the Keeper that this class uses. The Keeper owns all transactions. */

@@ -59,6 +59,8 @@ export interface ReplicaStoreOptions extends ReplicaParts {
   readonly name: string;
   /** Whether to scan for damaged chunks. */
   readonly heals: boolean;
+  /** `statements` leaves out those of other replicas. */
+  readonly isBrief?: boolean;
   /** Fetch contents only when they are read, unless a merge needs them. */
   readonly isOnDemand: boolean;
   /** Makes all commits durable. */
@@ -214,18 +216,20 @@ export class ReplicaStore implements SyncStore, Disposable {
   }
 
   statements(): Statement[] {
-    const { copies, documents, write, durable } = this.#options;
+    const { copies, documents, write, durable, isBrief } = this.#options;
     // A statement promises that its records are durable.
     durable();
+    const self = authorBytes(documents.author);
     const stored = copies.statements()
-      .map(({ slot, bytes, heard }) => ({ slot, heard, said: unpackStatement(bytes) }));
-    const last = stored.find(({ slot, said }) => slot === 0 && said.author === documents.author);
+      .filter(({ slot, author }) => slot === 0 && (!isBrief || compareBytes(author, self) === 0))
+      .map(({ bytes, heard }) => ({ heard, said: unpackStatement(bytes) }));
+    const last = stored.find(({ said }) => said.author === documents.author);
     const own = last?.said;
     const numbers = numbersOf(documents.journal.authors);
     const now = this.#options.nowSec();
     const isSame = own !== undefined && own.numbers.size === numbers.size &&
       [...numbers].every(([author, number]) => own.numbers.get(author) === number);
-    const others = stored.filter(({ slot, said }) => slot === 0 && said.author !== documents.author);
+    const others = stored.filter(({ said }) => said.author !== documents.author);
     // Of two statements with equal vectors the later wins, so the time must grow even if the clock was set
     // back.
     const time = isSame ? Math.max(now, own.time + 1) : now;
@@ -239,26 +243,32 @@ export class ReplicaStore implements SyncStore, Disposable {
     return [said, ...others.map(({ said }) => said)];
   }
 
-  learn(statement: Statement): void {
+  /** All go into one transaction: each is synced, and a change renews the statement of every replica. */
+  learn(...statements: readonly Statement[]): void {
     const { copies, documents, write } = this.#options;
-    if (statement.author === documents.author || !copies.has(statement.key)) return;
-    const author = authorBytes(statement.author);
-    const rows = copies.statements();
-    const before = rows.filter((row) => compareBytes(row.author, author) === 0);
-    const newest = before.find(({ slot }) => slot === 0);
-    const said = newest && unpackStatement(newest.bytes);
-    if (said && (compareBytes(said.key, statement.key) !== 0 || !isNewer(statement, said))) return;
-    // Keep the previous statement: it counts until all records that the speaker had written by the new one
-    // are here.
-    const here = documents.journal.authors.get(statement.author)?.number ?? 0;
-    const counts = said !== undefined && (said.numbers.get(said.author) ?? 0) <= here;
-    const oldest = newest ? undefined : this.#oldestOver(rows, statement.key);
-    if (oldest && isBefore({ author, time: statement.time }, oldest)) return;
-    write(() => {
-      if (oldest) copies.removeStatements(oldest.author);
-      if (newest && counts) copies.putStatement({ ...newest, slot: 1 });
-      copies.putStatement(rowOf(statement, this.#options.nowSec()));
-    });
+    let rows = copies.statements();
+    const steps: (() => void)[] = [];
+    for (const statement of statements) {
+      if (statement.author === documents.author || !copies.has(statement.key)) continue;
+      const row = rowOf(statement, this.#options.nowSec());
+      const newest = rows.find(({ slot, author }) => slot === 0 && compareBytes(author, row.author) === 0);
+      const said = newest && unpackStatement(newest.bytes);
+      if (said && (compareBytes(said.key, statement.key) !== 0 || !isNewer(statement, said))) continue;
+      // Keep the previous statement: it counts until all records that the speaker had written by the new one
+      // are here.
+      const here = documents.journal.authors.get(statement.author)?.number ?? 0;
+      const counts = said !== undefined && (said.numbers.get(said.author) ?? 0) <= here;
+      const oldest = newest ? undefined : this.#oldestOver(rows, statement.key);
+      if (oldest && isBefore(row, oldest)) continue;
+      rows = [...rows.filter((each) => each !== newest && each !== oldest), row];
+      steps.push(() => {
+        if (oldest) copies.removeStatements(oldest.author);
+        if (newest && counts) copies.putStatement({ ...newest, slot: 1 });
+        copies.putStatement(row);
+      });
+    }
+    if (steps.length === 0) return;
+    write(() => steps.forEach((step) => step()));
     documents.compaction.heard();
   }
 

@@ -217,11 +217,13 @@ export class Copy implements SyncStore {
     return [this.#said as Statement, ...[...this.#heard.values()].map((said) => said[0])];
   }
 
-  learn(statement: Statement): void {
-    if (!this.#authors.has(statement.key)) return;
-    const before = this.#heard.get(speakerOf(statement)) ?? [];
-    if (before[0] && !isNewer(statement, before[0])) return;
-    this.#heard.set(speakerOf(statement), [statement, ...before].slice(0, 2));
+  learn(...statements: readonly Statement[]): void {
+    for (const statement of statements) {
+      if (!this.#authors.has(statement.key)) continue;
+      const before = this.#heard.get(speakerOf(statement)) ?? [];
+      if (before[0] && !isNewer(statement, before[0])) continue;
+      this.#heard.set(speakerOf(statement), [statement, ...before].slice(0, 2));
+    }
   }
 
   /** Makes everything written so far durable. */

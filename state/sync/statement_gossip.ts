@@ -88,6 +88,7 @@ export class StatementGossip {
     const known = new Map(this.#store.statements().map((each) => [speakerOf(each), each]));
     const authors = this.#store.authors();
     const self = speakerOf(this.#store.self);
+    const news: Statement[] = [];
     for (const each of statements) {
       const speaker = speakerOf(each);
       const before = known.get(speaker);
@@ -95,7 +96,8 @@ export class StatementGossip {
       if (key && compareBytes(key, each.key) !== 0) continue;
       if (speaker === self || before && !isNewer(each, before)) continue;
       if (!isSigned(each)) throw new Malformed("A statement of a copy is not signed by that copy");
-      this.#store.learn(each);
+      news.push(each);
     }
+    if (news.length > 0) this.#store.learn(...news);
   }
 }

@@ -24,9 +24,17 @@ Deno.test("a replica's statements are limited to a few incarnations, and timed b
     const known = copies.map(({ keeper, index }, i) => {
       for (const { publicKey } of [member, honest]) keeper.copy.letIn(publicKey);
       using store = keeper.copy.store({ name: "", heals: false, take: () => Promise.resolve([]) });
-      // The same statements are kept, whatever their order.
-      for (const each of [other, ...i === 0 ? said : said.toReversed(), late]) store.learn(each);
+      // The same statements are kept, whatever their order, and whether they come at once.
+      if (i === 0) store.learn(other, ...said, late);
+      else for (const each of [other, ...said.toReversed(), late]) store.learn(each);
       const times = store.statements().slice(1).map(({ time }) => time);
+      using brief = keeper.copy.store({
+        name: "",
+        heals: false,
+        isBrief: true,
+        take: () => Promise.resolve([]),
+      });
+      assert.deepEqual(brief.statements(), store.statements().slice(0, 1));
       index.renew();
       const [, ...seen] = index.copies(now, 0).map(({ seen }) => Date.parse(seen) / 1000);
       // The first release took only the cut-off time.

@@ -45,6 +45,6 @@ export function storeForPeer({ node, peer, hasRights, onTaken }: StoreForPeerOpt
     lacking: () => copy.lacking(),
     healed: () => copy.healed(),
     statements: () => copy.statements(),
-    learn: (statement) => copy.learn(statement),
+    learn: (...statements) => copy.learn(...statements),
   };
 }

@@ -24,7 +24,7 @@ const Amount = z.object({ files: z.int(), bytes: z.int() }).openapi("FilesAndByt
 
 const Copy = z.looseObject({
   node: text,
-  state: z.enum(["equal", "differs", "exchanging", "failed", "away"]),
+  state: z.enum(["equal", "differs", "exchanging", "failed", "unchecked", "away"]),
   equalAt: text.optional(),
   behind: z.int().optional().describe("Records that it lacks; negative where this node lacks some"),
   lacks: Amount.optional().describe("The changed files in these records"),

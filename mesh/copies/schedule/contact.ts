@@ -49,6 +49,8 @@ export class Contact {
   /** The next periodic comparison, and the next exchange of statements. */
   checkMs = 0;
   statementMs: number;
+  /** When an exchange with it last carried the statements of all replicas. */
+  relayedMs = -Infinity;
 
   /** Dials that have failed in a row. */
   failures = 0;

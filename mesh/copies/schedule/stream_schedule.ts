@@ -27,6 +27,8 @@ const FOLLOW_MS = 3 * CHECK_MS;
 /** The shortest interval between two visits to holders that are no neighbours. */
 const VISIT_MS_MIN = 5000;
 const SHORTCUTS_MAX = 4;
+/** The shortest interval at which a peer gets the statements of all replicas, unless all holders are neighbours. */
+const RELAY_MS = 2 * 60_000;
 
 export interface StreamScheduleOptions {
   /** This node's key. Of two peers, the one with the lower key begins the exchanges. */
@@ -275,6 +277,17 @@ export class StreamSchedule {
   /** The peers to name in a hint to `key`. */
   toldWith(key: string): string[] {
     return this.#exchanges.toldWith(key);
+  }
+
+  /**
+   * Whether the exchange that begins now carries the statements of all replicas. Each change renews all of them, so passing
+   * them on every time would cost O(n²).
+   */
+  relaysStatements(key: string, nowMs: number): boolean {
+    const contact = this.#contact(key, nowMs);
+    if (!this.#ties.isComplete && nowMs < contact.relayedMs + RELAY_MS) return false;
+    contact.relayedMs = nowMs;
+    return true;
   }
 
   began(key: string, nowMs: number): void {

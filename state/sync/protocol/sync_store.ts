@@ -131,11 +131,11 @@ export interface SyncStore {
   statements(): readonly Statement[];
 
   /**
-   * Stores another replica's statement, whose signature is verified. Ignores older statements (`isNewer`) and
+   * Stores other replicas' statements, whose signatures are verified. Ignores older statements (`isNewer`) and
    * keys that were never admitted. Keeps a speaker's previous statement while the newest does not count yet
    * (`acknowledged`).
    */
-  learn(statement: Statement): void;
+  learn(...statements: readonly Statement[]): void;
 
   /** Stores a peer's display name. The peer has not proven that it holds the key. */
   met?(peer: Pick<Self, "key" | "name">): void;

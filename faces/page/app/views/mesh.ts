@@ -142,6 +142,7 @@ function copyText({ here }: Volume, { name, way }: Member): Child {
     away: "may be behind",
     exchanging: "is catching up",
     failed: "cannot be synced",
+    unchecked: "has not answered yet",
   };
   return [
     behind === 0
