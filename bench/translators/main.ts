@@ -1,5 +1,5 @@
 /**
- * What computing costs: `deno task bench-translators [--rounds N] [--only runs|reads|idle]`.
+ * What computing costs: `deno task bench-translators [--rounds N] [--only runs|confined|reads|idle]`.
  *
  * The same modules by our engine, by Python's wasmtime package with wasmtime's own WASI, by V8 with our WASI, and as
  * programs of this machine; computed files through a whole node next to stored ones; and what a node costs of which nobody
@@ -13,6 +13,7 @@ import { testEngine } from "../../translators/engine/_testing.ts";
 import { buildLoad9p } from "../load9p.ts";
 import { publish } from "../report.ts";
 import { startLux9 } from "../subjects.ts";
+import { measureConfined } from "./confined.ts";
 import { measureIdle } from "./idle.ts";
 import { buildPrograms, type Program } from "./programs.ts";
 import { type Reads, ReadsBench } from "./reads.ts";
@@ -35,6 +36,8 @@ try {
 }
 
 async function measure(): Promise<void> {
+  const confined = does("confined") ? await measureConfined(folder, rounds) : "";
+  if (values.only === "confined") return console.log(confined);
   const program = await buildLoad9p(work);
   const built = join(folder, "programs");
   const tree = join(folder, "tree");
@@ -55,8 +58,8 @@ async function measure(): Promise<void> {
     return;
   }
   const { figures, verdict } = reportOf({ runs, reads, idle });
-  console.log(`${figures}\n\n${verdict}`);
-  await publish("bench-translators", figures);
+  console.log(`${figures}\n\n${confined}\n\n${verdict}`);
+  await publish("bench-translators", `${figures}\n\n${confined}`);
 }
 
 /** Round 0 is for caches and compilers, and is not counted. */
