@@ -82,6 +82,16 @@ Deno.test("lux9 as npm installs it", async (t) => {
       assert.deepEqual(made, [".gitignore", "build.json", "cases.yaml", "main.c", "manifest.yaml"]);
     });
 
+    await t.step("from a package, a translator in TypeScript needs only the registry", async () => {
+      const script =
+        "lux9 translator new typed --lang ts && lux9 translator build typed && lux9 translator test typed";
+      const { HOME, PATH } = env("packed");
+      assert.match(
+        await run(["sh", "-c", script], { cwd: home, env: { HOME, PATH }, ...user }),
+        /5 passed, 0 failed/,
+      );
+    });
+
     await t.step("from a package, a new server's types and test pass", async () => {
       const script = "lux9 server new tested && lux9 server test tested";
       assert.match(

@@ -21,7 +21,10 @@ export async function bundle(folder: string, script: string, run: RunTool): Prom
   work.defer(() => Deno.remove(temporary, { recursive: true }));
   const output = join(temporary, "bundle.js");
   const flags = ["--quiet", "--check", "--platform=browser", "--sourcemap=external", `--output=${output}`];
+  // The launcher has replaced it by the one that Lux9's own packages came from.
+  const registry = Deno.env.get("LUX9_USERS_REGISTRY");
   const code = await run([Deno.execPath(), "bundle", ...flags, `./${script}`], {
+    ...registry && { NPM_CONFIG_REGISTRY: registry },
     DENO_DIR: cache,
     DENO_NO_UPDATE_CHECK: "1",
     DENO_TLS_CA_STORE: Deno.env.get("DENO_TLS_CA_STORE") ?? "system,mozilla",
