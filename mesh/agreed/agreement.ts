@@ -24,7 +24,7 @@ export interface AgreementOptions {
   readonly host: Host;
   readonly replica: Replica;
   readonly journal: Journal;
-  send(messages: Output["send"]): void;
+  send(output: Pick<Output, "send" | "publish">): void;
   /** Called when new entries are on disk, before any client is answered. */
   onProgress(final: Final): Later<void>;
   onTrouble(thrown: unknown): void;
@@ -158,7 +158,7 @@ export class Agreement {
       await pause(DISK_RETRY_MS);
       return this.stir();
     }
-    send(output.send);
+    send(output);
     clearTimeout(this.#timer);
     if (output.wake !== undefined) {
       const leftMs = Math.max(0, output.wake - this.host.now());

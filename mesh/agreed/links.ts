@@ -1,10 +1,14 @@
 import { Buffer } from "node:buffer";
 import { setTimeout as sleep } from "node:timers/promises";
-import { type Message, type Output, parseMessage } from "../replica/mod.ts";
+import { type Announcement, type Message, type Output, overlayOf, parseMessage } from "../replica/mod.ts";
 import { turns } from "../../lib/turns.ts";
-import { errnoOf, NineError, reasonOf } from "../../os/mod.ts";
+import { Errno, errnoOf, NineError, reasonOf } from "../../os/mod.ts";
+import type { Voter } from "../finality/mod.ts";
+import type { Member } from "../member/mod.ts";
+import type { Verdict } from "../net/mod.ts";
 import type { RunningMesh } from "../membership/mod.ts";
 import type { Agreement } from "./agreement.ts";
+import { Topics } from "./topics.ts";
 
 const FRAME_BYTES = 128 * 1024;
 /** Above the largest row of a ledger. */
@@ -13,36 +17,79 @@ const LINE_BYTES_MAX = 16 * 1024 * 1024;
 const BUSY_MS = 5;
 /** A peer is read this much later after each message that is refused. */
 const PENALTY_MS = 50;
+const CARRIERS = { votes: "direct", blocks: "libp2p" } as const;
 
-/** Carries a replica's messages as lines of JSON, in the stream that members already have to each other. */
+/** Connects a replica to the mesh: its messages travel as lines of JSON in member streams, and its announcements by gossip. */
 export class Links {
   /** For each peer that takes part, the beginning of its next line. */
   readonly #links = new Map<string, { parts: Uint8Array[]; bytes: number; busyMs: number }>();
+  readonly #topics: Topics;
+  #isClosed = false;
+  /** The voters as of the last `renew`. */
+  #voters: readonly Voter[] | undefined;
 
   constructor(
     readonly mesh: RunningMesh,
     readonly agreement: Agreement,
     readonly onTrouble: (thrown: unknown) => void,
-  ) {}
+  ) {
+    this.#topics = new Topics({
+      gossip: mesh.gossip,
+      admits: (key) => isKeeper(mesh.kept.membership.members.get(key)),
+      hear: (from, read) => this.#hear(from, read),
+    });
+    const renew = () => this.renew();
+    mesh.use({ met: renew, lost: renew, neighboursChanged: renew });
+  }
 
-  /** Takes all members with a stream as peers. `fresh` is one whose stream has changed. A relay gets nothing. */
+  /**
+   * Asks for the streams that the replica needs, and takes all members with a stream as its peers. `fresh` is one whose stream
+   * has changed. A relay gets nothing.
+   */
   renew(fresh?: string): void {
-    const [{ kept, talks }, { replica }] = [this.mesh, this.agreement];
-    const members = kept.members.filter(({ role }) => role !== "relay").map(({ key }) => key);
-    const peers = members.includes(kept.key) ? members.filter((key) => talks.has(key)) : [];
+    if (this.#isClosed) return;
+    const [{ mesh }, { replica }] = [this, this.agreement];
+    const { kept, talks } = mesh;
+    const takesPart = isKeeper(kept.self);
+    const keepers = takesPart ? kept.members.filter(isKeeper).map(({ key }) => key) : [];
+    const others = new Set(keepers.filter((key) => key !== kept.key));
+    this.#voters = replica.final.ledger.voters;
+    const overlay = overlayOf({
+      own: kept.key,
+      keepers: [...others],
+      present: mesh.peers.filter(({ key, way }) => way !== "away" && others.has(key)),
+      voters: this.#voters.map(({ member }) => member).filter((key) => keepers.includes(key)),
+      neighboursAmong: (keys) => mesh.neighboursAmong(keys),
+    });
+    replica.place(overlay);
+    this.#topics.isJoined = takesPart;
     for (const key of this.#links.keys()) {
-      if (key !== fresh && peers.includes(key)) continue;
+      if (key !== fresh && others.has(key) && talks.has(key)) continue;
       this.#links.delete(key);
       replica.lost(key);
     }
-    for (const key of peers.filter((key) => !this.#links.has(key))) {
+    for (const key of others) {
+      if (this.#links.has(key) || !talks.has(key)) continue;
       this.#links.set(key, { parts: [], bytes: 0, busyMs: 0 });
       replica.met(key);
     }
+    mesh.holdStreams(new Map([...overlay.streams].map(([key, load]) => [key, CARRIERS[load]])));
     this.agreement.stir();
   }
 
-  send(messages: Output["send"]): void {
+  send({ send, publish }: Pick<Output, "send" | "publish">): void {
+    this.#sendLines(send);
+    for (const announcement of publish) this.#topics.publish(announcement);
+    if (this.agreement.replica.final.ledger.voters !== this.#voters) this.renew();
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    this.#topics.isJoined = false;
+    this.mesh.holdStreams(new Map());
+  }
+
+  #sendLines(messages: Output["send"]): void {
     const lines = new Map<Message, string>();
     const texts = new Map<string, string>();
     for (const [peer, message] of messages) {
@@ -83,10 +130,29 @@ export class Links {
       this.agreement.replica.receive(peer, parseMessage(line));
       return true;
     } catch (thrown) {
-      this.onTrouble(new NineError(errnoOf(thrown), `From ${this.mesh.nameOf(peer)}: ${reasonOf(thrown)}`));
+      this.#report(peer, thrown);
       return false;
     } finally {
       this.agreement.stir();
     }
   }
+
+  #hear(from: string, read: () => Announcement): Verdict {
+    try {
+      return this.agreement.replica.hear(from, read()) ? "accept" : "ignore";
+    } catch (thrown) {
+      this.#report(from, thrown);
+      return errnoOf(thrown) === Errno.EPROTO ? "reject" : "ignore";
+    } finally {
+      this.agreement.stir();
+    }
+  }
+
+  #report(peer: string, thrown: unknown): void {
+    this.onTrouble(new NineError(errnoOf(thrown), `From ${this.mesh.nameOf(peer)}: ${reasonOf(thrown)}`));
+  }
+}
+
+function isKeeper(member: Member | undefined): boolean {
+  return member !== undefined && !member.removed && member.role !== "relay";
 }

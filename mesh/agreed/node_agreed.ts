@@ -72,7 +72,7 @@ export class NodeAgreed {
     const brought = mesh && isFresh ? await this.#ownState(mesh.kept.self!.name) : undefined;
     const agreement: Agreement = new Agreement({
       ...{ host, replica, journal, onTrouble },
-      send: (messages) => links?.send(messages),
+      send: (output) => links?.send(output),
       onProgress: (final) => this.#tell(final),
     });
     const links = mesh && new Links(mesh, agreement, onTrouble);
@@ -114,6 +114,7 @@ export class NodeAgreed {
   }
 
   async close(): Promise<void> {
+    this.#links?.close();
     this.#links = undefined;
     await this.#agreement?.close();
   }

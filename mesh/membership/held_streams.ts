@@ -33,7 +33,7 @@ export class HeldStreams {
   readonly #options: HeldStreamsOptions;
   readonly #redial = new Redial((key, signal) => this.#hold(key, signal));
   #needs: StreamNeeds = new Map();
-  #held = new Map<Key, { readonly carrier: Carrier; readonly way: Peer["way"] }>();
+  #held = new Map<Key, { readonly carrier: Carrier; readonly isBest: boolean }>();
   /** The members whose streams no heartbeat of the network watches. */
   #watched: Key[] = [];
   #beating: ReturnType<typeof setInterval> | undefined;
@@ -58,11 +58,11 @@ export class HeldStreams {
       const carrier = isLegacy ? "direct" : this.#needs.get(key) ?? (isNeighbour ? "libp2p" : undefined);
       // A node without libp2p always dials if its key is the lower one.
       if (way === "away" || carrier === undefined || isLegacy && key < own) continue;
-      this.#held.set(key, { carrier, way });
+      const isBest = carrier === "direct" ? way === "direct" : isNeighbour;
+      this.#held.set(key, { carrier, isBest });
       const last = before.get(key);
-      // Votes that went through a relay move to the direct way as soon as there is one.
-      const hasBetterWay = carrier === "direct" && way === "direct" && last?.way === "relayed";
-      if (last?.carrier !== carrier || hasBetterWay) this.#redial.stop(key);
+      // A stream that had to take another route moves as soon as its carrier is available.
+      if (last?.carrier !== carrier || isBest && !last.isBest) this.#redial.stop(key);
       if (!isLegacy && (carrier === "direct" || !isNeighbour)) this.#watched.push(key);
     }
     this.#redial.only([...this.#held.keys()]);

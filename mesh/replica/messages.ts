@@ -8,6 +8,10 @@ import { CHECKPOINT, COUNT, HASH, HEADER, Ledger, REF, SIGNATURE, SUPPORT, VOTE 
 export const ITEMS_MAX = 64;
 /** A message takes no further block or row once it has this many characters. */
 export const PART_LENGTH = 128 * 1024;
+/** Of blocks or certificates in one announcement. All their signatures are checked in one go. */
+export const ANNOUNCED_MAX = 16;
+/** Of other members' supports in one `hello`. */
+export const OTHERS_MAX = 64;
 
 function list<T extends z.ZodType>(item: T, max = ITEMS_MAX) {
   return z.array(item).max(max).readonly();
@@ -25,6 +29,8 @@ const CERTIFICATE = z.object({
   signatures: list(z.object({ member: HASH, key: HASH, signature: SIGNATURE }), VOTERS_MAX),
 });
 
+const BLOCK = HEADER.extend({ payload: z.string().max(PAYLOAD_LENGTH_MAX) });
+
 const MESSAGE = z.discriminatedUnion("kind", [
   // Follows all votes that the sender holds.
   row("hello", {
@@ -33,9 +39,11 @@ const MESSAGE = z.discriminatedUnion("kind", [
     tips: list(REF),
     asks: z.boolean(),
     support: SUPPORT.optional(),
+    // The supports of other members that the sender has heard since its last `hello` to this peer.
+    others: list(SUPPORT.extend({ member: HASH }), OTHERS_MAX).optional(),
   }),
   row("votes", { votes: list(VOTE) }),
-  row("blocks", { blocks: list(HEADER.extend({ payload: z.string().max(PAYLOAD_LENGTH_MAX) })) }),
+  row("blocks", { blocks: list(BLOCK) }),
   row("want", { height: HEIGHT, refs: list(REF), numbers: list(z.tuple([HASH, COUNT])) }),
   // `fetch` asks for the first part of the newest state, and `more` for each further one.
   row("fetch", { height: HEIGHT, state: HASH }),
@@ -48,13 +56,30 @@ const MESSAGE = z.discriminatedUnion("kind", [
   }),
 ]);
 
+const ANNOUNCEMENT = z.discriminatedUnion("kind", [
+  row("blocks", { blocks: list(BLOCK, ANNOUNCED_MAX) }),
+  row("checkpoints", { certificates: list(CERTIFICATE, ANNOUNCED_MAX) }),
+]);
+
+/** A message of gossipsub. */
+export type Announcement = z.infer<typeof ANNOUNCEMENT>;
+/** A message on a peer's stream. */
 export type Message = z.infer<typeof MESSAGE>;
 export type Of<K extends Message["kind"]> = Extract<Message, { kind: K }>;
 
 /** Checks the form of a message, which travels as JSON. Throws EPROTO. */
 export function parseMessage(text: string): Message {
+  return parse(MESSAGE, text);
+}
+
+/** The same for an announcement. */
+export function parseAnnouncement(text: string): Announcement {
+  return parse(ANNOUNCEMENT, text);
+}
+
+function parse<T extends z.ZodType>(schema: T, text: string): z.output<T> {
   try {
-    return MESSAGE.parse(JSON.parse(text));
+    return schema.parse(JSON.parse(text));
   } catch (thrown) {
     const issue = thrown instanceof z.ZodError ? thrown.issues[0] : undefined;
     const reason = issue ? `${issue.path.join(".")}: ${issue.message}` : reasonOf(thrown);

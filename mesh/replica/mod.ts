@@ -4,7 +4,14 @@
  *
  * @module
  */
-export { type Message, parseMessage } from "./messages.ts";
+export {
+  ANNOUNCED_MAX,
+  type Announcement,
+  type Message,
+  parseAnnouncement,
+  parseMessage,
+} from "./messages.ts";
 export { isConditional } from "./outbox.ts";
+export { type Overlay, overlayOf } from "./overlay.ts";
 export { Replica } from "./replica.ts";
 export type { DrawnBlock, Entry, Era, Host, Output, Settled } from "./types.ts";

@@ -1,5 +1,5 @@
 import { headerOf, type Ordered, type Signer } from "../dag/mod.ts";
-import { type Event, quorumOf, signVote, step, votesOf } from "../finality/mod.ts";
+import { type Event, quorumOf, signVote, step } from "../finality/mod.ts";
 import {
   applyChange,
   beginEra,
@@ -15,8 +15,9 @@ import {
   type Unnamed,
 } from "../ledger/mod.ts";
 import { Gossip } from "./gossip.ts";
-import type { Message } from "./messages.ts";
+import type { Announcement, Message } from "./messages.ts";
 import { isConditional } from "./outbox.ts";
+import type { Overlay } from "./overlay.ts";
 import { advanced, type Sealed, startOf } from "./sealed.ts";
 import { OWN, Store } from "./store.ts";
 import type { DrawnBlock, Entry, Era, Host, Output } from "./types.ts";
@@ -88,9 +89,12 @@ export class Replica {
     return [...this.#drawn.slice(-DRAWN_MAX), ...dag.order(dag.tips)!.map((ordered) => drawn(ordered))];
   }
 
-  /** Whether the member is this node, or is connected. */
+  /** Whether the member is this node or a peer. A node that does not vote reaches all that are there, through its peers. */
   reaches(member: string): boolean {
-    return member === this.#host.identity.key || this.#gossip.peers.has(member);
+    const [{ peers, overlay }, me] = [this.#gossip, this.#host.identity.key];
+    if (member === me || peers.has(member)) return true;
+    const isVoter = this.final.ledger.voters.some((voter) => voter.member === me);
+    return !isVoter && peers.size > 0 && overlay.present.has(member);
   }
 
   /**
@@ -118,6 +122,11 @@ export class Replica {
     return voters.length - lost.length < quorumOf(voters.length) ? lost.map(({ member }) => member) : [];
   }
 
+  /** To be called when the members that are there, the neighbours or the voters have changed. */
+  place(overlay: Overlay): void {
+    this.#gossip.overlay = overlay;
+  }
+
   met(peer: string): void {
     this.#gossip.met(peer);
   }
@@ -129,6 +138,11 @@ export class Replica {
   /** Throws EPROTO or ENOBUFS for a message that is refused; the replica goes on. */
   receive(peer: string, message: Message): void {
     this.#gossip.receive(peer, message);
+  }
+
+  /** Takes a message of gossipsub. Returns whether to forward it. Throws EPROTO for a forged one. */
+  hear(from: string, announcement: Announcement): boolean {
+    return this.#gossip.hear(from, announcement);
   }
 
   membershipChanged(): void {
@@ -269,9 +283,7 @@ export class Replica {
       return lies.length > 0;
     }
     // The certificate replaces the height's votes in the journal.
-    if (isVoter(this.#host.identity.key)) {
-      gossip.sendVotes(votesOf(final, this.#host.rules.crypto), (peer) => !isVoter(peer));
-    }
+    gossip.sendCertificate(final, isVoter);
     for (const ordered of execution.order) this.#drawn.push(drawn(ordered, state.height));
     if (this.#drawn.length > 2 * DRAWN_MAX) this.#drawn.splice(0, this.#drawn.length - DRAWN_MAX);
     this.#seal(advanced(store.sealed, [final], execution.ledger));

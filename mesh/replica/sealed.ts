@@ -1,4 +1,4 @@
-import type { Certificate } from "../finality/mod.ts";
+import type { Certificate, Voter } from "../finality/mod.ts";
 import type { Ledger } from "../ledger/mod.ts";
 import type { Era } from "./types.ts";
 
@@ -22,6 +22,11 @@ export function advanced(from: Sealed, certificates: readonly Certificate[], led
   const certificate = certificates.at(-1) ?? from.certificate;
   const terms = from.terms.concat(certificates.filter(({ checkpoint }) => checkpoint.voters));
   return { era: from.era, height: certificate?.checkpoint.height ?? from.height, ledger, terms, certificate };
+}
+
+/** The voters after so many changes of voters; undefined if the node has not come that far. */
+export function votersOfTerm({ era, terms }: Sealed, term: number): readonly Voter[] | undefined {
+  return term === 0 ? [{ member: era.voter, key: era.voter }] : terms[term - 1]?.checkpoint.voters;
 }
 
 /** The certificates that prove the state to a peer at this height. */

@@ -234,5 +234,5 @@ function withNew(held: Height["votes"], votes: Height["votes"]): Height["votes"]
 }
 
 function noOutput(): Output {
-  return { write: [], replaces: false, send: [], settled: [], troubles: [], wake: undefined };
+  return { write: [], replaces: false, send: [], publish: [], settled: [], troubles: [], wake: undefined };
 }

@@ -2,7 +2,7 @@ import { isCertificate } from "../finality/mod.ts";
 import { NineError } from "../../os/mod.ts";
 import { Ledger, type Row } from "../ledger/mod.ts";
 import { ITEMS_MAX, type Of, PART_LENGTH } from "./messages.ts";
-import { advanced, proofAfter, type Sealed } from "./sealed.ts";
+import { advanced, proofAfter, type Sealed, votersOfTerm } from "./sealed.ts";
 import type { Host } from "./types.ts";
 
 /** A peer that is at most this many heights behind gets the difference, and not the whole state. */
@@ -78,7 +78,7 @@ export class Transfers {
     const { crypto } = this.#host.rules;
     for (const certificate of certificates) {
       const { era, height, terms, ledger } = incoming.proven;
-      const voters = terms.at(-1)?.checkpoint.voters ?? [{ member: era.voter, key: era.voter }];
+      const voters = votersOfTerm(incoming.proven, terms.length)!;
       const { checkpoint } = certificate;
       const follows = checkpoint.height > height && checkpoint.term === terms.length;
       if (!follows || !isCertificate(certificate, voters, era.id, crypto)) {

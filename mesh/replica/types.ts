@@ -1,7 +1,7 @@
 import type { Block, Ref, Signer } from "../dag/mod.ts";
 import type { Certificate, Vote } from "../finality/mod.ts";
 import type { Ledger, Refusal, Row, Rules, Support } from "../ledger/mod.ts";
-import type { Message } from "./messages.ts";
+import type { Announcement, Message } from "./messages.ts";
 
 /** Where a chain of checkpoints starts. The membership log vouches for it. */
 export interface Era {
@@ -70,6 +70,8 @@ export interface Output {
   /** `write` takes the place of the whole journal. */
   replaces: boolean;
   readonly send: [peer: string, message: Message][];
+  /** For gossip. Each has one item. */
+  readonly publish: Announcement[];
   readonly settled: Settled[];
   /** For the log. */
   readonly troubles: string[];

@@ -1,17 +1,21 @@
 /**
  * Seeded schedules of 1 to 7 voters, then their histories through Porcupine.
  *
- *     deno task simulate-agreed [--first 1] [--count 100000]
+ *     deno task simulate-agreed [--first 1] [--count 100000] [--sparse]
  */
 import { parseArgs } from "node:util";
 import { reasonOf } from "../../9p/mod.ts";
 import { Histories, porcupineMissing } from "./history.ts";
-import { runSchedule } from "./schedule.ts";
+import { runSchedule, runSparseSchedule } from "./schedule.ts";
 
 const FAILURES_MAX = 10;
 const { values } = parseArgs({
   args: Deno.args,
-  options: { first: { type: "string", default: "1" }, count: { type: "string", default: "100000" } },
+  options: {
+    first: { type: "string", default: "1" },
+    count: { type: "string", default: "100000" },
+    sparse: { type: "boolean" },
+  },
 });
 using histories = new Histories();
 const sums: Record<string, number> = {};
@@ -19,7 +23,7 @@ let [done, failed] = [0, 0];
 for (; done < Number(values.count) && failed < FAILURES_MAX; done++) {
   const seed = Number(values.first) + done;
   try {
-    const { operations, counts } = runSchedule(seed);
+    const { operations, counts } = values.sparse ? runSparseSchedule(seed) : runSchedule(seed);
     if (operations) histories.add({ name: `seed ${seed}`, operations });
     for (const [what, count] of Object.entries(counts)) sums[what] = (sums[what] ?? 0) + count;
   } catch (thrown) {

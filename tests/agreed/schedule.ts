@@ -4,6 +4,7 @@ import { isLie, toleranceOf, type Vote, VOTERS_MAX } from "../../mesh/finality/m
 import { Clients } from "./clients.ts";
 import type { Operation } from "./history.ts";
 import { makeLiar } from "./liar.ts";
+import { SparseGraph } from "./sparse_graph.ts";
 import { formedWorld, type SimulatedNode, type World } from "./world.ts";
 
 const CALM_MS = 600_000;
@@ -19,6 +20,21 @@ export function runSchedule(seed: number, extraLiars = 0): Lived {
   const voters = 1 + seed % VOTERS_MAX;
   const world = formedWorld(seed, voters, voters + (voters < 4 || voters < 7 && seed % 3 === 0 ? 1 : 0));
   return new Schedule(world, voters).run(extraLiars);
+}
+
+/** The same on a ring of up to 12 nodes with lossy gossip, of which some may be relays or know no gossip. */
+export function runSparseSchedule(seed: number): Lived {
+  const voters = 1 + seed % VOTERS_MAX;
+  const world = formedWorld(seed, voters, voters + 5);
+  const graph = world.graph = new SparseGraph(world);
+  graph.gossipLoss = world.pick([0, 0, 0.3, 1]);
+  // The first node after the voters may be nominated.
+  for (const { name } of world.nodes.slice(voters + 1)) {
+    if (world.random.chance(0.2)) world.setRole(name, "relay");
+  }
+  for (const node of world.nodes) if (world.random.chance(0.1)) graph.legacy.add(node);
+  world.relink();
+  return new Schedule(world, voters).run(0);
 }
 
 class Schedule {
@@ -48,7 +64,7 @@ class Schedule {
     }
     for (let left = random.below(5); left > 0; left--) this.#fault();
     if (this.#faulty.size === 0 && random.chance(0.05)) {
-      this.#sometime("eras", () => world.reset(world.pick(nodes), 2000));
+      this.#sometime("eras", () => world.reset(world.pick(this.#keepers), 2000));
     }
     world.run(this.#stormMs);
     this.#calm();
@@ -61,7 +77,11 @@ class Schedule {
   }
 
   get #honest(): SimulatedNode[] {
-    return this.world.nodes.filter(({ tamper }) => !tamper);
+    return this.#keepers.filter(({ tamper }) => !tamper);
+  }
+
+  get #keepers(): SimulatedNode[] {
+    return this.world.nodes.filter(({ name }) => this.world.roles.get(name) !== "relay");
   }
 
   #changeVoters(): void {
@@ -71,7 +91,7 @@ class Schedule {
     this.#sizes.push(voters + (adds ? 1 : -1));
     this.#sometime(
       "changes of voters",
-      () => world.pick(nodes).submit({ kind: adds ? "nominate" : "dismiss", member }),
+      () => world.pick(this.#keepers).submit({ kind: adds ? "nominate" : "dismiss", member }),
     );
   }
 
@@ -144,7 +164,7 @@ class Schedule {
         replica!.final.height === reader.replica!.final.height &&
         !replica!.final.ledger.get("leases", "lock/l")
       );
-    const hasLiars = honest.length < world.nodes.length;
+    const hasLiars = honest.length < this.#keepers.length;
     // A node that dies while it begins an era may take the era's state with it.
     const mayStick = this.#counts.eras > 0 && this.#counts.crashes > 0 ||
       this.#sizes.some((size) => this.#faulty.size > toleranceOf(size).away && (size > 2 || hasLiars));

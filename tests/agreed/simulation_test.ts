@@ -1,8 +1,12 @@
 import assert from "node:assert/strict";
-import { runSchedule } from "./schedule.ts";
+import { runSchedule, runSparseSchedule } from "./schedule.ts";
 
 Deno.test("1 to 7 voters with faults and liars: one final order, and in calm everything becomes final", () => {
   for (let seed = 1; seed <= 70; seed++) assert.doesNotThrow(() => runSchedule(seed), `seed ${seed}`);
+});
+
+Deno.test("the same where nodes have few peers, and gossip", () => {
+  for (let seed = 1; seed <= 21; seed++) assert.doesNotThrow(() => runSparseSchedule(seed), `seed ${seed}`);
 });
 
 Deno.test("the simulation finds two orders where one voter more lies than the table allows", () => {

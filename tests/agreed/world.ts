@@ -11,6 +11,7 @@ import {
   Replica,
 } from "../../mesh/replica/mod.ts";
 import { type Random, seeded } from "../../state/disk/random.ts";
+import type { SparseGraph } from "./sparse_graph.ts";
 
 /** cyrb53 (public domain) with 60 bits. SHA-256 and Ed25519 would take nearly all the time. */
 function hash(text: string): string {
@@ -51,6 +52,8 @@ export class World {
   /** The most that a message takes, ms, and how many get lost. */
   delayMs = 5;
   loss = 0;
+  /** Without one, all nodes that reach each other have a stream. */
+  graph: SparseGraph | undefined;
   readonly log: string[] = [];
   readonly roles = new Map<string, Member["role"]>();
   /** The state of each final height of each era. */
@@ -62,7 +65,7 @@ export class World {
 
   constructor(readonly seed: number, size: number) {
     this.random = seeded(seed);
-    this.nodes = Array.from({ length: size }, (_, at) => new SimulatedNode(this, "abcdefghi"[at]));
+    this.nodes = Array.from({ length: size }, (_, at) => new SimulatedNode(this, "abcdefghijklmnop"[at]));
     for (const { name } of this.nodes) this.setRole(name, "admin");
   }
 
@@ -109,9 +112,10 @@ export class World {
 
   /** Connects the running nodes of each side, and nobody else. */
   relink(): void {
+    this.graph?.renew();
     for (const a of this.nodes) {
       for (const b of this.nodes) {
-        const isUp = a !== b && !!a.replica && !!b.replica && (a.sides & b.sides) !== 0;
+        const isUp = a.canReach(b) && (this.graph?.hasStream(a, b) ?? true);
         if (isUp === a.links.has(b.name)) continue;
         if (isUp) a.links.set(b.name, { to: b, lastAt: 0 });
         else a.links.delete(b.name);
@@ -161,7 +165,7 @@ export class SimulatedNode {
   onSend: ((message: Message) => void) | undefined;
   readonly #answers = new Map<string, Answer>();
   #writing: Output | undefined;
-  #observed: unknown;
+  #observed: Replica["final"] | undefined;
   #isBusy = false;
   #hasNews = false;
   #wakeAt = Infinity;
@@ -170,6 +174,10 @@ export class SimulatedNode {
 
   get key(): string {
     return this.journal.findLast((entry) => entry.kind === "key")!.secret;
+  }
+
+  canReach(other: SimulatedNode): boolean {
+    return this !== other && !!this.replica && !!other.replica && (this.sides & other.sides) !== 0;
   }
 
   start(): void {
@@ -265,11 +273,14 @@ export class SimulatedNode {
     const [{ world }, { wake = Infinity }] = [this, output];
     this.#keep(output);
     this.#writing = undefined;
+    const hasNewVoters = final.ledger.voters !== this.#observed?.ledger.voters;
     if (final !== this.#observed) world.observe(this.#observed = final);
     for (const [peer, message] of output.send) {
       this.onSend?.(message);
       this.send(peer, this.tamper?.out(peer, message) ?? message);
     }
+    for (const announcement of output.publish) world.graph?.publish(this, announcement);
+    if (hasNewVoters && world.graph) world.relink();
     for (const { change, refusal } of output.settled) this.#answers.get(change)?.(refusal, final.ledger);
     if (wake < this.#wakeAt) {
       this.#wakeAt = wake;

@@ -1,0 +1,77 @@
+/** The links of a mesh that is too large for all to have one with each other, and gossipsub on them. */
+import { neighboursOf } from "../../mesh/presence/mod.ts";
+import { type Announcement, type Overlay, overlayOf } from "../../mesh/replica/mod.ts";
+import type { SimulatedNode, World } from "./world.ts";
+
+/** A ring is the longest way round, and has no spare edge. */
+const DEGREE = 2;
+
+export class SparseGraph {
+  /** Nodes that behave as the release without gossip does: they have a stream with everybody. */
+  readonly legacy = new Set<SimulatedNode>();
+  /** How many messages of gossip get lost, beside `World.loss`. */
+  gossipLoss = 0;
+  /** How many messages the nodes have published. */
+  published = 0;
+  #neighbours = new Map<SimulatedNode, readonly string[]>();
+  #overlays = new Map<SimulatedNode, Overlay>();
+
+  constructor(readonly world: World) {}
+
+  /** Chooses neighbours and overlays anew, from the nodes that each one reaches. */
+  renew(): void {
+    const { nodes } = this.world;
+    [this.#neighbours, this.#overlays] = [new Map(), new Map()];
+    for (const node of nodes) {
+      if (!node.replica || this.legacy.has(node)) continue;
+      const there = nodes.filter((other) => node.canReach(other));
+      const gossiping = there.filter((other) => !this.legacy.has(other)).map(({ name }) => name);
+      const neighbours = neighboursOf(node.name, gossiping, DEGREE);
+      this.#neighbours.set(node, neighbours);
+      if (!this.#keeps(node)) continue;
+      const overlay = overlayOf({
+        own: node.name,
+        keepers: nodes.filter((other) => other !== node && this.#keeps(other)).map(({ name }) => name),
+        present: there.filter((other) => this.#keeps(other)).map((other) => ({
+          key: other.name,
+          isLegacy: this.legacy.has(other),
+          isNeighbour: neighbours.includes(other.name),
+        })),
+        voters: node.replica.final.ledger.voters.map(({ member }) => member),
+        neighboursAmong: (keys) => neighboursOf(node.name, keys, DEGREE),
+      });
+      this.#overlays.set(node, overlay);
+      node.replica.place(overlay);
+    }
+  }
+
+  hasStream(a: SimulatedNode, b: SimulatedNode): boolean {
+    const needs = (from: SimulatedNode, to: SimulatedNode) =>
+      this.legacy.has(from) || this.#neighbours.get(from)?.includes(to.name) ||
+      this.#overlays.get(from)?.streams.has(to.name);
+    return this.#keeps(a) && this.#keeps(b) && Boolean(needs(a, b) || needs(b, a));
+  }
+
+  publish(node: SimulatedNode, announcement: Announcement): void {
+    this.published++;
+    this.#forward(node, announcement, new Set([node]));
+  }
+
+  /** Unlike those of a stream, messages overtake each other. */
+  #forward(from: SimulatedNode, announcement: Announcement, seen: Set<SimulatedNode>): void {
+    const { world, world: { random } } = this;
+    for (const to of world.nodes) {
+      if (!this.#neighbours.get(from)?.includes(to.name) || !this.#keeps(to)) continue;
+      if (random.chance(world.loss) || random.chance(this.gossipLoss)) continue;
+      world.after(Math.max(0, to.pausedUntil - world.now) + 1 + random.below(world.delayMs), () => {
+        if (seen.has(to) || !from.canReach(to)) return;
+        seen.add(to);
+        to.act((replica) => replica.hear(from.name, announcement) && this.#forward(to, announcement, seen));
+      });
+    }
+  }
+
+  #keeps({ name }: SimulatedNode): boolean {
+    return this.world.roles.get(name) !== "relay";
+  }
+}
