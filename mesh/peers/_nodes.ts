@@ -12,6 +12,7 @@ import { type PeerTrees, peerTrees } from "./peer_trees.ts";
 export const users = loadUsers({ users: {}, groups: {} });
 export const owned = { uid: users.owner.name, gid: [...users.owner.groups][0] };
 export const call: Call = { user: users.owner, signal: new AbortController().signal };
+export const presence = () => ({ isThere: true, sinceMs: 0 });
 const ann: User = { name: "ann", groups: new Set(["ann"]), standing: "claimed" };
 
 /** The node alpha, which exports /data to beta. */
@@ -42,7 +43,7 @@ export interface Beta extends AsyncDisposable {
   readonly hidden: string[];
 }
 
-export async function beta(): Promise<Beta> {
+export async function beta(idleMs?: number): Promise<Beta> {
   const stack = new AsyncDisposableStack();
   const servers = new FileServers(users);
   stack.defer(() => servers.closeAll());
@@ -51,6 +52,7 @@ export async function beta(): Promise<Beta> {
   const peers = peerTrees(
     { namespace, servers, users, owned, call },
     (name, by) => hidden.push(`${name} ${by}`),
+    idleMs,
   );
   const service = stack.use(
     await served(

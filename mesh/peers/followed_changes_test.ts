@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { dial, Tree } from "../../9p/mod.ts";
 import type { ChangeEvent } from "../../namespace/mod.ts";
 import { until } from "../../tests/slowness.ts";
-import { alpha, beta, call } from "./_nodes.ts";
+import { alpha, beta, call, presence } from "./_nodes.ts";
 import { changesIn } from "./changes_in.ts";
 import { FollowedChanges } from "./followed_changes.ts";
 
@@ -16,7 +16,7 @@ Deno.test("a change on another node is announced here once, under its local path
   );
   const followed = new FollowedChanges(namespace, "owner", call);
   try {
-    await peers.add({ key: "aa", name: "alpha", connect: (signal) => dial(there.address, signal) });
+    await peers.add({ key: "aa", name: "alpha", presence, connect: (signal) => dial(there.address, signal) });
     followed.renew(servers.remotes);
     // Another client of alpha, with beta's rights: it sees the same events.
     await using other = await Tree.dial(there.address);

@@ -13,6 +13,7 @@ export class MountedPeers implements MeshPart {
   readonly #trees: PeerTrees;
   readonly #onTrouble: (about: string, reason: string) => void;
   readonly #shown = new Set<Key>();
+  readonly #startedMs = Date.now();
 
   constructor(
     node: PeerHost,
@@ -38,13 +39,18 @@ export class MountedPeers implements MeshPart {
     for (const key of this.#shown) if (!others.some((one) => one.key === key)) this.#remove(key);
     for (const { key, name } of others) {
       this.#shown.add(key);
-      this.#trees.add({ key, name, connect: (signal) => this.#mesh.connect(key, "9p", signal) })
+      const connect = (signal: AbortSignal) => this.#mesh.connect(key, "9p", signal);
+      this.#trees.add({ key, name, connect, presence: () => this.#presence(key) })
         .catch((thrown) => this.#onTrouble(name, `/n/${name} cannot be mounted: ${reasonOf(thrown)}`));
     }
   }
 
   met({ key }: Member): void {
     this.#trees.retry(key);
+  }
+
+  lost({ key }: Member): void {
+    this.#trees.giveUp(key);
   }
 
   take({ kind, duplex }: PeerStream, { name }: Member): boolean {
@@ -56,6 +62,12 @@ export class MountedPeers implements MeshPart {
 
   close(): void {
     for (const key of this.#shown) this.#remove(key);
+  }
+
+  #presence(key: Key): { isThere: boolean; sinceMs: number } {
+    const peer = this.#mesh.peer(key);
+    // A paused mesh has no peers. Its attempt to connect fails at once, and says so.
+    return { isThere: peer?.way !== "away", sinceMs: peer?.since ?? this.#startedMs };
   }
 
   #remove(key: Key): void {

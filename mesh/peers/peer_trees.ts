@@ -3,6 +3,7 @@ import {
   type Duplex,
   type FileServer,
   type Listener,
+  NineError,
   NOBODY,
   type Principal,
   Principals,
@@ -31,9 +32,11 @@ export interface PeerTree {
   readonly name: string;
   /** Opens a stream on which it serves 9P to this node. */
   readonly connect: Connect;
+  /** Whether it is there, and since when that is so, ms since 1970. */
+  presence(): { readonly isThere: boolean; readonly sinceMs: number };
 }
 
-/** `/n/NAME`: the trees of other nodes, as far as they export them. */
+/** `/n/NAME`: the trees of other nodes, as far as they export them. A tree has a connection only while it is in use. */
 export interface PeerTrees {
   /**
    * Mounts the node's tree, whether it can be reached or not, or moves it to its new name. If something else is mounted at
@@ -41,22 +44,29 @@ export interface PeerTrees {
    */
   add(peer: PeerTree): Promise<void>;
   remove(key: string): void;
-  /** Reconnects at once: the node is back, or is reached by another route. */
+  /** Reconnects at once if the tree is in use: the node is back, or is reached by another route. */
   retry(key: string): void;
+  /** The node is away: requests wait no longer for an attempt to connect. */
+  giveUp(key: string): void;
   isConnected(key: string): boolean;
 }
 
 interface Shown {
   readonly name: string;
   readonly remote: Remote;
+  /** Aborts the current attempt to connect. */
+  attempt?: AbortController;
 }
 
 /** A silent node counts as away after this long. Requests then wait briefly for it, and fail within 3 s in all. */
 const SILENT_MS = 2000;
+/** Longer than the pauses of a person who looks around. */
+const IDLE_MS = 15_000;
 
 export function peerTrees(
   { namespace, servers, users, owned, call }: PeerHost,
   onHidden: (name: string, by: string) => void,
+  idleMs = IDLE_MS,
 ): PeerTrees {
   const shown = new Map<string, Shown>();
   /** The label of the mount that hides each node, so that it is reported once. */
@@ -85,7 +95,7 @@ export function peerTrees(
   }
 
   return {
-    async add({ key, name, connect }) {
+    async add({ key, name, connect, presence }) {
       // Loaded when first needed: most nodes have no peers.
       const { remote } = await import("../../servers/remote/mod.ts");
       if (shown.get(key)?.name === name) return;
@@ -99,16 +109,32 @@ export function peerTrees(
         return;
       }
       hidden.delete(key);
-      const peer = remote(connect, { name, ownRoot: owned, silentMs: SILENT_MS, principals });
-      shown.set(key, { name, remote: peer });
+      const connectIfThere: Connect = (signal) => {
+        if (!presence().isThere) return Promise.reject(away());
+        entry.attempt = new AbortController();
+        return connect(AbortSignal.any([signal, entry.attempt.signal]));
+      };
+      const onDemand = { idleMs, presence };
+      const peer = remote(connectIfThere, {
+        name,
+        ownRoot: owned,
+        silentMs: SILENT_MS,
+        principals,
+        onDemand,
+      });
+      const entry: Shown = { name, remote: peer };
+      shown.set(key, entry);
       await namespace.mount(servers.own(peer), path, call, { label: labelOf(key) });
       if (shown.get(key)?.remote !== peer) namespace.unmount(path, call, labelOf(key));
     },
     remove,
     retry: (key) => void shown.get(key)?.remote.renew(),
+    giveUp: (key) => shown.get(key)?.attempt?.abort(away()),
     isConnected: (key) => shown.get(key)?.remote.isConnected ?? false,
   };
 }
+
+const away = () => new NineError("EHOSTUNREACH", "it is away: lux9 mesh peers says why");
 
 /** How `/ns` names the tree of a node. */
 const labelOf = (key: string) => `node:${key}`;

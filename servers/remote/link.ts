@@ -38,6 +38,14 @@ export interface Claim {
   readonly nUname: number;
 }
 
+/** For one of many links, which holds no connection at rest. */
+export interface OnDemand {
+  /** A connection without requests and open files ends after this long, or up to twice that. */
+  readonly idleMs: number;
+  /** Whether the other side is there, and since when that is so, ms since 1970. The link does not see that while it rests. */
+  presence(): { readonly isThere: boolean; readonly sinceMs: number };
+}
+
 export interface LinkOptions extends ClientOptions, AttachOptions {
   /** What messages call the other side. Default: its address. */
   readonly name?: string;
@@ -49,6 +57,8 @@ export interface LinkOptions extends ClientOptions, AttachOptions {
   readonly onConnected?: () => void;
   /** False: only `renew` connects, for a caller that knows when the server is there. */
   readonly redials?: boolean;
+  /** Connects for a request only, and disconnects when idle. */
+  readonly onDemand?: OnDemand | undefined;
   /** The server's writes outlive it, as those to a file system of this machine do. So an fsync after a reconnection succeeds. */
   readonly keepsWrites?: boolean;
   /** No file is a stream or control file, although qids have version 0, as diod's do. */
@@ -70,7 +80,7 @@ const ROOTS_MAX = 256;
 
 /**
  * The connection to the other side: made when first needed, and from then on made again whenever it has died, until it is
- * closed.
+ * closed or, with `onDemand`, rests.
  */
 export class Link implements AsyncDisposable {
   readonly name: string;
@@ -92,6 +102,10 @@ export class Link implements AsyncDisposable {
   /** The roots of the users that `claimOf` names, by uname, the least recently used first. */
   readonly #roots = new WeakMap<Life, Map<string, Promise<RemoteFile>>>();
   readonly #closing = new AbortController();
+  /** Keeps a link with `onDemand` from resting. */
+  hasOpenFiles = () => false;
+  #wasUsed = false;
+  #idleChecks: ReturnType<typeof setInterval> | undefined;
 
   /** A link that is given a client instead of an address cannot reconnect. */
   constructor(to: Address | Client | Connect, options: LinkOptions) {
@@ -119,7 +133,7 @@ export class Link implements AsyncDisposable {
 
   /** When the connection began; while there is none, when the last one ended, else when the link was created. In ms since 1970. */
   get sinceMs(): number {
-    return this.#sinceMs;
+    return this.#options.onDemand?.presence().sinceMs ?? this.#sinceMs;
   }
 
   /** The first connection. Throws if it cannot be made. */
@@ -157,7 +171,7 @@ export class Link implements AsyncDisposable {
 
   /** Starts connecting in the background. */
   start(): void {
-    if (!this.#life && !this.#away) this.#lose("there was no connection yet");
+    if (!this.#life && !this.#away && !this.#options.onDemand) this.#lose("there was no connection yet");
   }
 
   /** Skips the back-off delay, as the server may be back. */
@@ -201,6 +215,8 @@ export class Link implements AsyncDisposable {
     if (this.#closing.signal.aborted) {
       throw new NineError("ENOTCONN", `The connection to ${this.name} was closed: it was unmounted`);
     }
+    this.#wasUsed = true;
+    if (!life && !this.#away && this.#options.onDemand) return this.#wake(signal, waitMs);
     if (!this.#away) this.#lose(life?.client.end?.message ?? "there was no connection yet");
     const ms = this.#connect ? patienceMs(this.#away!, performance.now(), waitMs) : 0;
     if (ms === 0) throw this.absent();
@@ -209,7 +225,44 @@ export class Link implements AsyncDisposable {
 
   /** A request is about to wait for the other side, which may have gone without a word. */
   watch(): void {
+    this.#wasUsed = true;
     this.#pulse?.watch();
+  }
+
+  /** The first request after a rest waits for the whole attempt, as nothing has been lost yet. */
+  async #wake(signal: AbortSignal | undefined, waitMs: number): Promise<Life> {
+    const startedMs = performance.now();
+    try {
+      await orAborted(this.#begin(), signal);
+    } catch (thrown) {
+      signal?.throwIfAborted();
+      if (!this.#life && !this.#away && !this.#closing.signal.aborted) {
+        const { isThere, sinceMs } = this.#options.onDemand!.presence();
+        const goneMs = isThere ? Infinity : performance.now() - (Date.now() - sinceMs);
+        this.#lose(reasonOf(thrown), Math.min(startedMs, goneMs));
+      }
+    }
+    return await this.life(signal, waitMs);
+  }
+
+  #checkForIdle(): void {
+    const { onDemand } = this.#options;
+    if (!onDemand || this.#closing.signal.aborted) return;
+    this.#idleChecks ??= setInterval(() => {
+      const client = this.current?.client;
+      const isBusy = this.#wasUsed || this.#dialling || client?.inFlight || this.hasOpenFiles();
+      this.#wasUsed = false;
+      if (isBusy) return;
+      clearInterval(this.#idleChecks);
+      clearTimeout(this.#timer);
+      this.#pulse?.stop();
+      this.#life =
+        this.#away =
+        this.#idleChecks =
+        this.#pulse =
+          undefined;
+      client?.[Symbol.asyncDispose]();
+    }, onDemand.idleMs);
   }
 
   async #within(ms: number, signal: AbortSignal | undefined): Promise<Life> {
@@ -245,6 +298,7 @@ export class Link implements AsyncDisposable {
     if (!this.#options.keepsWrites) this.#era++;
     if (this.#life) this.#sinceMs = Date.now() - (performance.now() - sinceMs);
     this.#away = connectionLost(reason, sinceMs);
+    this.#checkForIdle();
     if (this.#connect && this.#options.redials !== false) this.#come(0);
   }
 
@@ -308,6 +362,7 @@ export class Link implements AsyncDisposable {
     if (!this.isConnected) this.#sinceMs = Date.now();
     this.#life = life;
     this.#away = undefined;
+    this.#checkForIdle();
     const pulse = this.#pulse = new Pulse(life.client, this.#options.silentMs ?? SILENT_MS);
     this.#next.resolve(life);
     this.#next = Promise.withResolvers();
@@ -328,6 +383,7 @@ export class Link implements AsyncDisposable {
 
   async [Symbol.asyncDispose](): Promise<void> {
     clearTimeout(this.#timer);
+    clearInterval(this.#idleChecks);
     this.#closing.abort(
       new NineError("ENOTCONN", `The connection to ${this.name} was closed: it was unmounted`),
     );

@@ -79,6 +79,7 @@ export function remote(to: Address | string | Client | Connect, options: RemoteO
   let known: Places | undefined;
   const reach = new Reach(link, () => known!);
   const files = new OpenFiles(reach);
+  link.hasOpenFiles = () => files.handles.size > 0;
   /** The root's last known attributes. */
   let rootAttr: Attr | undefined;
   /** Whether the server reports file identities; undefined until it was asked. */
