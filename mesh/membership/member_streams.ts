@@ -196,7 +196,9 @@ function parseAbout(payload: Uint8Array): About {
 }
 
 /** Why the protocols of two versions are incompatible; undefined if they are compatible. */
-export function versionTrouble({ protocol, version }: About): string | undefined {
+export function versionTrouble(
+  { protocol, version }: Pick<About, "protocol" | "version">,
+): string | undefined {
   if (protocol === MEMBER_PROTOCOL) return undefined;
   const which = protocol > MEMBER_PROTOCOL ? "this node" : "that node";
   return `It runs lux9 ${version}, which speaks another protocol: update ${which}`;
