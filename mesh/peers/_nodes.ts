@@ -7,12 +7,12 @@ import { Exports } from "../exports/exports.ts";
 import { FileServers } from "../../node/mounts/file_servers.ts";
 import { buildTree } from "../../node/tree.ts";
 import { loadUsers } from "../../node/users/mod.ts";
-import { type PeerTrees, peerTrees } from "./peer_trees.ts";
+import { type PeerTree, type PeerTrees, peerTrees } from "./peer_trees.ts";
 
 export const users = loadUsers({ users: {}, groups: {} });
 export const owned = { uid: users.owner.name, gid: [...users.owner.groups][0] };
 export const call: Call = { user: users.owner, signal: new AbortController().signal };
-export const presence = () => ({ isThere: true, sinceMs: 0 });
+export const presence = (): ReturnType<PeerTree["presence"]> => ({ isThere: true, sinceMs: 0 });
 const ann: User = { name: "ann", groups: new Set(["ann"]), standing: "claimed" };
 
 /** The node alpha, which exports /data to beta. */
