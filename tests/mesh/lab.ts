@@ -16,6 +16,8 @@ export interface LabOptions {
   readonly host?: string;
   /** The launcher of another version of Lux9. */
   readonly launcher?: string;
+  /** The most neighbours of a node. With 2, a few nodes form a ring in the order of their keys. */
+  readonly degree?: 2 | 4;
 }
 
 /** A node on its host. It can be ended and started again; home and host stay. */
@@ -44,10 +46,11 @@ export class LabNode {
   /** `program` stands in front of the launcher and its words. */
   async start(program: readonly string[] = []): Promise<void> {
     await Deno.mkdir(this.home, { recursive: true });
-    const { yaml } = this.options;
+    const { yaml, degree } = this.options;
+    const env = degree && { LUX9_TEST_DEGREE: String(degree) };
     const before = [...this.lab.network.on(this.host), ...program];
     const { home, launcher } = this;
-    this.#running = await TestNode.start({ home, yaml, data: "volume", before, launcher });
+    this.#running = await TestNode.start({ home, yaml, data: "volume", before, launcher, env });
   }
 
   async stop(signal: Deno.Signal = "SIGTERM"): Promise<void> {
