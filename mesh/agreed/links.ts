@@ -5,7 +5,8 @@ import { turns } from "../../lib/turns.ts";
 import { Errno, errnoOf, NineError, reasonOf } from "../../os/mod.ts";
 import type { Voter } from "../finality/mod.ts";
 import type { Member } from "../member/mod.ts";
-import type { Verdict } from "../net/mod.ts";
+import { degree, type Verdict } from "../net/mod.ts";
+import { neighboursOf } from "../presence/mod.ts";
 import type { RunningMesh } from "../membership/mod.ts";
 import type { Agreement } from "./agreement.ts";
 import { Topics } from "./topics.ts";
@@ -59,7 +60,7 @@ export class Links {
       keepers: [...others],
       present: mesh.peers.filter(({ key, way }) => way !== "away" && others.has(key)),
       voters: this.#voters.map(({ member }) => member).filter((key) => keepers.includes(key)),
-      neighboursAmong: (keys) => mesh.neighboursAmong(keys),
+      neighboursAmong: (keys) => neighboursOf(kept.key, keys, degree()),
     });
     replica.place(overlay);
     this.#topics.isJoined = takesPart;

@@ -54,11 +54,11 @@ export class HeldStreams {
     const before = this.#held;
     this.#held = new Map();
     this.#watched = [];
-    for (const { key, way, isLegacy, isNeighbour } of peers()) {
+    for (const { key, way, isLegacy, isNeighbour, isUnchecked } of peers()) {
       const carrier = isLegacy ? "direct" : this.#needs.get(key) ?? (isNeighbour ? "libp2p" : undefined);
       // A node without libp2p always dials if its key is the lower one.
       if (way === "away" || carrier === undefined || isLegacy && key < own) continue;
-      const isBest = carrier === "direct" ? way === "direct" : isNeighbour;
+      const isBest = carrier === "direct" ? way === "direct" || isUnchecked === true : isNeighbour;
       this.#held.set(key, { carrier, isBest });
       const last = before.get(key);
       // A stream that had to take another route moves as soon as its carrier is available.
