@@ -55,9 +55,15 @@ export class ModuleStore {
     this.#compiler = new Compiler(options);
   }
 
-  /** At once where the module is known. */
-  pin(source: ModuleSource, metered: boolean, library: string, caller: string): Pin | Promise<Pin> {
-    const key = keyOf(source.hash, metered);
+  /** At once where the module is known. A process needs the file, also while the Workers have the module in memory. */
+  pin(
+    source: ModuleSource,
+    metered: boolean,
+    library: string,
+    caller: string,
+    isForProcess = false,
+  ): Pin | Promise<Pin> {
+    const key = keyOf(source.hash, metered) + (isForProcess ? " for processes" : "");
     const known = this.#known.get(key);
     if (known !== undefined) {
       // The last one used is the last one dropped.
@@ -94,7 +100,7 @@ export class ModuleStore {
     if (failed !== undefined && performance.now() < failed.until) throw failed.error;
     this.#failures.delete(key);
     await this.#prepare();
-    const file = join(this.#options.folder, `${key}.cwasm`);
+    const file = join(this.#options.folder, `${keyOf(source.hash, metered)}.cwasm`);
     if (!await touch(file)) {
       try {
         const made = await this.#compiler.compile(source, metered, library, this.#options.folder, caller);
@@ -157,10 +163,11 @@ export class ModuleStore {
   }
 
   async #prepare(): Promise<void> {
+    const { folder } = this.#options;
+    // Each time: a user may have deleted the folder, as it is only a cache.
+    await Deno.mkdir(folder, { recursive: true, mode: 0o700 });
     if (this.#isPrepared) return;
     this.#isPrepared = true;
-    const { folder } = this.#options;
-    await Deno.mkdir(folder, { recursive: true, mode: 0o700 });
     await Deno.chmod(folder, 0o700);
     // Temporary files of a killed compilation.
     for await (const { name } of Deno.readDir(folder)) {

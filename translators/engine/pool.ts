@@ -355,12 +355,16 @@ export class Pool {
     let count = [...this.#members].filter(isOfKind).length;
     for (const member of this.#idle.filter(isOfKind)) {
       if (count <= countMax && performance.now() - member.restedAt < idleMsMax) break;
-      this.#idle.splice(this.#idle.indexOf(member), 1);
-      this.#members.delete(member);
-      member.port.end();
+      this.#end(member);
       count--;
     }
     return count;
+  }
+
+  #end(idle: Member): void {
+    this.#idle.splice(this.#idle.indexOf(idle), 1);
+    this.#members.delete(idle);
+    idle.port.end();
   }
 
   #hear(member: Member, message: FromWorker): void {
@@ -389,6 +393,8 @@ export class Pool {
         const { outcome } = message;
         if (outcome.loaded !== undefined) current.job.pin.loaded(outcome.loaded);
         this.#rest(member);
+        // Its right to read is for the folder that was there at its start, which may have been replaced.
+        if (member.tenant !== undefined && outcome.failure?.reason === "stale module") this.#end(member);
         current.job.resolve(outcome);
         return this.#dispatch();
       }

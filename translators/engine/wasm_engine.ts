@@ -151,6 +151,7 @@ export class WasmEngine {
           request.limits.fuel !== undefined,
           library,
           callersOf(request)[0],
+          !isTrusted,
         );
         const pin = pinned instanceof Promise ? await unlessAborted(pinned, request.signal) : pinned;
         try {

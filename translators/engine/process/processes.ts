@@ -16,6 +16,8 @@ export interface ProcessesOptions {
 }
 
 const NAME = "translators";
+/** A process that the supervisor has restarted rests again, unless a run comes within this time. */
+const UNUSED_MS = 60_000;
 
 /**
  * The confined processes that run guests, each a child of the supervisor. A process serves one port and no other: the next
@@ -61,6 +63,7 @@ export class Processes {
 /** One process, from its start to its end. */
 class Life implements Instance {
   readonly #run: Run;
+  readonly #unused = setTimeout(() => this.kill(), UNUSED_MS).unref();
   #process: EngineProcess | undefined;
   #connection: Connection | undefined;
   #listener: PortListener | undefined;
@@ -75,6 +78,7 @@ class Life implements Instance {
   constructor(options: ProcessesOptions, run: Run) {
     this.#run = run;
     this.#live(options).catch((thrown) => `did not start: ${reasonOf(thrown)}`).then((how) => {
+      clearTimeout(this.#unused);
       const wasEnding = this.#isEnding;
       this.#isEnding = true;
       // First, so that the pool's next attempt finds the supervisor's new process.
@@ -100,6 +104,7 @@ class Life implements Instance {
   }
 
   open(listener: PortListener): Port {
+    clearTimeout(this.#unused);
     this.#listener = listener;
     if (this.#isReady) queueMicrotask(() => listener.hear({ kind: "ready" }));
     const end = (reason?: string) => {

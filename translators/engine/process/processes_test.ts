@@ -65,6 +65,22 @@ for (const landlockAbiMax of [undefined, 0]) {
 }
 
 engineTest({
+  name: "a process gets its module after the cache was removed, also one that a Worker has loaded",
+  async fn() {
+    let isInWorker = false;
+    await using test = testEngine({ workersMax: 1, trusts: () => isInWorker });
+    const { engine, request, folder } = test;
+    const [first, second] = [command(""), command("nop")];
+    textOf(await engine.run(request(first)));
+    isInWorker = true;
+    textOf(await engine.run(request(second)));
+    Deno.removeSync(join(folder, "compiled"), { recursive: true });
+    isInWorker = false;
+    textOf(await engine.run(request(second)));
+  },
+});
+
+engineTest({
   name: "a guest that breaks out reaches no file, socket or program, and no run of another user",
   ignore: whyUnconfinable() !== undefined,
   async fn() {
