@@ -1,6 +1,6 @@
 import { Buffer } from "node:buffer";
 import { setTimeout as sleep } from "node:timers/promises";
-import { type Announcement, type Message, type Output, overlayOf, parseMessage } from "../replica/mod.ts";
+import { type Announcement, type Message, type Output, parseMessage, placementOf } from "../replica/mod.ts";
 import { turns } from "../../lib/turns.ts";
 import { Errno, errnoOf, NineError, reasonOf } from "../../os/mod.ts";
 import type { Voter } from "../finality/mod.ts";
@@ -55,14 +55,14 @@ export class Links {
     const keepers = takesPart ? kept.members.filter(isKeeper).map(({ key }) => key) : [];
     const others = new Set(keepers.filter((key) => key !== kept.key));
     this.#voters = replica.final.ledger.voters;
-    const overlay = overlayOf({
+    const placement = placementOf({
       own: kept.key,
       keepers: [...others],
       present: mesh.peers.filter(({ key, way }) => way !== "away" && others.has(key)),
       voters: this.#voters.map(({ member }) => member).filter((key) => keepers.includes(key)),
       neighboursAmong: (keys) => neighboursOf(kept.key, keys, degree()),
     });
-    replica.place(overlay);
+    replica.place(placement);
     this.#topics.isJoined = takesPart;
     for (const key of this.#links.keys()) {
       if (key !== fresh && others.has(key) && talks.has(key)) continue;
@@ -74,7 +74,7 @@ export class Links {
       this.#links.set(key, { parts: [], bytes: 0, busyMs: 0 });
       replica.met(key);
     }
-    mesh.holdStreams(new Map([...overlay.streams].map(([key, load]) => [key, CARRIERS[load]])));
+    mesh.holdStreams(new Map([...placement.streams].map(([key, load]) => [key, CARRIERS[load]])));
     this.agreement.stir();
   }
 

@@ -3,7 +3,7 @@ import { type Block, blockFault } from "../dag/mod.ts";
 import { type Certificate, isCertificate } from "../finality/mod.ts";
 import { payloadOf } from "../ledger/mod.ts";
 import type { Announcement } from "./messages.ts";
-import { NO_OVERLAY } from "./overlay.ts";
+import { AMONG_ALL } from "./placement.ts";
 import { votersOfTerm } from "./sealed.ts";
 import type { Store } from "./store.ts";
 import type { Host } from "./types.ts";
@@ -18,7 +18,7 @@ const FORWARDED_MAX = 4096;
 export class Broadcast {
   readonly #host: Host;
   readonly #store: Store;
-  overlay = NO_OVERLAY;
+  placement = AMONG_ALL;
   /** Some member is no peer, so pushing to the peers does not reach all. */
   isSparse = false;
   /** The ids of the blocks and the heights that have been in gossip here, the oldest first. */
@@ -69,15 +69,15 @@ export class Broadcast {
     if (fresh.length === 0) return false;
     const valid = items.filter((item) => "checkpoint" in item ? this.#isProven(item) : this.#isValid(item));
     const isWhole = valid.length === items.length;
-    // Noted first, so that a bridge does not publish them again.
+    // Noted first, so that a bypass does not publish them again.
     if (isWhole) { for (const item of fresh) this.#note(nameOf(item)); }
     return valid.filter(take).length === items.length;
   }
 
-  /** A node with a bridge publishes all news, as the author's gossip may end at relays. */
+  /** A node with a bypass publishes all news, as the author's gossip may end at relays. */
   #publishes(author: string, name: string | number): boolean {
-    const { spokenFor, bridges } = this.overlay;
-    if (!this.isSparse || !spokenFor.has(author) && bridges.size === 0) return false;
+    const { spokenFor, bypasses } = this.placement;
+    if (!this.isSparse || !spokenFor.has(author) && bypasses.size === 0) return false;
     if (this.#forwarded.has(name)) return false;
     this.#note(name);
     return true;

@@ -4,7 +4,7 @@ import { type Block, type Ref, refOf } from "../dag/mod.ts";
 import { type Certificate, isSignedVote, maySign, type Vote, votesOf } from "../finality/mod.ts";
 import { Broadcast, checkBlock } from "./broadcast.ts";
 import { type Announcement, ITEMS_MAX, type Message, type Of, PART_LENGTH } from "./messages.ts";
-import type { Overlay } from "./overlay.ts";
+import type { Placement } from "./placement.ts";
 import { proofAfter, type Sealed, startOf } from "./sealed.ts";
 import type { Store } from "./store.ts";
 import { Transfers } from "./transfers.ts";
@@ -55,12 +55,12 @@ export class Gossip {
     this.transfers.remember(store.sealed.ledger);
   }
 
-  get overlay(): Overlay {
-    return this.#broadcast.overlay;
+  get placement(): Placement {
+    return this.#broadcast.placement;
   }
 
-  set overlay(overlay: Overlay) {
-    this.#broadcast.overlay = overlay;
+  set placement(placement: Placement) {
+    this.#broadcast.placement = placement;
     this.#peersChanged();
   }
 
@@ -132,10 +132,10 @@ export class Gossip {
 
   /** Tells of a height that has become final here. The voters have the votes already. */
   sendCertificate(certificate: Certificate, isVoter: (member: string) => boolean): void {
-    const [{ bridges }, tellsAll] = [this.overlay, isVoter(this.#host.identity.key)];
-    if (tellsAll || bridges.size > 0) {
+    const [{ bypasses }, tellsAll] = [this.placement, isVoter(this.#host.identity.key)];
+    if (tellsAll || bypasses.size > 0) {
       const votes = votesOf(certificate, this.#host.rules.crypto);
-      this.sendVotes(votes, (peer) => !isVoter(peer) && (tellsAll || bridges.has(peer)));
+      this.sendVotes(votes, (peer) => !isVoter(peer) && (tellsAll || bypasses.has(peer)));
     }
     this.#broadcast.offerCertificate(certificate);
   }
@@ -182,7 +182,7 @@ export class Gossip {
   }
 
   #peersChanged(): void {
-    this.#broadcast.isSparse = this.overlay.keepers.some((member) => !this.peers.has(member));
+    this.#broadcast.isSparse = this.placement.keepers.some((member) => !this.peers.has(member));
   }
 
   /** There is news that gossip does not carry, so it has to travel from peer to peer. */
@@ -274,7 +274,7 @@ export class Gossip {
       checkBlock(block, store.era.id, this.#host);
       this.#addBlock(peer, block, account);
       // A block that does not come from its author was asked for, so gossip has not brought it.
-      const isPushed = block.author === peer || this.overlay.bridges.has(peer);
+      const isPushed = block.author === peer || this.placement.bypasses.has(peer);
       if (!this.#broadcast.offerBlock(block) || !isPushed) this.#hurry();
     }
     this.#want(peer, blocks);
@@ -285,7 +285,7 @@ export class Gossip {
     if (block.key === store.outbox.signer.key) store.forgetKey();
     const twin = store.addBlock(block, account);
     if (twin) this.#listener.onEquivocation(twin, block);
-    for (const peer of this.overlay.bridges) {
+    for (const peer of this.placement.bypasses) {
       if (peer === from || peer === block.author || !this.peers.has(peer)) continue;
       this.#send(peer, { kind: "blocks", era: store.era.id, blocks: [block] });
     }
@@ -359,7 +359,7 @@ export class Gossip {
     }
     this.#listener.onState(taken);
     this.#hello(peer, true);
-    if (taken.height > this.#broadcast.provenHeight || this.overlay.bridges.size > 0) this.#hurry();
+    if (taken.height > this.#broadcast.provenHeight || this.placement.bypasses.size > 0) this.#hurry();
   }
 
   /** A vote of this node's key that the journal lacks shows that the home was rolled back. */

@@ -12,6 +12,6 @@ export {
   parseMessage,
 } from "./messages.ts";
 export { isConditional } from "./outbox.ts";
-export { type Overlay, overlayOf } from "./overlay.ts";
+export { type Placement, placementOf } from "./placement.ts";
 export { Replica } from "./replica.ts";
 export type { DrawnBlock, Entry, Era, Host, Output, Settled } from "./types.ts";

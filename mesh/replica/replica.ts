@@ -17,7 +17,7 @@ import {
 import { Gossip } from "./gossip.ts";
 import type { Announcement, Message } from "./messages.ts";
 import { isConditional } from "./outbox.ts";
-import type { Overlay } from "./overlay.ts";
+import type { Placement } from "./placement.ts";
 import { advanced, type Sealed, startOf } from "./sealed.ts";
 import { OWN, Store } from "./store.ts";
 import type { DrawnBlock, Entry, Era, Host, Output } from "./types.ts";
@@ -91,10 +91,10 @@ export class Replica {
 
   /** Whether the member is this node or a peer. A node that does not vote reaches all that are there, through its peers. */
   reaches(member: string): boolean {
-    const [{ peers, overlay }, me] = [this.#gossip, this.#host.identity.key];
+    const [{ peers, placement }, me] = [this.#gossip, this.#host.identity.key];
     if (member === me || peers.has(member)) return true;
     const isVoter = this.final.ledger.voters.some((voter) => voter.member === me);
-    return !isVoter && peers.size > 0 && overlay.present.has(member);
+    return !isVoter && peers.size > 0 && placement.present.has(member);
   }
 
   /**
@@ -123,8 +123,8 @@ export class Replica {
   }
 
   /** To be called when the members that are there, the neighbours or the voters have changed. */
-  place(overlay: Overlay): void {
-    this.#gossip.overlay = overlay;
+  place(placement: Placement): void {
+    this.#gossip.placement = placement;
   }
 
   met(peer: string): void {

@@ -1,6 +1,6 @@
 /** The links of a mesh that is too large for all to have one with each other, and gossipsub on them. */
 import { neighboursOf } from "../../mesh/presence/mod.ts";
-import { type Announcement, type Overlay, overlayOf } from "../../mesh/replica/mod.ts";
+import { type Announcement, type Placement, placementOf } from "../../mesh/replica/mod.ts";
 import type { SimulatedNode, World } from "./world.ts";
 
 /** A ring is the longest way round, and has no spare edge. */
@@ -14,14 +14,14 @@ export class SparseGraph {
   /** How many messages the nodes have published. */
   published = 0;
   #neighbours = new Map<SimulatedNode, readonly string[]>();
-  #overlays = new Map<SimulatedNode, Overlay>();
+  #placements = new Map<SimulatedNode, Placement>();
 
   constructor(readonly world: World) {}
 
-  /** Chooses neighbours and overlays anew, from the nodes that each one reaches. */
+  /** Chooses neighbours and placements anew, from the nodes that each one reaches. */
   renew(): void {
     const { nodes } = this.world;
-    [this.#neighbours, this.#overlays] = [new Map(), new Map()];
+    [this.#neighbours, this.#placements] = [new Map(), new Map()];
     for (const node of nodes) {
       if (!node.replica || this.legacy.has(node)) continue;
       const there = nodes.filter((other) => node.canReach(other));
@@ -29,7 +29,7 @@ export class SparseGraph {
       const neighbours = neighboursOf(node.name, gossiping, DEGREE);
       this.#neighbours.set(node, neighbours);
       if (!this.#keeps(node)) continue;
-      const overlay = overlayOf({
+      const placement = placementOf({
         own: node.name,
         keepers: nodes.filter((other) => other !== node && this.#keeps(other)).map(({ name }) => name),
         present: there.filter((other) => this.#keeps(other)).map((other) => ({
@@ -40,15 +40,15 @@ export class SparseGraph {
         voters: node.replica.final.ledger.voters.map(({ member }) => member),
         neighboursAmong: (keys) => neighboursOf(node.name, keys, DEGREE),
       });
-      this.#overlays.set(node, overlay);
-      node.replica.place(overlay);
+      this.#placements.set(node, placement);
+      node.replica.place(placement);
     }
   }
 
   hasStream(a: SimulatedNode, b: SimulatedNode): boolean {
     const needs = (from: SimulatedNode, to: SimulatedNode) =>
       this.legacy.has(from) || this.#neighbours.get(from)?.includes(to.name) ||
-      this.#overlays.get(from)?.streams.has(to.name);
+      this.#placements.get(from)?.streams.has(to.name);
     return this.#keeps(a) && this.#keeps(b) && Boolean(needs(a, b) || needs(b, a));
   }
 

@@ -49,7 +49,7 @@ Deno.test("sparse: comparisons alone spread everything", () => {
   assert.ok(spreadMs(world.nodes[9], TAKE) < 5000, "within half of a client's patience");
 });
 
-Deno.test("sparse: nodes that relays cut off are bridged, and relays get nothing", () => {
+Deno.test("sparse: streams bypass the relays that cut gossip, and relays get nothing", () => {
   const [world] = ring((world) => [..."fhm"].forEach((name) => world.setRole(name, "relay")));
   const [f, g, , , j] = world.nodes.slice(5);
   const { height } = f.replica!.final;

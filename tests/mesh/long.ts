@@ -13,13 +13,25 @@ import { HOSTILE } from "./hostile.ts";
 import { LOST } from "./lost.ts";
 import { networkMissing } from "./network.ts";
 import { REVOCATION } from "./revocation.ts";
+import { SPARSE_AGREED } from "./sparse_agreed.ts";
+import { UPGRADES } from "./upgrade.ts";
 
 const missing = await networkMissing({ delay: true });
 if (missing !== undefined) {
   console.error(missing);
   Deno.exit(2);
 }
-const wanted = [...FORMING, ...FAULTS, ...REVOCATION, ...LOST, ...HOSTILE, ...AGREED, AGREED_AT_RANDOM]
+const wanted = [
+  ...FORMING,
+  ...FAULTS,
+  ...REVOCATION,
+  ...LOST,
+  ...HOSTILE,
+  ...AGREED,
+  AGREED_AT_RANDOM,
+  SPARSE_AGREED,
+  ...UPGRADES,
+]
   .filter((
     { name },
   ) => Deno.args.length === 0 || Deno.args.some((word) => name.includes(word)));

@@ -18,23 +18,23 @@ export interface Surroundings {
 }
 
 /** A replica's place among the members. */
-export interface Overlay {
+export interface Placement {
   readonly keepers: readonly string[];
   readonly present: ReadonlySet<string>;
   /** The members to keep a stream with, beside neighbours and nodes without gossip. */
   readonly streams: ReadonlyMap<string, "votes" | "blocks">;
   /** The members with which a stream stands in for gossip. */
-  readonly bridges: ReadonlySet<string>;
+  readonly bypasses: ReadonlySet<string>;
   /** The members whose blocks and checkpoints this node publishes. */
   readonly spokenFor: ReadonlySet<string>;
 }
 
 /** For a node that has all members as its peers. */
-export const NO_OVERLAY: Overlay = {
+export const AMONG_ALL: Placement = {
   keepers: [],
   present: new Set(),
   streams: new Map(),
-  bridges: new Set(),
+  bypasses: new Set(),
   spokenFor: new Set(),
 };
 
@@ -43,14 +43,14 @@ export const NO_OVERLAY: Overlay = {
  *
  * 1. Voters have a stream with each other.
  * 2. Relays carry nothing of `/agreed`, and could cut a member off. So the keepers form a connected graph of their own. Its
- *    edges that carry no gossip are bridges.
+ *    edges that carry no gossip are bypasses.
  * 3. A node without gossip is spoken for by one node: the next in the order of keys.
  */
-export function overlayOf({ own, keepers, present, voters, neighboursAmong }: Surroundings): Overlay {
+export function placementOf({ own, keepers, present, voters, neighboursAmong }: Surroundings): Placement {
   const gossiping = present.filter(({ isLegacy }) => !isLegacy).map(({ key }) => key);
   const linked = new Set(present.filter(({ isNeighbour }) => isNeighbour).map(({ key }) => key));
-  const bridges = new Set(neighboursAmong(gossiping).filter((key) => !linked.has(key)));
-  const streams = new Map<string, "votes" | "blocks">([...bridges].map((key) => [key, "blocks"]));
+  const bypasses = new Set(neighboursAmong(gossiping).filter((key) => !linked.has(key)));
+  const streams = new Map<string, "votes" | "blocks">([...bypasses].map((key) => [key, "blocks"]));
   if (voters.includes(own)) { for (const key of voters) if (key !== own) streams.set(key, "votes"); }
   const speakers = [own, ...gossiping].sort();
   const speakerOf = (key: string) => speakers.find((speaker) => speaker > key) ?? speakers[0];
@@ -59,7 +59,7 @@ export function overlayOf({ own, keepers, present, voters, neighboursAmong }: Su
     keepers,
     present: new Set(present.map(({ key }) => key)),
     streams,
-    bridges,
+    bypasses,
     spokenFor: new Set([own, ...spokenFor.map(({ key }) => key)]),
   };
 }
