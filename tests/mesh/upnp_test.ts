@@ -21,6 +21,12 @@ table inet filter {
   chain postrouting { type nat hook postrouting priority 100; oifname wan masquerade; }
 }`;
 
+/** Another device in the network. Its reply to a search lacks CACHE-CONTROL, at which the library throws. */
+const ODD_DEVICE = `
+import { createSocket } from "node:dgram";
+const socket = createSocket("udp4", (_, { port, address }) => socket.send("HTTP/1.1 200 OK\\r\\nEXT:\\r\\n\\r\\n", port, address));
+socket.bind(1900, () => socket.addMembership("239.255.255.250"));`;
+
 /** Starts the router afresh, without mappings. */
 async function boot(network: Network, permission: "allow" | "deny") {
   await shellOn(network, "router", 'printf %s "$0" | nft -f -', RULES);
@@ -40,7 +46,7 @@ interopTest(
   async () => {
     await using lab = await Lab.start(["home"]);
     const { network, nodes: [home] } = lab;
-    for (const host of ["router", "far"]) await network.add(host);
+    for (const host of ["router", "far", "odd"]) await network.add(host);
     await wire(network, "wan", "router", "far");
     await shellOn(
       network,
@@ -60,6 +66,7 @@ interopTest(
       await home.run("apply");
     };
 
+    const odd = startOn(network, "odd", [Deno.execPath(), "eval", "--no-config", ODD_DEVICE]);
     let router = await boot(network, "deny");
     await home.run("mesh", "init", "lab", "--name", "home");
     assert.equal((await home.status()).upnp, undefined);
@@ -106,5 +113,6 @@ interopTest(
     await home.stop();
     assert.deepEqual(await forwarded(), []);
     await router.kill();
+    await odd.kill();
   },
 );
