@@ -80,7 +80,10 @@ export class LinkRoutes {
   /** Those that this node is linked with come first, then the public ones. */
   #relaysOf(key: Key): Key[] {
     const { old, states, isThere } = this.options;
-    const named = [...states.get(key)?.through ?? [], ...old.relays.to(key)];
+    // The last record of an absent member still names its relays, which are not worth a link.
+    const confirms = (relay: Key) =>
+      Object.hasOwn(old.link(relay)?.about?.others ?? {}, key) || states.get(relay)?.links.includes(key);
+    const named = [...states.get(key)?.through.filter(confirms) ?? [], ...old.relays.to(key)];
     const rank = (relay: Key) =>
       this.#isLinked(relay) || old.link(relay) ? 0 : states.get(relay)?.isOpenRelay ? 1 : 2;
     return [...new Set(named)].filter(isThere).sort((a, b) => rank(a) - rank(b)).slice(0, RELAYS_MAX);
