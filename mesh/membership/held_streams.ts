@@ -3,7 +3,7 @@ import { pause } from "../../lib/pause.ts";
 import type { Key } from "../member/mod.ts";
 import type { Peer } from "../net/mod.ts";
 import type { MemberStreams } from "./member_streams.ts";
-import { Redial } from "./redial.ts";
+import { Redial } from "../../lib/redial.ts";
 
 /** How long the member with the higher key leaves the dialling to the other. */
 const YIELD_MS = 1000;

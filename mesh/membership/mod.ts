@@ -11,5 +11,4 @@ export type { LocalSettings } from "./local_settings.ts";
 export type { StreamNeeds } from "./held_streams.ts";
 export { versionTrouble } from "./member_streams.ts";
 export { MeshFolder } from "./mesh_folder.ts";
-export { Redial } from "./redial.ts";
 export { type MeshConfig, type MeshEvent, type MeshPart, RunningMesh } from "./running_mesh.ts";

@@ -1,34 +1,33 @@
-import { backOffMs } from "../../os/mod.ts";
-import type { Key } from "../member/mod.ts";
-import { pause } from "../../lib/pause.ts";
+import { backOffMs } from "../os/mod.ts";
+import { pause } from "./pause.ts";
 
 const FIRST_MS = 500;
 const LAST_MS = 30_000;
 /** A connection that lasted this long resets the back-off. */
 const HELD_MS = 10_000;
 
-/** Keeps a connection to each of some members: dials again, with back-off, whenever one ends. */
+/** Keeps a connection to each of some peers: dials again, with back-off, whenever one ends. */
 export class Redial {
-  readonly #stops = new Map<Key, AbortController>();
+  readonly #stops = new Map<string, AbortController>();
 
   /** `act` dials, and settles when that connection has ended. */
-  constructor(readonly act: (key: Key, signal: AbortSignal) => Promise<void>) {}
+  constructor(readonly act: (key: string, signal: AbortSignal) => Promise<void>) {}
 
-  /** Does nothing if this member is already being redialled. */
-  start(key: Key): void {
+  /** Does nothing if this peer is already being redialled. */
+  start(key: string): void {
     if (this.#stops.has(key)) return;
     const stop = new AbortController();
     this.#stops.set(key, stop);
     void this.#run(key, stop.signal);
   }
 
-  /** Redials these members, and stops redialling all others. */
-  only(keys: readonly Key[]): void {
+  /** Redials these peers, and stops redialling all others. */
+  only(keys: readonly string[]): void {
     for (const key of [...this.#stops.keys()]) if (!keys.includes(key)) this.stop(key);
     for (const key of keys) this.start(key);
   }
 
-  stop(key: Key): void {
+  stop(key: string): void {
     this.#stops.get(key)?.abort();
     this.#stops.delete(key);
   }
@@ -37,7 +36,7 @@ export class Redial {
     for (const key of [...this.#stops.keys()]) this.stop(key);
   }
 
-  async #run(key: Key, signal: AbortSignal): Promise<void> {
+  async #run(key: string, signal: AbortSignal): Promise<void> {
     let failures = 0;
     while (!signal.aborted) {
       const started = performance.now();
