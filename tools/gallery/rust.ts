@@ -24,7 +24,7 @@ export async function buildRust(name: string, place: Place): Promise<string> {
     ["cargo", "build", "--quiet", "--profile", profile, "--locked", ...selection(name, place)],
     place.gallery,
     {
-      ...compilesC ? await zigForCrates(place) : {},
+      ...compilesC ? await zigForCrates(profile, place) : {},
       ...name === "jq" ? { LIBJQ_FOLDER: await buildLibjq(place) } : {},
       CARGO_TARGET_DIR: target,
       // Takes precedence over all other places for flags.
@@ -60,7 +60,7 @@ async function packagesOf(name: string, edges: string, place: Place): Promise<st
 }
 
 /** Makes the crate `cc` compile with the pinned Zig. Its own flags name a target that Zig does not know. */
-async function zigForCrates(place: Place): Promise<Record<string, string>> {
+async function zigForCrates(profile: string, place: Place): Promise<Record<string, string>> {
   const environment = await zig(place);
   const program = join(environment.PYTHONPATH, "ziglang/zig");
   const tools: Record<string, string> = {};
@@ -69,6 +69,7 @@ async function zigForCrates(place: Place): Promise<Record<string, string>> {
     await Deno.writeTextFile(script, `#!/bin/sh\nexec "$ZIG" ${tool} "$@"\n`, { mode: 0o755 });
     tools[`${variable}_wasm32_wasip1`] = script;
   }
+  if (profile === "small") tools.CFLAGS_wasm32_wasip1 = "-Os";
   return { ...environment, ...tools, ZIG: program, CRATE_CC_NO_DEFAULTS: "1" };
 }
 
