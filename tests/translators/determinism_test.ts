@@ -30,9 +30,10 @@ function test(name: string, body: () => Promise<void>): void {
   Deno.test({ name, ignore: reason !== undefined, fn: body });
 }
 
-const MODULES = [...GALLERY, "chance"];
+/** The golden cases cover the rest of the gallery. */
+const MODULES = [...Object.keys(INPUTS), "chance"];
 
-/** What every module of the gallery makes. */
+/** The output of each module, in hexadecimal. */
 async function readAll(tree: Tree): Promise<Record<string, string>> {
   const results: Record<string, string> = {};
   for (const name of MODULES) {
@@ -41,8 +42,8 @@ async function readAll(tree: Tree): Promise<Record<string, string>> {
   return results;
 }
 
-test("the whole gallery gives the same bytes on every run, at the same time, and after a restart", async () => {
-  await using node = await computingNode(GALLERY, {
+test("modules give the same bytes on every run, at the same time, and after a restart", async () => {
+  await using node = await computingNode(Object.keys(INPUTS), {
     prepare: (home) => put(home, "chance", wasmOfText(CHANCE)),
   });
   const { tree, node: { home } } = node;

@@ -9,10 +9,15 @@ export const GALLERY = [
   "head",
   "jq",
   "js",
+  "json2csv",
   "md2html",
   "sha256",
   "sort",
+  "toml2json",
+  "unzstd",
   "wc",
+  "yaml2json",
+  "zstd",
 ] as const;
 
 export type GalleryName = typeof GALLERY[number];

@@ -1,0 +1,52 @@
+//! JSON text to values, with errors that name the place and the likely cause.
+
+use filter::Failure;
+use serde_json::value::RawValue;
+use serde_json::{Deserializer, Error, Value};
+
+/// The values of a text: one, or several as in JSON Lines.
+pub fn json_values(text: &str) -> Result<Vec<Value>, Failure> {
+    let values = Deserializer::from_str(trimmed(text)).into_iter();
+    values.collect::<Result<_, _>>().map_err(|error| explain(&error, text, text))
+}
+
+/// Calls `each` with the items of an array at the top, and with any other value there. One row is in memory at a time.
+pub fn json_rows(text: &str, mut each: impl FnMut(Value) -> Result<(), Failure>) -> Result<(), Failure> {
+    for top in Deserializer::from_str(trimmed(text)).into_iter::<&RawValue>() {
+        // The parser of values has the better words for a mistake.
+        let top = top.map_err(|error| json_values(text).err().unwrap_or(explain(&error, text, text)))?;
+        let rows = serde_json::from_str(top.get()).unwrap_or_else(|_| vec![top]);
+        for row in rows {
+            each(serde_json::from_str(row.get()).map_err(|error| explain(&error, row.get(), text))?)?;
+        }
+    }
+    Ok(())
+}
+
+/// DOS programs end a file with Ctrl-Z.
+fn trimmed(text: &str) -> &str {
+    text.trim_end_matches(['\x1a', '\r', '\n'])
+}
+
+/// `part` is the slice of `text` that was parsed.
+fn explain(error: &Error, part: &str, text: &str) -> Failure {
+    let line_start: usize =
+        part.split_inclusive('\n').take(error.line().saturating_sub(1)).map(str::len).sum();
+    let offset =
+        part.as_ptr() as usize - text.as_ptr() as usize + line_start + error.column().saturating_sub(1);
+    let (before, rest) = text.split_at(text.floor_char_boundary(offset));
+    let line = before.matches('\n').count() + 1;
+    let column = before.chars().rev().take_while(|letter| *letter != '\n').count() + 1;
+    let message = error.to_string();
+    let hint = match rest.chars().next() {
+        _ if message.starts_with("recursion") => "; at most 127 levels of nesting are read",
+        Some('/' | '#') => "; JSON has no comments",
+        Some('\'' | '“' | '”' | '„' | '‘') => "; JSON has straight double quotes only",
+        _ if rest.starts_with("NaN") || rest.starts_with("Infinity") => {
+            "; JSON has no NaN or Infinity: write null"
+        }
+        _ => crate::pasting_hint(text, line),
+    };
+    let cause = message.split(" at line ").next().unwrap_or_default();
+    Failure::input(format!("The input is not JSON: line {line}, column {column}: {cause}{hint}"))
+}
