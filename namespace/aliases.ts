@@ -11,8 +11,11 @@ export type Origin =
   | { readonly kind: "store"; readonly store: string; readonly root: Names }
   /** Each directory in its root is the whole store as it once was. `present` gives the paths that a file has there now. */
   | { readonly kind: "snapshots"; readonly store: string; present(inner: object): Names[] }
-  /** Each directory in its root mirrors the whole tree. `target` gives the node that a file stands for. */
-  | { readonly kind: "mirror"; target(inner: object): object | undefined };
+  /**
+   * Each directory in its root mirrors the whole tree. `target` gives the node that a file stands for and, where that
+   * is shown as a directory, `names` leads from there to the file.
+   */
+  | { readonly kind: "mirror"; target(inner: object): object | undefined; names?(inner: object): Names };
 
 /** Where a file is kept, by whichever mount or bind it is reached. */
 export interface Location {
@@ -55,7 +58,9 @@ export class Aliases {
       }
     }
     const target = origin?.kind === "mirror" && origin.target(inner);
-    return target ? [...paths, ...this.ofNode(target as Node, below)] : paths;
+    return target
+      ? [...paths, ...this.ofNode(target as Node, [...origin.names?.(inner) ?? [], ...below])]
+      : paths;
   }
 
   /** All paths of the file at this path, which need not exist. No server is asked, so every member of a union counts. */

@@ -30,11 +30,12 @@ export class Positions {
     this.#version++;
   }
 
-  /** The position of a node, or of a name in it. Undefined while there are no rules. */
+  /** The position of a node, or of a name or a relative path in it. Undefined while there are no rules. */
   of(node: Node, name?: string): Position | undefined {
     const policy = this.#policy;
     if (policy === undefined) return undefined;
     if (name !== undefined) {
+      if (name.includes("/")) return policy.at(this.aliases.ofNode(node, name.split("/")));
       if (node.judged?.version !== this.#version) this.of(node);
       return this.#below(node, name) ?? policy.at(this.aliases.ofNode(node, [name]));
     }

@@ -40,7 +40,7 @@ export function exportedTree(tree: Server, options: ExportedTreeOptions): Server
   const asOwner = new AsOwner(options.owner, options.principals);
 
   function check(node: object, action: Action, call: Call): void {
-    if (isComputed(node)) options.check(tree.parent(node), "compute", call);
+    if (isComputed(node)) check(tree.parent(node), "compute", call);
     else options.check(node, action, call);
   }
 

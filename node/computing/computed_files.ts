@@ -1,10 +1,10 @@
-import { type Call, type FileServer, type Later, NineError, then } from "../../9p/mod.ts";
+import { type Call, type FileServer, NineError, then } from "../../9p/mod.ts";
 import {
-  type Computed,
-  type Look,
-  type Opened,
+  memberNames,
+  pathComputed,
   paths,
   pathTarget,
+  type Resolvable,
   withOutputs,
 } from "../../servers/computed/mod.ts";
 import { besides, type CtlFile, type CtlOptions } from "../../servers/ctl/mod.ts";
@@ -34,9 +34,13 @@ export interface ComputedFilesOptions {
   /** Where a volume is mounted. */
   placesOf(volume: string): string[];
   readonly checkRules: CheckRules;
+  /** Throws EACCES where the caller is another node, and the exports do not let it compute with the file. */
+  readonly checkExported: (node: object, call: Call) => void;
+  /** The node of `paths` behind a node of the tree, if it is below `/x` or a bind of that. */
+  readonly inPaths: (node: object) => object | undefined;
   /** Whether a file belongs to a server that translators may not read. */
   readonly isClosed: (node: object) => boolean;
-  /** The names at the top of the tree that neither recipes nor compute paths nor grants lead to. */
+  /** The names at the top of the tree that grants do not lead to. Of these, recipes and compute paths reach only `x`. */
   readonly closed: ReadonlySet<string>;
   /** The users' classes and limits. Called when the first output is accessed. */
   readonly terms?: () => Promise<CallerTerms>;
@@ -56,6 +60,8 @@ export interface ComputedFiles {
   readonly paths: Server;
   /** The stored file that a node of `paths` is computed from, if it is one. */
   targetOf(node: object): object | undefined;
+  /** The names below that file, for a member of its tree. */
+  namesOf(node: object): readonly string[];
   /** The outputs that a change at a path makes stale, among those that were accessed. */
   staleBy(path: string): readonly string[];
   /** Stops the engine and closes the cache. */
@@ -66,10 +72,10 @@ export interface ComputedFiles {
 const BESIDE = ["status", "status.json", "stats", "stats.json", "log"] as const;
 
 /** A node's computed files. The code that computes is loaded when one of them is first accessed. */
-export function computedFiles(
-  { home, owned, tree, root, isUnion, modules, builtIn, placesOf, checkRules, isClosed, closed, terms }:
-    ComputedFilesOptions,
-): ComputedFiles {
+export function computedFiles(options: ComputedFilesOptions): ComputedFiles {
+  const { home, owned, tree, root, isUnion, modules, builtIn, placesOf, checkRules, isClosed, closed } =
+    options;
+  const beyond = { has: (name: string) => name !== "x" && closed.has(name) };
   const folder = modulesFolder(home);
   let loading: Promise<Computing> | undefined;
   let loaded: Computing | undefined;
@@ -78,7 +84,6 @@ export function computedFiles(
     const { Computing }: typeof import("./computing.ts") = await import(
       import.meta.resolve("./computing.ts")
     );
-    const outputOf = (node: object) => (withRecipes.outputOf(node) as LaterOutput | undefined)?.output;
     const granted = storedFilesOnly(inputsByRules(tree, checkRules, isClosed), root(), closed);
     return loaded = new Computing({
       home,
@@ -86,46 +91,40 @@ export function computedFiles(
       files: inputsByRules(withRecipes.server, checkRules, isClosed),
       granted,
       root: root(),
-      beyond: closed,
+      beyond,
       outputOf,
+      checkInput,
       inputPath: (recipe, path) => pathInSnapshot(recipe, path, placesOf),
-      terms: await terms?.(),
+      terms: await options.terms?.(),
     });
   }
   const computing = (): Promise<Computing> => loading ??= load();
 
-  /** A placeholder for an output until it is first accessed. */
-  class LaterOutput implements Computed {
-    #output: Output | undefined;
+  function outputOf(node: object): Output | undefined {
+    const inPaths = options.inPaths(node);
+    return (inPaths ? pathComputed(inPaths) : withRecipes.outputOf(node)) as Output | undefined;
+  }
 
-    constructor(readonly make: (computing: Computing) => Output) {}
+  /** The rules for a recipe's own output are checked when the recipe is opened. */
+  function checkInput(node: object, call: Call): void {
+    const check = options.inPaths(node) ? checkRules : withRecipes.checkMember;
+    if (check === checkRules) options.checkExported(node, call);
+    check(node, "read", call);
+    check(node, "compute", call);
+  }
 
-    /** Only for callers that run after the computing code was loaded. */
-    get output(): Output {
-      return this.#output ??= this.make(loaded!);
-    }
-
-    #loaded(): Later<Output> {
-      return loaded ? this.output : computing().then(() => this.output);
-    }
-
-    look(call: Call): Later<Look> {
-      return then(this.#loaded(), (output) => output.look(call));
-    }
-    open(call: Call): Later<Opened> {
-      return then(this.#loaded(), (output) => output.open(call));
-    }
-    async explain(call: Call): Promise<unknown> {
-      return await (await this.#loaded()).explain(call);
-    }
-    async notes(call: Call): Promise<readonly string[]> {
-      return await (await this.#loaded()).notes(call);
-    }
+  /** The output that `make` gives, once the code that computes is loaded. */
+  function later(make: (computing: Computing) => Output): Resolvable {
+    let output: Output | undefined;
+    return {
+      resolve: (call) => then(loaded ?? computing(), (ready) => (output ??= make(ready)).resolve(call)),
+    };
   }
 
   const withRecipes = withOutputs(tree, {
     isUnion,
-    make: (recipe) => new LaterOutput(({ outputs }) => outputs.ofRecipe(recipe)),
+    checkMember: (recipe, path, action, call) => checkRules(recipe, action, call, path),
+    make: (recipe) => later(({ outputs }) => outputs.ofRecipe(recipe)),
   });
 
   const control: CtlFile = {
@@ -171,15 +170,16 @@ export function computedFiles(
       root,
       check: (pipeline) => checkPipeline(folder, pipeline),
       make: (pipeline, target, path) =>
-        new LaterOutput(({ outputs }) => outputs.ofPipeline(outputs.pipeline(pipeline), target, `/x${path}`)),
+        later(({ outputs }) => outputs.ofPipeline(pipeline, target, `/x${path}`)),
       pipe: async (pipeline, call) => (await computing()).pipes.open(pipeline, call),
       isBeyond: (target) =>
-        withRecipes.server.parent(target) === root() && closed.has(withRecipes.server.name(target)),
+        withRecipes.server.parent(target) === root() && beyond.has(withRecipes.server.name(target)),
     }),
     targetOf(node) {
       const target = pathTarget(node);
       return target && withRecipes.outputOf(target) === undefined ? target : undefined;
     },
+    namesOf: memberNames,
     staleBy: (path) => loaded?.outputs.dependents.staleBy(path) ?? [],
     close: async () => await (await loading)?.close(),
   };

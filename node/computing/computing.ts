@@ -25,8 +25,10 @@ export interface ComputingOptions {
   /** The tree as modules with a grant see it; its root is the same. */
   readonly granted: Server;
   /** Names at the top of the tree that recipes do not reach. */
-  readonly beyond: ReadonlySet<string>;
+  readonly beyond: Pick<ReadonlySet<string>, "has">;
   readonly outputOf: (node: object) => Output | undefined;
+  /** Throws EACCES where the caller may not use a computed file as an input. */
+  readonly checkInput: (node: object, call: Call) => void;
   /** Where a recipe at a path is to look for an absolute path. */
   readonly inputPath: (recipe: string, path: string) => string;
   readonly terms: CallerTerms | undefined;
@@ -41,7 +43,7 @@ export class Computing {
   #engine: WasmEngine | undefined;
 
   constructor(readonly options: ComputingOptions) {
-    const { home, modules, files, granted, root, beyond, outputOf, inputPath } = options;
+    const { home, modules, files, granted, root, beyond, outputOf, checkInput, inputPath } = options;
     this.#library = new Library(
       modules,
       new Grants(join(home, "grants.json")),
@@ -60,7 +62,16 @@ export class Computing {
       walk: async (path, call) => await walk(granted, root, path, call),
       runner: () => this.#start(),
     });
-    this.outputs = new Outputs({ compute, files, root: () => root, beyond, outputOf, outputName, inputPath });
+    this.outputs = new Outputs({
+      compute,
+      files,
+      root: () => root,
+      beyond,
+      outputOf,
+      checkInput,
+      outputName,
+      inputPath,
+    });
     this.pipes = new Pipes(this.outputs, join(home, "cache"), (bytes) => this.#cache.takeRoom(bytes));
   }
 
@@ -129,6 +140,7 @@ export class Computing {
   }
 
   async close(): Promise<void> {
+    this.outputs.trees.close();
     await this.#engine?.close();
     await this.#cache.close();
   }

@@ -16,19 +16,24 @@ export const translators = declareService({
     const modules = modulesFolder(home);
     Deno.mkdirSync(modules, { recursive: true, mode: 0o755 });
     const root = await namespace.walkPath("/", call);
+    type Node = Parameters<typeof namespace.path>[0];
+    const backingOf = (node: object) => (node as Node).point?.backings[0] ?? node as Node;
     const computed = computedFiles({
       home,
       owned,
       tree: namespace.server as Server,
       root: () => root,
-      isUnion: (dir) => namespace.isUnion(dir as Parameters<typeof namespace.isUnion>[0]),
+      isUnion: (dir) => namespace.isUnion(dir as Node),
       modules: servers.host(modules),
       builtIn: servers.host(BUILT_IN_FOLDER),
-      checkRules: (node, ...rest) =>
-        namespace.checkRules(node as Parameters<typeof namespace.checkRules>[0], ...rest),
+      checkRules: (node, ...rest) => namespace.checkRules(node as Node, ...rest),
+      checkExported: (node, call) => call.user.exports && namespace.check(node as Node, "compute", call),
+      inPaths(node) {
+        const { mount, inner } = backingOf(node);
+        return mount?.source.origin?.kind === "mirror" ? inner : undefined;
+      },
       isClosed(node) {
-        const { mount, point } = node as Parameters<typeof namespace.path>[0];
-        const server = (point ? point.backings[0]?.mount : mount)?.server;
+        const server = backingOf(node).mount?.server;
         return server !== undefined && paths.closedServers.has(server);
       },
       placesOf,
@@ -48,7 +53,7 @@ export const translators = declareService({
     await namespace.mount(computed.paths, "/x", call, {
       label: "x",
       isExportable: true,
-      origin: { kind: "mirror", target: computed.targetOf },
+      origin: { kind: "mirror", target: computed.targetOf, names: computed.namesOf },
     });
     return { computed, tree: computed.server, stop: () => computed.close() };
   },

@@ -1,4 +1,4 @@
-import type { Attr, Call, Later, Principal, Qid } from "../../9p/mod.ts";
+import type { Attr, Call, Entry, Later, Principal, Qid } from "../../9p/mod.ts";
 import { pathOfText, plainAttr, Qt, S } from "../../9p/mod.ts";
 
 /** A computed file's attributes. */
@@ -8,6 +8,7 @@ export interface Look {
   readonly version: number;
   /** Seconds since 1970, where it is known. */
   readonly mtimeSec: number | undefined;
+  readonly executable?: boolean;
 }
 
 /** An open computed file: all reads of it belong together, whatever becomes of its inputs. */
@@ -25,9 +26,30 @@ export interface Pipe extends Opened {
 
 export const STDIN_NAME = "@stdin";
 
-/** A file that is computed when it is read. */
+export type ComputedType = "file" | "directory" | "symlink";
+
+/** Up to `max` entries of a computed directory, after the one with that cookie. `look` is set where it is known. */
+export type Members = (
+  cookie: number,
+  max: number,
+) => { name: string; type: ComputedType; cookie: number; look?: Look }[];
+
+/** The output of a pipeline. Its modules and its recipe may change, so each walk asks what it is now. */
+export interface Resolvable {
+  /** A file, or the top directory of a tree. */
+  resolve(call: Call): Later<Computed>;
+}
+
+/** A file that is computed when it is read or, from a tree translator, a directory or a link. */
 export interface Computed {
-  /** Never fails, and takes no longer than a listing may. */
+  readonly type: ComputedType;
+  /** Of a directory. */
+  walk?(name: string, call: Call): Later<Computed>;
+  /** Of a directory. They stay as they are now. */
+  members?(call: Call): Later<Members>;
+  /** Of a link. */
+  readlink?(call: Call): Later<string>;
+  /** Fails only for a member whose tree cannot be listed, or no longer has it. */
   look(call: Call): Later<Look>;
   open(call: Call): Later<Opened>;
   /** How its contents come about, for people. */
@@ -36,11 +58,20 @@ export interface Computed {
   notes?(call: Call): Promise<readonly string[]>;
 }
 
-/** Attributes of a computed file: read-only, with the owner of its source file. */
+const QID_TYPES = { file: Qt.FILE, directory: Qt.DIR, symlink: Qt.SYMLINK } as const;
+const MODE_TYPES: Readonly<Record<number, number>> = {
+  [Qt.FILE]: S.IFREG,
+  [Qt.DIR]: S.IFDIR,
+  [Qt.SYMLINK]: S.IFLNK,
+};
+
+/** Attributes of a computed file: read-only, with the owner and the readers of its source file. */
 export function computedAttr(qid: Qid, from: Attr, look: Look): Attr {
   const mtimeSec = look.mtimeSec ?? from.mtimeSec;
+  const read = from.mode & 0o444;
+  const mode = modeType(qid) | read | (qid.type !== Qt.FILE || look.executable ? read >> 2 : 0);
   return {
-    ...plainAttr(qid, S.IFREG | (from.mode & 0o444), from.uid as Principal, from.gid as Principal, mtimeSec),
+    ...plainAttr(qid, mode, from.uid as Principal, from.gid as Principal, mtimeSec),
     size: look.size,
     blocks: Math.ceil(look.size / 512),
   };
@@ -54,8 +85,27 @@ export function computedPath(from: Qid["path"], salt: string): number {
   return pathOfText(`${salt}\0${from}`) % 2 ** 52;
 }
 
-export function computedQid(path: number, { version }: Look): Qid {
-  return { type: Qt.FILE, version, path };
+export function computedQid(path: number, { version }: Look, type: ComputedType = "file"): Qid {
+  return { type: QID_TYPES[type], version, path };
+}
+
+/** The `S` type bits for a computed qid. */
+export function modeType({ type }: Qid): number {
+  return MODE_TYPES[type];
+}
+
+/** An open computed directory. */
+export class OpenDirectory {
+  /** `from` has the attributes of the source file, and `qidPath` is the directory's. */
+  constructor(readonly members: Members, readonly from: Attr, readonly qidPath: number) {}
+
+  list(cookie: Entry["cookie"], max: number, withAttr: boolean): Entry[] {
+    return this.members(Number(cookie), max).map(({ name, type, cookie, look }) => {
+      const qid = computedQid(computedPath(this.qidPath, name), look ?? UNKNOWN, type);
+      const attr = withAttr && look ? computedAttr(qid, this.from, look) : undefined;
+      return { name, qid, cookie, mode: modeType(qid), attr };
+    });
+  }
 }
 
 export const UNKNOWN: Look = { size: 0, version: 0, mtimeSec: undefined };

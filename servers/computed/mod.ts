@@ -3,9 +3,9 @@
  *
  * @module
  */
-export { type Computed, type Look, type Opened, STDIN_NAME } from "./computed.ts";
+export { type Computed, type Look, type Opened, type Resolvable, STDIN_NAME } from "./computed.ts";
 export { EXPLAIN_XATTR, NOTES_XATTR } from "./xattrs.ts";
 export { type WithOutputs, withOutputs } from "./outputs.ts";
 export { outputName, recipeName } from "./recipe_name.ts";
-export { paths, type PathsOptions, pathTarget } from "./paths.ts";
+export { memberNames, pathComputed, paths, type PathsOptions, pathTarget } from "./paths.ts";
 export { looksLikeRecipe, RECIPE_HEAD_BYTES } from "./recipe_text.ts";

@@ -7,13 +7,14 @@ import {
   type FileServer,
   type Later,
   type Qid,
-  S,
   SplicedListing,
   then,
   type U64,
 } from "../../9p/mod.ts";
+import { unless } from "../../os/mod.ts";
 import { Slice } from "../../lib/turns.ts";
 import { ageMs, isRacy } from "../../lib/clock_grain.ts";
+import { modeType } from "./computed.ts";
 import { outputName } from "./recipe_name.ts";
 
 type Server = FileServer<object, unknown>;
@@ -27,7 +28,7 @@ const KNOWN_MAX = 1000;
 export interface ListedOutputs<N extends object> {
   /** Whether the node is a recipe whose output is there. */
   makes(node: object, call: Call): Later<boolean>;
-  output(recipe: object): N;
+  output(recipe: object, call: Call): Later<N>;
   qid(output: N): Qid;
   isUnion(dir: object): boolean;
 }
@@ -165,8 +166,13 @@ export class OutputListing<N extends object = object> {
       if (await this.#walk(name, call)) continue;
       const recipe = await this.#walk(recipeName, call);
       if (!recipe || !await this.listed.makes(recipe, call)) continue;
-      const qid = this.listed.qid(this.listed.output(recipe));
-      entries.push({ name, qid, cookie: entries.length + 1, mode: S.IFREG });
+      const output = await unless(
+        ["ENOENT", "ESTALE"],
+        (async () => await this.listed.output(recipe, call))(),
+      );
+      if (!output) continue;
+      const qid = this.listed.qid(output);
+      entries.push({ name, qid, cookie: entries.length + 1, mode: modeType(qid) });
     }
     return entries;
   }

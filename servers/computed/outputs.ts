@@ -23,11 +23,15 @@ import {
   computedPath,
   computedQid,
   type Look,
+  OpenDirectory,
   type Opened,
+  type Resolvable,
   UNKNOWN,
 } from "./computed.ts";
 import { EXPLAIN_XATTR, NOTES_XATTR } from "./xattrs.ts";
 import { Arriving } from "./arriving.ts";
+import { Children } from "./children.ts";
+import { filteredPage } from "../../lib/filtered_page.ts";
 import { OutputListing } from "./output_listing.ts";
 import { outputName, recipeName } from "./recipe_name.ts";
 import { RecipeTexts } from "./recipe_text.ts";
@@ -41,16 +45,26 @@ const STORE = crypto.randomUUID();
 
 export interface OutputsOptions {
   /** The output of the recipe at a node. */
-  readonly make: (recipe: object) => Computed;
+  readonly make: (recipe: object) => Resolvable;
   /** Whether a directory is made of several, so that its attributes do not tell of all changes in it. */
   readonly isUnion: (dir: object) => boolean;
+  /** Throws EACCES where a rule denies this for a path below the recipe's folder. The guard never sees members. */
+  readonly checkMember?: (recipe: object, path: string, action: MemberAction, call: Call) => void;
 }
 
-/** A recipe's output. It exists while the recipe does, unless a stored file has its name. */
+type MemberAction = "walk" | "read" | "compute";
+
+/** A recipe's output, or a member of it. It exists while the recipe does, unless a stored file has its name. */
 export class OutputNode {
   looked: Look = UNKNOWN;
+  children: Children<OutputNode> | undefined;
 
-  constructor(readonly recipe: object, readonly computed: Computed) {}
+  constructor(
+    readonly recipe: object,
+    readonly computed: Computed,
+    /** For a member of a tree. */
+    readonly place?: { readonly parent: OutputNode; readonly name: string; readonly qidPath: number },
+  ) {}
 }
 
 export interface WithOutputs {
@@ -59,23 +73,54 @@ export interface WithOutputs {
   readonly stored: Pick<Server, "walk" | "list">;
   /** The computed file that a node is, if it is one. */
   outputOf(node: object): Computed | undefined;
+  /** Throws EACCES where the node is a member of a tree, and a rule denies the action for its path. */
+  checkMember(node: object, action: MemberAction, call: Call): void;
 }
 
 /**
  * Wraps a file server to add the outputs of its recipes. An output depends on its recipe alone. Removing it
  * succeeds, so that whole folders can be removed, and hides it briefly, so that tar can create a file in its
  * place. Renaming it is EXDEV, so mv copies it. Writing to it is EROFS. A stored file created with its name
- * hides it.
+ * hides it. The same holds for the members of an output that is a directory.
  */
 export function withOutputs(inner: Server, options: OutputsOptions): WithOutputs {
   /** One for each recipe, as long as somebody refers to it. */
-  const nodes = new WeakMap<object, OutputNode>();
+  const nodes = new WeakMap<object, { readonly output: Resolvable; node?: OutputNode }>();
   const removed = new Removed();
   const arriving = new Arriving();
   const texts = new RecipeTexts(inner);
 
-  function outputNode(recipe: object): OutputNode {
-    return nodes.getOrInsertComputed(recipe, () => new OutputNode(recipe, options.make(recipe)));
+  function outputNode(recipe: object, call: Call): Later<OutputNode> {
+    const known = nodes.getOrInsertComputed(recipe, () => ({ output: options.make(recipe) }));
+    return then(
+      known.output.resolve(call),
+      (computed) =>
+        known.node?.computed.type === computed.type
+          ? known.node
+          : known.node = new OutputNode(recipe, computed),
+    );
+  }
+
+  function member(dir: OutputNode, name: string, call: Call): Later<OutputNode> {
+    if (dir.computed.type !== "directory") {
+      throw new NineError("ENOTDIR", `${nameOf(dir)} is a computed file`);
+    }
+    checkMember(dir, "walk", call);
+    return then(dir.computed.walk!(name, call), (computed) => {
+      const qidPath = computedPath(qidPathOf(dir), name);
+      if (isRemoved(qidPath)) throw new NineError("ENOENT", `${name} was just removed`);
+      const children = dir.children ??= new Children();
+      const before = children.get(name);
+      if (before?.computed.type === computed.type && before.place!.qidPath === qidPath) return before;
+      return children.set(name, new OutputNode(dir.recipe, computed, { parent: dir, name, qidPath }));
+    });
+  }
+
+  function checkMember(node: object, action: MemberAction, call: Call): void {
+    if (!(node instanceof OutputNode) || call.user.standing === "owner") return;
+    if (node.place || node.computed.type === "directory") {
+      options.checkMember?.(node.recipe, pathOf(node), action, call);
+    }
   }
 
   /** The recipe beside a name; undefined where there is none. */
@@ -95,7 +140,8 @@ export function withOutputs(inner: Server, options: OutputsOptions): WithOutputs
   function find(dir: object, name: string, call: Call): Later<OutputNode | undefined> {
     return then(
       recipeOf(dir, name, call),
-      (recipe) => recipe && then(makes(recipe, call), (isMade) => isMade ? outputNode(recipe) : undefined),
+      (recipe) =>
+        recipe && then(makes(recipe, call), (isMade) => isMade ? outputNode(recipe, call) : undefined),
     );
   }
 
@@ -126,7 +172,7 @@ export function withOutputs(inner: Server, options: OutputsOptions): WithOutputs
   }
 
   function walk(dir: object, name: string, call: Call): Later<object> {
-    if (dir instanceof OutputNode) throw new NineError("ENOTDIR", `${nameOf(dir)} is a computed file`);
+    if (dir instanceof OutputNode) return member(dir, name, call);
     const orOutput = (thrown: unknown): Later<object> => {
       if (errnoOf(thrown) !== Errno.ENOENT) throw thrown;
       return then(find(dir, name, call), (output) => {
@@ -143,11 +189,18 @@ export function withOutputs(inner: Server, options: OutputsOptions): WithOutputs
   }
 
   const nameOf = (node: OutputNode): string => {
+    if (node.place) return node.place.name;
     const name = inner.name(node.recipe);
     return outputName(name) ?? name;
   };
-  const qidOf = (node: OutputNode) =>
-    computedQid(computedPath(inner.qid(node.recipe).path, "output"), node.looked);
+  /** From the recipe's folder. */
+  const pathOf = (node: OutputNode): string =>
+    node.place ? `${pathOf(node.place.parent)}/${node.place.name}` : nameOf(node);
+  const qidPathOf = (node: OutputNode) =>
+    node.place?.qidPath ?? computedPath(inner.qid(node.recipe).path, "output");
+  const qidOf = (node: OutputNode) => computedQid(qidPathOf(node), node.looked, node.computed.type);
+  const memberQid = (path: U64) => ({ type: Qt.FILE, version: 0, path });
+  const isRemoved = (path: U64) => removed.has(memberQid(path));
   const passed = (handle: unknown): unknown => handle instanceof OutputListing ? handle.inner : handle;
   const readOnly = (node: OutputNode): never => {
     throw new NineError(
@@ -156,7 +209,8 @@ export function withOutputs(inner: Server, options: OutputsOptions): WithOutputs
     );
   };
 
-  function getattr(node: OutputNode, opened: Opened | undefined, call: Call): Later<Attr> {
+  function getattr(node: OutputNode, handle: unknown, call: Call): Later<Attr> {
+    const opened = handle instanceof OpenDirectory ? undefined : handle as Opened | undefined;
     return then(opened?.look() ?? node.computed.look(call), (look) => {
       node.looked = look;
       return then(
@@ -166,8 +220,20 @@ export function withOutputs(inner: Server, options: OutputsOptions): WithOutputs
     });
   }
 
-  function open(node: OutputNode, flags: number, call: Call): Later<Opened> {
+  function open(node: OutputNode, flags: number, call: Call): Later<Opened | OpenDirectory> {
     if (canWrite(flags) || flags & O.TRUNC) readOnly(node);
+    checkMember(node, "read", call);
+    if (node.computed.type === "symlink") throw new NineError("ELOOP", `${nameOf(node)} is a symbolic link`);
+    if (node.computed.type === "directory") {
+      return then(
+        node.computed.members!(call),
+        (members) =>
+          then(
+            inner.getattr(node.recipe, undefined, call),
+            (from) => new OpenDirectory(members, from, qidPathOf(node)),
+          ),
+      );
+    }
     return then(node.computed.open(call), (opened) => {
       node.looked = opened.look();
       return opened;
@@ -178,14 +244,15 @@ export function withOutputs(inner: Server, options: OutputsOptions): WithOutputs
     ...inner,
     qid: (node) => node instanceof OutputNode ? qidOf(node) : inner.qid(node),
     name: (node) => node instanceof OutputNode ? nameOf(node) : inner.name(node),
-    parent: (node) => inner.parent(node instanceof OutputNode ? node.recipe : node),
+    parent: (node) =>
+      node instanceof OutputNode ? node.place?.parent ?? inner.parent(node.recipe) : inner.parent(node),
+    ...(inner.holderOfNew &&
+      { holderOfNew: (dir) => dir instanceof OutputNode ? dir : inner.holderOfNew!(dir) }),
     walk,
     hold: (node) => inner.hold?.(node instanceof OutputNode ? node.recipe : node),
     drop: (node) => inner.drop?.(node instanceof OutputNode ? node.recipe : node),
     getattr: (node, handle, call) =>
-      node instanceof OutputNode
-        ? getattr(node, handle as Opened | undefined, call)
-        : inner.getattr(node, passed(handle), call),
+      node instanceof OutputNode ? getattr(node, handle, call) : inner.getattr(node, passed(handle), call),
     setattr(node, change, handle, call) {
       if (node instanceof OutputNode) return Object.keys(change).length > 0 ? readOnly(node) : undefined;
       const changed = inner.setattr?.(node, change, passed(handle), call);
@@ -210,13 +277,15 @@ export function withOutputs(inner: Server, options: OutputsOptions): WithOutputs
       );
     },
     create: (dir, name, what, flags, call): Later<Created<object, unknown>> =>
-      then(inner.create!(dir, name, what, flags, call), (made) => {
-        created(made.node, dir, name, call);
-        return made;
-      }),
+      dir instanceof OutputNode
+        ? readOnly(dir)
+        : then(inner.create!(dir, name, what, flags, call), (made) => {
+          created(made.node, dir, name, call);
+          return made;
+        }),
     ...(inner.make && {
       make: (dir, name, what, call): Later<object> =>
-        then(inner.make!(dir, name, what, call), (made) => {
+        dir instanceof OutputNode ? readOnly(dir) : then(inner.make!(dir, name, what, call), (made) => {
           arriving.made(call.user.name);
           return made;
         }),
@@ -229,7 +298,9 @@ export function withOutputs(inner: Server, options: OutputsOptions): WithOutputs
       });
     },
     close(node, handle, call) {
-      if (node instanceof OutputNode) return (handle as Opened).close();
+      if (node instanceof OutputNode) {
+        return handle instanceof OpenDirectory ? undefined : (handle as Opened).close();
+      }
       return inner.close?.(node, passed(handle), call);
     },
     read(node, handle, offset, into, call) {
@@ -239,7 +310,9 @@ export function withOutputs(inner: Server, options: OutputsOptions): WithOutputs
     lend: (node, handle, offset, length, call) =>
       node instanceof OutputNode ? undefined : inner.lend?.(node, handle, offset, length, call),
     list: (_dir, handle, cookie, max, withAttr, call): Later<Entry[]> =>
-      (handle as OutputListing).list(cookie, max, withAttr, call),
+      handle instanceof OpenDirectory
+        ? filteredPage(cookie, (from) => handle.list(from, max, withAttr), ({ qid }) => !isRemoved(qid.path))
+        : (handle as OutputListing).list(cookie, max, withAttr, call),
     locks: (node, handle, isLocked) =>
       node instanceof OutputNode ? undefined : inner.locks?.(node, passed(handle), isLocked),
     fsync: (node, handle, dataOnly, call) =>
@@ -247,27 +320,37 @@ export function withOutputs(inner: Server, options: OutputsOptions): WithOutputs
     removable: (node, call) => inner.removable?.(node instanceof OutputNode ? node.recipe : node, call),
     remove: (node, call) =>
       node instanceof OutputNode
-        ? then(inner.removable?.(node.recipe, call), () => removed.add(inner.qid(node.recipe)))
+        ? then(
+          inner.removable?.(node.recipe, call),
+          () => removed.add(node.place ? memberQid(node.place.qidPath) : inner.qid(node.recipe)),
+        )
         : takeAway(node, call, () => inner.remove?.(node, call)),
     rename(node, dir, name, noReplace, call) {
       if (node instanceof OutputNode) {
         throw new NineError("EXDEV", `${nameOf(node)} is computed: copy it instead`);
       }
+      if (dir instanceof OutputNode) readOnly(dir);
       return takeAway(node, call, () => inner.rename?.(node, dir, name, noReplace, call));
     },
     link(node, dir, name, call) {
       if (node instanceof OutputNode) {
         throw new NineError("EPERM", `${nameOf(node)} is computed and cannot have hard links`);
       }
+      if (dir instanceof OutputNode) readOnly(dir);
       return inner.link?.(node, dir, name, call);
     },
     readlink(node, call) {
-      if (node instanceof OutputNode) throw new NineError("EINVAL", `${nameOf(node)} is not a symbolic link`);
-      return inner.readlink!(node, call);
+      if (!(node instanceof OutputNode)) return inner.readlink!(node, call);
+      if (node.computed.type !== "symlink") {
+        throw new NineError("EINVAL", `${nameOf(node)} is not a symbolic link`);
+      }
+      checkMember(node, "read", call);
+      return node.computed.readlink!(call);
     },
     statfs: (node, call) => inner.statfs!(node instanceof OutputNode ? node.recipe : node, call),
     getxattr(node, name, call) {
       if (!(node instanceof OutputNode)) return inner.getxattr!(node, name, call);
+      checkMember(node, "read", call);
       return explained(node.computed, name, { name: nameOf(node), qidPath: qidOf(node).path }, call);
     },
     listxattr: (node, call) => node instanceof OutputNode ? [] : inner.listxattr!(node, call),
@@ -279,7 +362,12 @@ export function withOutputs(inner: Server, options: OutputsOptions): WithOutputs
     list: (dir, handle, cookie, max, withAttr, call) =>
       inner.list?.(dir, passed(handle), cookie, max, withAttr, call) ?? [],
   };
-  return { server, stored, outputOf: (node) => node instanceof OutputNode ? node.computed : undefined };
+  return {
+    server,
+    stored,
+    checkMember,
+    outputOf: (node) => node instanceof OutputNode ? node.computed : undefined,
+  };
 }
 
 /**

@@ -1,7 +1,10 @@
 import { closeSync, openSync, readSync } from "node:fs";
+import { Slice } from "../../lib/turns.ts";
 import { Subscribers } from "../../os/mod.ts";
 import { NineError } from "../../os/mod.ts";
 import type { About } from "./trailer.ts";
+
+const PIECE_BYTES = 1024 * 1024;
 
 /** The immutable output of a successful run. */
 export class Result {
@@ -50,6 +53,19 @@ export class Result {
     this.#fd = -1;
     this.besideBytes = 0;
     this.closed.emit();
+  }
+
+  /** All its bytes, read in pieces. The result is held. */
+  async whole(): Promise<Uint8Array> {
+    if (this.bytes) return this.bytes;
+    const bytes = new Uint8Array(this.size);
+    const slice = new Slice();
+    for (let at = 0; at < this.size; await slice.breathe()) {
+      const count = this.read(at, bytes.subarray(at, at + PIECE_BYTES));
+      if (count === 0) throw new NineError("EIO", `The cached result ${this.path} was truncated`);
+      at += count;
+    }
+    return bytes;
   }
 
   /** Fills `into` from `offset` on, and returns how many bytes there were. The result is held. */

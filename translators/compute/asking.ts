@@ -1,7 +1,10 @@
+import type { Call } from "../../9p/mod.ts";
 import type { Evaluation } from "./evaluation.ts";
 import { Slice } from "../../lib/turns.ts";
 import { NineError } from "../../os/mod.ts";
+import type { Input } from "./input.ts";
 import type { Pins } from "./stored_input.ts";
+import type { OpenTree } from "./trees/tree.ts";
 
 /** The longest chain of computed files. */
 const DEPTH_MAX = 16;
@@ -21,10 +24,23 @@ interface Shared {
   readonly inputsMax: number;
   /** Held evaluations of intermediate outputs, one each however often it is named. */
   readonly evaluations: Map<unknown, Evaluation>;
+  /** Trees that are open, one each however many members are named. */
+  readonly trees: Map<unknown, OpenTree>;
+  /** The stored files that have been opened. */
+  readonly stored: Input[];
   readonly pins: Pins;
   readonly slice: Slice;
   inputs: number;
 }
+
+/** An evaluation that is under way. With `start` false, it wants only cached results. */
+interface Outer {
+  readonly asking: Asking;
+  readonly start: boolean;
+}
+
+/** By the signal of the evaluation's calls, which passes through every file server. */
+const outers = new WeakMap<AbortSignal, Outer>();
 
 /**
  * The context of an evaluation: the request, and the chain of files that led here. However many recipes name
@@ -37,10 +53,22 @@ export class Asking {
     return new Asking([], {
       inputsMax,
       evaluations: new Map(),
+      trees: new Map(),
+      stored: [],
       pins: { bytesLeft: PINNED_BYTES_MAX },
       slice: new Slice(),
       inputs: 0,
     });
+  }
+
+  /** The evaluation that makes this call, if any. A recipe's walk into a tree stays within its bounds, and in its chain. */
+  static of({ signal }: Call): Outer | undefined {
+    return outers.get(signal);
+  }
+
+  /** Marks the calls with this signal as part of this evaluation. */
+  claim(signal: AbortSignal, start: boolean): void {
+    outers.set(signal, { asking: this, start });
   }
 
   /** One file further. ELOOP where it comes back to itself or grows too long. */
@@ -96,5 +124,7 @@ export class Asking {
   end(): void {
     for (const evaluation of this.shared.evaluations.values()) evaluation.release();
     this.shared.evaluations.clear();
+    for (const { inputs } of this.shared.trees.values()) inputs.release();
+    this.shared.trees.clear();
   }
 }

@@ -13,6 +13,7 @@ import { type About, notesOf, Result, type ResultCache, sealOf, type Spool } fro
 import { Slice } from "../../lib/turns.ts";
 import type { FailureReason, Preopen, RunResult } from "../engine/mod.ts";
 import type { Library, Module } from "../library/mod.ts";
+import type { Environment } from "../listing/mod.ts";
 import { runLimits } from "../manifest/mod.ts";
 import { argvOf, type Stage, withCommaHint } from "../pipeline/mod.ts";
 import { orElse } from "../../lib/later.ts";
@@ -41,7 +42,21 @@ export interface ComputeOptions {
   readonly walk: (path: string, call: Call) => Promise<object>;
 }
 
+/** A stage and, for a tree translator, what it is to write. */
+export interface RunStage extends Stage {
+  readonly tree?: TreeRun;
+}
+
+interface TreeRun {
+  readonly env: Environment;
+  /** A limit on the output besides the manifest's. */
+  readonly bytesMax?: number;
+  /** The member's size, if the listing has it. */
+  readonly listedBytes?: number;
+}
+
 interface Work {
+  readonly tree: TreeRun | undefined;
   readonly module: Module;
   readonly argv: readonly string[];
   readonly key: string;
@@ -66,6 +81,7 @@ interface Found {
 }
 
 interface Step {
+  readonly tree: TreeRun | undefined;
   readonly module: Module;
   readonly argv: readonly string[];
   readonly report: StageReport;
@@ -99,7 +115,7 @@ export class Compute {
    */
   evaluate(
     path: string,
-    stages: readonly Stage[],
+    stages: readonly RunStage[],
     inputs: Inputs,
     call: Call,
     start = true,
@@ -126,7 +142,7 @@ export class Compute {
     });
   }
 
-  #steps(stages: readonly Stage[], steps: Step[]): Later<Step[]> {
+  #steps(stages: readonly RunStage[], steps: Step[]): Later<Step[]> {
     if (steps.length === stages.length) return steps;
     const stage = stages[steps.length];
     const found = orElse(() => this.library.get(stage.name), (thrown) => {
@@ -135,7 +151,14 @@ export class Compute {
     return then(found, (module) => {
       const argv = argvOf(stage, module.manifest);
       const { name, hash, manifest: { version } } = module;
+      if (module.manifest.tree && !stage.tree) {
+        throw new NineError(
+          "EISDIR",
+          `${name} shows a file as a directory: use /x/${name}/PATH/, or a recipe`,
+        );
+      }
       steps.push({
+        tree: stage.tree,
         module,
         argv,
         report: { name, version, module: hash, args: argv, from: "waiting", key: "" },
@@ -147,9 +170,9 @@ export class Compute {
   #find(steps: readonly Step[], inputs: readonly Input[]): Found {
     let hashes = inputs.map(({ hash }) => hash);
     let key = "";
-    for (const [i, { module, argv, report }] of steps.entries()) {
+    for (const [i, { module, argv, tree, report }] of steps.entries()) {
       if (module.grants.length > 0) return { step: i, key, hashes };
-      const next = keyOf({ module, argv, inputs: hashes });
+      const next = keyOf({ module, argv, inputs: hashes, env: tree?.env });
       const about = this.#known.cache.peek(next);
       if (!about) return { step: i, key, hashes };
       key = next;
@@ -209,8 +232,13 @@ export class Compute {
   }
 
   /** The run for one step, maybe one that is under way already. */
-  #run({ module, argv, report }: Step, sources: Inputs, hashes: readonly string[], user: User): SharedRun {
-    const key = keyOf({ module, argv, inputs: hashes });
+  #run(
+    { module, argv, tree, report }: Step,
+    sources: Inputs,
+    hashes: readonly string[],
+    user: User,
+  ): SharedRun {
+    const key = keyOf({ module, argv, inputs: hashes, env: tree?.env });
     report.key = key;
     // A module with grants may depend on any granted file, so its result is neither cached nor shared.
     const isKept = module.grants.length === 0;
@@ -225,7 +253,17 @@ export class Compute {
     const run = new SharedRun(spool, async (signal, askers, onProgress) => {
       try {
         const call: Call = { user, signal };
-        const work: Work = { module, argv, key, sources: sources.list, call, askers, spool, onProgress };
+        const work: Work = {
+          module,
+          argv,
+          tree,
+          key,
+          sources: sources.list,
+          call,
+          askers,
+          spool,
+          onProgress,
+        };
         return await this.#runModule(work);
       } catch (thrown) {
         spool.discard();
@@ -243,7 +281,9 @@ export class Compute {
     return run;
   }
 
-  async #runModule({ module, argv, key, sources, call, askers, spool, onProgress }: Work): Promise<Result> {
+  async #runModule(
+    { module, argv, tree, key, sources, call, askers, spool, onProgress }: Work,
+  ): Promise<Result> {
     const { library, cache, granted } = this.#known;
     const health = library.health(module.name);
     health.check(module.hash, call.user.name);
@@ -253,14 +293,17 @@ export class Compute {
     const starting = this.#known.runner();
     const runner = starting instanceof Promise ? await starting : starting;
     const preopens: Preopen[] = [];
+    const limits = runLimits(module.manifest.limits);
+    const outputBytes = Math.min(limits.outputBytes, tree?.listedBytes ?? tree?.bytesMax ?? Infinity);
     let ran: RunResult;
     try {
       if (module.grants.length > 0) await this.#preopen(module, preopens, call);
       ran = await runner.run({
         module: { hash: module.hash, path: module.path },
         args: [module.name, ...argv],
-        env,
-        limits: runLimits(module.manifest.limits),
+        env: tree ? [...tree.env, ...env ?? []] : env,
+        limits: { ...limits, outputBytes },
+        isSeekable: tree !== undefined,
         seed: Uint8Array.fromHex(key),
         stdin: bytes ? { kind: "bytes", bytes } : { kind: "stream", size, read },
         preopens,
@@ -278,6 +321,15 @@ export class Compute {
     if (ran.output.kind === "file") spool.grow(ran.output.length);
     if (spool.refusal) {
       throw new NineError(spool.refusal.errno, `The translator ${module.name}: ${spool.refusal.message}`);
+    }
+    const written = ran.output.kind === "file" ? ran.output.length : ran.output.bytes.byteLength;
+    const listed = tree?.listedBytes;
+    if (listed === outputBytes && (failure ? failure.reason === "output" : written !== listed)) {
+      const reason = `The translator ${module.name} listed ${listed} bytes, and wrote ${
+        failure ? "more" : written
+      }`;
+      health.ended({ ...costs, reason }, module.hash, askers.answerable);
+      throw new NineError("EIO", reason);
     }
     if (failure) {
       const reason = `The translator ${module.name}: ${failure.error.message}`;

@@ -23,6 +23,8 @@ export interface StageReport {
 export interface InputReport {
   readonly path: string;
   readonly hash: string;
+  /** The hash is not of the contents, which were not read whole. */
+  readonly stamped?: true;
   readonly size: number;
   readonly version: number;
 }
@@ -52,7 +54,13 @@ export class Evaluation {
     inputs: readonly Input[],
     readonly stages: readonly StageReport[],
   ) {
-    this.inputs = inputs.map(({ path, hash, size, version }) => ({ path, hash, size, version }));
+    this.inputs = inputs.map(({ path, hash, isStamped, size, version }) => ({
+      path,
+      hash,
+      ...(isStamped && { stamped: true as const }),
+      size,
+      version,
+    }));
     this.mtimeSec = inputs.reduce((latest, { mtimeSec }) => Math.max(latest, mtimeSec), 0);
     this.#inputNotes = inputs.values().flatMap(({ notes }) => notes ?? []).take(INPUT_NOTES_MAX).toArray();
   }

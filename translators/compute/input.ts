@@ -1,5 +1,5 @@
 import { createHash } from "node:crypto";
-import { type Later, NineError, then } from "../../9p/mod.ts";
+import { type Call, type Later, NineError, then } from "../../9p/mod.ts";
 import type { Result } from "../cache/mod.ts";
 import { concatenate } from "../../lib/concatenate.ts";
 import { Slice } from "../../lib/turns.ts";
@@ -11,6 +11,8 @@ export interface Input {
   readonly path: string;
   /** SHA-256, hex. */
   readonly hash: string;
+  /** `hash` is not of the bytes, but of facts that change with them, such as a file's size and times. */
+  readonly isStamped?: boolean;
   readonly size: number;
   readonly version: number;
   /** Seconds since 1970 of the last change. */
@@ -25,6 +27,8 @@ export interface Input {
   read(offset: number, into: Uint8Array): Later<number>;
   /** Throws ESTALE if the bytes that were read do not match `hash`. */
   verify(): Later<void>;
+  /** Whether a stored file is surely still as it was opened. It may be asked after `close`, and never fails. */
+  isCurrent?(call: Call): Later<boolean>;
   close(): void;
 }
 

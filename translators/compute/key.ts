@@ -1,6 +1,7 @@
 import { Buffer } from "node:buffer";
 import { createHash } from "node:crypto";
 import type { Module } from "../library/mod.ts";
+import type { Environment } from "../listing/mod.ts";
 import { readsText } from "../manifest/mod.ts";
 
 /** Everything that a result depends on. It is the cache key and seeds the guest's random generator. */
@@ -9,18 +10,20 @@ export interface Identity {
   readonly argv: readonly string[];
   /** SHA-256 of each input, hex, in order. */
   readonly inputs: readonly string[];
+  /** Of a tree translator's run. */
+  readonly env?: Environment;
 }
 
 /** Changed when the same module and inputs may give other bytes: another engine, other WASI. */
 const VERSION = "lux9 result 1";
 
 /** The key of a result, SHA-256 in hex. Each part goes in with its length, so that no two lists have one text. */
-export function keyOf({ module, argv, inputs }: Identity): string {
+export function keyOf({ module, argv, inputs, env }: Identity): string {
   const grants = module.grants.map(({ read }) => read);
   const text = listed([VERSION, module.hash, module.name]) + listed(argv) + listed(inputs) + listed(grants);
   // The manifest decides how several inputs are joined, and it is no part of the module's hash.
   const joining = inputs.length > 1 && readsText(module.manifest) ? "lines" : "";
-  return createHash("sha256").update(text + joining).digest("hex");
+  return createHash("sha256").update(text + joining + (env ? listed(env.flat()) : "")).digest("hex");
 }
 
 function listed(parts: readonly string[]): string {

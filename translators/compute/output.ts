@@ -1,8 +1,9 @@
-import { type Call, type Later, reasonOf, then } from "../../9p/mod.ts";
+import { type Call, type Later, NineError, reasonOf, then } from "../../9p/mod.ts";
 import { Asking } from "./asking.ts";
-import { Inputs, UNWANTED } from "./input.ts";
+import { Inputs, resultInput, UNWANTED } from "./input.ts";
 import { always } from "../../lib/later.ts";
 import type { Evaluation, InputReport, StageReport } from "./evaluation.ts";
+import type { Member } from "../listing/mod.ts";
 import type { Outputs } from "./outputs.ts";
 
 /** A computed file's attributes. */
@@ -11,7 +12,17 @@ export interface Look {
   readonly size: number;
   readonly version: number;
   readonly mtimeSec: number | undefined;
+  readonly executable?: boolean;
 }
+
+/** Up to `max` entries of a computed directory, after the one with that cookie. `look` is set where it is known. */
+export type Members = (
+  cookie: number,
+  max: number,
+) => { name: string; type: Member["type"]; cookie: number; look?: Look }[];
+
+/** Ends a search for inputs that would need a new listing, where only cached results are wanted. */
+export const NOT_LISTED = new NineError("EAGAIN", "The tree has not been listed yet");
 
 /** An open computed file: its inputs are pinned. */
 export interface Opened {
@@ -41,33 +52,82 @@ export interface Request {
 
 /** A file that is computed when it is read. */
 export abstract class Output {
+  readonly type: Member["type"] = "file";
+
   constructor(readonly outputs: Outputs) {}
 
   /** The same for the same output, whatever it is called. */
-  abstract get id(): unknown;
+  get id(): unknown {
+    return this;
+  }
+
   abstract get path(): string;
+
+  /** The path whose change events concern it: that of the recipe's output, or of the file below `/x`. */
+  get origin(): string {
+    return this.path;
+  }
+
+  /** What a walk finds at its place: itself, or the top directory of its tree. */
+  resolve(_call: Call): Later<Output> {
+    return this;
+  }
 
   /** Opens what it is made from, as the user who asks, and evaluates. */
   protected abstract begin(request: Request): Later<Evaluation | undefined>;
 
   /** The evaluation for the inputs as they are now; with `start` false, undefined unless the result is there already. */
   evaluate(call: Call, start = true): Later<Evaluation | undefined> {
-    const asking = Asking.first(this.outputs.options.inputsMax);
-    return always(() => this.evaluateFor(asking, call, start), () => asking.end());
+    return this.ask((asking) => this.evaluateFor(asking, call, start));
   }
 
-  /** The same as part of another evaluation. ELOOP where that is made from itself. */
+  /** Does one request, and then releases what it has opened on the way. */
+  ask<T>(act: (asking: Asking) => Later<T>): Later<T> {
+    const asking = Asking.first(this.outputs.options.inputsMax);
+    return always(() => act(asking), () => asking.end());
+  }
+
+  /** Like `evaluate`, as part of another evaluation. */
   evaluateFor(asking: Asking, call: Call, start: boolean): Later<Evaluation | undefined> {
+    const request = this.requestFor(asking, call, start);
+    const begun = always(() => this.begin(request), () => request.inputs.release());
+    return start || !(begun instanceof Promise) ? begun : begun.catch((thrown) => {
+      if (thrown !== NOT_LISTED) throw thrown;
+      return undefined;
+    });
+  }
+
+  /** The caller releases its inputs. ELOOP where this output is made from itself. */
+  requestFor(asking: Asking, { user, session, tag, signal }: Call, start: boolean): Request {
     const further = asking.further({ id: this.id, path: this.path });
-    const inputs = new Inputs(call.signal);
+    const inputs = new Inputs(signal);
+    further.claim(inputs.signal, start);
     // By session and tag the guard knows the holder of a borrow.
-    const { user, session, tag } = call;
-    const request = { inputs, call: { user, session, tag, signal: inputs.signal }, asking: further, start };
-    return always(() => this.begin(request), () => inputs.release());
+    return { inputs, call: { user, session, tag, signal: inputs.signal }, asking: further, start };
+  }
+
+  /** Adds its contents to another output's inputs; false where that needs a run, and none is to be started. */
+  async addTo({ inputs, call, asking, start }: Request, path: string): Promise<boolean> {
+    let evaluation = asking.evaluated(this.id);
+    if (!evaluation) {
+      evaluation = await this.evaluateFor(asking, call, start);
+      if (!evaluation) return false;
+      // From here on the request releases it, whatever happens.
+      asking.keep(this.id, evaluation);
+    }
+    const result = await evaluation.result(call.signal);
+    call.signal.throwIfAborted();
+    inputs.list.push(resultInput(result, path, evaluation.mtimeSec, evaluation.notes));
+    return true;
   }
 
   /** The attributes for a listing: cached, or computed within a small time budget. Never fails. */
-  async look(call: Call): Promise<Look> {
+  look(call: Call): Later<Look> {
+    // An evaluation that passes by has no use for the size, and might be this one's own.
+    return Asking.of(call) ? lookOf(undefined) : this.#look(call);
+  }
+
+  async #look(call: Call): Promise<Look> {
     const { patience, attempts } = this.outputs;
     let evaluation: Evaluation | undefined;
     try {
@@ -91,22 +151,23 @@ export abstract class Output {
 
   /** Throws if evaluation cannot start. A failed run shows as an error on the reads. */
   open(call: Call): Later<Opened> {
-    return then(this.evaluate(call), (begun) => {
-      const evaluation = begun!;
-      if (call.signal.aborted) {
-        evaluation.release();
-        throw UNWANTED;
-      }
-      const opened: Opened = {
-        look: () => lookOf(evaluation),
-        read: (offset, into, { signal }) => evaluation.read(offset, into, signal),
-        close: () => evaluation.release(),
-      };
-      if (evaluation.isEnded) return opened;
-      // This evaluation holds its run by now, even one that a listing started, so that run is not cancelled.
-      this.outputs.attempts.giveWay();
-      return this.outputs.opening.wait(evaluation.result()).then(() => opened);
-    });
+    return then(this.evaluate(call), (evaluation) => this.opened(evaluation!, call));
+  }
+
+  protected opened(evaluation: Evaluation, call: Call): Later<Opened> {
+    if (call.signal.aborted) {
+      evaluation.release();
+      throw UNWANTED;
+    }
+    const opened: Opened = {
+      look: () => lookOf(evaluation),
+      read: (offset, into, { signal }) => evaluation.read(offset, into, signal),
+      close: () => evaluation.release(),
+    };
+    if (evaluation.isEnded) return opened;
+    // This evaluation holds its run by now, even one that a listing started, so that run is not cancelled.
+    this.outputs.attempts.giveWay();
+    return this.outputs.opening.wait(evaluation.result()).then(() => opened);
   }
 
   /** What its translators noted, if the result is in the cache. Nothing runs for this. */

@@ -1,4 +1,5 @@
 import { type Call, type Entry, type FileServer, NineError, Qt } from "../../9p/mod.ts";
+import { NOT_LISTED } from "./output.ts";
 import { fits, isGlob, literal, readings } from "../recipe/mod.ts";
 
 type Server = FileServer<object, unknown>;
@@ -15,7 +16,7 @@ export interface Search {
   /** Where absolute paths start. */
   readonly root: object;
   /** Names at its top that recipes do not reach. */
-  readonly beyond: ReadonlySet<string>;
+  readonly beyond: Pick<ReadonlySet<string>, "has">;
   readonly call: Call;
   /** Yields between walks, and throws if the result is no longer wanted. */
   breathe(): Promise<void>;
@@ -103,7 +104,7 @@ function reachable({ server, beyond }: Search, node: object): string {
   if (beyond.has(top)) {
     throw new NineError(
       "EPERM",
-      `Recipes cannot read ${path}: they may read stored files and outputs of other recipes`,
+      `Recipes cannot read ${path}: they may read stored and computed files`,
     );
   }
   return path;
@@ -137,7 +138,7 @@ async function step(
       found = await server.walk(at, next, call);
     } catch (thrown) {
       onLook(`${folderOf(server, at)}${next}`);
-      if (mayMiss) return undefined;
+      if (mayMiss && thrown !== NOT_LISTED) return undefined;
       throw thrown;
     }
     if (!(server.qid(found).type & Qt.SYMLINK)) {

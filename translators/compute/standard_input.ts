@@ -13,7 +13,7 @@ const LF = 0x0a;
 
 /** Joins the inputs. With several, `LUX9_INPUTS` has their byte ranges, as `0-8,9-15`, without the added line ends. */
 export function standardInput(inputs: readonly Input[], manifest: Manifest): Later<StandardInput> {
-  return inputs.length > 1 ? joinFiles(inputs, readsText(manifest)) : concatenated(inputs);
+  return inputs.length > 1 ? joinFiles(inputs, readsText(manifest) && !manifest.tree) : concatenated(inputs);
 }
 
 async function joinFiles(inputs: readonly Input[], endsLines: boolean): Promise<StandardInput> {

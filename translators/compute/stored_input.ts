@@ -20,6 +20,8 @@ import { type Input, SHORT_BYTES } from "./input.ts";
 import { orElse } from "../../lib/later.ts";
 
 const HASHES_MAX = 20_000;
+/** A tree's input above this size is known by its path, size and times: to hash it would be to read all of it. */
+const HASHED_BYTES_MAX = 16 * 1024 * 1024;
 
 /** Hashes of files that have been read, by device, inode, size and times as the qid and the attributes tell them. */
 export class HashCache {
@@ -74,6 +76,8 @@ export interface StoredOptions {
   readonly pins: Pins;
   /** EFBIG for more than that. */
   readonly bytesMax?: number;
+  /** For a tree translator: parts are read in any order, so only the file's times can show a change. */
+  readonly seeks?: boolean;
 }
 
 /** Opens and hashes a stored file as the calling user. With `start` false, undefined if that means reading a long file. */
@@ -83,6 +87,7 @@ export function openStored(options: StoredOptions): Later<Input | undefined> {
 
 class StoredInput implements Input {
   hash = "";
+  isStamped = false;
   size = 0;
   version = 0;
   mtimeSec = 0;
@@ -124,15 +129,23 @@ class StoredInput implements Input {
 
   /** Waits until a long file that has just changed is no longer racy, so that its hash can be cached. */
   #settled(attr: Attr): Later<this | undefined> {
-    const waitMs = GRAIN_MS - ageMs(attr);
-    if (!this.#options.start || attr.size <= SHORT_BYTES || waitMs <= 0 || waitMs > 2 * GRAIN_MS) {
+    const { start, seeks } = this.#options;
+    const waitMs = GRAIN_MS - this.#ageMs(attr);
+    if (!start || attr.size <= SHORT_BYTES && !seeks || waitMs <= 0 || waitMs > 2 * GRAIN_MS) {
       return this.#examine(attr);
     }
     return pause(Math.ceil(waitMs) + 1).then(() => this.#look()).then((attr) => this.#examine(attr));
   }
 
+  /** A time far in the future hides no change, since a write sets the present time. A tree relies on that. */
+  #ageMs(attr: Attr): number {
+    if (!this.#options.seeks || ageMs(attr) > -GRAIN_MS) return ageMs(attr);
+    const changedMs = ageMs({ ...attr, mtimeSec: 0 });
+    return changedMs > -GRAIN_MS ? changedMs : Infinity;
+  }
+
   #examine(attr: Attr): Later<this | undefined> {
-    const { server, path, known, start, bytesMax = Infinity } = this.#options;
+    const { server, path, known, start, seeks, bytesMax = Infinity } = this.#options;
     checkRegular(attr, path);
     if (!server.read) throw new NineError("EOPNOTSUPP", `${path} cannot be read`);
     if (attr.size > bytesMax) {
@@ -142,13 +155,19 @@ class StoredInput implements Input {
     this.version = attr.qid.version;
     this.mtimeSec = attr.mtimeSec;
     this.#identity = identityOf(attr);
+    if (seeks && attr.size > HASHED_BYTES_MAX) {
+      this.#isRacy = isRacy(this.#ageMs(attr));
+      this.isStamped = true;
+      this.hash = createHash("sha256").update(`lux9 stamp ${this.#identity} ${path}`).digest("hex");
+      return this;
+    }
     const hash = known.get(this.#identity);
     if (hash !== undefined) {
       // The result may be cached too, and then the file is never read.
       this.hash = hash;
       return this;
     }
-    this.#isRacy = isRacy(ageMs(attr));
+    this.#isRacy = isRacy(this.#ageMs(attr));
     if (attr.size > SHORT_BYTES) {
       if (start) return this.#hashOfAll().then((hash) => this.#learn(hash));
       this.close();
@@ -193,7 +212,7 @@ class StoredInput implements Input {
   }
 
   whole(): Later<Uint8Array | undefined> {
-    if (this.#bytes || this.size > SHORT_BYTES) return this.#bytes;
+    if (this.#bytes || this.size > SHORT_BYTES || this.#options.seeks) return this.#bytes;
     return then(this.#readWhole(), (bytes) => this.#bytes = bytes);
   }
 
@@ -204,6 +223,7 @@ class StoredInput implements Input {
       wanted.set(part);
       return part.byteLength;
     }
+    if (this.#options.seeks) return this.#readAt(offset, wanted);
     return then(this.#readAt(offset, wanted), (count) => {
       this.#seen(offset, wanted.subarray(0, count));
       return count;
@@ -228,12 +248,27 @@ class StoredInput implements Input {
   verify(): Later<void> {
     if (this.#isPinned) return;
     if (this.#bytes) return this.#compare(createHash("sha256").update(this.#bytes).digest("hex"));
-    if (this.#isInOrder && this.#readBytes === this.size) return this.#compare(this.#digestRead());
+    const isInOrder = this.#isInOrder && !this.#options.seeks;
+    if (isInOrder && this.#readBytes === this.size) return this.#compare(this.#digestRead());
     return then(this.#look(), (attr): Later<void> => {
       if (identityOf(attr) === this.#identity && !this.#isRacy) return;
       // The run read a prefix: hash the rest to check it.
-      return this.#isInOrder ? this.#hashOfRest().then((hash) => this.#compare(hash)) : this.#compare("");
+      return isInOrder ? this.#hashOfRest().then((hash) => this.#compare(hash)) : this.#compare("");
     });
+  }
+
+  isCurrent(call: Call): Later<boolean> {
+    const { server, node } = this.#options;
+    try {
+      const attr = server.getattr(node, undefined, call);
+      const isSame = then(
+        attr,
+        (now) => !this.#isRacy && now.nlink > 0 && identityOf(now) === this.#identity,
+      );
+      return isSame instanceof Promise ? isSame.catch(() => false) : isSame;
+    } catch {
+      return false;
+    }
   }
 
   close(): void {

@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { parse } from "yaml";
 import { GALLERY, galleryFolder } from "./gallery.ts";
-import { checkCase, loadCases, type ParameterDefault } from "./golden.ts";
+import { checkCase, loadCases } from "./golden.ts";
 import { runOnV8 } from "./v8_wasi_fixture.ts";
 
 const BYTES_MAX = 10 * 1024 * 1024;
@@ -19,17 +19,16 @@ for (const name of GALLERY) {
 
   Deno.test(`${name}: golden cases, however the input is cut`, async () => {
     const module = await moduleOf(folder);
-    const { parameters } = parse(await readFile(join(folder, "manifest.yaml"), "utf8")) as {
-      parameters: ParameterDefault[];
-    };
+    const manifest = parse(await readFile(join(folder, "manifest.yaml"), "utf8"));
     const problems: string[] = [];
     for (const one of await loadCases(folder)) {
       for (const readBytesMax of [Infinity, 1]) {
         const problem = await checkCase(
           one,
           module,
-          parameters,
-          (module, args, stdin) => runOnV8(module, args, stdin, { readBytesMax }),
+          manifest.parameters,
+          (module, args, stdin, env) => runOnV8(module, args, stdin, { readBytesMax, env }),
+          manifest,
         );
         if (problem !== undefined) problems.push(`${one.name} (${readBytesMax}): ${problem}`);
       }

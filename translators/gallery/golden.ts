@@ -15,6 +15,10 @@
  *   input: ""
  *   output: ""
  *   quiet: true               # the module prints nothing to standard error
+ * - name: a tree translator's whole tree
+ *   input: "[a]\nb=c\n"
+ *   members: {a/b: "c\n"}     # also `empty/: ""` and `link: {target: a}`; or `member: a/b` with an output
+ *   companions: {-wal: f}     # files of this folder
  * ```
  *
  * Who runs the module is an argument, so the engine, V8 and a native program are judged by the same table.
@@ -24,6 +28,9 @@ import { isAbsolute, join, normalize } from "node:path";
 import { LineCounter, parseDocument } from "yaml";
 import { z } from "zod";
 import { NineError, reasonOf } from "../../os/mod.ts";
+import type { Environment } from "../listing/mod.ts";
+import type { Manifest } from "../manifest/mod.ts";
+import { runTreeCase, treeText } from "./golden_tree.ts";
 
 export interface Case {
   readonly name: string;
@@ -34,6 +41,10 @@ export interface Case {
   readonly quiet?: boolean;
   /** What must come out, or its SHA-256 in hexadecimal; undefined where a case that fails does not say. */
   readonly output?: Uint8Array | string;
+  /** Of a tree: the path whose contents are the output. Without it, the output is a text of the whole tree. */
+  readonly member?: string;
+  /** Of a tree: the files beside the input, by their suffixes. */
+  readonly companions?: Readonly<Record<string, Uint8Array>>;
 }
 
 export type Given = string | number | boolean;
@@ -44,11 +55,12 @@ export interface ParameterDefault {
   readonly default?: Given;
 }
 
-/** Runs a module. What it throws is a trap. */
+/** Runs a module. What it throws is a trap. A tree translator gets `env`, and its input as a regular file. */
 export type Run = (
   module: Uint8Array<ArrayBuffer>,
   args: readonly string[],
   stdin: Uint8Array,
+  env?: Environment,
 ) => RunResult | Promise<RunResult>;
 
 export interface RunResult {
@@ -79,6 +91,9 @@ const schema = z.array(
     outputFile: path.optional(),
     outputBase64: z.base64().optional(),
     outputSha256: z.string().regex(/^[0-9a-f]{64}$/, "must be 64 hexadecimal digits").optional(),
+    members: z.record(z.string(), z.union([z.string(), z.strictObject({ target: z.string() })])).optional(),
+    member: z.string().optional(),
+    companions: z.record(z.string(), path).optional(),
     fails: z.boolean().default(false),
     message: z.string().optional(),
     quiet: z.boolean().optional(),
@@ -87,12 +102,12 @@ const schema = z.array(
     { error: "must have one of input, inputFile and inputBase64" },
   ).refine(
     (one) => {
-      const outputs = count(one.output, one.outputFile, one.outputBase64, one.outputSha256);
+      const outputs = count(one.output, one.outputFile, one.outputBase64, one.outputSha256, one.members);
       return outputs === 1 || (one.fails && outputs === 0);
     },
     {
       error:
-        "must have one of output, outputFile, outputBase64 and outputSha256, or fails and at most one of them",
+        "must have one of output, outputFile, outputBase64, outputSha256 and members, or fails and at most one of them",
     },
   ),
 ).min(1, "must have a case").max(CASES_MAX);
@@ -129,7 +144,17 @@ export async function loadCases(folder: string): Promise<readonly Case[]> {
     message: one.message,
     quiet: one.quiet,
     input: await bytesOf(folder, one.input, one.inputFile, one.inputBase64) ?? new Uint8Array(),
-    output: one.outputSha256 ?? await bytesOf(folder, one.output, one.outputFile, one.outputBase64),
+    member: one.member,
+    companions: Object.fromEntries(
+      await Promise.all(
+        Object.entries(one.companions ?? {}).map(async (
+          [suffix, file],
+        ) => [suffix, await readBounded(join(folder, file), BYTES_MAX)]),
+      ),
+    ),
+    output: one.members
+      ? treeText(Object.entries(one.members))
+      : one.outputSha256 ?? await bytesOf(folder, one.output, one.outputFile, one.outputBase64),
   })));
 }
 
@@ -180,10 +205,14 @@ export async function checkCase(
   module: Uint8Array<ArrayBuffer>,
   parameters: readonly ParameterDefault[],
   run: Run,
+  { tree, companions = [] }: Pick<Manifest, "tree" | "companions"> = {},
 ): Promise<string | undefined> {
   let result: RunResult;
   try {
-    result = await run(module, argumentsOf(parameters, one.with), one.input);
+    const args = argumentsOf(parameters, one.with);
+    result = tree
+      ? await runTreeCase(one, companions, async (stdin, env) => await run(module, args, stdin, env))
+      : await run(module, args, one.input);
   } catch (thrown) {
     result = { exitCode: -1, stdout: new Uint8Array(), stderr: new TextEncoder().encode(reasonOf(thrown)) };
   }

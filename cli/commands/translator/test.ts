@@ -3,6 +3,7 @@ import { join } from "node:path";
 import { escapeLines } from "../../../lib/escape.ts";
 import type { WasmEngine } from "../../../translators/engine/mod.ts";
 import { checkCase, loadCases, type RunResult } from "../../../translators/gallery/mod.ts";
+import type { Environment } from "../../../translators/listing/mod.ts";
 import { Exit } from "../../exit.ts";
 import { homeOf } from "../../home.ts";
 import { localEngine } from "../../modules/engine.ts";
@@ -42,6 +43,9 @@ needed.
     input: ""
     fails: true
     message: whole number       # a part of the error message
+  - name: a tree translator shows these files and no others
+    input: "[a]\\nb = c\\n"
+    members: {a/b: "c\\n"}       # or member: a/b, with an output
 
 Exit code 1 if a case fails.
 
@@ -52,7 +56,7 @@ Examples:
     .action(test);
 }
 
-async function test(dir: string, { home, json }: Options): Promise<void> {
+export async function test(dir: string, { home, json }: Options): Promise<void> {
   const cases = await loadCases(dir);
   const module = await readModuleFiles(dir);
   await wasmShape(module.bytes, module.path);
@@ -71,7 +75,8 @@ async function test(dir: string, { home, json }: Options): Promise<void> {
       one,
       module.bytes,
       module.manifest.parameters,
-      (_, argv, stdin) => runCase(engine, module, argv, stdin, join(folder.path, "output")),
+      (_, argv, stdin, env) => runCase(engine, module, argv, stdin, env, join(folder.path, "output")),
+      module.manifest,
     );
     results.push({ name: one.name, ...(problem === undefined ? {} : { problem }) });
     if (json) continue;
@@ -94,13 +99,17 @@ async function runCase(
   module: ModuleFiles,
   argv: readonly string[],
   stdin: Uint8Array,
+  env: Environment | undefined,
   spool: string,
 ): Promise<RunResult> {
-  const { failure, output, exitCode, stderr } = await engine.run(requestOf({ module, argv }, {
+  const request = requestOf({ module, argv }, {
     stdin: { kind: "bytes", bytes: stdin },
     output: { inlineBytesMax: INLINE_BYTES_MAX, spool },
     timeMs: module.manifest.limits.time,
-  }));
+  });
+  const { failure, output, exitCode, stderr } = await engine.run(
+    env ? { ...request, env, isSeekable: true } : request,
+  );
   if (failure && failure.reason !== "exit code") throw failure.error;
   if (output.kind === "bytes") return { exitCode, stdout: output.bytes, stderr };
   try {

@@ -27,9 +27,7 @@ impl Blocks {
         let (Some(at), Some(size), false) = (member.at, member.size, stream.is_plain()) else {
             return if self.lines.is_empty() { member.write(output) } else { member.write(&mut self.lines) };
         };
-        // Without restart points each block is unpacked from the archive's start. Doubling keeps the sum linear.
-        let wanted = if stream.can_restart() { stream.file_bytes / POINTS_WANTED } else { self.start };
-        if at + size - self.start > wanted.clamp(BLOCK_BYTES_MIN, BLOCK_BYTES_MAX) {
+        if at + size - self.start > block_bytes(stream, self.start) {
             self.flush(output)?;
         }
         if self.lines.is_empty() {
@@ -47,4 +45,11 @@ impl Blocks {
         }
         output.write_all(&std::mem::take(&mut self.lines))
     }
+}
+
+/// The length of a block that begins at an offset.
+pub fn block_bytes(stream: &Stream, start: u64) -> u64 {
+    // Without restart points each block is unpacked from the archive's start. Doubling keeps the sum linear.
+    let wanted = if stream.can_restart() { stream.file_bytes / POINTS_WANTED } else { start };
+    wanted.clamp(BLOCK_BYTES_MIN, BLOCK_BYTES_MAX)
 }

@@ -14,7 +14,7 @@ use archive::{Fallback, Names, check_expansion};
 use filter::{BUFFER_BYTES, Failure, Output, Parameters};
 use tree::{Kind, Member, Wanted};
 
-use blocks::Blocks;
+use blocks::{Blocks, block_bytes};
 use gzip::Point;
 use header::{Header, RECORD_BYTES, read_header};
 use stream::Stream;
@@ -86,6 +86,9 @@ impl Listing<'_> {
         let named = Member { path: &path, mtime: Some(header.mtime), ..Member::default() };
         let executable = header.mode & 0o111 != 0;
         let at = self.stream.position;
+        let size = header.real_size.unwrap_or(header.end - at);
+        // A member with a run of its own can be read while it is unpacked.
+        let is_large = !self.stream.is_plain() && size > block_bytes(&self.stream, at);
         let key;
         let member = match header.kind {
             b'1' => Member { kind: Kind::Hardlink(&target), ..named },
@@ -98,14 +101,15 @@ impl Listing<'_> {
             b'g' | b'V' => return Ok(()),
             b'5' | b'D' => Member { kind: Kind::Directory, ..named },
             _ if path.ends_with('/') => Member { kind: Kind::Directory, ..named },
-            _ if header.real_size.is_some() => {
+            _ if is_large || header.real_size.is_some() => {
                 key = format!("{start} {} {}", header.end, self.stream.restart_point(start));
-                Member { size: header.real_size, executable, key: &key, ..named }
+                self.stream.skip_to(header.end).map_err(damaged)?;
+                Member { size: Some(size), executable, key: &key, ..named }
             }
             _ if self.stream.is_plain() && header.end > self.stream.file_bytes => {
                 return Err(damaged(ErrorKind::UnexpectedEof.into()));
             }
-            _ => Member { size: Some(header.end - at), executable, at: Some(at), ..named },
+            _ => Member { size: Some(size), executable, at: Some(at), ..named },
         };
         self.blocks.add(&mut self.stream, member, output).map_err(damaged)?;
         self.members += 1;
@@ -127,7 +131,9 @@ fn read(
         return stream.copy(end.saturating_sub(start), output).map_err(damaged);
     }
     let header = read_header(&mut stream).map_err(damaged)?.unwrap_or_default();
-    let size = header.real_size.unwrap_or(0);
+    let Some(size) = header.real_size else {
+        return stream.copy(header.end.saturating_sub(stream.position), output).map_err(damaged);
+    };
     check_expansion(parameters, stream.file_bytes, size)?;
     expand_sparse(&mut stream, &header, size, output).map_err(damaged)
 }

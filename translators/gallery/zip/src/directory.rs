@@ -102,7 +102,14 @@ fn write_member(input: &File, record: &Record, names: &Names, output: &mut Outpu
         return Member { kind: Kind::Symlink(&names.decode(&target)), ..member }.write(output);
     }
     let executable = record.mode().permissions() & 0o111 != 0;
-    Member { size: Some(stored.size), executable, key: &stored.key(), ..member }.write(output)
+    Member {
+        size: Some(stored.size),
+        executable,
+        key: &stored.key(),
+        at: stored.direct_offset(input),
+        ..member
+    }
+    .write(output)
 }
 
 /// The name, where the record says that it is UTF-8: by flag 11, or by Info-ZIP's field: version[1] crc[4] name.

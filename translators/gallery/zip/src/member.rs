@@ -8,6 +8,8 @@ use tree::Wanted;
 pub const LOCAL_HEADER_BYTES: u64 = 30;
 /// Stands in the key in place of a method. It is WinZip's number for AES.
 pub const ENCRYPTED: u64 = 99;
+/// An uncompressed member of this size would crowd the node's cache. It is read in place, so its CRC is not checked.
+const DIRECT_BYTES_MIN: u64 = 512 << 20;
 
 /// Where and how a member is stored, by the central directory.
 pub struct Stored {
@@ -54,7 +56,14 @@ impl Stored {
         })
     }
 
-    fn copy(&self, mut input: &File, output: &mut impl Write) -> io::Result<()> {
+    /// The offset of its data, if the node is to read that directly.
+    pub fn direct_offset(&self, input: &File) -> Option<u64> {
+        let is_direct = self.method == 0 && self.size == self.packed && self.size >= DIRECT_BYTES_MIN;
+        let offset = is_direct.then(|| self.seek_to_data(input).ok())??;
+        (offset.saturating_add(self.size) <= input.metadata().ok()?.len()).then_some(offset)
+    }
+
+    fn seek_to_data(&self, mut input: &File) -> io::Result<u64> {
         let mut header = [0; LOCAL_HEADER_BYTES as usize];
         input.seek(SeekFrom::Start(self.offset))?;
         input.read_exact(&mut header)?;
@@ -62,7 +71,11 @@ impl Stored {
             return Err(io::Error::other(format!("there is no local header at byte {}", self.offset)));
         }
         let length_at = |at: usize| i64::from(u16::from_le_bytes([header[at], header[at + 1]]));
-        input.seek(SeekFrom::Current(length_at(26) + length_at(28)))?;
+        input.seek(SeekFrom::Current(length_at(26) + length_at(28)))
+    }
+
+    fn copy(&self, input: &File, output: &mut impl Write) -> io::Result<()> {
+        self.seek_to_data(input)?;
         let capacity = |bytes: u64| bytes.clamp(1, BUFFER_BYTES as u64) as usize;
         let packed = BufReader::with_capacity(capacity(self.packed), input.take(self.packed));
         let mut decoder = self.decoder(packed)?;

@@ -1,0 +1,125 @@
+import { type Call, type Later, then } from "../../9p/mod.ts";
+import type { Stage } from "../pipeline/mod.ts";
+import type { Evaluation } from "./evaluation.ts";
+import type { Input } from "./input.ts";
+import { Output, type Request } from "./output.ts";
+import type { Outputs } from "./outputs.ts";
+import { pathOf } from "./places.ts";
+
+/** A pipeline whose inputs have been found. */
+export interface Plan {
+  readonly stages: readonly Stage[];
+  /** Of the recipe, in seconds since 1970. */
+  readonly mtimeSec?: number;
+  /**
+   * Opens the inputs; false where one is not there without a run, and none is to be started. With `companions`, they
+   * are opened for a tree translator.
+   */
+  open(companions?: readonly string[]): Later<boolean>;
+}
+
+/** The output of a pipeline: a file or, if one of the stages is a tree translator, a directory. */
+export abstract class PipelineOutput extends Output {
+  #root: Output | undefined;
+
+  abstract plan(request: Request): Later<Plan>;
+
+  /** The stages alone. It is asked at each walk. */
+  protected abstract stagesFor(call: Call): Later<readonly Stage[]>;
+
+  override resolve(call: Call): Later<Output> {
+    const { trees } = this.outputs;
+    return then(
+      then(this.stagesFor(call), (stages) => trees.makesTree(stages)),
+      (isTree) => isTree ? this.#root ??= trees.rootOf(this) : this,
+    );
+  }
+
+  protected begin(request: Request): Later<Evaluation | undefined> {
+    const { inputs, call, start } = request;
+    return then(this.plan(request), ({ stages, mtimeSec = 0, open }) =>
+      then(open(), (isThere) => {
+        if (!isThere) return undefined;
+        call.signal.throwIfAborted();
+        inputs.opened();
+        return then(
+          this.outputs.options.compute.evaluate(this.path, stages, inputs, call, start),
+          (evaluation) => {
+            if (evaluation) evaluation.mtimeSec = Math.max(evaluation.mtimeSec, mtimeSec);
+            return evaluation;
+          },
+        );
+      }));
+  }
+}
+
+/** A pipeline that is given as such, and has one input. */
+abstract class GivenOutput extends PipelineOutput {
+  /** `stages` may throw for a mistake in the pipeline's text, which is reported at open. */
+  constructor(outputs: Outputs, readonly stages: () => readonly Stage[], readonly path: string) {
+    super(outputs);
+  }
+
+  protected abstract add(request: Request, companions?: readonly string[]): Later<boolean>;
+
+  plan(request: Request): Plan {
+    return { stages: this.stages(), open: (companions) => this.add(request, companions) };
+  }
+
+  protected stagesFor(): readonly Stage[] {
+    try {
+      return this.stages();
+    } catch {
+      return [];
+    }
+  }
+}
+
+/** For the file at a node of the tree. */
+export class PathOutput extends GivenOutput {
+  constructor(outputs: Outputs, stages: () => readonly Stage[], readonly target: object, path: string) {
+    super(outputs, stages, path);
+  }
+
+  override get origin(): string {
+    const { files, outputOf } = this.outputs.options;
+    return outputOf(this.target)?.origin ?? pathOf(files, this.target);
+  }
+
+  protected add(request: Request, companions?: readonly string[]): Later<boolean> {
+    const { outputs, target } = this;
+    return outputs.add(request, target, pathOf(outputs.options.files, target), companions);
+  }
+}
+
+/** For a member of a tree, with the stages that follow the tree translator. */
+export class PipedOutput extends GivenOutput {
+  constructor(outputs: Outputs, stages: readonly Stage[], readonly member: Output) {
+    super(outputs, () => stages, member.path);
+  }
+
+  override get origin(): string {
+    return this.member.origin;
+  }
+
+  protected add(request: Request): Promise<boolean> {
+    return this.member.addTo(request, this.path);
+  }
+}
+
+/** For an input that is not in the tree. */
+export class InputOutput extends GivenOutput {
+  constructor(
+    outputs: Outputs,
+    stages: () => readonly Stage[],
+    readonly openInput: () => Input,
+    path: string,
+  ) {
+    super(outputs, stages, path);
+  }
+
+  protected add({ inputs }: Request): boolean {
+    inputs.list.push(this.openInput());
+    return true;
+  }
+}

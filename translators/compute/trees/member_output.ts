@@ -1,0 +1,200 @@
+import { type Call, type Later, NineError, reasonOf, then } from "../../../9p/mod.ts";
+import { type Member, readEnvironment } from "../../listing/mod.ts";
+import type { Asking } from "../asking.ts";
+import type { Evaluation } from "../evaluation.ts";
+import { type Input, Inputs, resultInput } from "../input.ts";
+import { type Explanation, type Look, type Members, type Opened, Output, type Request } from "../output.ts";
+import { PipedOutput } from "../pipeline_output.ts";
+import { openedInput, rangeInput } from "./range_input.ts";
+import type { Listed, OpenTree, Tree } from "./tree.ts";
+
+/** A file, link or directory of a tree. It is known by its names, and so outlives changes of the tree's input. */
+export class MemberOutput extends Output {
+  constructor(
+    readonly tree: Tree,
+    readonly names: readonly string[],
+    override readonly type: Member["type"],
+  ) {
+    super(tree.source.outputs);
+  }
+
+  get path(): string {
+    return [this.tree.source.path, ...this.names].join("/");
+  }
+
+  override get origin(): string {
+    return this.tree.source.origin;
+  }
+
+  /** The top directory shows without a listing, so that a bad archive does not fail `ls -l` of its folder. */
+  override look(call: Call): Later<Look> {
+    if (this.names.length === 0) return { size: 0, version: 0, mtimeSec: undefined };
+    return then(this.tree.listed(call), (listed) => {
+      const member = this.#memberOf(listed);
+      return lookOf(member, listed) ?? then(super.look(call), (look) => withListed(look, member, listed));
+    });
+  }
+
+  walk(name: string, call: Call): Later<Output> {
+    return then(this.tree.listed(call), ({ listing, rest }) => {
+      const names = [...this.names, name];
+      const number = listing.find(names);
+      if (number === undefined) {
+        throw new NineError("ENOENT", `${this.path} has no member ${JSON.stringify(name)}`);
+      }
+      const member = new MemberOutput(this.tree, names, listing.member(number).type);
+      const isPiped = member.type === "file" && rest.length > 0;
+      return isPiped ? new PipedOutput(this.outputs, rest, member).resolve(call) : member;
+    });
+  }
+
+  /** They stay as they are now, whatever becomes of the input. */
+  members(call: Call): Promise<Members> {
+    return this.tree.use(call, (listed) => {
+      const { listing, rest, isRestTree } = listed;
+      const directory = this.#numberIn(listed);
+      return (cookie, max) => {
+        const entries: ReturnType<Members> = [];
+        for (let at = listing.next(directory, cookie); at !== 0; at = listing.next(directory, at)) {
+          const member = listing.member(at);
+          const isPiped = member.type === "file" && rest.length > 0;
+          const type = isPiped && isRestTree ? "directory" : member.type;
+          const entry = {
+            name: listing.name(at),
+            type,
+            cookie: at,
+            look: isPiped ? undefined : lookOf(member, listed),
+          };
+          if (entries.push(entry) >= max) break;
+        }
+        return entries;
+      };
+    });
+  }
+
+  readlink(call: Call): Later<string> {
+    return then(this.tree.listed(call), (listed) => this.#memberOf(listed).target ?? "");
+  }
+
+  override open(call: Call): Promise<Opened> {
+    return this.tree.use(call, async (open, asking) => {
+      const member = this.#memberOf(open);
+      const look = lookOf(member, open);
+      if (member.at !== undefined) return openedInput((await this.#range(open, asking, call, true))!, look!);
+      const evaluation = (await this.evaluateFor(asking, call, true))!;
+      const opened = await this.opened(evaluation, call);
+      return {
+        look: () => look ?? withListed(opened.look(), member, open),
+        read(offset, into, call) {
+          const { byteLength } = into;
+          if (!look || evaluation.isEnded || offset + byteLength < look.size) {
+            return opened.read(offset, into, call);
+          }
+          // A reader that knows the size stops there, so the last bytes wait for the module's verdict, such as a CRC.
+          return evaluation.result(call.signal).then((result) => {
+            const bytes = new Uint8Array(byteLength);
+            return bytes.subarray(0, result.read(offset, bytes));
+          });
+        },
+        close: opened.close,
+      };
+    });
+  }
+
+  override async addTo(request: Request, path: string): Promise<boolean> {
+    const { inputs, asking, call, start } = request;
+    const open = await this.tree.open(asking, call, start);
+    if (!open) return false;
+    if (this.#memberOf(open).at === undefined) return await super.addTo(request, path);
+    const input = await this.#range(open, asking, call, start);
+    if (input) inputs.list.push(input);
+    return input !== undefined;
+  }
+
+  /** The top directory has the notes of the listing. */
+  override async notes(call: Call): Promise<readonly string[]> {
+    if (this.names.length > 0) return await super.notes(call);
+    return await this.tree.use(call, ({ evaluations, listing, stage }) => [
+      ...evaluations.flatMap(({ notes }) => notes),
+      ...listing.notes.map((note) => `${stage.name}: ${note}`),
+    ]);
+  }
+
+  override async explain(call: Call): Promise<Explanation> {
+    const { path } = this;
+    let open: OpenTree;
+    try {
+      open = await this.tree.use(call, (open) => open);
+    } catch (thrown) {
+      if (call.signal.aborted) throw thrown;
+      return { path, inputs: [], stages: [], failure: reasonOf(thrown) };
+    }
+    const { type, at, size } = this.#memberOf(open);
+    const own = type === "file" && at === undefined ? await super.explain(call) : { path, size, stages: [] };
+    const stages = open.evaluations.flatMap(({ stages }) => stages);
+    // The member's run is shown in place of the listing's.
+    stages.splice(stages.length - own.stages.length, own.stages.length, ...own.stages);
+    return { ...own, inputs: open.evaluations[0].inputs, stages };
+  }
+
+  /** The run for the member or, if it lies in a block, for that block. */
+  protected async begin({ asking, call, start }: Request): Promise<Evaluation | undefined> {
+    const open = await this.tree.open(asking, call, start);
+    if (!open) return undefined;
+    const member = this.#memberOf(open);
+    if (member.type !== "file") throw new NineError("EISDIR", `${this.path} is a ${member.type}, not a file`);
+    if (member.at !== undefined && member.block === undefined) return undefined;
+    const tree = {
+      env: readEnvironment(member),
+      listedBytes: member.at === undefined ? member.size : undefined,
+    };
+    return await this.outputs.options.compute.evaluate(
+      this.path,
+      [{ ...open.stage, tree }],
+      open.inputs,
+      call,
+      start,
+    );
+  }
+
+  async #range(open: OpenTree, asking: Asking, call: Call, start: boolean): Promise<Input | undefined> {
+    const member = this.#memberOf(open);
+    const about = { path: this.path, version: open.version, mtimeSec: open.mtimeSec };
+    if (member.block === undefined) return await rangeInput(open.inputs, member, about);
+    const evaluation = await this.evaluateFor(asking, call, start);
+    if (!evaluation) return undefined;
+    const block = new Inputs();
+    try {
+      block.list.push(resultInput(await evaluation.result(call.signal), this.path, 0));
+      return await rangeInput(block, member, about);
+    } finally {
+      evaluation.release();
+      block.release();
+    }
+  }
+
+  #numberIn({ listing }: Listed): number {
+    const number = listing.find(this.names);
+    if (number === undefined) {
+      throw new NineError("ENOENT", `${this.path} is gone: its tree's input has changed`);
+    }
+    return number;
+  }
+
+  #memberOf(listed: Listed): Member {
+    const member = listed.listing.member(this.#numberIn(listed));
+    if (member.type === this.type) return member;
+    throw new NineError("ENOENT", `${this.path} is a ${member.type} now: its tree's input has changed`);
+  }
+}
+
+/** Undefined for a file whose size is not listed. */
+function lookOf(member: Member, listed: Listed): Look | undefined {
+  const { type, target } = member;
+  const size = type === "file" ? member.size : new TextEncoder().encode(target).byteLength;
+  return size === undefined ? undefined : withListed({ size, version: listed.version }, member, listed);
+}
+
+function withListed({ size, version }: Omit<Look, "mtimeSec">, member: Member, listed: Listed): Look {
+  return { size, version, mtimeSec: member.mtimeSec ?? listed.mtimeSec, executable: member.executable };
+}

@@ -1,0 +1,166 @@
+import { type Call, errnoOf, type Later, NineError, reasonOf, then, type User } from "../../../9p/mod.ts";
+import { LIST, type Listing, LISTING_BYTES_MAX } from "../../listing/mod.ts";
+import type { Stage } from "../../pipeline/mod.ts";
+import { Asking } from "../asking.ts";
+import type { RunStage } from "../compute.ts";
+import type { Evaluation } from "../evaluation.ts";
+import { type Input, Inputs, resultInput, textInput } from "../input.ts";
+import { versionOf } from "../key.ts";
+import { NOT_LISTED, type Request } from "../output.ts";
+import type { PipelineOutput } from "../pipeline_output.ts";
+
+/**
+ * For so long, a user's walks and stats only check that the stored inputs are unchanged: `ls -lR` makes thousands of
+ * them. A change of policy, module or glob shows in names that much later. Every open checks everything.
+ */
+const RECENT_MS = 100;
+const RECENT_INPUTS_MAX = 8;
+
+/** The names and attributes of a tree, for one state of its inputs. */
+export interface Listed {
+  readonly listing: Listing;
+  /** For the members' qids. */
+  readonly version: number;
+  /** Of the inputs, in seconds since 1970. */
+  readonly mtimeSec: number;
+  /** The stages after the tree translator. They apply to each file. */
+  readonly rest: readonly Stage[];
+  /** Whether those make a directory of each file. */
+  readonly isRestTree: boolean;
+}
+
+/** A tree whose inputs are open, so that its members can be computed. */
+export interface OpenTree extends Listed {
+  readonly inputs: Inputs;
+  /** The tree translator's. */
+  readonly stage: Stage;
+  /** The ended evaluations of the stages before it, if any, and of the listing. */
+  readonly evaluations: readonly Evaluation[];
+}
+
+/** The directory that a pipeline with a tree translator makes. Each use opens the inputs as the user who asks. */
+export class Tree {
+  #recent:
+    | {
+      readonly user: User;
+      readonly untilMs: number;
+      readonly stored: Input[];
+      readonly listed: WeakRef<Listed>;
+    }
+    | undefined;
+
+  constructor(readonly source: PipelineOutput) {}
+
+  /** As the inputs are now. At once, if this user has just asked. */
+  listed(call: Call): Later<Listed> {
+    const recent = this.#recent;
+    const listed = recent?.user === call.user && performance.now() < recent.untilMs && recent.listed.deref();
+    if (!listed) return this.#list(call);
+    return then(areCurrent(recent.stored, call), (areSame) => areSame ? listed : this.#list(call));
+  }
+
+  #list(call: Call): Promise<Listed> {
+    return this.use(call, (open) => open);
+  }
+
+  /** Opens the tree for one operation, which may be a step of a recipe's search for its inputs. */
+  async use<T>(call: Call, act: (open: OpenTree, asking: Asking) => Later<T>): Promise<T> {
+    const outer = Asking.of(call);
+    if (outer) {
+      const open = await this.open(outer.asking, call, outer.start);
+      if (!open) throw NOT_LISTED;
+      return await act(open, outer.asking);
+    }
+    return await this.source.ask(async (asking) => {
+      const open = (await this.open(asking, call, true))!;
+      const stored = [...asking.shared.stored];
+      const recent = {
+        user: call.user,
+        untilMs: performance.now() + RECENT_MS,
+        stored,
+        listed: new WeakRef(open),
+      };
+      this.#recent = stored.length > RECENT_INPUTS_MAX ? undefined : recent;
+      return await act(open, asking);
+    });
+  }
+
+  /** It stays open until `asking` ends. With `start` false, undefined unless the listing is in the cache. */
+  async open(asking: Asking, call: Call, start: boolean): Promise<OpenTree | undefined> {
+    const { source } = this;
+    const known = asking.shared.trees.get(source.id);
+    if (known) return known;
+    const request = source.requestFor(asking, call, start);
+    try {
+      const open = await this.#open(request, call);
+      if (open) asking.shared.trees.set(source.id, open);
+      return open;
+    } finally {
+      request.inputs.release();
+    }
+  }
+
+  async #open(request: Request, call: Call): Promise<OpenTree | undefined> {
+    const { source } = this;
+    const { trees } = source.outputs;
+    const { stages, open, mtimeSec = 0 } = await source.plan(request);
+    const first = await trees.firstOf(stages);
+    if (!first) throw new NineError("ENOTDIR", `${source.path} is no longer a directory`);
+    const { index, module: { manifest: { companions = [] } } } = first;
+    if (!await open(index === 0 ? companions : undefined)) return undefined;
+    request.inputs.opened();
+    const evaluations: Evaluation[] = [];
+    const evaluate = async (stages: readonly RunStage[], inputs: Inputs) => {
+      const evaluation = await source.outputs.options.compute.evaluate(
+        source.path,
+        stages,
+        inputs,
+        call,
+        request.start,
+      );
+      if (evaluation) evaluations.push(evaluation);
+      return await evaluation?.result(call.signal);
+    };
+    const inputs = index === 0 ? request.inputs : new Inputs();
+    if (index === 0) inputs.hold();
+    let opened: OpenTree | undefined;
+    try {
+      if (index > 0) {
+        const result = await evaluate(stages.slice(0, index), request.inputs);
+        if (!result) return undefined;
+        inputs.list.push(
+          resultInput(result, `the output of ${stages[index - 1].name}`, evaluations[0].mtimeSec),
+        );
+      }
+      if (inputs.list.length === 1) inputs.list.push(...companions.map((suffix) => textInput("", suffix, 0)));
+      const stage = stages[index];
+      const result = await evaluate([{ ...stage, tree: { env: LIST, bytesMax: LISTING_BYTES_MAX } }], inputs);
+      if (!result) return undefined;
+      const listing = await trees.listingOf(result).catch((thrown) => {
+        throw new NineError(errnoOf(thrown), `The translator ${stage.name}: ${reasonOf(thrown)}`);
+      });
+      const rest = stages.slice(index + 1);
+      return opened = {
+        listing,
+        version: versionOf(result.key),
+        mtimeSec: Math.max(mtimeSec, evaluations[0].mtimeSec),
+        rest,
+        isRestTree: await trees.makesTree(rest),
+        inputs,
+        stage,
+        evaluations,
+      };
+    } finally {
+      for (const evaluation of evaluations) evaluation.release();
+      if (!opened) inputs.release();
+    }
+  }
+}
+
+function areCurrent(inputs: readonly Input[], call: Call, index = 0): Later<boolean> {
+  if (index === inputs.length) return true;
+  return then(
+    inputs[index].isCurrent?.(call) ?? false,
+    (isSame) => isSame && areCurrent(inputs, call, index + 1),
+  );
+}

@@ -1,0 +1,181 @@
+import { Buffer } from "node:buffer";
+import { Slice } from "../../lib/turns.ts";
+import { NineError, reasonOf } from "../../os/mod.ts";
+import { LINE_BYTES_MAX, type MemberLine, parseLine } from "./line.ts";
+import { NameTable } from "./name_table.ts";
+import { namesOf, withoutNul } from "./names.ts";
+
+export const LISTING_BYTES_MAX = 256 * 1024 * 1024;
+const MEMBERS_MAX = 2_000_000;
+const DEPTH_MAX = 512;
+const NOTES_MAX = 8;
+/** Memory for a name, besides its line. */
+const NAME_BYTES = 96;
+const LF = 0x0a;
+
+/** The number of the top directory. */
+export const ROOT = 0;
+
+export interface Member {
+  readonly type: "file" | "directory" | "symlink";
+  /** As it was listed. */
+  readonly path: string;
+  readonly key: string;
+  readonly target?: string;
+  readonly size?: number;
+  readonly mtimeSec?: number;
+  readonly executable?: boolean;
+  /** Its offset in the input or, with `block`, in the output for that key. */
+  readonly at?: number;
+  readonly block?: string;
+}
+
+/** A directory without a line of its own. */
+const IMPLIED: Member = { type: "directory", path: "", key: "" };
+
+/**
+ * The tree that a listing describes, as unpacking would leave it: of two members with one path the later counts.
+ * Members are numbered. Their lines stay as bytes, and are parsed again when they are asked for.
+ */
+export class Listing {
+  /** For the user: members that were renamed, replaced or left out. */
+  readonly notes: string[] = [];
+  readonly #bytes: Buffer;
+  /** A name's value is one more than the offset of its line, and negative if it is no directory. */
+  readonly #table: NameTable;
+  /** In the order of their lines. */
+  readonly #blocks: { readonly offset: number; readonly key: string }[] = [];
+
+  private constructor(bytes: Uint8Array) {
+    this.#bytes = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength);
+    this.#table = new NameTable(bytes.byteLength >> 7);
+  }
+
+  /** Reads the output of a run, in pieces. EIO for a line that breaks the interface, E2BIG for too many. */
+  static async parse(bytes: Uint8Array): Promise<Listing> {
+    const listing = new Listing(bytes);
+    const slice = new Slice();
+    for (let offset = 0, number = 1; offset < bytes.byteLength; number++) {
+      const end = listing.#endOf(offset);
+      try {
+        listing.#addLine(offset, end);
+      } catch (thrown) {
+        if (thrown instanceof NineError) throw thrown;
+        throw new NineError(
+          "EIO",
+          `Line ${number} of the listing is invalid: ${reasonOf(thrown).slice(0, 200)}`,
+        );
+      }
+      const turn = number % 32 === 0 || end - offset > 1024 ? slice.breathe() : undefined;
+      if (turn) await turn;
+      offset = end + 1;
+    }
+    return listing;
+  }
+
+  /** About as much memory as it takes. */
+  get memoryBytes(): number {
+    return this.#bytes.byteLength + this.#table.size * NAME_BYTES;
+  }
+
+  /** The number of the member at these names. */
+  find(names: readonly string[]): number | undefined {
+    let at = ROOT;
+    for (const name of names) if ((at = this.#table.find(at, name)) === 0) return undefined;
+    return at;
+  }
+
+  /** The member of a directory that was listed after `previous`, or its first for 0; 0 if there is none. */
+  next(directory: number, previous: number): number {
+    return this.#table.next(directory, previous);
+  }
+
+  name(number: number): string {
+    return this.#table.name(number);
+  }
+
+  member(number: number): Member {
+    const offset = Math.abs(this.#table.value(number)) - 1;
+    if (offset < 0) return IMPLIED;
+    const line: MemberLine = JSON.parse(this.#bytes.toString("utf8", offset, this.#endOf(offset)));
+    const { path, type = "file", key = "", target, size, mtime, executable, at } = line;
+    return {
+      type: type as Member["type"],
+      path: withoutNul(path),
+      key,
+      target: target && withoutNul(target).toWellFormed(),
+      size,
+      // 9P2000 has 32 bits without a sign for a time.
+      mtimeSec: mtime && Math.min(Math.max(0, Math.floor(mtime)), 2 ** 32 - 2),
+      executable,
+      at,
+      block: at === undefined ? undefined : this.#blockBefore(offset),
+    };
+  }
+
+  #endOf(offset: number): number {
+    const end = Uint8Array.prototype.indexOf.call(this.#bytes, LF, offset);
+    return end < 0 ? this.#bytes.byteLength : end;
+  }
+
+  #addLine(offset: number, end: number): void {
+    if (end - offset > LINE_BYTES_MAX) {
+      throw new Error(`it has ${end - offset} bytes; the limit is ${LINE_BYTES_MAX}`);
+    }
+    const text = this.#bytes.toString("utf8", offset, end);
+    if (text.trim() === "") return;
+    const line = parseLine(text);
+    if ("block" in line) this.#blocks.push({ offset, key: line.block });
+    else this.#addMember(line, offset);
+    if (this.#table.size + this.#blocks.length > MEMBERS_MAX) {
+      throw new NineError("E2BIG", `The tree has more than ${MEMBERS_MAX} members, which is the limit`);
+    }
+  }
+
+  #addMember({ path, type, target }: MemberLine, offset: number): void {
+    const table = this.#table;
+    const names = namesOf(path);
+    const isDirectory = type === "directory";
+    if (names.length === 0) return isDirectory ? undefined : this.#note(path, "has no name, and is left out");
+    if (names.length > DEPTH_MAX) {
+      return this.#note(path, `is more than ${DEPTH_MAX} levels deep, and is left out`);
+    }
+    if (path[0] === "/" || path.includes("..") && path.split("/").includes("..")) {
+      this.#note(path, `is shown as ${quoted(names.join("/"))}`);
+    }
+    const value = type === "hardlink" ? table.value(this.find(namesOf(target!)) ?? ROOT) : -(offset + 1);
+    if (value >= 0) return this.#note(path, `links to the missing ${quoted(target!)}, and is left out`);
+    let at = ROOT;
+    for (const name of names) {
+      if (table.value(at) < 0) {
+        this.#note(path, `makes a directory of the earlier file ${quoted(table.name(at))}`);
+        table.setValue(at, 0);
+      }
+      at = table.findOrAdd(at, name);
+    }
+    if (!isDirectory && table.next(at, 0) !== 0) {
+      return this.#note(path, "is a directory already, and stays one");
+    }
+    if (table.value(at) < 0) this.#note(path, "occurs more than once; the last is shown");
+    table.setValue(at, isDirectory ? -value : value);
+  }
+
+  #note(path: string, text: string): void {
+    if (this.notes.length < NOTES_MAX) this.notes.push(`${quoted(path)} ${text}`);
+    else this.notes[NOTES_MAX] = "There are more such members";
+  }
+
+  #blockBefore(offset: number): string | undefined {
+    let [low, high] = [0, this.#blocks.length];
+    while (low < high) {
+      const middle = low + high >> 1;
+      if (this.#blocks[middle].offset < offset) low = middle + 1;
+      else high = middle;
+    }
+    return this.#blocks[low - 1]?.key;
+  }
+}
+
+function quoted(path: string): string {
+  return JSON.stringify(path.length > 200 ? `${path.slice(0, 200)}…` : path);
+}

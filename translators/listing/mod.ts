@@ -1,0 +1,7 @@
+/**
+ * The interface of tree translators (docs/trees.md): what a run is asked for, and the listing that it gives.
+ *
+ * @module
+ */
+export { type Environment, LIST, readEnvironment } from "./environment.ts";
+export { Listing, LISTING_BYTES_MAX, type Member, ROOT } from "./listing.ts";
