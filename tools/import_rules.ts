@@ -467,6 +467,11 @@ export const IMPORT_RULES: readonly ImportRule[] = [
     reason: "the library knows which modules there are, and runs none",
   },
   {
+    part: "translators/gallery",
+    mayImport: ["9p", "yaml", "translators/listing", "translators/manifest"],
+    reason: "golden cases read a tree's listing as a node does, and leave the running to their caller",
+  },
+  {
     part: "translators/compute",
     mayImport: ["9p", "translators/*"],
     reason: "computing puts modules, inputs and results together; the tree is handed to it",

@@ -57,13 +57,20 @@ function show(path: string, { inputs, stages, size, hash, failure }: Explanation
   print(
     size === undefined
       ? `${visible(path)}: computing it failed`
-      : `${visible(path)}: computed, ${bytesText(size)}, sha256 ${shortHash(hash)}`,
+      : `${visible(path)}: computed, ${bytesText(size)}${
+        hash === undefined ? "" : `, sha256 ${shortHash(hash)}`
+      }`,
   );
   print("");
   print(inputs.length === 1 ? "1 input" : `${inputs.length} inputs`);
   const rows = inputs.map((
-    { path, hash, size, version },
-  ) => [`  ${visible(path)}`, bytesText(size), `version ${version}`, `sha256 ${shortHash(hash)}`]);
+    { path, hash, stamped, size, version },
+  ) => [
+    `  ${visible(path)}`,
+    bytesText(size),
+    `version ${version}`,
+    stamped ? "not hashed" : `sha256 ${shortHash(hash)}`,
+  ]);
   printTable(rows, [1]);
   print("");
   print(stages.length === 1 ? "1 module" : `${stages.length} modules, in this order`);

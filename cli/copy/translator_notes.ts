@@ -4,12 +4,21 @@ import { escapeLines } from "../../lib/escape.ts";
 import { note } from "../output.ts";
 
 /** Prints what the translators of a computed file wrote to standard error. A known `mode` saves a request. */
-export async function printNotes(tree: Tree, path: string, mode?: number): Promise<void> {
+export function printNotes(tree: Tree, path: string, mode?: number): Promise<void> {
+  return printIf(S.IFREG, tree, path, mode);
+}
+
+/** Prints what a tree translator noted when it listed this directory, such as renamed members. */
+export function printFolderNotes(tree: Tree, path: string, mode: number): Promise<void> {
+  return printIf(S.IFDIR, tree, path, mode);
+}
+
+async function printIf(type: number, tree: Tree, path: string, mode?: number): Promise<void> {
   if (tree.client.dialect !== "9P2000.L") return;
   try {
     mode ??= (await tree.stat(path, { follow: true })).mode;
-    // Computed files are regular and read-only.
-    if ((mode & (S.IFMT | 0o222)) !== S.IFREG) return;
+    // Computed files are read-only.
+    if ((mode & (S.IFMT | 0o222)) !== type) return;
     await using file = await tree.walk(path, { follow: true });
     const notes = new TextDecoder().decode(await file.getxattr(NOTES_XATTR));
     if (notes !== "") note(escapeLines(notes));

@@ -11,7 +11,9 @@ const text = z.string().max(100_000);
 const number = z.number();
 const schema = z.object({
   path: text,
-  inputs: z.array(z.object({ path: text, hash: text, size: number, version: number })),
+  inputs: z.array(
+    z.object({ path: text, hash: text, stamped: z.boolean().optional(), size: number, version: number }),
+  ),
   stages: z.array(z.object({
     name: text,
     version: text,

@@ -146,7 +146,7 @@ export function paths(options: PathsOptions): FileServer<object, unknown> {
     return then(dir.computed!.walk!(name, call), (computed) => {
       const children = dir.children ??= new Children();
       const before = children.get(name);
-      if (before?.computed!.type === computed.type) return before;
+      if (before?.computed?.type === computed.type) return before;
       return children.set(name, node(dir, name, dir.pipeline, dir.target, computed));
     });
   }

@@ -237,17 +237,16 @@ test("cycles are found and named, and depth is bounded", ["sort"], async ({ tree
   await rejects(text(tree, "/data/n17"), { code: "ELOOP" });
 });
 
-test("recipes reach neither compute paths nor logs nor control files", ["sort"], async ({ tree }) => {
+test("recipes reach compute paths, but neither logs nor control files", ["sort"], async ({ tree }) => {
   await tree.writeFile("/data/t", "x\n");
   for (
     const from of [
-      "/x/sort/data/t",
+      "/x/sort/@stdin",
       "/log/events",
       "/log/errors",
       "/ctl",
       "/status",
       "../status",
-      "../x/sort/data/t",
     ]
   ) {
     await tree.writeFile("/data/r.fn", `from: ${from}\npipe: sort\n`);
@@ -257,7 +256,10 @@ test("recipes reach neither compute paths nor logs nor control files", ["sort"],
       from,
     );
   }
-  await rejects(text(tree, "/x/sort/x/sort/data/t"), { code: "ENOENT" });
+  await tree.writeFile("/data/r.fn", "from: ../x/sort/data/t\npipe: sort\n");
+  strictEqual(await text(tree, "/data/r"), "x\n");
+  strictEqual(await text(tree, "/x/sort/x/sort/data/t"), "x\n");
+  await rejects(text(tree, `${"/x/sort".repeat(12)}/data/t`), { code: "ELOOP" });
   await rejects(text(tree, "/x/sort/log/events"), { code: "ENOENT" });
   await rejects(text(tree, "/x/sort/status"), { code: "EINVAL" });
 });

@@ -42,7 +42,7 @@ export function parseLine(text: string): Line {
   if (typeof line !== "object" || line === null || ("path" in line) === ("block" in line)) {
     throw new Error("it must be an object with path or block");
   }
-  for (const field in line) {
+  for (const field of Object.keys(line)) {
     const rule = RULES.get(field);
     if (rule && !rule[0](line[field])) throw new Error(`${field} must be ${rule[1]}`);
   }

@@ -55,7 +55,8 @@ export class Listing {
   static async parse(bytes: Uint8Array): Promise<Listing> {
     const listing = new Listing(bytes);
     const slice = new Slice();
-    for (let offset = 0, number = 1; offset < bytes.byteLength; number++) {
+    let offset = 0;
+    for (let number = 1; offset < bytes.byteLength; number++) {
       const end = listing.#endOf(offset);
       try {
         listing.#addLine(offset, end);

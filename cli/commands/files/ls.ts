@@ -3,6 +3,7 @@ import { Qt, type Tree } from "../../../9p/client_only.ts";
 import type { RemoteAttr, RemoteEntry } from "../../../9p/mod.ts";
 import { mapConcurrently } from "../../../lib/slots.ts";
 import { reasonOf } from "../../../os/mod.ts";
+import { printFolderNotes } from "../../copy/translator_notes.ts";
 import { Exit } from "../../exit.ts";
 import { shortSize } from "../../text/file_size.ts";
 import { describe, longRow, nameText, typeName } from "../../text/file_text.ts";
@@ -108,6 +109,7 @@ async function list(
     if (entries.length === 0) throw thrown;
     fail(path, thrown);
   }
+  await printFolderNotes(tree, path, attr.mode);
   entries.sort((a, b) => a.name < b.name ? -1 : 1);
   const listed = long || json || time || size
     ? await withAttributes(tree, path, entries)

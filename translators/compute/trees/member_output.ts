@@ -113,7 +113,7 @@ export class MemberOutput extends Output {
 
   /** The top directory has the notes of the listing. */
   override async notes(call: Call): Promise<readonly string[]> {
-    if (this.names.length > 0) return await super.notes(call);
+    if (this.names.length > 0) return this.type === "file" ? await super.notes(call) : [];
     return await this.tree.use(call, ({ evaluations, listing, stage }) => [
       ...evaluations.flatMap(({ notes }) => notes),
       ...listing.notes.map((note) => `${stage.name}: ${note}`),

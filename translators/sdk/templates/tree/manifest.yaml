@@ -1,0 +1,8 @@
+# What lux9 knows about this translator. lux9 translator inspect __NAME__ shows it.
+name: __NAME__
+version: 1.0.0
+description: Shows an INI file as a folder, with a directory for each section and a file for each key
+input: ["text/*"]
+tree: true
+limits: { memory: 64MiB, time: 10s }
+capabilities: []
