@@ -612,6 +612,7 @@ export const IMPORT_RULES: readonly ImportRule[] = [
       "node",
       "node/*",
       "sdk/*",
+      "supervisor/confine",
     ],
     reason: "a command speaks to a node or starts one; node/ wires the parts together",
   },
