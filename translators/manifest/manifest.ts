@@ -59,6 +59,10 @@ export const manifestSchema = z.strictObject({
   companions: z.array(z.string().regex(/^[^/\0]{1,32}$/, "must be the end of a file name, as -wal")).max(4)
     .optional()
     .describe("for a tree: suffixes of the files beside its input that belong to it"),
+  inverse: z.boolean().optional()
+    .describe(
+      "whether it can make a new source from the old one and an edited view, so that its views can be saved",
+    ),
   parameters: z.array(parameter).max(PARAMETERS_MAX).default([])
     .describe("in order; an argument without a name is for the first"),
   limits: limits.default({}),
