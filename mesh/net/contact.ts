@@ -27,6 +27,8 @@ export interface Route {
   readonly address?: string;
   /** The member has dialled back. */
   readonly isCalledBack?: boolean;
+  /** It is a link that the member has dialled, which does not show that this node can dial it. */
+  readonly isInbound?: boolean;
 }
 
 /** Beats without any sign of life, after which a member is away. */
@@ -177,7 +179,7 @@ export class Contact {
     const isLinked = this.isEdge || isLegacy;
     if (isLinked || !isReached || !isWanted) this.#hasFailed = !isLinked && !isReached;
     const isThere = isLinked || (isReached && !this.#hasFailed);
-    if (!isThere) this.#route = undefined;
+    if (!isThere || (!isLinked && this.#route?.isInbound)) this.#route = undefined;
     // Streams to a member that is no neighbour take one route or another, which is no news.
     const isHeld = isLegacy || (this.isEdge && isWanted);
     const way = !isThere
@@ -229,7 +231,8 @@ export class Contact {
     if (way) {
       this.#grace = undefined;
       this.#isRefused = false;
-      this.#setRoute({ way, address: (this.#link ?? this.#options.held()!.stream).address });
+      const { address } = this.#link ?? this.#options.held()!.stream;
+      this.#setRoute({ way, address, isInbound: way === "direct" && !this.#link?.isDialler });
     }
     this.redialler.setLink(this.#isStock ? "direct" : way ?? "none");
     this.#options.onChange();

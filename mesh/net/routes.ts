@@ -40,33 +40,38 @@ type Attempt = (signal: AbortSignal) => Promise<MemberStream>;
 
 /** Finds a route for a stream to a member: direct, by a call-back, or on a libp2p link. */
 export class Routes {
+  readonly #calledBack = new WeakSet<MemberStream>();
+  /** The members for which a direct route is being tried beside a relayed one. */
+  readonly #looking = new Set<Key>();
+
   constructor(readonly options: RouteOptions) {}
 
   /** Opens a stream by any route: first the one that is likely to work, and the others soon after. */
   async open(key: Key, kind: AnyKind, signal?: AbortSignal, options?: ConnectOptions): Promise<MemberStream> {
     this.#check(key, kind);
     if (kind === "join") return await this.#join(key, signal);
-    const { members, old } = this.options;
+    const { members, old, links } = this.options;
     const contact = members.contacts.get(key)!;
-    let calledBack: MemberStream | undefined;
-    const direct: Attempt = (signal) => this.openDirect(key, kind, signal);
-    const back: Attempt = async (signal) => calledBack = await this.#callBack(key, kind, signal);
-    const onLink: Attempt = (signal) => this.#openOnLink(key, kind, signal);
     const { link, route } = contact;
+    const direct: Attempt = (signal) => this.openDirect(key, kind, signal);
+    const back: Attempt = (signal) => this.#callBack(key, kind, signal);
+    const onLink: Attempt = (signal) => this.#openOnLink(key, kind, signal);
+    // Making the link must not use up the head start of the call-back.
+    const linkFirst: Attempt = async (signal) => {
+      await links.through(key, signal);
+      return await firstOf([back, onLink], OTHER_WAY_MS, signal);
+    };
     // A member that dialled the link, and was never reached, may be behind NAT.
     const hasDialled = link ? !link.isDialler && link.relay === undefined : old.callable(key) !== undefined;
-    const ways = options?.overLibp2p && link
-      ? [onLink, direct, back]
-      : route?.way === "relayed"
-      ? [onLink, direct]
-      : route?.isCalledBack || (hasDialled && !members.isDialable(key))
-      ? [back, direct, onLink]
-      : [direct, back, onLink];
-    const stream = await firstOf(ways, OTHER_WAY_MS, this.#within(signal));
-    const isCalledBack = stream === calledBack;
-    contact.reached({ way: stream.isRelayed ? "relayed" : "direct", address: stream.address, isCalledBack });
+    const isBehind = route?.isCalledBack || (hasDialled && !members.isDialable(key));
+    let ways: Attempt[];
+    if (options?.overLibp2p && contact.isEdge) ways = [onLink];
+    else if (route?.way === "relayed") ways = [onLink, direct];
+    else if (link || old.link(key)) ways = isBehind ? [back, direct, onLink] : [direct, back, onLink];
+    else ways = isBehind ? [linkFirst, direct] : [direct, linkFirst];
+    const stream = await this.#race(key, ways, signal);
     // A neighbour's link looks for a direct route by itself.
-    if (route?.way === "relayed" && !contact.isWanted) this.probe(key).catch(() => {});
+    if (stream.isRelayed && !contact.isWanted) this.#lookForDirect(key);
     return stream;
   }
 
@@ -95,6 +100,28 @@ export class Routes {
     }
   }
 
+  /** Notes the route that wins, for the next stream. */
+  async #race(key: Key, ways: readonly Attempt[], signal?: AbortSignal): Promise<MemberStream> {
+    const stream = await firstOf(ways, OTHER_WAY_MS, this.#within(signal));
+    this.options.members.contacts.get(key)?.reached({
+      way: stream.isRelayed ? "relayed" : "direct",
+      address: stream.address,
+      isCalledBack: this.#calledBack.has(stream),
+    });
+    return stream;
+  }
+
+  #lookForDirect(key: Key): void {
+    if (this.#looking.has(key)) return;
+    this.#looking.add(key);
+    this.#race(key, [
+      (signal) => this.openDirect(key, "try", signal),
+      (signal) => this.#callBack(key, "try", signal),
+    ])
+      .then((stream) => stream.close(), () => {})
+      .finally(() => this.#looking.delete(key));
+  }
+
   /** Connects to the inviter, directly or through a relay that the invitation names. */
   async #join(key: Key, signal?: AbortSignal): Promise<MemberStream> {
     const { identity, entrances } = this.options;
@@ -115,12 +142,17 @@ export class Routes {
       const reason = held ? held.call(id, kind) : await requests.call(key, id, kind);
       if (typeof reason === "string") callBacks.decline(key, id, reason);
     };
-    return this.#checked(key, kind, await callBacks.ask(key, call, late));
+    const stream = await callBacks.ask(key, call, late);
+    this.#calledBack.add(stream);
+    return this.#checked(key, kind, stream);
   }
 
   async #openOnLink(key: Key, kind: AnyKind, signal: AbortSignal): Promise<MemberStream> {
     const late = this.#within(signal, AbortSignal.timeout(DIAL_MS));
-    await this.options.links.through(key, late);
+    const { links, members } = this.options;
+    // No relay is to take the place of a direct link that is being made again.
+    if (!members.contacts.get(key)?.isEdge) await links.through(key, late);
+    else members.use(key);
     return this.#checked(key, kind, await this.options.p2p.open(key, kind, late));
   }
 

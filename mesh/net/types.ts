@@ -54,7 +54,7 @@ export interface NetOptions {
 }
 
 export interface ConnectOptions {
-  /** Prefers the libp2p link, if there is one. Such a stream takes no socket, but is slower and ends with the Worker. */
+  /** Uses only the libp2p link, if there is one. Such a stream takes no socket, but is slower and ends with the Worker. */
   readonly overLibp2p?: boolean;
 }
 
