@@ -11,6 +11,7 @@ import { FAULTS } from "./faults.ts";
 import { FORMING } from "./forming.ts";
 import { HOSTILE } from "./hostile.ts";
 import { LOST } from "./lost.ts";
+import { NEIGHBOURS } from "./neighbours.ts";
 import { networkMissing } from "./network.ts";
 import { REVOCATION } from "./revocation.ts";
 import { SPARSE_AGREED } from "./sparse_agreed.ts";
@@ -24,6 +25,7 @@ if (missing !== undefined) {
 const wanted = [
   ...FORMING,
   ...FAULTS,
+  ...NEIGHBOURS,
   ...REVOCATION,
   ...LOST,
   ...HOSTILE,
