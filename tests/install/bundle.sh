@@ -18,6 +18,12 @@ trap 'at_home down' EXIT
 at_home server new hello --dir home/hello
 at_home server add hello home/hello
 same "$(at_home cat /srv/hello/greeting)" 'Hello, world!'
+at_home mesh init lab
+waited=0
+until at_home ps | grep 'libp2p .*running'; do
+    [ $((waited += 1)) -lt 60 ]
+    sleep 1
+done
 at_home down
 trap - EXIT
 mount -t tmpfs -o size=64k,uid=1 lux9 full

@@ -19,8 +19,12 @@ interopTest(
     await alpha.run("mesh", "init", "lab", "--name", "alpha");
     await watcher.run("join", (await alpha.run("invite", "--role", "reader")).trim(), "--name", "watcher");
 
-    const write = (text: string) => alpha.node.asOwner((client) => client.writeFile("/agreed/leader", text));
-    await write("nobody");
+    let count = 0;
+    const write = () =>
+      alpha.node.asOwner(async (client) =>
+        client.put(await client.walk(client.root, "agreed"), `note${count++}`, "text")
+      );
+    await write();
     const [program, ...before] = lab.network.on("watcher");
     const watch = () => {
       const args = [
@@ -49,18 +53,18 @@ interopTest(
       await using example = watch();
       // Gossip is not repeated, so the first blocks may come before the program has subscribed.
       await until("it prints a block", async () => {
-        await write("alpha");
+        await write();
         return example.printed().includes("\n");
       }, 60_000);
       const { author, changes } = JSON.parse(example.printed().split("\n")[0]);
       assert.equal(author, (await alpha.status()).members.find(({ way }) => way === "self")!.key);
-      assert.match(JSON.stringify(changes), /leader/);
+      assert.match(JSON.stringify(changes), /note/);
     }
 
     await alpha.run("mesh", "revoke", "watcher");
     await using example = watch();
     await until("the node shows the refusal", async () => {
-      await write("secret");
+      await write();
       return (await alpha.try("why", "/mesh")).out.includes("Refused a libp2p connection");
     }, 60_000);
     assert.equal(example.printed(), "");

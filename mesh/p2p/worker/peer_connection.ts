@@ -161,7 +161,7 @@ export class PeerConnection {
   #sendHeartbeat(): void {
     const { maConn } = this.#inside;
     // Bytes that still wait will do as well, and may end in the middle of a frame.
-    if (maConn.writeStatus !== "writable" || maConn.writeBufferLength > 0) return;
+    if (maConn.status !== "open" || maConn.writeBufferLength > 0) return;
     if (maConn instanceof SocketConnection) maConn.socket.write(EMPTY_FRAME);
     else if (!this.isDirect) maConn.send(EMPTY_FRAME);
     // A carried connection has no Noise.
