@@ -1,5 +1,5 @@
 import { newSecretKey } from "../member/mod.ts";
-import { Identity, Listener, Lobby, type MemberStream } from "../tls/mod.ts";
+import { Identity, Listener, type ListenReport, Lobby, type MemberStream } from "../tls/mod.ts";
 import { type P2p, type P2pOptions, startP2p, type Verdict } from "./mod.ts";
 
 /** A peer on the loopback that collects what happens to it. */
@@ -12,6 +12,7 @@ export interface TestPeer extends AsyncDisposable {
   readonly streams: { key: string; kind: string; stream: MemberStream }[];
   readonly unlinks: { key: string; reason: string; isSilent: boolean }[];
   readonly twins: string[];
+  /** Each begins with the key that it concerns, if any. */
   readonly reports: string[];
   /** Subscribes, and returns the texts as they come. The first word of a text may be its verdict. */
   listen(topic: string, isOpenTo?: (key: string) => boolean): string[];
@@ -29,7 +30,7 @@ export function testPeer(options: Partial<P2pOptions> = {}): TestPeer {
   const incoming = {
     judge: (_: string, kind: string) => kind === "unknown" ? "no such kind" as const : undefined,
     take: (key: string, kind: string, stream: MemberStream) => seen.streams.push({ key, kind, stream }),
-    report: ({ message }: { message: string }) => seen.reports.push(message),
+    report: ({ key, message }: ListenReport) => seen.reports.push(`${key}: ${message}`),
   };
   const p2p = startP2p({
     ...incoming,

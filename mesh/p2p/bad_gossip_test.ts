@@ -67,9 +67,10 @@ Deno.test("P2p among stock peers", async (t) => {
   const [news, blocks] = [node.listen("news"), node.listen("blocks", (key) => key !== closedTo)];
   allow();
   await Promise.all(Object.values(peers).map((peer) => peer.connect(node)));
-  const nameOf = (key: string) => Object.entries(peers).find(([, peer]) => peer.key === key)![0];
-  const untilShown = (pattern: RegExp) =>
-    until(`${pattern} is shown`, () => node.p2p.troubles(nameOf).some((line) => pattern.test(line)));
+  const isReported = ({ key }: typeof honest, pattern: RegExp) =>
+    node.reports.some((line) => line.startsWith(key) && pattern.test(line));
+  const untilReported = (peer: typeof honest, pattern: RegExp) =>
+    until(`${pattern}`, () => isReported(peer, pattern));
   /** Messages between two peers keep their order, so whatever was sent before has arrived or was dropped. */
   const flush = async (from: typeof honest, to: typeof honest) => {
     const mark = crypto.randomUUID();
@@ -118,9 +119,12 @@ Deno.test("P2p among stock peers", async (t) => {
 
   await t.step("invalid messages are not forwarded, and mute their sender", async () => {
     liar.send({ messages: [{ topic: "news", data: new Uint8Array(GOSSIP_BYTES_MAX + 1) }] });
-    await untilShown(/liar forwarded invalid gossip on the topic news: it was dropped/);
+    await untilReported(liar, /forwarded invalid gossip on the topic news: that was dropped/);
     liar.say("news", ...Array.from({ length: 10 * INVALID.burst }, (_, i) => `reject ${i}`));
-    await untilShown(/liar forwarded invalid gossip on the topic news: all its gossip is dropped for 60 s/);
+    await untilReported(
+      liar,
+      /forwarded invalid gossip on the topic news: all its gossip is dropped for 60 s/,
+    );
     liar.say("news", "from the liar");
     await flush(relay, honest);
     assert.ok(!news.includes("from the liar"));
@@ -133,9 +137,7 @@ Deno.test("P2p among stock peers", async (t) => {
     const start = performance.now();
     await until("the flooder is muted", () => {
       flooder.say("news", ...Array.from({ length: 4000 }, () => `ignore ${sent++}`));
-      return node.p2p.troubles(nameOf).some((line) =>
-        /flooder sent too much gossip.*all its gossip/.test(line)
-      );
+      return isReported(flooder, /sent too much gossip.*all its gossip/);
     }, 60_000);
     await flush(honest, relay);
     const allowed = MESSAGES.burst + MESSAGES.rate * (performance.now() - start) / 1000;
@@ -145,6 +147,6 @@ Deno.test("P2p among stock peers", async (t) => {
 
   await t.step("a frame above the limit is refused unread", async () => {
     relay.send({ messages: [{ topic: "news", data: new Uint8Array(3 * GOSSIP_BYTES_MAX) }] });
-    await untilShown(/relay forwarded invalid gossip: it was dropped/);
+    await untilReported(relay, /forwarded invalid gossip: that was dropped/);
   });
 });

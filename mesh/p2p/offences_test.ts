@@ -1,24 +1,21 @@
 import assert from "node:assert/strict";
-import { Offences, SHOWN_MS } from "./offences.ts";
+import { Offences, REPEAT_MS } from "./offences.ts";
 
-Deno.test("Offences: a crowd of strangers neither floods the log nor hides a member, and all is forgotten in time", () => {
+Deno.test("Offences: neither repetitions nor a crowd of strangers flood the log, or hide a member", () => {
   const offences = new Offences();
+  const stranger = (_: unknown, i: number) =>
+    offences.note({ kind: "no member", key: `${i}`, address: "x" }, 0);
+  assert.equal(Array.from({ length: 1000 }, stranger).filter(Boolean).length, 8);
   const flood = { kind: "flood", key: "beta", topic: "news", isMuted: false } as const;
-  assert.deepEqual([flood, flood, { ...flood, isMuted: true }].map((each) => offences.note(each, 0)), [
-    true,
-    false,
-    true,
+  const sentence = "It sent too much gossip on the topic news: the excess was dropped";
+  assert.deepEqual([0, 1, REPEAT_MS, REPEAT_MS + 1].map((ms) => offences.note(flood, ms)), [
+    sentence,
+    undefined,
+    undefined,
+    sentence,
   ]);
-  const strangers = Array.from(
-    { length: 1000 },
-    (_, i) => ({ kind: "no member", key: `${i}`, address: "x" } as const),
+  assert.match(
+    offences.note({ ...flood, isMuted: true }, REPEAT_MS + 2)!,
+    /all its gossip is dropped for 60 s/,
   );
-  assert.equal(strangers.filter((stranger) => offences.note(stranger, 1000)).length, 8);
-  const sentences = offences.sentences((key) => key, 2000);
-  assert.equal(sentences.length, 9);
-  assert.equal(
-    sentences[0],
-    "The member beta sent too much gossip on the topic news: all its gossip is dropped for 60 s (2 s ago)",
-  );
-  assert.deepEqual(offences.sentences((key) => key, 2000 + SHOWN_MS), []);
 });

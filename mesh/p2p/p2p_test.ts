@@ -37,7 +37,7 @@ async function unlink(from: TestPeer, to: TestPeer): Promise<void> {
   await until("neither end has the link", () => !to.p2p.links.has(from.key) && !from.p2p.links.has(to.key));
 }
 
-const troublesOf = ({ p2p }: TestPeer) => p2p.troubles((key) => key.slice(0, 8)).join("\n");
+const troublesOf = ({ reports }: TestPeer) => reports.join("\n");
 
 Deno.test("P2p", async (t) => {
   await using b = testPeer();
@@ -50,11 +50,11 @@ Deno.test("P2p", async (t) => {
     await assert.rejects(a.p2p.dial(b.key, [b.address]), { errno: Errno.EACCES, message: /as a member/ });
     await until(
       "it is shown",
-      () => troublesOf(b).includes(`Refused a libp2p connection of ${a.key.slice(0, 8)}`),
+      () => troublesOf(b).includes(`${a.key}: Refused a libp2p connection`),
     );
     assert.equal(b.p2p.links.size + a.p2p.links.size, 0);
     allowAll(a, b, c);
-    assert.equal(troublesOf(b), "");
+    b.reports.length = 0;
   });
 
   await t.step("a failed dial says why", async () => {
@@ -99,7 +99,7 @@ Deno.test("P2p", async (t) => {
     assert.deepEqual([atA, atB, atC], [[], ["ignore this", "reject this", "one", "two"], ["one", "two"]]);
     await until(
       "it is shown",
-      () => /forwarded invalid gossip on the topic news: it was dropped/.test(troublesOf(b)),
+      () => /forwarded invalid gossip on the topic news: that was dropped/.test(troublesOf(b)),
     );
     assert.throws(() => a.p2p.publish("news", new Uint8Array(1 << 20)), { errno: Errno.EMSGSIZE });
   });
@@ -144,7 +144,7 @@ Deno.test("P2p", async (t) => {
     assert.equal(await stream.read(new Uint8Array(1)), null);
     assert.equal(b.streams.pop()!.stream.isClosed, true);
     assert.equal(a.unlinks.at(-1)!.isSilent, false);
-    assert.match(troublesOf(b), /The libp2p Worker died and was restarted: killed on request/);
+    assert.match(troublesOf(b), /The libp2p Worker ended: killed on request/);
     await Promise.all([link(a, b), link(b, c)]);
     a.say("news", "three");
     await until("it has come", () => atC.includes("three"));

@@ -2,7 +2,7 @@ import type { Duplex } from "../../9p/mod.ts";
 import type { Key } from "../member/mod.ts";
 import type { Incoming, MemberStream } from "../tls/mod.ts";
 
-/** `judge` and `take` get the streams that members open, as for direct streams. `report` gets refusals and failures. */
+/** `judge` and `take` get the streams that members open, as for direct streams. `report` gets offences and failures. */
 export interface P2pOptions extends Incoming {
   /** The member's secret, as PEM. Its key is the peer id. */
   readonly secret: string;
@@ -106,7 +106,5 @@ export interface P2p {
   /** A hint: it is lost unless this node and a neighbour subscribe and the Worker runs. Throws EMSGSIZE above `GOSSIP_BYTES_MAX`. */
   publish(topic: string, data: Uint8Array): void;
 
-  /** Sentences for `lux9 why /mesh`: a Worker that died, and recent refusals and floods. `name` names a key. */
-  troubles(name: (key: Key) => string): string[];
   close(): Promise<void>;
 }

@@ -6,7 +6,7 @@ import { Child, type Instance, type Run, WorkerThread } from "../../supervisor/m
 import type { Key } from "../member/mod.ts";
 import { answer, type MemberStream, readKind, requestKind, splice, writeAll } from "../tls/mod.ts";
 import type { Endpoint, FromWorker, Request, StreamEnd, ToWorker } from "./messages.ts";
-import { ago, describe, Offences, SHOWN_MS } from "./offences.ts";
+import { Offences } from "./offences.ts";
 import { PortStream } from "./port_stream.ts";
 import {
   GOSSIP_BYTES_MAX,
@@ -140,20 +140,6 @@ class WorkerHandle implements P2p {
     this.#thread?.post({ type: "publish", topic, data: copy }, [copy.buffer]);
   }
 
-  troubles(name: (key: Key) => string): string[] {
-    const now = performance.now();
-    const { trouble, state: { death } } = this.#child;
-    const sentences = this.#offences.sentences(name, now);
-    if (trouble !== undefined) {
-      sentences.unshift(`The libp2p Worker ${trouble}, so this node has no neighbours: see /proc/libp2p/log`);
-    } else if (death !== undefined && now - death.atMs < SHOWN_MS) {
-      sentences.unshift(
-        `The libp2p Worker died and was restarted: ${death.reason} (${ago(now - death.atMs)})`,
-      );
-    }
-    return sentences;
-  }
-
   async close(): Promise<void> {
     this.#isClosed = true;
     this.#spawned.resolve();
@@ -268,8 +254,9 @@ class WorkerHandle implements P2p {
       case "offence": {
         const { offence } = message;
         if (offence.kind === "no member" && this.#members.has(offence.key!)) return;
-        if (!this.#offences.note(offence, performance.now())) return;
-        return options.report({ message: describe(offence, (key) => key.slice(0, 8)), key: offence.key });
+        const sentence = this.#offences.note(offence, performance.now());
+        if (sentence !== undefined) options.report({ message: sentence, key: offence.key });
+        return;
       }
       case "report":
         return options.report({ message: escapeText(message.message), key: message.key });

@@ -19,6 +19,7 @@ interopTest(
     await alpha.run("mesh", "init", "lab", "--name", "alpha");
     await watcher.run("join", (await alpha.run("invite", "--role", "reader")).trim(), "--name", "watcher");
 
+    const why = async () => (await alpha.try("why", "/mesh")).out;
     let count = 0;
     const write = () =>
       alpha.node.asOwner(async (client) =>
@@ -61,11 +62,19 @@ interopTest(
       assert.match(JSON.stringify(changes), /note/);
     }
 
+    await Deno.writeTextFile(`${alpha.home}/order`, "kill\n");
+    await alpha.run("put", `${alpha.home}/order`, "/proc/libp2p/ctl");
+    await until(
+      "the node shows the death",
+      async () => (await why()).includes("The libp2p Worker ended"),
+      60_000,
+    );
+
     await alpha.run("mesh", "revoke", "watcher");
     await using example = watch();
     await until("the node shows the refusal", async () => {
       await write();
-      return (await alpha.try("why", "/mesh")).out.includes("Refused a libp2p connection");
+      return /watcher\n +Refused a libp2p connection/.test(await why());
     }, 60_000);
     assert.equal(example.printed(), "");
   },
