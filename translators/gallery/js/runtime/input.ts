@@ -34,8 +34,12 @@ export class Input {
   }
 
   text(): string {
+    return this.files().map((file) => fileText(file.bytes())).join("");
+  }
+
+  files(): Input[] {
     const bytes = this.bytes();
-    return this.#starts.map((start, i) => fileText(bytes.subarray(start, this.#starts[i + 1]))).join("");
+    return this.#starts.map((start, i) => Input.of(bytes.subarray(start, this.#starts[i + 1])));
   }
 
   json(): unknown {

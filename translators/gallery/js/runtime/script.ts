@@ -31,13 +31,16 @@ export class Script {
       );
     };
     const values = this.#valuesOf(args);
+    const member = { path: variable("LUX9_MEMBER") ?? "", key: variable("LUX9_KEY") ?? "" };
+    if (variable("LUX9_INVERSE") !== undefined) {
+      const files = input.files();
+      return await printResult(exported("inverse")(files.at(-1), files[0], values, member));
+    }
     switch (variable("LUX9_TREE")) {
       case "list":
         return await printListing(exported("list")(input, values));
-      case "read": {
-        const member = { path: variable("LUX9_MEMBER") ?? "", key: variable("LUX9_KEY") ?? "" };
+      case "read":
         return await printResult(exported("read")(input, member, values));
-      }
       default:
         return await printResult(exported("default")(input, values));
     }
