@@ -5,6 +5,7 @@ import { exists, reasonOf } from "../os/mod.ts";
 import { c } from "../os/libc/mod.ts";
 import { findLibrary, WasmEngine, WASMTIME_VERSION } from "../translators/engine/mod.ts";
 import { galleryFolder } from "../translators/gallery/mod.ts";
+import { whyUnconfinable } from "../supervisor/confine/mod.ts";
 import { findTool, type Language, LANGUAGES } from "../translators/sdk/mod.ts";
 import { Exit } from "./exit.ts";
 import { temporaryFolder } from "./folders.ts";
@@ -61,7 +62,10 @@ export const CHECKS: readonly ((where: Where) => Check | Promise<Check>)[] = [
   fuse,
   mounting,
   wasmtime,
-  ...Object.values(LANGUAGES).map((language) => () => tools(language)),
+  confinement,
+  ...Object.values(LANGUAGES).filter(({ tools }) => tools.length > 0).map((language) => () =>
+    tools(language)
+  ),
   node,
 ];
 
@@ -180,6 +184,17 @@ async function wasmtime(): Promise<Check> {
   } finally {
     await Deno.remove(folder, { recursive: true });
   }
+}
+
+function confinement(): Check {
+  const name = "confinement";
+  const reason = whyUnconfinable();
+  if (reason === undefined) {
+    return ok(name, "Landlock and seccomp hold servers, js and installed translators");
+  }
+  const advice =
+    "Servers do not start, and only wasmtime holds js and installed translators: see docs/isolation.md";
+  return warning(name, reason, advice);
 }
 
 /** The compilers for writing translators. No other command needs them. */

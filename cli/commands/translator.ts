@@ -2,6 +2,7 @@ import type { Command } from "commander";
 import { addSubcommands, type SubcommandRow } from "../command_line/subcommands.ts";
 import { defineAllow } from "./translator/allow.ts";
 import { defineBuild } from "./translator/build.ts";
+import { defineDev } from "./translator/dev.ts";
 import { defineInspect } from "./translator/inspect.ts";
 import { defineInstall } from "./translator/install.ts";
 import { defineList } from "./translator/list.ts";
@@ -17,6 +18,7 @@ const COMMANDS: readonly SubcommandRow[] = [
   ["build", "build the module of a folder", defineBuild],
   ["test", "run a module's golden cases", defineTest],
   ["install", "install modules on a node", defineInstall],
+  ["dev", "build, test and install at each save", defineDev],
   ["inspect", "show a module, its requests and its permissions", defineInspect],
   ["ls", "list modules, built-in and installed", defineList],
   ["rm", "remove installed modules", defineRemove],
@@ -29,11 +31,11 @@ export function define(command: Command): void {
   command.addHelpText(
     "after",
     `
-A translator is a program for WASI preview 1, in any language. It reads its standard input and writes its standard
+A translator is a function in TypeScript, or a program for WASI preview 1 in any language, that turns its input into its
 output. Once it is installed as NAME, use it by path (/x/NAME/data/file) or in recipes.
 
 Examples:
-  lux9 translator new shout --lang rust && cd shout
+  lux9 translator new shout --lang ts && cd shout
   lux9 translator build && lux9 translator test
   lux9 translator install && lux9 cat /x/shout/data/notes.md
   lux9 help translator install`,

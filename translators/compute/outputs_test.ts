@@ -77,7 +77,7 @@ class Computing {
     this.library = new Library(modules, new Grants(join(home, "grants.json")), (path) => new FileStamp(path));
     this.results = join(home, "results");
     this.#cache = new ResultCache(this.results, cache);
-    this.#engine = new WasmEngine({ folder: join(home, "compiled"), workersMax });
+    this.#engine = new WasmEngine({ folder: join(home, "compiled"), workersMax, trusts: () => true });
     const files = this.#with.server;
     const root = this.#root();
     const compute = new Compute({

@@ -12,30 +12,40 @@ import { newTranslator } from "./new_translator.ts";
 
 // A script needs the engine: tests/translators/typescript_test.ts.
 for (const language of Object.keys(LANGUAGES).filter((name) => name !== "ts") as LanguageName[]) {
-  const name = `buildTranslator: the ${language} template builds, and passes its golden cases`;
-  const missing = await missingTool(language);
-  if (missing !== undefined) console.log(`SKIP ${name}: ${missing}`);
-  Deno.test({
-    name,
-    ignore: missing !== undefined,
-    async fn() {
-      const folder = await Deno.makeTempDir({ prefix: "lux9-sdk-" });
-      try {
-        await newTranslator(folder, "mine", language);
-        const module = await Deno.readFile(await buildTranslator(folder));
-        const manifest = parse(await readFile(join(folder, "manifest.yaml"), "utf8"));
-        const parameters = manifest.parameters as ParameterDefault[];
-        const problems: string[] = [];
-        for (const one of await loadCases(folder)) {
-          const problem = await checkCase(one, module, parameters, runOnV8);
-          if (problem !== undefined) problems.push(`${one.name}: ${problem}`);
+  for (const kind of [undefined, "tree"] as const) {
+    const name = `buildTranslator: the ${language} ${
+      kind ?? "plain"
+    } template builds, and passes its golden cases`;
+    const missing = await missingTool(language);
+    if (missing !== undefined) console.log(`SKIP ${name}: ${missing}`);
+    Deno.test({
+      name,
+      ignore: missing !== undefined,
+      async fn() {
+        const folder = await Deno.makeTempDir({ prefix: "lux9-sdk-" });
+        try {
+          await newTranslator(folder, "mine", language, kind);
+          const module = await Deno.readFile(await buildTranslator(folder));
+          const manifest = parse(await readFile(join(folder, "manifest.yaml"), "utf8"));
+          const parameters = (manifest.parameters ?? []) as ParameterDefault[];
+          const problems: string[] = [];
+          for (const one of await loadCases(folder)) {
+            const problem = await checkCase(
+              one,
+              module,
+              parameters,
+              (module, args, stdin, env) => runOnV8(module, args, stdin, { env }),
+              manifest,
+            );
+            if (problem !== undefined) problems.push(`${one.name}: ${problem}`);
+          }
+          deepEqual(problems, []);
+        } finally {
+          await Deno.remove(folder, { recursive: true });
         }
-        deepEqual(problems, []);
-      } finally {
-        await Deno.remove(folder, { recursive: true });
-      }
-    },
-  });
+      },
+    });
+  }
 }
 
 Deno.test("buildTranslator: compilers have a HOME, though cron and containers set none", async () => {
