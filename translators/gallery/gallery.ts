@@ -9,14 +9,17 @@ export const GALLERY = [
   "head",
   "jq",
   "js",
+  "json",
   "json2csv",
   "md2html",
   "sha256",
   "sort",
+  "tar",
   "toml2json",
   "unzstd",
   "wc",
   "yaml2json",
+  "zip",
   "zstd",
 ] as const;
 
