@@ -1,5 +1,5 @@
 /**
- * What computing costs: `deno task bench-translators [--rounds N] [--only runs|confined|reads|idle]`.
+ * What computing costs: `deno task bench-translators [--rounds N] [--only runs|confined|reads|idle|archives] [--files N]`.
  *
  * The same modules by our engine, by Python's wasmtime package with wasmtime's own WASI, by V8 with our WASI, and as
  * programs of this machine; computed files through a whole node next to stored ones; and what a node costs of which nobody
@@ -13,6 +13,7 @@ import { testEngine } from "../../translators/engine/_testing.ts";
 import { buildLoad9p } from "../load9p.ts";
 import { publish } from "../report.ts";
 import { startLux9 } from "../subjects.ts";
+import { measureArchives } from "./archives.ts";
 import { measureConfined } from "./confined.ts";
 import { measureIdle } from "./idle.ts";
 import { buildPrograms, type Program } from "./programs.ts";
@@ -21,7 +22,11 @@ import { reportOf } from "./report.ts";
 import { measureRound, pythonWithWasmtime, type Round } from "./runs.ts";
 
 const { values } = parseArgs({
-  options: { rounds: { type: "string", default: "7" }, only: { type: "string" } },
+  options: {
+    rounds: { type: "string", default: "7" },
+    only: { type: "string" },
+    files: { type: "string", default: "20000" },
+  },
 });
 const rounds = Number(values.rounds);
 const does = (part: string) => values.only === undefined || values.only === part;
@@ -36,6 +41,14 @@ try {
 }
 
 async function measure(): Promise<void> {
+  if (does("archives")) {
+    const archives = await measureArchives(work, Math.min(rounds, 3), Number(values.files));
+    console.log(archives ?? "");
+    if (archives && values.files === "20000" && rounds >= 3) {
+      await publish("bench-translators (archives)", archives);
+    }
+    if (values.only) return;
+  }
   const confined = does("confined") ? await measureConfined(folder, rounds) : "";
   if (values.only === "confined") return console.log(confined);
   const program = await buildLoad9p(work);
