@@ -3,8 +3,9 @@ import type { Rights, VolumeStore } from "../../state/volume/mod.ts";
 import type { Wish } from "../../state/worker/mod.ts";
 import { type Hint, StreamSchedule } from "./schedule/stream_schedule.ts";
 import type { Overlay } from "./schedule/ties.ts";
-import { Dials, type Refusal } from "./dials.ts";
-import { openFetchChannels } from "./fetch_channels.ts";
+import type { Refusal } from "./holders/dials.ts";
+import { Holders } from "./holders/holders.ts";
+import { openFetchChannels } from "./holders/fetch_channels.ts";
 import { Healing } from "./healing.ts";
 import type { PeerState } from "./holding/peer_states.ts";
 import { Survey } from "./holding/survey.ts";
@@ -67,9 +68,7 @@ export class AntiEntropy implements Disposable {
   readonly #options: AntiEntropyOptions;
   readonly #schedule: StreamSchedule;
   readonly #met = new ConnectedPeers();
-  readonly #dials: Dials;
-  /** The holders that may be dialled. */
-  #holders = new Map<string, PeerIdentity>();
+  readonly #holders: Holders;
   /** The volume's id, the same for all replicas. */
   readonly volume: string;
   readonly #confirmation: StateConfirmation;
@@ -92,7 +91,8 @@ export class AntiEntropy implements Disposable {
     const { store, self, overlay } = options;
     const overlayOf = overlay?.overlayOf ?? (() => new Map([[self.key, []]]));
     this.#schedule = new StreamSchedule({ self: self.key, overlayOf, random: Math.random });
-    this.#dials = new Dials({
+    const holders = this.#holders = new Holders({
+      ...{ schedule: this.#schedule, met: this.#met },
       connect: (peer, signal) => overlay!.connect(peer, signal),
       serve: (peer, stream) => this.meet(peer, stream, { isDialled: true }),
       onFailed: (peer, { reason, isPaused }, isNew) => {
@@ -102,15 +102,9 @@ export class AntiEntropy implements Disposable {
         this.#runDue();
       },
     });
-    const reaching = {
-      met: this.#met,
-      sources: () => this.#sources(),
-      reach: (key: string) => this.#reach(key),
-    };
     this.volume = String(store.index.meta("volume"));
     this.survey = new Survey({
-      ...{ ...reaching, store, isDamaged: () => this.#healing.isWanted },
-      dialledMs: (key) => this.#dials.waitedMs(key),
+      ...{ store, met: this.#met, holders, isDamaged: () => this.#healing.isWanted },
       isDenied: () => this.unconfirmed?.deniedBy !== undefined,
     });
     this.#stalls = new Stalls({
@@ -146,7 +140,7 @@ export class AntiEntropy implements Disposable {
         this.#heads();
         this.#runDue();
       }),
-      store.events.wanted.subscribe((search) => openFetchChannels(reaching, search)),
+      store.events.wanted.subscribe((search) => openFetchChannels({ met: this.#met, holders }, search)),
       store.events.closing.subscribe(() => this[Symbol.dispose]()),
       store.events.damaged.subscribe(() => {
         if (!this.#healing.found(performance.now())) return;
@@ -168,10 +162,7 @@ export class AntiEntropy implements Disposable {
   /** Sets the other holders that are there. `denied` are the keys of those with which this node may not exchange. */
   setHolders(holders: readonly PeerIdentity[], denied: readonly string[] = []): void {
     if (this.#isClosed) return;
-    const before = this.#holders;
-    this.#holders = new Map(holders.flatMap((peer) => denied.includes(peer.key) ? [] : [[peer.key, peer]]));
-    this.#schedule.setHolders({ keys: holders.map(({ key }) => key), denied }, performance.now());
-    for (const [key, peer] of before) if (!this.#holders.has(key)) this.#dials.forget(peer);
+    this.#holders.set(holders, denied);
     this.#chooseConfirmers();
     this.#hurry();
     this.#runDue();
@@ -186,7 +177,7 @@ export class AntiEntropy implements Disposable {
 
   /** Why a holder that is there took no stream when it was last dialled. */
   refusalOf(key: string): Refusal | undefined {
-    return this.#dials.refusalOf(key);
+    return this.#holders.dials.refusalOf(key);
   }
 
   /** True once it or its volume has been closed. */
@@ -213,7 +204,7 @@ export class AntiEntropy implements Disposable {
       },
       onHello: (hello) => {
         if (hello.isPaused) {
-          this.#dials.paused(peer.key);
+          this.#holders.dials.paused(peer.key);
           connection.close();
         } else if (!hello.isNew) this.#greeted(met, connection, { ...origin, hello, told });
       },
@@ -258,7 +249,7 @@ export class AntiEntropy implements Disposable {
     this.#isClosed = true;
     this.#hurry();
     clearTimeout(this.#timer);
-    this.#dials[Symbol.dispose]();
+    this.#holders[Symbol.dispose]();
     this.#confirmation[Symbol.dispose]();
     this.survey.own.close();
     this.#stalls[Symbol.dispose]();
@@ -276,7 +267,7 @@ export class AntiEntropy implements Disposable {
     const { self, overlay } = this.#options;
     const nowMs = performance.now();
     const isHeld = origin.isHeld === true || overlay === undefined || hello.has === undefined;
-    this.#dials.greeted(peer.key);
+    this.#holders.dials.greeted(peer.key);
     if (!isHeld) {
       const isAtOnce = connections.some(({ isGone }) => !isGone) && opening?.isDialled === !isDialled &&
         nowMs < opening.atMs + AT_ONCE_MS;
@@ -320,22 +311,7 @@ export class AntiEntropy implements Disposable {
 
   /** Changes are applied sooner while some holder waits for them. */
   #hurry(): void {
-    this.#options.store.isHurried = !this.#isClosed &&
-      (this.#holders.size > 0 || this.#met.keys().length > 0);
-  }
-
-  /** The keys of the peers that can be asked for contents, the likeliest first. */
-  #sources(): string[] {
-    const held = this.#met.keys().filter((key) => !this.#holders.has(key));
-    return [...held, ...this.#schedule.sources()];
-  }
-
-  /** Opens a stream to a holder unless there is one, and keeps it open for a while. */
-  async #reach(key: string): Promise<void> {
-    const peer = this.#holders.get(key);
-    const isOpen = this.#met.find(key)?.connections.at(-1)?.isGone === false;
-    if (!isOpen && peer !== undefined && !this.#isClosed) await this.#dials.dial(peer);
-    this.#schedule.used(key, performance.now());
+    this.#options.store.isHurried = !this.#isClosed && this.#holders.isAny;
   }
 
   /** An unconfirmed state needs an authority with equal heads, and the tree may have no branch to one. */
@@ -380,7 +356,7 @@ export class AntiEntropy implements Disposable {
     const { now, nextMs } = this.#schedule.due(performance.now());
     for (const action of now) {
       if (action.act === "dial") {
-        void this.#dials.dial(this.#holders.get(action.peer)!);
+        void this.#holders.dials.dial(this.#holders.get(action.peer)!);
         continue;
       }
       const met = this.#met.get(action.peer);
@@ -484,7 +460,7 @@ export class AntiEntropy implements Disposable {
     met.needsStateTransfer = needsStateTransfer(outcome);
     const has = isDone(outcome) ? outcome.peer.has : undefined;
     if (met.isHealing) {
-      this.#healing.ended(outcome, met.peer.key, this.#sources(), performance.now());
+      this.#healing.ended(outcome, met.peer.key, this.#holders.sources(), performance.now());
       this.#tellSchedule();
     }
     if (has !== undefined) {

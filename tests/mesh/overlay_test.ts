@@ -1,11 +1,13 @@
 import assert from "node:assert/strict";
+import { pause } from "../../lib/pause.ts";
 import { until } from "../slowness.ts";
 import { allEqual, Files } from "./files.ts";
 import { Lab, type LabNode } from "./lab.ts";
 import { testShort } from "./mesh_case.ts";
 
-/** A link of libp2p and a member stream to each of two neighbours. */
-const CONNECTIONS_AT_REST = 4;
+/** A link of libp2p to each of two neighbours. */
+const CONNECTIONS_AT_REST = 2;
+const LOOK_MS = 500;
 
 await testShort([{
   name:
@@ -26,11 +28,10 @@ await testShort([{
     const here = async () => (await writer.status()).volumes[0].here!;
 
     await write("first", ring);
-    await until(
-      "the streams are closed",
-      () => ring.every((node) => connectionsOf(node) <= CONNECTIONS_AT_REST),
-      90_000,
-    );
+    await until("the streams are closed", async () => {
+      await pause(LOOK_MS);
+      return ring.every((node) => connectionsOf(node) <= CONNECTIONS_AT_REST);
+    }, 60_000);
     assert.ok((await here()).copies.every(({ state }) => state !== "away"));
     await until("all copies are equal", async () => (await here()).isEqual === true);
     assert.equal((await here()).complete?.length, 4);

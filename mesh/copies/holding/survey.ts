@@ -1,6 +1,7 @@
 import type { VolumeStore } from "../../../state/volume/mod.ts";
 import { NineError } from "../../../os/mod.ts";
 import type { ConnectedPeers } from "../connected_peers.ts";
+import type { Holders } from "../holders/holders.ts";
 import type { Holding } from "../wire/peer_frames.ts";
 import type { HoldingQuestions } from "../wire/holding_questions.ts";
 import { within } from "../../../lib/pause.ts";
@@ -17,12 +18,7 @@ const DIALS_MAX = 16;
 export interface SurveyOptions {
   readonly store: VolumeStore;
   readonly met: ConnectedPeers;
-  /** The keys of the holders that can be asked, with or without a stream. */
-  sources(): readonly string[];
-  /** Opens a stream to the holder unless there is one, and keeps it open for a while. */
-  reach(key: string): Promise<void>;
-  /** How long the holder has been dialled; 0 if it is not. */
-  dialledMs(key: string): number;
+  readonly holders: Holders;
   /** Contents here were found to be damaged, and are not healed yet. */
   isDamaged(): boolean;
   /** An authority has another tree for the same records. */
@@ -60,7 +56,8 @@ export class Survey {
 
   /** Counts the contents here and asks the peers for theirs. Does not wait long, and not again for a peer that is late. */
   async run(): Promise<void> {
-    const keys = this.#options.sources().filter((key) => this.#options.dialledMs(key) < SURVEY_MS);
+    const { holders } = this.#options;
+    const keys = holders.sources().filter((key) => holders.dials.waitedMs(key) < SURVEY_MS);
     await Promise.all([
       within(SURVEY_MS, this.own.count()),
       this.#askUntil(keys, SURVEY_MS, async (questions) => {
@@ -90,7 +87,7 @@ export class Survey {
       const answers: Holding[] = [];
       const isKept = ({ hasAll, has }: Holding) =>
         !this.own.isClosed && hasAll && has === store.index.heads();
-      await this.#askUntil(this.#options.sources(), KEPT_MS, async (questions) => {
+      await this.#askUntil(this.#options.holders.sources(), KEPT_MS, async (questions) => {
         const answer = await questions.askAnew();
         answers.push(answer);
         return isKept(answer);
@@ -110,14 +107,14 @@ export class Survey {
     ms: number,
     ask: (questions: HoldingQuestions) => Promise<boolean>,
   ): Promise<void> {
-    const { met, reach } = this.#options;
+    const { met, holders } = this.#options;
     const enough = Promise.withResolvers<void>();
     const answers: Promise<unknown>[] = [];
     const isOpen = (key: string) => (met.find(key)?.connections.length ?? 0) > 0;
     const [open, closed] = [keys.filter(isOpen), keys.filter((key) => !isOpen(key))];
     const askEach = async (left: string[]) => {
       for (let key = left.shift(); key !== undefined; key = left.shift()) {
-        await reach(key);
+        await holders.reach(key);
         const questions = met.find(key)?.connections.at(-1)?.questions;
         if (questions) answers.push(ask(questions).then((isEnough) => isEnough && enough.resolve()));
       }

@@ -13,6 +13,9 @@ export const PURPOSE = {
 
 export type Purpose = typeof PURPOSE[keyof typeof PURPOSE];
 
+/** After so many failures in a row, a holder counts as a hole. */
+export const FAILURES_OF_HOLE = 2;
+
 /** Heads of a peer that are ahead of this replica's. They normally arrive through the tree before `dueMs`. */
 export interface Claim {
   readonly has: string;
@@ -48,7 +51,7 @@ export class Contact {
   untoldMs = Infinity;
   /** The next periodic comparison, and the next exchange of statements. */
   checkMs = 0;
-  statementMs: number;
+  statementMs: number | undefined;
   /** When an exchange with it last carried the statements of all replicas. */
   relayedMs = -Infinity;
 
@@ -64,8 +67,10 @@ export class Contact {
   /** This replica has asked the peer for the same. */
   isFollowed = false;
 
-  constructor(readonly key: string, statementMs: number) {
-    this.statementMs = statementMs;
+  constructor(readonly key: string) {}
+
+  get isFailing(): boolean {
+    return Math.max(this.failures, this.setbacks) >= FAILURES_OF_HOLE;
   }
 
   get isOpen(): boolean {

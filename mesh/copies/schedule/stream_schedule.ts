@@ -1,9 +1,9 @@
 import { backOffMs } from "../../../os/mod.ts";
-import { evictOldest } from "../../../lib/evict_oldest.ts";
 import { AntiEntropySchedule, CHECK_MS, recordsIn, STATEMENT_MS } from "./anti_entropy_schedule.ts";
-import { Contact, PURPOSE } from "./contact.ts";
+import { type Contact, FAILURES_OF_HOLE, PURPOSE } from "./contact.ts";
 import { ContentSearch } from "./content_search.ts";
-import { type Overlay, type Ties, tiesOf } from "./ties.ts";
+import { type Holders, Neighbourhood, type NeighbourhoodOptions } from "./neighbourhood.ts";
+import type { Ties } from "./ties.ts";
 
 /** A stream is closed this long after its last exchange, question and comparison. */
 const IDLE_MS = { exchange: 20_000, question: 10_000, comparison: 3000 };
@@ -18,31 +18,18 @@ const TRIES_MAX = 6;
 /** So many holders, on average, turn to the writer at the first try. */
 const PULLERS = 6;
 const REDIAL = { firstMs: 500, lastMs: 30_000 };
-/** After so many failures in a row, a holder counts as a hole. */
-const FAILURES_OF_HOLE = 2;
 /** Of two holders that meet, the one with the higher key waits this long for the other's dial. */
 const YIELD_MS = 500;
 /** How long a peer's request for changes holds. Each periodic comparison renews it. */
 const FOLLOW_MS = 3 * CHECK_MS;
 /** The shortest interval between two visits to holders that are no neighbours. */
 const VISIT_MS_MIN = 5000;
-const SHORTCUTS_MAX = 4;
 /** The shortest interval at which a peer gets the statements of all replicas, unless all holders are neighbours. */
 const RELAY_MS = 2 * 60_000;
 
-export interface StreamScheduleOptions {
-  /** This node's key. Of two peers, the one with the lower key begins the exchanges. */
-  readonly self: string;
-  overlayOf(keys: readonly string[]): Overlay;
+export interface StreamScheduleOptions extends NeighbourhoodOptions {
   /** From 0 to 1. */
   random(): number;
-}
-
-/** The other holders that are there and take part in the overlay. */
-export interface Holders {
-  readonly keys: readonly string[];
-  /** Those of them with which this node may not exchange. */
-  readonly denied?: readonly string[];
 }
 
 /** The state of this replica. */
@@ -96,43 +83,28 @@ export class StreamSchedule {
   readonly #options: StreamScheduleOptions;
   readonly #exchanges: AntiEntropySchedule;
   readonly #search = new ContentSearch();
-  readonly #contacts = new Map<string, Contact>();
-  /** The keys of `Holders`, from this node's key on round the ring, so that holders do not all ask the same one first. */
-  #holders: ReadonlySet<string> = new Set();
-  #denied: ReadonlySet<string> = new Set();
-  #needed: ReadonlySet<string> = new Set();
-  readonly #shortcuts = new Map<string, true>();
-  #ties: Ties = { neighbours: new Set(), branches: new Set(), detours: new Set(), isComplete: true };
-  #areTiesStale = false;
+  readonly #others: Neighbourhood;
   #own: Own = { has: "0" };
   #visitedMs: number | undefined;
   #visits: number;
 
   constructor(options: StreamScheduleOptions) {
     this.#options = options;
+    this.#others = new Neighbourhood(options);
     this.#exchanges = new AntiEntropySchedule(options);
     this.#visits = Math.floor(options.random() * 2 ** 20);
   }
 
-  setHolders({ keys, denied = [] }: Holders, nowMs: number): void {
-    const { self } = this.#options;
-    const sorted = keys.toSorted();
-    const before = { holders: this.#holders, denied: this.#denied };
-    this.#holders = new Set([...sorted.filter((key) => key > self), ...sorted.filter((key) => key < self)]);
-    this.#denied = new Set(denied);
-    this.#areTiesStale ||= !isSame(before.holders, this.#holders) || !isSame(before.denied, this.#denied);
-    for (const contact of this.#contacts.values()) this.#forgetIfGone(contact);
-    const come = keys.find((key) =>
-      this.#mayDial(key) && (!before.holders.has(key) || before.denied.has(key))
-    );
-    if (come !== undefined && this.#isSearching) this.#search.begin(nowMs, come);
+  setHolders(holders: Holders, nowMs: number): void {
+    const before = new Set(this.#isSearching ? this.sources() : []);
+    this.#others.setHolders(holders);
+    const come = this.#isSearching ? this.sources().find((key) => !before.has(key)) : undefined;
+    if (come !== undefined) this.#search.begin(nowMs, come);
   }
 
   /** Sets the holders that are branches whatever the tree says. */
   need(keys: readonly string[]): void {
-    const before = this.#needed;
-    this.#needed = new Set(keys);
-    this.#areTiesStale ||= !isSame(before, this.#needed);
+    this.#others.need(keys);
   }
 
   changed(own: Own, nowMs: number): void {
@@ -141,12 +113,12 @@ export class StreamSchedule {
     this.#exchanges.changed(own.has, own.lacks ?? false);
     if (!this.#isSearching) this.#search.end();
     else if (!wasSearching) this.#search.begin(nowMs);
-    if (own.isOnDemand !== before.isOnDemand) this.#areTiesStale = true;
+    this.#others.setOnDemand(own.isOnDemand ?? false);
     if (own.has === before.has) return;
-    for (const contact of this.#contacts.values()) {
+    for (const contact of this.#others.contacts.values()) {
       const { key, stream, has } = contact;
-      if (stream === "active" || has === own.has || !this.#isNeighbour(key, nowMs)) continue;
-      if (own.isLocal ? this.#isDirect(key, nowMs) : this.#isBranch(key, nowMs)) {
+      if (stream === "active" || has === own.has || !this.#others.isNeighbour(key, nowMs)) continue;
+      if (own.isLocal ? this.#others.isDirect(key, nowMs) : this.#others.isBranch(key, nowMs)) {
         contact.intend(PURPOSE.exchange);
       } else this.#tellLater(contact, nowMs);
     }
@@ -165,23 +137,12 @@ export class StreamSchedule {
 
   /** The holders that may be dialled, those first that are likeliest to have missing contents. */
   sources(): string[] {
-    const rankOf = (key: string) => {
-      const { failures = 0, isOnDemand = false, isOpen = false } = this.#contacts.get(key) ?? {};
-      return failures > 0 ? 3 : isOnDemand ? 2 : isOpen ? 0 : 1;
-    };
-    const ranked = [...this.#holders].filter((key) => this.#mayDial(key)).sort((a, b) =>
-      rankOf(a) - rankOf(b)
-    );
-    // A writer has the contents that it wrote, even on demand.
-    const [writer] = [...this.#contacts.values()]
-      .filter(({ key, gossiped, failures }) => gossiped !== undefined && failures === 0 && this.#mayDial(key))
-      .sort((a, b) => b.gossipedMs - a.gossipedMs);
-    return writer === undefined ? ranked : [...new Set([writer.key, ...ranked])];
+    return this.#others.sources();
   }
 
   /** A stream to the peer has opened, and replaces any earlier one. */
   opened(key: string, { has, told, isOnDemand = false, isHeld = false }: Greeting, nowMs: number): void {
-    const contact = this.#contact(key, nowMs);
+    const contact = this.#others.contact(key);
     if (isHeld || contact.stream === "active") contact.intend(PURPOSE.exchange);
     this.#exchanges.left(key, nowMs);
     Object.assign(contact, { stream: "quiet", isHeld, isOnDemand, has, failures: 0, notBeforeMs: 0 });
@@ -189,63 +150,61 @@ export class StreamSchedule {
     contact.wasTold(told);
     if (told !== this.#own.has) contact.intend(PURPOSE.compare);
     // A request for changes has to be renewed, which a hello does not do.
-    if (!this.#follows(key)) contact.checkMs = this.#later(nowMs, CHECK_MS);
+    if (!this.#others.follows(key)) contact.checkMs = this.#later(nowMs, CHECK_MS);
     if (has !== undefined) this.#compared(contact, has, nowMs);
-    this.#judge(contact);
+    this.#others.judge(contact);
   }
 
   /** A dial has failed, or its stream ended before the peer's hello. `isFinal`: the peer said that it takes no streams. */
   failed(key: string, nowMs: number, isFinal = false): void {
-    const contact = this.#contact(key, nowMs);
+    const contact = this.#others.contact(key);
     if (contact.isOpen) return;
     contact.stream = "closed";
     contact.failures = Math.max(contact.failures + 1, isFinal ? FAILURES_OF_HOLE : 0);
     contact.notBeforeMs = this.#later(nowMs, backOffMs(REDIAL, contact.failures));
-    if (!this.#isNeighbour(key, nowMs)) contact.purpose = PURPOSE.none;
+    if (!this.#others.isNeighbour(key, nowMs)) contact.purpose = PURPOSE.none;
     if (!contact.claim?.isGossip) contact.claim = undefined;
     this.#search.answered(key, nowMs);
-    this.#judge(contact);
-    this.#forgetIfGone(contact);
+    this.#others.judge(contact);
   }
 
   /** The last stream to the peer has ended. */
   closed(key: string, nowMs: number): void {
-    const contact = this.#contacts.get(key);
+    const contact = this.#others.contacts.get(key);
     if (!contact?.isOpen) return;
     const wasCut = contact.stream === "active" && this.#exchanges.differs(key);
     contact.stream = "closed";
     this.#exchanges.left(key, nowMs);
     this.#search.answered(key, nowMs);
-    if (wasCut && this.#isDirect(key, nowMs)) {
+    if (wasCut && this.#others.isDirect(key, nowMs)) {
       contact.intend(PURPOSE.exchange);
       // The first time is no fault: the peer may have found the stream idle just as a change came.
       contact.notBeforeMs = this.#later(nowMs, backOffMs(REDIAL, contact.setbacks++));
-    } else if (contact.told !== this.#own.has && this.#isNeighbour(key, nowMs)) {
+    } else if (contact.told !== this.#own.has && this.#others.isNeighbour(key, nowMs)) {
       this.#tellLater(contact, nowMs);
     }
     if (wasCut && contact.has !== undefined) this.#compared(contact, contact.has, nowMs);
-    this.#judge(contact);
-    this.#forgetIfGone(contact);
+    this.#others.judge(contact);
   }
 
   /** The stream carries a question or contents. */
   used(key: string, nowMs: number): void {
-    const contact = this.#contacts.get(key);
+    const contact = this.#others.contacts.get(key);
     // An active stream off the tree causes needless exchanges, so questions must not keep it.
-    if (contact === undefined || contact.stream === "active" && !this.#isDirect(key, nowMs)) return;
+    if (contact === undefined || contact.stream === "active" && !this.#others.isDirect(key, nowMs)) return;
     contact.closeMs = Math.max(contact.closeMs, nowMs + IDLE_MS.question);
   }
 
   /** Takes a peer's hint. One that is not quiet makes the stream active. */
   heard(key: string, { has, told, lacks, isQuiet, pulls, follows }: Hint, nowMs: number): void {
-    const contact = this.#contacts.get(key);
+    const contact = this.#others.contacts.get(key);
     if (!contact?.isOpen) return;
     if (follows !== undefined) contact.followsUntilMs = follows ? nowMs + FOLLOW_MS : -Infinity;
     if (!isQuiet) this.#activate(contact, nowMs);
     this.#compared(contact, has, nowMs);
     if (contact.stream === "active") {
       this.#exchanges.heard(key, has, told, lacks, nowMs);
-      return this.#judge(contact);
+      return this.#others.judge(contact);
     }
     contact.closeMs = Math.max(contact.closeMs, nowMs + IDLE_MS.comparison);
     if (has !== this.#own.has) {
@@ -253,20 +212,20 @@ export class StreamSchedule {
       if (pulls && !this.#exchanges.isBusy) contact.intend(PURPOSE.exchange);
       else if (!this.#isAhead(has) && contact.told !== this.#own.has) contact.intend(PURPOSE.compare);
     }
-    this.#judge(contact);
+    this.#others.judge(contact);
   }
 
   /** A holder has gossiped its heads. Returns whether they are ahead of this replica's. */
   gossiped(key: string, has: string, nowMs: number): boolean {
-    if (!this.#mayDial(key)) return false;
-    const contact = this.#contact(key, nowMs);
+    if (!this.#others.mayDial(key)) return false;
+    const contact = this.#others.contact(key);
     [contact.gossiped, contact.gossipedMs] = [has, nowMs];
     contact.claim ??= this.#claimOf(has, true, nowMs);
     return this.#isAhead(has);
   }
 
   isActive(key: string): boolean {
-    return this.#contacts.get(key)?.stream === "active";
+    return this.#others.contacts.get(key)?.stream === "active";
   }
 
   /** Whether a running exchange is already bringing these heads. If so, the peer that offers them is told when they are here. */
@@ -284,8 +243,8 @@ export class StreamSchedule {
    * them on every time would cost O(n²).
    */
   relaysStatements(key: string, nowMs: number): boolean {
-    const contact = this.#contact(key, nowMs);
-    if (!this.#ties.isComplete && nowMs < contact.relayedMs + RELAY_MS) return false;
+    const contact = this.#others.contact(key);
+    if (!this.#others.ties.isComplete && nowMs < contact.relayedMs + RELAY_MS) return false;
     contact.relayedMs = nowMs;
     return true;
   }
@@ -301,11 +260,11 @@ export class StreamSchedule {
 
   /** An exchange has ended. `has`: the peer's heads afterwards, or undefined if the exchange did not finish. */
   ended(key: string, has: string | undefined, nowMs: number, wasDeclined = false): void {
-    const contact = this.#contacts.get(key);
+    const contact = this.#others.contacts.get(key);
     if (contact?.stream !== "active") return;
     const hasMoved = this.#exchanges.ended(key, has, nowMs);
     this.#search.answered(key, nowMs);
-    if (this.#isDirect(key, nowMs)) contact.closeMs = nowMs + IDLE_MS.exchange;
+    if (this.#others.isDirect(key, nowMs)) contact.closeMs = nowMs + IDLE_MS.exchange;
     if (hasMoved || has === this.#own.has) contact.setbacks = 0;
     else if (!wasDeclined) contact.setbacks++;
     if (has !== undefined) {
@@ -313,12 +272,8 @@ export class StreamSchedule {
       if (has === this.#own.has) contact.wasTold(has);
       contact.statementMs = this.#later(nowMs, STATEMENT_MS);
     }
-    if (hasMoved && this.#holders.has(key) && !this.#ties.neighbours.has(key)) {
-      this.#shortcuts.delete(key);
-      this.#shortcuts.set(key, true);
-      evictOldest(this.#shortcuts, SHORTCUTS_MAX);
-    }
-    this.#judge(contact);
+    if (hasMoved) this.#others.hadNews(key);
+    this.#others.judge(contact);
   }
 
   /**
@@ -326,17 +281,20 @@ export class StreamSchedule {
    * `opened` or `failed`. It may put off a `close` while the stream is in use.
    */
   due(nowMs: number): { readonly now: readonly Act[]; readonly nextMs: number } {
-    if (this.#areTiesStale) this.#chooseTies(nowMs);
+    const before = this.#others.renewTies();
+    if (before !== undefined) this.#meetNeighbours(before, nowMs);
     let nextMs = Math.min(this.#visit(nowMs), this.#searchContents(nowMs));
-    for (const contact of this.#contacts.values()) this.#pursueClaim(contact, nowMs);
+    for (const contact of this.#others.contacts.values()) this.#pursueClaim(contact, nowMs);
     const now: Act[] = [];
     const hints = new Map<string, Hint>();
-    for (const contact of this.#contacts.values()) {
+    for (const contact of this.#others.contacts.values()) {
       const { key } = contact;
       nextMs = Math.min(nextMs, this.#checkNeighbour(contact, nowMs), contact.claim?.dueMs ?? Infinity);
       if (contact.isOpen) {
         if (contact.purpose !== PURPOSE.none) hints.set(key, this.#carryOut(contact, nowMs));
-      } else if (contact.stream === "closed" && contact.purpose !== PURPOSE.none && this.#mayDial(key)) {
+      } else if (
+        contact.stream === "closed" && contact.purpose !== PURPOSE.none && this.#others.mayDial(key)
+      ) {
         if (nowMs < contact.notBeforeMs) nextMs = Math.min(nextMs, contact.notBeforeMs);
         else {
           contact.stream = "dialling";
@@ -346,11 +304,11 @@ export class StreamSchedule {
     }
     const exchanges = this.#exchanges.due(nowMs);
     for (const { peer, act, lacks } of exchanges.now) {
-      if (act === "tell") hints.set(peer, this.#hint(this.#contacts.get(peer)!, nowMs, lacks));
+      if (act === "tell") hints.set(peer, this.#hint(this.#others.contacts.get(peer)!, nowMs, lacks));
     }
     for (const [peer, hint] of hints) now.push({ peer, act: "tell", hint });
     for (const { peer, act } of exchanges.now) if (act === "exchange") now.push({ peer, act });
-    for (const contact of this.#contacts.values()) {
+    for (const contact of this.#others.contacts.values()) {
       if (!contact.isOpen || this.#isKept(contact, nowMs)) continue;
       if (contact.closeMs <= nowMs) {
         if (!now.some(({ peer }) => peer === contact.key)) now.push({ peer: contact.key, act: "close" });
@@ -361,18 +319,15 @@ export class StreamSchedule {
     return { now, nextMs: Math.min(nextMs, exchanges.nextMs) };
   }
 
-  #chooseTies(nowMs: number): void {
-    this.#areTiesStale = false;
-    for (const contact of this.#contacts.values()) contact.wasHole = this.#isHole(contact.key);
-    const before = this.#ties;
-    this.#ties = tiesOf({ ...this.#options, holders: this.#holders, isHole: (key) => this.#isHole(key) });
-    for (const key of [...this.#ties.neighbours, ...this.#needed]) {
-      if (!this.#mayDial(key)) continue;
-      const isNew = !this.#contacts.has(key) || !before.neighbours.has(key) ||
-        this.#ties.branches.has(key) && !before.branches.has(key);
-      const contact = this.#contact(key, nowMs);
+  /** Compares with the holders that have become neighbours, and tells those that are followed now, or no longer. */
+  #meetNeighbours(before: Ties, nowMs: number): void {
+    for (const key of [...this.#others.ties.neighbours, ...this.#others.needed]) {
+      if (!this.#others.mayDial(key)) continue;
+      const isNew = !this.#others.contacts.has(key) || !before.neighbours.has(key) ||
+        this.#others.ties.branches.has(key) && !before.branches.has(key);
+      const contact = this.#others.contact(key);
       if (!isNew || contact.stream === "active" || contact.has === this.#own.has) continue;
-      if (!this.#isDirect(key, nowMs)) {
+      if (!this.#others.isDirect(key, nowMs)) {
         contact.checkMs = this.#later(nowMs, SETTLED_MS);
         continue;
       }
@@ -381,25 +336,25 @@ export class StreamSchedule {
         contact.notBeforeMs = Math.max(contact.notBeforeMs, nowMs + YIELD_MS);
       }
     }
-    for (const contact of this.#contacts.values()) {
-      if (contact.isFollowed === this.#follows(contact.key)) continue;
+    for (const contact of this.#others.contacts.values()) {
+      if (contact.isFollowed === this.#others.follows(contact.key)) continue;
       contact.intend(contact.isFollowed ? PURPOSE.compare : PURPOSE.exchange);
     }
   }
 
   /** Compares with the next holder in turn, and returns when the one after it is due. */
   #visit(nowMs: number): number {
-    if (this.#ties.isComplete) return Infinity;
-    // Next to a hole the overlay may be in parts, as when policies let only two holders of two groups exchange.
-    const isInDoubt = this.#denied.size > 0 ||
-      this.#ties.neighbours.values().some((key) => this.#isFailing(this.#contacts.get(key)));
-    const ms = isInDoubt ? Math.max(VISIT_MS_MIN, CHECK_MS / this.#holders.size) : CHECK_MS;
+    if (this.#others.ties.isComplete) return Infinity;
+    const { isInDoubt } = this.#others;
+    const ms = isInDoubt ? Math.max(VISIT_MS_MIN, CHECK_MS / this.#others.holders.size) : CHECK_MS;
     this.#visitedMs ??= nowMs - this.#options.random() * ms / 2;
     if (nowMs < this.#visitedMs + ms) return this.#visitedMs + ms;
     this.#visitedMs = nowMs;
-    const others = [...this.#holders].filter((key) => this.#mayDial(key) && !this.#ties.neighbours.has(key));
+    const others = [...this.#others.holders].filter((key) =>
+      this.#others.mayDial(key) && !this.#others.ties.neighbours.has(key)
+    );
     if (others.length > 0) {
-      this.#contact(others[this.#visits++ % others.length], nowMs).intend(PURPOSE.compare);
+      this.#others.contact(others[this.#visits++ % others.length]).intend(PURPOSE.compare);
     }
     return nowMs + ms;
   }
@@ -411,9 +366,9 @@ export class StreamSchedule {
     const key = this.#search.next(
       nowMs,
       () => this.sources(),
-      (key) => this.#mayDial(key) && !this.isActive(key),
+      (key) => this.#others.mayDial(key) && !this.isActive(key),
     );
-    if (key !== undefined) this.#contact(key, nowMs).intend(PURPOSE.force);
+    if (key !== undefined) this.#others.contact(key).intend(PURPOSE.force);
     return this.#search.dueMs;
   }
 
@@ -427,12 +382,12 @@ export class StreamSchedule {
       return;
     }
     if (!this.#exchanges.isBusy) {
-      const share = claim.isGossip ? PULLERS * 2 ** claim.tries / this.#holders.size : 1;
+      const share = claim.isGossip ? PULLERS * 2 ** claim.tries / this.#others.holders.size : 1;
       if (this.#options.random() < share) {
         contact.intend(claim.tries < TRIES_MAX ? PURPOSE.pull : PURPOSE.exchange);
       }
-      for (const key of claim.isGossip ? this.#ties.neighbours : []) {
-        if (this.#mayDial(key)) this.#contact(key, nowMs).intend(PURPOSE.compare);
+      for (const key of claim.isGossip ? this.#others.ties.neighbours : []) {
+        if (this.#others.mayDial(key)) this.#others.contact(key).intend(PURPOSE.compare);
       }
       claim.tries++;
     }
@@ -441,10 +396,10 @@ export class StreamSchedule {
 
   /** Starts the comparisons that are due with a neighbour, and returns when the next is. */
   #checkNeighbour(contact: Contact, nowMs: number): number {
-    if (contact.stream === "active" || !this.#isNeighbour(contact.key, nowMs)) return Infinity;
+    if (contact.stream === "active" || !this.#others.isNeighbour(contact.key, nowMs)) return Infinity;
     if (contact.untoldMs <= nowMs) {
       // Heads that came by gossip have reached the neighbour too, which asks for itself if it lacks them.
-      const isGossiped = this.#contacts.values().some(({ gossiped }) => gossiped === this.#own.has);
+      const isGossiped = this.#others.contacts.values().some(({ gossiped }) => gossiped === this.#own.has);
       if (!isGossiped) contact.intend(PURPOSE.compare);
       contact.untoldMs = contact.untoldSinceMs = Infinity;
     }
@@ -452,6 +407,7 @@ export class StreamSchedule {
       contact.intend(PURPOSE.compare);
       contact.checkMs = this.#later(nowMs, CHECK_MS);
     }
+    contact.statementMs ??= this.#later(nowMs, STATEMENT_MS);
     if (contact.statementMs <= nowMs) {
       contact.intend(PURPOSE.force);
       contact.statementMs = this.#later(nowMs, STATEMENT_MS);
@@ -473,7 +429,7 @@ export class StreamSchedule {
 
   #hint(contact: Contact, nowMs: number, lacks?: true): Hint {
     const { has, isDamaged = false } = this.#own;
-    const follows = contact.isFollowed = this.#follows(contact.key);
+    const follows = contact.isFollowed = this.#others.follows(contact.key);
     contact.wasTold(has);
     contact.checkMs = this.#later(nowMs, CHECK_MS);
     if (contact.stream !== "active") return { has, told: [], lacks: false, follows, isQuiet: true };
@@ -513,24 +469,8 @@ export class StreamSchedule {
     contact.untoldMs = Math.min(this.#later(nowMs, SETTLED_MS), contact.untoldSinceMs + UNTOLD_MS_MAX);
   }
 
-  /** Chooses the ties again if the holder has become a hole, or is none any more. */
-  #judge({ key, wasHole }: Contact): void {
-    if (this.#holders.has(key) && this.#isHole(key) !== wasHole) this.#areTiesStale = true;
-  }
-
-  #isHole(key: string): boolean {
-    const contact = this.#contacts.get(key);
-    // A replica on demand passes on records, but not the contents that a whole one needs.
-    const lacksContents = contact?.isOnDemand === true && !this.#own.isOnDemand;
-    return this.#denied.has(key) || this.#isFailing(contact) || lacksContents;
-  }
-
-  #isFailing(contact: Contact | undefined): boolean {
-    return contact !== undefined && Math.max(contact.failures, contact.setbacks) >= FAILURES_OF_HOLE;
-  }
-
   #isKept({ key, stream, isHeld }: Contact, nowMs: number): boolean {
-    return isHeld || stream === "active" && this.#isDirect(key, nowMs) && this.#exchanges.differs(key);
+    return isHeld || stream === "active" && this.#others.isDirect(key, nowMs) && this.#exchanges.differs(key);
   }
 
   /** Whether these heads may have records that this replica lacks. If they have fewer, the peer finds this replica ahead. */
@@ -542,43 +482,7 @@ export class StreamSchedule {
     return this.#own.lacks === true || this.#own.isDamaged === true;
   }
 
-  #mayDial(key: string): boolean {
-    return this.#holders.has(key) && !this.#denied.has(key);
-  }
-
-  #follows(key: string): boolean {
-    return this.#ties.detours.has(key) || this.#needed.has(key);
-  }
-
-  #isBranch(key: string, nowMs: number): boolean {
-    const isFollower = nowMs < (this.#contacts.get(key)?.followsUntilMs ?? -Infinity);
-    return this.#mayDial(key) && (this.#ties.branches.has(key) || this.#needed.has(key) || isFollower);
-  }
-
-  /** Whether a change that was written here goes to the holder at once. */
-  #isDirect(key: string, nowMs: number): boolean {
-    return this.#isBranch(key, nowMs) || this.#ties.isComplete && this.#mayDial(key);
-  }
-
-  #isNeighbour(key: string, nowMs: number): boolean {
-    return this.#isBranch(key, nowMs) ||
-      this.#mayDial(key) && (this.#ties.neighbours.has(key) || this.#shortcuts.has(key));
-  }
-
-  #contact(key: string, nowMs: number): Contact {
-    return this.#contacts.getOrInsertComputed(key, () => new Contact(key, this.#later(nowMs, STATEMENT_MS)));
-  }
-
-  /** A holder that comes back is treated as a new one. */
-  #forgetIfGone({ key, stream }: Contact): void {
-    if (stream === "closed" && !this.#mayDial(key)) this.#contacts.delete(key);
-  }
-
   #later(nowMs: number, ms: number): number {
     return nowMs + ms * (0.5 + this.#options.random());
   }
-}
-
-function isSame(one: ReadonlySet<string>, other: ReadonlySet<string>): boolean {
-  return one.size === other.size && one.isSubsetOf(other);
 }

@@ -1,6 +1,7 @@
-import { within } from "../../lib/pause.ts";
-import type { FetchSearch } from "../../state/volume/mod.ts";
-import type { ConnectedPeers } from "./connected_peers.ts";
+import { within } from "../../../lib/pause.ts";
+import type { FetchSearch } from "../../../state/volume/mod.ts";
+import type { ConnectedPeers } from "../connected_peers.ts";
+import type { Holders } from "./holders.ts";
 
 /** An idle channel for reads on demand is closed after this long. */
 const FETCH_MS = 30_000;
@@ -12,18 +13,15 @@ const STRAGGLERS_MS = 200;
 
 export interface FetchChannelsOptions {
   readonly met: ConnectedPeers;
-  /** The keys of the holders that can be asked, the likeliest first. */
-  sources(): readonly string[];
-  /** Opens a stream to the holder unless there is one. */
-  reach(key: string): Promise<void>;
+  readonly holders: Holders;
 }
 
 /** Opens channels for a read on demand, to more holders each time that the last ones lacked the contents. */
 export async function openFetchChannels(options: FetchChannelsOptions, search: FetchSearch): Promise<void> {
-  const { met, sources } = options;
+  const { met, holders } = options;
   const { asked } = search;
   const open = [...met].flatMap(({ peer, fetching }) => fetching === undefined ? [] : [peer.key]);
-  const left = sources().filter((key) => !asked.has(key));
+  const left = holders.sources().filter((key) => !asked.has(key));
   const count = Math.min(Math.max(FIRST, 3 * asked.size), AT_ONCE_MAX);
   const keys = asked.size === 0 && open.length > 0 ? open : left.slice(0, count);
   const first = Promise.withResolvers<void>();
@@ -37,8 +35,8 @@ export async function openFetchChannels(options: FetchChannelsOptions, search: F
   search.hasMore = left.some((key) => !asked.has(key));
 }
 
-async function openChannel({ met: peers, reach }: FetchChannelsOptions, key: string): Promise<boolean> {
-  await reach(key);
+async function openChannel({ met: peers, holders }: FetchChannelsOptions, key: string): Promise<boolean> {
+  await holders.reach(key);
   const met = peers.find(key);
   const connection = met?.connections.at(-1);
   if (met === undefined || connection === undefined) return false;

@@ -1,5 +1,5 @@
-import { type Duplex, reasonOf } from "../../9p/mod.ts";
-import type { PeerIdentity } from "./connected_peers.ts";
+import { type Duplex, reasonOf } from "../../../9p/mod.ts";
+import type { PeerIdentity } from "../connected_peers.ts";
 
 /** How long a holder has to accept a stream and say hello. */
 const DIAL_MS = 20_000;

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { newSecretKey, signerOf } from "../member/mod.ts";
+import { newSecretKey, signerOf } from "../../member/mod.ts";
 import { SealedHeads } from "./sealed_heads.ts";
 
 const HEADS = { share: "5a".repeat(32), has: `${0x123456}-${"c3".repeat(16)}` };

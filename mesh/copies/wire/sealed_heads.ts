@@ -1,8 +1,8 @@
 import { Buffer } from "node:buffer";
 import { createCipheriv, createDecipheriv, createHash, createHmac, randomBytes } from "node:crypto";
-import { Slice } from "../../lib/turns.ts";
-import { KEY_BYTES, secretInPem, sharedSecret, SIGNATURE_BYTES } from "../../signing/mod.ts";
-import { isSignedBy, type Key, type OperationId, type Signer, signerOf } from "../member/mod.ts";
+import { Slice } from "../../../lib/turns.ts";
+import { KEY_BYTES, secretInPem, sharedSecret, SIGNATURE_BYTES } from "../../../signing/mod.ts";
+import { isSignedBy, type Key, type OperationId, type Signer, signerOf } from "../../member/mod.ts";
 
 /**
  * A writer's heads, as every member passes them on and only the chosen holders can read them:
