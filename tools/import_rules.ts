@@ -106,9 +106,9 @@ export const IMPORT_RULES: readonly ImportRule[] = [
     reason: "a direct stream proves two keys; who may use it is decided by whoever listens",
   },
   {
-    part: "mesh/relay",
+    part: "mesh/p2p",
     mayImport: ["9p", "supervisor", "mesh/member", "mesh/tls"],
-    reason: "relaying takes streams whose ends are proven, and gives such streams",
+    reason: "libp2p connects proven keys and carries their bytes; it does not decide whom to dial",
   },
   {
     part: "mesh/port_mapping",
@@ -121,8 +121,13 @@ export const IMPORT_RULES: readonly ImportRule[] = [
     reason: "the simulator runs it as a node does; clock and network are arguments",
   },
   {
+    part: "mesh/legacy/net",
+    mayImport: ["9p", "mesh/member", "mesh/p2p", "mesh/tls"],
+    reason: "it holds links with nodes without libp2p, and goes with the support of their release",
+  },
+  {
     part: "mesh/net",
-    mayImport: ["9p", "mesh/member", "mesh/presence", "mesh/relay", "mesh/tls"],
+    mayImport: ["9p", "mesh/legacy/net", "mesh/member", "mesh/p2p", "mesh/presence", "mesh/tls"],
     reason: "connections carry bytes to a proven key, and know nothing of what is in them",
   },
   {
