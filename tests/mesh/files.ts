@@ -1,6 +1,8 @@
 /** What tests do with the files of a node's volume, by 9P, since a program for each file would take too long. */
 import { Qt } from "../../9p/qid.ts";
+import { Errno } from "../../os/mod.ts";
 import type { Client } from "../conformance/client.ts";
+import { Refused } from "../conformance/wire.ts";
 import { until } from "../slowness.ts";
 import type { LabNode } from "./lab.ts";
 
@@ -19,7 +21,12 @@ export class Files implements Disposable {
   /** Writes a file, new or not. */
   async write(path: string, text: string | Uint8Array): Promise<void> {
     await this.#inFolderOf(path, async (folder, name) => {
-      if (!await this.client.has(folder, name)) return void await this.client.put(folder, name, text);
+      try {
+        if (!await this.client.has(folder, name)) return void await this.client.put(folder, name, text);
+      } catch (thrown) {
+        // Another node's file of that name may have arrived meanwhile.
+        if (!(thrown instanceof Refused) || thrown.errno !== Errno.EEXIST) throw thrown;
+      }
       const fid = await this.client.walk(folder, name);
       await this.client.open(fid, "w", { trunc: true });
       await this.client.write(fid, 0, text);
