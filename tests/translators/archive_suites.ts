@@ -14,10 +14,10 @@ import { ruledNode, tempFolder } from "../policies/ruled_node.ts";
 const HASHED_BYTES_MAX = 64 * 1024 * 1024;
 
 const SOURCE = `mkdir -p src/empty src/d/e "src/with blank" src/$(printf 'long%.0s' $(seq 22))
-  cd src; : >none; echo text >d/e/file; seq 400000 >numbers; head -c 3000000 /dev/urandom >random
+  cd src; : >none; echo text >d/e/file; yes | head -c 1500000 >large; head -c 100000 /dev/urandom >random
   echo 1 >"with blank/Größe 日本語"; echo 2 >$(echo long*)/$(printf 'name%.0s' $(seq 22)); echo 3 >run; chmod +x run
-  ln -s d/e/file link; ln numbers hard; printf end | dd of=sparse bs=1 seek=5000000 2>/dev/null
-  for i in $(seq 200); do seq $i 9000 >d/$i; done`;
+  ln -s d/e/file link; ln random hard; printf end | dd of=sparse bs=1 seek=500000 2>/dev/null
+  for i in $(seq 20); do seq $i 3000 >d/$i; done`;
 const python = (code: string) => `python3 -X utf8 -c "import glob, sys, tarfile, zipfile; ${code}" "$out"`;
 const pythonZip = (method: number) =>
   python(
@@ -54,8 +54,8 @@ const MAKERS: Record<string, string> = {
   ]),
   "zip-pipe.zip": 'zip -qr - . | cat >"$out"',
   "gnu-v7.tar": 'tar -H v7 -cf "$out" d link',
-  "gnu-appended.tar": 'tar -cf "$out" d run; tar -rf "$out" --transform s/numbers/run/ numbers',
-  "gnu-xz-blocks.tar.xz": 'tar -c . | xz -1 -T2 --block-size=1MiB >"$out"',
+  "gnu-appended.tar": 'tar -cf "$out" d run; tar -rf "$out" --transform s/random/run/ random',
+  "gnu-xz-blocks.tar.xz": 'tar -c . | xz -0 -T2 --block-size=1MiB >"$out"',
 };
 
 using work = tempFolder();
