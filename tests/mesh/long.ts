@@ -15,7 +15,7 @@ import { NEIGHBOURS } from "./neighbours.ts";
 import { networkMissing } from "./network.ts";
 import { REVOCATION } from "./revocation.ts";
 import { SPARSE_AGREED } from "./sparse_agreed.ts";
-import { UPGRADES } from "./upgrade.ts";
+import { DOWNGRADE, UPGRADES } from "./upgrade.ts";
 
 const missing = await networkMissing({ delay: true });
 if (missing !== undefined) {
@@ -33,6 +33,7 @@ const wanted = [
   AGREED_AT_RANDOM,
   SPARSE_AGREED,
   ...UPGRADES,
+  DOWNGRADE,
 ]
   .filter((
     { name },

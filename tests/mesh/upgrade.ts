@@ -49,6 +49,36 @@ export const UPGRADES: readonly MeshCase[] = ORDERS.map((order) => ({
   },
 }));
 
+export const DOWNGRADE: MeshCase = {
+  name:
+    `a node that is downgraded to ${MESH_RELEASE} and upgraded again is recognised, also by one that only dials`,
+  async run() {
+    await using lab = await Lab.start(["alpha"]);
+    const alpha = lab.node("alpha");
+    await lab.network.add("beta");
+    const beta = await lab.add("beta", { yaml: "mesh: {listen: []}" });
+    await alpha.run("mesh", "init", "lab", "--name", "alpha");
+    await beta.run("join", (await alpha.run("invite")).trim(), "--name", "beta");
+    await lab.allMeet(WAIT_MS);
+    for (const launcher of [await unpackRelease(MESH_RELEASE, lab.network.folder), LAUNCHER]) {
+      await alpha.stop();
+      alpha.launcher = launcher;
+      await alpha.start();
+      await until("beta knows the release", async () => {
+        const { way, isNeighbour = false } = (await beta.status()).members.find(({ name }) =>
+          name === "alpha"
+        )!;
+        return way === "direct" && isNeighbour === (launcher === LAUNCHER);
+      }, WAIT_MS);
+      await until(
+        "alpha reaches beta",
+        async () => (await alpha.try("mesh", "ping", "beta")).code === 0,
+        WAIT_MS,
+      );
+    }
+  },
+};
+
 async function oldMesh(): Promise<Lab> {
   await using stack = new AsyncDisposableStack();
   const lab = stack.use(await Lab.start([]));
