@@ -1,3 +1,4 @@
+import { existsSync, readdirSync } from "node:fs";
 import { join } from "node:path";
 
 /** What is linked into a module. */
@@ -48,6 +49,13 @@ export async function licenceTexts(
       JSON.stringify(licence)
     }; add its text to tools/gallery/notice.ts`,
   );
+}
+
+/** The licences of fonts and tables that a package embeds from its folder assets/. */
+export async function assetLicences(folder: string): Promise<string[]> {
+  const assets = join(folder, "assets");
+  const names = existsSync(assets) ? readdirSync(assets).filter((name) => /licen[cs]e/i.test(name)) : [];
+  return await Promise.all(names.sort().map((name) => Deno.readTextFile(join(assets, name))));
 }
 
 /** Of the files of a choice, those of the licence that asks least. */

@@ -4,7 +4,7 @@ import { RUST_TARGET } from "../../translators/sdk/mod.ts";
 import { zig } from "./c.ts";
 import { buildLibjq, noticesOfLibjq } from "./libjq.ts";
 import type { Linked } from "./notice.ts";
-import { licenceTexts, textOf } from "./notice.ts";
+import { assetLicences, licenceTexts, textOf } from "./notice.ts";
 import { type Place, requireTools, run } from "./place.ts";
 
 /** Every engine that Lux9 is used with has 128-bit vectors: memchr and zlib-rs are several times faster with them. */
@@ -128,10 +128,13 @@ export async function noticesOfRust(name: string, place: Place): Promise<readonl
   visit(packages.find((one) => isOwn(one, place) && one.name === name)?.id ?? "");
   const crates = [...found.values()].filter((one) => !isOwn(one, place));
   const linked = await Promise.all(crates.map(async (one) => ({
-    name: one.name,
+    name: one.name === "libsqlite3-sys" ? "SQLite (public domain), in libsqlite3-sys" : one.name,
     version: one.version,
     licence: one.license ?? "unknown",
-    texts: await licenceTexts(dirname(one.manifest_path), one.license ?? "", one.authors),
+    texts: [
+      ...await licenceTexts(dirname(one.manifest_path), one.license ?? "", one.authors),
+      ...await assetLicences(dirname(one.manifest_path)),
+    ],
   })));
   return [...linked, ...name === "jq" ? await noticesOfLibjq(place) : [], await standardLibrary(place)];
 }

@@ -2,6 +2,7 @@ import { fileURLToPath } from "node:url";
 
 /** The modules of this folder; `deno task gallery` builds them. Each NAME/ holds module.wasm, manifest.yaml, its source and NOTICE. */
 export const GALLERY = [
+  "chart",
   "csv2json",
   "grep",
   "gunzip",
@@ -14,10 +15,14 @@ export const GALLERY = [
   "md2html",
   "sha256",
   "sort",
+  "sql",
+  "sqlite",
   "tar",
+  "template",
   "toml2json",
   "unzstd",
   "wc",
+  "xlsx",
   "yaml2json",
   "zip",
   "zstd",

@@ -1,0 +1,40 @@
+- name: the keys of an object are variables
+  with: { text: "{{ title | upper }}: {% for n in data.list %}{{ n + 1 }} {% endfor %}\n" }
+  input: '{"title": "sums", "list": [1, 2.5]}'
+  output: "SUMS: 2 3.5 \n"
+  quiet: true
+- name: CSV is a list of rows, whose fields stay as they are written
+  with: { text: "{% for row in data %}{{ row.name }} {{ row.price }};{% endfor %}" }
+  input: "name,price\ntea,1.50\nwater,\n"
+  output: "tea 1.50;water ;"
+- name: values stay text in HTML, and are no templates
+  with: { text: '<a title="{{ a }}">' }
+  input: '{"a": "\"><script>&''{{ 1 }}"}'
+  output: '<a title="&quot;&gt;&lt;script&gt;&amp;&#x27;{{ 1 }}">'
+- name: escaping can be turned off
+  with: { text: "{{ a }}", escape: none }
+  input: '{"a": "<b>"}'
+  output: "<b>"
+- name: a missing value may be tested
+  with: { text: "{% if b %}b{% else %}{{ c | default('none') }}{% endif %}" }
+  input: "{}"
+  output: none
+- name: printing a missing value is an error with its line
+  with: { text: "\n{{ nmae }}" }
+  input: '{"name": 1}'
+  fails: true
+  message: at line 2
+- name: endless recursion is an error with its line
+  with: { text: "{% macro a() %}{{ a() }}{% endmacro %}{{ a() }}" }
+  input: "{}"
+  fails: true
+  message: recursion limit
+- name: there are no files to include
+  with: { text: "{% include '/data/notes.md' %}" }
+  input: "{}"
+  fails: true
+  message: not found
+- name: a template is needed
+  input: "{}"
+  fails: true
+  message: There is no template
