@@ -1,7 +1,7 @@
 import type { VolumeStore } from "../../../state/volume/mod.ts";
 import { NineError } from "../../../os/mod.ts";
 import type { ConnectedPeers } from "../connected_peers.ts";
-import type { Holders } from "../holders/holders.ts";
+import type { Holders } from "./holders.ts";
 import type { Holding } from "../wire/peer_frames.ts";
 import type { HoldingQuestions } from "../wire/holding_questions.ts";
 import { within } from "../../../lib/pause.ts";
