@@ -16,12 +16,15 @@ export interface OldRelaysOptions {
 const RELAYS_MAX = 2;
 /** The shortest interval between two attempts to use a relay. */
 const REST_MS = 10_000;
-/** An unused connection to a relay ends after this long. */
-const UNUSED_MS = 60_000;
 
-/** Old members as relays. Their port speaks no libp2p, so the connection with one is carried on a direct stream. */
+/**
+ * Old members as relays. Their port speaks no libp2p, so the connection with one is carried on a direct stream.
+ *
+ * An unused connection stays. An old member notes one connection for each key, so the end of this one would make it forget
+ * its own connection with this node, and it could then open no stream through this node.
+ */
 export class OldRelays {
-  readonly #carriers = new Map<Key, { readonly stream: MemberStream; neededAt: number }>();
+  readonly #carriers = new Set<Key>();
   readonly #opening = new Map<Key, Promise<void>>();
   /** When each relay may be asked again. */
   readonly #resting = new Map<Key, number>();
@@ -30,7 +33,7 @@ export class OldRelays {
 
   /** The relays that this node has a carried connection with. */
   get carried(): Key[] {
-    return [...this.#carriers.keys()];
+    return [...this.#carriers];
   }
 
   /** The relays that are connected with `key`. */
@@ -43,23 +46,17 @@ export class OldRelays {
 
   /** Makes a carried connection with a relay, unless there is one. */
   async carry(relay: Key): Promise<void> {
-    const carrier = this.#carriers.get(relay);
-    if (carrier) return void (carrier.neededAt = performance.now());
+    if (this.#carriers.has(relay)) return;
     const open = () => this.#open(relay).finally(() => this.#opening.delete(relay));
     await this.#opening.getOrInsertComputed(relay, open);
   }
 
-  /** Connects to the relays of these members, so that the members can reach this node there. Closes unused connections. */
+  /** Connects to the relays of these members, so that the members can reach this node there. */
   beat(lacking: Iterable<Key>): void {
     const now = performance.now();
     for (const relay of new Set([...lacking].flatMap((key) => this.to(key)))) {
       // A failure shows as the reason why the member is away.
-      if (this.#carriers.has(relay) || now >= (this.#resting.get(relay) ?? 0)) {
-        this.carry(relay).catch(() => {});
-      }
-    }
-    for (const { stream, neededAt } of this.#carriers.values()) {
-      if (now - neededAt > UNUSED_MS) stream.close();
+      if (now >= (this.#resting.get(relay) ?? 0)) this.carry(relay).catch(() => {});
     }
   }
 
@@ -68,7 +65,7 @@ export class OldRelays {
     this.#resting.set(relay, performance.now() + REST_MS);
     const stream = await openCarrier(relay);
     if (stream.isClosed) return;
-    this.#carriers.set(relay, { stream, neededAt: performance.now() });
+    this.#carriers.add(relay);
     stream.closed.subscribe(() => {
       this.#carriers.delete(relay);
       onChange();
