@@ -1,5 +1,6 @@
 /** Six nodes on a ring. The only voter has no connection with the node opposite. */
 import assert from "node:assert/strict";
+import { pause } from "../../lib/pause.ts";
 import { agreedJournal, isJournalUsed } from "../../mesh/home/mod.ts";
 import { mustRun } from "../interop/command.ts";
 import { until } from "../slowness.ts";
@@ -40,6 +41,7 @@ export const SPARSE_AGREED: MeshCase = {
     await far.run("mesh", "allow", voter.name, "/data");
     await voter.run("ls", `/n/${far.name}/data`);
     const ms = await until("the voter has connections with its neighbours only", async () => {
+      await pause(500);
       return await connections(voter) === 2;
     }, WAIT_MS);
     tell(`the streams for ping and /n ended after ${(ms / 1000).toFixed(0)} s`);

@@ -85,6 +85,12 @@ async function oldMesh(): Promise<Lab> {
   const launcher = await unpackRelease(MESH_RELEASE, lab.network.folder);
   for (const host of HOSTS) {
     await lab.network.add(host);
+    // Two old nodes that use each other as relays can open no more streams through either, once one has stopped doing so.
+    await Deno.mkdir(`${lab.network.folder}/${host}`);
+    await Deno.writeTextFile(
+      `${lab.network.folder}/${host}/lux9.yaml`,
+      `mesh: {relay: ${host === "middle"}}\n`,
+    );
     await lab.add(host, { launcher, degree: 2 });
   }
   const [alpha, ...others] = lab.nodes;
