@@ -19,6 +19,7 @@ export const GALLERY = [
   "sqlite",
   "tar",
   "template",
+  "thumbnail",
   "toml2json",
   "unzstd",
   "wc",

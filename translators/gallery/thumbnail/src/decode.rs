@@ -1,0 +1,96 @@
+//! Bytes to pixels. The size is checked before any pixel is decoded.
+
+use std::io::Cursor;
+
+use filter::{Failure, container};
+use image::codecs::{jpeg::JpegDecoder, png::PngDecoder, webp::WebPDecoder};
+use image::metadata::Orientation;
+use image::{DynamicImage, ImageDecoder, ImageError, ImageFormat, Limits};
+
+/// At up to 12 bytes each while they are decoded and converted, they fit the manifest's memory.
+const PIXELS_MAX: u64 = 128_000_000;
+const METADATA_BYTES_MAX: u64 = 64 * 1024 * 1024;
+
+pub struct Picture {
+    pub format: ImageFormat,
+    pub pixels: DynamicImage,
+    pub orientation: Orientation,
+    /// Only one for RGB: the thumbnail is neither grey nor CMYK.
+    pub profile: Option<Vec<u8>>,
+}
+
+pub fn decode(bytes: &[u8]) -> Result<Picture, Failure> {
+    let format = image::guess_format(bytes).map_err(|_| unsupported(bytes, None))?;
+    let input = Cursor::new(bytes);
+    let mut decoder: Box<dyn ImageDecoder> = match format {
+        ImageFormat::Jpeg if is_cut_off(bytes) => {
+            return Err(Failure::input("The JPEG ends before its picture does"));
+        }
+        ImageFormat::Jpeg => Box::new(JpegDecoder::new(input).map_err(damaged)?),
+        ImageFormat::Png => {
+            // The decoder does not tell a size whose bytes overflow 32 bits.
+            if let Some(([name, width, height], _)) = bytes.get(12..24).map(<[u8]>::as_chunks)
+                && name == b"IHDR"
+            {
+                check_size((u32::from_be_bytes(*width), u32::from_be_bytes(*height)))?;
+            }
+            let mut limits = Limits::no_limits();
+            limits.max_alloc = Some(METADATA_BYTES_MAX);
+            Box::new(PngDecoder::with_limits(input, limits).map_err(damaged)?)
+        }
+        ImageFormat::WebP => Box::new(WebPDecoder::new(input).map_err(damaged)?),
+        other => return Err(unsupported(bytes, Some(other))),
+    };
+    check_size(decoder.dimensions())?;
+    // Broken metadata is common, and viewers show the picture all the same.
+    let orientation = decoder.orientation().unwrap_or(Orientation::NoTransforms);
+    let profile = decoder.icc_profile().ok().flatten().filter(|profile| profile.get(16..20) == Some(b"RGB "));
+    Ok(Picture {
+        format,
+        pixels: DynamicImage::from_decoder(decoder).map_err(damaged)?,
+        orientation,
+        profile,
+    })
+}
+
+fn check_size((width, height): (u32, u32)) -> Result<(), Failure> {
+    if !(1..=PIXELS_MAX).contains(&(u64::from(width) * u64::from(height))) {
+        return Err(Failure::input(format!(
+            "The picture has {width} x {height} pixels; the limit is {} million. Scale it down with another program",
+            PIXELS_MAX / 1_000_000
+        )));
+    }
+    Ok(())
+}
+
+/// The decoder would paint the missing part grey. Segments are skipped, since EXIF has a whole small JPEG in it.
+fn is_cut_off(jpeg: &[u8]) -> bool {
+    const START_OF_SCAN: u8 = 0xda;
+    const END_OF_IMAGE: [u8; 2] = [0xff, 0xd9];
+    let mut rest = &jpeg[2..];
+    loop {
+        rest = match rest {
+            [] => return true,
+            [0xff, START_OF_SCAN, scan @ ..] => return !scan.windows(2).any(|pair| pair == END_OF_IMAGE),
+            [0xff, 0xc0..=0xfe, high, low, ..] => {
+                rest.get(2 + usize::from(u16::from_be_bytes([*high, *low]))..).unwrap_or_default()
+            }
+            [_, after @ ..] => after,
+        };
+    }
+}
+
+fn damaged(error: ImageError) -> Failure {
+    Failure::input(format!("The picture is cut off, damaged or of a rare kind: {error}"))
+}
+
+fn unsupported(bytes: &[u8], format: Option<ImageFormat>) -> Failure {
+    let kind = match (format, bytes.get(4..12)) {
+        (Some(format), _) => Some(format!("{format:?}").to_uppercase()),
+        (_, Some(b"ftypheic" | b"ftypheix" | b"ftypmif1")) => Some("HEIC".into()),
+        _ if bytes.is_empty() => Some("empty".into()),
+        _ => container(bytes).map(String::from),
+    };
+    let but = kind.map(|kind| format!(", but {kind}")).unwrap_or_default();
+    Failure::input(format!("The input is no JPEG, PNG or WebP picture{but}"))
+}

@@ -1,0 +1,116 @@
+//! A small, upright copy of a JPEG, PNG or WebP picture. Of its metadata only the colour profile is kept.
+
+mod decode;
+
+use std::io::Write;
+use std::ops::RangeInclusive;
+use std::process::ExitCode;
+
+use filter::{Failure, Parameters, read_all};
+use image::codecs::{jpeg::JpegEncoder, png::PngEncoder, webp::WebPEncoder};
+use image::imageops::{self, FilterType};
+use image::{DynamicImage, ImageBuffer, ImageEncoder, ImageFormat, ImageResult, Pixel, RgbaImage};
+
+/// A picture is first averaged down to this many times its final size: that is quick, and needs no second large buffer.
+const ROUGH_FACTOR: u32 = 3;
+
+fn main() -> ExitCode {
+    filter::run(&["size", "format", "quality"], |parameters, input, output| {
+        let size = within(parameters, "size", 256, 1..=2048)?;
+        let quality = within(parameters, "quality", 85, 1..=100)?;
+        let format = match parameters.text("format") {
+            None => None,
+            Some("jpeg") => Some(ImageFormat::Jpeg),
+            Some("png") => Some(ImageFormat::Png),
+            Some("webp") => Some(ImageFormat::WebP),
+            Some(other) => {
+                return Err(Failure::parameters(format!(
+                    "Parameter format is jpeg, png or webp, not {other:?}"
+                )));
+            }
+        };
+        let picture = decode::decode(&read_all(input)?)?;
+        let format = format.unwrap_or(picture.format);
+        let mut small = if picture.pixels.has_alpha() {
+            shrink_with_alpha(picture.pixels.into_rgba8(), size, format != ImageFormat::Jpeg)
+        } else {
+            shrink(picture.pixels.into_rgb8(), size).into()
+        };
+        small.apply_orientation(picture.orientation);
+        let mut bytes = Vec::new();
+        match format {
+            ImageFormat::Jpeg => {
+                encode(JpegEncoder::new_with_quality(&mut bytes, quality as u8), &small, picture.profile)
+            }
+            ImageFormat::Png => encode(PngEncoder::new(&mut bytes), &small, picture.profile),
+            _ => encode(WebPEncoder::new_lossless(&mut bytes), &small, picture.profile),
+        }
+        .map_err(Failure::input)?;
+        Ok(output.write_all(&bytes)?)
+    })
+}
+
+fn within(
+    parameters: &Parameters,
+    name: &str,
+    default: u64,
+    range: RangeInclusive<u64>,
+) -> Result<u32, Failure> {
+    match parameters.integer(name)?.unwrap_or(default) {
+        value if range.contains(&value) => Ok(value as u32),
+        value => Err(Failure::parameters(format!(
+            "Parameter {name} is from {} to {}, not {value}",
+            range.start(),
+            range.end()
+        ))),
+    }
+}
+
+/// Fits the picture into a square. A smaller one stays as it is.
+fn shrink<P: Pixel<Subpixel = u8> + 'static>(
+    mut pixels: ImageBuffer<P, Vec<u8>>,
+    size: u32,
+) -> ImageBuffer<P, Vec<u8>> {
+    let longest = pixels.width().max(pixels.height());
+    if longest <= size {
+        return pixels;
+    }
+    let scaled = |side: u32| ((f64::from(side) * f64::from(size) / f64::from(longest)).round() as u32).max(1);
+    let (width, height) = (scaled(pixels.width()), scaled(pixels.height()));
+    if longest > 2 * ROUGH_FACTOR * size {
+        let rough = |side: u32, old: u32| (side * ROUGH_FACTOR).min(old);
+        pixels = imageops::thumbnail(&pixels, rough(width, pixels.width()), rough(height, pixels.height()));
+    }
+    imageops::resize(&pixels, width, height, FilterType::CatmullRom)
+}
+
+/// Colours are weighted by their opacity, or those of invisible pixels would show at edges. Without alpha, the ground is white.
+fn shrink_with_alpha(mut pixels: RgbaImage, size: u32, keeps_alpha: bool) -> DynamicImage {
+    if keeps_alpha && pixels.width().max(pixels.height()) <= size {
+        return pixels.into();
+    }
+    let recolour = |pixels: &mut RgbaImage, colour_of: fn(u32, u32) -> u32| {
+        for [colours @ .., alpha] in pixels.as_chunks_mut::<4>().0.iter_mut().filter(|pixel| pixel[3] < 255) {
+            *colours = colours.map(|colour| colour_of(colour.into(), (*alpha).into()).min(255) as u8);
+        }
+    };
+    recolour(&mut pixels, |colour, alpha| (colour * alpha + 127) / 255);
+    let mut small = shrink(pixels, size);
+    if keeps_alpha {
+        recolour(&mut small, |colour, alpha| (colour * 255 + alpha / 2) / alpha.max(1));
+        return small.into();
+    }
+    recolour(&mut small, |colour, alpha| colour + 255 - alpha);
+    DynamicImage::from(small).into_rgb8().into()
+}
+
+fn encode(
+    mut encoder: impl ImageEncoder,
+    pixels: &DynamicImage,
+    profile: Option<Vec<u8>>,
+) -> ImageResult<()> {
+    if let Some(profile) = profile {
+        encoder.set_icc_profile(profile).map_err(image::ImageError::Unsupported)?;
+    }
+    encoder.write_image(pixels.as_bytes(), pixels.width(), pixels.height(), pixels.color().into())
+}
