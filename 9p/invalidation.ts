@@ -14,6 +14,9 @@ export const WATCHED_XATTR = "user.lux9.watched";
 /** A directory has this attribute, likewise, where a file is durable once it is closed. */
 export const DURABLE_XATTR = "user.lux9.durable";
 
+/** The nanoseconds of ctime in a computed file that can be written. Other computed files have 0, and no write bits. */
+export const VIEW_CTIME_NSEC = 1;
+
 /** A stale cache entry, by qid.path, which survives renames and binds. With no fields, everything is stale. */
 export interface Invalidation {
   /** Its contents or attributes. */

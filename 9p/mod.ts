@@ -23,6 +23,7 @@ export {
   INVALIDATIONS_PATH,
   type MountedServer,
   parseInvalidation,
+  VIEW_CTIME_NSEC,
   type Watch,
   WATCHED_XATTR,
   type Watcher,

@@ -31,7 +31,10 @@ const NO_COMPUTING: Decision = {
   effect: "deny",
   rule: 'translators do not run for this node here: "compute: true" in lux9.yaml allows that',
 };
-const COMPUTED_STAYS: Decision = { effect: "deny", rule: "compute paths are read-only" };
+const COMPUTED_STAYS: Decision = {
+  effect: "deny",
+  rule: "compute paths have no names or attributes to change",
+};
 const EXPORT_STAYS: Decision = { effect: "deny", rule: "what is exported can be changed, not removed" };
 const BIND: Decision = { effect: "deny", rule: "only the owner may change the namespace" };
 
@@ -64,9 +67,13 @@ export function mayExported(exports: readonly Export[], action: Action, path: st
 function mayCompute(exports: readonly Export[], action: Action, target: string): Decision {
   const computing = exports.filter(({ compute }) => compute);
   if (computing.length === 0) return NO_COMPUTING;
-  return action === "walk" || action === "read" || action === "compute"
-    ? mayExported(computing, action, target)
-    : COMPUTED_STAYS;
+  if (action === "walk" || action === "read" || action === "compute") {
+    return mayExported(computing, action, target);
+  }
+  if (action !== "write") return COMPUTED_STAYS;
+  // Saving a view runs a module, and writes the source.
+  const computes = mayExported(computing, "compute", target);
+  return computes.effect === "deny" ? computes : mayExported(exports, "write", target);
 }
 
 function mayFollow(action: Action, path: string): Decision {

@@ -67,3 +67,13 @@ Deno.test("may: compute paths need compute for the file at their end", () => {
   assert.ok(!allows([of("/notes")], "walk", "/x"));
   assert.ok(!allows([of("/")], "walk", "/x"), "not even where everything is exported");
 });
+
+Deno.test("may: saving a view needs both compute and write for its source", () => {
+  const saves = (rights: Partial<Export>) => allows([of("/data", rights)], "write", "/x/gunzip/data/f");
+  assert.deepEqual([{ compute: true }, { write: true }, { compute: true, write: true }].map(saves), [
+    false,
+    false,
+    true,
+  ]);
+  assert.ok(!allows([of("/data", { compute: true, write: true })], "remove", "/x/gunzip/data/f"));
+});

@@ -1,4 +1,12 @@
-import { type Attr, type Call, type FileServer, type Invalidation, S, WATCHED_XATTR } from "../../9p/mod.ts";
+import {
+  type Attr,
+  type Call,
+  type FileServer,
+  type Invalidation,
+  S,
+  VIEW_CTIME_NSEC,
+  WATCHED_XATTR,
+} from "../../9p/mod.ts";
 import { type Dentry, type Inode, type Inodes, isSameFile } from "./inodes.ts";
 import { Slots } from "../../lib/slots.ts";
 import type { Device } from "./kernel/device.ts";
@@ -201,8 +209,8 @@ export function isStream({ mode, qid, size }: Attr): boolean {
 export function isMadeUp(attr: Attr): boolean {
   const { mode, qid, ctimeNsec } = attr;
   const isReadOnlyFile = (mode & (S.IFMT | 0o222)) === S.IFREG;
-  return isStream(attr) ||
-    (isReadOnlyFile && ctimeNsec === 0 && qid.version !== 0 && qid.path < STORED_PATH_MIN);
+  const isComputed = isReadOnlyFile && ctimeNsec === 0 && qid.version !== 0 || ctimeNsec === VIEW_CTIME_NSEC;
+  return isStream(attr) || isComputed && qid.path < STORED_PATH_MIN;
 }
 
 function isUnchanged(a: Attr, b: Attr): boolean {

@@ -172,6 +172,12 @@ export function computedFiles(options: ComputedFilesOptions): ComputedFiles {
       make: (pipeline, target, path) =>
         later(({ outputs }) => outputs.ofPipeline(pipeline, target, `/x${path}`)),
       pipe: async (pipeline, call) => (await computing()).pipes.open(pipeline, call),
+      isWritable: (pipeline, target) =>
+        outputOf(target) === undefined &&
+        then(loaded ?? computing(), ({ views }) => views.isWritable(pipeline)),
+      edit: async (place, flags, call) =>
+        await (await computing()).views.open({ ...place, path: `/x${place.path}` }, flags, call),
+      refused: async () => (await computing()).views.refused,
       isBeyond: (target) =>
         withRecipes.server.parent(target) === root() && beyond.has(withRecipes.server.name(target)),
     }),

@@ -1,13 +1,13 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { type Call, type FileServer, type Later, NineError } from "../../9p/mod.ts";
-import { outputName } from "../../servers/computed/mod.ts";
+import { outputName, REFUSED_NAME } from "../../servers/computed/mod.ts";
 import { escapeLines } from "../../lib/escape.ts";
 import { FileStamp } from "../../servers/host/mod.ts";
 import { quoteWord, splitWords } from "../../servers/ctl/mod.ts";
 import { diskFull, roomAt, RoomBudget } from "../../state/disk/mod.ts";
 import { ResultCache } from "../../translators/cache/mod.ts";
-import { Compute, type Output, Outputs, Pipes } from "../../translators/compute/mod.ts";
+import { Compute, type Output, Outputs, Pipes, RefusedTexts, Views } from "../../translators/compute/mod.ts";
 import type { CallerTerms, WasmEngine } from "../../translators/engine/mod.ts";
 import { Grants, Library } from "../../translators/library/mod.ts";
 import { jsonText } from "../status_text.ts";
@@ -38,6 +38,7 @@ export interface ComputingOptions {
 export class Computing {
   readonly outputs: Outputs;
   readonly pipes: Pipes;
+  readonly views: Views;
   readonly #library: Library;
   readonly #cache: ResultCache;
   #engine: WasmEngine | undefined;
@@ -72,7 +73,10 @@ export class Computing {
       outputName,
       inputPath,
     });
-    this.pipes = new Pipes(this.outputs, join(home, "cache"), (bytes) => this.#cache.takeRoom(bytes));
+    const takeRoom = (bytes: number) => this.#cache.takeRoom(bytes);
+    this.pipes = new Pipes(this.outputs, join(home, "cache"), takeRoom);
+    const refused = new RefusedTexts(this.outputs, `/x/${REFUSED_NAME}`, join(home, "refused"), takeRoom);
+    this.views = new Views(this.outputs, refused, join(home, "cache"), takeRoom);
   }
 
   #start(): Later<WasmEngine> {

@@ -1,5 +1,5 @@
 import type { Attr, Call, Entry, Later, Principal, Qid } from "../../9p/mod.ts";
-import { pathOfText, plainAttr, Qt, S } from "../../9p/mod.ts";
+import { pathOfText, plainAttr, Qt, S, VIEW_CTIME_NSEC } from "../../9p/mod.ts";
 
 /** A computed file's attributes. */
 export interface Look {
@@ -24,7 +24,17 @@ export interface Pipe extends Opened {
   write(offset: number, data: Uint8Array): number;
 }
 
+/** A view that is open for writing. It is saved by `sync` and by `close`, which throw a refusal. */
+export interface Edited extends Omit<Opened, "close"> {
+  write(offset: number, data: Uint8Array): Later<number>;
+  truncate(size: number): Later<void>;
+  sync(call: Call): Promise<void>;
+  close(call: Call): Promise<void>;
+}
+
 export const STDIN_NAME = "@stdin";
+/** The directory in `/x` with the texts of refused saves. */
+export const REFUSED_NAME = "@refused";
 
 export type ComputedType = "file" | "directory" | "symlink";
 
@@ -77,6 +87,14 @@ export function computedAttr(qid: Qid, from: Attr, look: Look): Attr {
   };
 }
 
+/** The same below a source that its views can write. A file has the source's writers, and its time in full, for editors. */
+export function viewAttr(qid: Qid, from: Attr, look: Look): Attr {
+  const attr = computedAttr(qid, from, look);
+  if (qid.type !== Qt.FILE) return attr;
+  const mtimeNsec = attr.mtimeSec === from.mtimeSec ? from.mtimeNsec : 0;
+  return { ...attr, mode: attr.mode | from.mode & 0o222, mtimeNsec, ctimeNsec: VIEW_CTIME_NSEC };
+}
+
 /**
  * A stable qid.path for a file computed from `from`, lower than those of stored files. `cp -r` copies a
  * folder in this order, and must reach the output before it has copied the recipe.
@@ -97,12 +115,17 @@ export function modeType({ type }: Qid): number {
 /** An open computed directory. */
 export class OpenDirectory {
   /** `from` has the attributes of the source file, and `qidPath` is the directory's. */
-  constructor(readonly members: Members, readonly from: Attr, readonly qidPath: number) {}
+  constructor(
+    readonly members: Members,
+    readonly from: Attr,
+    readonly qidPath: number,
+    readonly attrOf = computedAttr,
+  ) {}
 
   list(cookie: Entry["cookie"], max: number, withAttr: boolean): Entry[] {
     return this.members(Number(cookie), max).map(({ name, type, cookie, look }) => {
       const qid = computedQid(computedPath(this.qidPath, name), look ?? UNKNOWN, type);
-      const attr = withAttr && look ? computedAttr(qid, this.from, look) : undefined;
+      const attr = withAttr && look ? this.attrOf(qid, this.from, look) : undefined;
       return { name, qid, cookie, mode: modeType(qid), attr };
     });
   }

@@ -3,7 +3,14 @@
  *
  * @module
  */
-export { type Computed, type Look, type Opened, type Resolvable, STDIN_NAME } from "./computed.ts";
+export {
+  type Computed,
+  type Look,
+  type Opened,
+  REFUSED_NAME,
+  type Resolvable,
+  STDIN_NAME,
+} from "./computed.ts";
 export { EXPLAIN_XATTR, NOTES_XATTR } from "./xattrs.ts";
 export { type WithOutputs, withOutputs } from "./outputs.ts";
 export { outputName, recipeName } from "./recipe_name.ts";

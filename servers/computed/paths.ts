@@ -2,6 +2,8 @@ import {
   type Attr,
   type Call,
   canWrite,
+  type Change,
+  DURABLE_XATTR,
   type FileServer,
   type Later,
   NineError,
@@ -20,13 +22,16 @@ import {
   computedAttr,
   computedPath,
   computedQid,
+  type Edited,
   type Look,
   OpenDirectory,
   type Opened,
   type Pipe,
+  REFUSED_NAME,
   type Resolvable,
   STDIN_NAME,
   UNKNOWN,
+  viewAttr,
 } from "./computed.ts";
 import { explained } from "./outputs.ts";
 
@@ -40,11 +45,36 @@ export interface PathsOptions {
   /** Checks the text of a pipeline; throws ENOENT where it is none. */
   readonly check: (pipeline: string) => void;
   /** The output of a pipeline for a file. */
-  readonly make: (pipeline: string, target: object, path: string) => Resolvable;
+  readonly make: (pipeline: string, target: () => object, path: string) => Resolvable;
+  /** Whether that output can be saved. */
+  readonly isWritable: (pipeline: string, target: object) => Later<boolean>;
+  /** Opens it for writing; EROFS with the reason where it cannot be saved. */
+  readonly edit: (place: ViewPlace, flags: number, call: Call) => Promise<Edited>;
+  /** The directory with the texts of refused saves. */
+  readonly refused: () => Promise<Computed>;
   /** Opens a pipeline whose input the client writes. */
   readonly pipe: (pipeline: string, call: Call) => Promise<Pipe>;
   /** Whether a place of the tree is one that compute paths do not reach. */
   readonly isBeyond: (target: object) => boolean;
+}
+
+interface ViewPlace {
+  readonly pipeline: string;
+  /** The source's directory, and its name there. */
+  readonly dir: object;
+  readonly name: string;
+  /** Of a member of the source's tree. */
+  readonly names: readonly string[];
+  readonly path: string;
+}
+
+/** The place in the tree that a node stands for. The members of a tree share that of its input. */
+interface Target {
+  node: object;
+  /** Reference count. The node is held while it is above 0. */
+  held: number;
+  /** A save replaces the source, so a writable view goes by the source's name, and `node` changes. */
+  readonly isWritable: boolean;
 }
 
 /** The root; below it a directory for each pipeline that somebody walks to, and below those the tree once more. */
@@ -53,8 +83,8 @@ interface Node {
   readonly name: string;
   /** Of all but the root. */
   readonly pipeline: string;
-  /** The place in the tree, of all but the root and `@stdin`. The members of a tree have that of its input. */
-  readonly target: object | undefined;
+  /** Of all but the root and `@stdin`. */
+  readonly target: Target | undefined;
   /** Of all whose target is a file. */
   readonly computed: Computed | undefined;
   /** Gave `computed`, unless that is a member of a tree. */
@@ -63,16 +93,16 @@ interface Node {
   /** Stable while the target exists. */
   readonly qidPath: number;
   looked: Look;
-  /** Reference count. The target is held while it is above 0. */
-  held: number;
+  /** The handles that are open for writing, each with its user's name. */
+  edits?: Map<Edited, string>;
 }
 
-type Handle = Opened | OpenDirectory | undefined;
+type Handle = Opened | Edited | OpenDirectory | undefined;
 
 /** The place in the tree that a node of `paths` stands for; none for its root and for a pipeline's directory. */
 export function pathTarget(node: object): object | undefined {
   const { parent, target } = node as Node;
-  return parent?.parent && target;
+  return parent?.parent && target?.node;
 }
 
 /** The names that lead from a tree's top directory to a node of `paths`; none for other nodes. */
@@ -91,7 +121,7 @@ const NESTED_MAX = 8;
 
 /**
  * Compute paths: `/NAME[:ARGS][,NAME…]/PATH` is what the pipeline makes of the file at PATH, seen and read as
- * the calling user. The tree's own directories can be walked and list nothing, so that `find` ends.
+ * the calling user. It can be written if all the modules have an inverse. The tree's own directories can be walked and list nothing, so that `find` ends.
  */
 export function paths(options: PathsOptions): FileServer<object, unknown> {
   const { files } = options;
@@ -101,7 +131,7 @@ export function paths(options: PathsOptions): FileServer<object, unknown> {
     parent: Node | undefined,
     name: string,
     pipeline: string,
-    target: object | undefined,
+    target: Target | undefined,
     computed: Computed | undefined,
   ): Node {
     return {
@@ -110,13 +140,12 @@ export function paths(options: PathsOptions): FileServer<object, unknown> {
       pipeline,
       target,
       computed,
-      qidPath: parent?.computed
+      qidPath: parent && (parent.computed || target?.isWritable)
         ? computedPath(parent.qidPath, name)
         : target
-        ? computedPath(files.qid(target).path, pipeline)
+        ? computedPath(files.qid(target.node).path, pipeline)
         : 1,
       looked: UNKNOWN,
-      held: 0,
     };
   }
 
@@ -127,23 +156,60 @@ export function paths(options: PathsOptions): FileServer<object, unknown> {
   /** The one node of that name for that place. */
   function child(parent: Node, name: string, pipeline: string, target: object, call: Call): Later<Node> {
     const children = parent.children ??= new Children();
-    const known = () => {
+    const known = (isWritable: boolean) => {
       const before = children.get(name);
-      return before?.target === target ? before : undefined;
+      if (before?.target?.isWritable !== isWritable) return undefined;
+      if (isWritable) retarget(before.target, target);
+      return before.target.node === target ? before : undefined;
     };
     if (files.qid(target).type & (Qt.DIR | Qt.SYMLINK)) {
-      return known() ?? children.set(name, node(parent, name, pipeline, target, undefined));
+      const place = { node: target, held: 0, isWritable: false };
+      return known(false) ?? children.set(name, node(parent, name, pipeline, place, undefined));
     }
-    const output = known()?.output ?? options.make(pipeline, target, `${pathOf(parent)}/${name}`);
-    return then(output.resolve(call), (computed) => {
-      const before = known();
-      if (before?.computed?.type === computed.type) return before;
-      return children.set(name, { ...node(parent, name, pipeline, target, computed), output });
+    return then(options.isWritable(pipeline, target), (isWritable) => {
+      const first = known(isWritable);
+      const place = first?.target ?? { node: target, held: 0, isWritable };
+      const output = first?.output ?? options.make(pipeline, () => place.node, `${pathOf(parent)}/${name}`);
+      return then(output.resolve(call), (computed) => {
+        const before = known(isWritable);
+        if (before?.computed?.type === computed.type) return before;
+        return children.set(name, { ...node(parent, name, pipeline, place, computed), output });
+      });
     });
   }
 
+  function retarget(target: Target, to: object): void {
+    if (target.node === to) return;
+    if (target.held > 0) {
+      files.hold?.(to);
+      files.drop?.(target.node);
+    }
+    target.node = to;
+  }
+
+  /** The node of the source itself, for the members of its tree too. */
+  const topOf = (at: Node): Node => at.parent!.computed ? topOf(at.parent!) : at;
+
+  /** Lets a writable view show the file that has its source's name now, for clients that walked to it before. */
+  function follow(at: Node, call: Call): Later<void> {
+    if (!at.target?.isWritable) return;
+    const { parent, name } = topOf(at);
+    try {
+      const found = then(files.walk(parent!.target!.node, name, call), (now) => retarget(at.target!, now));
+      return found instanceof Promise ? found.catch(() => {}) : found;
+    } catch { /* A removed source goes on serving those who hold it. */ }
+  }
+
+  async function refused(): Promise<Node> {
+    const computed = await options.refused();
+    const children = root.children ??= new Children();
+    const place = { node: options.root(), held: 0, isWritable: false };
+    return children.get(REFUSED_NAME) ??
+      children.set(REFUSED_NAME, node(root, REFUSED_NAME, REFUSED_NAME, place, computed));
+  }
+
   function member(dir: Node, name: string, call: Call): Later<Node> {
-    return then(dir.computed!.walk!(name, call), (computed) => {
+    return then(then(follow(dir, call), () => dir.computed!.walk!(name, call)), (computed) => {
       const children = dir.children ??= new Children();
       const before = children.get(name);
       if (before?.computed?.type === computed.type) return before;
@@ -156,12 +222,12 @@ export function paths(options: PathsOptions): FileServer<object, unknown> {
   function qid(at: Node): Qid {
     if (isStdin(at)) return computedQid(computedPath(0, `${at.pipeline}/${STDIN_NAME}`), UNKNOWN);
     if (at.computed) return computedQid(at.qidPath, at.looked, at.computed.type);
-    const type = at.target ? files.qid(at.target).type & (Qt.DIR | Qt.SYMLINK) : Qt.DIR;
+    const type = at.target ? files.qid(at.target.node).type & (Qt.DIR | Qt.SYMLINK) : Qt.DIR;
     return { type, version: 0, path: at.qidPath };
   }
 
   function getattr(at: Node, opened: Handle, call: Call): Later<Attr> {
-    return then(files.getattr(at.target!, undefined, call), (from): Later<Attr> => {
+    return then(files.getattr(at.target!.node, undefined, call), (from): Later<Attr> => {
       if (!at.computed) {
         const mode = (from.mode & S.IFMT) | (from.mode & 0o555);
         return {
@@ -173,18 +239,73 @@ export function paths(options: PathsOptions): FileServer<object, unknown> {
         opened && !(opened instanceof OpenDirectory) ? opened.look() : at.computed.look(call),
         (look) => {
           at.looked = look;
-          return computedAttr(qid(at), from, look);
+          return attrOf(at)(qid(at), from, look);
         },
       );
     });
   }
 
-  const readOnly = (): never => {
-    throw new NineError(
-      "EROFS",
-      "Compute paths are read-only: change the file at the end of the path instead",
-    );
-  };
+  async function edit(at: Node, flags: number, call: Call): Promise<Edited> {
+    if (at.computed?.type !== "file" || at.pipeline === REFUSED_NAME) readOnly();
+    const { parent, name } = topOf(at);
+    const place = {
+      pipeline: at.pipeline,
+      dir: parent!.target!.node,
+      name,
+      names: memberNames(at),
+      path: pathOf(at),
+    };
+    const edited = await options.edit(place, flags, call);
+    (at.edits ??= new Map()).set(edited, call.user.name);
+    return edited;
+  }
+
+  const editOf = (at: Node, handle: Handle) => at.edits?.has(handle as Edited) ? handle as Edited : undefined;
+
+  async function closeEdit(at: Node, edited: Edited, call: Call): Promise<void> {
+    at.edits!.delete(edited);
+    await edited.close(call);
+    await follow(at, call);
+  }
+
+  /** Editors set the old mode and owner again, and kernels send times with a new size. The times are the source's. */
+  async function setattr(at: Node, change: Change, handle: Handle, call: Call): Promise<void> {
+    const from = viewAttr(qid(at), await files.getattr(at.target!.node, undefined, call), UNKNOWN);
+    const { size, flags, mode = from.mode, uid = from.uid, gid = from.gid } = change;
+    if (flags || (mode ^ from.mode) & 0o666 || uid !== from.uid || gid !== from.gid) {
+      throw new NineError("EPERM", "A view has the mode and the owner of its source: change them there");
+    }
+    if (size === undefined) return;
+    // Linux's v9fs truncates by another fid than the one that it has just opened.
+    const edited = editOf(at, handle) ??
+      [...at.edits ?? []].findLast(([, user]) => user === call.user.name)?.[0];
+    if (edited) return await edited.truncate(size);
+    const own = await edit(at, O.WRONLY, call);
+    try {
+      await own.truncate(size);
+    } finally {
+      await closeEdit(at, own, call);
+    }
+  }
+
+  function open(at: Node, computed: Computed, call: Call): Later<Handle> {
+    if (computed.type === "symlink") throw new NineError("ELOOP", `${at.name} is a symbolic link`);
+    if (computed.type === "directory") {
+      return then(
+        computed.members!(call),
+        (members) =>
+          then(
+            files.getattr(at.target!.node, undefined, call),
+            (from) => new OpenDirectory(members, from, at.qidPath, attrOf(at)),
+          ),
+      );
+    }
+    return then(computed.open(call), (opened) => {
+      at.looked = opened.look();
+      return opened;
+    });
+  }
+
   const server: FileServer<Node, Handle> = {
     attach(aname) {
       checkRootAname(aname);
@@ -195,6 +316,7 @@ export function paths(options: PathsOptions): FileServer<object, unknown> {
     parent: ({ parent }) => parent ?? root,
     walk(dir, name, call) {
       if (dir === root) {
+        if (name === REFUSED_NAME) return refused();
         options.check(name);
         return child(root, name, name, options.root(), call);
       }
@@ -205,7 +327,7 @@ export function paths(options: PathsOptions): FileServer<object, unknown> {
       if (dir.parent === root && name === STDIN_NAME) {
         return node(dir, name, dir.pipeline, undefined, undefined);
       }
-      return then(files.walk(dir.target!, name, call), (target) => {
+      return then(files.walk(dir.target!.node, name, call), (target) => {
         if (options.isBeyond(target)) {
           throw new NineError(
             "ENOENT",
@@ -215,49 +337,57 @@ export function paths(options: PathsOptions): FileServer<object, unknown> {
         return child(dir, name, dir.pipeline, target, call);
       });
     },
-    hold(at) {
-      if (at.held++ === 0 && at.target) files.hold?.(at.target);
+    hold({ target }) {
+      if (target && target.held++ === 0) files.hold?.(target.node);
     },
-    drop(at) {
-      if (--at.held === 0 && at.target) files.drop?.(at.target);
+    drop({ target }) {
+      if (target && --target.held === 0) files.drop?.(target.node);
     },
     getattr: (at, opened, call) =>
       at.target
         ? getattr(at, opened, call)
         : plainAttr(qid(at), isStdin(at) ? S.IFREG | 0o666 : S.IFDIR | 0o555, options.uid, options.gid),
-    setattr: (_at, change) => Object.keys(change).length > 0 ? readOnly() : undefined,
+    setattr(at, change, handle, call) {
+      if (Object.keys(change).length === 0) return;
+      return at.target?.isWritable && at.computed?.type === "file"
+        ? setattr(at, change, handle, call)
+        : readOnly();
+    },
     open(at, flags, call) {
       if (isStdin(at)) return options.pipe(at.pipeline, call);
-      if (canWrite(flags) || flags & O.TRUNC) readOnly();
-      if (!at.computed) return undefined;
-      if (at.computed.type === "symlink") throw new NineError("ELOOP", `${at.name} is a symbolic link`);
-      if (at.computed.type === "directory") {
-        return then(
-          at.computed.members!(call),
-          (members) =>
-            then(
-              files.getattr(at.target!, undefined, call),
-              (from) => new OpenDirectory(members, from, at.qidPath),
-            ),
-        );
-      }
-      return then(at.computed.open(call), (opened) => {
-        at.looked = opened.look();
-        return opened;
-      });
+      if (canWrite(flags) || flags & O.TRUNC) return edit(at, flags, call);
+      return at.computed && then(follow(at, call), () => open(at, at.computed!, call));
     },
-    close: (_at, opened) => opened instanceof OpenDirectory ? undefined : opened?.close(),
+    close(at, handle, call) {
+      const edited = editOf(at, handle);
+      if (edited) return closeEdit(at, edited, call);
+      if (!(handle instanceof OpenDirectory)) (handle as Opened | undefined)?.close();
+    },
+    fsync: (at, handle, _dataOnly, call) => editOf(at, handle)?.sync(call).then(() => follow(at, call)),
     read: (_at, opened, offset, into, call) => (opened as Opened).read(offset, into, call),
-    write: (_at, opened, offset, data) => (opened as Pipe).write(offset, data),
+    write: (_at, opened, offset, data) => (opened as Pipe | Edited).write(offset, data),
     list: (_at, opened, cookie, max, withAttr) =>
       opened instanceof OpenDirectory ? opened.list(cookie, max, withAttr) : [],
     readlink: (at, call) =>
-      at.computed?.type === "symlink" ? at.computed.readlink!(call) : files.readlink!(at.target!, call),
+      at.computed?.type === "symlink" ? at.computed.readlink!(call) : files.readlink!(at.target!.node, call),
     getxattr(at, name, call) {
+      // It makes a mount save at close(2), which can then report a refusal.
+      if (name === DURABLE_XATTR && qid(at).type & Qt.DIR) return new Uint8Array();
       if (!at.computed) throw new NineError("ENODATA", `${at.name} has no attribute ${name}`);
       return explained(at.computed, name, at, call);
     },
     listxattr: () => [],
   };
   return server as FileServer<object, unknown>;
+}
+
+function attrOf({ target }: Node): typeof computedAttr {
+  return target?.isWritable ? viewAttr : computedAttr;
+}
+
+function readOnly(): never {
+  throw new NineError(
+    "EROFS",
+    "This compute path is read-only: change the file at the end of the path instead",
+  );
 }

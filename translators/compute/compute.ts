@@ -42,7 +42,7 @@ export interface ComputeOptions {
   readonly walk: (path: string, call: Call) => Promise<object>;
 }
 
-/** A stage and, for a tree translator, what it is to write. */
+/** A stage and, for a tree translator or an inverse, what it is to write. Such a run may seek in its input. */
 export interface RunStage extends Stage {
   readonly tree?: TreeRun;
 }
@@ -288,7 +288,7 @@ export class Compute {
     const health = library.health(module.name);
     health.check(module.hash, call.user.name);
     // At once, so that a short input is pinned from here on.
-    const input = standardInput(sources, module.manifest);
+    const input = standardInput(sources, module.manifest, tree !== undefined);
     const { size, bytes, read, env } = input instanceof Promise ? await input : input;
     const starting = this.#known.runner();
     const runner = starting instanceof Promise ? await starting : starting;

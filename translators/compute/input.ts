@@ -34,6 +34,7 @@ export interface Input {
 
 /** Inputs up to this size together are handed to a run whole. */
 export const SHORT_BYTES = 1024 * 1024;
+const PIECE_BYTES = 256 * 1024;
 
 /**
  * The inputs of one evaluation, opened one after the other and closed together, when nobody reads them any more: the
@@ -131,6 +132,20 @@ export function textInput(text: string, path: string, mtimeSec: number): Input {
     verify() {},
     close() {},
   };
+}
+
+export type Readable = Pick<Input, "size" | "read">;
+
+/** All bytes in pieces, with turns for others between them. A piece is valid until the next is asked for. */
+export async function* piecesOf(from: Readable): AsyncGenerator<Uint8Array> {
+  const buffer = new Uint8Array(Math.min(from.size, PIECE_BYTES));
+  const slice = new Slice();
+  for (let at = 0; at < from.size; await slice.breathe()) {
+    const count = await from.read(at, buffer.subarray(0, from.size - at));
+    if (count === 0) throw new NineError("EIO", `An input of ${from.size} bytes ended after ${at}`);
+    at += count;
+    yield buffer.subarray(0, count);
+  }
 }
 
 /** Several inputs, one behind the other, as what a module reads from its standard input. */

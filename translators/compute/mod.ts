@@ -11,3 +11,5 @@ export { Outputs, type OutputsOptions } from "./outputs.ts";
 export { pathOf } from "./places.ts";
 export { Pipes } from "./pipes.ts";
 export type { Runner } from "./runner.ts";
+export { RefusedTexts } from "./views/refused_texts.ts";
+export { Views } from "./views/views.ts";

@@ -71,7 +71,7 @@ export class Outputs {
   }
 
   /** The output of a pipeline for the file at a node. `path` is the path that the user gave. */
-  ofPipeline(text: string, target: object, path: string): Output {
+  ofPipeline(text: string, target: () => object, path: string): Output {
     let stages: Stage[] | undefined;
     return new PathOutput(this, () => stages ??= this.pipeline(text), target, path);
   }

@@ -75,19 +75,19 @@ abstract class GivenOutput extends PipelineOutput {
   }
 }
 
-/** For the file at a node of the tree. */
+/** For the file at a node of the tree. A save of the view replaces that node. */
 export class PathOutput extends GivenOutput {
-  constructor(outputs: Outputs, stages: () => readonly Stage[], readonly target: object, path: string) {
+  constructor(outputs: Outputs, stages: () => readonly Stage[], readonly target: () => object, path: string) {
     super(outputs, stages, path);
   }
 
   override get origin(): string {
     const { files, outputOf } = this.outputs.options;
-    return outputOf(this.target)?.origin ?? pathOf(files, this.target);
+    return outputOf(this.target())?.origin ?? pathOf(files, this.target());
   }
 
   protected add(request: Request, companions?: readonly string[]): Later<boolean> {
-    const { outputs, target } = this;
+    const [outputs, target] = [this.outputs, this.target()];
     return outputs.add(request, target, pathOf(outputs.options.files, target), companions);
   }
 }

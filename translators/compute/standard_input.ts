@@ -12,8 +12,12 @@ const LINE_END = textInput("\n", "a line end", 0);
 const LF = 0x0a;
 
 /** Joins the inputs. With several, `LUX9_INPUTS` has their byte ranges, as `0-8,9-15`, without the added line ends. */
-export function standardInput(inputs: readonly Input[], manifest: Manifest): Later<StandardInput> {
-  return inputs.length > 1 ? joinFiles(inputs, readsText(manifest) && !manifest.tree) : concatenated(inputs);
+export function standardInput(
+  inputs: readonly Input[],
+  manifest: Manifest,
+  isSeekable: boolean,
+): Later<StandardInput> {
+  return inputs.length > 1 ? joinFiles(inputs, readsText(manifest) && !isSeekable) : concatenated(inputs);
 }
 
 async function joinFiles(inputs: readonly Input[], endsLines: boolean): Promise<StandardInput> {

@@ -19,6 +19,10 @@
  *   input: "[a]\nb=c\n"
  *   members: {a/b: "c\n"}     # also `empty/: ""` and `link: {target: a}`; or `member: a/b` with an output
  *   companions: {-wal: f}     # files of this folder
+ * - name: an inverse saves an edited view
+ *   input: "a: 1\n"
+ *   edit: '{"a": 2}'          # it must read back as it is, or as readsBack
+ *   saved: "a: 2\n"           # the new source; or refused: a part of the message
  * ```
  *
  * Who runs the module is an argument, so the engine, V8 and a native program are judged by the same table.
@@ -30,6 +34,8 @@ import { z } from "zod";
 import { NineError, reasonOf } from "../../os/mod.ts";
 import type { Environment } from "../listing/mod.ts";
 import type { Manifest } from "../manifest/mod.ts";
+import { difference } from "./difference.ts";
+import { checkLaws } from "./golden_laws.ts";
 import { runTreeCase, treeText } from "./golden_tree.ts";
 
 export interface Case {
@@ -45,6 +51,14 @@ export interface Case {
   readonly member?: string;
   /** Of a tree: the files beside the input, by their suffixes. */
   readonly companions?: Readonly<Record<string, Uint8Array>>;
+  /** For an inverse: the edited view. */
+  readonly edit?: string;
+  /** The source after that edit. */
+  readonly saved?: string;
+  /** The view after that edit, where the module formats it anew. */
+  readonly readsBack?: string;
+  /** A part of the message with which the edit is refused. */
+  readonly refused?: string;
 }
 
 export type Given = string | number | boolean;
@@ -55,7 +69,7 @@ export interface ParameterDefault {
   readonly default?: Given;
 }
 
-/** Runs a module. What it throws is a trap. A tree translator gets `env`, and its input as a regular file. */
+/** Runs a module. What it throws is a trap. A tree translator or an inverse gets `env`, and its input as a regular file. */
 export type Run = (
   module: Uint8Array<ArrayBuffer>,
   args: readonly string[],
@@ -73,7 +87,6 @@ const CASES = "cases.yaml";
 const CASES_MAX = 10_000;
 const BYTES_MAX = 64 * 1024 * 1024;
 const CASES_BYTES_MAX = 1024 * 1024;
-const EXCERPT_BYTES = 40;
 
 const given = z.union([z.string(), z.number(), z.boolean()]);
 const path = z.string().min(1).max(4096).refine(
@@ -94,6 +107,10 @@ const schema = z.array(
     members: z.record(z.string(), z.union([z.string(), z.strictObject({ target: z.string() })])).optional(),
     member: z.string().optional(),
     companions: z.record(z.string(), path).optional(),
+    edit: z.string().optional(),
+    saved: z.string().optional(),
+    readsBack: z.string().optional(),
+    refused: z.string().optional(),
     fails: z.boolean().default(false),
     message: z.string().optional(),
     quiet: z.boolean().optional(),
@@ -103,12 +120,15 @@ const schema = z.array(
   ).refine(
     (one) => {
       const outputs = count(one.output, one.outputFile, one.outputBase64, one.outputSha256, one.members);
-      return outputs === 1 || (one.fails && outputs === 0);
+      return outputs === 1 || ((one.fails || one.edit !== undefined) && outputs === 0);
     },
     {
       error:
         "must have one of output, outputFile, outputBase64, outputSha256 and members, or fails and at most one of them",
     },
+  ).refine(
+    (one) => one.edit === undefined ? count(one.saved, one.readsBack, one.refused) === 0 : !one.fails,
+    { error: "may have saved, readsBack and refused only with edit, and edit not with fails" },
   ),
 ).min(1, "must have a case").max(CASES_MAX);
 
@@ -143,6 +163,10 @@ export async function loadCases(folder: string): Promise<readonly Case[]> {
     fails: one.fails,
     message: one.message,
     quiet: one.quiet,
+    edit: one.edit,
+    saved: one.saved,
+    readsBack: one.readsBack,
+    refused: one.refused,
     input: await bytesOf(folder, one.input, one.inputFile, one.inputBase64) ?? new Uint8Array(),
     member: one.member,
     companions: Object.fromEntries(
@@ -199,13 +223,30 @@ export function argumentsOf(
   });
 }
 
-/** Runs one case. Undefined where it passes; else what came and what was expected. */
+type Kind = Pick<Manifest, "tree" | "companions" | "inverse">;
+
+/** Runs one case, and the laws of an inverse on it. Undefined where it passes; else what came and what was expected. */
 export async function checkCase(
   one: Case,
   module: Uint8Array<ArrayBuffer>,
   parameters: readonly ParameterDefault[],
   run: Run,
-  { tree, companions = [] }: Pick<Manifest, "tree" | "companions"> = {},
+  kind: Kind = {},
+): Promise<string | undefined> {
+  if (one.edit !== undefined && !kind.inverse) return "It has an edit, but manifest.yaml lacks inverse: true";
+  const problem = await checkOutput(one, module, parameters, run, kind);
+  if (problem !== undefined || one.fails || !kind.inverse) return problem;
+  const args = argumentsOf(parameters, one.with);
+  return await checkLaws(one, kind.tree ?? false, async (stdin, env) => await run(module, args, stdin, env))
+    .catch((thrown) => `The inverse trapped: ${reasonOf(thrown)}`);
+}
+
+async function checkOutput(
+  one: Case,
+  module: Uint8Array<ArrayBuffer>,
+  parameters: readonly ParameterDefault[],
+  run: Run,
+  { tree, companions = [] }: Kind,
 ): Promise<string | undefined> {
   let result: RunResult;
   try {
@@ -233,20 +274,4 @@ export async function checkCase(
       : `The output of ${stdout.length} bytes has SHA-256 ${came}, expected ${one.output}`;
   }
   return one.output === undefined ? undefined : difference(stdout, one.output);
-}
-
-function difference(came: Uint8Array, expected: Uint8Array): string | undefined {
-  const length = Math.max(came.length, expected.length);
-  let at = 0;
-  while (at < length && came[at] === expected[at]) at++;
-  if (at === length) return undefined;
-  return `The output of ${came.length} bytes differs from the expected ${expected.length} at byte ${at}: ` +
-    `${excerpt(came, at)}, expected ${excerpt(expected, at)}`;
-}
-
-function excerpt(bytes: Uint8Array, at: number): string {
-  if (at >= bytes.length) return "the end";
-  const from = Math.max(0, at - EXCERPT_BYTES / 2);
-  const part = bytes.subarray(from, at + EXCERPT_BYTES);
-  return JSON.stringify(new TextDecoder().decode(part));
 }

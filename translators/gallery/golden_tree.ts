@@ -65,7 +65,8 @@ export function treeText(tree: readonly (readonly [string, Expected])[]): Uint8A
   return utf8.encode(lines.sort().join(""));
 }
 
-function* membersOf(listing: Listing, directory: number, prefix: string): Generator<[string, Member]> {
+/** All members below a directory, with their paths. */
+export function* membersOf(listing: Listing, directory: number, prefix: string): Generator<[string, Member]> {
   for (let at = listing.next(directory, 0); at !== 0; at = listing.next(directory, at)) {
     const path = prefix + listing.name(at);
     yield [path, listing.member(at)];

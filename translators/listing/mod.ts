@@ -3,5 +3,5 @@
  *
  * @module
  */
-export { type Environment, LIST, readEnvironment } from "./environment.ts";
+export { type Environment, INVERSE, LIST, readEnvironment } from "./environment.ts";
 export { Listing, LISTING_BYTES_MAX, type Member, ROOT } from "./listing.ts";

@@ -56,9 +56,12 @@ async function hidesRecipe(tree: Tree, path: string): Promise<string | undefined
   return `${visible(path)}: ${found.what}`;
 }
 
-function isAbout({ path }: LoggedError, wanted: string): boolean {
+function isAbout({ path, request }: LoggedError, wanted: string): boolean {
   if (wanted === "/") return true;
   // The reason why a peer is unreachable also explains errors below /n/NODE.
   if (path === wanted.replace(/^\/n\/([^/]+).*/, "/mesh/peers/$1")) return true;
-  return path !== undefined && (path === wanted || path.startsWith(`${wanted}/`));
+  if (path === undefined) return false;
+  // A refused save of a view is also about its source.
+  const paths = /clunk|fsync/i.test(request) ? [path, path.replace(/^\/x\/[^/]+/, "")] : [path];
+  return paths.some((one) => one === wanted || one.startsWith(`${wanted}/`));
 }

@@ -46,6 +46,12 @@ needed.
   - name: a tree translator shows these files and no others
     input: "[a]\\nb = c\\n"
     members: {a/b: "c\\n"}       # or member: a/b, with an output
+  - name: an inverse saves an edited view
+    input: "a: 1\\n"
+    edit: '{"a": 2}'            # must read back as it is, or as readsBack
+    saved: "a: 2\\n"             # the new source; or refused: a message
+
+With an inverse, each case also checks that saving the unchanged view changes no byte.
 
 Exit code 1 if a case fails.
 

@@ -10,6 +10,7 @@ import {
   reasonOf,
   S,
   seekXattr,
+  VIEW_CTIME_NSEC,
   type Whence,
 } from "../../../9p/mod.ts";
 import { Buffers } from "../buffers.ts";
@@ -245,9 +246,11 @@ export function fileOperations(fs: FileSystem, log: (message: string) => void): 
       return (out) => out.put(abi.write_out, { size: done });
     },
 
-    async FSYNC(request) {
+    async FSYNC(request, inode) {
       const { fh, fsync_flags } = request.take(abi.fsync_in);
       const file = files.get(fh);
+      // VS Code ignores an error of fdatasync(2), so close(2) must repeat a view's refusal, also of an empty text.
+      if (inode.attr.ctimeNsec === VIEW_CTIME_NSEC && canWrite(file.flags)) file.syncsAtClose = true;
       for (const handle of await orAborted(file.handles(), request.signal)) {
         await server.fsync(file.node, handle, (fsync_flags & Fuse.FSYNC_FDATASYNC) !== 0, request);
       }

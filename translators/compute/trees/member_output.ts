@@ -72,6 +72,11 @@ export class MemberOutput extends Output {
     });
   }
 
+  /** Its line of the listing. */
+  member(call: Call): Later<Member> {
+    return then(this.tree.listed(call), (listed) => this.#memberOf(listed));
+  }
+
   readlink(call: Call): Later<string> {
     return then(this.tree.listed(call), (listed) => this.#memberOf(listed).target ?? "");
   }

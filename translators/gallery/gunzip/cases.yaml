@@ -69,3 +69,12 @@
   inputBase64: /Td6WFoAAA==
   fails: true
   message: "compressed with xz"
+- name: an edit is compressed again
+  inputBase64: "H4sIAAAAAAACA0vkAgAHoerdAgAAAB+LCAAAAAAAAgNL4gIAxPLH9gIAAAA="
+  edit: "a\nb\nc\n"
+- name: an edit that only shortens
+  inputBase64: "H4sIAAAAAAACA0vkSuICAJcqVxgEAAAA"
+  edit: "a\n"
+- name: an edit that empties
+  inputBase64: "H4sIAAAAAAACA0vkAgAHoerdAgAAAA=="
+  edit: ""

@@ -54,3 +54,38 @@
   input: ""
   fails: true
   message: "empty"
+- name: a number is saved in its place
+  input: "{ \"port\":  80, \"name\": \"\\u00e9\",\n  \"tls\": null }"
+  member: "port"
+  edit: "8080\n"
+  saved: "{ \"port\":  8080, \"name\": \"\\u00e9\",\n  \"tls\": null }"
+- name: a string stays a string
+  input: "{ \"port\":  80, \"name\": \"\\u00e9\",\n  \"tls\": null }"
+  member: "name"
+  edit: "1 \"2\"\n"
+  saved: "{ \"port\":  80, \"name\": \"1 \\\"2\\\"\",\n  \"tls\": null }"
+- name: null takes text
+  input: "{ \"port\":  80, \"name\": \"\\u00e9\",\n  \"tls\": null }"
+  member: "tls"
+  edit: "on"
+  saved: "{ \"port\":  80, \"name\": \"\\u00e9\",\n  \"tls\": \"on\" }"
+  readsBack: "on\n"
+- name: text is no number
+  input: "{ \"port\":  80, \"name\": \"\\u00e9\",\n  \"tls\": null }"
+  member: "port"
+  edit: "eighty\n"
+  refused: "double quotes"
+- name: a file does not become a directory
+  input: "{ \"port\":  80, \"name\": \"\\u00e9\",\n  \"tls\": null }"
+  member: "port"
+  edit: "[1]\n"
+  refused: "object or an array"
+- name: UTF-16 is saved as UTF-16
+  inputBase64: "//57ACIAYQAiADoAIAAiAOkAIgB9AA=="
+  member: "a"
+  edit: "ü\n"
+- name: windows-1252 is not written
+  inputBase64: "eyJhIjogIukifQ=="
+  member: "a"
+  edit: "x\n"
+  refused: "iconv"

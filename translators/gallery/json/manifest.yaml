@@ -3,6 +3,7 @@ version: 1.0.0
 description: "Shows a JSON document as a folder: objects and arrays are directories, other values are files"
 input: [application/json]
 tree: true
+inverse: true
 parameters:
   - name: encoding
     default: auto

@@ -63,3 +63,56 @@
   input: "a:\u00a01\nb: 2\n"
   fails: true
   message: no-break space
+- name: an edit keeps comments, blanks and quotes
+  with: { compact: true }
+  input: "# top\nport:   80  # http\n\nname: 'a'\nmode: 0x10\n"
+  edit: "{\"port\":81,\"name\":\"it's\",\"mode\":16}\n"
+  saved: "# top\nport:   81  # http\n\nname: 'it''s'\nmode: 0x10\n"
+- name: keys are added, removed, renamed and moved
+  with: { compact: true }
+  input: "a: 1 # one\n# about b\nb: 2\nc: 3 # three\nd: 4 # four\n"
+  edit: "{\"d\":4,\"a\":1,\"e\":3,\"f\":{\"g\":[1,{\"h\":\"no\"}]}}\n"
+  saved: "d: 4 # four\na: 1 # one\n# about b\ne: 3 # three\nf:\n  g:\n    - 1\n    - h: \"no\"\n"
+- name: an item keeps its comment when another goes
+  with: { compact: true }
+  input: "- n: a # A\n  v: 1\n- n: b # B\n  v: 2\n"
+  edit: "[{\"n\":\"b\",\"v\":3}]\n"
+  saved: "- n: b # B\n  v: 3\n"
+- name: brackets stay brackets
+  with: { compact: true }
+  input: "a: [1, 2] # c\nb: {\n  x: 1, # X\n  y: 2 # Y\n}\n"
+  edit: "{\"a\":[1,2,\"p,q\"],\"b\":{\"x\":1,\"y\":2,\"z\":3}}\n"
+  saved: "a: [1, 2, \"p,q\"] # c\nb: {\n  x: 1, # X\n  y: 2, # Y\n  z: 3\n}\n"
+- name: a literal block stays one
+  with: { compact: true }
+  input: "run: | # sh\n    a\n    b\nnext:\n"
+  edit: "{\"run\":\"a\\nc\\n\",\"next\":\"x\\ny\"}\n"
+  saved: "run: | # sh\n    a\n    c\nnext: |-\n  x\n  y\n"
+- name: an alias stays while it equals its anchor
+  with: { compact: true }
+  input: "a: &x 1\nb: *x\nc: *x\n"
+  edit: "{\"a\":2,\"b\":2,\"c\":1}\n"
+  saved: "a: &x 2\nb: *x\nc: 1\n"
+- name: a merged key is overridden
+  with: { compact: true }
+  input: "base: &b\n  p: 1\n  q: 2\ndev:\n  <<: *b # all\n  r: 3\n"
+  edit: "{\"base\":{\"p\":1,\"q\":2},\"dev\":{\"p\":1,\"q\":5,\"r\":3}}\n"
+  saved: "base: &b\n  p: 1\n  q: 2\ndev:\n  <<: *b # all\n  r: 3\n  q: 5\n"
+- name: documents, with CRLF
+  with: { compact: true }
+  input: "---\r\na: 1 # A\r\n---\r\nb: 2\r\n"
+  edit: "{\"a\":1}\n{\"b\":3}\n[1]\n"
+  saved: "---\r\na: 1 # A\r\n---\r\nb: 3\r\n---\r\n- 1\r\n"
+- name: a file of comments gets a document
+  with: { compact: true }
+  input: "# later\n"
+  edit: "{\"a\":1}\n"
+  saved: "# later\na: 1\n"
+- name: an edit that is not JSON
+  input: "a: 1\n"
+  edit: "{\"a\": }"
+  refused: "line 1, column 7"
+- name: an empty edit
+  input: "a: 1\n"
+  edit: ""
+  refused: "empty"

@@ -3,6 +3,7 @@ version: 1.0.0
 description: YAML to JSON, one value for each document
 input: [application/yaml]
 output: application/json
+inverse: true
 parameters:
   - name: compact
     type: boolean

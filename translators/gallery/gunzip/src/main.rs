@@ -1,6 +1,10 @@
 //! Decompresses like `gunzip`: all members, each checked against its CRC and length. Zeros may follow the last, as
 //! tapes and block devices leave them, and nothing else may.
 
+#[path = "../../inverse/edit.rs"]
+mod edit;
+mod inverse;
+
 use std::io::{self, BufRead, BufReader, Read, Write};
 use std::process::ExitCode;
 
@@ -11,6 +15,9 @@ const FIRST_BYTE: u8 = 0x1f;
 
 fn main() -> ExitCode {
     filter::run(&[], |_, input, output| {
+        if let Some(edit) = edit::Edit::asked()? {
+            return inverse::save(&edit, input, output);
+        }
         let mut input = BufReader::with_capacity(BUFFER_BYTES, input);
         match input.fill_buf()?.first() {
             None => {

@@ -1,6 +1,11 @@
 //! Shows a JSON document as a folder: objects and arrays are directories, and other values are files, as `jq -r` prints
 //! them. A key is `START END DECODED`: the value's byte range in the input or, if DECODED is 1, in its decoded text.
 
+#[path = "../../inverse/edit.rs"]
+mod edit;
+mod inverse;
+#[path = "../../inverse/text.rs"]
+mod text;
 mod values;
 
 use std::collections::HashMap;
@@ -81,6 +86,9 @@ fn read(
     wanted: &Wanted,
     output: &mut Output,
 ) -> Result<(), Failure> {
+    if let Some(edit) = edit::Edit::asked()? {
+        return inverse::save(parameters, &edit, input, wanted, output);
+    }
     let [start, end, decoded] = wanted.numbers()?;
     let value = if decoded == 1 {
         read_text(parameters, input)?.get(start as usize..end as usize).unwrap_or_default().to_vec()

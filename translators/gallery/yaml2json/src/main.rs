@@ -1,7 +1,12 @@
 //! YAML 1.2 to JSON: one value for each document.
 
 mod document;
+#[path = "../../inverse/edit.rs"]
+mod edit;
+mod inverse;
 mod scalar;
+#[path = "../../inverse/text.rs"]
+mod text;
 
 use std::process::ExitCode;
 
@@ -9,6 +14,9 @@ use data::{Value, each_text, write_json};
 
 fn main() -> ExitCode {
     filter::run(&["compact", "encoding"], |parameters, input, output| {
+        if let Some(edit) = edit::Edit::asked()? {
+            return inverse::save(parameters, &edit, input, output);
+        }
         let compact = parameters.flag("compact")?;
         each_text(parameters, input, |text| {
             let documents = document::parse(&text)?;

@@ -1,0 +1,63 @@
+/** Views that write back, saved through a mount by vim, by a shell, and with the system calls of VS Code. */
+import assert from "node:assert/strict";
+import { open, readFile, stat } from "node:fs/promises";
+import { interopTest } from "../interop_test_case.ts";
+import { KINDS, Rig, rigMissing, sh } from "./rig.ts";
+
+/** As `DiskFileSystemProvider` of VS Code: it only logs an error of fdatasync, and reports one of close. */
+async function saveAsVsCode(path: string, text: string): Promise<void> {
+  const file = await open(path, "w");
+  await file.writeFile(text);
+  await file.datasync().catch(() => {});
+  await file.close();
+}
+
+interopTest("fuse: views that write back", rigMissing("vim", "gzip"), async (t) => {
+  await using rig = await Rig.start();
+  await using mount = await rig.mount();
+  const run = (script: string) => sh(`cd "$1"; export HOME="$2"; ${script}`, mount.directory, rig.folder);
+  const vim = (path: string, command: string) =>
+    `vim -N -u NONE -i NONE -es -c '${command}' -c w -c q ${path}`;
+
+  for (const kind of KINDS) {
+    await t.step(`vim saves twice, with a backup and a swap file (${kind})`, async () => {
+      await run(`printf '# top\\nport: 80 # http\\nname: a\\n' >${kind}/c.yaml`);
+      await run(vim(`x/yaml2json/${kind}/c.yaml`, 'set backupskip= | %s/80/8080/ | w | %s/"a"/"b"/'));
+      assert.equal(
+        await run(`cat ${kind}/c.yaml; ls -A ${kind}`),
+        "# top\nport: 8080 # http\nname: b\nc.yaml",
+      );
+    });
+  }
+
+  await t.step("vim fails on a refused save, and why names the kept text", async () => {
+    await assert.rejects(run(vim("x/yaml2json/volume/c.yaml", "set backupskip= | %s/8080/80 80/")));
+    assert.match(await run("cat volume/c.yaml"), /port: 8080 # http/);
+    const why = await rig.lux9("why", "/volume/c.yaml");
+    assert.match(why, /line 2, column 14/);
+    assert.match(await run(`cat .${/\/x\/@refused\/\S+/.exec(why)![0]}`), /"port": 80 80/);
+  });
+
+  await t.step(
+    "VS Code's save works, its refusal shows, and a change of the source shows in mtime",
+    async () => {
+      const path = `${mount.directory}/x/yaml2json/host/c.yaml`;
+      const before = await stat(path, { bigint: true });
+      await saveAsVsCode(path, (await readFile(path, "utf8")).replace("8080", "9090"));
+      assert.match(await run("cat host/c.yaml"), /port: 9090 # http/);
+      for (const text of ["{", ""]) await assert.rejects(saveAsVsCode(path, text));
+      const [view, source] = await Promise.all(
+        [path, `${rig.hostFolder}/c.yaml`].map((one) => stat(one, { bigint: true })),
+      );
+      assert.deepEqual([view.ino, view.mtimeMs], [before.ino, source.mtimeMs]);
+    },
+  );
+
+  await t.step("a shell appends, and writes values from inside a view", async () => {
+    const append = "echo a | gzip >volume/log.gz; echo b >>x/gunzip/volume/log.gz; gzip -dc volume/log.gz";
+    assert.equal(await run(append), "a\nb");
+    await run(`echo '{"s": {"a": 1, "b": "x"}}' >volume/c.json`);
+    const script = `cd x/json/volume/c.json/s; echo 22 >a; echo yy >b; cat a b "$1/volume/c.json"`;
+    assert.equal(await run(script), '22\nyy\n{"s": {"a": 22, "b": "yy"}}');
+  });
+});

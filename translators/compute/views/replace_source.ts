@@ -1,0 +1,129 @@
+import { type Attr, type Call, type FileServer, NineError, O, S, then } from "../../../9p/mod.ts";
+import { unless } from "../../../os/mod.ts";
+import { piecesOf, type Readable } from "../input.ts";
+import { identityOf } from "../stored_input.ts";
+
+type Server = FileServer<object, unknown>;
+
+/** A stored file by its name: a save gives the name another file. */
+export interface Source {
+  readonly dir: object;
+  readonly name: string;
+  readonly path: string;
+}
+
+/** Throws unless the caller may write the file, and a rename can replace it. Returns its attributes. */
+export async function checkWritable(files: Server, node: object, path: string, call: Call): Promise<Attr> {
+  const handle = await files.open?.(node, O.WRONLY, call);
+  await files.close?.(node, handle, call);
+  const attr = await files.getattr(node, undefined, call);
+  if (attr.nlink > 1) {
+    throw new NineError(
+      "EMLINK",
+      `${path} has ${attr.nlink} hard links, which a save would part: edit it directly`,
+    );
+  }
+  return attr;
+}
+
+export function changedMeanwhile({ path }: Source): NineError {
+  return new NineError("ESTALE", `${path} has changed since the view was opened: read the view again`);
+}
+
+/**
+ * Replaces a file by a rename, unless it is no longer as in `before`. It keeps its owner, mode and extended attributes.
+ *
+ * The caller has passed `checkWritable`. The steps here have the node's rights under the caller's name: the right to write
+ * a file includes neither the right to create a name beside it, nor to give the new file the old one's owner.
+ */
+export async function replaceSource(
+  files: Server,
+  source: Source,
+  before: Attr,
+  contents: Readable,
+  { user: { name: user, groups }, session, tag, signal }: Call,
+): Promise<void> {
+  const { dir, name } = source;
+  const call: Call = { user: { name: user, groups, standing: "owner" }, session, tag, signal };
+  const uninterrupted = { ...call, signal: new AbortController().signal };
+  const temporary = `.lux9-save-${crypto.randomUUID()}`;
+  const what = { mode: S.IFREG | 0o600, uid: before.uid, gid: before.gid };
+  const { node, handle } = await files.create!(dir, temporary, what, O.WRONLY, call);
+  files.hold?.(node);
+  try {
+    try {
+      await fill(files, node, handle, contents, call);
+      await copyAttributes(files, await files.walk(dir, name, call), before, node, call);
+      await files.fsync?.(node, handle, false, call);
+    } finally {
+      await files.close?.(node, handle, uninterrupted);
+    }
+    // On a volume or a host folder, nothing else runs between this look and the rename.
+    await then(
+      then(files.walk(dir, name, call), (now) => files.getattr(now, undefined, call)),
+      (attr) => {
+        if (identityOf(attr) !== identityOf(before)) throw changedMeanwhile(source);
+        return files.rename!(node, dir, name, false, uninterrupted);
+      },
+    );
+  } catch (thrown) {
+    await Promise.allSettled([(async () => await files.remove!(node, uninterrupted))()]);
+    throw thrown;
+  } finally {
+    files.drop?.(node);
+  }
+  await syncDirectory(files, dir, uninterrupted);
+}
+
+async function fill(
+  files: Server,
+  node: object,
+  handle: unknown,
+  contents: Readable,
+  call: Call,
+): Promise<void> {
+  let offset = 0;
+  for await (const piece of piecesOf(contents)) {
+    for (let done = 0; done < piece.byteLength;) {
+      call.signal.throwIfAborted();
+      const count = await files.write!(node, handle, offset, piece.subarray(done), call);
+      if (count === 0) {
+        throw new NineError("EIO", `The file server took only ${offset} of ${contents.size} bytes`);
+      }
+      done += count;
+      offset += count;
+    }
+  }
+}
+
+async function copyAttributes(
+  files: Server,
+  from: object,
+  attr: Attr,
+  to: object,
+  call: Call,
+): Promise<void> {
+  const { uid, gid, mode } = attr;
+  const made = await files.getattr(to, undefined, call);
+  if (made.uid !== uid || made.gid !== gid) await files.setattr!(to, { uid, gid }, undefined, call);
+  // As write(2) does, a save ends setuid and setgid.
+  await files.setattr!(to, { mode: mode & 0o777 }, undefined, call);
+  const copy = async (name: string) =>
+    await files.setxattr!(to, name, await files.getxattr!(from, name, call), 0, call);
+  const list = async () => await files.listxattr!(from, call);
+  for (const name of await unless(["EOPNOTSUPP"], list()) ?? []) {
+    if (!name.startsWith("security.")) await unless(["EOPNOTSUPP", "EPERM", "ENODATA"], copy(name));
+  }
+}
+
+/** The source is replaced by now, so a server that cannot sync a directory must not make the save look refused. */
+async function syncDirectory(files: Server, dir: object, call: Call): Promise<void> {
+  try {
+    const handle = await files.open?.(dir, O.RDONLY, call);
+    try {
+      await files.fsync?.(dir, handle, false, call);
+    } finally {
+      await files.close?.(dir, handle, call);
+    }
+  } catch { /* The new contents were synced before the rename. */ }
+}

@@ -1,0 +1,201 @@
+import { type Call, Errno, errnoOf, type Later, NineError, O, then } from "../../../9p/mod.ts";
+import { Serial } from "../../../lib/serial.ts";
+import { type Input, piecesOf, SHORT_BYTES } from "../input.ts";
+import type { Outputs } from "../outputs.ts";
+import { pathOf } from "../places.ts";
+import type { Stage } from "../../pipeline/mod.ts";
+import { Draft } from "./draft.ts";
+import { Lens } from "./lens.ts";
+import { OpenView } from "./open_view.ts";
+import type { RefusedTexts } from "./refused_texts.ts";
+import { changedMeanwhile, checkWritable, replaceSource, type Source } from "./replace_source.ts";
+
+/** Limits for one user's drafts. All users together may have twice as much. */
+const LIMITS = { views: 64, bytes: 4 * 1024 ** 3 };
+/** After a failed write, vim copies its backup over the file. For so long, that must not undo another writer's change. */
+const RESTORE_MS = 10_000;
+
+/** A file below `/x` that is to be written. */
+export interface ViewPlace {
+  readonly pipeline: string;
+  /** The source's directory, and its name there. */
+  readonly dir: object;
+  readonly name: string;
+  /** Of a member of the source's tree. */
+  readonly names: readonly string[];
+  readonly path: string;
+}
+
+/** The saves of one source, which take turns. */
+interface Turns {
+  readonly serial: Serial;
+  users: number;
+  /** The hashes of views whose save has just lost against a change of the source. */
+  readonly outdated: Set<string>;
+}
+
+/** Views that write back: the outputs of pipelines whose modules all have an inverse. */
+export class Views {
+  readonly #drafts = new Map<Draft, string>();
+  /** By the source's path. */
+  readonly #turns = new Map<string, Turns>();
+
+  /** `takeRoom` reserves disk space in `folder`, or returns the error if there is none. */
+  constructor(
+    readonly outputs: Outputs,
+    readonly refused: RefusedTexts,
+    readonly folder: string,
+    readonly takeRoom: (bytes: number) => NineError | undefined,
+  ) {}
+
+  /** Whether the pipeline's output can be saved. It is asked at each walk, and never fails. */
+  isWritable(pipeline: string): Later<boolean> {
+    try {
+      const obstacle = this.#obstacle(this.outputs.pipeline(pipeline));
+      return obstacle instanceof Promise ? obstacle.then((text) => !text, () => false) : !obstacle;
+    } catch {
+      return false;
+    }
+  }
+
+  /** EROFS unless `isWritable`; EACCES unless the caller may read, compute with and write the source. */
+  async open(place: ViewPlace, flags: number, call: Call): Promise<OpenView> {
+    const { files } = this.outputs.options;
+    const { dir, name, names, path } = place;
+    const stages = this.outputs.pipeline(place.pipeline);
+    const obstacle = await this.#obstacle(stages);
+    if (obstacle) {
+      throw new NineError("EROFS", `${path} is read-only, as ${obstacle}: change its source instead`);
+    }
+    const source: Source = { dir, name, path: `${pathOf(files, dir).replace(/\/$/, "")}/${name}` };
+    const lensFor = (call: Call) => new Lens(this.outputs, stages, names, path, call);
+    const user = call.user.name;
+    const draft = this.#newDraft(user);
+    const turns = this.#join(source.path);
+    files.hold?.(dir);
+    const closed = () => {
+      this.#drafts.delete(draft);
+      this.#leave(source.path, turns);
+      files.drop?.(dir);
+    };
+    const base = { source: "", view: "" };
+    try {
+      // A mount closes a file after close(2) has returned, so the caller's last save may still be under way.
+      await turns.serial.idle;
+      using lens = lensFor(call);
+      const { input } = await this.#openSource(source, lens, call);
+      const view = await lens.get(input);
+      Object.assign(base, { source: input.hash, view: view.hash });
+      if (!(flags & O.TRUNC)) { for await (const piece of piecesOf(view)) draft.write(draft.size, piece); }
+    } catch (thrown) {
+      draft.close();
+      closed();
+      throw thrown;
+    }
+    const save = (edited: Input, call: Call) =>
+      turns.serial.run(async () => {
+        if (turns.outdated.has(edited.hash)) throw changedMeanwhile(source);
+        using lens = lensFor(call);
+        try {
+          base.source = await this.#save(source, base.source, edited, lens, call);
+          base.view = edited.hash;
+        } catch (thrown) {
+          if (errnoOf(thrown) === Errno.ESTALE) this.#outdate(source.path, base.view);
+          throw thrown;
+        }
+      });
+    const keep = (text: Draft) => this.refused.keep(user, names.at(-1) ?? name, text);
+    return new OpenView(
+      draft,
+      { path, save, keep, closed },
+      (flags & O.APPEND) !== 0,
+      (flags & O.TRUNC) !== 0,
+    );
+  }
+
+  /** Returns the hash of the source as it is afterwards. */
+  async #save(source: Source, baseHash: string, edited: Input, lens: Lens, call: Call): Promise<string> {
+    const { input, attr } = await this.#openSource(source, lens, call).catch((thrown) => {
+      throw errnoOf(thrown) === Errno.ENOENT ? changedMeanwhile(source) : thrown;
+    });
+    if (input.hash !== baseHash) throw changedMeanwhile(source);
+    const made = await lens.put(input, edited);
+    if (made.hash !== baseHash) await replaceSource(this.outputs.options.files, source, attr, made, call);
+    return made.hash;
+  }
+
+  /** The attributes are from before the contents were read, so any later change shows in them. */
+  async #openSource({ dir, name, path }: Source, lens: Lens, call: Call) {
+    const { files, outputOf } = this.outputs.options;
+    const node = await files.walk(dir, name, call);
+    if (outputOf(node)) {
+      throw new NineError("EROFS", `${path} is computed: only a view of a stored file can be saved`);
+    }
+    const attr = await checkWritable(files, node, path, call);
+    const input = await this.outputs.openStored({
+      node,
+      path,
+      call,
+      start: true,
+      pins: { bytesLeft: SHORT_BYTES },
+    });
+    return { input: lens.hold(input!), attr };
+  }
+
+  /** Why the pipeline cannot be run backwards, if it cannot. */
+  #obstacle(stages: readonly Stage[], index = 0): Later<string | undefined> {
+    if (index === stages.length) return undefined;
+    return then(this.outputs.options.compute.library.get(stages[index].name), ({ name, manifest }) => {
+      if (!manifest.inverse) return `${name} has no inverse`;
+      if (manifest.companions?.length) return `${name} reads several files`;
+      if (manifest.tree && index < stages.length - 1) return `other modules follow ${name}`;
+      return this.#obstacle(stages, index + 1);
+    });
+  }
+
+  #newDraft(user: string): Draft {
+    this.#checkRoom(user, "views", 1);
+    const draft = new Draft(this.folder, (bytes) => {
+      this.#checkRoom(user, "bytes", bytes);
+      const refusal = this.takeRoom(bytes);
+      if (refusal) throw refusal;
+    });
+    this.#drafts.set(draft, user);
+    return draft;
+  }
+
+  #checkRoom(user: string, what: keyof typeof LIMITS, wanted: number): void {
+    let [own, all] = [wanted, wanted];
+    for (const [{ size }, writer] of this.#drafts) {
+      all += what === "bytes" ? size : 1;
+      if (writer === user) own += what === "bytes" ? size : 1;
+    }
+    if (own <= LIMITS[what] && all <= 2 * LIMITS[what]) return;
+    throw new NineError(
+      what === "bytes" ? "EFBIG" : "EMFILE",
+      `A user may have ${LIMITS[what]} ${what} open for writing below /x, and all users twice as many`,
+    );
+  }
+
+  #join(path: string): Turns {
+    const turns = this.#turns.getOrInsertComputed(
+      path,
+      () => ({ serial: new Serial(), users: 0, outdated: new Set() }),
+    );
+    turns.users++;
+    return turns;
+  }
+
+  #leave(path: string, turns: Turns): void {
+    if (--turns.users === 0) this.#turns.delete(path);
+  }
+
+  #outdate(path: string, viewHash: string): void {
+    const turns = this.#join(path);
+    turns.outdated.add(viewHash);
+    setTimeout(() => {
+      turns.outdated.delete(viewHash);
+      this.#leave(path, turns);
+    }, RESTORE_MS).unref();
+  }
+}
