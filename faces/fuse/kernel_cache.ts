@@ -88,7 +88,10 @@ export class KernelCache {
   lease(inode: Inode, epoch: number): { name: number; attr: number } {
     if (epoch !== this.epoch || isMadeUp(inode.attr)) return { name: 0, attr: 0 };
     const secondsIn = (dir: Inode | undefined) => dir && this.watchedSec(dir) || UNWATCHED_SEC;
-    const name = secondsIn(inode.dentries.at(-1)?.dir);
+    const { qid, mode } = inode.attr;
+    // A tree goes with its recipe, and only the recipe's name is reported then.
+    const isTree = inode.isDirectory && (mode & 0o222) === 0 && qid.path < STORED_PATH_MIN;
+    const name = isTree ? UNWATCHED_SEC : secondsIn(inode.dentries.at(-1)?.dir);
     // A change may be reported by another name of the file, which was never looked up here.
     const attr = inode.isDirectory
       ? this.#directorySec(inode, name)
