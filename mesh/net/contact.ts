@@ -57,7 +57,12 @@ export class Contact {
   #link: Link | undefined;
   #isStock = false;
   /** A direct link that has ended, and still counts. */
-  #grace: { readonly sinceAt: number; readonly isDialable: boolean; isProbing?: boolean } | undefined;
+  #grace: {
+    readonly sinceAt: number;
+    readonly isDialable: boolean;
+    readonly wasWanted: boolean;
+    isProbing?: boolean;
+  } | undefined;
   #aliveAt = -Infinity;
   /** Until then, failed dials do not make the member away. */
   #patientUntil = 0;
@@ -142,7 +147,7 @@ export class Contact {
         this.#hasFailed = how.isSilent;
         this.#patientUntil = now + RELAYED_GRACE_BEATS * this.#options.beatMs;
       } else if (!how.isMeant) {
-        this.#grace = { sinceAt: now, isDialable: how.isDialable };
+        this.#grace = { sinceAt: now, isDialable: how.isDialable, wasWanted: this.#isWanted };
         this.#reviewGrace(now, true);
       }
     }
@@ -195,6 +200,9 @@ export class Contact {
       isNeighbour: this.isEdge && isWanted,
       isLegacy,
     };
+    if (isThere && isWanted && !this.#isWanted) {
+      this.#patientUntil = performance.now() + SILENT_BEATS * this.#options.beatMs;
+    }
     if (!before.isNeighbour) this.neighbourAt = performance.now();
     this.#isWanted = isWanted;
     this.redialler.want(isWanted);
@@ -248,7 +256,7 @@ export class Contact {
     if (!grace) return;
     const { beatMs, probe } = this.#options;
     if (now - Math.max(this.#aliveAt, this.streams.heardAt) >= SILENT_BEATS * beatMs) {
-      if (this.#isWanted) this.streams.close();
+      if (grace.wasWanted) this.streams.close();
       return this.#endGrace();
     }
     if (now - grace.sinceAt > GRACE_BEATS * beatMs) return this.#endGrace();
@@ -261,8 +269,9 @@ export class Contact {
   }
 
   #endGrace(): void {
+    // A link that the other end has ended as needless may have become wanted since.
+    this.#hasFailed = this.#grace!.wasWanted;
     this.#grace = undefined;
-    this.#hasFailed = true;
     this.#options.onChange();
   }
 

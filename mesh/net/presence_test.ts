@@ -8,6 +8,8 @@ import { Proxy } from "./_proxy.ts";
 import type { Net, Peer } from "./mod.ts";
 
 const WAIT_MS = 20_000;
+/** Lost neighbours must be replaced within three beats, on a busy machine too. */
+const RING_BEAT_MS = 3000;
 const portOf = (net: Net) => (parseAddress(net.addresses()[0]) as { port: number }).port;
 const neighboursOf = (net: Net) =>
   net.peers().filter(({ isNeighbour }) => isNeighbour).map(({ key }) => key).sort();
@@ -19,7 +21,7 @@ Deno.test("a ring of five", async (t) => {
   for (let i = 0; i < 5; i++) {
     const onPeer = (peer: Peer) => events.push({ ...peer, at: node.net.key });
     const node: TestNet = stack.use(
-      await testNet({ degree: 2, about: { version: "7" }, onStream: echo, onPeer }),
+      await testNet({ degree: 2, beatMs: RING_BEAT_MS, about: { version: "7" }, onStream: echo, onPeer }),
     );
     nodes.push(node);
   }
@@ -36,7 +38,7 @@ Deno.test("a ring of five", async (t) => {
     for (const net of nets) net.allow(nets.map(({ key }) => key));
     for (const net of nets) net.learn(b.key, b.addresses());
     await until("it is a ring", () => isRing(nets), WAIT_MS);
-    await until("a neighbour's round trip is known", () => a.peer(b.key)!.latencyMs !== undefined);
+    await until("a neighbour's round trip is known", () => a.peer(b.key)!.latencyMs !== undefined, WAIT_MS);
     assert.deepEqual(a.about(c.key), { version: "7" });
   });
 

@@ -37,7 +37,7 @@ const SWEEP_CHANCE = 0.5;
  *
  * 1. A member is there if the graph of links reaches it.
  * 2. A member that the graph loses is there for `holdMs` more. It may have lost all its neighbours, or this node its own, and
- *    new ones are found in that time. This does not hold for a member whose link with this node has ended: that one was checked.
+ *    new ones are found in that time. This does not hold for a member whose wanted link with this node has ended: that one was checked.
  * 3. The neighbours are a function of the members that are there.
  * 4. An absent member is dialled by the nodes that would be its neighbours if all were there, and now and then by any other
  *    (`sweep`). So partitions heal, and the dials at one absent member do not grow with the mesh.
@@ -52,7 +52,7 @@ export class Overlay {
   #reached: ReadonlySet<string> = new Set();
   /** When the graph lost a member that is still held. */
   readonly #heldSinceMs = new Map<string, number>();
-  /** When a link of this node ended, for `holdMs`. */
+  /** When a wanted link of this node ended, for `holdMs`. */
   readonly #unlinkedMs = new Map<string, number>();
   /** The wanted members, without the bridges. */
   #wanted: ReadonlySet<string> = new Set();
@@ -128,7 +128,9 @@ export class Overlay {
 
   #hold(links: ReadonlySet<string>, reached: ReadonlySet<string>, nowMs: number): void {
     const { holdMs } = this.#options;
-    for (const key of this.#links) if (!links.has(key)) this.#unlinkedMs.set(key, nowMs);
+    for (const key of this.#links) {
+      if (!links.has(key) && this.#wanted.has(key)) this.#unlinkedMs.set(key, nowMs);
+    }
     for (const [key, ms] of this.#unlinkedMs) if (nowMs - ms >= holdMs) this.#unlinkedMs.delete(key);
     for (const key of this.#reached) {
       if (!reached.has(key) && !this.#unlinkedMs.has(key)) this.#heldSinceMs.set(key, nowMs);

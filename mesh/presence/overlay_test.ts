@@ -33,6 +33,14 @@ Deno.test("Overlay: a lost neighbour is away at once, and the members behind it 
   assert.equal(plan("", 4000).there, "");
 });
 
+Deno.test("Overlay: the end of a link that was not wanted says nothing of its member", () => {
+  const { tell, plan } = overlayOfA("bcd");
+  for (const [key, links] of [["b", "ac"], ["c", "bd"], ["d", "ca"]]) tell(key, links);
+  plan("bcd", 0);
+  plan("bd", 1000);
+  assert.equal(plan("", 2000).there, "c");
+});
+
 Deno.test("Overlay: a link that is not wanted ends, unless it is the only path", () => {
   const { overlay, tell, plan } = overlayOfA("bcd");
   for (const [key, links] of [["b", "a"], ["c", "a"], ["d", "a"]]) tell(key, links);
