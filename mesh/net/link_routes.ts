@@ -4,7 +4,7 @@ import type { OldMembers } from "../legacy/net/mod.ts";
 import type { P2p } from "../p2p/mod.ts";
 import type { LinkStates } from "../presence/mod.ts";
 import type { AddressBook } from "./address_book.ts";
-import type { PresenceRecord } from "./record.ts";
+import type { PresenceRecord } from "./presence/record.ts";
 import type { Key } from "./types.ts";
 
 export interface LinkRoutesOptions {

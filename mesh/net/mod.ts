@@ -4,7 +4,7 @@
  *
  * @module
  */
-export { degree } from "./degree.ts";
+export { degree } from "./presence/degree.ts";
 export { isOpen } from "./entrances.ts";
 export { type Net, startNet } from "./net.ts";
 export { isPublic, isYggdrasil } from "./own_addresses.ts";

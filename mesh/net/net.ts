@@ -5,17 +5,17 @@ import { Identity, type Incoming, isKey, Listener, Lobby } from "../tls/mod.ts";
 import { AddressBook } from "./address_book.ts";
 import { Admission } from "./admission.ts";
 import { CallBacks } from "./call_back.ts";
-import type { Contact } from "./contact.ts";
+import type { Contact } from "./presence/contact.ts";
 import { type Entrance, entrancesBy, isOpenToAll, readEntrances } from "./entrances.ts";
 import type { AnyKind } from "./kinds.ts";
 import { LinkRoutes } from "./link_routes.ts";
 import { Listeners } from "./listeners.ts";
-import { Presence } from "./presence.ts";
+import { Presence } from "./presence/presence.ts";
 import { Reachability, type Witness } from "./reachability.ts";
 import { Requests } from "./requests.ts";
 import { Routes } from "./routes.ts";
 import type { ConnectOptions, Gossip, Key, Kind, NetCheck, NetOptions, NetReport, Peer } from "./types.ts";
-import { WayChecks } from "./way_checks.ts";
+import { WayChecks } from "./presence/way_checks.ts";
 
 /** How long a connection has to prove its key. */
 const PROOF_MS = 10_000;

@@ -9,7 +9,7 @@ import type { CallBacks } from "./call_back.ts";
 import type { Entrance } from "./entrances.ts";
 import type { AnyKind } from "./kinds.ts";
 import { DIAL_MS, type LinkRoutes, OTHER_WAY_MS } from "./link_routes.ts";
-import type { Members } from "./members.ts";
+import type { Members } from "./presence/members.ts";
 import type { Requests } from "./requests.ts";
 import type { ConnectOptions, Key } from "./types.ts";
 

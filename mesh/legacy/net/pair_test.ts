@@ -1,7 +1,7 @@
 /** Which held link with an old member stays, and when it ends. */
 import assert from "node:assert/strict";
-import { hear, ownClock, silent } from "../../net/_streams.ts";
-import { OpenStreams } from "../../net/open_streams.ts";
+import { hear, ownClock, silent } from "../../net/presence/_streams.ts";
+import { OpenStreams } from "../../net/presence/open_streams.ts";
 import { Held, heldFrame, writeJson } from "./held_frames.ts";
 import { Pair } from "./pair.ts";
 

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
-import { Errno } from "../../os/mod.ts";
-import { newSecretKey, type Signer, signerOf } from "../member/mod.ts";
+import { Errno } from "../../../os/mod.ts";
+import { newSecretKey, type Signer, signerOf } from "../../member/mod.ts";
 import { ownClock } from "./_streams.ts";
 import { type OwnFields, Records } from "./records.ts";
 

@@ -1,4 +1,4 @@
-import { DEGREE } from "../presence/mod.ts";
+import { DEGREE } from "../../presence/mod.ts";
 
 /** The most neighbours in each overlay. Tests set LUX9_TEST_DEGREE to 2 or 4 on all nodes, so that a few nodes form a ring. */
 export function degree(): number {

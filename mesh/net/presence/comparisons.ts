@@ -1,11 +1,11 @@
 import { createHash } from "node:crypto";
 import { z } from "zod";
-import { TimeBudget } from "../../lib/time_budget.ts";
-import type { MemberStream } from "../tls/mod.ts";
-import { parseJson, readParcel, writeJson, writeParcel } from "./parcels.ts";
+import { TimeBudget } from "../../../lib/time_budget.ts";
+import type { MemberStream } from "../../tls/mod.ts";
+import { parseJson, readParcel, writeJson, writeParcel } from "../parcels.ts";
 import { RECORD_BYTES_MAX } from "./record.ts";
 import type { Records } from "./records.ts";
-import type { Key } from "./types.ts";
+import type { Key } from "../types.ts";
 
 export interface ComparisonsOptions {
   readonly records: Records;

@@ -1,7 +1,7 @@
 import { Buffer } from "node:buffer";
-import { Errno, errnoOf, NineError } from "../../os/mod.ts";
-import type { Signer } from "../member/mod.ts";
-import { LinkStates } from "../presence/mod.ts";
+import { Errno, errnoOf, NineError } from "../../../os/mod.ts";
+import type { Signer } from "../../member/mod.ts";
+import { LinkStates } from "../../presence/mod.ts";
 import {
   isSigned,
   type PresenceRecord,
@@ -10,7 +10,7 @@ import {
   type RecordBody,
   signRecord,
 } from "./record.ts";
-import type { Key } from "./types.ts";
+import type { Key } from "../types.ts";
 
 /** The part of this node's record that the rest of the network decides. */
 export type OwnFields = Omit<RecordBody, "sequence" | "run" | "replaces">;

@@ -1,5 +1,5 @@
 import type { Contact } from "./contact.ts";
-import type { Key } from "./types.ts";
+import type { Key } from "../types.ts";
 
 const AT_ONCE = 8;
 /** A member that took no direct stream is tried again after this long. */

@@ -1,9 +1,9 @@
-import { Errno, errnoOf, reasonOf } from "../../os/mod.ts";
-import type { Link } from "../p2p/mod.ts";
-import type { MemberStream } from "../tls/mod.ts";
+import { Errno, errnoOf, reasonOf } from "../../../os/mod.ts";
+import type { Link } from "../../p2p/mod.ts";
+import type { MemberStream } from "../../tls/mod.ts";
 import { OpenStreams } from "./open_streams.ts";
 import { Redialler, type RediallerOptions } from "./redialler.ts";
-import type { Key, Peer } from "./types.ts";
+import type { Key, Peer } from "../types.ts";
 
 export interface ContactOptions extends Omit<RediallerOptions, "onFail"> {
   readonly beatMs: number;

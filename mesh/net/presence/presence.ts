@@ -1,15 +1,15 @@
-import { reasonOf } from "../../os/mod.ts";
-import type { OldMembers } from "../legacy/net/mod.ts";
-import type { Signer } from "../member/mod.ts";
-import type { Link, P2p } from "../p2p/mod.ts";
-import { type AddressBook, hostOf } from "./address_book.ts";
+import { reasonOf } from "../../../os/mod.ts";
+import type { OldMembers } from "../../legacy/net/mod.ts";
+import type { Signer } from "../../member/mod.ts";
+import type { Link, P2p } from "../../p2p/mod.ts";
+import { type AddressBook, hostOf } from "../address_book.ts";
 import { Comparisons } from "./comparisons.ts";
 import { SILENT_BEATS } from "./contact.ts";
 import { degree } from "./degree.ts";
 import { Members, type MembersOptions } from "./members.ts";
 import { isDialableByAll, type PresenceRecord, RECORD_MAX } from "./record.ts";
 import { isMisdeed, type OwnFields, Records } from "./records.ts";
-import type { Gossip, Key, NetOptions, NetReport, Verdict } from "./types.ts";
+import type { Gossip, Key, NetOptions, NetReport, Verdict } from "../types.ts";
 
 export interface PresenceOptions
   extends

@@ -1,7 +1,7 @@
 /** When a member whose link has ended is away, and what becomes of its streams. */
 import assert from "node:assert/strict";
-import { NineError } from "../../os/mod.ts";
-import type { Link } from "../p2p/mod.ts";
+import { NineError } from "../../../os/mod.ts";
+import type { Link } from "../../p2p/mod.ts";
 import { hear, ownClock, silent } from "./_streams.ts";
 import { Contact } from "./contact.ts";
 

@@ -1,10 +1,10 @@
-import { reasonOf } from "../../os/mod.ts";
-import type { Link, P2p } from "../p2p/mod.ts";
-import { type LinkStates, Overlay, type Plan } from "../presence/mod.ts";
-import { type AddressBook, hostOf } from "./address_book.ts";
+import { reasonOf } from "../../../os/mod.ts";
+import type { Link, P2p } from "../../p2p/mod.ts";
+import { type LinkStates, Overlay, type Plan } from "../../presence/mod.ts";
+import { type AddressBook, hostOf } from "../address_book.ts";
 import { Contact, type ContactOptions, SILENT_BEATS } from "./contact.ts";
 import type { PresenceRecord } from "./record.ts";
-import type { Key, NetReport, Peer } from "./types.ts";
+import type { Key, NetReport, Peer } from "../types.ts";
 
 export interface MembersOptions {
   readonly own: Key;

@@ -1,4 +1,4 @@
-import type { MemberStream } from "../tls/mod.ts";
+import type { MemberStream } from "../../tls/mod.ts";
 
 /** The streams with one member, opened by either end. */
 export class OpenStreams {

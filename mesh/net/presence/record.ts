@@ -1,10 +1,10 @@
 import { Buffer } from "node:buffer";
 import { z } from "zod";
-import { NineError } from "../../os/mod.ts";
-import { isSignedBy, type Signer } from "../member/mod.ts";
-import type { LinkState } from "../presence/mod.ts";
-import { tcpAddresses } from "./address_book.ts";
-import { isIPv6, isPublic } from "./own_addresses.ts";
+import { NineError } from "../../../os/mod.ts";
+import { isSignedBy, type Signer } from "../../member/mod.ts";
+import type { LinkState } from "../../presence/mod.ts";
+import { tcpAddresses } from "../address_book.ts";
+import { isIPv6, isPublic } from "../own_addresses.ts";
 
 /** A presence record is `key[32] signature[64] body`. The body is JSON, and is signed after `lux9 presence MESH `. */
 const KEY_BYTES = 32;

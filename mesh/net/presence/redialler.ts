@@ -1,4 +1,4 @@
-import { redialMs } from "../presence/mod.ts";
+import { redialMs } from "../../presence/mod.ts";
 
 export interface RediallerOptions {
   /** Whether the member is to dial first. */

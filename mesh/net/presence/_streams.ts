@@ -1,5 +1,5 @@
-import { Subscribers } from "../../os/mod.ts";
-import type { MemberStream } from "../tls/mod.ts";
+import { Subscribers } from "../../../os/mod.ts";
+import type { MemberStream } from "../../tls/mod.ts";
 
 /** A stream that says nothing after these bytes. */
 export function silent(isRelayed = false, ...frames: Uint8Array[]): MemberStream {
