@@ -1,6 +1,6 @@
 /**
  * `zip` and `tar` in a node, against what unzip and GNU tar unpack: `deno task archive-suites`. The archives are made here
- * by zip, GNU tar, bsdtar and Python. Those in each folder of `LUX9_ARCHIVE_SUITES` follow, such as the test files of
+ * by zip, GNU tar, bsdtar and Python. With `LUX9_ARCHIVE_SUITES`, they are those in its folders, such as the test files of
  * libarchive (uudecoded) and of Go's archive/zip and archive/tar. Prints counts, and each archive that differs.
  */
 import { createHash } from "node:crypto";
@@ -58,16 +58,9 @@ const MAKERS: Record<string, string> = {
   "gnu-xz-blocks.tar.xz": 'tar -c . | xz -0 -T2 --block-size=1MiB >"$out"',
 };
 
-using work = tempFolder();
-await sh(`cd "$1"; mkdir made; ${SOURCE}`, work.path);
-for (const [name, command] of Object.entries(MAKERS)) {
-  await sh(`export LC_ALL=C.UTF-8; cd "$1/src"; out="$1/made/$2"; ${command}`, work.path, name);
-}
 const suites = Deno.env.get("LUX9_ARCHIVE_SUITES");
-const folders = [
-  join(work.path, "made"),
-  ...suites ? readdirSync(suites).map((name) => join(suites, name)) : [],
-];
+using work = tempFolder();
+const folders = suites ? readdirSync(suites).map((name) => join(suites, name)) : [await make(work.path)];
 await using node = await ruledNode(
   `mounts: ${JSON.stringify(folders.map((host, i) => ({ at: `/s${i}`, host })))}`,
 );
@@ -83,9 +76,17 @@ for (const [i, folder] of folders.entries()) {
     const [verdict, detail] = await compare(module, join(folder, name), `/x/${module}/s${i}/${name}`);
     counts[`${module}: ${verdict}`] = (counts[`${module}: ${verdict}`] ?? 0) + 1;
     if (detail) console.log(`  ${name}: ${verdict}: ${detail.slice(0, 300)}`);
-    if (i === 0 && verdict !== "equal") Deno.exitCode = 1;
+    if (!suites && verdict !== "equal") Deno.exitCode = 1;
   }
-  console.log(i === 0 ? "made here" : folder, counts);
+  console.log(suites ? folder : "made here", counts);
+}
+
+async function make(folder: string): Promise<string> {
+  await sh(`cd "$1"; mkdir made; ${SOURCE}`, folder);
+  for (const [name, command] of Object.entries(MAKERS)) {
+    await sh(`export LC_ALL=C.UTF-8; cd "$1/src"; out="$1/made/$2"; ${command}`, folder, name);
+  }
+  return join(folder, "made");
 }
 
 async function compare(

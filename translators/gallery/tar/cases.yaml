@@ -18,6 +18,15 @@
 - name: gzip, in two members and padded
   inputBase64: H4sIAAAAAAACA0tkoD0wAAIzExMwDQToNEgWiQ0SNzMAKlcwoIPbGEqLSxKLFBQYRijISM0BADLeKEEDAgAAH4sIAAAAAAACA+3BsQkAAAgDMOfeKvj/5h2FJHsZAAAAAAAAAAAAyjxtd39L/SUAAAAAAAAAAAAAAA==
   members: { "a": "hello\n" }
+- name: bzip2, and other bytes after it
+  inputBase64: QlpoOTFBWSZTWXN2WjEAAGz7gMmQAARAAEUAAADiRJ4ABAggAFRCaAADR6giqek0wgAH2trSRCs0RLlDO9ZoJgHMW6iMVdpJSUyYl0ceO8C9JQBQzMi+LuSKcKEg5uy0YmdhcmJhZ2U=
+  members: { "a": "hello\n" }
+- name: a directory has no data, whatever its size
+  inputBase64: H4sIAAAAAAACA+3RMQqDQBAF0Kk9xd7A3SB7H8FACiFg4v2zsRL7SELea/7wme5PfXxcbuowbNkcsym7+93XcimRcpxgfTzHJaX4U2N8w/71uH9u7/Y/we06z/cuAAAAAAAAAAAA+DEvdm3HxQAqAAA=
+  members: { "d/": "", "a": "hello\n" }
+- name: of two pax headers, the last counts
+  inputBase64: H4sIAAAAAAACA9PT19N3CEis8EhNTEktYqAJMIAAXLSBkYExnA0WNzQwMjRgUKhgoAMoLS5JLAJazzAygaGxoUJBYkmGbQoFQD+PAsDFMAoGDugNgvxvYGiKmf8NR/M/ffK/QnJ+bm5qXoltxWhOHHkgkQ52gDK1mYkJ7vyPwTYzMDdjUDAYzf+jYBSMglFAMwAADb59DAAOAAA=
+  members: { "a": "" }
 - name: an empty archive
   inputBase64: H4sIAAAAAAACA+3BAQ0AAADCoPdPbQ43oAAAAAAAAAAAAIA3A5reHScAKAAA
   members: {}
@@ -41,15 +50,15 @@
   member: "s"
   outputSha256: "1bad79b217e9b2c7c22c2a7ace35301929abb1577fbd90c446e9020a5e78ba53"
 - name: a sparse file in the pax 0.0 format
-  inputBase64: H4sIAAAAAAACA+3TTWrDMBAFYK19Cp9AkUY/lhdat6vSTQ+gJgqENnHwKJD29LVDKakJTTc1hL5vM0bPwyCbkYvHdLzPaZV7XrD4E2rgrT3VwbQqY+jr+XSulSUt6qOYwYFL6ofx4n8iV989PEnep56z5M17jjT+kor8ebA7bJ9fu+ULR6qoOU+69ZpzidqbYCsK06a3kjkar9vLbZ+z3MU2VRlVp7LZ5qibNhhqQyCpgjHOu9aN6fJ7qmUwbkxDUwn4BZ5hxpX9b5Q1k/3XpLyo1Zz733dd+em9a/n0cgAAAAAAAAA3JO9W+AgAAAAAAAAAAAA36gMZtStDACgAAA==
+  inputBase64: H4sIAAAAAAACA+3TQWrDMBAFUK11Cp/AkWZk2V5o3a5KNz2AmigQ2sTFo0CS09cOpQQTmm5qCP1vI+PvYZClKRfP8fCY4ir1shD1J8zAO3deB9PVMNP38/m9NY6sKg5qBnvJsR/aq/+JquLh6aWUj9hLKmVzSoHGI9HkL4Pdfvv63i3fJJCm+jLp1mtJOVjPjdPUTIuOOUlgb9vrZV+9qqtlRrMpYt5sU7B12wzXpOKqJG4d+8bxmC6nqWE7puy1gl+QGXrcmP/aOJ7MvyXjVWHmnP++6/JP393Kp5sDAAAAAAAAuCNpt8JPAAAAAAAAAAAAuFOfZf67ZQAoAAA=
   member: "s"
   outputSha256: "1bad79b217e9b2c7c22c2a7ace35301929abb1577fbd90c446e9020a5e78ba53"
 - name: a sparse file in the pax 0.1 format
-  inputBase64: H4sIAAAAAAACA+3UMW7DIBQGYGafwgewMPAAw+A17VRVqnoAmjBYjePIOFLU05d4qBIPzdJEivp/C4gfYZmnB69fw/E5hk0cU53YTYjMaj2P2XIUysif+bwuhVaSlUd2B4c0hTF/nv1PypRPL+887cOYIk/dV2xVrgEVyp4Hu0P/sR3Wn6lVhZIXSehjmwpqzhf7sG+lJacrstJX84mVKEiUYeryftl4R8o7p7hwRMYab07p+jKV3JE5pa4pGNwCr3PZ3uaqrbpt5Mobaf74IbjS/43QtOh/rcmyUtyz/8dhmH7bdy1f/hwAAAAAAADAA4m7DS4BAAAAAAAAAADgQX0DCetYfQAoAAA=
+  inputBase64: H4sIAAAAAAACA+3UsW7DIBAGYGaewg9gYbjD2B68tpmqSlUfgCYMVuM4Mo4U5elLPFSph2ZpIkX9vwXEj7DM6VDFqz+ugt+EMRZR3IROnLXzmCxHTaX5ns/rRlsyIjuKOzjEyY/p8+J/ojJ7fnlXce/HGFTsTqGlVAOW5C6D3aH/2A7rz9iSJPMj8X1oo+TqcrH3+9Y4rm3OzjT5fGKuJevMT13ab6qmZqaSS0XcWHa15XO6XqaazTllJwXcgipS2d7mqj1126AMNRX98UNwpf8rbXnR/9ZyKTJ9z/4fh2H6bd+1fPlzAAAAAAAAAA8k7Da4BAAAAAAAAAAAgAf1BT+I3xQAKAAA
   member: "s"
   outputSha256: "1bad79b217e9b2c7c22c2a7ace35301929abb1577fbd90c446e9020a5e78ba53"
 - name: a sparse file in the pax 1.0 format
-  inputBase64: H4sIAAAAAAACA+3UsWrDMBAGYM96Cj+BfDrJtjR4bTOVQukDiEaDS2IHyYHQp6/iQkk9pEtrCPm/ReJOIOzjl6ye/WkT/DbEVKXiX1DWGDOv2XIl1vy9n+uKDFNRnooVHNPkY76+uE/M5ePTq0wHH1OQe/8+xk6JRbUfcpUEq8vq4PehS4LdZTEGv0v9R+g4D1ILTaWf+nxOtc5qdtayJKt13dSuPnfffnaVtLo+d20rCliBrPL0XubhPfS7INnVqv3jh+B6/hWR0Yv8G5OfhJLWzH8cx+naud/6y4+7lfwL1WhrhG6UE1+hJUQPAAAAAAAA4L6EYYufAAAAAAAAAABwwz4BEW2DKQAoAAA=
+  inputBase64: H4sIAAAAAAACA+3UsWrDMBAGYM16Cj+BfLpTVHvw2mYqhdIHEI0Gl8QukgshT1/VhRI8pEtrCPm/ReZOYKTjl6mfwnEbwy6mXGf1L6jwzs1rsVyJhX++57olx6Sqo1rBR55CKr9Xt4m5enh8Mfk9pBzNIbyNqbN6Ue2HUiXN9rw6hEPssub2vJhi2Of+FDsugxQtVIWpL/vsXduI8EY2hqV14hs3d1+XXRL71RWvFazA1GV6z/Pw7vt9NJbbhv74Ibicf0vkZJF/59iritbMfxrH6dK+3/rLw11L/rX10jgt3rb6O7SE6AEAAAAAAADcljjscAkAAAAAAAAAAFfsE1QbIDwAKAAA
   member: "s"
   outputSha256: "1bad79b217e9b2c7c22c2a7ace35301929abb1577fbd90c446e9020a5e78ba53"
 - name: no member leaves the tree

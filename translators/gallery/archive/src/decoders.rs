@@ -8,7 +8,7 @@ use zstd_safe::{DCtx, DParameter, InBuffer, OutBuffer};
 const WINDOW_LOG_MAX: u32 = 29;
 
 pub fn bzip2<'a>(input: impl BufRead + 'a) -> Box<dyn Read + 'a> {
-    Box::new(bzip2::bufread::MultiBzDecoder::new(input))
+    Box::new(Bzip2(bzip2::bufread::MultiBzDecoder::new(input)))
 }
 
 pub fn xz<'a>(input: impl BufRead + 'a) -> Box<dyn Read + 'a> {
@@ -27,6 +27,18 @@ pub fn zstd<'a>(input: impl BufRead + 'a) -> Box<dyn Read + 'a> {
     let mut context = DCtx::create();
     context.set_parameter(DParameter::WindowLogMax(WINDOW_LOG_MAX)).expect("a window that zstd supports");
     Box::new(Zstd { input, context, is_in_frame: false })
+}
+
+/// Like the program bzip2, it ends at bytes that begin no further stream.
+struct Bzip2<R>(bzip2::bufread::MultiBzDecoder<R>);
+
+impl<R: BufRead> Read for Bzip2<R> {
+    fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
+        self.0.read(buffer).or_else(|error| match error.get_ref().and_then(|inner| inner.downcast_ref()) {
+            Some(bzip2::Error::DataMagic) => Ok(0),
+            _ => Err(error),
+        })
+    }
 }
 
 struct Zstd<R> {

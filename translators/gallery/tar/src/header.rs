@@ -46,6 +46,7 @@ struct Extended {
 pub fn read_header(stream: &mut Stream) -> io::Result<Option<Header>> {
     let mut extended = Extended::default();
     let first = stream.position;
+    let mut has_pax = false;
     loop {
         let offset = stream.position;
         let mut record = [0; RECORD_BYTES];
@@ -81,7 +82,13 @@ pub fn read_header(stream: &mut Stream) -> io::Result<Option<Header>> {
         match record[156] {
             b'L' => extended.path = Some(until_nul(&metadata(stream, size)?).into()),
             b'K' => extended.target = Some(until_nul(&metadata(stream, size)?).into()),
-            b'x' | b'X' => extended.add_pax(&metadata(stream, size)?).ok_or_else(|| bad_header(offset))?,
+            b'x' | b'X' => {
+                // Of several pax headers the last counts, as in GNU tar.
+                if std::mem::replace(&mut has_pax, true) {
+                    extended = Extended::default();
+                }
+                extended.add_pax(&metadata(stream, size)?).ok_or_else(|| bad_header(offset))?;
+            }
             b'g' => {
                 let mut global = Extended::default();
                 global.add_pax(&metadata(stream, size)?);
@@ -102,6 +109,9 @@ fn member(stream: &mut Stream, record: &Record, size: u64, mut extended: Extende
         extended.real_size = number(&record[483..495]).map(|size| size as u64);
         extended.map = old_sparse_map(stream, record)?;
     }
+    let path = extended.sparse_path.or(extended.path).unwrap_or_else(|| short_path(record));
+    // Old archives mark a directory by the slash alone.
+    let kind = if matches!(kind, 0 | b'0') && path.ends_with(b"/") { b'5' } else { kind };
     // Links, directories and devices have no data, whatever their size says.
     let end = stream.position.checked_add(if (b'1'..=b'6').contains(&kind) { 0 } else { size });
     let end = end.filter(|end| *end < 1 << 53).ok_or_else(|| bad_header(offset))?;
@@ -110,7 +120,7 @@ fn member(stream: &mut Stream, record: &Record, size: u64, mut extended: Extende
     }
     Ok(Header {
         kind,
-        path: extended.sparse_path.or(extended.path).unwrap_or_else(|| short_path(record)),
+        path,
         target: extended.target.unwrap_or_else(|| until_nul(&record[157..257]).into()),
         mode: number(&record[100..108]).unwrap_or(0) as u64,
         mtime: extended.mtime.or_else(|| number(&record[136..148])).unwrap_or(0),

@@ -100,7 +100,6 @@ impl Listing<'_> {
             // A global pax header, and the label of a volume.
             b'g' | b'V' => return Ok(()),
             b'5' | b'D' => Member { kind: Kind::Directory, ..named },
-            _ if path.ends_with('/') => Member { kind: Kind::Directory, ..named },
             _ if is_large || header.real_size.is_some() => {
                 key = format!("{start} {} {}", header.end, self.stream.restart_point(start));
                 self.stream.skip_to(header.end).map_err(damaged)?;
