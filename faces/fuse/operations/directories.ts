@@ -3,6 +3,7 @@ import { type FileSystem, Handles, type Operations } from "../file_system.ts";
 import { Slots } from "../../../lib/slots.ts";
 import type { Inode } from "../inodes.ts";
 import { abi, Fopen } from "../kernel/abi.ts";
+import { STORED_PATH_MIN } from "../kernel_cache.ts";
 import { indexAfter, type Listed, listed, RECIPE_SUFFIX, sortByOffset } from "../listing_offsets.ts";
 import { type Reply, type Request, UNINTERRUPTED } from "../kernel/request.ts";
 
@@ -76,13 +77,18 @@ export function directoryOperations(fs: FileSystem): Operations {
     return flags;
   }
 
-  /** Undefined if the kernel has the entry cached or must look it up itself: a getattr may compute a file without a version. */
+  /**
+   * Undefined if the kernel has the entry cached or must look it up itself: a getattr may compute a file without a
+   * version, and the kernel would not keep a member of a computed directory.
+   */
   async function lookAhead(
     dir: Inode,
     { name, qid, mode }: Listed,
     call: Request,
   ): Promise<Reply | undefined> {
-    if (name === "." || name === ".." || (qid.version === 0 && (mode & S.IFMT) === S.IFREG)) return undefined;
+    if (name === "." || name === "..") return undefined;
+    const isMember = fs.isNode && qid.path < STORED_PATH_MIN && (dir.attr.mode & 0o222) === 0;
+    if ((mode & S.IFMT) === S.IFREG && (qid.version === 0 || isMember)) return undefined;
     const known = dir.children?.get(name);
     if (known?.attr.qid.path === qid.path && known.cachedUntilMs > performance.now()) return undefined;
     const release = await slots.take();
