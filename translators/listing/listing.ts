@@ -10,7 +10,7 @@ const MEMBERS_MAX = 2_000_000;
 const DEPTH_MAX = 512;
 const NOTES_MAX = 8;
 /** Memory for a name, besides its line. */
-const NAME_BYTES = 96;
+const NAME_BYTES = 128;
 const LF = 0x0a;
 
 /** The number of the top directory. */
@@ -30,25 +30,28 @@ export interface Member {
   readonly block?: string;
 }
 
-/** A directory without a line of its own. */
-const IMPLIED: Member = { type: "directory", path: "", key: "" };
+/** The values of a name. `LINE` is one more than the offset of its line. A directory without a line has zeros. */
+const [LINE, TYPE, SIZE, MTIME, EXECUTABLE] = [0, 1, 2, 3, 4];
+const COLUMNS = [LINE, TYPE, SIZE, MTIME, EXECUTABLE];
+const TYPES = ["directory", "file", "symlink"] as const;
+/** For a size or a time that is not listed. */
+const NONE = -1;
 
 /**
  * The tree that a listing describes, as unpacking would leave it: of two members with one path the later counts.
- * Members are numbered. Their lines stay as bytes, and are parsed again when they are asked for.
+ * Members are numbered. Their attributes are in a table; keys and targets stay in the lines, which are parsed again.
  */
 export class Listing {
   /** For the user: members that were renamed, replaced or left out. */
   readonly notes: string[] = [];
   readonly #bytes: Buffer;
-  /** A name's value is one more than the offset of its line, and negative if it is no directory. */
   readonly #table: NameTable;
   /** In the order of their lines. */
   readonly #blocks: { readonly offset: number; readonly key: string }[] = [];
 
   private constructor(bytes: Uint8Array) {
     this.#bytes = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength);
-    this.#table = new NameTable(bytes.byteLength >> 7);
+    this.#table = new NameTable(bytes.byteLength >> 7, COLUMNS.length);
   }
 
   /** Reads the output of a run, in pieces. EIO for a line that breaks the interface, E2BIG for too many. */
@@ -96,23 +99,13 @@ export class Listing {
   }
 
   member(number: number): Member {
-    const offset = Math.abs(this.#table.value(number)) - 1;
-    if (offset < 0) return IMPLIED;
-    const line: MemberLine = JSON.parse(this.#bytes.toString("utf8", offset, this.#endOf(offset)));
-    const { path, type = "file", key = "", target, size, mtime, executable, at } = line;
-    return {
-      type: type as Member["type"],
-      path: withoutNul(path),
-      key,
-      target: target && withoutNul(target).toWellFormed(),
-      size,
-      // 9P2000 has 32 bits without a sign for a time.
-      mtimeSec: mtime && Math.min(Math.max(0, Math.floor(mtime)), 2 ** 32 - 2),
-      executable,
-      at,
-      block: at === undefined ? undefined : this.#blockBefore(offset),
-    };
+    return new TableMember(this.#table, number, this.#lineAt);
   }
+
+  readonly #lineAt = (offset: number): ParsedLine => {
+    const line: MemberLine = JSON.parse(this.#bytes.toString("utf8", offset, this.#endOf(offset)));
+    return { ...line, block: line.at === undefined ? undefined : this.#blockBefore(offset) };
+  };
 
   #endOf(offset: number): number {
     const end = Uint8Array.prototype.indexOf.call(this.#bytes, LF, offset);
@@ -133,7 +126,8 @@ export class Listing {
     }
   }
 
-  #addMember({ path, type, target }: MemberLine, offset: number): void {
+  #addMember(line: MemberLine, offset: number): void {
+    const { path, type, target } = line;
     const table = this.#table;
     const names = namesOf(path);
     const isDirectory = type === "directory";
@@ -144,21 +138,30 @@ export class Listing {
     if (path[0] === "/" || path.includes("..") && path.split("/").includes("..")) {
       this.#note(path, `is shown as ${quoted(names.join("/"))}`);
     }
-    const value = type === "hardlink" ? table.value(this.find(namesOf(target!)) ?? ROOT) : -(offset + 1);
-    if (value >= 0) return this.#note(path, `links to the missing ${quoted(target!)}, and is left out`);
+    const linked = type === "hardlink" ? this.find(namesOf(target!)) ?? ROOT : undefined;
+    if (linked !== undefined && !this.#isLeaf(linked)) {
+      return this.#note(path, `links to the missing ${quoted(target!)}, and is left out`);
+    }
+    const values = linked === undefined
+      ? valuesOf(line, offset)
+      : COLUMNS.map((column) => table.value(linked, column));
     let at = ROOT;
     for (const name of names) {
-      if (table.value(at) < 0) {
+      if (this.#isLeaf(at)) {
         this.#note(path, `makes a directory of the earlier file ${quoted(table.name(at))}`);
-        table.setValue(at, 0);
+        table.setValues(at, COLUMNS.map(() => 0));
       }
       at = table.findOrAdd(at, name);
     }
     if (!isDirectory && table.next(at, 0) !== 0) {
       return this.#note(path, "is a directory already, and stays one");
     }
-    if (table.value(at) < 0) this.#note(path, "occurs more than once; the last is shown");
-    table.setValue(at, isDirectory ? -value : value);
+    if (this.#isLeaf(at)) this.#note(path, "occurs more than once; the last is shown");
+    table.setValues(at, values);
+  }
+
+  #isLeaf(number: number): boolean {
+    return TYPES[this.#table.value(number, TYPE)] !== "directory";
   }
 
   #note(path: string, text: string): void {
@@ -174,6 +177,59 @@ export class Listing {
       else high = middle;
     }
     return this.#blocks[low - 1]?.key;
+  }
+}
+
+function valuesOf({ type = "file", size = NONE, mtime, executable }: MemberLine, offset: number): number[] {
+  // 9P2000 has 32 bits without a sign for a time.
+  const mtimeSec = mtime === undefined ? NONE : Math.min(Math.max(0, Math.floor(mtime)), 2 ** 32 - 2);
+  return [offset + 1, TYPES.indexOf(type as Member["type"]), size, mtimeSec, Number(executable === true)];
+}
+
+type ParsedLine = MemberLine & { readonly block?: string };
+
+/** Its line is parsed when a field is first needed that the table lacks, so a directory is listed without that. */
+class TableMember implements Member {
+  readonly type: Member["type"];
+  readonly size: number | undefined;
+  readonly mtimeSec: number | undefined;
+  readonly executable: boolean;
+  readonly #offset: number;
+  readonly #lineAt: (offset: number) => ParsedLine;
+  #parsed: ParsedLine | undefined;
+
+  constructor(table: NameTable, row: number, lineAt: (offset: number) => ParsedLine) {
+    this.#offset = table.value(row, LINE) - 1;
+    this.#lineAt = lineAt;
+    const listed = (value: number) => value === NONE || this.#offset < 0 ? undefined : value;
+    this.type = TYPES[table.value(row, TYPE)];
+    this.size = listed(table.value(row, SIZE));
+    this.mtimeSec = listed(table.value(row, MTIME));
+    this.executable = table.value(row, EXECUTABLE) === 1;
+  }
+
+  get #line(): ParsedLine {
+    return this.#parsed ??= this.#offset < 0 ? { path: "" } : this.#lineAt(this.#offset);
+  }
+
+  get path(): string {
+    return withoutNul(this.#line.path);
+  }
+
+  get key(): string {
+    return this.#line.key ?? "";
+  }
+
+  get target(): string | undefined {
+    return this.type === "symlink" ? withoutNul(this.#line.target!).toWellFormed() : undefined;
+  }
+
+  get at(): number | undefined {
+    return this.#line.at;
+  }
+
+  get block(): string | undefined {
+    return this.#line.block;
   }
 }
 

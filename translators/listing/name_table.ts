@@ -1,9 +1,9 @@
 /** The columns of a row. */
-const [PARENT, HASH, FIRST, LAST, NEXT, VALUE] = [0, 1, 2, 3, 4, 5];
-const COLUMNS = 6;
+const [PARENT, HASH, FIRST, LAST, NEXT] = [0, 1, 2, 3, 4];
+const COLUMNS = 5;
 
 /**
- * A tree of names, each with a number. Rows are numbered in the order in which they were added, and row 0 is the root.
+ * A tree of names, each with some numbers. Rows are numbered in the order in which they were added, and row 0 is the root.
  * It is a hash table in typed arrays: a Map of a million names takes thrice the memory, and stalls when it grows.
  */
 export class NameTable {
@@ -11,12 +11,14 @@ export class NameTable {
   /** Random, so that an archive cannot choose names that collide. */
   readonly #seed = crypto.getRandomValues(new Int32Array(1))[0];
   #rows: Int32Array;
+  #values: Float64Array;
   /** Row numbers; 0 is a free slot. */
   #slots: Int32Array;
 
-  /** With room for so many names before it grows. */
-  constructor(expected: number) {
+  /** With room for `expected` names before it grows, and `width` values for each. */
+  constructor(expected: number, readonly width: number) {
     this.#rows = new Int32Array((expected + (expected >> 2) + 16) * COLUMNS);
+    this.#values = new Float64Array(this.#rows.length / COLUMNS * width);
     this.#slots = this.#newSlots();
   }
 
@@ -29,12 +31,12 @@ export class NameTable {
   }
 
   /** 0 until it is set. */
-  value(row: number): number {
-    return this.#rows[row * COLUMNS + VALUE];
+  value(row: number, column: number): number {
+    return this.#values[row * this.width + column];
   }
 
-  setValue(row: number, value: number): void {
-    this.#rows[row * COLUMNS + VALUE] = value;
+  setValues(row: number, values: ArrayLike<number>): void {
+    this.#values.set(values, row * this.width);
   }
 
   /** The child that was added after `previous`, or the first for 0; 0 if there is none. */
@@ -91,6 +93,9 @@ export class NameTable {
     const rows = new Int32Array(2 * this.#rows.length);
     rows.set(this.#rows);
     this.#rows = rows;
+    const values = new Float64Array(2 * this.#values.length);
+    values.set(this.#values);
+    this.#values = values;
     const slots = this.#slots = this.#newSlots();
     for (let row = 1; row < this.size; row++) {
       let slot = rows[row * COLUMNS + HASH] & slots.length - 1;
