@@ -97,6 +97,17 @@ Deno.test("the whole gallery is installed at once", async () => {
   );
 });
 
+Deno.test("a user's own translator keeps a name that the gallery got later", async (t) => {
+  if (!skipUnless(t.name, WASMTIME)) return;
+  await using node = await TestNode.start({ demo: true });
+  const { home } = node;
+  await Deno.rename(await folderWith(home, "name: sqlite\n"), join(home, "sqlite"));
+  const args = ["translator", "install", "sqlite", "--home", home];
+  assert.ok((await new Deno.Command(LAUNCHER, { args, cwd: home, stdin: "null" }).output()).success);
+  assert.match(await ok(home, "translator", "install", "--all"), /^sqlite was kept/m);
+  assert.match(await ok(home, "cat", "/x/sqlite/data/sensors/today.csv"), /^(?: +\d+){3}\n$/);
+});
+
 Deno.test("what cannot be installed is refused before anything is sent", async () => {
   await using node = await TestNode.start();
   const { home } = node;

@@ -1,11 +1,13 @@
 import type { Command } from "commander";
+import { existsSync } from "node:fs";
+import { join } from "node:path";
 import type { Tree } from "../../../9p/mod.ts";
 import { GALLERY, galleryFolder } from "../../../translators/gallery/mod.ts";
 import { asUsage, Exit } from "../../exit.ts";
-import { checkName, statusOf } from "../../../faces/client/modules/mod.ts";
+import { checkName, modulesOf, statusOf } from "../../../faces/client/modules/mod.ts";
 import { checkForInstall, install } from "../../modules/installed.ts";
 import { isGalleryName } from "../../modules/local_modules.ts";
-import { type ModuleFiles, readModuleFiles } from "../../modules/module_files.ts";
+import { type ModuleFiles, readModuleFiles, WASM } from "../../modules/module_files.ts";
 import { print, visible } from "../../output.ts";
 import { reach, type Where, withWhere } from "../../reach.ts";
 import { bytesText } from "../../text/file_size.ts";
@@ -14,6 +16,9 @@ interface Options extends Where {
   name?: string;
   all?: boolean;
 }
+
+/** These names have always meant the gallery's modules. A user may have had any other name before the gallery did. */
+const FIRST_NAMES = ["csv2json", "grep", "gunzip", "gzip", "head", "jq", "md2html", "sha256", "sort", "wc"];
 
 export function defineInstall(command: Command): void {
   withWhere(command)
@@ -27,7 +32,8 @@ The modules of the gallery come with lux9, and work without being installed: ${G
 An installed copy stays the same when lux9 is updated.
 
 Module and manifest are checked before they are sent. A module that is already installed under the name is replaced
-atomically. A name of the gallery means the module of the gallery; for a folder of that name write ./NAME.
+atomically. ./NAME is always a folder. NAME is the gallery's module if there is no such folder with a module, or if it
+is one of ${FIRST_NAMES.join(", ")}. Only those are replaced by --all.
 
 Examples:
   lux9 translator install
@@ -46,13 +52,24 @@ export async function installAll(what: string[], { name, all, ...where }: Option
   if (name !== undefined) asUsage(() => checkName(name));
   // Check all modules first, so that one bad module installs none.
   const checked = [];
-  for (const one of wanted) {
-    const files = await readModuleFiles(isGalleryName(one) ? galleryFolder(one) : one);
+  for (const [i, one] of wanted.entries()) {
+    const [isByAll, mayBeOwn] = [all === true && i >= what.length, !FIRST_NAMES.includes(one)];
+    const isOwnFolder = mayBeOwn && !isByAll && existsSync(join(one, WASM));
+    const files = await readModuleFiles(isGalleryName(one) && !isOwnFolder ? galleryFolder(one) : one);
     const as = name ?? files.name;
-    checked.push({ files, as, manifest: await checkForInstall(files, as) });
+    checked.push({ files, as, manifest: await checkForInstall(files, as), yields: isByAll && mayBeOwn });
   }
   await using tree = await reach(where);
-  for (const { files, as, manifest } of checked) {
+  for (const { files, as, manifest, yields } of checked) {
+    if (
+      yields && (await modulesOf(tree)).get(as) === "installed" &&
+      (await statusOf(tree, as)).hash !== files.hash
+    ) {
+      print(
+        `${as} was kept: another module is installed under that name. "lux9 translator rm ${as}" removes it`,
+      );
+      continue;
+    }
     await install(tree, as, files, manifest);
     await tell(tree, as, files);
   }
