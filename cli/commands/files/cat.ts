@@ -31,8 +31,8 @@ Examples:
     .action(cat);
 }
 
-/** These hide the error of a translator or a recipe, the reason why a server is down, or the holder of a borrow. */
-const VAGUE: readonly number[] = [Errno.EIO, Errno.EINVAL, Errno.ENOTCONN, Errno.EBUSY];
+/** These hide a translator's or recipe's error, an input that changed, why a server is down, or who holds a borrow. */
+const VAGUE: readonly number[] = [Errno.EIO, Errno.EINVAL, Errno.ENOTCONN, Errno.EBUSY, Errno.ESTALE];
 
 async function cat(given: string[], options: Where & { final?: boolean }): Promise<void> {
   const { paths, where } = await locate(given, options);
