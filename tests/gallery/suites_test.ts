@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { FORMAT_VARIABLE, runFormatSuites } from "./format_suites.ts";
 import { JQ_VARIABLE, runJqSuite } from "./jq_suite.ts";
 import { MARKDOWN_VARIABLE, runMarkdownSuites } from "./markdown_suite.ts";
 import { report, unexplained } from "./suite.ts";
@@ -9,6 +10,12 @@ const SUITES = [
     name: "md2html follows CommonMark and GFM",
     variable: MARKDOWN_VARIABLE,
     run: runMarkdownSuites,
+    examplesMin: 1300,
+  },
+  {
+    name: "the gallery reads public files of its formats",
+    variable: FORMAT_VARIABLE,
+    run: runFormatSuites,
     examplesMin: 1300,
   },
 ];
