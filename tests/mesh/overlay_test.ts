@@ -5,8 +5,8 @@ import { allEqual, Files } from "./files.ts";
 import { Lab, type LabNode } from "./lab.ts";
 import { testShort } from "./mesh_case.ts";
 
-/** A link of libp2p to each of two neighbours. */
-const CONNECTIONS_AT_REST = 2;
+/** Links of libp2p, at most one to each node. The root of the tree has more while its two branches are open. */
+const CONNECTIONS_AT_REST = 3;
 const LOOK_MS = 500;
 
 await testShort([{
