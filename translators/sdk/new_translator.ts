@@ -14,7 +14,7 @@ const RENAMED = new Map([["gitignore", ".gitignore"], ["main.ts.txt", "main.ts"]
 ]]);
 
 /** A template other than the plain one. Its folders KIND and LANGUAGE-KIND are laid over that of the language. */
-export type TemplateKind = "tree";
+export type TemplateKind = "tree" | "inverse";
 
 /** The name of a translator, as manifests have it; EINVAL says what is allowed. */
 export function checkTranslatorName(name: string): void {

@@ -6,6 +6,7 @@ interface Options {
   lang: LanguageName;
   dir?: string;
   tree?: boolean;
+  inverse?: boolean;
 }
 
 export function defineNew(command: Command): void {
@@ -17,6 +18,7 @@ export function defineNew(command: Command): void {
         .makeOptionMandatory(),
     )
     .option("--tree", "one that shows its input as a directory")
+    .addOption(new Option("--inverse", "one whose output can be edited (TypeScript only)").conflicts("tree"))
     .option("--dir <folder>", "an empty or new folder")
     .addHelpText(
       "after",
@@ -33,8 +35,9 @@ Examples:
     .action(make);
 }
 
-async function make(name: string, { lang, dir = name, tree }: Options): Promise<void> {
-  for (const file of await newTranslator(dir, name, lang, tree ? "tree" : undefined)) {
+async function make(name: string, { lang, dir = name, tree, inverse }: Options): Promise<void> {
+  const kind = tree ? "tree" : inverse ? "inverse" : undefined;
+  for (const file of await newTranslator(dir, name, lang, kind)) {
     print(visible(`${dir}/${file}`));
   }
   const { title, tools } = LANGUAGES[lang];
