@@ -13,6 +13,7 @@ export const GALLERY = [
   "json",
   "json2csv",
   "md2html",
+  "pdf2text",
   "sha256",
   "sort",
   "sql",

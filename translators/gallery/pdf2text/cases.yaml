@@ -1,0 +1,22 @@
+- name: gaps become blanks, lines and paragraphs, and a form feed ends each page
+  inputFile: testdata/pages.pdf
+  output: "Kerned words\noffice\n\nOutlined\n\fTurned and invisible\n\f\f"
+  quiet: true
+- name: pages without text are noted
+  with: { pages: 3- }
+  inputFile: testdata/pages.pdf
+  output: "\f"
+  message: OCR
+- name: a page that is not there is refused
+  with: { pages: "4" }
+  inputFile: testdata/pages.pdf
+  fails: true
+  message: has 3 pages
+- name: a PDF that is cut off is refused
+  input: "%PDF-1.7\n1 0 obj\n<<"
+  fails: true
+  message: cut off
+- name: other bytes are refused
+  input: hello
+  fails: true
+  message: no PDF

@@ -1,0 +1,100 @@
+//! Collects the glyphs of a page, and ignores all other drawing.
+
+use std::collections::HashSet;
+
+use hayro_interpret::font::{Glyph, GlyphRun};
+use hayro_interpret::hayro_cmap::{BfString, WritingMode};
+use hayro_interpret::hayro_syntax::object::{self, Dict};
+use hayro_interpret::kurbo::{BezPath, Point, Vec2};
+use hayro_interpret::{BlendMode, ClipPath, Device, DrawMode, DrawProps, Image, ImageDrawProps, SoftMask};
+
+/// Glyphs are measured in thousandths of the font's size.
+const EM: f64 = 1000.0;
+
+pub struct Placed {
+    pub text: String,
+    pub start: Point,
+    pub end: Point,
+    /// Along the line, of length 1.
+    pub direction: Vec2,
+    /// The font's size on the page.
+    pub size: f64,
+}
+
+#[derive(Default)]
+pub struct Glyphs {
+    pub placed: Vec<Placed>,
+    /// Outlined and mock bold text is drawn twice in one place.
+    seen: HashSet<(u32, i64, i64)>,
+    /// For each open marked section: the text that its glyphs stand for, and the first of them.
+    sections: Vec<Option<(String, usize)>>,
+}
+
+impl Device<'_> for Glyphs {
+    fn draw_glyph_run(&mut self, run: &GlyphRun<'_, '_>, props: DrawProps<'_>, _: &DrawMode) {
+        for glyph in run.glyphs() {
+            let transform = props.transform * glyph.transform();
+            let start = transform * Point::ZERO;
+            let size = (transform * Point::new(0.0, EM) - start).hypot();
+            let width = match &**glyph {
+                Glyph::Outline(glyph) => glyph.advance_width(),
+                Glyph::Type3(glyph) => glyph.advance_width(),
+            };
+            let (forward, advance) = match run.writing_mode() {
+                WritingMode::Horizontal => (Vec2::new(1.0, 0.0), width.map_or(EM / 2.0, f64::from)),
+                WritingMode::Vertical => (Vec2::new(0.0, -1.0), EM),
+            };
+            if !self.seen.insert((glyph.char_code(), (start.x * 10.0) as i64, (start.y * 10.0) as i64)) {
+                continue;
+            }
+            let text = match glyph.as_unicode() {
+                Some(BfString::Char(letter)) => letter.into(),
+                Some(BfString::String(text)) => text,
+                None => char::REPLACEMENT_CHARACTER.into(),
+            };
+            let direction = (transform * forward.to_point() - start).normalize();
+            self.placed.push(Placed {
+                text,
+                start,
+                end: transform * (forward * advance).to_point(),
+                direction,
+                size,
+            });
+        }
+    }
+
+    fn begin_marked_content(&mut self, _: &[u8], properties: Option<&Dict<'_>>) {
+        let actual = properties.and_then(|properties| properties.get::<object::String>(b"ActualText"));
+        self.sections
+            .push(actual.and_then(|text| unicode(text.as_ref())).map(|text| (text, self.placed.len())));
+    }
+
+    fn end_marked_content(&mut self) {
+        if let Some((text, first)) = self.sections.pop().flatten()
+            && let [head, .., last] | [head @ last] = &self.placed[first..]
+        {
+            let whole = Placed { text, end: last.end, ..*head };
+            self.placed.splice(first.., [whole]);
+        }
+    }
+
+    fn draw_path(&mut self, _: &BezPath, _: DrawProps<'_>, _: &DrawMode) {}
+    fn draw_image(&mut self, _: Image<'_, '_>, _: ImageDrawProps<'_>) {}
+    fn push_clip_path(&mut self, _: &ClipPath) {}
+    fn pop_clip(&mut self) {}
+    fn push_transparency_group(&mut self, _: f32, _: Option<SoftMask<'_>>, _: BlendMode) {}
+    fn pop_transparency_group(&mut self) {}
+}
+
+/// A text string of PDF. None for PDFDocEncoding beyond ASCII: the glyphs' own letters serve then.
+fn unicode(bytes: &[u8]) -> Option<String> {
+    match bytes {
+        [0xfe, 0xff, units @ ..] => {
+            char::decode_utf16(units.as_chunks().0.iter().map(|unit| u16::from_be_bytes(*unit)))
+                .collect::<Result<_, _>>()
+                .ok()
+        }
+        [0xef, 0xbb, 0xbf, text @ ..] => String::from_utf8(text.into()).ok(),
+        _ => bytes.is_ascii().then(|| String::from_utf8_lossy(bytes).into()),
+    }
+}
