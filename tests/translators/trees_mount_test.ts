@@ -1,0 +1,26 @@
+/** Trees through the mount, with the programs that users have. */
+import { strictEqual } from "node:assert/strict";
+import { existsSync } from "node:fs";
+import { Rig, rigMissing, sh, until } from "../interop/fuse/rig.ts";
+import { whyNot } from "./computing_node.ts";
+
+const name = "a mount shows a tree like the folder that was packed, for as long as its recipe is there";
+const reason = whyNot() ?? rigMissing("tar");
+if (reason) console.log(`SKIP ${name}: ${reason}`);
+
+Deno.test({ name, ignore: reason !== undefined }, async () => {
+  await using rig = await Rig.start();
+  await using mount = await rig.mount();
+  const run = (script: string) => sh(`cd "$1"; ${script}`, mount.directory, rig.hostFolder);
+  await run(`cd "$2"; mkdir -p s/a/empty; echo one >s/a/f; ln -s a/f s/link; tar -czf s.tgz -C s .`);
+  await run('diff -r --no-dereference "$2/s" x/tar/host/s.tgz');
+  const recipe = "printf 'from: /host/s.tgz\\npipe: tar\\n' >volume/d/t.fn";
+  const tree = `${mount.directory}/volume/d/t`;
+  await run(`mkdir volume/d; ${recipe}`);
+  await until(() => existsSync(tree), "the tree shows");
+  await run('diff -r --no-dereference "$2/s" volume/d/t; rm volume/d/t.fn');
+  await until(() => !existsSync(tree), "the tree goes with its recipe");
+  await run(recipe);
+  await until(() => existsSync(tree), "the tree shows again");
+  strictEqual(await run("rm -rf volume/d; ls volume"), "");
+});
