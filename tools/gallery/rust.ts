@@ -132,11 +132,17 @@ export async function noticesOfRust(name: string, place: Place): Promise<readonl
     version: one.version,
     licence: one.license ?? "unknown",
     texts: [
-      ...await licenceTexts(dirname(one.manifest_path), one.license ?? "", one.authors),
+      ...await licenceTexts(licenceFolder(one, packages), one.license ?? "", one.authors),
       ...await assetLicences(dirname(one.manifest_path)),
     ],
   })));
   return [...linked, ...name === "jq" ? await noticesOfLibjq(place) : [], await standardLibrary(place)];
+}
+
+/** alloc-stdlib is published without the licence of its repository, which alloc-no-stdlib has. */
+function licenceFolder(one: Package, packages: readonly Package[]): string {
+  const holder = one.name === "alloc-stdlib" ? packages.find(({ name }) => name === "alloc-no-stdlib") : one;
+  return dirname((holder ?? one).manifest_path);
 }
 
 async function standardLibrary({ gallery }: Place): Promise<Linked> {
