@@ -72,6 +72,13 @@ export class HeldStreams {
     }, BEAT_MS);
   }
 
+  /** Opens a stream over libp2p anew, on the member's new link, so that the earlier connection can end. */
+  move(key: Key): void {
+    if (this.#held.get(key)?.carrier !== "libp2p") return;
+    this.#redial.stop(key);
+    this.#redial.start(key);
+  }
+
   /** Opens a stream for a few seconds, unless there is one or the member is away. Throws why it cannot be reached. */
   async open(key: Key): Promise<void> {
     const { streams, peers, connect } = this.#options;

@@ -59,15 +59,18 @@ Deno.test("HeldStreams: neighbours talk over libp2p, voters directly, and others
   seen.isNeighbour = true;
   for (const end of [low, high]) end.need();
   await both.until(true);
+  for (const end of [low, high]) end.held.move(end.other);
+  await until("the stream has moved", () => dials.length === 2);
+  await both.until(true);
   for (const end of [low, high]) end.need("direct");
-  await until("the stream is replaced", () => dials.length === 2);
+  await until("the stream is replaced", () => dials.length === 3);
   await both.until(true);
   seen.isNeighbour = false;
   for (const end of [low, high]) end.need();
   await both.until(false);
   await Promise.all([high.held.open(high.other), high.held.open(high.other)]);
   assert.ok(await high.streams.ping(high.other, "low") >= 0);
-  assert.deepEqual(dials, ["low libp2p", "low direct", "high direct"]);
+  assert.deepEqual(dials, ["low libp2p", "low libp2p", "low direct", "high direct"]);
 });
 
 Deno.test("HeldStreams: the higher key dials if it alone needs the stream", async () => {

@@ -339,6 +339,7 @@ export class RunningMesh {
     // The node may have stopped meanwhile.
     if (this.#isClosed) return await net.close();
     this.#net = net;
+    net.relinked.subscribe((key) => this.#held.move(key));
     this.#topics.attach(net.gossip);
     this.#asking = setInterval(() => {
       this.#saveAddresses();

@@ -2,6 +2,7 @@ import { type Duplex, formatAddress, reasonOf } from "../../9p/mod.ts";
 import { OldMembers } from "../legacy/net/mod.ts";
 import { type P2p, startP2p } from "../p2p/mod.ts";
 import { Identity, type Incoming, isKey, Listener, Lobby } from "../tls/mod.ts";
+import { Subscribers } from "../../os/mod.ts";
 import { AddressBook } from "./address_book.ts";
 import { Admission } from "./admission.ts";
 import { CallBacks } from "./call_back.ts";
@@ -46,6 +47,8 @@ export async function startNet(options: NetOptions): Promise<Net> {
 
 /** This node's connections to the members of a mesh. */
 export class Net implements AsyncDisposable {
+  /** A newer libp2p connection has become a member's link. The earlier one stays for as long as it carries a stream. */
+  readonly relinked = new Subscribers<[key: Key]>();
   readonly gossip: Gossip;
   readonly #identity: Identity;
   readonly #lobby = new Lobby(LOBBY);
@@ -93,7 +96,11 @@ export class Net implements AsyncDisposable {
     });
     const p2p = this.#p2p = startP2p({
       ...{ ...incoming, secret: options.secret, run, relay: relays, mdns, beatMs },
-      onLink: (link) => this.#presence.linked(link),
+      onLink: (link) => {
+        const replaces = this.#contacts.get(link.key)?.link !== undefined;
+        this.#presence.linked(link);
+        if (replaces) this.relinked.emit(link.key);
+      },
       onUnlink: (key, reason, isSilent) => this.#presence.unlinked(key, reason, isSilent),
       onFound: (key, addresses) => this.#find(key, addresses),
       onTwin: (key) => this.#presence.sawTwin(key),
