@@ -46,7 +46,7 @@ export const SPARSE_AGREED: MeshCase = {
     }, WAIT_MS);
     tell(`the streams for ping and /n ended after ${(ms / 1000).toFixed(0)} s`);
 
-    await far.run("mesh", "leave");
+    await far.run("mesh", "leave", "--yes");
     await until(
       "the voter hears of the leave",
       async () => (await voter.status()).members.length === 5,
