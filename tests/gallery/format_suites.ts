@@ -28,6 +28,10 @@ const EXCUSES: readonly (readonly [RegExp, string])[] = [
     "calamine trims a text that lacks xml:space=preserve",
   ],
   [/^strict_iso_paths\./, "openpyxl finds no sheet in a workbook of the strict kind"],
+  [/^habibi/, "pdftotext -raw leaves Arabic in the order of the page"],
+  [/^(?:imagemagick-images|unreadablemetadata)\./, "pdf2text finds text where pdftotext finds none"],
+  [/^libreoffice-form\./, "the values of two form fields are missing"],
+  [/^GeoTopo/, "formulas and footnote marks are cut into other words, and some symbols have no letter"],
 ];
 
 export async function runFormatSuites(folder: string, modules = Object.keys(SUITES)): Promise<Outcome[]> {
