@@ -1,5 +1,6 @@
 import type { Command } from "commander";
 import { Exit } from "../exit.ts";
+import { printDependents, printSources } from "../graph/mod.ts";
 import { escapeLines } from "../../lib/escape.ts";
 import { type Explanation, explanationOf } from "../text/explanation.ts";
 import { locate } from "../mount/mounted_paths.ts";
@@ -17,9 +18,20 @@ const FROM: Readonly<Record<Explanation["stages"][number]["from"], string>> = {
 };
 const HASH_CHARS = 12;
 
+interface Options extends WhereAndJson {
+  graph?: boolean;
+  svg?: boolean;
+  dependents?: boolean;
+  in?: string;
+}
+
 export function define(command: Command): void {
   withWhere(command)
     .argument("<path>", "a computed file: the output of a recipe, or a path below /x; also inside a mount")
+    .option("--graph", "draw all its inputs and modules, without computing it")
+    .option("--svg", "draw the graph as SVG")
+    .option("--dependents", "list the outputs of recipes that change with this file, directory or module")
+    .option("--in <dir>", "for --dependents: search only this directory of the tree")
     .option("--json", "as JSON")
     .addHelpText(
       "after",
@@ -31,15 +43,25 @@ made it. If the file cannot be computed, the command prints the reason and exits
 Examples:
   lux9 explain /data/sensors/today.json
   lux9 explain /x/csv2json,jq:length/data/sensors/today.csv
+  lux9 explain --graph --svg /data/report.html > report.svg
+  lux9 explain --dependents /data/sensors/today.csv
   lux9 explain --json /data/report.html | jq '.stages[] | {name, from}'`,
     )
     .action(explain);
 }
 
-async function explain(given: string, { json, ...options }: WhereAndJson): Promise<void> {
+async function explain(
+  given: string,
+  { json, graph, svg, dependents, in: top, ...options }: Options,
+): Promise<void> {
+  if (svg && json) throw new Exit("usage", "--svg and --json are two formats: choose one");
+  if (top !== undefined && !dependents) throw new Exit("usage", "--in is for --dependents");
   const { paths: [path], where } = await locate([given], options);
   await using tree = await reach(where);
   const clean = cleanPath(path);
+  const form = json ? "json" : svg ? "svg" : graph ? "text" : "list";
+  if (dependents) return await printDependents(tree, clean, cleanPath(top ?? "/"), form);
+  if (graph || svg) return await printSources(tree, clean, form);
   const found = await explanationOf(tree, clean);
   if (json) {
     printJson(

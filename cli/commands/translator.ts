@@ -3,6 +3,7 @@ import { addSubcommands, type SubcommandRow } from "../command_line/subcommands.
 import { defineAllow } from "./translator/allow.ts";
 import { defineBuild } from "./translator/build.ts";
 import { defineDev } from "./translator/dev.ts";
+import { defineFetch } from "./translator/fetch.ts";
 import { defineInspect } from "./translator/inspect.ts";
 import { defineInstall } from "./translator/install.ts";
 import { defineList } from "./translator/list.ts";
@@ -19,6 +20,7 @@ const COMMANDS: readonly SubcommandRow[] = [
   ["test", "run a module's golden cases", defineTest],
   ["install", "install modules on a node", defineInstall],
   ["dev", "build, test and install at each save", defineDev],
+  ["fetch", "install a module that another node has", defineFetch],
   ["inspect", "show a module, its requests and its permissions", defineInspect],
   ["ls", "list modules, built-in and installed", defineList],
   ["rm", "remove installed modules", defineRemove],

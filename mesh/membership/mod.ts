@@ -5,6 +5,7 @@
  * @module
  */
 export { checkInNoMesh, type Founding, foundMesh } from "./founding.ts";
+export { FrameStream } from "./frame_stream.ts";
 export { joinWithoutNode } from "./join_without_node.ts";
 export { StoredMembership } from "./stored_membership.ts";
 export type { LocalSettings } from "./local_settings.ts";

@@ -10,10 +10,12 @@ import {
 import { besides, type CtlFile, type CtlOptions } from "../../servers/ctl/mod.ts";
 import type { Output } from "../../translators/compute/mod.ts";
 import type { CallerTerms } from "../../translators/engine/mod.ts";
+import type { Module } from "../../translators/library/mod.ts";
 import { statIfThere } from "../../os/mod.ts";
 import { builtInFolder, builtInModules } from "./built_in_modules.ts";
 import type { Computing } from "./computing.ts";
 import { type CheckRules, inputsByRules } from "./inputs_by_rules.ts";
+import type { FindOffers } from "./missing_modules.ts";
 import { storedFilesOnly } from "./stored_files_only.ts";
 import { modulesFolder } from "../home/mod.ts";
 import { pathInSnapshot } from "./path_in_snapshot.ts";
@@ -64,6 +66,10 @@ export interface ComputedFiles {
   namesOf(node: object): readonly string[];
   /** The outputs that a change at a path makes stale, among those that were accessed. */
   staleBy(path: string): readonly string[];
+  /** The module that the node uses under a name. */
+  module(name: string): Promise<Module>;
+  /** Sets where to look for modules that recipes name and the node lacks. */
+  askForModules(find: FindOffers): void;
   /** Stops the engine and closes the cache. */
   close(): Promise<void>;
 }
@@ -79,6 +85,7 @@ export function computedFiles(options: ComputedFilesOptions): ComputedFiles {
   const folder = modulesFolder(home);
   let loading: Promise<Computing> | undefined;
   let loaded: Computing | undefined;
+  let findOffers: FindOffers = () => Promise.resolve([]);
 
   async function load(): Promise<Computing> {
     const { Computing }: typeof import("./computing.ts") = await import(
@@ -95,6 +102,7 @@ export function computedFiles(options: ComputedFilesOptions): ComputedFiles {
       outputOf,
       checkInput,
       inputPath: (recipe, path) => pathInSnapshot(recipe, path, placesOf),
+      findOffers: (output, name) => findOffers(output, name),
       terms: await options.terms?.(),
     });
   }
@@ -187,6 +195,8 @@ export function computedFiles(options: ComputedFilesOptions): ComputedFiles {
     },
     namesOf: memberNames,
     staleBy: (path) => loaded?.outputs.dependents.staleBy(path) ?? [],
+    module: async (name) => await (await computing()).module(name),
+    askForModules: (find) => void (findOffers = find),
     close: async () => await (await loading)?.close(),
   };
 }

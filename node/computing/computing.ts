@@ -9,9 +9,10 @@ import { diskFull, roomAt, RoomBudget } from "../../state/disk/mod.ts";
 import { ResultCache } from "../../translators/cache/mod.ts";
 import { Compute, type Output, Outputs, Pipes, RefusedTexts, Views } from "../../translators/compute/mod.ts";
 import type { CallerTerms, WasmEngine } from "../../translators/engine/mod.ts";
-import { Grants, Library } from "../../translators/library/mod.ts";
+import { Grants, Library, type Module } from "../../translators/library/mod.ts";
 import { jsonText } from "../status_text.ts";
 import { builtInFolder } from "./built_in_modules.ts";
+import { type FindOffers, MissingModules } from "./missing_modules.ts";
 
 type Server = FileServer<object, unknown>;
 
@@ -31,6 +32,7 @@ export interface ComputingOptions {
   readonly checkInput: (node: object, call: Call) => void;
   /** Where a recipe at a path is to look for an absolute path. */
   readonly inputPath: (recipe: string, path: string) => string;
+  readonly findOffers: FindOffers;
   readonly terms: CallerTerms | undefined;
 }
 
@@ -40,6 +42,7 @@ export class Computing {
   readonly pipes: Pipes;
   readonly views: Views;
   readonly #library: Library;
+  readonly #missing: MissingModules;
   readonly #cache: ResultCache;
   #engine: WasmEngine | undefined;
 
@@ -51,6 +54,7 @@ export class Computing {
       (path) => new FileStamp(path),
       builtInFolder,
     );
+    this.#missing = new MissingModules(modules, options.findOffers);
     const results = join(home, "cache", "results");
     const room = new RoomBudget(() => existsSync(results) ? roomAt(results) : undefined);
     this.#cache = new ResultCache(results, {
@@ -72,6 +76,7 @@ export class Computing {
       checkInput,
       outputName,
       inputPath,
+      whoHas: (output, name) => this.#missing.refusal(output, name),
     });
     const takeRoom = (bytes: number) => this.#cache.takeRoom(bytes);
     this.pipes = new Pipes(this.outputs, join(home, "cache"), takeRoom);
@@ -87,6 +92,10 @@ export class Computing {
     const { WasmEngine } = await import("../../translators/engine/mod.ts");
     const { home, terms } = this.options;
     return this.#engine ??= new WasmEngine({ folder: join(home, "cache", "compiled"), terms });
+  }
+
+  async module(name: string): Promise<Module> {
+    return await this.#library.get(name);
   }
 
   /** The text of one of the files that stand beside a module's own. */
@@ -124,14 +133,20 @@ export class Computing {
     };
   }
 
-  /** `allow NAME [HASH]`, `revoke NAME`: what the module requests, all of it or nothing. */
-  async command(line: string, { user }: Call): Promise<void> {
+  /** `allow NAME [HASH]`, `revoke NAME`: what the module requests, all of it or nothing. `fetch NAME HASH`: from another node. */
+  async command(line: string, { user, signal }: Call): Promise<void> {
     if (user.standing !== "owner") {
-      throw new NineError("EPERM", "Only the node's owner may grant permissions to modules");
+      throw new NineError("EPERM", "Only the node's owner may grant permissions to modules, or fetch them");
     }
     const [verb, name, hash, ...more] = splitWords(line);
+    if (verb === "fetch" && hash !== undefined && more.length === 0) {
+      return await this.#missing.fetch(name, hash, signal);
+    }
     if ((verb !== "allow" && verb !== "revoke") || name === undefined || more.length > 0) {
-      throw new NineError("EINVAL", `${JSON.stringify(line)}: write allow NAME [HASH] or revoke NAME`);
+      throw new NineError(
+        "EINVAL",
+        `${JSON.stringify(line)}: write allow NAME [HASH], revoke NAME or fetch NAME HASH`,
+      );
     }
     const module = await this.#library.get(name);
     if (hash !== undefined && hash !== module.hash) {

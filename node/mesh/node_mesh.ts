@@ -22,10 +22,12 @@ import { MountedPeers, type PeerHost } from "../../mesh/peers/mod.ts";
 import { MeshVolumes } from "../../mesh/volumes/mod.ts";
 import { ctl } from "../../servers/ctl/mod.ts";
 import { Feed, type Log } from "../../servers/log/mod.ts";
+import type { ComputedFiles } from "../computing/computed_files.ts";
 import { allowedIn, type Config, type Configuration, deniedIn } from "../config/mod.ts";
 import { isInMesh } from "../home/mod.ts";
 import type { NodePolicies } from "../policies/node_policies.ts";
 import { OptionalPortMapping } from "./optional_port_mapping.ts";
+import { SharedModules } from "./shared_modules.ts";
 import { type MountedVolumes, volumeHost } from "./volume_host.ts";
 
 /** The parts of the node that the mesh needs. */
@@ -42,6 +44,7 @@ export interface NodeMeshParts {
   readonly volumes: MountedVolumes;
   readonly log: Pick<Log, "error">;
   readonly exports: Exports;
+  readonly computed: Pick<ComputedFiles, "module" | "askForModules">;
   readonly agreed: {
     readonly loaded: NodeAgreed | undefined;
     load(): Promise<NodeAgreed>;
@@ -204,8 +207,27 @@ export class NodeMesh {
     mesh.use(upnp);
     mesh.use(volumes);
     mesh.use(new MountedPeers(this.#node, mesh, exports, onTrouble));
+    this.#shareModules(mesh);
     // The configuration may have changed while the node was joining.
     await this.configure(this.#node.config);
+  }
+
+  #shareModules(mesh: RunningMesh): void {
+    const { namespace, call, policies } = this.#node;
+    const { volumes, exports, computed } = this.#parts;
+    const modules = new SharedModules(mesh, {
+      call,
+      volume: (name) => volumes.volumes.server(name),
+      placesOf: (name) => volumes.placesOf(name),
+      module: computed.module,
+      async mayHave(node, volume, module) {
+        const folder = await namespace.walkPath("/translators", call);
+        namespace.checkRules(folder, "read", { ...call, user: exports.user(node) }, module);
+        return policies.maySync(node, volume);
+      },
+    });
+    mesh.use(modules);
+    computed.askForModules((output, name) => modules.find(output, name));
   }
 
   /** Takes `/mesh` out of the tree, if it is there. */

@@ -8,18 +8,21 @@ import { log } from "./log.ts";
 import { mounts } from "./mounts.ts";
 import { policyFiles } from "./policy_files.ts";
 import { declareService } from "./service.ts";
+import { translators } from "./translators.ts";
 import { volumes } from "./volumes.ts";
 
 /** `/mesh` and `/n`: the other nodes of a mesh. A node that is in none loads nothing of it. */
 export const mesh = declareService({
   name: "mesh",
-  needs: { volumes, log, exported, agreed, mounts, policyFiles },
+  needs: { volumes, log, exported, agreed, mounts, policyFiles, translators },
   paths: { mesh: { kind: "blocking", isReserved: true }, n: { kind: "blocking", isReserved: true } },
   keys: { mesh: KEYS.mesh, subscriptions: KEYS.subscriptions },
-  async start(node, { volumes, log, exported: { exports }, agreed }) {
+  async start(node, { volumes, log, exported: { exports }, agreed, translators: { computed } }) {
     let loaded: Promise<NodeMesh> | undefined;
     const load = () =>
-      loaded ??= loadMesh().then(({ NodeMesh }) => new NodeMesh(node, { volumes, log, exports, agreed }));
+      loaded ??= loadMesh().then(({ NodeMesh }) =>
+        new NodeMesh(node, { volumes, log, exports, agreed, computed })
+      );
 
     if (isInMesh(node.home)) await (await load()).start();
     return {

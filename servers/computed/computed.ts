@@ -64,6 +64,8 @@ export interface Computed {
   open(call: Call): Later<Opened>;
   /** How its contents come about, for people. */
   explain(call: Call): Promise<unknown>;
+  /** What it is made from directly. */
+  sources?(call: Call): Promise<unknown>;
   /** Warnings about its contents, a line each. */
   notes?(call: Call): Promise<readonly string[]>;
 }

@@ -28,7 +28,7 @@ import {
   type Resolvable,
   UNKNOWN,
 } from "./computed.ts";
-import { EXPLAIN_XATTR, NOTES_XATTR } from "./xattrs.ts";
+import { EXPLAIN_XATTR, NOTES_XATTR, SOURCES_XATTR } from "./xattrs.ts";
 import { Arriving } from "./arriving.ts";
 import { Children } from "./children.ts";
 import { filteredPage } from "../../lib/filtered_page.ts";
@@ -385,6 +385,9 @@ export async function explained(
   }
   if (attribute === READS_XATTR) return utf8.encode("finite");
   if (attribute === NOTES_XATTR) return utf8.encode((await computed.notes?.(call) ?? []).join("\n"));
+  if (attribute === SOURCES_XATTR && computed.sources) {
+    return utf8.encode(JSON.stringify(await computed.sources(call)));
+  }
   if (attribute !== EXPLAIN_XATTR) {
     throw new NineError("ENODATA", `${name} is computed and has no attribute ${attribute}`);
   }

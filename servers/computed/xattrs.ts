@@ -2,3 +2,5 @@
 export const EXPLAIN_XATTR = "user.lux9.explain";
 /** The attribute by which the notes are read: lines of text. It is in no list either. */
 export const NOTES_XATTR = "user.lux9.notes";
+/** The attribute with the recipe, the modules and the inputs: JSON. Nothing is computed for it. */
+export const SOURCES_XATTR = "user.lux9.sources";

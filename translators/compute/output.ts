@@ -5,6 +5,7 @@ import { always } from "../../lib/later.ts";
 import type { Evaluation, InputReport, StageReport } from "./evaluation.ts";
 import type { Member } from "../listing/mod.ts";
 import type { Outputs } from "./outputs.ts";
+import type { Sources } from "./sources.ts";
 
 /** A computed file's attributes. */
 export interface Look {
@@ -176,6 +177,9 @@ export abstract class Output {
     evaluation?.release();
     return evaluation?.notes ?? [];
   }
+
+  /** What it is made from directly. */
+  abstract sources(call: Call): Promise<Sources>;
 
   /** How its result comes about. It is evaluated for that. */
   async explain(call: Call): Promise<Explanation> {

@@ -43,6 +43,8 @@ export interface OutputsOptions {
   readonly outputName: (recipe: string) => string | undefined;
   /** Maps an absolute path in a recipe: a recipe in a snapshot reads its inputs from that snapshot. */
   readonly inputPath?: (recipe: string, path: string) => string;
+  /** The error for a recipe's output whose module is missing here, if other nodes have that. */
+  readonly whoHas?: (output: string, module: string) => Promise<NineError | undefined>;
   /** Opened for one computed file; 10,000. */
   readonly inputsMax?: number;
 }

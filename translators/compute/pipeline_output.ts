@@ -5,6 +5,7 @@ import type { Input } from "./input.ts";
 import { Output, type Request } from "./output.ts";
 import type { Outputs } from "./outputs.ts";
 import { pathOf } from "./places.ts";
+import { type Sources, sourcesOf } from "./sources.ts";
 
 /** A pipeline whose inputs have been found. */
 export interface Plan {
@@ -86,6 +87,14 @@ export class PathOutput extends GivenOutput {
     return outputOf(this.target())?.origin ?? pathOf(files, this.target());
   }
 
+  async sources(): Promise<Sources> {
+    const node = this.target();
+    return await sourcesOf(this.outputs, this.stages(), [{
+      node,
+      path: pathOf(this.outputs.options.files, node),
+    }]);
+  }
+
   protected add(request: Request, companions?: readonly string[]): Later<boolean> {
     const [outputs, target] = [this.outputs, this.target()];
     return outputs.add(request, target, pathOf(outputs.options.files, target), companions);
@@ -102,6 +111,10 @@ export class PipedOutput extends GivenOutput {
     return this.member.origin;
   }
 
+  sources(call: Call): Promise<Sources> {
+    return this.member.sources(call);
+  }
+
   protected add(request: Request): Promise<boolean> {
     return this.member.addTo(request, this.path);
   }
@@ -116,6 +129,10 @@ export class InputOutput extends GivenOutput {
     path: string,
   ) {
     super(outputs, stages, path);
+  }
+
+  sources(): Promise<Sources> {
+    return sourcesOf(this.outputs, this.stages(), []);
   }
 
   protected add({ inputs }: Request): boolean {

@@ -1,13 +1,16 @@
-import { type Call, type Later, NineError, then } from "../../9p/mod.ts";
+import { type Call, Errno, errnoOf, type Later, NineError, then } from "../../9p/mod.ts";
 import { ageMs, isRacy } from "../../lib/clock_grain.ts";
 import { always } from "../../lib/later.ts";
+import { unless } from "../../os/mod.ts";
 import type { Stage } from "../pipeline/mod.ts";
 import { type Recipe, RECIPE_BYTES_MAX } from "../recipe/mod.ts";
+import type { Evaluation } from "./evaluation.ts";
 import { textInput } from "./input.ts";
 import type { Request } from "./output.ts";
 import type { Outputs } from "./outputs.ts";
 import { PipelineOutput, type Plan } from "./pipeline_output.ts";
 import { FILES_MAX, findPlaces, pathOf, type Place } from "./places.ts";
+import { type Sources, sourcesOf } from "./sources.ts";
 import { identityOf } from "./stored_input.ts";
 
 /** How many folders and missing names are recorded as a recipe's dependencies, besides its inputs. */
@@ -66,6 +69,35 @@ export class RecipeOutput extends PipelineOutput {
     return { stages, mtimeSec, open };
   }
 
+  sources(call: Call): Promise<Sources> {
+    return Promise.resolve(this.ask(async (asking) => {
+      const request = this.requestFor(asking, call, true);
+      try {
+        const { from = [], stages, path } = await this.#read(request.call, request);
+        const missing: string[] = [];
+        const places = await this.#find(from, stages, path, request, missing);
+        return { recipe: path, ...await sourcesOf(this.outputs, stages, places), missing };
+      } finally {
+        request.inputs.release();
+      }
+    }));
+  }
+
+  /** The error for a missing module names the nodes that have it. */
+  protected override async begin(request: Request): Promise<Evaluation | undefined> {
+    try {
+      return await super.begin(request);
+    } catch (thrown) {
+      const { whoHas, compute: { library } } = this.outputs.options;
+      if (errnoOf(thrown) !== Errno.ENOENT || !request.start || !whoHas) throw thrown;
+      for (const { name } of await this.stagesFor(request.call)) {
+        const find = async () => await library.get(name);
+        if (!await unless(["ENOENT"], find())) throw await whoHas(this.path, name) ?? thrown;
+      }
+      throw thrown;
+    }
+  }
+
   async #read(call: Call, request?: Request): Promise<Recipe & { mtimeSec: number; path: string }> {
     const path = pathOf(this.outputs.options.files, this.recipe);
     const bytesMax = RECIPE_BYTES_MAX;
@@ -76,11 +108,13 @@ export class RecipeOutput extends PipelineOutput {
     return { ...recipe, mtimeSec: stored.mtimeSec, path };
   }
 
+  /** With `missing`, a path or glob that fails is added there. */
   async #find(
     from: readonly string[],
     stages: readonly Stage[],
     recipePath: string,
     { call, asking }: Request,
+    missing?: string[],
   ): Promise<Place[]> {
     const { options: { files, root, beyond, outputOf, inputPath }, dependents } = this.outputs;
     const depends = [recipePath, ...stages.map(({ name }) => `/translators/${name}/`)];
@@ -98,7 +132,12 @@ export class RecipeOutput extends PipelineOutput {
     try {
       for (const one of from) {
         const where = one.startsWith("/") ? inputPath?.(recipePath, one) ?? one : one;
-        for (const place of await findPlaces(search, dir, where)) {
+        const found = await findPlaces(search, dir, where).catch((thrown) => {
+          if (!missing || call.signal.aborted) throw thrown;
+          missing.push(one);
+          return [];
+        });
+        for (const place of found) {
           const output = outputOf(place.node);
           // A glob beside the output finds the output too.
           if (output?.id === this.id && /[*?[]/.test(one)) continue;

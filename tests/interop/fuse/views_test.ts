@@ -1,18 +1,25 @@
 /** Views that write back, saved through a mount by vim, by a shell, and with the system calls of VS Code. */
 import assert from "node:assert/strict";
-import { open, readFile, stat } from "node:fs/promises";
+import { readFile, stat } from "node:fs/promises";
 import { interopTest } from "../interop_test_case.ts";
 import { KINDS, Rig, rigMissing, sh } from "./rig.ts";
 
-/** As `DiskFileSystemProvider` of VS Code: it only logs an error of fdatasync, and reports one of close. */
-async function saveAsVsCode(path: string, text: string): Promise<void> {
-  const file = await open(path, "w");
-  await file.writeFile(text);
-  await file.datasync().catch(() => {});
-  await file.close();
+/**
+ * As `DiskFileSystemProvider` of VS Code: it only logs an error of fdatasync, and reports one of close. In Python, since
+ * Deno drops the errors of close.
+ */
+const SAVE_AS_VS_CODE = `
+import contextlib, os, sys
+fd = os.open(sys.argv[1], os.O_WRONLY | os.O_CREAT | os.O_TRUNC)
+os.write(fd, sys.argv[2].encode())
+with contextlib.suppress(OSError): os.fdatasync(fd)
+os.close(fd)`;
+
+function saveAsVsCode(path: string, text: string): Promise<string> {
+  return sh('python3 -c "$1" "$2" "$3"', SAVE_AS_VS_CODE, path, text);
 }
 
-interopTest("fuse: views that write back", rigMissing("vim", "gzip"), async (t) => {
+interopTest("fuse: views that write back", rigMissing("vim", "gzip", "python3"), async (t) => {
   await using rig = await Rig.start();
   await using mount = await rig.mount();
   const run = (script: string) => sh(`cd "$1"; export HOME="$2"; ${script}`, mount.directory, rig.folder);
@@ -45,7 +52,7 @@ interopTest("fuse: views that write back", rigMissing("vim", "gzip"), async (t) 
       const before = await stat(path, { bigint: true });
       await saveAsVsCode(path, (await readFile(path, "utf8")).replace("8080", "9090"));
       assert.match(await run("cat host/c.yaml"), /port: 9090 # http/);
-      for (const text of ["{", ""]) await assert.rejects(saveAsVsCode(path, text));
+      for (const text of ["{", ""]) await assert.rejects(saveAsVsCode(path, text), /line 6/);
       const [view, source] = await Promise.all(
         [path, `${rig.hostFolder}/c.yaml`].map((one) => stat(one, { bigint: true })),
       );

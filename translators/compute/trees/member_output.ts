@@ -5,6 +5,7 @@ import type { Evaluation } from "../evaluation.ts";
 import { type Input, Inputs, resultInput } from "../input.ts";
 import { type Explanation, type Look, type Members, type Opened, Output, type Request } from "../output.ts";
 import { PipedOutput } from "../pipeline_output.ts";
+import type { Sources } from "../sources.ts";
 import { openedInput, rangeInput } from "./range_input.ts";
 import type { Listed, OpenTree, Tree } from "./tree.ts";
 
@@ -114,6 +115,10 @@ export class MemberOutput extends Output {
     const input = await this.#range(open, asking, call, start);
     if (input) inputs.list.push(input);
     return input !== undefined;
+  }
+
+  sources(call: Call): Promise<Sources> {
+    return this.tree.source.sources(call);
   }
 
   /** The top directory has the notes of the listing. */

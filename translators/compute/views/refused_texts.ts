@@ -15,6 +15,10 @@ const NAME_CHARS_MAX = 48;
 
 /** `/x/@refused` and its files. They are stored, so no module explains them or takes them as an input. */
 abstract class Kept extends Output {
+  sources(): never {
+    throw new NineError("ENODATA", `${this.path} is not computed`);
+  }
+
   protected begin(): never {
     throw new NineError("EINVAL", `${this.path} is the text of a refused save: copy it to use it`);
   }

@@ -1,0 +1,36 @@
+import type { Stage } from "../pipeline/mod.ts";
+import type { Outputs } from "./outputs.ts";
+import type { Place } from "./places.ts";
+
+/** What a computed file is made from directly. Finding that runs no module, but to list a tree that has an input. */
+export interface Sources {
+  readonly recipe?: string;
+  /** In the order in which they run. One that the node cannot load has no hash. */
+  readonly modules: readonly { name: string; args: readonly string[]; version?: string; hash?: string }[];
+  /** `id` is the same at all paths of one file. */
+  readonly inputs: readonly { path: string; computed: boolean; id: string }[];
+  /** Paths and globs of the recipe that lead to no file. */
+  readonly missing: readonly string[];
+}
+
+export async function sourcesOf(
+  outputs: Outputs,
+  stages: readonly Stage[],
+  places: readonly Place[],
+): Promise<Sources> {
+  const { compute: { library }, files, outputOf } = outputs.options;
+  const modules = await Promise.all(stages.map(async ({ name, args }) => {
+    try {
+      const { hash, manifest: { version } } = await library.get(name);
+      return { name, args, version, hash };
+    } catch {
+      return { name, args };
+    }
+  }));
+  const inputs = places.map(({ node, path }) => ({
+    path,
+    computed: outputOf(node) !== undefined,
+    id: `${files.qid(node).path}`,
+  }));
+  return { modules, inputs, missing: [] };
+}
