@@ -340,8 +340,9 @@ class Copy {
       const isOther = await this.#isOther(below, attr, to);
       if (replace && !isDirectory(there)) await this.#beside(to, fill);
       else if ((there.mode & S.IFMT) !== S.IFREG) throw inTheWay(to, "not a regular file");
-      else if (isOther || there.size === 0) await this.#overwrite(to, there, source, below, attr);
-      else {
+      else if (isOther || there.size === 0 || there.isView) {
+        await this.#overwrite(to, there, source, below, attr);
+      } else {
         await this.#beside(to, async (path) => {
           await fill(path);
           await using made = await side.file(path, false, signal);

@@ -1,4 +1,5 @@
 import type { Identity } from "../../identity.ts";
+import { VIEW_CTIME_NSEC } from "../../invalidation.ts";
 import { S, type U64 } from "../../qid.ts";
 import type { Attr, Change, Principal, Timestamp } from "../../server/file_server.ts";
 import type { Source } from "../writing.ts";
@@ -22,6 +23,8 @@ export interface CopyAttr {
   readonly version: number;
   /** It takes less room than its size says: parts of it were never written. */
   readonly isSparse: boolean;
+  /** A view that writes back. Its contents stay until the writer closes it, and no rename can replace it. */
+  readonly isView?: true;
 }
 
 export function copyAttr(attr: Attr): CopyAttr {
@@ -31,6 +34,7 @@ export function copyAttr(attr: Attr): CopyAttr {
     atime: { sec: attr.atimeSec, nsec: attr.atimeNsec },
     mtime: { sec: attr.mtimeSec, nsec: attr.mtimeNsec },
     id: qid.path,
+    ...(attr.ctimeNsec === VIEW_CTIME_NSEC && { isView: true }),
     version: qid.version,
     isSparse: (mode & S.IFMT) === S.IFREG && qid.version !== 0 && blocks * 512 < size,
   };

@@ -46,7 +46,8 @@ export async function replaceSource(
   const { dir, name } = source;
   const call: Call = { user: { name: user, groups, standing: "owner" }, session, tag, signal };
   const uninterrupted = { ...call, signal: new AbortController().signal };
-  const temporary = `.lux9-save-${crypto.randomUUID()}`;
+  // A volume keeps no history of an abandoned file with such a name.
+  const temporary = `.lux9-part-${crypto.getRandomValues(new Uint8Array(12)).toHex()}`;
   const what = { mode: S.IFREG | 0o600, uid: before.uid, gid: before.gid };
   const { node, handle } = await files.create!(dir, temporary, what, O.WRONLY, call);
   files.hold?.(node);
