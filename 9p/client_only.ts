@@ -19,3 +19,4 @@ export { isSameFile } from "./identity.ts";
 export { pathOfBytes } from "./name_bytes.ts";
 export { NONUNAME, Principals } from "./principal.ts";
 export { O, Qt, S } from "./qid.ts";
+export { VIEW_CTIME_NSEC } from "./invalidation.ts";

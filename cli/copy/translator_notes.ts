@@ -1,24 +1,29 @@
-import { S, type Tree } from "../../9p/client_only.ts";
+import { S, type Tree, VIEW_CTIME_NSEC } from "../../9p/client_only.ts";
 import { NOTES_XATTR } from "../../servers/computed/xattrs.ts";
 import { escapeLines } from "../../lib/escape.ts";
 import { note } from "../output.ts";
 
-/** Prints what the translators of a computed file wrote to standard error. A known `mode` saves a request. */
-export function printNotes(tree: Tree, path: string, mode?: number): Promise<void> {
-  return printIf(S.IFREG, tree, path, mode);
+interface Known {
+  readonly mode: number;
+  readonly ctimeNsec?: number;
+}
+
+/** Prints what the translators of a computed file wrote to standard error. Known attributes save a request. */
+export function printNotes(tree: Tree, path: string, attr?: Known): Promise<void> {
+  return printIf(S.IFREG, tree, path, attr);
 }
 
 /** Prints what a tree translator noted when it listed this directory, such as renamed members. */
 export function printFolderNotes(tree: Tree, path: string, mode: number): Promise<void> {
-  return printIf(S.IFDIR, tree, path, mode);
+  return printIf(S.IFDIR, tree, path, { mode });
 }
 
-async function printIf(type: number, tree: Tree, path: string, mode?: number): Promise<void> {
+async function printIf(type: number, tree: Tree, path: string, attr?: Known): Promise<void> {
   if (tree.client.dialect !== "9P2000.L") return;
   try {
-    mode ??= (await tree.stat(path, { follow: true })).mode;
-    // Computed files are read-only.
-    if ((mode & (S.IFMT | 0o222)) !== type) return;
+    const { mode, ctimeNsec } = attr ?? await tree.stat(path, { follow: true });
+    // Computed files are read-only, but for views.
+    if ((mode & (S.IFMT | 0o222)) !== type && ctimeNsec !== VIEW_CTIME_NSEC) return;
     await using file = await tree.walk(path, { follow: true });
     const notes = new TextDecoder().decode(await file.getxattr(NOTES_XATTR));
     if (notes !== "") note(escapeLines(notes));

@@ -46,13 +46,19 @@ async function cat(given: string[], options: Where & { final?: boolean }): Promi
     } catch (thrown) {
       failed++;
       warn(`${visible(path)}: ${reasonOf(thrown)}`);
-      const reason = VAGUE.includes(errnoOf(thrown))
+      const reason = await isVague(tree, path, thrown)
         ? await (await loadControl()).reasonOnPath(tree, cleanPath(path), thrown)
         : undefined;
       if (reason !== undefined) note(`    ${reason}`);
     }
   }
   if (failed > 0) throw new Exit("failed", "");
+}
+
+/** ENOENT is vague for a file that is there: its recipe lacks an input or a module. */
+async function isVague(tree: Tree, path: string, thrown: unknown): Promise<boolean> {
+  if (errnoOf(thrown) !== Errno.ENOENT) return VAGUE.includes(errnoOf(thrown));
+  return await tree.stat(path, { follow: true }).then(() => true, () => false);
 }
 
 async function printFinal(tree: Tree, path: string): Promise<void> {
@@ -75,12 +81,13 @@ export async function printFile(tree: Tree, path: string): Promise<void> {
   await using file = await tree.open(path);
   if (file.isDirectory) throw new NineError("EISDIR", "It is a directory: list it with lux9 ls");
   const isOther = await checkOutput(file);
-  const { size, mode } = await file.getattr();
+  const attr = await file.getattr();
+  const { size } = attr;
   let left = isOther || size === 0 ? Infinity : size;
   for await (const piece of pieces(file, { size })) {
     printBytes(piece.subarray(0, left));
     left -= piece.byteLength;
     if (left <= 0) break;
   }
-  await printNotes(tree, path, mode);
+  await printNotes(tree, path, attr);
 }
