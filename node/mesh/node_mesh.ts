@@ -221,8 +221,8 @@ export class NodeMesh {
       placesOf: (name) => volumes.placesOf(name),
       module: computed.module,
       async mayHave(node, volume, module) {
-        const folder = await namespace.walkPath("/translators", call);
-        namespace.checkRules(folder, "read", { ...call, user: exports.user(node) }, module);
+        const file = await namespace.walkPath(`/translators/${module}/module.wasm`, call);
+        namespace.checkRules(file, "read", { ...call, user: exports.user(node) });
         return policies.maySync(node, volume);
       },
     });

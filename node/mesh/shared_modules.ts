@@ -46,7 +46,7 @@ export interface ModuleHost {
   /** By the volume's local name. */
   volume(name: string): Promise<FileServer<object, unknown>>;
   placesOf(volume: string): string[];
-  /** Whether the policies let that node exchange the volume, and read the module. */
+  /** Whether the policies let that node exchange the volume. Throws unless the module is installed, and they let it read that. */
   mayHave(node: string, volume: string, module: string): Promise<boolean>;
   module(name: string): Promise<Module>;
 }
