@@ -314,7 +314,7 @@ const CPU_SEC: Readonly<Record<string, number>> = {
   "translators/engine/native_check_test.ts": 13,
   "translators/engine/process/processes_test.ts": 5,
   "translators/engine/wasm_engine_test.ts": 18,
-  "translators/gallery/gallery_test.ts": 2,
+  "translators/gallery/gallery_test.ts": 7,
   "translators/gallery/yaml_inverse_test.ts": 2,
   "translators/gallery/native_test.ts": 12,
   "translators/sdk/build_test.ts": 18,
