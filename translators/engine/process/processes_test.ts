@@ -81,6 +81,26 @@ engineTest({
 });
 
 engineTest({
+  name: "processes start although Deno's cache lacks their code, as after a git pull",
+  async fn() {
+    await using test = testEngine(CONFINED);
+    const cache = join(test.folder, "deno/confined");
+    Deno.mkdirSync(cache, { recursive: true });
+    for (const program of ["main.ts", "compile_process.ts"]) {
+      Deno.createSync(join(cache, `${program}.warm`)).close();
+    }
+    const before = Deno.env.get("DENO_DIR");
+    Deno.env.set("DENO_DIR", join(test.folder, "deno"));
+    try {
+      assert.equal(textOf(await test.engine.run(test.request(command("")))), "");
+    } finally {
+      if (before === undefined) Deno.env.delete("DENO_DIR");
+      else Deno.env.set("DENO_DIR", before);
+    }
+  },
+});
+
+engineTest({
   name: "a guest that breaks out reaches no file, socket or program, and no run of another user",
   ignore: whyUnconfinable() !== undefined,
   async fn() {
