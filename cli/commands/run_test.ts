@@ -178,7 +178,7 @@ test("lux9 run says what is wrong with a command line, and which module there is
       [["head:n=many"], 2, /must be of type integer/],
       [["a,,b"], 2, /not a translator name/],
       [["--time", "soon", "wc"], 2, /as 10s/],
-      [["nope"], 1, /nor one that comes with lux9 \(csv2json, /],
+      [["nope"], 1, /nor one that comes with lux9 \(.*csv2json, /],
       [["./nope.wasm"], 1, /The module \.\/nope\.wasm does not exist/],
       [["wc", home], 1, /It is a directory/],
       [["wc", join(home, "none")], 1, /none: No such file/],

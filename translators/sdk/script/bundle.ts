@@ -17,7 +17,7 @@ export async function bundle(folder: string, script: string, run: RunTool): Prom
   const parameters = await writeDeclarations(folder);
   const cache = await bundlerCache();
   await using work = new AsyncDisposableStack();
-  const temporary = await Deno.realPath(await Deno.makeTempDir({ prefix: "lux9-bundle-" }));
+  const temporary = await Deno.makeTempDir({ dir: cache, prefix: "bundle-" });
   work.defer(() => Deno.remove(temporary, { recursive: true }));
   const output = join(temporary, "bundle.js");
   const flags = ["--quiet", "--check", "--platform=browser", "--sourcemap=external", `--output=${output}`];
