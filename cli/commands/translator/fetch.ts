@@ -1,9 +1,10 @@
 import type { Command } from "commander";
 import { order } from "../../../faces/client/control/mod.ts";
-import { checkName, statusOf, TRANSLATORS_CTL } from "../../../faces/client/modules/mod.ts";
+import { checkName, TRANSLATORS_CTL } from "../../../faces/client/modules/mod.ts";
 import { asUsage, Exit } from "../../exit.ts";
-import { print, visible } from "../../output.ts";
+import { visible } from "../../output.ts";
 import { reach, type Where, withWhere } from "../../reach.ts";
+import { reportInstalled } from "./install.ts";
 
 export function defineFetch(command: Command): void {
   withWhere(command)
@@ -29,9 +30,5 @@ async function fetchModule(name: string, hash: string, where: Where): Promise<vo
   }
   await using tree = await reach(where);
   await order(tree, ["fetch", name, hash], TRANSLATORS_CTL);
-  const { version, requests, grants } = await statusOf(tree, name);
-  print(`${name} ${visible(version)} is installed, sha256 ${hash}`);
-  if (requests.length > grants.length) {
-    print(`  It requests permissions: lux9 translator allow ${name} shows them`);
-  }
+  await reportInstalled(tree, name, hash);
 }

@@ -7,7 +7,7 @@ import { asUsage, Exit } from "../../exit.ts";
 import { checkName, modulesOf, statusOf } from "../../../faces/client/modules/mod.ts";
 import { checkForInstall, install } from "../../modules/installed.ts";
 import { isGalleryName } from "../../modules/local_modules.ts";
-import { type ModuleFiles, readModuleFiles, WASM } from "../../modules/module_files.ts";
+import { readModuleFiles, WASM } from "../../modules/module_files.ts";
 import { print, visible } from "../../output.ts";
 import { reach, type Where, withWhere } from "../../reach.ts";
 import { bytesText } from "../../text/file_size.ts";
@@ -71,20 +71,20 @@ export async function installAll(what: string[], { name, all, ...where }: Option
       continue;
     }
     await install(tree, as, files, manifest);
-    await tell(tree, as, files);
+    await reportInstalled(tree, as, files.hash);
   }
 }
 
-async function tell(tree: Tree, name: string, files: ModuleFiles): Promise<void> {
+export async function reportInstalled(tree: Tree, name: string, wanted: string): Promise<void> {
   // Read it back from the node, to prove that it is installed.
-  const { version, hash, requests, grants } = await statusOf(tree, name);
-  if (hash !== files.hash) {
+  const { version, hash, size, requests, grants } = await statusOf(tree, name);
+  if (hash !== wanted) {
     throw new Exit(
       "failed",
-      `${name} was replaced by somebody else at the same time: its hash is ${hash}, not ${files.hash}`,
+      `${name} was replaced by somebody else at the same time: its hash is ${hash}, not ${wanted}`,
     );
   }
-  print(`${name} ${visible(version)}: ${bytesText(files.bytes.byteLength)}, sha256 ${hash}`);
+  print(`${name} ${visible(version)}: ${bytesText(size)}, sha256 ${hash}`);
   if (requests.length > grants.length) {
     print(`  It requests permissions beyond its input: lux9 translator allow ${name} shows them`);
   }
