@@ -61,10 +61,12 @@ export function shortfalls(here: Here): string[] {
 function copyShortfalls(copy: Copy, isKept: boolean, isPausedHere = false): string[] {
   const { node, state, behind = 0, lacks, unsent, missing, reason, isOutdated, hasSameRecords } = copy;
   const lacking = lacks?.files ? ` and lacks ${amountText(lacks)}` : "";
-  if (copy.isPaused) return [`${node} has paused it${lacking}`];
+  // A copy that is not connected may have got the files from other copies since its last news.
+  const mayLack = lacks?.files ? `may lack ${amountText(lacks)}` : "";
+  if (copy.isPaused) return [`${node} has paused it${mayLack && ` and ${mayLack}`}`];
   if (state === "unchecked") return [];
-  if (isPausedHere) return lacks?.files ? [`${node} lacks ${amountText(lacks)}`] : [];
-  if (state === "away") return lacking === "" ? [] : [`${node} is away${lacking}`];
+  if (isPausedHere) return mayLack ? [`${node} ${mayLack}`] : [];
+  if (state === "away") return mayLack ? [`${node} is away and ${mayLack}`] : [];
   const found = [
     ...behind > 0 ? [`${node} is ${plural(behind, "record")} behind${lacking}`] : [],
     ...behind < 0 ? [`${plural(-behind, "record")} behind ${node}`] : [],

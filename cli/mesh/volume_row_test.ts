@@ -30,11 +30,11 @@ Deno.test("volumeRow: says what is missing in files and bytes, and which nodes h
     ],
     [
       { copies: [{ node: "beta", state: "away", lacks: SOME }] },
-      "no other copy is connected, beta is away and lacks 2 files (3.0 MB), all contents are on alpha",
+      "no other copy is connected, beta is away and may lack 2 files (3.0 MB), all contents are on alpha",
     ],
     [
       { isPaused: true, copies: [{ node: "beta", state: "away", lacks: SOME }] },
-      "paused, beta lacks 2 files (3.0 MB), all contents are on alpha",
+      "paused, beta may lack 2 files (3.0 MB), all contents are on alpha",
     ],
     [
       { isEqual: true, isReceiveOnly: true, copies: [{ node: "beta", state: "away", isPaused: true }] },
