@@ -28,7 +28,8 @@ export function votersStatus({ replica }: Agreement, kept: StoredMembership): Vo
   const missing = voters.filter(({ isReached }) => !isReached).map(({ name }) => name);
   const reset = needOfReset(replica);
   let trouble: string | undefined;
-  if (!replica.hasEra) {
+  if (kept.self?.removed) trouble = "This node is removed from the mesh, so it reaches no voter";
+  else if (!replica.hasEra) {
     trouble = `Era ${kept.membership.era?.number ?? 0} stands, and no member in reach has its state`;
   } else if (reset) trouble = `Nothing becomes final: ${reset}`;
   else if (missing.length > tolerates.away) {
