@@ -146,11 +146,12 @@ export class MeshVolumes implements MeshPart {
     if (own === undefined) return;
     const [isPaused, isReceiveOnly] = [paused ?? !!own.isPaused, receiveOnly ?? !!own.isReceiveOnly];
     if (isPaused === !!own.isPaused && isReceiveOnly === !!own.isReceiveOnly) return;
-    const copy = this.#open.get(id);
-    if (copy !== undefined) copy.store.isReceiveOnly = isReceiveOnly;
-    // A pending replica starts again with the new mode. A first copy resumes where it was.
-    else this.#close(id);
-    this.#want(id, { ...own, isPaused, isReceiveOnly });
+    this.#want(id, { ...own, isPaused, isReceiveOnly }, () => {
+      const copy = this.#open.get(id);
+      if (copy !== undefined) copy.store.isReceiveOnly = isReceiveOnly;
+      // A pending replica starts again with the new mode. A first copy resumes where it was.
+      else this.#close(id);
+    });
   }
 
   async #choose(name: string, contents: ContentsChoice, evicts: boolean | "if-kept"): Promise<void> {
@@ -159,8 +160,7 @@ export class MeshVolumes implements MeshPart {
     if (own === undefined) throw new NineError("ENOENT", `This node has no copy of ${name}`);
     if (!this.#host.has(own.name)) {
       // The first copy begins again.
-      if (contents !== own.contents) this.#close(id);
-      return this.#want(id, { ...own, contents });
+      return this.#want(id, { ...own, contents }, () => contents !== own.contents && this.#close(id));
     }
     const copy = await this.#opened(id);
     if (copy === undefined) {
@@ -359,11 +359,13 @@ export class MeshVolumes implements MeshPart {
     return shared && self && accessTo(shared, self);
   }
 
-  #want(id: OperationId, wanted: Wanted): void {
+  /** Saves a replica's settings, and applies them. `onSaved` runs in between, so that nothing changes on a full disk. */
+  #want(id: OperationId, wanted: Wanted, onSaved?: () => void): void {
     // The node may have left the mesh while a declared subscription was being prepared.
     if (this.#isClosed) return;
     const { settings } = this.#mesh;
     this.#mesh.settings = { ...settings, copies: { ...settings.copies, [id]: wanted } };
+    onSaved?.();
     this.changed();
   }
 

@@ -85,6 +85,14 @@ interopTest(
       await beta.run("snapshot", "create", "data", "kept");
     });
 
+    await t.step("a mode that cannot be saved does not take effect", async () => {
+      const obstacle = `${beta.home}/mesh/settings.json.new`;
+      await Deno.mkdir(obstacle);
+      assert.match((await beta.try("subscribe", "data", "--no-receive-only")).err, /cannot be written/);
+      await Deno.remove(obstacle);
+      assert.match(await refusal(), /receive-only/);
+    });
+
     await t.step("a copy accepts changes again when told to, and when it is on its own", async () => {
       await beta.run("subscribe", "data", "--no-receive-only");
       await beta.run("mkdir", "/data/again");
