@@ -56,6 +56,12 @@ export class Admission {
     if (contact.streams.size >= STREAMS_MAX || (isFull && kind.startsWith(JOINS))) return "too many streams";
   }
 
+  /** Whether a refused stream is no offence: a member's call-back comes too late whenever another route was faster. */
+  isHarmless(key: Key, kind: string): boolean {
+    const { contacts, callBacks } = this.options;
+    return contacts.has(key) && kind.startsWith(BACK) && !callBacks.isAwaited(key, kind.slice(BACK.length));
+  }
+
   /** Dispatches an incoming stream. */
   take(key: Key, kind: AnyKind, stream: MemberStream): void {
     const { contacts, callBacks, closing, old, requests, comparisons, report } = this.options;

@@ -12,7 +12,7 @@ import type { AnyKind } from "./kinds.ts";
 import { LinkRoutes } from "./link_routes.ts";
 import { Listeners } from "./listeners.ts";
 import { Presence } from "./presence/presence.ts";
-import { Reachability, type Witness } from "./reachability.ts";
+import { Reachability, type ReachabilityOptions, type Witness } from "./reachability.ts";
 import { Requests } from "./requests.ts";
 import { Routes } from "./routes.ts";
 import type { ConnectOptions, Gossip, Key, Kind, NetCheck, NetOptions, NetReport, Peer } from "./types.ts";
@@ -90,6 +90,7 @@ export class Net implements AsyncDisposable {
       open: (host, port) =>
         new Listener(host, port, {
           ...{ ...incoming, identity, proofMs: PROOF_MS, lobby: this.#lobby },
+          isHarmless: (key, kind) => this.#admission.isHarmless(key, kind),
           onLibp2p: (fd, address) => this.#p2p.accept(fd, address),
         }),
       report: (message) => report({ message }),
@@ -160,6 +161,7 @@ export class Net implements AsyncDisposable {
       mapped: options.mapped,
       listeners: this.#listeners,
       witnesses: () => this.#witnesses(),
+      others: () => this.#others(links),
     });
     this.#listeners.open();
     this.#announce();
@@ -354,6 +356,23 @@ export class Net implements AsyncDisposable {
       askReached: (addresses, maxMs) => this.#requests.check(key, addresses, maxMs),
     }));
     return [...linked, ...this.#old.direct.values()];
+  }
+
+  #others(links: LinkRoutes): ReturnType<ReachabilityOptions["others"]> {
+    const { members } = this.#presence;
+    const witnesses = new Set(members.direct.map(({ key }) => key));
+    return this.peers()
+      .filter(({ key, way, isLegacy }) => way !== "away" && !isLegacy && !witnesses.has(key))
+      .map(({ key }) => ({
+        addresses: this.#book.textsOf(key),
+        askReached: async (addresses, maxMs) => {
+          const late = AbortSignal.any([this.#closing.signal, AbortSignal.timeout(maxMs)]);
+          // Without a link the request fails, which counts as no answer.
+          if (!this.#p2p.links.has(key)) await links.dial(key, late, false).catch(() => {});
+          members.use(key);
+          return await this.#requests.check(key, addresses, maxMs);
+        },
+      }));
   }
 }
 

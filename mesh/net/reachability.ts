@@ -1,6 +1,6 @@
 import { formatAddress } from "../../9p/mod.ts";
 import { dialDirect, type Identity } from "../tls/mod.ts";
-import { tcpAddresses } from "./address_book.ts";
+import { hostOf, tcpAddresses } from "./address_book.ts";
 import { isOpen, isOpenToAll } from "./entrances.ts";
 import type { Listeners } from "./listeners.ts";
 import { isIPv6, isPublic, isYggdrasil } from "./own_addresses.ts";
@@ -13,6 +13,8 @@ export interface ReachabilityOptions {
   mapped?(): readonly string[];
   readonly listeners: Listeners;
   witnesses(): Witness[];
+  /** The members that are there and no witnesses. Asking one makes a link. */
+  others(): (Pick<Witness, "askReached"> & { readonly addresses: readonly string[] })[];
 }
 
 /** A member that is directly connected. */
@@ -29,6 +31,8 @@ const TRY_MS = 3000;
 const ASKED_MAX = 8;
 const SEEN_MAX = 4;
 const TRIED_MAX = 16;
+/** The most members with Yggdrasil that are asked beside the witnesses. */
+const YGGDRASIL_ASKED_MAX = 2;
 /** The listeners' addresses that come before the external ones, since lists are cut short: one or two of each kind. */
 const FIRST_OWN = 4;
 
@@ -52,6 +56,8 @@ export class Reachability {
     const witnesses = this.options.witnesses().slice(0, ASKED_MAX);
     const answers = await Promise.all(witnesses.map((one) => one.askReached(asked, 2 * TRY_MS)));
     const reached = new Set(answers.flat());
+    const missed = asked.filter((address) => !reached.has(address));
+    for (const address of await this.#askInYggdrasil(missed)) reached.add(address);
     this.#found = seen.filter((address) => reached.has(address));
     // A member in the same network reaches an IPv6 address that the router blocks for all others.
     const isReached = (this.addresses.every(isIPv6) ? isOpen : isOpenToAll)([...reached]);
@@ -74,6 +80,16 @@ export class Reachability {
       return stream ? [formatAddress(address)] : [];
     });
     return (await Promise.all(tried)).flat();
+  }
+
+  /** Only members that run Yggdrasil reach an address there, and in a large mesh none of them need be a neighbour. */
+  async #askInYggdrasil(addresses: readonly string[]): Promise<string[]> {
+    const isInside = (address: string) => isYggdrasil(hostOf(address));
+    const asked = addresses.filter(isInside);
+    if (asked.length === 0) return [];
+    const members = this.options.others().filter(({ addresses }) => addresses.some(isInside));
+    const answers = members.slice(0, YGGDRASIL_ASKED_MAX).map((one) => one.askReached(asked, 2 * TRY_MS));
+    return (await Promise.all(answers)).flat();
   }
 
   /** The public hosts that members see this node as, with its ports: its addresses if a router forwards them. */

@@ -1,7 +1,10 @@
 /** Members that cannot reach each other, and a third one that both reach. */
 import assert from "node:assert/strict";
 import { until } from "../../tests/slowness.ts";
+import { newSecretKey } from "../member/mod.ts";
+import { dialDirect, Identity } from "../tls/mod.ts";
 import { echo, testNet } from "./_nets.ts";
+import { tcpAddresses } from "./address_book.ts";
 
 /** Starting libp2p takes long on a busy machine. */
 const START_MS = 15_000;
@@ -43,6 +46,18 @@ Deno.test("netcheck: says at which addresses members reach this node, and which 
   await until("they are connected", () => a.net.peers()[0].way === "direct", START_MS);
   const { reachable, unreachable } = await a.net.netcheck();
   assert.deepEqual([reachable, unreachable], [[address], ["tcp!127.0.0.1!1"]]);
+});
+
+Deno.test("a call-back that comes too late is refused, and is no offence", async () => {
+  await using a = await testNet();
+  const caller = new Identity(newSecretKey());
+  a.net.allow([caller.key]);
+  const [address] = tcpAddresses(a.net.addresses());
+  for (const kind of [`back ${"0".repeat(32)}`, "nonsense"]) {
+    const dial = dialDirect(caller, address, a.net.key, kind, AbortSignal.timeout(START_MS));
+    await assert.rejects(dial, /no such kind/);
+  }
+  assert.deepEqual(a.reports, ["Refused a stream for nonsense: no such kind"]);
 });
 
 Deno.test("connect: a node whose inviter cannot be dialled joins through a relay", async () => {

@@ -45,6 +45,8 @@ export interface ListenOptions extends Incoming {
   /** How long a connection has to prove its key. */
   readonly proofMs: number;
   readonly lobby: Lobby;
+  /** Whether a refused stream need not be reported. */
+  isHarmless?(key: Key, kind: string): boolean;
   /**
    * Gets the sockets that speak libp2p instead of TLS. `fd` stays open, and keeps its place in the lobby, until the promise
    * resolves. Without this the port speaks TLS alone.
@@ -143,6 +145,7 @@ export class Listener {
     const kind = new TextDecoder().decode(kindBytes);
     const refusal = judge(head.key, kind);
     if (refusal) {
+      if (this.options.isHarmless?.(head.key, kind)) return await refuse(stream, refusal);
       report({
         message: `Refused a stream for ${escapeText(kind)}: ${refusal}`,
         key: head.key,

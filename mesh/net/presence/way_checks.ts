@@ -5,7 +5,10 @@ const AT_ONCE = 8;
 /** A member that took no direct stream is tried again after this long. */
 const AGAIN_MS = 60_000;
 
-/** Finds out, when somebody asks, whether members that are only known through others can be reached directly. */
+/**
+ * Finds out, when somebody asks, whether members that are only known through others can be reached directly. So too for members
+ * that last came through a relay, as a slow direct dial is enough for that.
+ */
 export class WayChecks {
   readonly #triedAt = new WeakMap<Contact, number>();
   #running: Promise<void> | undefined;
@@ -18,8 +21,11 @@ export class WayChecks {
   }
 
   async #checkAll(): Promise<void> {
+    // The link of a neighbour or an old member looks for a direct route by itself.
+    const isInDoubt = ({ route, isWanted, peer }: Contact) =>
+      !route || (route.way === "relayed" && !isWanted && !peer.isLegacy);
     const isDue = (contact: Contact) =>
-      contact.isThere && !contact.route &&
+      contact.isThere && isInDoubt(contact) &&
       performance.now() - (this.#triedAt.get(contact) ?? -Infinity) > AGAIN_MS;
     const due = [...this.contacts.values()].filter(isDue);
     await Promise.all(Array.from({ length: AT_ONCE }, async () => {
