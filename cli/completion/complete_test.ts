@@ -12,7 +12,7 @@ Deno.test("complete knows commands, options and choices without a node", async (
     "completions zsh ": "",
     "translator in": "install inspect",
     "translator ls --g": "--gallery",
-    "translator new x --lang ": "rust go c",
+    "translator new x --lang ": "ts rust go c",
     "translator new x --dir ": FILES,
     "mesh role beta re": "reader relay",
     "put -r ": FILES,

@@ -15,7 +15,8 @@ const SYSTEM = [
   "/usr/local/sbin", "/usr/local/lib", "/bin", "/sbin", "/lib", "/lib64", "/var/spool/cron", "/run/systemd",
 ];
 /** The folders of a home that are the node's. Others, such as `data`, are the user's. */
-const OF_NODE = /^(cache|generations|http|in-place|mcp|mesh|run|secrets|servers|translators|volumes|.*\.d)$/;
+const OF_NODE =
+  /^(cache|generations|http|in-place|mcp|mesh|refused|run|secrets|servers|translators|volumes|.*\.d)$/;
 const PROGRAM = fileURLToPath(new URL("../..", import.meta.url));
 /** The kernel follows no more. */
 const SYMLINKS_MAX = 40;

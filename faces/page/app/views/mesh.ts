@@ -21,11 +21,19 @@ interface Copy {
   readonly behind?: number;
   readonly missing?: { files: number };
   readonly reason?: string;
+  readonly isPaused?: boolean;
 }
 interface Volume {
   readonly name: string;
   readonly holders: string[];
-  readonly here?: { state: string; reason?: string; missing?: { files: number }; copies: Copy[] };
+  readonly here?: {
+    readonly state: string;
+    readonly reason?: string;
+    readonly missing?: { files: number };
+    readonly isPaused?: boolean;
+    readonly isReceiveOnly?: boolean;
+    readonly copies: Copy[];
+  };
 }
 interface Mesh {
   readonly mesh: string;
