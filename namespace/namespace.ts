@@ -228,6 +228,11 @@ export class Namespace {
     return this.#tree.backings(node).length > 1;
   }
 
+  /** The directory that has a file's name. In a union, that is one of the members. */
+  holder(node: Node): Node {
+    return this.#tree.holder(node);
+  }
+
   /** The absolute path of a node, by the names that it has now. */
   path(node: Node): string {
     return this.#tree.path(node);

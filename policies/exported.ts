@@ -15,6 +15,8 @@ const EVENTS = "/log/events";
 const OTHERS = "/n";
 /** Compute paths: `/x/PIPELINE/PATH` is what a pipeline makes of the file at PATH. */
 const COMPUTE_PATH = /^\/x(?:\/[^/]+(\/.*)?)?$/;
+/** Each user sees only their own texts of refused saves. */
+const REFUSED = "/x/@refused";
 
 const ALLOW: Decision = { effect: "allow", rule: "an export in lux9.yaml allows it" };
 const FOLLOWS: Decision = {
@@ -44,11 +46,15 @@ const BIND: Decision = { effect: "deny", rule: "only the owner may change the na
  * 2. change what is there where the export says `write`; the exported name itself stays,
  * 3. run translators on it where the export says `compute`,
  * 4. walk through the directories that lead there, and read nothing of them,
- * 5. read `/log/events`, and nothing else of the log.
+ * 5. read `/log/events`, and nothing else of the log,
+ * 6. read its own refused saves, if it may compute anywhere.
  */
 export function mayExported(exports: readonly Export[], action: Action, path: string): Decision {
   if (action === "bind") return BIND;
   const computed = COMPUTE_PATH.exec(path);
+  if (isWithin(path, REFUSED) && (action === "walk" || action === "read")) {
+    return exports.some(({ compute }) => compute) ? ALLOW : NO_COMPUTING;
+  }
   if (computed) return mayCompute(exports, action, computed[1] ?? "/");
   if (isLog(path)) return mayFollow(action, path);
   if (isWithin(path, OTHERS)) return NOT_EXPORTED;

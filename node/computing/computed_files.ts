@@ -30,6 +30,8 @@ export interface ComputedFilesOptions {
   readonly root: () => object;
   /** Whether a directory of that tree is a union of several. */
   readonly isUnion: (dir: object) => boolean;
+  /** The directory that has a stored file's name: in a union, one of the members. */
+  readonly holderOf: (node: object) => object;
   /** The folder of installed modules as a file server, and `BUILT_IN_FOLDER`. */
   readonly modules: Server;
   readonly builtIn: Server;
@@ -100,6 +102,7 @@ export function computedFiles(options: ComputedFilesOptions): ComputedFiles {
       root: root(),
       beyond,
       outputOf,
+      holderOf: options.holderOf,
       checkInput,
       inputPath: (recipe, path) => pathInSnapshot(recipe, path, placesOf),
       findOffers: (output, name) => findOffers(output, name),

@@ -28,6 +28,8 @@ export interface ComputingOptions {
   /** Names at the top of the tree that recipes do not reach. */
   readonly beyond: Pick<ReadonlySet<string>, "has">;
   readonly outputOf: (node: object) => Output | undefined;
+  /** The directory that has a stored file's name: in a union, one of the members. */
+  readonly holderOf: (node: object) => object;
   /** Throws EACCES where the caller may not use a computed file as an input. */
   readonly checkInput: (node: object, call: Call) => void;
   /** Where a recipe at a path is to look for an absolute path. */
@@ -81,7 +83,7 @@ export class Computing {
     const takeRoom = (bytes: number) => this.#cache.takeRoom(bytes);
     this.pipes = new Pipes(this.outputs, join(home, "cache"), takeRoom);
     const refused = new RefusedTexts(this.outputs, `/x/${REFUSED_NAME}`, join(home, "refused"), takeRoom);
-    this.views = new Views(this.outputs, refused, join(home, "cache"), takeRoom);
+    this.views = new Views(this.outputs, refused, join(home, "cache"), takeRoom, options.holderOf);
   }
 
   #start(): Later<WasmEngine> {

@@ -24,6 +24,7 @@ export const translators = declareService({
       tree: namespace.server as Server,
       root: () => root,
       isUnion: (dir) => namespace.isUnion(dir as Node),
+      holderOf: (node) => namespace.holder(node as Node),
       modules: servers.host(modules),
       builtIn: servers.host(BUILT_IN_FOLDER),
       checkRules: (node, ...rest) => namespace.checkRules(node as Node, ...rest),

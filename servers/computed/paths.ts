@@ -93,8 +93,8 @@ interface Node {
   /** Stable while the target exists. */
   readonly qidPath: number;
   looked: Look;
-  /** The handles that are open for writing, each with its user's name. */
-  edits?: Map<Edited, string>;
+  /** The handles that are open for writing, each with its user's name and connection. */
+  edits?: Map<Edited, { user: string; session: object | undefined }>;
 }
 
 type Handle = Opened | Edited | OpenDirectory | undefined;
@@ -256,7 +256,7 @@ export function paths(options: PathsOptions): FileServer<object, unknown> {
       path: pathOf(at),
     };
     const edited = await options.edit(place, flags, call);
-    (at.edits ??= new Map()).set(edited, call.user.name);
+    (at.edits ??= new Map()).set(edited, { user: call.user.name, session: call.session });
     return edited;
   }
 
@@ -278,7 +278,9 @@ export function paths(options: PathsOptions): FileServer<object, unknown> {
     if (size === undefined) return;
     // Linux's v9fs truncates by another fid than the one that it has just opened.
     const edited = editOf(at, handle) ??
-      [...at.edits ?? []].findLast(([, user]) => user === call.user.name)?.[0];
+      [...at.edits ?? []].findLast(([, { user, session }]) =>
+        user === call.user.name && session === call.session
+      )?.[0];
     if (edited) return await edited.truncate(size);
     const own = await edit(at, O.WRONLY, call);
     try {
@@ -357,6 +359,12 @@ export function paths(options: PathsOptions): FileServer<object, unknown> {
       if (isStdin(at)) return options.pipe(at.pipeline, call);
       if (canWrite(flags) || flags & O.TRUNC) return edit(at, flags, call);
       return at.computed && then(follow(at, call), () => open(at, at.computed!, call));
+    },
+    create(_dir, name) {
+      throw new NineError(
+        "EROFS",
+        `${name} cannot be created below /x: save a view in place, as cp and tee do, or change its source`,
+      );
     },
     close(at, handle, call) {
       const edited = editOf(at, handle);

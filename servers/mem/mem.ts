@@ -15,6 +15,7 @@ import {
   type Timestamp,
 } from "../../9p/mod.ts";
 import { checkRootAname } from "../../lib/aname.ts";
+import { withoutSetid } from "../../lib/without_setid.ts";
 import { Inode } from "./inode.ts";
 import { wallTime } from "../../lib/wall_clock.ts";
 import { isWithin, Place } from "./place.ts";
@@ -324,9 +325,4 @@ function setOwnerAndMode(inode: Inode, change: Change): void {
   // chown(2): a file that changes hands does not keep its setuid and setgid bits.
   if (chowned && !inode.isDirectory) inode.mode = withoutSetid(inode.mode);
   if (change.mode !== undefined) inode.mode = (inode.mode & S.IFMT) | change.mode;
-}
-
-/** Setgid without group execution means mandatory locking, and stays. */
-function withoutSetid(mode: number): number {
-  return mode & ~S.ISUID & ~(mode & 0o010 ? S.ISGID : 0);
 }

@@ -20,6 +20,7 @@ import {
 import { newNode } from "../../state/store/mod.ts";
 import type { Logged } from "../../state/operation/mod.ts";
 import { checkRootAname } from "../../lib/aname.ts";
+import { withoutSetid } from "../../lib/without_setid.ts";
 import { isSystemXattr, permissionsOf } from "./access_list.ts";
 import { fetchAround, readAfterFetch } from "./absent_contents.ts";
 import { attrOf, Inode } from "./inode.ts";
@@ -449,11 +450,6 @@ function setAttributes(tree: Tree, place: Place, change: Change, size: number | 
 /** Clamps a time to the range that can be stored, as Linux does. */
 function within(time: Timestamp | undefined): Timestamp | undefined {
   return time && { sec: Math.min(Math.max(time.sec, -SEC_MAX), SEC_MAX), nsec: time.nsec };
-}
-
-/** Setgid without group execution means mandatory locking, and stays. */
-function withoutSetid(mode: number): number {
-  return mode & ~S.ISUID & ~(mode & 0o010 ? S.ISGID : 0);
 }
 
 function write(

@@ -1,5 +1,5 @@
 import { served } from "../../9p/client/_served.ts";
-import { errnoName, errnoOf, NONUNAME, Tree } from "../../9p/mod.ts";
+import { type Address, errnoName, errnoOf, NONUNAME, Tree } from "../../9p/mod.ts";
 import { parseConfig } from "../../node/config/mod.ts";
 import { Exports } from "../../mesh/exports/exports.ts";
 import { buildTree } from "../../node/mod.ts";
@@ -9,6 +9,7 @@ import { loadUsers } from "../../node/users/mod.ts";
 /** A node in this process, with the users ann and bob (staff), eve, none, and the peer node:beta. */
 export interface RuledNode extends AsyncDisposable {
   readonly home: string;
+  readonly address: Address;
   readonly owner: Tree;
   readonly policies: NodePolicies;
   as(user: string, aname?: string): Promise<Tree>;
@@ -19,17 +20,17 @@ export interface RuledNode extends AsyncDisposable {
 
 const USERS = `
 users: { ann: { uid: 7001, groups: [staff] }, bob: { uid: 7002, groups: [staff] }, eve: { uid: 7003 } }
-export: [{ path: /, to: [beta], write: true, compute: true }]
 `;
+const EXPORT_ALL = "export: [{ path: /, to: [beta], write: true, compute: true }]\n";
 
-/** The home is removed afterwards, unless it was given. */
+/** The home is removed afterwards, unless it was given. Without an `export` in `yaml`, beta gets everything. */
 export async function ruledNode(
   yaml = "mounts: [{ at: /data, mem: {} }]",
   given = "",
 ): Promise<RuledNode> {
   await using stack = new AsyncDisposableStack();
   const home = given || stack.use(tempFolder()).path;
-  const config = parseConfig(USERS + yaml);
+  const config = parseConfig(USERS + (/^export:/m.test(yaml) ? "" : EXPORT_ALL) + yaml);
   const users = loadUsers(config);
   const tree = stack.adopt(
     await buildTree({ home, users, config }),
@@ -46,7 +47,7 @@ export async function ruledNode(
   const owner = stack.use(await Tree.dial(address, { uname: "0" }));
   const kept = stack.move();
   return {
-    ...{ home, owner, policies: tree.policies },
+    ...{ home, address, owner, policies: tree.policies },
     as: async (uname, aname) => kept.use(await Tree.dial(address, { uname, aname })),
     rule: (...rules) => owner.writeFile("/policies/p.yaml", JSON.stringify({ rules })),
     text: async (path) => new TextDecoder().decode(await owner.readFile(path)),

@@ -2,7 +2,7 @@
 import { deepStrictEqual, match, notStrictEqual, rejects, strictEqual } from "node:assert/strict";
 import { randomBytes } from "node:crypto";
 import { gunzipSync, gzipSync } from "node:zlib";
-import { O } from "../../9p/mod.ts";
+import { O, Qt, Tree } from "../../9p/mod.ts";
 import { outcome, ruledNode, tempFolder } from "../policies/ruled_node.ts";
 import { names, text, whyNot } from "./computing_node.ts";
 
@@ -13,7 +13,18 @@ const utf8 = (text: string) => new TextEncoder().encode(text);
 
 Deno.test({ name: "views that write back", ignore: reason !== undefined }, async ({ step }) => {
   using folder = tempFolder();
-  await using node = await ruledNode(`mounts: [{ at: /data, mem: {} }, { at: /host, host: ${folder.path} }]`);
+  await using node = await ruledNode(`
+mounts:
+  - { at: /data, mem: {} }
+  - { at: /host, host: ${folder.path} }
+  - { at: /first, mem: {} }
+  - { at: /second, mem: {} }
+  - { at: /union, bind: /first }
+  - { at: /union, bind: /second, order: after, create: true }
+export:
+  - { path: /data, to: [beta], write: true, compute: true }
+  - { path: /first, to: [beta], compute: true }
+  - { path: /second, to: [beta], write: true }`);
   const { owner } = node;
   const read = (path: string) => text(owner, path);
   const lastReason = async (): Promise<string> =>
@@ -96,6 +107,76 @@ Deno.test({ name: "views that write back", ignore: reason !== undefined }, async
     deepStrictEqual(await names(owner, "/host"), ["log.gz"]);
   });
 
+  await step("appends at the same time all arrive, each once", async () => {
+    await owner.writeFile("/second/log.gz", gzipSync("old\n"));
+    const LOG = "/x/gunzip/second/log.gz";
+    const [a, b] = await Promise.all([1, 2].map(() => owner.open(LOG, O.WRONLY | O.APPEND)));
+    for (const [view, line] of [[a, "a1"], [b, "b1"], [a, "a2"], [b, "b2"], [b, "b3"]] as const) {
+      await view.write(0, utf8(`${line}\n`));
+      await view.fsync();
+    }
+    await b.close();
+    // Its draft lacks the lines of b.
+    await a.setattr({ size: 4 });
+    await rejects(a.close(), { code: "ESTALE" });
+    strictEqual(await read(LOG), "old\na1\nb1\na2\nb2\nb3\n");
+  });
+
+  await step("another connection cannot truncate a draft", async () => {
+    await owner.writeFile("/second/cut.gz", gzipSync("abc"));
+    const view = await owner.open("/x/gunzip/second/cut.gz", O.RDWR);
+    await (await node.as("0")).setattr("/x/gunzip/second/cut.gz", { size: 1 });
+    deepStrictEqual(await view.readBytes(0, 10), utf8("abc"));
+    await view.close();
+    strictEqual(await read("/x/gunzip/second/cut.gz"), "a");
+  });
+
+  await step("in a union, the source is replaced in its own member", async () => {
+    await owner.writeFile("/first/u.json", "[1]");
+    await owner.writeFile("/x/json/union/u.json/0", "2\n");
+    strictEqual(await read("/first/u.json"), "[2]");
+    strictEqual(await outcome(owner.stat("/second/u.json")), "ENOENT");
+  });
+
+  await step("the source inherits no access list from its directory", async () => {
+    await owner.mkdir("/host/team");
+    await owner.writeFile("/host/team/c.json", "[1]", 0o640);
+    // As acl(5) is stored: a version, then tag, rights and id for owner, user 7003, group, mask and others.
+    const list = Uint8Array.fromHex(
+      "02000000" + "01000600ffffffff" + "020006005b1b0000" + "04000400ffffffff" + "10000600ffffffff" +
+        "20000000ffffffff",
+    );
+    await using dir = await owner.walk("/host/team");
+    if (await outcome(dir.setxattr("system.posix_acl_default", list)) === "EOPNOTSUPP") return;
+    await owner.writeFile("/x/json/host/team/c.json/0", "2\n");
+    await using saved = await owner.walk("/host/team/c.json");
+    await rejects(saved.getxattr("system.posix_acl_access"), { code: "ENODATA" });
+    strictEqual((await saved.getattr()).mode & 0o777, 0o640);
+  });
+
+  await step("setuid and setgid end as by a write", async () => {
+    await owner.writeFile("/second/s.json", "[0]");
+    for (
+      const [user, before, after] of [["0", 0o6777, 0o6777], ["eve", 0o6777, 0o777], [
+        "ann",
+        0o2666,
+        0o2666,
+      ]] as const
+    ) {
+      await owner.setattr("/second/s.json", { mode: before });
+      await (await node.as(user)).writeFile("/x/json/second/s.json/0", `"${user}"\n`);
+      strictEqual((await owner.stat("/second/s.json")).mode & 0o7777, after, user);
+    }
+  });
+
+  await step("an append-only source is not replaced", async () => {
+    await using classic = await Tree.dial(node.address, { uname: "0", dialects: ["9P2000"] });
+    await classic.writeFile("/second/kept.json", "[1]");
+    await classic.setattr("/second/kept.json", { mode: 0o644, flags: Qt.APPEND });
+    await rejects(owner.writeFile("/x/json/second/kept.json/0", "2\n"), { code: "EPERM" });
+    strictEqual(await read("/second/kept.json"), "[1]");
+  });
+
   await step("a pipeline is run backwards", async () => {
     await owner.writeFile("/host/c.yaml.gz", gzipSync("a:\n  b: 1 # one\n"));
     await owner.writeFile("/x/gunzip,yaml2json,json/host/c.yaml.gz/a/b", "2\n");
@@ -141,5 +222,19 @@ Deno.test({ name: "views that write back", ignore: reason !== undefined }, async
     strictEqual(await text(ann, `/x/@refused/${kept}`), "11\n");
     notStrictEqual(await outcome(eve.readFile(`/x/@refused/${kept}`)), "ok");
     deepStrictEqual(await names(eve, "/x/@refused"), []);
+    await owner.writeFile("/data/spy.fn", `from: /x/@refused/${kept}\npipe: sort\n`, 0o644);
+    for (const path of [`/x/@refused/${kept}`, `/x/sort/x/@refused/${kept}`, "/data/spy"]) {
+      for (const other of [eve, beta]) notStrictEqual(await outcome(other.readFile(path)), "ok", path);
+    }
+  });
+
+  await step("another node needs both write and compute, and gets its own refused text", async () => {
+    const beta = await node.as("node:beta");
+    strictEqual(await text(beta, "/x/json/first/u.json/0"), "2\n");
+    await rejects(beta.writeFile("/x/json/first/u.json/0", "3\n"), { code: "EACCES" });
+    await rejects(beta.writeFile("/x/json/second/s.json/0", "3\n"), { code: "ENOENT" });
+    await rejects(beta.writeFile(PORT, "twelve\n"));
+    const [kept] = await names(beta, "/x/@refused");
+    strictEqual(await text(beta, `/x/@refused/${kept}`), "twelve\n");
   });
 });

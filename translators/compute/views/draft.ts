@@ -30,6 +30,10 @@ export class Draft implements Readable {
     }
   }
 
+  async append(text: Readable): Promise<void> {
+    for await (const piece of piecesOf(text)) this.write(this.size, piece);
+  }
+
   truncate(size: number): void {
     if (size > this.size) this.grow(size - this.size);
     ftruncateSync(this.#open(), size);

@@ -7,10 +7,11 @@ import type { Draft } from "./draft.ts";
 /** What an open view needs of the node. */
 export interface Saving {
   readonly path: string;
-  /** Writes the source, or throws why not. */
-  save(edited: Input, call: Call): Promise<void>;
+  /** Writes the source, or throws why not. With `isAppend`, the draft has only grown at its end since the open. */
+  save(edited: Input, isAppend: boolean, call: Call): Promise<void>;
   /** Keeps a refused text, and returns its path. */
   keep(draft: Draft): Promise<string>;
+  /** Frees the draft. */
   closed(): void;
 }
 
@@ -25,6 +26,7 @@ export class OpenView {
   #refusal: NineError | undefined;
   /** After a failed write the draft has a gap, and must not be saved. */
   #gap: unknown;
+  #isAppend: boolean;
 
   constructor(
     readonly draft: Draft,
@@ -33,6 +35,7 @@ export class OpenView {
     isTruncated: boolean,
   ) {
     this.#changes = isTruncated ? 1 : 0;
+    this.#isAppend = appends && !isTruncated;
   }
 
   /** Version 0 tells an import that the file is a draft, which ends with its connection. */
@@ -54,6 +57,7 @@ export class OpenView {
 
   truncate(size: number): Later<void> {
     return this.#change(() => {
+      this.#isAppend = false;
       this.draft.truncate(size);
       if (size === 0) this.#gap = undefined;
     });
@@ -70,7 +74,6 @@ export class OpenView {
     try {
       if (await this.#queueSave(call, true) && this.#refusal) throw this.#refusal;
     } finally {
-      this.draft.close();
       this.saving.closed();
     }
   }
@@ -106,7 +109,8 @@ export class OpenView {
     try {
       if (call.dropped) throw new NineError("EIO", "The connection ended before the view was closed");
       if (this.#gap) throw new NineError(errnoOf(this.#gap), `A write failed: ${reasonOf(this.#gap)}`);
-      await saving.save(await draft.input(saving.path, () => changes === this.#changes), call);
+      const edited = await draft.input(saving.path, () => changes === this.#changes);
+      await saving.save(edited, this.#isAppend, call);
     } catch (thrown) {
       // The close will try again.
       if (call.signal.aborted && !isLast) throw thrown;

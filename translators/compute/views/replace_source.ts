@@ -1,15 +1,25 @@
-import { type Attr, type Call, type FileServer, NineError, O, S, then } from "../../../9p/mod.ts";
+import { type Attr, type Call, type FileServer, NineError, O, Qt, S, then } from "../../../9p/mod.ts";
+import { withoutSetid } from "../../../lib/without_setid.ts";
 import { unless } from "../../../os/mod.ts";
 import { piecesOf, type Readable } from "../input.ts";
 import { identityOf } from "../stored_input.ts";
 
 type Server = FileServer<object, unknown>;
 
+const ACCESS_LIST = "system.posix_acl_access";
+
 /** A stored file by its name: a save gives the name another file. */
 export interface Source {
   readonly dir: object;
   readonly name: string;
   readonly path: string;
+}
+
+/** The file that had the source's name at one time. */
+export interface Found {
+  readonly attr: Attr;
+  /** The directory that has its name: the source's `dir` or, if that is a union, one of its members. */
+  readonly holder: object;
 }
 
 /** Throws unless the caller may write the file, and a rename can replace it. Returns its attributes. */
@@ -23,6 +33,12 @@ export async function checkWritable(files: Server, node: object, path: string, c
       `${path} has ${attr.nlink} hard links, which a save would part: edit it directly`,
     );
   }
+  if (attr.qid.type & (Qt.APPEND | Qt.EXCL)) {
+    throw new NineError(
+      "EPERM",
+      `${path} is append-only or for exclusive use, and a save would replace it: edit it directly`,
+    );
+  }
   return attr;
 }
 
@@ -31,7 +47,7 @@ export function changedMeanwhile({ path }: Source): NineError {
 }
 
 /**
- * Replaces a file by a rename, unless it is no longer as in `before`. It keeps its owner, mode and extended attributes.
+ * Replaces a file by a rename, unless it is no longer as it was found. It keeps its owner, mode and extended attributes.
  *
  * The caller has passed `checkWritable`. The steps here have the node's rights under the caller's name: the right to write
  * a file includes neither the right to create a name beside it, nor to give the new file the old one's owner.
@@ -39,9 +55,9 @@ export function changedMeanwhile({ path }: Source): NineError {
 export async function replaceSource(
   files: Server,
   source: Source,
-  before: Attr,
+  { attr: before, holder }: Found,
   contents: Readable,
-  { user: { name: user, groups }, session, tag, signal }: Call,
+  { user: { name: user, groups, standing }, session, tag, signal }: Call,
 ): Promise<void> {
   const { dir, name } = source;
   const call: Call = { user: { name: user, groups, standing: "owner" }, session, tag, signal };
@@ -49,12 +65,13 @@ export async function replaceSource(
   // A volume keeps no history of an abandoned file with such a name.
   const temporary = `.lux9-part-${crypto.getRandomValues(new Uint8Array(12)).toHex()}`;
   const what = { mode: S.IFREG | 0o600, uid: before.uid, gid: before.gid };
-  const { node, handle } = await files.create!(dir, temporary, what, O.WRONLY, call);
+  const { node, handle } = await files.create!(holder, temporary, what, O.WRONLY, call);
   files.hold?.(node);
   try {
     try {
       await fill(files, node, handle, contents, call);
-      await copyAttributes(files, await files.walk(dir, name, call), before, node, call);
+      const mode = (standing === "owner" ? before.mode : withoutSetid(before.mode)) & 0o7777;
+      await copyAttributes(files, await files.walk(dir, name, call), { ...before, mode }, node, call);
       await files.fsync?.(node, handle, false, call);
     } finally {
       await files.close?.(node, handle, uninterrupted);
@@ -64,7 +81,7 @@ export async function replaceSource(
       then(files.walk(dir, name, call), (now) => files.getattr(now, undefined, call)),
       (attr) => {
         if (identityOf(attr) !== identityOf(before)) throw changedMeanwhile(source);
-        return files.rename!(node, dir, name, false, uninterrupted);
+        return files.rename!(node, holder, name, false, uninterrupted);
       },
     );
   } catch (thrown) {
@@ -73,7 +90,7 @@ export async function replaceSource(
   } finally {
     files.drop?.(node);
   }
-  await syncDirectory(files, dir, uninterrupted);
+  await syncDirectory(files, holder, uninterrupted);
 }
 
 async function fill(
@@ -107,14 +124,16 @@ async function copyAttributes(
   const { uid, gid, mode } = attr;
   const made = await files.getattr(to, undefined, call);
   if (made.uid !== uid || made.gid !== gid) await files.setattr!(to, { uid, gid }, undefined, call);
-  // As write(2) does, a save ends setuid and setgid.
-  await files.setattr!(to, { mode: mode & 0o777 }, undefined, call);
+  const list = async (node: object) => {
+    const names = await unless(["EOPNOTSUPP"], (async () => await files.listxattr!(node, call))());
+    return names?.filter((name) => !name.startsWith("security.")) ?? [];
+  };
+  // A new file inherits its directory's default access list, which may let in more users than the source did.
+  if ((await list(to)).includes(ACCESS_LIST)) await files.setxattr!(to, ACCESS_LIST, null, 0, call);
   const copy = async (name: string) =>
     await files.setxattr!(to, name, await files.getxattr!(from, name, call), 0, call);
-  const list = async () => await files.listxattr!(from, call);
-  for (const name of await unless(["EOPNOTSUPP"], list()) ?? []) {
-    if (!name.startsWith("security.")) await unless(["EOPNOTSUPP", "EPERM", "ENODATA"], copy(name));
-  }
+  for (const name of await list(from)) await unless(["EOPNOTSUPP", "EPERM", "ENODATA"], copy(name));
+  await files.setattr!(to, { mode }, undefined, call);
 }
 
 /** The source is replaced by now, so a server that cannot sync a directory must not make the save look refused. */

@@ -1,6 +1,6 @@
 import { type Call, Errno, errnoOf, type Later, NineError, O, then } from "../../../9p/mod.ts";
 import { Serial } from "../../../lib/serial.ts";
-import { type Input, piecesOf, SHORT_BYTES } from "../input.ts";
+import { type Input, type Readable, SHORT_BYTES } from "../input.ts";
 import type { Outputs } from "../outputs.ts";
 import { pathOf } from "../places.ts";
 import type { Stage } from "../../pipeline/mod.ts";
@@ -8,7 +8,7 @@ import { Draft } from "./draft.ts";
 import { Lens } from "./lens.ts";
 import { OpenView } from "./open_view.ts";
 import type { RefusedTexts } from "./refused_texts.ts";
-import { changedMeanwhile, checkWritable, replaceSource, type Source } from "./replace_source.ts";
+import { changedMeanwhile, checkWritable, type Found, replaceSource, type Source } from "./replace_source.ts";
 
 /** Limits for one user's drafts. All users together may have twice as much. */
 const LIMITS = { views: 64, bytes: 4 * 1024 ** 3 };
@@ -26,6 +26,10 @@ export interface ViewPlace {
   readonly path: string;
 }
 
+interface OpenSource extends Found {
+  readonly input: Input;
+}
+
 /** The saves of one source, which take turns. */
 interface Turns {
   readonly serial: Serial;
@@ -40,12 +44,16 @@ export class Views {
   /** By the source's path. */
   readonly #turns = new Map<string, Turns>();
 
-  /** `takeRoom` reserves disk space in `folder`, or returns the error if there is none. */
+  /**
+   * `takeRoom` reserves disk space in `folder`, or returns the error if there is none. `holderOf` gives the directory
+   * that has a file's name: in a union, one of the members.
+   */
   constructor(
     readonly outputs: Outputs,
     readonly refused: RefusedTexts,
     readonly folder: string,
     readonly takeRoom: (bytes: number) => NineError | undefined,
+    readonly holderOf: (node: object) => object,
   ) {}
 
   /** Whether the pipeline's output can be saved. It is asked at each walk, and never fails. */
@@ -74,31 +82,40 @@ export class Views {
     const turns = this.#join(source.path);
     files.hold?.(dir);
     const closed = () => {
-      this.#drafts.delete(draft);
+      this.#drop(draft);
       this.#leave(source.path, turns);
       files.drop?.(dir);
     };
-    const base = { source: "", view: "" };
+    const base = { source: "", view: "", savedBytes: 0 };
     try {
       // A mount closes a file after close(2) has returned, so the caller's last save may still be under way.
       await turns.serial.idle;
       using lens = lensFor(call);
       const { input } = await this.#openSource(source, lens, call);
       const view = await lens.get(input);
-      Object.assign(base, { source: input.hash, view: view.hash });
-      if (!(flags & O.TRUNC)) { for await (const piece of piecesOf(view)) draft.write(draft.size, piece); }
+      Object.assign(base, { source: input.hash, view: view.hash, savedBytes: view.size });
+      if (!(flags & O.TRUNC)) await draft.append(view);
     } catch (thrown) {
-      draft.close();
       closed();
       throw thrown;
     }
-    const save = (edited: Input, call: Call) =>
+    const save = (edited: Input, isAppend: boolean, call: Call) =>
       turns.serial.run(async () => {
-        if (turns.outdated.has(edited.hash)) throw changedMeanwhile(source);
+        if (!isAppend && turns.outdated.has(edited.hash)) throw changedMeanwhile(source);
         using lens = lensFor(call);
         try {
-          base.source = await this.#save(source, base.source, edited, lens, call);
-          base.view = edited.hash;
+          const now = await this.#openSource(source, lens, call).catch((thrown) => {
+            throw errnoOf(thrown) === Errno.ENOENT ? changedMeanwhile(source) : thrown;
+          });
+          if (now.input.hash === base.source) {
+            base.source = await this.#save(source, now, edited, lens, call);
+            base.view = edited.hash;
+          } else if (isAppend) {
+            // The base stays outdated, since the draft lacks the other writer's change.
+            const whole = await this.#joined(user, await lens.get(now.input), edited, base.savedBytes);
+            await this.#save(source, now, lens.hold(whole), lens, call);
+          } else throw changedMeanwhile(source);
+          base.savedBytes = edited.size;
         } catch (thrown) {
           if (errnoOf(thrown) === Errno.ESTALE) this.#outdate(source.path, base.view);
           throw thrown;
@@ -114,18 +131,29 @@ export class Views {
   }
 
   /** Returns the hash of the source as it is afterwards. */
-  async #save(source: Source, baseHash: string, edited: Input, lens: Lens, call: Call): Promise<string> {
-    const { input, attr } = await this.#openSource(source, lens, call).catch((thrown) => {
-      throw errnoOf(thrown) === Errno.ENOENT ? changedMeanwhile(source) : thrown;
-    });
-    if (input.hash !== baseHash) throw changedMeanwhile(source);
-    const made = await lens.put(input, edited);
-    if (made.hash !== baseHash) await replaceSource(this.outputs.options.files, source, attr, made, call);
+  async #save(source: Source, now: OpenSource, edited: Input, lens: Lens, call: Call): Promise<string> {
+    const made = await lens.put(now.input, edited);
+    if (made.hash !== now.input.hash) {
+      await replaceSource(this.outputs.options.files, source, now, made, call);
+    }
     return made.hash;
   }
 
+  /** The present view, followed by the bytes of `edited` from an offset on. */
+  async #joined(user: string, view: Input, edited: Input, from: number): Promise<Input> {
+    const draft = this.#newDraft(user);
+    const tail: Readable = { size: edited.size - from, read: (at, into) => edited.read(from + at, into) };
+    try {
+      for (const part of [view, tail]) await draft.append(part);
+      return { ...await draft.input(edited.path, () => true), close: () => this.#drop(draft) };
+    } catch (thrown) {
+      this.#drop(draft);
+      throw thrown;
+    }
+  }
+
   /** The attributes are from before the contents were read, so any later change shows in them. */
-  async #openSource({ dir, name, path }: Source, lens: Lens, call: Call) {
+  async #openSource({ dir, name, path }: Source, lens: Lens, call: Call): Promise<OpenSource> {
     const { files, outputOf } = this.outputs.options;
     const node = await files.walk(dir, name, call);
     if (outputOf(node)) {
@@ -139,7 +167,7 @@ export class Views {
       start: true,
       pins: { bytesLeft: SHORT_BYTES },
     });
-    return { input: lens.hold(input!), attr };
+    return { input: lens.hold(input!), attr, holder: this.holderOf(node) };
   }
 
   /** Why the pipeline cannot be run backwards, if it cannot. */
@@ -162,6 +190,11 @@ export class Views {
     });
     this.#drafts.set(draft, user);
     return draft;
+  }
+
+  #drop(draft: Draft): void {
+    draft.close();
+    this.#drafts.delete(draft);
   }
 
   #checkRoom(user: string, what: keyof typeof LIMITS, wanted: number): void {
