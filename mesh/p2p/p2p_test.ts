@@ -104,6 +104,12 @@ Deno.test("P2p", async (t) => {
     assert.throws(() => a.p2p.publish("news", new Uint8Array(1 << 20)), { errno: Errno.EMSGSIZE });
   });
 
+  await t.step("gossip goes on beyond the window of its stream", async () => {
+    for (let i = 0; i < 40; i++) a.say("news", `${i}`.padEnd(60_000));
+    await until("all has come", () => atC.length === 42);
+    for (const texts of [atB, atC]) texts.splice(-40);
+  });
+
   await t.step("two that dial each other at once end with one link", async () => {
     await Promise.all([link(a, c), link(c, a)]);
     await until("they agree", () => a.p2p.links.get(c.key)!.isDialler !== c.p2p.links.get(a.key)!.isDialler);

@@ -13,6 +13,7 @@ import { GOSSIP_BYTES_MAX, type Verdict } from "../types.ts";
 import type { Components } from "./components.ts";
 import { Conduct } from "./conduct.ts";
 import { keyOf } from "./peer_ids.ts";
+import { batchWindowUpdates } from "./window_updates.ts";
 
 /** The most messages of one neighbour that wait for the main isolate's verdict, their bytes, and for how long. */
 const WAITING = { messages: 1024, bytes: 8 * 1024 * 1024, ms: 10_000 };
@@ -181,6 +182,7 @@ export class Gossip {
       return stream.abort(new Error("The peer is muted"));
     }
     this.#add(connection);
+    batchWindowUpdates(stream);
     this.#router.createInboundStream(peer, stream);
   }
 

@@ -1,4 +1,5 @@
 /** The libp2p Worker's entry: it obeys the main isolate with one `Peer`. */
+import { collectGarbage } from "../../../lib/collect_garbage.ts";
 import {
   Errno,
   type ErrnoName,
@@ -17,9 +18,20 @@ const scope = self as unknown as WorkerScope<ToWorker, FromWorker>;
 const post: Post = (message, transfer) => scope.postMessage(message, transfer);
 /** The time limit of a request. */
 const REQUEST_MS = 15_000;
+/** This often, the garbage is collected if the heap has grown by so much since the last time. */
+const COLLECT = { ms: 30_000, bytes: 3 * 1024 * 1024 };
 
 supervised();
 surviveAbandonedPromises();
+// libp2p's decoders throw at the end of every packet, and a stack trace costs more than the packet.
+Error.stackTraceLimit = 0;
+
+let collectedBytes = 0;
+setInterval(() => {
+  if (Deno.memoryUsage().heapTotal < collectedBytes + COLLECT.bytes) return;
+  collectGarbage();
+  collectedBytes = Deno.memoryUsage().heapTotal;
+}, COLLECT.ms);
 
 let started: Promise<Peer>;
 const requests = new Map<number, AbortController>();
