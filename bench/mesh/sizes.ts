@@ -65,13 +65,15 @@ export async function costOfSizes(
   const costs: Cost[] = [];
   for (const size of sizes) {
     console.error(`growing to ${size} nodes`);
+    const before = lab.nodes.length;
     while (lab.nodes.length < size) {
       const name = `node${lab.nodes.length}`;
       await lab.network.add(name);
       const node = await lab.add(name);
       await node.run("join", invitation, "--name", name);
-      await lab.subscribe(node);
     }
+    // Afterwards, as each new copy starts the Workers of all others.
+    for (const node of lab.nodes.slice(before)) await lab.subscribe(node);
     costs.push(await costOf(lab.nodes, size === sizes.at(-1) ? bulkMebibytes : 0));
     console.error(ROWS.map((row) => `${row.what}: ${textOf(row, costs.at(-1)![row.of])}`).join("\n"));
   }
