@@ -34,7 +34,19 @@ export function nameOfBytes(bytes: Uint8Array): string | undefined {
 
 /** The name that a text stands for. */
 export function bytesOfName(text: string): Uint8Array<ArrayBuffer> {
-  return unwritten(text) ?? encoder.encode(text);
+  return plainBytes(text) ?? unwritten(text) ?? encoder.encode(text);
+}
+
+/** For short ASCII without a backslash. V8 keeps so small an array in its heap, while the encoder allocates a buffer. */
+function plainBytes(text: string): Uint8Array<ArrayBuffer> | undefined {
+  if (text.length >= CODES.length) return undefined;
+  const bytes = new Uint8Array(text.length);
+  for (let i = 0; i < text.length; i++) {
+    const code = text.charCodeAt(i);
+    if (code > 0x7f || code === 0x5c) return undefined;
+    bytes[i] = code;
+  }
+  return bytes;
 }
 
 /** The text for a path, as a symlink has one: name by name. Undefined where one of them has none. */

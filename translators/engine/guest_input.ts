@@ -27,7 +27,7 @@ export function guestInput(source: Uint8Array | Ask, seekableBytes: number | und
   };
 }
 
-/** Reads in chunks, which double while the guest reads in order. The last one is kept. */
+/** Reads in chunks, which double while the guest reads in order or skips little, as from header to header. The last one is kept. */
 function chunked(ask: Ask, firstBytes: number): FileInput["readAt"] {
   let buffer = new Uint8Array(0);
   let chunk = buffer;
@@ -36,7 +36,7 @@ function chunked(ask: Ask, firstBytes: number): FileInput["readAt"] {
   return (into, offset) => {
     if (into.length === 0 || offset >= end) return 0;
     if (offset < start || offset >= start + chunk.length) {
-      const ahead = offset === start + chunk.length ? 2 * chunk.length : 0;
+      const ahead = offset >= start && offset < start + 2 * chunk.length ? 2 * chunk.length : 0;
       const raw = orStop(ask, offset, Math.min(CHUNK_BYTES, Math.max(firstBytes, ahead, into.length)));
       if (raw.length > buffer.length) buffer = new Uint8Array(raw.length);
       chunk = buffer.subarray(0, copy(raw, buffer));

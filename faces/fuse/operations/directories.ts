@@ -81,16 +81,20 @@ export function directoryOperations(fs: FileSystem): Operations {
    * Undefined if the kernel has the entry cached or must look it up itself: a getattr may compute a file without a
    * version, and the kernel would not keep a member of a computed directory.
    */
-  async function lookAhead(
+  function lookAhead(
     dir: Inode,
     { name, qid, mode }: Listed,
     call: Request,
-  ): Promise<Reply | undefined> {
+  ): Promise<Reply | undefined> | undefined {
     if (name === "." || name === "..") return undefined;
     const isMember = fs.isNode && qid.path < STORED_PATH_MIN && (dir.attr.mode & 0o222) === 0;
     if ((mode & S.IFMT) === S.IFREG && (qid.version === 0 || isMember)) return undefined;
     const known = dir.children?.get(name);
     if (known?.attr.qid.path === qid.path && known.cachedUntilMs > performance.now()) return undefined;
+    return lookUpInTurn(dir, name, call);
+  }
+
+  async function lookUpInTurn(dir: Inode, name: string, call: Request): Promise<Reply | undefined> {
     const release = await slots.take();
     return await fs.lookup(dir, name, call).catch(() => undefined).finally(release);
   }
@@ -111,7 +115,8 @@ export function directoryOperations(fs: FileSystem): Operations {
       if (room < 0) break;
       page.push({ entry, name });
     }
-    const found = isPlus ? await Promise.all(page.map(({ entry }) => lookAhead(dir, entry, request))) : [];
+    const lookups = isPlus ? page.map(({ entry }) => lookAhead(dir, entry, request)) : [];
+    const found = lookups.some(Boolean) ? await Promise.all(lookups) : [];
     return (out) =>
       page.forEach(({ entry: { qid, mode, offset }, name }, i) => {
         if (found[i]) found[i](out);
