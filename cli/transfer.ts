@@ -1,12 +1,13 @@
 import { posix } from "node:path";
 import type { Command } from "commander";
-import { type CopyOptions, copyTree, moveTree, type Place, reasonOf, S } from "../9p/mod.ts";
+import { type CopyOptions, copyTree, moveTree, type Place, reasonOf, S, type Tree } from "../9p/mod.ts";
 import { Exit } from "./exit.ts";
 import { adviseIfFull } from "./full_disk.ts";
 import { print, visible, warn } from "./output.ts";
 import { progress } from "./terminal/mod.ts";
 import { bytesText } from "./text/file_size.ts";
 import { interruptible } from "./interrupt.ts";
+import { noteIfVague } from "./vague_error.ts";
 
 /** The path of the standard input as a source. */
 export const INPUT_PATH = "/-";
@@ -26,7 +27,7 @@ export interface TransferOptions extends CopyFlags {
   /** Replaces the warning for each file that is copied without an attribute. */
   readonly onLost?: CopyOptions["onLost"];
   /** Called after the warning for a file that has failed. */
-  onFailure?(thrown: unknown): void;
+  onFailure?(thrown: unknown, path: string): void;
 }
 
 /** Adds `-n` and `-v`, as cp(1) and mv(1) have them. */
@@ -69,7 +70,7 @@ export async function transfer(source: Place, target: Place, options: TransferOp
       onLost: options.onLost ?? common.onLost,
       onError(path, thrown) {
         common.onError?.(path, thrown);
-        options.onFailure?.(thrown);
+        options.onFailure?.(thrown, path);
       },
       // As cp(1) does, a single file keeps only its mode. A folder is copied with its times too.
       preserve: keepsAll ? "all" : recursive ? true : "mode",
@@ -82,6 +83,28 @@ export async function transfer(source: Place, target: Place, options: TransferOp
     });
     if (failed > 0) throw new Exit("failed", "");
   });
+}
+
+/** Like `transfer`. If the last failure is vague, it prints the node's reason. `inTree` names the sides that are of `tree`. */
+export async function transferWithReason(
+  tree: Tree,
+  inTree: readonly ("source" | "target")[],
+  source: Place,
+  target: Place,
+  options: TransferOptions,
+): Promise<void> {
+  let last: { thrown: unknown; path: string } | undefined;
+  try {
+    await transfer(source, target, { ...options, onFailure: (thrown, path) => last = { thrown, path } });
+  } finally {
+    if (last) {
+      const paths = {
+        source: last.path,
+        target: posix.join(target.path, last.path.slice(source.path.length)),
+      };
+      for (const side of inTree) await noteIfVague(tree, paths[side], last.thrown);
+    }
+  }
 }
 
 /** Moves across file systems by copying and removing, with the same progress. */

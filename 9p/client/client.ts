@@ -509,7 +509,9 @@ function errorOf(
   const asked = `T${expected.slice(1)}`;
   if (reply.kind === "Rlerror") {
     if (reason) return withoutStack(reply.ecode, escapeText(reason.slice(0, 1000)));
-    return withoutStack(reply.ecode, `${phraseOf(reply.ecode)} (the server's answer to ${asked})`);
+    // Its phrase for 9P2000 would claim that the file is missing.
+    const text = reply.ecode === Errno.ESTALE ? "Stale file handle" : phraseOf(reply.ecode);
+    return withoutStack(reply.ecode, `${text} (the server's answer to ${asked})`);
   }
   const errno = reply.errno !== 0 ? reply.errno : errnoOfPhrase(reply.ename);
   return new NineError(errno, `${printable(reply.ename)} (the server's answer to ${asked})`);

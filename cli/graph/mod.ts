@@ -4,6 +4,7 @@
  * @module
  */
 import type { Tree } from "../../9p/client_only.ts";
+import { onPath } from "../on_path.ts";
 import { print, printJson, printLines, visible } from "../output.ts";
 import { dependentsOf, findRecipes } from "./dependents.ts";
 import { dependentGraph, sourceGraph } from "./graph.ts";
@@ -15,7 +16,7 @@ export type Form = "list" | "text" | "svg" | "json";
 
 export async function printSources(tree: Tree, path: string, form: Form): Promise<void> {
   const computed: Computed = new Map();
-  await addSources(tree, path, computed);
+  await onPath(path, () => addSources(tree, path, computed));
   if (form === "json") {
     return printJson({ path, computed: [...computed].map(([path, sources]) => ({ path, ...sources })) });
   }
@@ -26,7 +27,7 @@ export async function printSources(tree: Tree, path: string, form: Form): Promis
 
 /** Searches the recipes below `top`. */
 export async function printDependents(tree: Tree, path: string, top: string, form: Form): Promise<void> {
-  const { qid } = await tree.stat(path, { follow: true });
+  const { qid } = await onPath(path, () => tree.stat(path, { follow: true }));
   const computed = await findRecipes(tree, top, path);
   const dependents = dependentsOf(computed, path, `${qid.path}`);
   // Paths below /x and members of trees are only the way from one recipe to another.

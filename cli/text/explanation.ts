@@ -1,7 +1,13 @@
 import { z } from "zod";
 import { O, Qt, type Tree } from "../../9p/client_only.ts";
 import { Errno, errnoOf, NineError, reasonOf, unless } from "../../os/mod.ts";
-import { EXPLAIN_XATTR, looksLikeRecipe, RECIPE_HEAD_BYTES, recipeName } from "../../servers/computed/mod.ts";
+import {
+  EXPLAIN_XATTR,
+  looksLikeRecipe,
+  RECIPE_HEAD_BYTES,
+  recipeName,
+  SOURCES_XATTR,
+} from "../../servers/computed/mod.ts";
 import { reasonOnPath } from "../../faces/client/control/mod.ts";
 import { Exit } from "../exit.ts";
 import { visible } from "../output.ts";
@@ -54,7 +60,13 @@ export async function explanationOf(tree: Tree, path: string): Promise<Found> {
   }
   try {
     await using file = await tree.walk(path, { follow: true });
-    if (file.qid.type & Qt.DIR) return { computed: false, what: "a directory, not a computed file" };
+    if (file.qid.type & Qt.DIR) {
+      const isTree = await file.getxattr(SOURCES_XATTR).then(() => true, () => false);
+      const what = isTree
+        ? "a computed directory: explain a file in it, or add --graph"
+        : "a directory, not a computed file";
+      return { computed: false, what };
+    }
     // A stored file lists the attribute if a user has set it. A computed file has it unlisted.
     const isComputed = !(await unless(["EOPNOTSUPP"], file.listxattr()))?.includes(EXPLAIN_XATTR);
     const bytes = isComputed ? await file.getxattr(EXPLAIN_XATTR) : undefined;

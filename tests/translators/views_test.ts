@@ -78,7 +78,7 @@ export:
     const view = await owner.open(PORT, O.WRONLY | O.TRUNC);
     await view.write(0, utf8("1\n"));
     await owner.writeFile("/data/c.json", '{ "port": 2 }');
-    await rejects(view.close(), { code: "ESTALE" });
+    await rejects(view.close(), { code: "ESTALE", message: /^Stale file handle/ });
     strictEqual(await keptText(), "1\n");
     await rejects(owner.writeFile(PORT, "83\n"), { code: "ESTALE" });
     strictEqual(await read("/data/c.json"), '{ "port": 2 }');

@@ -1,19 +1,18 @@
 import type { Command } from "commander";
 import { pieces, type Tree } from "../../../9p/client_only.ts";
-import { Errno, errnoOf, NineError, reasonOf } from "../../../os/mod.ts";
+import { NineError, reasonOf } from "../../../os/mod.ts";
 import { checkOutput } from "../../copy/standard_streams.ts";
 import { printNotes } from "../../copy/translator_notes.ts";
 import { versionInstead } from "../../copy/source_path.ts";
 import { Exit } from "../../exit.ts";
 import { locate } from "../../mount/mounted_paths.ts";
-import { note, printBytes, visible, warn } from "../../output.ts";
+import { printBytes, visible, warn } from "../../output.ts";
 import { reach, type Where, withWhere } from "../../reach.ts";
 import { cleanPath } from "../../tree_paths.ts";
+import { noteIfVague } from "../../vague_error.ts";
 
 const loadAgreed = (): Promise<typeof import("../../agreed/ask.ts")> =>
   import(import.meta.resolve("../../agreed/ask.ts"));
-const loadControl = (): Promise<typeof import("../../../faces/client/control/mod.ts")> =>
-  import(import.meta.resolve("../../../faces/client/control/mod.ts"));
 
 export function define(command: Command): void {
   withWhere(command)
@@ -31,9 +30,6 @@ Examples:
     .action(cat);
 }
 
-/** These hide a translator's or recipe's error, an input that changed, why a server is down, or who holds a borrow. */
-const VAGUE: readonly number[] = [Errno.EIO, Errno.EINVAL, Errno.ENOTCONN, Errno.EBUSY, Errno.ESTALE];
-
 async function cat(given: string[], options: Where & { final?: boolean }): Promise<void> {
   const { paths, where } = await locate(given, options);
   const agreed = options.final ? await loadAgreed() : undefined;
@@ -46,19 +42,10 @@ async function cat(given: string[], options: Where & { final?: boolean }): Promi
     } catch (thrown) {
       failed++;
       warn(`${visible(path)}: ${reasonOf(thrown)}`);
-      const reason = await isVague(tree, path, thrown)
-        ? await (await loadControl()).reasonOnPath(tree, cleanPath(path), thrown)
-        : undefined;
-      if (reason !== undefined) note(`    ${reason}`);
+      await noteIfVague(tree, path, thrown);
     }
   }
   if (failed > 0) throw new Exit("failed", "");
-}
-
-/** ENOENT is vague for a file that is there: its recipe lacks an input or a module. */
-async function isVague(tree: Tree, path: string, thrown: unknown): Promise<boolean> {
-  if (errnoOf(thrown) !== Errno.ENOENT) return VAGUE.includes(errnoOf(thrown));
-  return await tree.stat(path, { follow: true }).then(() => true, () => false);
 }
 
 async function printFinal(tree: Tree, path: string): Promise<void> {

@@ -5,7 +5,7 @@ import { sourcePath } from "../../copy/source_path.ts";
 import { printNotes } from "../../copy/translator_notes.ts";
 import { onPath } from "../../on_path.ts";
 import { reach, type Where, withWhere } from "../../reach.ts";
-import { into, transfer, type TransferOptions, withTransferFlags } from "../../transfer.ts";
+import { into, type TransferOptions, transferWithReason, withTransferFlags } from "../../transfer.ts";
 import { baseName, cleanPath, isDirectory } from "../../tree_paths.ts";
 
 export function define(command: Command): void {
@@ -42,7 +42,7 @@ async function cp(paths: string[], options: Where & TransferOptions): Promise<vo
     async copy(source) {
       const to = await into(target, baseName(source), isInto);
       const from = await onPath(source, () => sourcePath(tree, source));
-      await transfer({ side, path: from }, to, options);
+      await transferWithReason(tree, ["source", "target"], { side, path: from }, to, options);
       await printNotes(tree, from);
     },
   });

@@ -7,7 +7,7 @@ import { sourcePath } from "../../copy/source_path.ts";
 import { printNotes } from "../../copy/translator_notes.ts";
 import { onPath } from "../../on_path.ts";
 import { reach, type Where, withWhere } from "../../reach.ts";
-import { into, transfer, type TransferOptions, withTransferFlags } from "../../transfer.ts";
+import { into, type TransferOptions, transferWithReason, withTransferFlags } from "../../transfer.ts";
 import { baseName } from "../../tree_paths.ts";
 import { printFile } from "./cat.ts";
 
@@ -50,7 +50,9 @@ async function get(paths: string[], options: Where & TransferOptions): Promise<v
     nameOf: baseName,
     async copy(path) {
       const from = await onPath(path, () => sourcePath(tree, path));
-      await transfer(
+      await transferWithReason(
+        tree,
+        ["source"],
         { side: remoteSide(tree), path: from },
         await into(target, baseName(path), isInto),
         options,

@@ -9,6 +9,7 @@ import { shortSize } from "../../text/file_size.ts";
 import { describe, longRow, nameText, typeName } from "../../text/file_text.ts";
 import { print, printJson, printLines, table, visible, warn } from "../../output.ts";
 import { reach, type Where, withWhere } from "../../reach.ts";
+import { noteIfVague } from "../../vague_error.ts";
 
 interface Options extends Where {
   long?: boolean;
@@ -80,6 +81,7 @@ async function ls(paths: string[], options: Options): Promise<void> {
       for (const one of listed.filter(isFolderBelow).reverse()) left.push(one.path);
     } catch (thrown) {
       fail(path, thrown);
+      await noteIfVague(tree, path, thrown);
     }
   }
   if (options.json) printJson(json);

@@ -13,7 +13,14 @@ import { note } from "../../output.ts";
 import { nodeRemarks } from "../../policy/node_remarks.ts";
 import { reach, type Where, withWhere } from "../../reach.ts";
 import { progress } from "../../terminal/mod.ts";
-import { INPUT_PATH, into, transfer, type TransferOptions, withTransferFlags } from "../../transfer.ts";
+import {
+  INPUT_PATH,
+  into,
+  transfer,
+  type TransferOptions,
+  transferWithReason,
+  withTransferFlags,
+} from "../../transfer.ts";
 import { cleanPath, isDirectory } from "../../tree_paths.ts";
 
 export function define(command: Command): void {
@@ -63,7 +70,7 @@ async function put(paths: string[], options: Where & TransferOptions & AgreedOpt
   if (isOneChange && clobber === false) {
     throw new Exit("usage", "In /agreed, write --if-version 0 instead of -n: all nodes then decide alike");
   }
-  await using _remarks = isOneChange ? undefined : await nodeRemarks(tree, target.path);
+  await using remarks = isOneChange ? undefined : await nodeRemarks(tree, target.path);
   if (isInput && isOneChange) return await putAgreed(tree, "-", target.path, options);
   if (isInput) {
     return await putInput(tree, { side: await inputSide(machine), path: INPUT_PATH }, target, {
@@ -81,7 +88,11 @@ async function put(paths: string[], options: Where & TransferOptions & AgreedOpt
         return await putAgreed(tree, file, (await into(target, nameOf(file), isInto)).path, options);
       }
       const source = await onPath(file, () => machineSource(machine, resolve(file), isTree));
-      await transfer(source, await into(target, nameOf(file), isInto), options);
+      const to = await into(target, nameOf(file), isInto);
+      // The remarks include the reason.
+      await (remarks
+        ? transfer(source, to, options)
+        : transferWithReason(tree, ["target"], source, to, options));
     },
   });
 }

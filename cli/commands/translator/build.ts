@@ -17,6 +17,8 @@ const BESIDE_PROGRESS: BuildOptions = {
   // They see a pipe, and would leave their colours out.
   environment: Deno.noColor ? {} : { CARGO_TERM_COLOR: "always", CLICOLOR_FORCE: "1" },
 };
+/** Deno colours its errors wherever they go. */
+const IN_A_PIPE: BuildOptions = { environment: { NO_COLOR: "1" } };
 
 export function defineBuild(command: Command): void {
   command
@@ -36,7 +38,7 @@ Examples:
 }
 
 export async function build(dir: string): Promise<void> {
-  await buildTranslator(dir, Deno.stderr.isTerminal() ? BESIDE_PROGRESS : {});
+  await buildTranslator(dir, Deno.stderr.isTerminal() ? BESIDE_PROGRESS : IN_A_PIPE);
   const { path, bytes, hash } = await readModuleFiles(dir);
   await wasmShape(bytes, path);
   print(`${visible(path)}: ${bytesText(bytes.byteLength)}, sha256 ${hash}`);
