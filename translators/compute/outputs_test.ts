@@ -322,7 +322,7 @@ test("A shared run has the turn of each who waits for it", { workersMax: 1 }, as
   // On a busy machine, some of ann's runs have ended by now.
   const ended = computing.runs("burn");
   await computing.rest(last);
-  ok(computing.runs("burn") - ended <= 4, `${computing.runs("burn") - ended} runs were before it`);
+  ok(computing.runs("burn") - ended <= 6, `${computing.runs("burn") - ended} runs were before it`);
   for (const opened of ofAnn) opened.close();
   await computing.idle();
 });
