@@ -154,6 +154,24 @@ Deno.test("Listener: unproven connections are limited in time and number", async
   assert.deepEqual(door.reports, []);
 });
 
+Deno.test("dialDirect: a dial that is given up during the handshake closes its socket", async () => {
+  using silent = Deno.listen({ hostname: "127.0.0.1", port: 0 });
+  const [identity, stop] = [new Identity(newSecretKey()), new AbortController()];
+  const address: TcpAddress = { net: "tcp", host: "127.0.0.1", port: silent.addr.port };
+  const dial = assert.rejects(dialDirect(identity, address, identity.key, "9p", stop.signal), /given up/);
+  using tcp = await silent.accept();
+  const read = () => tcp.read(new Uint8Array(4096)).catch(() => null);
+  await read();
+  stop.abort(new Error("given up"));
+  let hasEnded = false;
+  const reading = (async () => {
+    while (await read() !== null) { /* The rest of its hello. */ }
+    hasEnded = true;
+  })();
+  await until("the socket is closed", () => hasEnded);
+  await Promise.all([dial, reading]);
+});
+
 Deno.test("dialDirect: no certificate authority of the machine can stand in for a member", async () => {
   // The machine trusts Mallory's certificate, as it does that of a company's proxy.
   await using door = openDoor();

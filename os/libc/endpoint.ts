@@ -16,7 +16,8 @@ export function isAtEndpoint(sockaddr: Uint8Array, wanted: Endpoint): boolean {
 export const MAPPED = [0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0xff, 0xff];
 
 export function endpointOf(address: Deno.Addr): Endpoint | undefined {
-  if (address.transport !== "tcp") return undefined;
+  // The addresses of a connection from `Deno.startTls` have no transport (Deno 2.9).
+  if ((address.transport ?? "tcp") !== "tcp") return undefined;
   const { hostname, port } = address as Deno.NetAddr;
   const bytes = hostname.includes(":") ? ipv6(hostname) : ipv4(hostname)?.toSpliced(0, 0, ...MAPPED);
   return bytes && [...bytes, port >> 8, port & 0xff];
