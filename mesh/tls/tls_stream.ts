@@ -1,6 +1,7 @@
 import type { Duplex } from "../../9p/mod.ts";
 import { Subscribers } from "../../os/mod.ts";
 import { NineError, reasonOf } from "../../os/mod.ts";
+import { PathWatch } from "./path_watch.ts";
 import { hangUp } from "./sockets.ts";
 import type { MemberStream } from "./stream.ts";
 
@@ -11,11 +12,13 @@ export class TlsStream implements MemberStream {
   #isClosed = false;
   #isEstablished = false;
   readonly #ends: readonly [Deno.Addr, Deno.Addr];
+  readonly #path: PathWatch;
   readonly closed = new Subscribers();
 
   /** `address` is the other end's, `tcp!host!port`. */
   constructor(readonly conn: Deno.TlsConn, readonly address: string) {
     this.#ends = [conn.localAddr, conn.remoteAddr];
+    this.#path = new PathWatch(this.#ends, () => this.close());
   }
 
   /** Must be called first. Throws if the other end does not hold the expected key. */
@@ -34,6 +37,7 @@ export class TlsStream implements MemberStream {
       const count = await this.conn.read(into);
       if (count === null) this.close();
       else this.heardAt = performance.now();
+      this.#path.heard();
       return count;
     } catch {
       this.close();
@@ -42,17 +46,21 @@ export class TlsStream implements MemberStream {
   }
 
   async write(bytes: Uint8Array): Promise<number> {
+    this.#path.writeBegan();
     try {
       return await this.conn.write(bytes);
     } catch (thrown) {
       this.close();
       throw new NineError("ECONNRESET", `The connection to ${this.address} has ended: ${reasonOf(thrown)}`);
+    } finally {
+      this.#path.writeEnded();
     }
   }
 
   close(): void {
     if (this.#isClosed) return;
     this.#isClosed = true;
+    this.#path.stop();
     try {
       this.conn.close();
     } catch { /* Deno has closed it already. */ }

@@ -98,5 +98,6 @@ export const SOCKET_OPTION = {
   TCP_KEEPIDLE: [6, 4],
   TCP_KEEPINTVL: [6, 5],
   TCP_DEFER_ACCEPT: [6, 9],
+  TCP_INFO: [6, 11],
   TCP_USER_TIMEOUT: [6, 18],
 } as const;

@@ -7,4 +7,13 @@ export { closeInheritedOnExec, closeOnExec } from "./close_on_exec.ts";
 export * from "./constants.ts";
 export { endpointOf, isAtEndpoint } from "./endpoint.ts";
 export { c, errno, failure, hasLibc, interrupted, openLibc, withLibc } from "./libc.ts";
-export { connectUnix, descriptorOf, duplicateSocket, peerOf, setSocketOption, socketsAt } from "./sockets.ts";
+export {
+  connectUnix,
+  descriptorOf,
+  duplicateSocket,
+  peerOf,
+  setSocketOption,
+  socketsAt,
+  type TcpInfo,
+  tcpInfo,
+} from "./sockets.ts";

@@ -1,6 +1,14 @@
 /** Deno does not tell the descriptors of its sockets, so they are found by their addresses. */
 import { Errno } from "../mod.ts";
-import { AF_INET, AF_INET6, AF_UNIX, F_DUPFD_CLOEXEC, OPEN, SOCK_STREAM } from "./constants.ts";
+import {
+  AF_INET,
+  AF_INET6,
+  AF_UNIX,
+  F_DUPFD_CLOEXEC,
+  OPEN,
+  SOCK_STREAM,
+  SOCKET_OPTION,
+} from "./constants.ts";
 import { type Endpoint, endpointOf, isAtEndpoint, MAPPED } from "./endpoint.ts";
 import { c, errno } from "./libc.ts";
 
@@ -66,6 +74,26 @@ export function setSocketOption(
   value: number,
 ): boolean {
   return c.setsockopt(fd, level, name, Int32Array.of(value), 4) === 0;
+}
+
+/** Fields of `struct tcp_info` in linux/tcp.h. */
+export interface TcpInfo {
+  /** Retransmission timeouts since data was last acknowledged. */
+  readonly retransmits: number;
+  /** Segments that are sent and not acknowledged. */
+  readonly unacked: number;
+  /** The time since the last acknowledgement came. */
+  readonly lastAckMs: number;
+}
+
+/** Undefined unless the descriptor is a TCP socket. */
+export function tcpInfo(fd: number): TcpInfo | undefined {
+  const bytes = new Uint8Array(60);
+  if (c.getsockopt(fd, ...SOCKET_OPTION.TCP_INFO, bytes, Uint32Array.of(bytes.length)) !== 0) {
+    return undefined;
+  }
+  const words = new Uint32Array(bytes.buffer);
+  return { retransmits: bytes[2], unacked: words[6], lastAckMs: words[14] };
 }
 
 /** Connects at once, unlike `Deno.connect`. Returns a descriptor that does not block, or the errno negated. */

@@ -221,6 +221,7 @@ const CPU_SEC: Readonly<Record<string, number>> = {
   "tests/mcp/sessions_test.ts": 8,
   "tests/mesh/": 40,
   "tests/mesh/agreed_test.ts": 26,
+  "tests/mesh/broken_path_test.ts": 3,
   "tests/mesh/configured_test.ts": 10,
   "tests/mesh/faults_test.ts": 41,
   "tests/mesh/forming_test.ts": 45,
