@@ -144,6 +144,8 @@ export async function receiveClone(
       onProgress(clone.progress(false));
     };
     const from = await clone.contentsFrom(onTurn);
+    // The contents of an earlier attempt count from now on, however long the next piece takes.
+    onTurn();
     const swarms = holders !== undefined && clone.isWorthSwarm;
     await source.write({ kind: FRAME.message, payload: packFrom(swarms ? BEHIND_ALL_PACKS : from) });
     if (swarms) await clone.swarm(from, holders, onTurn);

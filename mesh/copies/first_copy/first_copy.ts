@@ -37,7 +37,7 @@ const CHANNEL = 1;
 
 /**
  * Clones a peer's replica over the stream, and closes the stream. After an interruption, the next attempt reuses the
- * contents that have arrived, from any peer. Throws EIO if it did not finish, and EACCES if the peer refuses or is busy.
+ * contents that have arrived, from any peer. Throws EIO if it did not finish, and EACCES if the peer refuses, is busy or has paused.
  */
 export async function firstCopy(stream: Duplex, options: FirstCopyOptions): Promise<Cloned> {
   const { volume, signal, onProgress, folder, contents = "whole", keyFile, holders = [] } = options;
@@ -104,7 +104,9 @@ export async function firstCopy(stream: Duplex, options: FirstCopyOptions): Prom
     const heard = (async () => {
       for await (const frame of link.frames()) {
         if (!isGreeted) {
-          parseHello(frame, volume);
+          if (parseHello(frame, volume).isPaused) {
+            throw new NineError("EACCES", "The volume is paused there, until lux9 mesh resume on that node");
+          }
           isGreeted = true;
           say({ kind: "start", folder, contents, keyFile, checkPort, holders: holders.length }, [checkPort]);
         } else if (frame.kind === PEER.message && frame.channel === CHANNEL) {

@@ -6,6 +6,7 @@ import { verify } from "../../../state/worker/mod.ts";
 import { until } from "../../../tests/slowness.ts";
 import { duplexPair } from "../../../lib/duplex_pair.ts";
 import { connect, get, keyOf, names, noise, put, withNodes } from "../_volumes.ts";
+import { refuseAsPaused } from "../wire/refuse_as_paused.ts";
 import { firstCopy } from "./first_copy.ts";
 
 const NEW = { key: keyOf(99), name: "new" };
@@ -112,6 +113,18 @@ Deno.test("a first copy times out when its source sends only keep-alives", async
     {},
     { mayAdmit: () => true },
   );
+});
+
+Deno.test("a first copy says that its source has paused the volume", async () => {
+  const folder = await Deno.makeTempDir({ prefix: "lux9-first-copy-" });
+  try {
+    const [here, there] = duplexPair();
+    const refused = refuseAsPaused(there, "v");
+    await assert.rejects(firstCopy(here, { folder: `${folder}/new`, volume: "v" }), /is paused there/);
+    await refused;
+  } finally {
+    await Deno.remove(folder, { recursive: true });
+  }
 });
 
 function keyIn(file: string): string {
