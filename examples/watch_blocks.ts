@@ -2,7 +2,7 @@
  * Prints the blocks of /agreed as they are gossiped. It uses js-libp2p alone, and nothing of Lux9 (docs/protocols.md).
  *
  *     lux9 --home ~/watcher join "$(lux9 invite --role reader)" --name watcher
- *     deno run -A examples/watch_blocks.ts ~/watcher/mesh/key
+ *     deno run -A examples/watch_blocks.ts ~/watcher/mesh/key [/ip4/HOST/tcp/5641 …]
  */
 import { generateKeyPairFromSeed } from "@libp2p/crypto/keys";
 import { gossipsub, StrictNoSign } from "@libp2p/gossipsub";
@@ -11,6 +11,7 @@ import { mdns } from "@libp2p/mdns";
 import { noise } from "@libp2p/noise";
 import { tcp } from "@libp2p/tcp";
 import { yamux } from "@libp2p/yamux";
+import { multiaddr } from "@multiformats/multiaddr";
 import { createLibp2p } from "libp2p";
 import { createPrivateKey } from "node:crypto";
 import { readFileSync } from "node:fs";
@@ -46,3 +47,5 @@ pubsub.addEventListener("message", ({ detail: { data } }) => {
   }
 });
 await peer.start();
+console.error("looking for nodes with private addresses in this network; name others as /ip4/HOST/tcp/5641");
+for (const address of argv.slice(3)) await peer.dial(multiaddr(address));

@@ -27,7 +27,7 @@ interopTest(
       );
     await write();
     const [program, ...before] = lab.network.on("watcher");
-    const watch = () => {
+    const watch = (...addresses: string[]) => {
       const args = [
         ...before,
         Deno.execPath(),
@@ -36,6 +36,7 @@ interopTest(
         "--cached-only",
         EXAMPLE,
         `${watcher.home}/mesh/key`,
+        ...addresses,
       ];
       const child = new Deno.Command(program, { args, stdout: "piped", stderr: "inherit" }).spawn();
       const lines: string[] = [];
@@ -50,8 +51,12 @@ interopTest(
         },
       };
     };
-    {
-      await using example = watch();
+    for (const addresses of [[], [`/ip4/${lab.network.address("alpha")}/tcp/5641`]]) {
+      if (addresses.length > 0) {
+        await Deno.writeTextFile(`${alpha.home}/lux9.yaml`, "mesh: {discover: false}\n");
+        await alpha.run("apply");
+      }
+      await using example = watch(...addresses);
       // Gossip is not repeated, so the first blocks may come before the program has subscribed.
       await until("it prints a block", async () => {
         await write();
@@ -61,6 +66,9 @@ interopTest(
       assert.equal(author, (await alpha.status()).members.find(({ way }) => way === "self")!.key);
       assert.match(JSON.stringify(changes), /note/);
     }
+
+    await Deno.writeTextFile(`${alpha.home}/lux9.yaml`, "");
+    await alpha.run("apply");
 
     await Deno.writeTextFile(`${alpha.home}/order`, "kill\n");
     await alpha.run("put", `${alpha.home}/order`, "/proc/libp2p/ctl");
