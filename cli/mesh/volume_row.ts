@@ -6,6 +6,9 @@ type Here = NonNullable<VolumeStatus["here"]>;
 type Copy = Here["copies"][number];
 type Amount = NonNullable<Here["unsent"]>;
 
+/** More absent copies than this are counted instead of named. */
+const NAMED_MAX = 3;
+
 /** A shared volume in `lux9 mesh status`. The word "equal" stands in it only where that is true. */
 export function volumeRow({ name, holders, here, access }: VolumeStatus): string[] {
   const missing = access === undefined ? "not shared with this node" : `not here: lux9 subscribe ${name}`;
@@ -42,6 +45,8 @@ export function shortfalls(here: Here): string[] {
   const { copies, unsent, missing, complete = [], isPaused } = here;
   const connected = copies.filter(({ state }) => state !== "away");
   const unchecked = copies.filter(({ state }) => state === "unchecked");
+  const absent = copies.filter(({ state, lacks, isPaused }) => state === "away" && lacks?.files && !isPaused);
+  const counted = absent.length > NAMED_MAX ? absent : [];
   const isKept = connected.some(({ node }) => complete.includes(node));
   // A peer counts as complete if it has the files that this node knows of.
   const isBehind = connected.some(({ behind = 0, unsent }) => behind < 0 || unsent?.files);
@@ -50,7 +55,10 @@ export function shortfalls(here: Here): string[] {
     ...copies.length === 0 ? ["no other node has a copy"] : [],
     ...!isPaused && copies.length > 0 && connected.length === 0 ? ["no other copy is connected"] : [],
     ...unsent?.files ? [`${amountText(unsent)} not sent yet`] : [],
-    ...copies.flatMap((copy) => copyShortfalls(copy, isKept, isPaused)),
+    ...copies.filter((copy) => !counted.includes(copy)).flatMap((copy) =>
+      copyShortfalls(copy, isKept, isPaused)
+    ),
+    ...counted.length > 0 ? [absentText(counted, isPaused)] : [],
     ...unchecked.length === 1 ? [`${unchecked[0].node} has not answered yet`] : [],
     ...unchecked.length > 1 ? [`${unchecked.length} copies have not answered yet`] : [],
     ...missing?.files && !isKept ? [`the contents of ${amountText(missing)} are not here`] : [],
@@ -79,6 +87,12 @@ function copyShortfalls(copy: Copy, isKept: boolean, isPausedHere = false): stri
   if (found.length === 0 && missing === undefined) found.push(`${node} has not confirmed its contents`);
   if (reason !== undefined && found.length > 0) found[0] += ` (${reason})`;
   return found;
+}
+
+function absentText(copies: readonly Copy[], isPausedHere = false): string {
+  const most = (of: keyof Amount) => Math.max(...copies.map(({ lacks }) => lacks![of]));
+  const amount = amountText({ files: most("files"), bytes: most("bytes") });
+  return `${copies.length} copies ${isPausedHere ? "" : "are away and "}may lack up to ${amount}`;
 }
 
 function outdatedText({ node }: Copy): string {

@@ -37,6 +37,16 @@ Deno.test("volumeRow: says what is missing in files and bytes, and which nodes h
       "paused, beta may lack 2 files (3.0 MB), all contents are on alpha",
     ],
     [
+      {
+        copies: [1, 4, 2, 3].map((files) => ({
+          node: `n${files}`,
+          state: "away",
+          lacks: { ...SOME, files },
+        })),
+      },
+      "no other copy is connected, 4 copies are away and may lack up to 4 files (3.0 MB), all contents are on alpha",
+    ],
+    [
       { isEqual: true, isReceiveOnly: true, copies: [{ node: "beta", state: "away", isPaused: true }] },
       "equal, receive-only, paused on beta",
     ],

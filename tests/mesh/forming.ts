@@ -73,6 +73,7 @@ const byRelay: MeshCase = {
       20_000,
     );
     tell(`relayed after ${ms.toFixed(0)} ms`);
+    assert.match(await beta.run("mesh", "netcheck"), /^alpha relays for this node$/m);
     // Alpha has no copy: what gamma gets has come through it, and not from it.
     await beta.run("share", "data", "--with", "gamma");
     using files = await Files.of(beta);

@@ -77,6 +77,15 @@ Deno.test("a mesh: founded, joined, shared, allowed, revoked, without a restart"
     await reads("alpha", "/data/fourth", "only here");
     await on("gamma", "unsubscribe", "data", "--drop");
     assert.notEqual((await lux9("cat", "/data/third", "--home", home("beta"))).code, 0);
+    const rejoined = await lux9(
+      "join",
+      (await on("alpha", "invite")).trim(),
+      "--name",
+      "beta",
+      "--home",
+      home("beta"),
+    );
+    assert.match(rejoined.out + rejoined.err, /as beta-2:.*lux9 invite --replace beta passes it on/s);
   });
 });
 

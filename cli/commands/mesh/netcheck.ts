@@ -33,7 +33,7 @@ async function netcheck({ json, ...where }: WhereAndJson): Promise<void> {
     const text = await readMesh(tree, "netcheck.json");
     if (json) return printBytes(new TextEncoder().encode(text));
     const { reachable, unreachable, forward, relays, upnp }: NetCheck = JSON.parse(text);
-    const { yggdrasil } = await meshStatusOf(tree);
+    const { yggdrasil, members } = await meshStatusOf(tree);
     const kindOf = (address: string) =>
       address === upnp?.address
         ? ` (mapped by the router ${upnp.router})`
@@ -44,7 +44,9 @@ async function netcheck({ json, ...where }: WhereAndJson): Promise<void> {
     for (const address of unreachable) {
       print(visible(`${address}  no other node reaches it${kindOf(address)}`));
     }
-    for (const relay of relays) print(`${visible(relay)} relays for this node`);
+    for (const relay of relays) {
+      print(visible(`${members.find(({ key }) => key === relay)?.name ?? relay} relays for this node`));
+    }
     if (reachable.length === 0 && unreachable.length === 0) {
       print("No other node is connected that could try");
     }

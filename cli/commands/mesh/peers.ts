@@ -30,7 +30,11 @@ export function peerRow(member: MemberStatus): string[] {
     ? since === undefined ? "away" : `away since ${momentText(since)}`
     : member.isUnchecked
     ? "there, as other nodes report"
-    : [way, address, latencyMs === undefined ? undefined : `${latencyMs.toFixed(1)} ms`]
+    : [
+      way,
+      way === "relayed" ? undefined : address,
+      latencyMs === undefined ? undefined : `${latencyMs.toFixed(1)} ms`,
+    ]
       .filter((part) => part !== undefined).join(", ");
   return [name, role, how, trouble ?? ""].map(visible);
 }

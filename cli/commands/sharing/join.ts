@@ -4,7 +4,7 @@ import { usualNodeName } from "../../mesh/node_name.ts";
 import { withHome } from "../../mesh/take_home.ts";
 import { meshStatusOf } from "../../mesh/order_mesh.ts";
 import { withMesh } from "../../mesh/with_mesh.ts";
-import { print } from "../../output.ts";
+import { note, print } from "../../output.ts";
 import { type Where, withWhere } from "../../reach.ts";
 import { progress } from "../../terminal/mod.ts";
 import { VERSION } from "../../version.ts";
@@ -37,13 +37,22 @@ async function join(given: string, { name = usualNodeName(), ...where }: Options
     await control(["mesh", "join", line, name], where);
     const { mesh, node } = await withMesh(where, meshStatusOf);
     print(`Joined the mesh ${mesh} as ${node}: lux9 mesh status shows it`);
+    explainName(name, node);
   }, async (home) => {
     const { loadMesh } = await import("../../../node/mod.ts");
     const { readConfig } = await import("../../../node/config/mod.ts");
     const { joinWithoutNode } = await loadMesh();
     const { mesh, node } = await joinWithoutNode(home, line, name, VERSION, readConfig(home).mesh);
     print(`Joined the mesh ${mesh} as ${node}: lux9 up starts the node`);
+    explainName(name, node);
   });
+}
+
+function explainName(wanted: string, given: string): void {
+  if (!given.startsWith(`${wanted}-`)) return;
+  note(
+    `The name ${wanted} belongs to another node, or a removed one. lux9 invite --replace ${wanted} passes it on`,
+  );
 }
 
 /** Extracts the invitation. Chat programs wrap it, and people copy the text around it. */
