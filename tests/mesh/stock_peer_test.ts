@@ -7,6 +7,8 @@ import { Lab, LabNode } from "./lab.ts";
 import { networkMissing } from "./network.ts";
 
 const EXAMPLE = fileURLToPath(new URL("../../examples/watch_blocks.ts", import.meta.url));
+const FLOODER = fileURLToPath(new URL("./flooder.ts", import.meta.url));
+const PORT = 5641;
 
 interopTest(
   "a stock js-libp2p program joins with a reader's key, finds a node by mDNS and prints blocks, until it is revoked",
@@ -27,16 +29,16 @@ interopTest(
       );
     await write();
     const [program, ...before] = lab.network.on("watcher");
-    const watch = (...addresses: string[]) => {
+    const watch = (script = EXAMPLE, ...words: string[]) => {
       const args = [
         ...before,
         Deno.execPath(),
         "run",
         "-A",
         "--cached-only",
-        EXAMPLE,
+        script,
         `${watcher.home}/mesh/key`,
-        ...addresses,
+        ...words,
       ];
       const child = new Deno.Command(program, { args, stdout: "piped", stderr: "inherit" }).spawn();
       const lines: string[] = [];
@@ -51,12 +53,12 @@ interopTest(
         },
       };
     };
-    for (const addresses of [[], [`/ip4/${lab.network.address("alpha")}/tcp/5641`]]) {
+    for (const addresses of [[], [`/ip4/${lab.network.address("alpha")}/tcp/${PORT}`]]) {
       if (addresses.length > 0) {
         await Deno.writeTextFile(`${alpha.home}/lux9.yaml`, "mesh: {discover: false}\n");
         await alpha.run("apply");
       }
-      await using example = watch(...addresses);
+      await using example = watch(EXAMPLE, ...addresses);
       // Gossip is not repeated, so the first blocks may come before the program has subscribed.
       await until("it prints a block", async () => {
         await write();
@@ -65,6 +67,14 @@ interopTest(
       const { author, changes } = JSON.parse(example.printed().split("\n")[0]);
       assert.equal(author, (await alpha.status()).members.find(({ way }) => way === "self")!.key);
       assert.match(JSON.stringify(changes), /note/);
+    }
+
+    {
+      await using _flooder = watch(FLOODER, `/ip4/${lab.network.address("alpha")}/tcp/${PORT}`);
+      for (const offence of ["invalid gossip", "too much gossip"]) {
+        await until(`the node shows ${offence}`, async () => (await why()).includes(offence), 20_000);
+        await write();
+      }
     }
 
     await Deno.writeTextFile(`${alpha.home}/lux9.yaml`, "");
