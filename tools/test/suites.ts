@@ -46,6 +46,7 @@ const CPU_SEC: Readonly<Record<string, number>> = {
   "mesh/net/presence_test.ts": 14,
   "mesh/net/relays_test.ts": 8,
   "mesh/p2p/bad_gossip_test.ts": 5,
+  "mesh/p2p/closing_test.ts": 5,
   "mesh/p2p/links_test.ts": 5,
   "mesh/p2p/p2p_test.ts": 4,
   "mesh/presence/simulation_test.ts": 1,

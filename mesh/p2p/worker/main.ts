@@ -23,6 +23,10 @@ const COLLECT = { ms: 30_000, bytes: 3 * 1024 * 1024 };
 
 supervised();
 surviveAbandonedPromises();
+// Yamux writes from microtasks and listeners, also when its connection has just closed. Its streams end with that connection.
+addEventListener("error", (event) => {
+  if (event.error?.name === "StreamStateError") event.preventDefault();
+});
 // libp2p's decoders throw at the end of every packet, and a stack trace costs more than the packet.
 Error.stackTraceLimit = 0;
 
