@@ -2,6 +2,7 @@
 import assert from "node:assert/strict";
 import { Tree } from "../../9p/mod.ts";
 import { until } from "../slowness.ts";
+import { shellOn } from "./daemons.ts";
 import { allEqual, Files } from "./files.ts";
 import { Lab, type LabNode } from "./lab.ts";
 import type { MeshCase } from "./mesh_case.ts";
@@ -79,10 +80,34 @@ const ring: MeshCase = {
   },
 };
 
-export const NEIGHBOURS = [ring];
+const bridge: MeshCase = {
+  name: "a member whose only link is with a relay that is no neighbour is reached by all",
+  async run() {
+    await using lab = await Lab.meshed(["alpha", "beta", "gamma", "delta", "epsilon"], { degree: 2 });
+    await formsRing(lab.nodes);
+    const [relay] = lab.nodes;
+    const [edge] = await othersOf(lab, relay, false);
+    await edge.stop();
+    await lab.network.cut([edge.host], lab.nodes.filter((n) => n !== edge && n !== relay).map((n) => n.host));
+    // A link that the member had dialled itself would become a wanted one.
+    const chain = "chain out { type filter hook output priority 0; tcp flags syn / syn,ack drop; }";
+    await shellOn(
+      lab.network,
+      edge.host,
+      'printf "%s\\n" "$0" | nft -f -',
+      `table inet quiet {\n${chain}\n}`,
+    );
+    await edge.start();
+    // The relay dials an absent member that is no neighbour once in ten seconds, on average.
+    await formsRing(lab.nodes, 6 * WAIT_MS);
+    for (const node of lab.nodes.filter((node) => node !== edge)) await node.run("mesh", "ping", edge.name);
+  },
+};
+
+export const NEIGHBOURS = [ring, bridge];
 
 /** Waits until each of these nodes sees just the others, and has two of them as neighbours. */
-function formsRing(nodes: readonly LabNode[]): Promise<number> {
+function formsRing(nodes: readonly LabNode[], waitMs = WAIT_MS): Promise<number> {
   return until("the nodes form a ring", async () => {
     const seen = await Promise.all(nodes.map((node) => node.status()));
     const ring = seen.map(({ key }) => key).sort();
@@ -92,7 +117,7 @@ function formsRing(nodes: readonly LabNode[]): Promise<number> {
       return members.filter(({ way }) => way !== "away").length === nodes.length &&
         neighbours.join() === [ring.at(at - 1), ring[(at + 1) % ring.length]].sort().join();
     });
-  }, WAIT_MS);
+  }, waitMs);
 }
 
 /** A node's neighbours, or the other members. */

@@ -228,7 +228,7 @@ const CPU_SEC: Readonly<Record<string, number>> = {
   "tests/mesh/forming_test.ts": 45,
   "tests/mesh/hostile_test.ts": 49,
   "tests/mesh/lost_test.ts": 35,
-  "tests/mesh/neighbours_test.ts": 45,
+  "tests/mesh/neighbours_test.ts": 75,
   "tests/mesh/open_files_test.ts": 18,
   "tests/mesh/overlay_test.ts": 30,
   "tests/mesh/revocation_test.ts": 22,

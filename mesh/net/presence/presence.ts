@@ -196,10 +196,12 @@ export class Presence {
     const { addresses, relays, old, book, about } = this.#options;
     const { members, records: { states } } = this;
     const isOpen = (key: Key) => Number(states.get(key)?.isOpenRelay);
+    // A member that is wanted and not reached directly may have no other way here than a link that is not wanted.
+    const isStranded = [...members.contacts.values()].some((one) => one.isWanted && one.lacksDirectWay);
     // A reservation outlasts the link's grace, as the Worker asks for it again.
     const through = [...members.edges].filter((key) => {
       const { isNeighbour, route } = members.contacts.get(key)!;
-      return isNeighbour && route?.way === "direct" && states.get(key)?.relays;
+      return (isNeighbour || isStranded) && route?.way === "direct" && states.get(key)?.relays;
     }).sort().sort((a, b) => isOpen(b) - isOpen(a));
     return {
       addresses: addresses().slice(0, RECORD_MAX.addresses),
