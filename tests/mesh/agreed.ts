@@ -132,7 +132,8 @@ async function partition(commands: Commands): Promise<string> {
   const [minority, put, impatient, hasty] = await Promise.all([
     commands.start(delta, ["once", "split"], BRIEF).ended,
     delta.try("put", "--final", "/dev/null", "/agreed/stands"),
-    commands.start(delta, ["lock", "patient", "--wait", "12s"], BRIEF).ended,
+    // Long enough for the node's own limit of 10 s to come first.
+    commands.start(delta, ["lock", "patient", "--wait", `${Math.ceil(10 + 2 * slowness())}s`], BRIEF).ended,
     commands.start(delta, ["lock", "hasty", "--wait", "1s"], BRIEF).ended,
     commands.start(epsilon, ["once", "split"], BRIEF).ended,
     commands.start(gamma, ["lock", "cut"], BRIEF).ended,
