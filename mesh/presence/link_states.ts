@@ -15,6 +15,10 @@ export type Summary = Readonly<Record<string, number>>;
 export class LinkStates<State extends LinkState> {
   readonly #states = new Map<string, State>();
 
+  get size(): number {
+    return this.#states.size;
+  }
+
   get(key: string): State | undefined {
     return this.#states.get(key);
   }

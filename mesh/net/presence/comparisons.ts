@@ -28,6 +28,8 @@ const COMPARE_MS = 30_000;
 const SERVED_MAX = 2;
 /** At rest, one link is compared in so many beats. */
 const REST_BEATS = 30;
+/** After a change, a link is compared in each beat, and a beat later for each so many records: a large mesh changes all the time. */
+const RECORDS_A_BEAT = 10;
 
 interface Partner {
   due: "now" | "soon" | undefined;
@@ -41,7 +43,7 @@ interface Partner {
  * digests differ, a summary; then the records that the other end lacks, and an empty message.
  *
  * A new link is compared at once. So are all links after a comparison has brought news, as gossip has missed those. After any
- * other change, each link is compared once, one in a beat.
+ * other change, each link is compared once, one after the other.
  */
 export class Comparisons {
   readonly #options: ComparisonsOptions;
@@ -74,6 +76,7 @@ export class Comparisons {
 
   beat(): void {
     const isTime = ++this.#quietBeats >= REST_BEATS;
+    if (!isTime && this.#quietBeats <= this.#options.records.states.size / RECORDS_A_BEAT - 1) return;
     const next = [...this.#partners].find(([, { due, isAsking }]) => !isAsking && (due || isTime));
     if (next) void this.#ask(...next);
   }

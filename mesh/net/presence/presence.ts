@@ -30,8 +30,8 @@ const TOPIC = "presence";
 /** Changes are gathered for this long before a new plan, and for longer in a large mesh, where a plan costs more. */
 const GATHER_MS = 5;
 const GATHER_MS_PER_MEMBER = 0.1;
-/** A node signs at most so many records in a beat. */
-const RECORDS_A_BEAT = 5;
+/** A node signs at most so many records in a beat. Each goes over every link, so in a large mesh they are fewer, down to one. */
+const RECORDS_A_BEAT = { max: 5, timesMembers: 40 };
 /** A key counts as having twins for this long after the last sign of them. */
 const TWIN_MS = 60_000;
 
@@ -170,7 +170,9 @@ export class Presence {
     this.#planning = undefined;
     const linked = [...this.members.edges].flatMap((key) => this.records.states.get(key)?.old ?? []);
     this.members.plan(isDialableByAll(addresses()), new Set([...old.named, ...linked.map(({ key }) => key)]));
-    const restMs = this.#publishedAt + beatMs / RECORDS_A_BEAT - performance.now();
+    const { max, timesMembers } = RECORDS_A_BEAT;
+    const rate = Math.max(1, Math.min(max, timesMembers / this.members.contacts.size));
+    const restMs = this.#publishedAt + beatMs / rate - performance.now();
     if (this.#isClosed) return;
     if (restMs <= 0) this.#publish();
     else this.#publishing ??= setTimeout(() => this.#reporting(() => this.#publish()), restMs);
