@@ -10,6 +10,7 @@ const WORKER_REST_MS = 30_000;
 const REST_MS = 75_000;
 const IDLE_MS = 20_000;
 const CHANGES = 9;
+const BUSY_PART_MAX = 0.9;
 /** How often a node is asked for a change. The questions take processor time from the nodes. */
 const LOOK_MS = 50;
 const TICKS_A_SECOND = 100;
@@ -54,26 +55,16 @@ const ROWS: readonly Row[] = [
   { of: "afterBulk", what: "resident memory at rest after bulk", unit: " MB" },
 ];
 
-/** Grows one mesh through the sizes. The bulk is copied in the last. */
+/** Makes a mesh of each size. The bulk is copied in the last. */
 export async function costOfSizes(
   sizes: readonly number[],
   bulkMebibytes: number,
 ): Promise<{ table: string; isMet: boolean }> {
   Deno.env.set("LUX9_REST_MS", `${WORKER_REST_MS}`);
-  await using lab = await Lab.meshed(["node0", "node1"]);
-  const invitation = (await lab.nodes[0].run("invite", "--uses", "1000")).trim();
   const costs: Cost[] = [];
   for (const size of sizes) {
-    console.error(`growing to ${size} nodes`);
-    const before = lab.nodes.length;
-    while (lab.nodes.length < size) {
-      const name = `node${lab.nodes.length}`;
-      await lab.network.add(name);
-      const node = await lab.add(name);
-      await node.run("join", invitation, "--name", name);
-    }
-    // Afterwards, as each new copy starts the Workers of all others.
-    for (const node of lab.nodes.slice(before)) await lab.subscribe(node);
+    await using lab = await Lab.meshed(["node0", "node1"]);
+    await grow(lab, size);
     costs.push(await costOf(lab.nodes, size === sizes.at(-1) ? bulkMebibytes : 0));
     console.error(ROWS.map((row) => `${row.what}: ${textOf(row, costs.at(-1)![row.of])}`).join("\n"));
   }
@@ -86,6 +77,34 @@ export async function costOfSizes(
   ]);
   const head = ["median (greatest)", ...sizes.map((size) => `${size} nodes`), "target", "met"];
   return { table: table(head, rows), isMet: !verdicts.includes(false) };
+}
+
+/** Each arrival costs all running nodes some time, and they share one machine. So they are set up alone, and started in turn. */
+async function grow(lab: Lab, size: number): Promise<void> {
+  const tell = (step: string) => console.error(`${new Date().toISOString()} ${step}`);
+  const invitation = (await lab.nodes[0].run("invite", "--uses", "1000")).trim();
+  const names = Array.from({ length: size - 2 }, (_, i) => `node${i + 2}`);
+  tell(`setting up ${size} nodes`);
+  for (const name of names) await lab.network.add(name);
+  for (const name of names) {
+    const node = await lab.add(name);
+    await node.run("join", invitation, "--name", name);
+    await lab.subscribe(node);
+    await node.stop();
+  }
+  for (const name of names) {
+    tell(`starting ${name}`);
+    await lab.node(name).start();
+    await waitUntil("the machine has time to spare", async () => await busyPart() < BUSY_PART_MAX, 0);
+  }
+}
+
+/** The part of the machine's processor time that is used in the next half second. */
+async function busyPart(): Promise<number> {
+  const idleSec = () => Number(Deno.readTextFileSync("/proc/uptime").split(" ")[1]);
+  const before = idleSec();
+  await pause(500);
+  return 1 - (idleSec() - before) * 2 / navigator.hardwareConcurrency;
 }
 
 async function costOf(nodes: readonly LabNode[], bulkMebibytes: number): Promise<Cost> {
