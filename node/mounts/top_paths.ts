@@ -11,7 +11,7 @@ export interface TopPath {
   readonly openTo?: readonly ("peers" | "translators")[];
   /** The declaration holds whatever `lux9.yaml` mounts there. Never for a new name, which users may have taken. */
   readonly isReserved?: boolean;
-  /** It shows other files of the tree, so a policy's `allow` holds here as it does for these, and they are inputs too. */
+  /** It shows other files of the tree, so a policy's `allow` holds here as it does for these. */
   readonly isView?: boolean;
 }
 

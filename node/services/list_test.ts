@@ -47,12 +47,13 @@ Deno.test("every top-level name is declared, and policies, translators, exports 
   }
   const zone = (name: string, policy = node.tree.policies.policy) => policy.at([[name]]).zone;
   const isComputable = (name: string) => node.client.stat(`/x/wc/${name}`).then(() => true, () => false);
-  for (const [name, { kind, openTo = [], isView = false }] of declared) {
+  for (const [name, { kind, openTo = [] }] of declared) {
     assert.equal(zone(name) === Zone.FILES, kind === "stored" || name === "x" || name === "srv", name);
     // An agreed text must not be accepted for a right that the node then withholds from files.
     if (kind === "stored") assert.equal(zone(name, new Policy([])), Zone.FILES, name);
     if (await node.client.stat(`/${name}`).catch(() => undefined)) {
-      assert.equal(await isComputable(name), openTo.includes("translators") || isView, name);
+      // Computed files are inputs too, although no grant and no search leads to /x.
+      assert.equal(await isComputable(name), openTo.includes("translators") || name === "x", name);
     }
     const exporting = async () => await node.plan(`export: [{path: /${name}, to: [beta]}]`);
     if (openTo.includes("peers")) await exporting();
