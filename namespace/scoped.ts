@@ -1,6 +1,6 @@
 import { type Call, canWrite, type FileServer, NineError, O, Qt, type Scope, then } from "../9p/mod.ts";
 import { Access, accessAt } from "../policies/mod.ts";
-import { filteredPage } from "../lib/filtered_page.ts";
+import { filteredPage } from "../lib/pages/filtered_page.ts";
 import { namesIn } from "./aliases.ts";
 import type { Node } from "./node.ts";
 import type { Positions } from "./positions.ts";

@@ -1,6 +1,6 @@
 import { Errno, NineError, withoutStack } from "../../os/mod.ts";
 import { escapeJson, escapeText } from "../../lib/escape.ts";
-import { PAGE_BYTES, type Pages } from "../../lib/page.ts";
+import { PAGE_BYTES, type Pages } from "../../lib/pages/page.ts";
 import { errnoOfPhrase, phraseOf } from "../phrases.ts";
 import { Principals } from "../principal.ts";
 import type { Duplex } from "../server/connection.ts";

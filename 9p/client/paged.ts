@@ -2,7 +2,7 @@
  * Reads and writes whose data lies in a page. The page goes to the server with the request, and comes back with the reply or the
  * Rflush. No reply names a page, so a server cannot return a wrong one, or one twice.
  */
-import { give, type Page, PAGE_BYTES } from "../../lib/page.ts";
+import { give, type Page, PAGE_BYTES } from "../../lib/pages/page.ts";
 import { NineError } from "../../os/mod.ts";
 import type { Forwarding } from "../server/forwarding.ts";
 import type { RemoteFile } from "./remote_file.ts";

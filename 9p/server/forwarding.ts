@@ -1,5 +1,5 @@
-import { give, type Page } from "../../lib/page.ts";
-import { sparePage } from "../../lib/spare_page.ts";
+import { give, type Page } from "../../lib/pages/page.ts";
+import { sparePage } from "../../lib/pages/spare_page.ts";
 import type { Call } from "./file_server.ts";
 
 /** The call of a read whose bytes go to a client as they are. */

@@ -1,6 +1,6 @@
 import { type Codec, codecOf, typeName } from "../wire/codec.ts";
 import { Errno, errnoOf, NineError, reasonOf } from "../../os/mod.ts";
-import type { Pages } from "../../lib/page.ts";
+import type { Pages } from "../../lib/pages/page.ts";
 import { phraseOf } from "../phrases.ts";
 import type { Dialect } from "../wire/field.ts";
 import { type Body, type Message, MESSAGES, type RName } from "../wire/messages.ts";

@@ -1,6 +1,6 @@
 /** Reads and writes of 1 MiB by a C client on the loopback: an isolated server with pages and without, and the same server in the node. */
 import { join } from "node:path";
-import { PAGE_BYTES } from "../../lib/page.ts";
+import { PAGE_BYTES } from "../../lib/pages/page.ts";
 import { buildLoad9p, load9p, type Place } from "../load9p.ts";
 import { median } from "../report.ts";
 import { startNode, type Subject } from "../subjects.ts";

@@ -1,5 +1,5 @@
 import { Buffer } from "node:buffer";
-import { TimeBudget } from "../../lib/time_budget.ts";
+import { TimeBudget } from "../../lib/time/time_budget.ts";
 import type { Key, Operation } from "../member/mod.ts";
 import type { Gossip, Verdict } from "../net/mod.ts";
 import type { StoredMembership } from "./stored_membership.ts";

@@ -1,7 +1,7 @@
 import type { Duplex } from "../../9p/mod.ts";
 import { NineError } from "../../9p/mod.ts";
 import type { Key } from "../member/mod.ts";
-import { TimeBudget } from "../../lib/time_budget.ts";
+import { TimeBudget } from "../../lib/time/time_budget.ts";
 import { type Frame, FrameStream } from "./frame_stream.ts";
 import type { StoredMembership } from "./stored_membership.ts";
 import { MESSAGE_BYTES_MAX } from "./member_protocol.ts";

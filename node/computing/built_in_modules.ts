@@ -1,7 +1,7 @@
 import { type Entry, type FileServer, NineError, O } from "../../9p/mod.ts";
 import { GALLERY, galleryFolder } from "../../translators/gallery/mod.ts";
 import { dirname } from "node:path";
-import { filteredPage } from "../../lib/filtered_page.ts";
+import { filteredPage } from "../../lib/pages/filtered_page.ts";
 
 type Server = FileServer<object, unknown>;
 

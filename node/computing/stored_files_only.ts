@@ -1,5 +1,5 @@
 import { type FileServer, NineError, type U64 } from "../../9p/mod.ts";
-import { filteredPage } from "../../lib/filtered_page.ts";
+import { filteredPage } from "../../lib/pages/filtered_page.ts";
 
 type Server = FileServer<object, unknown>;
 

@@ -14,7 +14,7 @@ import {
 } from "../../9p/mod.ts";
 import type { Place as HostPlace } from "../../servers/host/mod.ts";
 import { Place } from "../../servers/volume/mod.ts";
-import { filteredPage } from "../../lib/filtered_page.ts";
+import { filteredPage } from "../../lib/pages/filtered_page.ts";
 import type { Annexes } from "./annexes.ts";
 import type { LocalRule } from "./local_rule.ts";
 

@@ -1,6 +1,6 @@
 import { setImmediate } from "node:timers";
 import type { Account, Accounts, Gate, GateClient, GateQueue, Job } from "../../9p/mod.ts";
-import { nap } from "../../lib/nap.ts";
+import { nap } from "../../lib/time/nap.ts";
 import { PRIORITIES, type Priority } from "../../lib/precedence.ts";
 import type { Lane, Payment } from "./lane.ts";
 import { ACTIVE_MS, Pace, WINDOW_MS } from "./pace.ts";

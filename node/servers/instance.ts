@@ -1,6 +1,6 @@
 import { Client, type ClientOptions, type Duplex, NineError, reasonOf, Tree } from "../../9p/mod.ts";
 import { DescriptorStream } from "../../lib/descriptor_stream.ts";
-import { PAGE_BYTES } from "../../lib/page.ts";
+import { PAGE_BYTES } from "../../lib/pages/page.ts";
 import { c } from "../../os/libc/mod.ts";
 import { Subscribers } from "../../os/mod.ts";
 import { ControlChannel, FD, type Order, type Received, type Report } from "../../sdk/control/mod.ts";

@@ -5,7 +5,7 @@ import { type RunningHttp, startHttp } from "../http/mod.ts";
 import { listChanges } from "./changes.ts";
 import { listeners } from "./listeners.ts";
 import { declareService } from "./service.ts";
-import { users } from "./users.ts";
+import { users } from "./access/users.ts";
 
 /**
  * Serves the faces where `http` in lux9.yaml and `--http` say. Their Worker is a client of the home's own socket. A change of

@@ -1,25 +1,25 @@
 import type { ConfigKeys } from "../config/mod.ts";
-import { agreed } from "./agreed.ts";
-import { borrows } from "./borrows.ts";
+import { agreed } from "./peers/agreed.ts";
+import { borrows } from "./access/borrows.ts";
 import { configuration } from "./configuration.ts";
-import { exported } from "./exported.ts";
+import { exported } from "./access/exported.ts";
 import { http } from "./http.ts";
 import { listeners } from "./listeners.ts";
 import { log } from "./log.ts";
-import { mesh } from "./mesh.ts";
+import { mesh } from "./peers/mesh.ts";
 import { mounts } from "./mounts.ts";
 import { namespaceControl } from "./namespace_control.ts";
-import { policyFiles } from "./policy_files.ts";
+import { policyFiles } from "./access/policy_files.ts";
 import { proc } from "./proc.ts";
-import { quota } from "./quota.ts";
-import { remoteChanges } from "./remote_changes.ts";
+import { quota } from "./access/quota.ts";
+import { remoteChanges } from "./peers/remote_changes.ts";
 import { keysOf } from "./running_services.ts";
-import { scheduler } from "./scheduler.ts";
+import { scheduler } from "./access/scheduler.ts";
 import { servers } from "./servers.ts";
 import { status } from "./status.ts";
-import { sync } from "./sync.ts";
+import { sync } from "./peers/sync.ts";
 import { translators } from "./translators.ts";
-import { users } from "./users.ts";
+import { users } from "./access/users.ts";
 import { volumes } from "./volumes.ts";
 
 /** The services of a node. Each starts after those that it needs, and otherwise in this order. */

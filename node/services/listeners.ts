@@ -4,7 +4,7 @@ import { fillDemo } from "../demo.ts";
 import { prepareSocketFolder, socketOf } from "../home/mod.ts";
 import { delegatedUser } from "../users/mod.ts";
 import { listChanges, runAll, without } from "./changes.ts";
-import { scheduler } from "./scheduler.ts";
+import { scheduler } from "./access/scheduler.ts";
 import { declareService } from "./service.ts";
 
 /** Serves the tree by 9P: on the home's own socket, and where `listen` in lux9.yaml and `--listen` say. */

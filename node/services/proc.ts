@@ -1,7 +1,7 @@
 import { children } from "../../supervisor/mod.ts";
 import { mountOnDemand } from "./mount_on_demand.ts";
 import { mounts } from "./mounts.ts";
-import { scheduler } from "./scheduler.ts";
+import { scheduler } from "./access/scheduler.ts";
 import { servers } from "./servers.ts";
 import { declareService } from "./service.ts";
 

@@ -3,7 +3,7 @@ import { BUILT_IN_FOLDER } from "../computing/built_in_modules.ts";
 import { computedFiles } from "../computing/computed_files.ts";
 import { modulesFolder } from "../home/mod.ts";
 import { log } from "./log.ts";
-import { scheduler } from "./scheduler.ts";
+import { scheduler } from "./access/scheduler.ts";
 import { declareService, DESCRIPTION, type Server } from "./service.ts";
 import { volumes } from "./volumes.ts";
 

@@ -1,6 +1,6 @@
 import { Client, Tree } from "../../9p/mod.ts";
 import { duplexPair } from "../../lib/duplex_pair.ts";
-import type { Pages } from "../../lib/page.ts";
+import type { Pages } from "../../lib/pages/page.ts";
 import { files } from "../mod.ts";
 import type { Loaded } from "./load_server.ts";
 import { serve } from "./serve.ts";

@@ -13,7 +13,7 @@ import {
 } from "../../9p/mod.ts";
 import { unless } from "../../os/mod.ts";
 import { Slice } from "../../lib/turns.ts";
-import { ageMs, isRacy } from "../../lib/clock_grain.ts";
+import { ageMs, isRacy } from "../../lib/time/clock_grain.ts";
 import { modeType } from "./computed.ts";
 import { outputName } from "./recipe_name.ts";
 

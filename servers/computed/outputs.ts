@@ -31,7 +31,7 @@ import {
 import { EXPLAIN_XATTR, NOTES_XATTR, SOURCES_XATTR } from "./xattrs.ts";
 import { Arriving } from "./arriving.ts";
 import { Children } from "./children.ts";
-import { filteredPage } from "../../lib/filtered_page.ts";
+import { filteredPage } from "../../lib/pages/filtered_page.ts";
 import { OutputListing } from "./output_listing.ts";
 import { outputName, recipeName } from "./recipe_name.ts";
 import { RecipeTexts } from "./recipe_text.ts";

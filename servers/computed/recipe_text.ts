@@ -1,5 +1,5 @@
 import { type Attr, type Call, Errno, errnoOf, type FileServer, type Later, O, then } from "../../9p/mod.ts";
-import { ageMs, isRacy } from "../../lib/clock_grain.ts";
+import { ageMs, isRacy } from "../../lib/time/clock_grain.ts";
 
 /** No recipe is longer. */
 export const RECIPE_HEAD_BYTES = 32 * 1024;

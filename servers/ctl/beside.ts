@@ -12,7 +12,7 @@ import {
   then,
   type U64,
 } from "../../9p/mod.ts";
-import { filteredPage } from "../../lib/filtered_page.ts";
+import { filteredPage } from "../../lib/pages/filtered_page.ts";
 import type { CtlOptions } from "./ctl.ts";
 import { type CtlFile, type CtlHandle, ctlMode, ctlXattr, openCtl, readCtl, writeCtl } from "./ctl_file.ts";
 

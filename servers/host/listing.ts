@@ -1,6 +1,6 @@
 import { type Attr, type Entry, Errno, NineError, plainAttr, S, type U64 } from "../../9p/mod.ts";
 import { c, errno, failure, interrupted, SEEK_SET, SYS } from "../../os/libc/mod.ts";
-import { GRAIN_MS } from "../../lib/clock_grain.ts";
+import { GRAIN_MS } from "../../lib/time/clock_grain.ts";
 import { stale } from "./descriptors.ts";
 import type { Handle } from "./handle.ts";
 import { DIRENTS, eachDirent } from "./libc/dirent.ts";

@@ -17,7 +17,7 @@ import {
 import { checkRootAname } from "../../lib/aname.ts";
 import { withoutSetid } from "../../lib/without_setid.ts";
 import { Inode } from "./inode.ts";
-import { wallTime } from "../../lib/wall_clock.ts";
+import { wallTime } from "../../lib/time/wall_clock.ts";
 import { isWithin, Place } from "./place.ts";
 import { bytesOfAttribute, bytesOfName, bytesOfText, INODE_BYTES, Space } from "./space.ts";
 

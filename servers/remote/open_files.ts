@@ -25,7 +25,7 @@ import {
 import { Drafts } from "./drafts.ts";
 import { appendsHere, type Handle, listFrom } from "./handle.ts";
 import { orAborted } from "../../lib/or_aborted.ts";
-import { withCopy } from "../../lib/spare_page.ts";
+import { withCopy } from "../../lib/pages/spare_page.ts";
 import type { Life, Link } from "./link.ts";
 import { nowhere, type Reach, SAME } from "./reach.ts";
 

@@ -1,6 +1,6 @@
 import { NineError, type Principal, type Timestamp } from "../../9p/mod.ts";
 import type { Fields, LeftFile, Logged, Operation } from "../../state/operation/mod.ts";
-import { wallTime } from "../../lib/wall_clock.ts";
+import { wallTime } from "../../lib/time/wall_clock.ts";
 import { ROOT_INO } from "../../state/store/mod.ts";
 import { Inode } from "./inode.ts";
 import { OpenFiles } from "./open_files.ts";

@@ -1,5 +1,5 @@
 /** A pool's file, as both ends expect it. */
-import { PAGE_BYTES } from "../../lib/page.ts";
+import { PAGE_BYTES } from "../../lib/pages/page.ts";
 import { F_SEAL } from "../../os/libc/mod.ts";
 
 export const POOL_PAGES = 32;

@@ -1,4 +1,4 @@
-import { type Pages, Slot } from "../../lib/page.ts";
+import { type Pages, Slot } from "../../lib/pages/page.ts";
 import { F_GET_SEALS, MAP_SHARED, PROT_READ, PROT_WRITE, SEEK_END, withLibc } from "../../os/libc/mod.ts";
 import { NineError } from "../../os/mod.ts";
 import { bufferOf, mappingOf, POOL_BYTES, POOL_PAGES, SEALS } from "./layout.ts";

@@ -1,5 +1,5 @@
 /**
- * The shared memory of page exchange: a pool for each instance of a server, and the server's mapping of it. `lib/page.ts` has
+ * The shared memory of page exchange: a pool for each instance of a server, and the server's mapping of it. `lib/pages/page.ts` has
  * the rule of ownership, and 9p/ the messages.
  *
  * @module

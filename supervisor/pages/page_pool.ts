@@ -1,4 +1,4 @@
-import { type Owner, type Page, type Pages, Slot } from "../../lib/page.ts";
+import { type Owner, type Page, type Pages, Slot } from "../../lib/pages/page.ts";
 import {
   c,
   F_ADD_SEALS,

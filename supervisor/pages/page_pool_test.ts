@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { give, type Page, PAGE_BYTES } from "../../lib/page.ts";
+import { give, type Page, PAGE_BYTES } from "../../lib/pages/page.ts";
 import { c, F_ADD_SEALS, F_DUPFD_CLOEXEC } from "../../os/libc/mod.ts";
 import { until } from "../../tests/slowness.ts";
 import { POOL_BYTES, POOL_PAGES } from "./layout.ts";

@@ -1,4 +1,4 @@
-import { PAGE_BYTES } from "../../lib/page.ts";
+import { PAGE_BYTES } from "../../lib/pages/page.ts";
 import { PagePool } from "./page_pool.ts";
 
 const IDLE_MS = 1000;

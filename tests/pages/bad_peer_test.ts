@@ -4,7 +4,7 @@ import { type Duplex, O, Reader, RemoteFile } from "../../9p/mod.ts";
 import { codecOf, NOTAG, PAGED_VERSION } from "../../9p/wire/codec.ts";
 import type { Body, Message, MessageName } from "../../9p/wire/messages.ts";
 import { Writer } from "../../9p/wire/writer.ts";
-import { PAGE_BYTES } from "../../lib/page.ts";
+import { PAGE_BYTES } from "../../lib/pages/page.ts";
 import { mem } from "../../servers/mem/mod.ts";
 import { POOL_PAGES } from "../../supervisor/pages/layout.ts";
 import { Instance, pattern, serve, socketPair } from "./rig.ts";

@@ -10,7 +10,7 @@ import {
   type RemoteFile,
   Tree,
 } from "../../9p/mod.ts";
-import { PAGE_BYTES } from "../../lib/page.ts";
+import { PAGE_BYTES } from "../../lib/pages/page.ts";
 import { mem } from "../../servers/mem/mod.ts";
 import { remote } from "../../servers/remote/mod.ts";
 import { POOL_PAGES } from "../../supervisor/pages/layout.ts";

@@ -70,7 +70,7 @@ const CPU_SEC: Readonly<Record<string, number>> = {
   "node/servers/servers_test.ts": 8,
   "node/servers/swap/swap_test.ts": 12,
   "node/scheduler/dispatcher_test.ts": 2,
-  "node/services/scheduler_test.ts": 2,
+  "node/services/access/scheduler_test.ts": 2,
   "node/services/list_test.ts": 3,
   "node/services/mounts_test.ts": 4,
   "node/tree_test.ts": 3,

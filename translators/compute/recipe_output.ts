@@ -1,5 +1,5 @@
 import { type Call, Errno, errnoOf, type Later, NineError, then } from "../../9p/mod.ts";
-import { ageMs, isRacy } from "../../lib/clock_grain.ts";
+import { ageMs, isRacy } from "../../lib/time/clock_grain.ts";
 import { always } from "../../lib/later.ts";
 import { unless } from "../../os/mod.ts";
 import type { Stage } from "../pipeline/mod.ts";

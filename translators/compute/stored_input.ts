@@ -12,7 +12,7 @@ import {
 } from "../../9p/mod.ts";
 import { pause } from "../../lib/pause.ts";
 import { type HashJobs, PIECE_BYTES } from "./hash_jobs.ts";
-import { ageMs, GRAIN_MS, isRacy } from "../../lib/clock_grain.ts";
+import { ageMs, GRAIN_MS, isRacy } from "../../lib/time/clock_grain.ts";
 import { evictOldest } from "../../lib/evict_oldest.ts";
 import { ioBuffer } from "../../lib/io_buffer.ts";
 import { turns } from "../../lib/turns.ts";

@@ -2,7 +2,7 @@ import { createHash } from "node:crypto";
 import { join } from "node:path";
 import { errnoOf, type Later, NineError, reasonOf } from "../../9p/mod.ts";
 import { type Capability, defaultManifest, type Manifest, NAME, parseManifest } from "../manifest/mod.ts";
-import { isRacy } from "../../lib/clock_grain.ts";
+import { isRacy } from "../../lib/time/clock_grain.ts";
 import { statIfThere } from "../../os/mod.ts";
 import type { Grants } from "./grants.ts";
 import { Health } from "./health.ts";

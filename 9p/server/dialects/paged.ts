@@ -1,5 +1,5 @@
 /** Reads and writes whose data lies in a page. The page is the server's from the request until its reply or Rflush. */
-import { give, type Page, PAGE_BYTES } from "../../../lib/page.ts";
+import { give, type Page, PAGE_BYTES } from "../../../lib/pages/page.ts";
 import { NineError } from "../../../os/mod.ts";
 import { isDirectory } from "../fid.ts";
 import { type Later, then } from "../file_server.ts";

@@ -1,6 +1,6 @@
 import { nextTick } from "node:process";
 import { setImmediate } from "node:timers";
-import { nap } from "../../../lib/nap.ts";
+import { nap } from "../../../lib/time/nap.ts";
 import { c } from "../../../os/libc/mod.ts";
 
 export const POLLIN = 1;

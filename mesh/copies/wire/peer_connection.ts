@@ -1,5 +1,5 @@
 import type { VolumeStore } from "../../../state/volume/mod.ts";
-import { TimeBudget } from "../../../lib/time_budget.ts";
+import { TimeBudget } from "../../../lib/time/time_budget.ts";
 import { Errno, errnoOf, NineError, reasonOf } from "../../../os/mod.ts";
 import type { Told, Wish } from "../../../state/worker/mod.ts";
 import { HoldingQuestions } from "./holding_questions.ts";

@@ -1,6 +1,6 @@
 import { createHash } from "node:crypto";
 import { z } from "zod";
-import { TimeBudget } from "../../../lib/time_budget.ts";
+import { TimeBudget } from "../../../lib/time/time_budget.ts";
 import type { MemberStream } from "../../tls/mod.ts";
 import { parseJson, readParcel, writeJson, writeParcel } from "../parcels.ts";
 import { RECORD_BYTES_MAX } from "./record.ts";

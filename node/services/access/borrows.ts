@@ -1,10 +1,10 @@
-import { mountOnDemand } from "./mount_on_demand.ts";
-import { mounts } from "./mounts.ts";
-import { declareService } from "./service.ts";
-import { volumes } from "./volumes.ts";
+import { mountOnDemand } from "../mount_on_demand.ts";
+import { mounts } from "../mounts.ts";
+import { declareService } from "../service.ts";
+import { volumes } from "../volumes.ts";
 
-const load = (): Promise<typeof import("../borrows/mod.ts")> =>
-  import(import.meta.resolve("../borrows/mod.ts"));
+const load = (): Promise<typeof import("../../borrows/mod.ts")> =>
+  import(import.meta.resolve("../../borrows/mod.ts"));
 
 /** `/borrows`: takes and lists borrows of files. */
 export const borrows = declareService({

@@ -1,4 +1,4 @@
-import { c, hasLibc } from "../os/libc/mod.ts";
+import { c, hasLibc } from "../../os/libc/mod.ts";
 
 /** Enough for the runtime to fall asleep before it is over, µs. */
 const NAP_US = 100;

@@ -1,15 +1,15 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
-import { declaredChanges, declaredLimits } from "../quotas/declared.ts";
-import type { Quotas } from "../quotas/mod.ts";
-import { mountOnDemand } from "./mount_on_demand.ts";
-import { mounts } from "./mounts.ts";
+import { declaredChanges, declaredLimits } from "../../quotas/declared.ts";
+import type { Quotas } from "../../quotas/mod.ts";
+import { mountOnDemand } from "../mount_on_demand.ts";
+import { mounts } from "../mounts.ts";
 import { scheduler } from "./scheduler.ts";
-import { declareService } from "./service.ts";
-import { volumes } from "./volumes.ts";
+import { declareService } from "../service.ts";
+import { volumes } from "../volumes.ts";
 
-const loadQuotas = (): Promise<typeof import("../quotas/mod.ts")> =>
-  import(import.meta.resolve("../quotas/mod.ts"));
+const loadQuotas = (): Promise<typeof import("../../quotas/mod.ts")> =>
+  import(import.meta.resolve("../../quotas/mod.ts"));
 
 /** `/quota`: what volumes and users take, and their limits. */
 export const quota = declareService({

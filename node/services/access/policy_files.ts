@@ -1,13 +1,13 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { exported } from "./exported.ts";
-import { log } from "./log.ts";
-import { mountOnDemand } from "./mount_on_demand.ts";
-import { mounts } from "./mounts.ts";
-import { declareService, type Server } from "./service.ts";
+import { log } from "../log.ts";
+import { mountOnDemand } from "../mount_on_demand.ts";
+import { mounts } from "../mounts.ts";
+import { declareService, type Server } from "../service.ts";
 
-const loadPolicies = (): Promise<typeof import("../policies/mod.ts")> =>
-  import(import.meta.resolve("../policies/mod.ts"));
+const loadPolicies = (): Promise<typeof import("../../policies/mod.ts")> =>
+  import(import.meta.resolve("../../policies/mod.ts"));
 
 /** The most warnings that are logged for one file. `lux9 policy test` lists all. */
 const WARNINGS_MAX = 20;

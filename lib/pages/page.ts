@@ -2,7 +2,7 @@
  * Pages of memory that a node shares with the process of one server. A page has one owner at a time, and `give` ends the
  * giver's view of it.
  */
-import { NineError } from "../os/mod.ts";
+import { NineError } from "../../os/mod.ts";
 
 export const PAGE_BYTES = 1024 * 1024;
 
