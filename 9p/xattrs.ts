@@ -3,8 +3,11 @@ import { NineError } from "../os/mod.ts";
 import { bytesOfName } from "./name_bytes.ts";
 
 /**
- * How a file without a version is read. `finite`: each open has fixed contents, at fixed offsets. `waiting`: a read waits for
- * the next bytes and consumes them. It is in no list.
+ * How a file without a version is read. It is in no list.
+ * - `finite`: each open has fixed contents, at fixed offsets.
+ * - `waiting`: a read waits for the next bytes of this open file. A mount may read ahead.
+ * - `stream`: a true stream, such as a connection or a serial line. Offsets mean nothing, a write goes on while a read waits,
+ *   and a mount reads only when a program asks.
  */
 export const READS_XATTR = "user.lux9.reads";
 

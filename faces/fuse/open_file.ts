@@ -19,6 +19,8 @@ export class OpenFile {
   /** Of a computed file or a control file: the attributes of these contents, and the connection on which they were checked. */
   fixed: { readonly attr: Attr; connections: number } | undefined;
   waiting: WaitingReads | undefined;
+  /** Of a true stream, for which the kernel keeps no position: the offset of the next write. */
+  stream: { written: number } | undefined;
   /** Of a file that was opened beside a writer during a borrow: who opened it, and whether it was read since the last look. */
   reader: { readonly pid: number; hasRead: boolean } | undefined;
   #twin: Promise<unknown> | undefined;

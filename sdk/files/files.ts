@@ -106,7 +106,8 @@ export function files(items: Items | Folder): FileServer {
       if (item instanceof Folder || name !== READS_XATTR) {
         throw new NineError("ENODATA", `No attribute ${JSON.stringify(name)}`);
       }
-      return new TextEncoder().encode(item.stream ? "waiting" : "finite");
+      const isTwoWay = item.write || item.writeBytes;
+      return new TextEncoder().encode(!item.stream ? "finite" : isTwoWay ? "stream" : "waiting");
     },
     saveHandle: (_node, handle) => handle instanceof OpenFile ? handle.bytes : handle.entries,
     restoreHandle(_node, handle, saved) {

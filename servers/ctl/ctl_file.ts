@@ -50,7 +50,8 @@ export function ctlMode(file: CtlFile): number {
 
 /** The one attribute of control files; undefined for other names. */
 export function ctlXattr(file: CtlFile, name: string): Uint8Array | undefined {
-  return name === READS_XATTR ? utf8.encode(file.stream ? "waiting" : "finite") : undefined;
+  if (name !== READS_XATTR) return undefined;
+  return utf8.encode(!file.stream ? "finite" : file.isDialogue || file.command ? "stream" : "waiting");
 }
 
 export function openCtl(file: CtlFile, name: string, flags: number, call: Call): Later<CtlHandle> {

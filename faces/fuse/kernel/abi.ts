@@ -98,7 +98,7 @@ export const abi = {
   fsync_in: new Struct({ fh: "u64", fsync_flags: "u32" }, 4),
   lseek_in: new Struct({ fh: "u64", offset: "i64", whence: "u32" }, 4),
   lseek_out: new Struct({ offset: "u64" }),
-  poll_in: new Struct({ fh: "u64", kh: "u64" }, 8),
+  poll_in: new Struct({ fh: "u64", kh: "u64", flags: "u32", events: "u32" }),
   poll_out: new Struct({ revents: "u32" }, 4),
   kstatfs: new Struct({
     blocks: "u64",
@@ -218,7 +218,7 @@ export const Fattr = {
 } as const;
 
 /** `FOPEN_…` */
-export const Fopen = { DIRECT_IO: 1, KEEP_CACHE: 2, CACHE_DIR: 8, NOFLUSH: 32 } as const;
+export const Fopen = { DIRECT_IO: 1, KEEP_CACHE: 2, CACHE_DIR: 8, STREAM: 16, NOFLUSH: 32 } as const;
 
 export const MINOR_VERSION = 38;
 /** The most data in one read or write, bytes: the kernel's own limit of 256 pages. */

@@ -1,6 +1,7 @@
 import {
   type Attr,
   type CachingCall,
+  canRead,
   canWrite,
   DURABLE_XATTR,
   Errno,
@@ -31,6 +32,12 @@ const SEEK_DATA = 3;
 /** poll(2): POLLIN, POLLOUT, POLLRDNORM and POLLWRNORM, which a file on a disk always has; and the two for writing. */
 const POLL_READY = 0x145;
 const POLL_WRITABLE = 0x104;
+const POLL_READABLE = POLL_READY & ~POLL_WRITABLE;
+/**
+ * A read holds the lock of the file position, for which a write on that descriptor would wait. A write holds the lock of the
+ * inode, for which the flush of any close(2) would wait.
+ */
+const STREAM_FLAGS = Fopen.STREAM | Fopen.NOFLUSH;
 const AHEAD: CachingCall = { ...UNINTERRUPTED, keepsData: true };
 
 /** Opening, reading, writing and closing regular files. */
@@ -54,7 +61,7 @@ export function fileOperations(fs: FileSystem, log: (message: string) => void): 
       return (out) => out.put(abi.open_out, { fh: files.add(file), open_flags });
     }
     const open_flags = (cache.revalidate(file.inode, attr) && !isStream(attr) ? Fopen.KEEP_CACHE : 0) |
-      (file.isDirect ? Fopen.DIRECT_IO : 0);
+      (file.isDirect ? Fopen.DIRECT_IO : 0) | (file.stream ? STREAM_FLAGS : 0);
     if (!file.isDirect && (file.flags & O.ACCMODE) === O.RDONLY) {
       file.ahead = new ReadAhead(
         file.inode,
@@ -135,7 +142,8 @@ export function fileOperations(fs: FileSystem, log: (message: string) => void): 
         if (named.status === "rejected") throw named.reason;
         const known = (early.status === "fulfilled" && early.value) || request.seen?.get(node);
         const attr = known && isSameFile(inode.attr, known) ? known : await fs.getattr(inode, file, request);
-        if (fs.isNode && isMadeUp(attr) && flags === O.RDONLY) await prepareMadeUp(fs, file, attr, request);
+        const mayBeSpecial = flags === O.RDONLY ? isMadeUp(attr) : canRead(flags) && isStream(attr);
+        if (fs.isNode && mayBeSpecial) await prepareMadeUp(fs, file, attr, request);
         else if (attr.size > inode.attr.size && !mayMeetWrite(file)) {
           await fs.device.grow(inode.id, attr.size);
         }
@@ -180,6 +188,7 @@ export function fileOperations(fs: FileSystem, log: (message: string) => void): 
       const { isStream, end, ahead, waiting, reader } = file;
       if (reader) reader.hasRead = true;
       if (waiting) {
+        waiting.ask(size);
         if (flags & O.NONBLOCK && !waiting.isReady) throw new NineError("EAGAIN", "Nothing to read yet");
         const bytes = await waiting.take(size, request);
         return (out) => out.data(bytes);
@@ -207,10 +216,11 @@ export function fileOperations(fs: FileSystem, log: (message: string) => void): 
     },
 
     async WRITE(request, inode) {
-      const { fh, offset, size, flags, write_flags } = request.take(abi.write_in);
+      const { fh, offset: position, size, flags, write_flags } = request.take(abi.write_in);
       using kept = fs.device.keepRequest();
       const data = kept ? request.dataInPlace(size) : request.data(size);
       const file = files.get(fh);
+      const offset = file.stream?.written ?? position;
       const isMapped = (write_flags & Fuse.WRITE_CACHE) !== 0;
       const appends = !isMapped && (flags & O.APPEND) !== 0;
       const handle = appends === file.appends || file.isStream
@@ -234,6 +244,7 @@ export function fileOperations(fs: FileSystem, log: (message: string) => void): 
       } finally {
         // What was read ahead meanwhile may be older.
         inode.writes++;
+        if (file.stream) file.stream.written += done;
       }
       // O_SYNC, O_DSYNC, and RWF_SYNC or RWF_DSYNC of this call. After a cached write the kernel sends FSYNC itself.
       if (file.isDirect && !isMapped && flags & O.DSYNC) {
@@ -271,8 +282,9 @@ export function fileOperations(fs: FileSystem, log: (message: string) => void): 
     },
 
     POLL(request) {
-      const { fh, kh } = request.take(abi.poll_in);
+      const { fh, kh, events } = request.take(abi.poll_in);
       const { waiting } = files.get(fh);
+      if (events & POLL_READABLE) waiting?.ask();
       // The kernel keeps one `kh` for each open file.
       if (waiting?.ready.size === 0) waiting.ready.subscribe(() => fs.device.wakePoll(kh));
       return (out) =>

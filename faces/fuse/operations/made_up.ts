@@ -2,7 +2,7 @@
  * Computed files and control files that are opened for reading. Their length is 0 until somebody has read them, and sendfile(2),
  * splice(2) and mmap(2) go by the length without asking. So an open finds it out, and keeps it for this inode.
  */
-import { type Attr, type Call, Errno, errnoOf, NineError, READS_XATTR } from "../../../9p/mod.ts";
+import { type Attr, type Call, Errno, errnoOf, NineError, O, READS_XATTR } from "../../../9p/mod.ts";
 import { type FileSystem, stale } from "../file_system.ts";
 import type { OpenFile } from "../open_file.ts";
 import { WaitingReads } from "../waiting_reads.ts";
@@ -11,13 +11,15 @@ import { WaitingReads } from "../waiting_reads.ts";
 const BEYOND_THE_END = 2 ** 52;
 const COUNTED_BYTES = 128 * 1024;
 
-/** Sets `file.fixed` or `file.waiting`, where the node says which kind of file it is. `attr` is from after the open. */
+/** Sets `file.fixed`, `file.waiting` and `file.stream`, as the node describes the file. `attr` is from after the open. */
 export async function prepareMadeUp(fs: FileSystem, file: OpenFile, attr: Attr, call: Call): Promise<void> {
   const reads = attr.qid.version === 0 ? await readsOf(fs, file, call) : "finite";
-  if (reads === "waiting") {
-    file.waiting = new WaitingReads((offset, into, call) => file.read(offset, into, call));
+  const isOnlyRead = file.flags === O.RDONLY;
+  if (reads === "stream") file.stream = { written: 0 };
+  if (reads === "stream" || reads === "waiting" && isOnlyRead) {
+    file.waiting = new WaitingReads((offset, into, call) => file.read(offset, into, call), !file.stream);
   }
-  if (reads !== "finite") return;
+  if (reads !== "finite" || !isOnlyRead) return;
   const { connections } = fs;
   const whole = attr.qid.version === 0 ? await measured(fs, file, call) : attr;
   const other = file.inode.fixed?.qid.version;
