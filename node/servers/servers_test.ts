@@ -3,7 +3,7 @@ import { Buffer } from "node:buffer";
 import { existsSync } from "node:fs";
 import { Errno, O, Tree } from "../../9p/mod.ts";
 import { socketOf } from "../home/mod.ts";
-import { exported } from "../services/access/exported.ts";
+import { exported } from "../services/exported.ts";
 import { delegatedUname } from "../users/mod.ts";
 import { type HostingNode, hostingNode, isAlive, until } from "./_hosting.ts";
 

@@ -2,10 +2,10 @@ import { KEYS, refusal } from "../config/mod.ts";
 import { NineError } from "../../os/mod.ts";
 import { isInMesh } from "../home/mod.ts";
 import { isBelow, MountPlan } from "../mounts/mod.ts";
-import { agreed } from "./peers/agreed.ts";
+import { agreed } from "./agreed.ts";
 import { servers } from "./servers.ts";
 import { declareService, type TopPath } from "./service.ts";
-import { sync } from "./peers/sync.ts";
+import { sync } from "./sync.ts";
 import { translators } from "./translators.ts";
 import { volumes } from "./volumes.ts";
 

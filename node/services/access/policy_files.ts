@@ -1,6 +1,6 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
-import { exported } from "./exported.ts";
+import { exported } from "../exported.ts";
 import { log } from "../log.ts";
 import { mountOnDemand } from "../mount_on_demand.ts";
 import { mounts } from "../mounts.ts";

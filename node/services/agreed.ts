@@ -8,14 +8,14 @@ import {
   reasonOf,
   S,
   type User,
-} from "../../../9p/mod.ts";
-import { namesOf } from "../../../namespace/mod.ts";
-import type { Deed, NodeAgreed } from "../../../mesh/agreed/mod.ts";
-import { agreedJournal, isJournalUsed } from "../../../mesh/home/mod.ts";
-import { isInMesh } from "../../home/mod.ts";
-import type { RunningMesh } from "../../../mesh/membership/mod.ts";
-import { log } from "../log.ts";
-import { declareService, type Server, type Service, type ServiceContext } from "../service.ts";
+} from "../../9p/mod.ts";
+import { namesOf } from "../../namespace/mod.ts";
+import type { Deed, NodeAgreed } from "../../mesh/agreed/mod.ts";
+import { agreedJournal, isJournalUsed } from "../../mesh/home/mod.ts";
+import { isInMesh } from "../home/mod.ts";
+import type { RunningMesh } from "../../mesh/membership/mod.ts";
+import { log } from "./log.ts";
+import { declareService, type Server, type Service, type ServiceContext } from "./service.ts";
 
 const PATH = "/agreed";
 /** The same trouble is logged once in this time, ms. */
@@ -60,8 +60,8 @@ export const agreed = declareService({
     }
 
     async function make(): Promise<NodeAgreed> {
-      const { NodeAgreed }: typeof import("../../../mesh/agreed/mod.ts") = await import(
-        import.meta.resolve("../../../mesh/agreed/mod.ts")
+      const { NodeAgreed }: typeof import("../../mesh/agreed/mod.ts") = await import(
+        import.meta.resolve("../../mesh/agreed/mod.ts")
       );
       return new NodeAgreed({
         ...{ home, owned, onDeed, onTrouble },

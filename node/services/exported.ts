@@ -1,10 +1,10 @@
-import { KEYS, refusal } from "../../config/mod.ts";
-import { exportedTree, Exports } from "../../../mesh/exports/mod.ts";
-import { NineError } from "../../../os/mod.ts";
-import { isBelow } from "../../mounts/mod.ts";
-import { listChanges } from "../changes.ts";
-import { declareService, type Service } from "../service.ts";
-import { translators } from "../translators.ts";
+import { KEYS, refusal } from "../config/mod.ts";
+import { exportedTree, Exports } from "../../mesh/exports/mod.ts";
+import { NineError } from "../../os/mod.ts";
+import { isBelow } from "../mounts/mod.ts";
+import { listChanges } from "./changes.ts";
+import { declareService, type Service } from "./service.ts";
+import { translators } from "./translators.ts";
 
 export interface ExportService extends Service {
   /** What other nodes may do, and who their connections are to this one's engine. */

@@ -1,15 +1,15 @@
-import { type Change, type Config, KEYS } from "../../config/mod.ts";
-import { isInMesh } from "../../home/mod.ts";
-import { loadMesh } from "../../load_mesh.ts";
-import type { NodeMesh } from "../../mesh/mod.ts";
+import { type Change, type Config, KEYS } from "../config/mod.ts";
+import { isInMesh } from "../home/mod.ts";
+import { loadMesh } from "../load_mesh.ts";
+import type { NodeMesh } from "../mesh/mod.ts";
 import { agreed } from "./agreed.ts";
-import { exported } from "../access/exported.ts";
-import { log } from "../log.ts";
-import { mounts } from "../mounts.ts";
-import { policyFiles } from "../access/policy_files.ts";
-import { declareService } from "../service.ts";
-import { translators } from "../translators.ts";
-import { volumes } from "../volumes.ts";
+import { exported } from "./exported.ts";
+import { log } from "./log.ts";
+import { mounts } from "./mounts.ts";
+import { policyFiles } from "./access/policy_files.ts";
+import { declareService } from "./service.ts";
+import { translators } from "./translators.ts";
+import { volumes } from "./volumes.ts";
 
 /** `/mesh` and `/n`: the other nodes of a mesh. A node that is in none loads nothing of it. */
 export const mesh = declareService({
