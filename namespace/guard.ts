@@ -5,6 +5,7 @@ import {
   canWrite,
   type Change,
   type Creation,
+  type Export,
   type Later,
   NineError,
   O,
@@ -115,7 +116,7 @@ export class Guard {
       try {
         const places = this.files.exportable(member);
         if (!places) throw notExportable(this.files.path(node), action, user);
-        for (const place of places) this.#ask(place, action, user);
+        for (const place of places) this.#ask(place, action, withExportsFor(place, user));
         return;
       } catch (thrown) {
         refusal ??= thrown;
@@ -285,6 +286,12 @@ export class Guard {
 /** Truncating is writing, also with the new modification time that kernels send along. */
 export function actionOf({ size, mode, flags, uid, gid, atime }: Change): Action {
   return size !== undefined && (mode ?? flags ?? uid ?? gid ?? atime) === undefined ? "write" : "setattr";
+}
+
+/** A grant opens only the node's own `/net`, and not a user's mount of that name. An export of `/` opens only the latter. */
+function withExportsFor({ mount }: Node, user: User): User {
+  const fits = ({ isGrant = false }: Export) => isGrant === (mount!.isExportable === "by grant");
+  return !mount || user.exports!.every(fits) ? user : { ...user, exports: user.exports!.filter(fits) };
 }
 
 function notExportable(path: string, action: Action, { name }: User): NineError {

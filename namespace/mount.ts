@@ -65,7 +65,7 @@ export class Mount {
     readonly point: Point,
     readonly label: string,
     readonly create: boolean | undefined,
-    readonly isExportable: boolean,
+    readonly isExportable: boolean | "by grant",
     readonly bound?: Mount,
   ) {}
 

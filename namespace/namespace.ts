@@ -34,7 +34,7 @@ export interface MountOptions {
   /** The name that `ns` shows for the source. */
   readonly label: string;
   /** Whether it can be exported. False for this node's control files and for other nodes' exports. */
-  readonly isExportable?: boolean;
+  readonly isExportable?: boolean | "by grant";
   /** Whether the namespace sees every change of the server's files, so clients may cache them until invalidated. */
   readonly isExclusive?: boolean;
   /** Reports changes that do not go through the server. Those that do must all come through the namespace. */
@@ -257,7 +257,7 @@ export class Namespace {
   maySwitch(dir: Node, name: string): boolean {
     if (!dir.point) return false;
     const { backings, children } = dir.point;
-    return children.has(name) || backings.length !== 1 || !backings[0].mount.isExportable;
+    return children.has(name) || backings.length !== 1 || backings[0].mount.isExportable !== true;
   }
 
   /** Reports that the subtree at a path was restored to an earlier state. */

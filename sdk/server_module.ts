@@ -22,6 +22,8 @@ type AnyFileServer = FileServer<any, any>;
 /** The exports of a server's module. */
 export interface ServerModule {
   readonly default: AnyFileServer | ((context: Context) => Later<AnyFileServer>);
+  /** With `liveOptions` in lux9.yaml, takes the changed `options` of a server that runs. */
+  configure?(options: Context["options"]): Later<void>;
   /** In a swap, returns the state that the next version gets. */
   save?(): Later<unknown>;
   /** In a swap, takes the state that the previous version saved. */

@@ -29,6 +29,8 @@ export interface Export {
   readonly write: boolean;
   /** To have translators run on what is there. */
   readonly compute: boolean;
+  /** It comes from `allow` in lux9.yaml, and holds only for a part of the machine, such as `/net`. No other export does. */
+  readonly isGrant?: boolean;
 }
 
 /** A part of the tree that a session may read and, with `write`, change. */
@@ -46,6 +48,8 @@ export interface User {
   readonly exports?: readonly Export[];
   /** Confines the session, also one of the owner. A scope never adds to what the user may do. */
   readonly scopes?: readonly Scope[];
+  /** The session is that of a token or an agent, which acts for the user. */
+  readonly isDelegated?: boolean;
 }
 
 /** Who asks, and whether the answer is still wanted. It dies with the request. */

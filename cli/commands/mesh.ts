@@ -1,6 +1,6 @@
 import type { Command } from "commander";
 import { addSubcommands, type SubcommandRow } from "../command_line/subcommands.ts";
-import { defineAllow, defineDeny } from "./mesh/allow.ts";
+import { defineAllow, defineAllowed, defineDeny } from "./mesh/allow.ts";
 import { defineDag } from "./mesh/dag.ts";
 import { defineInit } from "./mesh/init.ts";
 import { defineLeave } from "./mesh/leave.ts";
@@ -19,7 +19,8 @@ const COMMANDS: readonly SubcommandRow[] = [
   ["peers", "list the other nodes and how they are reached", definePeers],
   ["ping", "measure how long a node takes to answer", definePing],
   ["netcheck", "check whether other nodes can reach this one", defineNetcheck],
-  ["allow", "let a node read or change a path of this one", defineAllow],
+  ["allow", "let a node use files, network, processor or devices", defineAllow],
+  ["allowed", "list what other nodes may use of this one", defineAllowed],
   ["deny", "take back what a node was allowed", defineDeny],
   ["pause", "disconnect from the other nodes, or hold one volume", definePause],
   ["resume", "connect again after a pause", defineResume],

@@ -82,6 +82,8 @@ const USAGES = {
   resume: "resume [VOLUME]",
   allow: "allow NODE PATH [write] [compute]",
   deny: "deny NODE PATH",
+  grant: "grant NODE [net=RANGE,RANGE] [listen=RANGE,RANGE] [cpu] [dev=NAME,NAME] [write]",
+  withdraw: "withdraw NODE [net=RANGE,RANGE] [listen=RANGE,RANGE] [cpu] [dev=NAME,NAME]",
   share: "share VOLUME [with=NODE,NODE] [read-only]",
   unshare: "unshare VOLUME",
   subscribe: "subscribe VOLUME [at=PATH] [as=NAME] [contents=whole|on-demand] [merge=NAME] [receive-only]",

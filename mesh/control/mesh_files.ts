@@ -16,6 +16,8 @@ export interface MeshFilesOptions {
   /** Measures the round-trip time to a member, ms. */
   ping(node: string, call: Call): Promise<number>;
   voters(): Promise<object>;
+  /** What each other node may use of this one. */
+  allowed(): readonly object[];
   dag(): readonly object[];
   netcheck(): Promise<object>;
   command(line: string, call: Call): Later<void>;
@@ -41,6 +43,7 @@ export function meshFiles(options: MeshFilesOptions): CtlTree {
     ...both("members", () => options.checkWays().then(() => options.members())),
     ...both("voters", () => options.voters()),
     ...both("dag", () => options.dag()),
+    ...both("allowed", () => options.allowed()),
     // Each read probes the network again.
     ...both("netcheck", () => options.netcheck()),
     metrics: { text: async () => metricsText(await options.status()) },

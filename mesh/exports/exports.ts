@@ -3,13 +3,18 @@ import type { Export, User } from "../../9p/mod.ts";
 /** An entry of `export:`, with the names of the nodes that it is for. */
 type ExportConfig = Export & { readonly to: readonly string[] };
 
-/** What `export:` in lux9.yaml allows other nodes now. */
+/** The paths that `allow:` opens, by the node's name. */
+type Granted = ReadonlyMap<string, readonly Export[]>;
+
+/** What `export:` and `allow:` in lux9.yaml allow other nodes now. */
 export class Exports {
   #all: readonly ExportConfig[];
+  #granted: Granted;
   readonly #byNode = new Map<string, readonly Export[]>();
 
-  constructor(all: readonly ExportConfig[]) {
+  constructor(all: readonly ExportConfig[], granted: Granted = new Map()) {
     this.#all = all;
+    this.#granted = granted;
   }
 
   get all(): readonly ExportConfig[] {
@@ -17,14 +22,18 @@ export class Exports {
   }
 
   /** Takes effect at once, on open connections too. */
-  set(all: readonly ExportConfig[]): void {
+  set(all: readonly ExportConfig[], granted: Granted = new Map()): void {
     this.#all = all;
+    this.#granted = granted;
     this.#byNode.clear();
   }
 
   /** The exports for the node of that name. */
   to(node: string): readonly Export[] {
-    return this.#byNode.getOrInsertComputed(node, () => this.#all.filter(({ to }) => to.includes(node)));
+    return this.#byNode.getOrInsertComputed(node, () => [
+      ...this.#all.filter(({ to }) => to.includes(node)),
+      ...this.#granted.get(node) ?? [],
+    ]);
   }
 
   /** The user for a connection whose other end has proven to be that node. */

@@ -1,6 +1,7 @@
 import { z } from "zod";
 import { errnoOf, NineError, parseAddress, reasonOf } from "../../9p/mod.ts";
 import { checkedYaml, yamlText } from "../../yaml/mod.ts";
+import { ALLOW } from "./allow.ts";
 import { CONFIG_BYTES_MAX, configFileOf, readConfigFile } from "./config_file.ts";
 import { parseHttpListen } from "./http_listen.ts";
 import { parseListen } from "./listen.ts";
@@ -119,6 +120,7 @@ export const KEYS = {
   local: z.array(local).max(1000).optional(),
   mesh: mesh.optional(),
   export: z.array(exported).max(1000).optional(),
+  allow: ALLOW,
   audit: z.strictObject({
     owner: z.boolean().optional(),
     fileBytes: z.number().int().min(4096).max(2 ** 30).optional(),

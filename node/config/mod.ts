@@ -3,6 +3,8 @@
  *
  * @module
  */
+export { ADDRESS_RANGE_PROBLEM, type AddressRange, parseAddressRange } from "./address_range.ts";
+export { type Allow, type Allowance, grantedPaths, principalOf, rightsOf } from "./allow.ts";
 export {
   type Config,
   type ConfigKeys,
@@ -20,6 +22,7 @@ export {
 export { CONFIG_BYTES_MAX } from "./config_file.ts";
 export { Configuration, startingConfig } from "./configuration.ts";
 export { changeLines, generationLines, type ListedGeneration, listGenerations } from "./descriptions.ts";
+export { grantedIn, withdrawnIn } from "./edit_allow.ts";
 export { allowedIn, deniedIn, type ExportRights } from "./edit_exports.ts";
 export { localIn } from "./edit_local.ts";
 export { mountedIn, unmountedIn } from "./edit_mounts.ts";
@@ -30,6 +33,7 @@ export { subscriptionSetIn, unsubscribedIn } from "./edit_subscriptions.ts";
 export { Generations } from "./generations.ts";
 export { type HttpListen, type HttpTls, parseHttpListen } from "./http_listen.ts";
 export { formatListen, type Listen, parseListen } from "./listen.ts";
+export { PART_NAMES, partServers } from "./part_servers.ts";
 export { type Answer, answerRequest, parseRequest, type Request } from "./requests.ts";
 export { codeIndex, SERVER_ENTRY, SERVER_NAME, type ServerEntry } from "./server_entry.ts";
 export { answerWithoutNode } from "./stopped_node.ts";

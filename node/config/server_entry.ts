@@ -28,6 +28,8 @@ function entrySchema() {
     aname: word.optional(),
     plainFiles: z.boolean().optional(),
     options: z.record(z.string(), z.unknown()).optional(),
+    /** Changed options go to the module's `configure`, and the process stays. */
+    liveOptions: z.boolean().optional(),
     needs: z.array(SERVER_NAME).max(64).optional(),
     lazy: z.boolean().optional(),
     idleSeconds: z.number().min(0.1).max(1_000_000).optional(),

@@ -1,14 +1,20 @@
 import type { Config, MountConfig } from "./config.ts";
+import { partServers } from "./part_servers.ts";
 import type { ServerEntry } from "./server_entry.ts";
 
-/** An entry of `servers`, or the server of a mount with `isolated: true`. */
+/** An entry of `servers`, the server of a mount with `isolated: true`, or that of a part of the machine. */
 export type WantedServer = Omit<ServerEntry, "builtin"> & {
   readonly builtin?: ServerEntry["builtin"] | "host" | "mem";
+  /** Where it shows a part of the machine, as `/net` or `/dev/meter`. */
+  readonly part?: string;
 };
 
 /** All servers that run in processes of their own, by name. */
 export function wantedServers(config: Config): Map<string, WantedServer> {
-  const wanted = new Map<string, WantedServer>(Object.entries(config.servers ?? {}));
+  const wanted = new Map<string, WantedServer>([
+    ...Object.entries(config.servers ?? {}),
+    ...partServers(config),
+  ]);
   for (const [mount, name] of isolatedMounts(config)) {
     if ("mem" in mount) wanted.set(name, { builtin: "mem", options: mount.mem });
     if ("host" in mount) wanted.set(name, { builtin: "host", grants: { write: [mount.host] } });

@@ -6,4 +6,5 @@
 export type { MemberStatus, MeshStatus } from "../../mesh/control/mod.ts";
 export { foundMesh, joinWithoutNode } from "../../mesh/membership/mod.ts";
 export type { VolumeStatus } from "../../mesh/volumes/mod.ts";
+export type { AllowedNode } from "./grant_lines.ts";
 export { NodeMesh } from "./node_mesh.ts";

@@ -26,6 +26,7 @@ import type { ComputedFiles } from "../computing/computed_files.ts";
 import { allowedIn, type Config, type Configuration, deniedIn } from "../config/mod.ts";
 import { isInMesh } from "../home/mod.ts";
 import type { NodePolicies } from "../policies/node_policies.ts";
+import { allowedNodes, runGrantLine } from "./grant_lines.ts";
 import { OptionalPortMapping } from "./optional_port_mapping.ts";
 import { SharedModules } from "./shared_modules.ts";
 import { type MountedVolumes, volumeHost } from "./volume_host.ts";
@@ -103,6 +104,10 @@ export class NodeMesh {
       case "allow":
       case "deny":
         return await this.#export(mesh, line);
+      case "grant":
+      case "withdraw":
+        if (line.verb === "grant") mesh.kept.named(line.at(0));
+        return await runGrantLine(line, this.#node.configuration);
       default:
         return await runCommand(line, mesh, volumes, by);
     }
@@ -184,6 +189,7 @@ export class NodeMesh {
           ...agreed.loaded?.links && { agreed: agreed.loaded.voters },
         }),
         voters: async () => (await agreed.load()).voters,
+        allowed: () => allowedNodes(this.#node.config),
         dag: () => agreed.loaded?.blocks ?? [],
         members: () => memberStatus(mesh),
         checkWays: () => mesh.checkWays(),

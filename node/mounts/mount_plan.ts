@@ -4,7 +4,15 @@ import type { Call, FileServer } from "../../9p/mod.ts";
 import { type MountOptions, namesOf, type Namespace } from "../../namespace/mod.ts";
 import { Errno, errnoOf, reasonOf } from "../../os/mod.ts";
 import { mem } from "../../servers/mem/mod.ts";
-import { type Change, type Config, isolatedMounts, type MountConfig, refusal } from "../config/mod.ts";
+import {
+  type Change,
+  type Config,
+  isolatedMounts,
+  type MountConfig,
+  PART_NAMES,
+  partServers,
+  refusal,
+} from "../config/mod.ts";
 import { folderOrigin } from "../policies/origins.ts";
 import { withUserFolder } from "../users/mod.ts";
 import type { Volumes } from "../volumes/volumes.ts";
@@ -130,6 +138,8 @@ export class MountPlan {
     for (const [name, { openTo }] of Object.entries(config.servers ?? {})) {
       paths.closedServers[openTo?.includes("translators") ? "delete" : "add"](this.#servers.filesOf(name));
     }
+    const parts = partServers(config);
+    for (const name of parts.keys()) paths.closedServers.add(this.#servers.filesOf(name));
     const { draft, mounted, failures, waiting } = await this.#draft(config, false);
     // Services that started later have added theirs since the last draft.
     await this.#mountDefaults(this.#planned);
@@ -147,6 +157,12 @@ export class MountPlan {
     await this.#mountDefaults(draft);
     await this.#servers.mountSrv(draft, config);
     [this.#serverPlaces, this.waiting] = [serverPlaces(config), waiting];
+    // A folder that is mounted at / may have such a name, as `dev`. It is the user's while the part is off.
+    const found: string[] = [];
+    for (const name of PART_NAMES) {
+      if ([...parts.values()].some(({ part }) => isBelow({ at: part }, name))) continue;
+      if (await draft.walkPath(`/${name}`, call).then(() => true, () => false)) found.push(name);
+    }
     namespace.merge(this.#planned, draft, call);
     this.#planned.clear();
     [this.#planned, this.#running] = [draft, mounted];
@@ -156,7 +172,7 @@ export class MountPlan {
         ? !draft.uses(this.#servers.srv)
         : paths.defaults.has(name)
         ? !draft.uses(paths.defaults.get(name)!)
-        : isMountedBelow(config, name);
+        : isMountedBelow(config, name) || found.includes(name);
     paths.setTaken(
       [...paths.declared].flatMap(([name, { isReserved }]) => !isReserved && isTaken(name) ? [name] : []),
     );

@@ -1,7 +1,7 @@
 import { type Call, type FileServer, plainAttr, type Principal, S } from "../../9p/mod.ts";
 import type { Namespace } from "../../namespace/mod.ts";
 import { ctl } from "../../servers/ctl/mod.ts";
-import { type Config, isolatedMounts, type MountConfig } from "../config/mod.ts";
+import { type Config, isolatedMounts, type MountConfig, partServers } from "../config/mod.ts";
 import { fixedTree } from "../fixed_tree.ts";
 import { isBelow } from "./entries.ts";
 
@@ -29,7 +29,14 @@ export class ServerMounts {
     return this.running(name) ?? ctl({}, this.owned) as Server;
   }
 
-  async mountAll(draft: Namespace, { servers = {} }: Config): Promise<void> {
+  async mountAll(draft: Namespace, config: Config): Promise<void> {
+    const { servers = {} } = config;
+    for (const [name, { part }] of partServers(config)) {
+      await draft.mount(this.filesOf(name), part, this.call, {
+        label: `srv:${name}`,
+        isExportable: "by grant",
+      });
+    }
     // One that is below another comes first: mounting it later would ask the other for the path, and so start it.
     const placed = Object.entries(servers).flatMap(([name, { at, openTo }]) =>
       at ? [{ name, at, openTo }] : []
@@ -55,7 +62,8 @@ export class ServerMounts {
 /** Changes whenever `ServerMounts` would mount something else. */
 export function serverPlaces(config: Config): string {
   const places = Object.entries(config.servers ?? {}).map(([name, { at, openTo }]) => [name, at, openTo]);
-  return JSON.stringify([places, [...isolatedMounts(config).values()]]);
+  const parts = [...partServers(config)].map(([name, { part }]) => [name, part]);
+  return JSON.stringify([places, [...isolatedMounts(config).values()], parts]);
 }
 
 /** Whether it binds a path inside a server, which exists only while that server works. */
@@ -63,6 +71,7 @@ export function bindsIntoServer(mount: MountConfig, config: Config): boolean {
   const roots = [
     ...Object.entries(config.servers ?? {}).flatMap(([name, { at }]) => [`/srv/${name}`, at ?? []].flat()),
     ...[...isolatedMounts(config).keys()].map(({ at }) => at),
+    ...[...partServers(config).values()].map(({ part }) => part),
   ];
   return "bind" in mount && roots.some((root) => mount.bind.startsWith(`${root}/`));
 }

@@ -45,9 +45,11 @@ export class HostedServers {
       const running = this.all.get(name);
       const kept = running?.swaps.recorder.isOutdated(entry) ? codeOf(running.entry) : {};
       const keys = running ? changedKeys(running.entry, { ...entry, ...kept }) : [];
-      if (running && keys.length === 0) continue;
+      // The keys that turn a part on describe its options.
+      if (running && keys.every((key) => key === "options" && entry.part && entry.liveOptions)) continue;
       if (!running) {
-        add("add", `start the server ${name} (${sourceOf(entry)})${entry.at ? ` at ${entry.at}` : ""}`);
+        const at = entry.at ?? entry.part;
+        add("add", `start the server ${name} (${sourceOf(entry)})${at ? ` at ${at}` : ""}`);
       } else if (isSwap(running, next, keys)) {
         const digest = await unnamedCopy(this.node.home, name, entry);
         const code = digest
@@ -56,10 +58,10 @@ export class HostedServers {
           } (lux9 server swap ${name} reads the source again)`
           : sourceOf(entry);
         add("change", `swap the server ${name} for ${code}`);
-      } else if (needsNewProcess(keys)) {
+      } else if (needsNewProcess(keys, entry)) {
         add("change", `replace the server ${name}: ${keys.join(", ")}`, running);
       } else add("change", `change the server ${name}: ${keys.join(", ")}`);
-      if (running && !needsNewProcess(keys)) continue;
+      if (running && !needsNewProcess(keys, entry)) continue;
       try {
         await checkGrants(machineGrants(entry, this.node.home), this.node.home);
         await checkCode(this.node.home, name, entry);
@@ -75,7 +77,12 @@ export class HostedServers {
   /** Does not wait for a server to start: one that cannot shows in the status. It waits for swaps, and throws if one fails. */
   async apply(config: Config): Promise<void> {
     const wanted = wantedServers(config);
-    await this.#close([...this.all.values()].filter(({ name }) => !wanted.has(name)));
+    for (const { gate } of this.all.values()) gate?.review();
+    await this.#close(
+      [...this.all.values()].filter(({ name, entry }) =>
+        !wanted.has(name) || wanted.get(name)!.part !== entry.part
+      ),
+    );
     const changed: HostedServer[] = [];
     /** Their code stays, but their rights or options need a new process. */
     const renewed: HostedServer[] = [];
@@ -94,8 +101,8 @@ export class HostedServers {
       const keys = changedKeys(running.entry, next);
       if (keys.length === 0) continue;
       running.update(next);
-      if (needsNewProcess(keys)) running.swaps.dropSpare();
-      const restarts = needsNewProcess(keys) && !swapped.has(running);
+      if (needsNewProcess(keys, next)) running.swaps.dropSpare();
+      const restarts = needsNewProcess(keys, next) && !swapped.has(running);
       if (restarts && running.isServing && config.servers?.[name]) renewed.push(running);
       else if (restarts && running.child.state.phase.name !== "resting") running.restart();
       running.swaps.keepSpare();
@@ -172,8 +179,8 @@ export function changedKeys(running: WantedServer, next: WantedServer): (keyof W
 /** Keys that only the node reads. */
 const OF_THE_NODE = ["at", "needs", "lazy", "idleSeconds", "openTo", "spare", "probation"];
 
-function needsNewProcess(changed: readonly string[]): boolean {
-  return changed.some((key) => !OF_THE_NODE.includes(key));
+function needsNewProcess(changed: readonly string[], { liveOptions }: WantedServer): boolean {
+  return changed.some((key) => !OF_THE_NODE.includes(key) && !(liveOptions && key === "options"));
 }
 
 function isSwap({ name }: HostedServer, config: Config, changed: readonly string[]): boolean {

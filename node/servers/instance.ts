@@ -1,3 +1,4 @@
+import { isDeepStrictEqual } from "node:util";
 import { Client, type ClientOptions, type Duplex, NineError, reasonOf, Tree } from "../../9p/mod.ts";
 import { DescriptorStream } from "../../lib/descriptor_stream.ts";
 import { PAGE_BYTES } from "../../lib/pages/page.ts";
@@ -56,6 +57,8 @@ export class ServerInstance {
   #isStopping = false;
   #isOver = false;
   #isReady = false;
+  /** The module's options, once they differ from those of its start. */
+  #configured: object | undefined;
   #exitTimer: ReturnType<typeof setTimeout> | undefined;
 
   constructor(options: InstanceOptions) {
@@ -105,6 +108,13 @@ export class ServerInstance {
 
   send(order: Order, data?: Uint8Array): Promise<void> {
     return this.#channel?.send(order, data) ?? Promise.resolve();
+  }
+
+  /** Gives a module that serves other options, unless it has these. */
+  configure(options: Readonly<Record<string, unknown>>): void {
+    if (!this.#isReady || isDeepStrictEqual(options, this.#configured ?? this.#launch!.load?.options)) return;
+    this.#configured = options;
+    void this.send({ kind: "configure", options });
   }
 
   /** Asks it to finish its work and exit. */

@@ -8,6 +8,7 @@ import type { WantedServer } from "../config/mod.ts";
 import { within } from "../../lib/pause.ts";
 import type { Hosting, Server } from "./hosting.ts";
 import { claimOf } from "./claims.ts";
+import { GrantGate } from "./grant_gate.ts";
 import { ServerInstance } from "./instance.ts";
 import { launchOf } from "./launch.ts";
 import { ServerLog } from "./server_log.ts";
@@ -40,6 +41,8 @@ export class HostedServer {
   readonly pools = new PagePools();
   readonly handover: Handover;
   readonly swaps: Swapper;
+  /** In front of the server of a part of the machine. */
+  readonly gate: GrantGate | undefined;
   readonly #around: Surroundings;
   readonly #remote: Remote;
   readonly #tree: ServerTree;
@@ -105,11 +108,12 @@ export class HostedServer {
       whenServing: (signal) => this.whenServing(signal),
       onHung: (reason) => this.swaps.isHolding ? undefined : this.#instance?.kill(reason),
     });
+    this.gate = entry.part ? new GrantGate(this.#tree.server, entry.part, around.node) : undefined;
   }
 
   /** The server's files, for the namespace. */
   get files(): Server {
-    return this.#tree.server;
+    return (this.gate ?? this.#tree).server;
   }
 
   get instance(): ServerInstance | undefined {
@@ -140,6 +144,7 @@ export class HostedServer {
   /** Takes an entry that needs no new process. */
   update(entry: WantedServer): void {
     this.entry = entry;
+    this.#configure();
     this.#watchIdleness();
   }
 
@@ -159,6 +164,7 @@ export class HostedServer {
   replaceInstance(instance: ServerInstance | undefined): (reason: string) => void {
     this.#instance = undefined;
     if (instance) this.#adopt(instance);
+    this.#configure();
     this.#onChange();
     this.#watchIdleness();
     return this.#run!.exited;
@@ -203,6 +209,10 @@ export class HostedServer {
     return behind && `needs ${this.#awaited}, which ${behind}`;
   }
 
+  #configure(): void {
+    if (this.entry.liveOptions) this.#instance?.configure(this.entry.options ?? {});
+  }
+
   #onChange(): void {
     this.#changed.resolve();
     this.#changed = Promise.withResolvers();
@@ -236,6 +246,7 @@ export class HostedServer {
     }
     if (this.#instance !== instance) return;
     this.#failedStarts = 0;
+    this.#configure();
     run.ready();
     this.swaps.onReady(instance);
     this.#watchIdleness();

@@ -1,4 +1,4 @@
-import { KEYS, refusal } from "../config/mod.ts";
+import { type Allow, grantedPaths, KEYS, PART_NAMES, refusal, rightsOf } from "../config/mod.ts";
 import { exportedTree, Exports } from "../../mesh/exports/mod.ts";
 import { NineError } from "../../os/mod.ts";
 import { isBelow } from "../mounts/mod.ts";
@@ -6,19 +6,23 @@ import { listChanges } from "./changes.ts";
 import { declareService, type Service } from "./service.ts";
 import { translators } from "./translators.ts";
 
+const VERBS: [string, string] = ["allow", "no longer allow"];
+
 export interface ExportService extends Service {
   /** What other nodes may do, and who their connections are to this one's engine. */
   readonly exports: Exports;
 }
 
-/** What other nodes see of the tree: `export:` in lux9.yaml. */
+/** What other nodes see of the tree: `export:` and `allow:` in lux9.yaml. */
 export const exported = declareService({
   name: "exports",
   needs: { translators },
-  keys: { export: KEYS.export },
+  paths: Object.fromEntries(PART_NAMES.map((name) => [name, { kind: "blocking" }])),
+  keys: { export: KEYS.export, allow: KEYS.allow },
   start({ config, namespace, users, paths }, { translators: { computed } }): ExportService {
     type Node = Parameters<typeof namespace.path>[0];
-    const exports = new Exports(config.export ?? []);
+    const exports = new Exports(config.export ?? [], pathsByNode(config.allow));
+    let { allow } = config;
     return {
       exports,
       verify(next) {
@@ -37,9 +41,15 @@ export const exported = declareService({
             new NineError("EINVAL", `${path} is not for other nodes`),
           );
         }
-        return listChanges("export", grantsOf(exports.all), grantsOf(rules), ["allow", "no longer allow"]);
+        return [
+          ...listChanges("export", grantsOf(exports.all), grantsOf(rules), VERBS),
+          ...listChanges("allow", rightsIn(allow), rightsIn(next.allow), VERBS),
+        ];
       },
-      apply: (config) => exports.set(config.export ?? []),
+      apply(config) {
+        ({ allow } = config);
+        exports.set(config.export ?? [], pathsByNode(allow));
+      },
       tree: exportedTree(computed.server, {
         stored: computed.stored,
         isComputed: computed.isComputed,
@@ -52,6 +62,14 @@ export const exported = declareService({
     };
   },
 });
+
+function pathsByNode(allow: Allow = {}) {
+  return new Map(Object.entries(allow).map(([node, allowance]) => [node, grantedPaths(allowance)]));
+}
+
+function rightsIn(allow: Allow = {}): string[] {
+  return Object.entries(allow).flatMap(([who, one]) => rightsOf(one).map((right) => `${who} to ${right}`));
+}
 
 function grantsOf(rules: Exports["all"]): string[] {
   return rules.flatMap(({ path, to, write, compute }) =>

@@ -20,9 +20,9 @@ export function delegatedUname({ user, scopes }: Delegation): string {
 export function delegatedUser(uname: string, users: Users): User | undefined {
   if (!uname.startsWith(PREFIX)) return undefined;
   const { user, scopes }: Delegation = JSON.parse(uname.slice(PREFIX.length));
-  if (user === undefined) return { ...users.owner, scopes };
+  if (user === undefined) return { ...users.owner, scopes, isDelegated: true };
   const named = users.identify("trust", user, NONUNAME);
   // To a trusting listener, root is the owner.
   if (named.standing === "owner") throw new NineError("EPERM", `The user ${user} cannot stand for the owner`);
-  return { ...named, scopes };
+  return { ...named, scopes, isDelegated: true };
 }

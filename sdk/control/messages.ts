@@ -36,6 +36,8 @@ export type Order =
   | Load
   /** Make the file server and serve it. Until then the server has not touched its state folder. It may follow `load` at once. */
   | { readonly kind: "start" }
+  /** After `serving`, for a server with `liveOptions`. */
+  | { readonly kind: "configure"; readonly options: Load["options"] }
   /** Get ready for a swap, as the old version or the new. The orders below come only after the report `prepared`. */
   | { readonly kind: "prepare" }
   /** No request is under way: send the state. */

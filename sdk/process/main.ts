@@ -43,6 +43,8 @@ async function obey(order: Order, data: Uint8Array): Promise<void> {
       served = serve(loaded, server, duplex);
       return await channel.send({ kind: "serving" });
     }
+    case "configure":
+      return await served!.module.configure?.(order.options);
     case "prepare":
       handOver = await import(import.meta.resolve("./hand_over.ts"));
       await handOver!.prepare(served ? undefined : await loading);

@@ -1,51 +1,128 @@
 import type { Command } from "commander";
-import { orderMesh } from "../../mesh/order_mesh.ts";
+import type { AllowedNode } from "../../../node/mod.ts";
+import { rightsOf } from "../../../node/config/mod.ts";
+import { Exit } from "../../exit.ts";
+import { orderMesh, readMesh } from "../../mesh/order_mesh.ts";
 import { withMesh } from "../../mesh/with_mesh.ts";
-import { print, visible } from "../../output.ts";
-import { type Where, withWhere } from "../../reach.ts";
+import { note, print, printJson, printLines, visible } from "../../output.ts";
+import { type Where, type WhereAndJson, withWhere } from "../../reach.ts";
 
 interface Options extends Where {
   write?: boolean;
   compute?: boolean;
+  net?: string[];
+  listen?: string[];
+  cpu?: boolean;
+  dev?: string[];
 }
 
 export function defineAllow(command: Command): void {
   withWhere(command)
     .argument("<node>", "a node of the mesh")
-    .argument("<path>", "a path in the tree of this node")
-    .option("--write", "it may change files there, too")
+    .argument("[path]", "a path in the tree of this node")
+    .option("--write", "it may change files there, or write to the device")
     .option("--compute", "it may run translators on them, by /x and recipes")
+    .option("--net <host:port>", "it may connect from this machine to there", collect)
+    .option("--listen <host:port>", "it may listen there, for forward --reverse", collect)
+    .option("--cpu", "it may run any program on this machine, confined")
+    .option("--dev <name>", "it may read this device", collect)
     .addHelpText(
       "after",
       `
 The other node finds the path at /n/NODE/PATH. It reads there whatever the
-owner of this node reads. What is allowed stands in lux9.yaml, under export.
+owner of this node reads. No path includes the network, the processor or a
+device. What is allowed stands in lux9.yaml, under export and allow.
+
+A host is a name, an address, a range like 10.0.0.0/24, or *. A port may be a
+range like 8000-8099, or *. The host * leaves out loopback and link-local.
 
 Examples:
   lux9 mesh allow beta /data
   lux9 mesh allow beta /photos --write
-  lux9 ls /n/alpha/data                 on beta`,
+  lux9 ls /n/alpha/data                 on beta
+  lux9 mesh allow beta --net 127.0.0.1:5432 --net '10.0.0.0/24:*'
+  lux9 mesh allow beta --cpu
+  lux9 mesh allow beta --dev meter`,
     )
     .action(allow);
 }
 
-async function allow(node: string, path: string, { write, compute, ...where }: Options): Promise<void> {
+async function allow(node: string, path: string | undefined, options: Options): Promise<void> {
+  const { write, compute, net, listen, cpu, dev } = options;
+  const grants = grantWords(path, options);
+  if (path === undefined && (compute || write && !dev)) {
+    throw new Exit("usage", compute ? "--compute needs a path" : "--write needs a path, or --dev");
+  }
   const rights = [...write ? ["write"] : [], ...compute ? ["compute"] : []];
-  await withMesh(where, (tree) => orderMesh(tree, ["allow", node, path, ...rights]));
-  const what = ["read", ...write ? ["change"] : [], ...compute ? ["compute with"] : []].join(" and ");
-  print(`${visible(node)} may ${what} ${visible(path)}`);
+  const words = path === undefined ? ["grant", node, ...grants] : ["allow", node, path];
+  await withMesh(options, (tree) => orderMesh(tree, [...words, ...rights]));
+  const devices = Object.fromEntries(dev?.map((name) => [name, write ? "write" : "read"] as const) ?? []);
+  const paths = path === undefined ? [] : [{ path, write: write === true, compute: compute === true }];
+  printLines(sentences({ node, paths, net, listen, cpu, dev: devices }));
+  if (cpu) note(`Any program: lux9 mesh deny ${visible(node)} --cpu ends its jobs and takes this back`);
 }
 
 export function defineDeny(command: Command): void {
   withWhere(command)
     .argument("<node>", "a node of the mesh")
-    .argument("<path>", "the path that it was allowed")
+    .argument("[path]", "the path that it was allowed")
+    .option("--net [host:port]", "these addresses to connect to, or all", collect)
+    .option("--listen [host:port]", "these addresses to listen on, or all", collect)
+    .option("--cpu", "running programs")
+    .option("--dev [name]", "this device, or all", collect)
     .addHelpText(
       "after",
-      "\nIt holds at once, for files that are open too.\n\nExamples:\n  lux9 mesh deny beta /data",
+      `
+It holds at once, for open files, connections and running jobs too.
+
+Examples:
+  lux9 mesh deny beta /data
+  lux9 mesh deny beta --net 127.0.0.1:5432
+  lux9 mesh deny beta --net --cpu`,
     )
-    .action(async (node: string, path: string, where: Where) => {
-      await withMesh(where, (tree) => orderMesh(tree, ["deny", node, path]));
-      print(`${visible(node)} is not allowed ${visible(path)} any more`);
+    .action(async (node: string, path: string | undefined, options: Options) => {
+      const grants = grantWords(path, options);
+      const words = path === undefined ? ["withdraw", node, ...grants] : ["deny", node, path];
+      await withMesh(options, (tree) => orderMesh(tree, words));
+      const taken = path ?? grants.map((word) => `--${word.replace("=", " ")}`).join(" ");
+      print(`${visible(node)} is not allowed ${visible(taken)} any more`);
     });
+}
+
+export function defineAllowed(command: Command): void {
+  withWhere(command)
+    .option("--json", "as JSON")
+    .addHelpText("after", "\nExamples:\n  lux9 mesh allowed")
+    .action(async ({ json, ...where }: WhereAndJson) => {
+      const nodes: AllowedNode[] = JSON.parse(
+        await withMesh(where, (tree) => readMesh(tree, "allowed.json")),
+      );
+      if (json) printJson(nodes);
+      else if (nodes.length > 0) printLines(nodes.flatMap(sentences));
+      else print("No other node may use anything of this one: lux9 mesh allow changes that");
+    });
+}
+
+function sentences({ node, paths, ...allowance }: AllowedNode): string[] {
+  const onPaths = paths.map(({ path, write, compute }) =>
+    `${["read", ...write ? ["change"] : [], ...compute ? ["compute with"] : []].join(" and ")} ${path}`
+  );
+  return [...onPaths, ...rightsOf(allowance)].map((right) => visible(`${node} may ${right}`));
+}
+
+/** The options as words of `/mesh/ctl`. A flag without a value is `true`. */
+function grantWords(path: string | undefined, options: Options): string[] {
+  const words = (["net", "listen", "cpu", "dev"] as const).flatMap((kind) => {
+    const value = options[kind];
+    return value === undefined ? [] : Array.isArray(value) ? [`${kind}=${value}`] : [kind];
+  });
+  if ((path === undefined) === (words.length === 0)) {
+    throw new Exit("usage", "Give either a path, or some of --net, --listen, --cpu and --dev");
+  }
+  return words;
+}
+
+function collect(value: string, earlier: string[] | true | undefined): string[] | true {
+  if (value === "") throw new Exit("usage", "An address or a device's name is empty");
+  return earlier === true || [...earlier ?? [], value];
 }

@@ -1,0 +1,51 @@
+import { NineError } from "../../9p/mod.ts";
+import type { ControlLine } from "../../mesh/control/mod.ts";
+import {
+  ADDRESS_RANGE_PROBLEM,
+  type Allowance,
+  type Config,
+  type Configuration,
+  type ExportConfig,
+  grantedIn,
+  parseAddressRange,
+  withdrawnIn,
+} from "../config/mod.ts";
+
+/** A row of `/mesh/allowed`: all that one node may use of this one. */
+export interface AllowedNode extends Allowance {
+  readonly node: string;
+  readonly paths: readonly Omit<ExportConfig, "to">[];
+}
+
+/** Runs a line `grant` or `withdraw` of `/mesh/ctl`. */
+export async function runGrantLine(line: ControlLine, configuration: Configuration): Promise<void> {
+  const node = line.at(0);
+  const [net, listen, dev] = ["net", "listen", "dev"].map((kind) => line.list(kind));
+  const cpu = line.has("cpu");
+  const kinds = ["net", "listen", "cpu", "dev"].filter((kind) => line.has(kind));
+  const isGrant = line.verb === "grant";
+  if (kinds.length === 0 || isGrant && [net, listen, dev].some((list) => list?.length === 0)) {
+    throw new NineError("EINVAL", "Name a right: net=HOST:PORT, listen=HOST:PORT, cpu or dev=NAME");
+  }
+  const wrong = [...net ?? [], ...listen ?? []].find((range) => !parseAddressRange(range));
+  if (wrong !== undefined) throw new NineError("EINVAL", `${JSON.stringify(wrong)} ${ADDRESS_RANGE_PROBLEM}`);
+  const right = line.has("write") ? "write" as const : "read" as const;
+  const devices = Object.fromEntries(dev?.map((name) => [name, right]) ?? []);
+  const words = kinds.map((kind) => `--${kind} ${line.option(kind)}`.trimEnd());
+  await configuration.edit(
+    `mesh ${isGrant ? "allow" : "deny"} ${node} ${words.join(" ")}`,
+    (text) =>
+      isGrant
+        ? grantedIn(text, node, { net, listen, cpu, dev: devices })
+        : withdrawnIn(text, node, { net, listen, cpu, dev }),
+  );
+}
+
+export function allowedNodes({ export: exports = [], allow = {} }: Config): AllowedNode[] {
+  const nodes = new Set([...exports.flatMap(({ to }) => to), ...Object.keys(allow)]);
+  return [...nodes].filter((node) => !node.includes(":")).sort().map((node) => ({
+    node,
+    paths: exports.filter(({ to }) => to.includes(node)).map(({ to: _, ...rights }) => rights),
+    ...Object.hasOwn(allow, node) && allow[node],
+  }));
+}
