@@ -1,0 +1,21 @@
+/**
+ * What a release is: its files with their hashes, its version, and the channels that offer it. Nothing here checks a
+ * signature, so loading it is cheap.
+ *
+ * @module
+ */
+export { type Channel, type ChannelQuery, channelRelease, type Offer, STABLE_LAG_HOURS } from "./channel.ts";
+export { describeRelease, releaseFacts } from "./describe.ts";
+export { differences, FILE_LIST, type FileEntry, hashFile, listFiles, SHA256, sha256 } from "./files.ts";
+export { parseJson } from "./parse_json.ts";
+export {
+  type Arch,
+  ARCHES,
+  MANIFEST_BYTES_MAX,
+  MANIFEST_FILE,
+  parseManifest,
+  type Release,
+  RELEASE_FACTS,
+  type ReleaseManifest,
+} from "./manifest.ts";
+export { compareVersions, VERSION_TEXT } from "./version.ts";
