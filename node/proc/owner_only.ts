@@ -15,6 +15,6 @@ export function readable(text: () => string | Promise<string>): CtlFile {
 /** Reasons may quote any file's name, and a command affects all users. */
 export function checkOwner({ user }: Call): void {
   if (user.standing !== "owner" || user.scopes !== undefined) {
-    throw new NineError("EACCES", "Only the node's owner may use /proc, and not by a token with scopes");
+    throw new NineError("EACCES", "Only the node's owner may use this file, and not by a token with scopes");
   }
 }

@@ -184,6 +184,8 @@ export const SYMBOLS = {
   recvmsg: { parameters: ["i32", "buffer", "i32"], result: "i32" },
   /** `ssize_t send(int sockfd, const void *buf, size_t len, int flags);` */
   send: { parameters: ["i32", "buffer", "u32", "i32"], result: "i32" },
+  /** `ssize_t sendto(int sockfd, const void *buf, size_t len, int flags, const struct sockaddr *addr, socklen_t addrlen);` */
+  sendto: { parameters: ["i32", "buffer", "u32", "i32", "buffer", "u32"], result: "i32" },
   /** `ssize_t sendmsg(int sockfd, const struct msghdr *msg, int flags);` */
   sendmsg: { parameters: ["i32", "buffer", "i32"], result: "i32" },
 
@@ -246,6 +248,19 @@ export const SYMBOLS = {
   sched_yield: { parameters: [], result: "i32" },
   /** `int usleep(useconds_t usec);` */
   usleepInThread: { name: "usleep", parameters: ["u32"], result: "i32", nonblocking: true },
+
+  /** `int init_module(void *module_image, unsigned long len, const char *param_values);` */
+  init_module: { parameters: ["buffer", "usize", "buffer"], result: "i32" },
+  /** `int umount(const char *target);` */
+  umount: { parameters: ["buffer"], result: "i32" },
+  /** `void sync(void);` */
+  sync: { parameters: [], result: "void" },
+  /** `int reboot(int op);` */
+  reboot: { parameters: ["i32"], result: "i32" },
+  /** `int clock_settime(clockid_t clockid, const struct timespec *tp);` */
+  clock_settime: { parameters: ["i32", "buffer"], result: "i32" },
+  /** `int klogctl(int type, char *bufp, int len);` */
+  klogctl: { parameters: ["i32", "buffer", "i32"], result: "i32" },
 
   /** `int getpagesize(void);` */
   getpagesize: { parameters: [], result: "i32" },

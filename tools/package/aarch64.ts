@@ -1,9 +1,9 @@
 /** `./lux9 task test-aarch64 [PATH…]` runs tests with aarch64's Deno and wasmtime, under QEMU's user emulation. */
-import { execFileSync } from "node:child_process";
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { findProgram } from "../../cli/programs.ts";
-import { checkPinned, pinned, ROOT } from "./pins.ts";
+import { runtimeFor } from "../../cli/image/runtime.ts";
+import { ROOT } from "../../cli/pins.ts";
 
 /** Tests of code that calls libc or wasmtime. Those with deadlines or other users cannot pass in this emulation. */
 const TESTS = [
@@ -33,17 +33,7 @@ if (qemu === undefined || !existsSync(`${LIBRARIES}/lib/libgcc_s.so.1`)) {
   console.error("This needs Debian's packages qemu-user, libc6-arm64-cross and libgcc-s1-arm64-cross");
   Deno.exit(1);
 }
-const deno = fetched("node_modules/@deno/linux-arm64-glibc/deno", "DENO_SHA256_aarch64", [
-  ..."npm install --force --no-save --no-audit --ignore-scripts --silent --prefix".split(" "),
-  FOLDER,
-  `@deno/linux-arm64-glibc@${pinned("DENO_VERSION")}`,
-]);
-Deno.chmodSync(deno, 0o755);
-const wasmtime = fetched("wasmtime/linux-aarch64/_libwasmtime.so", "WASMTIME_SHA256_aarch64", [
-  ..."python3 -m pip install --quiet --no-deps --platform manylinux2014_aarch64 --target".split(" "),
-  FOLDER,
-  `wasmtime==${pinned("WASMTIME_VERSION")}`,
-]);
+const { deno, wasmtime } = await runtimeFor("aarch64", FOLDER);
 const test = [deno, "test", "-A", "--no-check", ...Deno.args.length > 0 ? Deno.args : TESTS];
 const { code } = await new Deno.Command("unshare", {
   args: ["--map-root-user", "--mount", "sh", "-ec", EMULATED, "sh", qemu, ...test],
@@ -51,11 +41,3 @@ const { code } = await new Deno.Command("unshare", {
   env: { QEMU_LD_PREFIX: LIBRARIES, QEMU_CPU: "cortex-a72", LUX9_WASMTIME_INSTALLED: wasmtime },
 }).spawn().status;
 Deno.exit(code);
-
-function fetched(file: string, pin: string, [program, ...args]: string[]): string {
-  const path = join(FOLDER, file);
-  Deno.mkdirSync(FOLDER, { recursive: true });
-  if (!existsSync(path)) execFileSync(program, args, { stdio: "inherit" });
-  checkPinned(path, pin);
-  return path;
-}

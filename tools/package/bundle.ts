@@ -6,7 +6,7 @@ import { execFileSync } from "node:child_process";
 import { existsSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
 import { VERSION } from "../../cli/version.ts";
-import { checkPinned, pinned, ROOT } from "./pins.ts";
+import { checkPinned, pinned, ROOT } from "../../cli/pins.ts";
 
 const { arch } = Deno.build;
 const archive = resolve(

@@ -1,11 +1,6 @@
-/**
- * Writes "newc" cpio archives, the form in which the Linux kernel takes an initramfs.
- *
- * The kernel accepts several archives one after the other, so the large part (tools and libraries) is made
- * once and a small one with the script of this run is appended to it.
- */
+/** Writes "newc" cpio archives, the form of an initramfs. The kernel also accepts several of them in a row. */
 
-/** One entry of an archive. Parents come before what they hold, else the kernel drops the entry. */
+/** One entry of an archive. A directory must come before its files, or the kernel drops the entry. */
 export type CpioEntry =
   | { kind: "directory"; path: string; mode: number }
   | { kind: "file"; path: string; mode: number; data: Uint8Array }
@@ -29,10 +24,7 @@ export function cpio(entries: Iterable<CpioEntry>): Uint8Array<ArrayBuffer> {
   return join(parts);
 }
 
-/**
- * The directories above the given paths, each once and parents first: an archive must name them before what
- * they hold.
- */
+/** The directories above the given paths, each once and parents first. */
 export function parentDirectories(paths: Iterable<string>): CpioEntry[] {
   const seen = new Set<string>();
   for (const path of paths) {

@@ -3,7 +3,7 @@ import { createHash } from "node:crypto";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 
-export const ROOT = fileURLToPath(new URL("../..", import.meta.url));
+export const ROOT = fileURLToPath(new URL("..", import.meta.url));
 
 export function pinned(name: string): string {
   const value = new RegExp(`^${name}=(.+)$`, "m").exec(Deno.readTextFileSync(join(ROOT, "lux9")))?.[1];
