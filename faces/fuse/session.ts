@@ -1,4 +1,4 @@
-import { Errno, errnoOf, type FileServer, NineError, reasonOf } from "../../9p/mod.ts";
+import { Errno, errnoOf, type FileServer, NineError, reasonOf, S } from "../../9p/mod.ts";
 import { c } from "../../os/libc/mod.ts";
 import { Borrowers } from "./borrowers.ts";
 import { FileSystem, isGone, type Operation, type Operations, type Server, walkPath } from "./file_system.ts";
@@ -22,6 +22,8 @@ export interface SessionOptions {
   readonly server: FileServer<object>;
   /** The names from its root to the directory that is shown. */
   readonly root: readonly string[];
+  /** Whether `root` may be a file, which is then mounted on a file. */
+  readonly mayBeFile?: boolean;
   /** Whether the server is a node, which may report what others change. */
   readonly isNode: boolean;
   /** Whether it is a direct session, which cannot find a node again that nobody holds. */
@@ -94,16 +96,24 @@ export class FuseSession implements Receiver {
   #following = Promise.resolve();
 
   /** Finds the root, and only then calls `mount` for the descriptor. Throws ENOTDIR, and what the server or `mount` throws. */
-  static async start(options: SessionOptions, mount: () => Promise<number>): Promise<FuseSession> {
+  static async start(
+    options: SessionOptions,
+    mount: (isDirectory: boolean) => Promise<number>,
+  ): Promise<FuseSession> {
     const server = options.server as Server;
     const root = await walkPath(server, options.root);
     const attr = await server.getattr(root, undefined, UNINTERRUPTED);
     const inodes = new Inodes(server, root, attr, options.isDirect);
-    if (!inodes.root.isDirectory) {
+    if (!inodes.root.isDirectory && !(options.mayBeFile && (attr.mode & S.IFMT) === S.IFREG)) {
       throw new NineError("ENOTDIR", "Only a directory of the tree can be mounted");
     }
     return new FuseSession(
-      new FileSystem(server, inodes, new Device(await mount(), options.poller), options),
+      new FileSystem(
+        server,
+        inodes,
+        new Device(await mount(inodes.root.isDirectory), options.poller),
+        options,
+      ),
       options,
     );
   }

@@ -34,8 +34,11 @@ export class Launch implements Disposable {
   readonly #held: number[];
   #isReaped = false;
 
-  /** The launcher gets `descriptors`, by their number there. All are above `CHANNEL` here: see `aboveChannel`. */
-  static async start(descriptors: ReadonlyMap<number, number>): Promise<Launch> {
+  /**
+   * The launcher gets `descriptors`, by their number there. All are above `CHANNEL` here: see `aboveChannel`.
+   * With `isChildOfThisThread`, the spawn blocks for a moment, and a parent-death signal waits for this thread's end.
+   */
+  static async start(descriptors: ReadonlyMap<number, number>, isChildOfThisThread = false): Promise<Launch> {
     using opened = new DisposableStack();
     using always = new DisposableStack();
     const [channel, far] = socketPair(SOCK_SEQPACKET);
@@ -45,7 +48,8 @@ export class Launch implements Disposable {
     checked(c.pipe2(lifeline, OPEN.CLOEXEC), "Make a pipe");
     for (const fd of lifeline) opened.adopt(fd, c.close);
 
-    const pid = await spawn(new Map(descriptors).set(CHANNEL, always.adopt(aboveChannel(far), c.close)));
+    const withChannel = new Map(descriptors).set(CHANNEL, always.adopt(aboveChannel(far), c.close));
+    const pid = await spawn(withChannel, isChildOfThisThread);
     const pidfd = c.syscall(numberOf("pidfd_open")!, pid, 0, 0);
     if (pidfd < 0) {
       const error = failure(errno(), "Watch a process with pidfd_open");
@@ -82,20 +86,29 @@ export class Launch implements Disposable {
 
   /** Resolves when the last step has replaced the launcher, with the descriptor that a step sent to `CHANNEL`. */
   async run(steps: Steps): Promise<number | undefined> {
-    const { bytes } = steps;
-    checked(c.send(this.#channel, bytes, bytes.length, MSG_DONTWAIT | MSG_NOSIGNAL), "Instruct the launcher");
-    let sent: number | undefined;
-    for (;;) {
-      await readable(this.#channel);
-      const { data, fd } = receive(this.#channel);
-      if (fd !== undefined) sent = fd;
-      else if (data.length === 0) return sent;
-      else {
-        if (sent !== undefined) c.close(sent);
-        const { purpose, errno } = steps.failureIn(data);
-        throw failure(errno, purpose);
-      }
+    this.send(steps);
+    const sent = await this.next(steps);
+    try {
+      if (sent !== undefined) await this.next(steps);
+      return sent;
+    } catch (thrown) {
+      c.close(sent!);
+      throw thrown;
     }
+  }
+
+  /** Each launcher that has the channel reads one list. */
+  send({ bytes }: Steps): void {
+    checked(c.send(this.#channel, bytes, bytes.length, MSG_DONTWAIT | MSG_NOSIGNAL), "Instruct the launcher");
+  }
+
+  /** The next descriptor that a step sends; undefined once the channel is closed. Throws the failure of a step. */
+  async next(steps: Steps): Promise<number | undefined> {
+    await readable(this.#channel);
+    const { data, fd } = receive(this.#channel);
+    if (fd !== undefined || data.length === 0) return fd;
+    const { purpose, errno } = steps.failureIn(data);
+    throw failure(errno, purpose);
   }
 
   /** The path of one of its files in /proc. The file is kept open: a Landlock rule names an inode, and /proc makes those anew. */
@@ -135,6 +148,8 @@ function receive(channel: number): { data: Uint8Array; fd?: number } {
   const at = Number(Deno.UnsafePointer.value(Deno.UnsafePointer.of(bytes)));
   bytes.set(words(8, at, 16, 0, 0, at + 40, 1, at + 16, 24, 0), 40);
   const length = c.recvmsg(channel, bytes.subarray(56), MSG_DONTWAIT | MSG_CMSG_CLOEXEC);
+  // The other end was closed with a list unread. The kernel says so once, ahead of the messages.
+  if (length < 0 && errno() === Errno.ECONNRESET) return receive(channel);
   checked(length, "Read the launcher's report");
   if (length !== 1) return { data: bytes.subarray(0, length) };
   if (bytes.readUInt32LE(16) === 0) throw new NineError("EMFILE", "The node has too many open files");
@@ -143,7 +158,12 @@ function receive(channel: number): { data: Uint8Array; fd?: number } {
 
 let launcher: number | undefined;
 
-function launcherDescriptor(): number {
+/** The launcher's executable file. It stays open. */
+export function launcherDescriptor(): number {
+  return launcher ??= makeLauncher();
+}
+
+function makeLauncher(): number {
   const name = Buffer.from("lux9-launcher\0");
   let fd = c.memfd_create(name, MFD_CLOEXEC | MFD_EXEC);
   // Linux before 6.3 does not know the flag.
@@ -159,9 +179,9 @@ function launcherDescriptor(): number {
 }
 
 /** In a session of its own, so that it has no terminal, and Ctrl-C reaches only the node. */
-async function spawn(descriptors: ReadonlyMap<number, number>): Promise<number> {
+async function spawn(descriptors: ReadonlyMap<number, number>, isOnThisThread: boolean): Promise<number> {
   const path = Buffer.from(new ArrayBuffer(32));
-  path.write(`/proc/self/fd/${launcher ??= launcherDescriptor()}`);
+  path.write(`/proc/self/fd/${launcherDescriptor()}`);
   const [actions, attributes] = [new Uint8Array(OPAQUE_BYTES), new Uint8Array(OPAQUE_BYTES)];
   c.posix_spawn_file_actions_init(actions);
   try {
@@ -177,7 +197,9 @@ async function spawn(descriptors: ReadonlyMap<number, number>): Promise<number> 
     const memory = new BigUint64Array(new ArrayBuffer(24));
     memory[1] = Deno.UnsafePointer.value(Deno.UnsafePointer.of(path));
     const [argv, envp] = [memory.subarray(1), memory.subarray(2)];
-    const number = await c.posix_spawnInThread(memory, path, actions, attributes, argv, envp);
+    const number = isOnThisThread
+      ? c.posix_spawn(memory, path, Deno.UnsafePointer.of(actions), attributes, argv, envp)
+      : await c.posix_spawnInThread(memory, path, actions, attributes, argv, envp);
     if (number !== 0) throw failure(number, "Start the launcher");
     return Number(memory[0]);
   } finally {

@@ -16,6 +16,8 @@ const CODE_ADDRESS = 0x400000;
 const STEPS_ADDRESS = 0x500000;
 /** A step is the number of a call and its six arguments. */
 const STEP_BYTES = 56;
+/** Added to the number of a call whose failure is ignored. The kernel reads only the low 32 bits. */
+const MAY_FAIL = 2 ** 32;
 /** The list goes behind the step that reads it. */
 const LIST_ADDRESS = STEPS_ADDRESS + STEP_BYTES;
 const STEPS_MAX = 1200;
@@ -28,7 +30,7 @@ const PAGE_BYTES = 0x10000;
 export const CODE: Record<Architecture, readonly (readonly [string, string])[]> = {
   x86_64: [
     ["bb00005000", "mov ebx, 0x500000"],
-    ["488b03", "next: mov rax, [rbx]"],
+    ["8b03", "next: mov eax, [rbx]"],
     ["488b7b08", "mov rdi, [rbx + 8]"],
     ["488b7310", "mov rsi, [rbx + 16]"],
     ["488b5318", "mov rdx, [rbx + 24]"],
@@ -38,7 +40,9 @@ export const CODE: Record<Architecture, readonly (readonly [string, string])[]> 
     ["0f05", "syscall"],
     ["4883c338", "add rbx, 56"],
     ["4885c0", "test rax, rax"],
-    ["79da", "jns next"],
+    ["79db", "jns next"],
+    ["f643cc01", "test byte ptr [rbx - 52], 1"],
+    ["75d5", "jnz next"],
     // write(CHANNEL, {the next step, the result}, 16)
     ["50", "push rax"],
     ["53", "push rbx"],
@@ -61,6 +65,7 @@ export const CODE: Record<Architecture, readonly (readonly [string, string])[]> 
     ["010000d4", "svc #0"],
     ["73e20091", "add x19, x19, #56"],
     ["40ffffb6", "tbz x0, #63, next"],
+    ["28ff07b7", "tbnz x8, #32, next"],
     // write(CHANNEL, {the next step, the result}, 16)
     ["f303bfa9", "stp x19, x0, [sp, #-16]!"],
     ["000280d2", "mov x0, #16"],
@@ -118,10 +123,19 @@ export class Steps {
 
   /** `purpose` begins the error if the call fails. Texts and bytes are passed by their address. */
   add(purpose: string, call: Call, ...args: (number | string | Uint8Array)[]): void {
-    if (this.#purposes.length === STEPS_MAX) throw new NineError("E2BIG", "A server has too many paths");
+    this.#add(purpose, numberOf(call, this.#architecture)!, args);
+  }
+
+  /** The launcher goes on if this call fails. */
+  attempt(call: Call, ...args: (number | string | Uint8Array)[]): void {
+    this.#add(call, numberOf(call, this.#architecture)! + MAY_FAIL, args);
+  }
+
+  #add(purpose: string, number: number, args: (number | string | Uint8Array)[]): void {
+    if (this.#purposes.length === STEPS_MAX) throw new NineError("E2BIG", "The process has too many paths");
     const values = args.map((arg) => typeof arg === "number" ? arg : this.place(arg));
     const step = new BigInt64Array(this.#bytes.buffer, this.#purposes.length * STEP_BYTES);
-    for (const [i, value] of [numberOf(call, this.#architecture)!, ...values].entries()) {
+    for (const [i, value] of [number, ...values].entries()) {
       step[i] = BigInt(value);
     }
     this.#purposes.push(purpose);
@@ -133,14 +147,17 @@ export class Steps {
     const at = this.#end;
     this.#end += Math.ceil(bytes.length / 8) * 8;
     if (this.#end > LIST_BYTES_MAX) {
-      throw new NineError("E2BIG", "The arguments, environment and paths of a server have more than 120 KB");
+      throw new NineError(
+        "E2BIG",
+        "The arguments, environment and paths of the process have more than 120 KB",
+      );
     }
     this.#bytes.set(bytes, at);
     return LIST_ADDRESS + at;
   }
 
-  /** The address of a `char *[]` that ends with NULL. */
-  placeAll(texts: readonly string[]): number {
+  /** The address of a `char *[]` that ends with NULL. Bytes must end with their own NUL. */
+  placeAll(texts: readonly (string | Uint8Array)[]): number {
     return this.place(words(8, ...texts.map((text) => this.place(text)), 0));
   }
 

@@ -21,7 +21,7 @@ for (const architecture of ["x86_64", "aarch64"] as const) {
   });
 
   const stops =
-    `the launcher for ${architecture} makes its calls in order, and stops at the first that fails`;
+    `the launcher for ${architecture} makes its calls in order, and stops at the first that must not fail and does`;
   const emulator = architecture === Deno.build.arch
     ? ""
     : ["", "-static"].map((end) => `/usr/bin/qemu-${architecture}${end}`).find(exists);
@@ -40,6 +40,7 @@ for (const architecture of ["x86_64", "aarch64"] as const) {
       const stepsEntering = (path: string) => {
         const steps = new Steps(architecture);
         steps.add("First", "chdir", "/");
+        steps.attempt("chdir", `${folder}/never`);
         steps.add("Second", "chdir", path);
         steps.add("Third", "exit_group", 7);
         return steps;

@@ -1,0 +1,9 @@
+/** The launcher and the limits, for sandbox/, which starts its processes with other fences. */
+export { Cgroup } from "./cgroup.ts";
+export { checked, readable } from "./descriptors.ts";
+export { aboveChannel, addSending, Launch, launcherDescriptor } from "./launch.ts";
+export { CHANNEL, Steps, words } from "./launcher.ts";
+export { RLIMIT } from "./limiter.ts";
+export { bytesOf, type Limits } from "./schema.ts";
+export { ACTION, ARGUMENT, AUDIT_ARCH } from "./seccomp.ts";
+export { type Call, numberOf } from "./syscalls.ts";
