@@ -29,6 +29,7 @@ export const SIDE_DOORS: readonly string[] = [
   "servers/host/mounts/mount_table.ts",
   "servers/remote/handover/mod.ts",
   "state/volume/for_worker.ts",
+  "supervisor/confine/for_sandbox.ts",
   "supervisor/confine/schema.ts",
   "supervisor/swap_step.ts",
 ];
@@ -418,6 +419,11 @@ export const IMPORT_RULES: readonly ImportRule[] = [
     reason: "a file server knows the protocol's interface and itself, never another server or the namespace",
   },
   {
+    part: "sandbox",
+    mayImport: ["9p", "faces/fuse", "supervisor/confine"],
+    reason: "a sandbox shows the trees that are handed to it, and knows no node",
+  },
+  {
     part: "namespace",
     mayImport: ["9p", "policies"],
     reason: "the namespace mounts whatever is a file server, so it names none; node/ hands them to it",
@@ -633,6 +639,7 @@ export const IMPORT_RULES: readonly ImportRule[] = [
       "node",
       "node/*",
       "releases/*",
+      "sandbox",
       "sdk/*",
       "signing",
       "supervisor/confine",
