@@ -88,6 +88,9 @@ const GROUPS: Readonly<Record<string, readonly (readonly [string, string, string
     ["quota", "show and set the limits and priorities of users", "./commands/policy/quota.ts"],
     ["audit", "check the audit log", "./commands/policy/audit.ts"],
   ],
+  "Fleet": [
+    ["release", "sign and publish releases of Lux9", "./commands/fleet/release.ts"],
+  ],
   "This program": [
     ["version", "print the versions of the program and its parts", "./commands/program/version.ts"],
     ["completions", "print a script that completes commands in a shell", "./commands/program/completions.ts"],

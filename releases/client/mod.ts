@@ -4,6 +4,6 @@
  *
  * @module
  */
-export { meshReleases, RELEASES_VOLUME, trustFolder } from "./mesh_releases.ts";
+export { meshReleases, RELEASES_VOLUME, repositoryVolume, trustFolder } from "./volume.ts";
 export { publishRelease, withdrawRelease } from "./publish.ts";
 export { Releases, releasesIn } from "./releases.ts";

@@ -8,6 +8,7 @@ export async function publishRelease(
   publisher: Publisher,
   folder: string,
   manifest: ReleaseManifest,
+  signal?: AbortSignal,
 ): Promise<{ release: Release; newBytes: number }> {
   const { files, ...facts } = manifest;
   const [path, text] = [releasePath(manifest), `${JSON.stringify(manifest)}\n`];
@@ -15,7 +16,7 @@ export async function publishRelease(
   if (publisher.targets.get(path)?.custom.withdrawn !== undefined) {
     throw new NineError("EEXIST", `Release ${manifest.version} was withdrawn: give it a new version`);
   }
-  const newBytes = await storeFiles(publisher.store, folder, files);
+  const newBytes = await storeFiles(publisher.store, folder, files, signal);
   await publisher.add(path, text, { ...facts, bytes: files.reduce((sum, { size }) => sum + size, 0) });
   await publisher.sign();
   return { release: releasesIn(publisher.targets).find((one) => releasePath(one) === path)!, newBytes };

@@ -3,18 +3,20 @@ import { z } from "zod";
 import { mapConcurrently } from "../../lib/slots.ts";
 import { NineError, unless } from "../../os/mod.ts";
 
-const FILES_MAX = 50_000;
-const BYTES_MAX = 4 * 1024 ** 3;
+export const FILES_MAX = 50_000;
+export const BYTES_MAX = 4 * 1024 ** 3;
 const PIECE_BYTES = 256 * 1024;
 const FILES_AT_ONCE = 8;
 
 export const SHA256 = z.string().regex(/^[0-9a-f]{64}$/, "must be a SHA-256 in hexadecimal");
 
+export const FILE_PATH = z.string().max(1024).refine(
+  (path) => !/\p{Cc}/u.test(path) && path.split("/").every((name) => !["", ".", ".."].includes(name)),
+  "must be a relative path without . and .. or control characters",
+);
+
 const FILE_ENTRY = z.object({
-  path: z.string().max(1024).refine(
-    (path) => !/\p{Cc}/u.test(path) && path.split("/").every((name) => !["", ".", ".."].includes(name)),
-    "must be a relative path without . and .. or control characters",
-  ),
+  path: FILE_PATH,
   sha256: SHA256,
   size: z.number().int().min(0).max(BYTES_MAX),
   executable: z.literal(true).optional(),

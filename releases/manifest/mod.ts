@@ -6,7 +6,18 @@
  */
 export { type Channel, type ChannelQuery, channelRelease, type Offer, STABLE_LAG_HOURS } from "./channel.ts";
 export { describeRelease, releaseFacts } from "./describe.ts";
-export { differences, FILE_LIST, type FileEntry, hashFile, listFiles, SHA256, sha256 } from "./files.ts";
+export {
+  BYTES_MAX,
+  differences,
+  FILE_LIST,
+  FILE_PATH,
+  type FileEntry,
+  FILES_MAX,
+  hashFile,
+  listFiles,
+  SHA256,
+  sha256,
+} from "./files.ts";
 export { parseJson } from "./parse_json.ts";
 export {
   type Arch,

@@ -21,14 +21,19 @@ export async function storeFiles(
   store: RepositoryStore,
   folder: string,
   files: readonly FileEntry[],
+  signal?: AbortSignal,
 ): Promise<number> {
   const distinct = [...new Map(files.map((file) => [file.sha256, file])).values()];
   const sizes = await mapConcurrently(distinct, FILES_AT_ONCE, async (file) => {
+    signal?.throwIfAborted();
     try {
       for await (const _ of verified(store.read(objectPath(file)), file, store.label)) continue;
       return 0;
     } catch {
-      await store.write(objectPath(file), verified(filePieces(`${folder}/${file.path}`), file, folder));
+      await store.write(
+        objectPath(file),
+        verified(filePieces(`${folder}/${file.path}`, signal), file, folder),
+      );
       return file.size;
     }
   });

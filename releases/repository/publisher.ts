@@ -1,5 +1,5 @@
 import { z } from "zod";
-import { NineError, removeQuietly, replaceFile, unless } from "../../os/mod.ts";
+import { exists, NineError, removeQuietly, replaceFile, unless } from "../../os/mod.ts";
 import { newSecret, pemOf, secretInPem, type SigningKey, signingKey } from "../../signing/mod.ts";
 import { parseJson, SHA256, sha256 } from "../manifest/mod.ts";
 import { lockFolder } from "./lock_folder.ts";
@@ -64,31 +64,31 @@ export class Publisher implements Disposable {
 
   /** Makes a signing key and an empty repository. The caller has stored the root key. */
   static create(options: PublisherOptions, rootKey: SigningKey): Promise<Publisher> {
-    return Publisher.#locked(options, async (record, lock) => {
-      const { keyFolder, store, command = "lux9 release" } = options;
-      if (record || await unless(["ENOENT"], firstRoot(store))) {
-        throw new NineError(
-          "EEXIST",
-          `${
-            record ? `${keyFolder} has keys` : `${store.label} is a repository`
-          } already: ${command} rekey makes a new signing key`,
-        );
-      }
+    return Publisher.#locked(options, async (_, lock) => {
+      await Publisher.requireNew(options);
       const empty = { roots: [], version: 0, signedMs: 0, validMs: VALID_MS, targets: [] };
       return await new Publisher(options, empty, lock).#withNewKey(rootKey);
     });
+  }
+
+  /** Throws EEXIST as `create` would. */
+  static async requireNew({ keyFolder, store, command = "lux9 release" }: PublisherOptions): Promise<void> {
+    const hasKeys = exists(`${keyFolder}/signed.json`);
+    if (!hasKeys && !await unless(["ENOENT"], firstRoot(store))) return;
+    const found = hasKeys ? `${keyFolder} has keys` : `${store.label} is a repository`;
+    throw new NineError("EEXIST", `${found} already: ${command} rekey makes a new signing key`);
+  }
+
+  /** Throws ENOENT as `open` would. */
+  static requireKeys(keyFolder: string, command: string): void {
+    if (!exists(`${keyFolder}/signed.json`)) throw noKeys(keyFolder, command);
   }
 
   /** Throws ESTALE if the repository was signed elsewhere since. One that is older or damaged is repaired by `sign`. */
   static open(options: PublisherOptions): Promise<Publisher> {
     return Publisher.#locked(options, async (record, lock) => {
       const { keyFolder, store, command = "lux9 release" } = options;
-      if (!record) {
-        throw new NineError(
-          "ENOENT",
-          `${keyFolder} has no signing key: ${command} init makes a new repository, and ${command} rekey takes one over`,
-        );
-      }
+      if (!record) throw noKeys(keyFolder, command);
       await unless(["ENOENT"], firstRoot(store, sha256(record.roots[0])));
       if ((await laterRoots(store, record.roots)).length > 0) {
         throw new NineError(
@@ -288,4 +288,11 @@ async function laterRoots(store: RepositoryStore, known: readonly string[]): Pro
   const later: string[] = [];
   await unless(["EPERM", "ESTALE", "EFBIG"], followRoots(store, known.at(-1)!, (root) => later.push(root)));
   return later;
+}
+
+function noKeys(keyFolder: string, command: string): NineError {
+  return new NineError(
+    "ENOENT",
+    `${keyFolder} has no signing key: ${command} init makes a new repository, and ${command} rekey takes one over`,
+  );
 }

@@ -1,0 +1,64 @@
+import type { Command } from "commander";
+import { meshReleases, Releases } from "../../../../releases/client/mod.ts";
+import { channelRelease, type Release, STABLE_LAG_HOURS } from "../../../../releases/manifest/mod.ts";
+import { homeOf } from "../../../home.ts";
+import { print, printJson, printTable } from "../../../output.ts";
+import { reach, type WhereAndJson, withWhere } from "../../../reach.ts";
+import { dateText, fingerprintOf, placeOf, sourceAt } from "../../../signing/mod.ts";
+import { bytesText } from "../../../text/file_size.ts";
+import { RELEASES } from "./kind.ts";
+
+interface Options extends WhereAndJson {
+  readonly repository?: string;
+  readonly root?: string;
+}
+
+export function defineList(command: Command): void {
+  withWhere(command.alias("ls"))
+    .option("--repository <place>", "a folder or a URL (default: as at init, else the volume releases)")
+    .option("--root <fingerprint>", "the fingerprint that the repository must have", fingerprintOf)
+    .option("--json", "as JSON")
+    .addHelpText(
+      "after",
+      `
+Checks the signatures as a node does. The channels are shown for the usual lag of ${STABLE_LAG_HOURS} hours: lux9 update
+status knows a node's own lag, and the releases that have failed.
+
+Examples:
+  lux9 release list
+  lux9 release list --repository https://example.org/lux9 --json`,
+    )
+    .action(list);
+}
+
+async function list(options: Options): Promise<void> {
+  const { repository, root, json } = options;
+  await using stack = new AsyncDisposableStack();
+  const place = repository ?? (await placeOf(RELEASES, options)).folder;
+  const { all, repository: verified } = place === undefined
+    ? await meshReleases(stack.use(await reach(options)), homeOf(options.home), { root, subscribe: false })
+    : await Releases.open({ source: sourceAt(place), root });
+  const nowMs = Date.now();
+  const offer = (channel: "stable" | "latest", { arch }: Release) =>
+    channelRelease(all, { channel, arch, nowMs });
+  const releases = all.map((release) => ({
+    ...release,
+    channels: (["latest", "stable"] as const).filter((channel) =>
+      offer(channel, release).release === release
+    ),
+  }));
+  if (json) return printJson({ root: verified.root, expires: new Date(verified.expiresMs), releases });
+  if (releases.length === 0) print("There is no release yet: lux9 release publish adds one");
+  else {
+    printTable([
+      ["VERSION", "ARCH", "SIZE", "PUBLISHED", "CHANNELS"],
+      ...releases.map(({ version, arch, bytes, publishedMs, withdrawn, channels }, i) => {
+        const { waiting } = offer("stable", all[i]);
+        const due = waiting?.release === all[i] ? [`stable from ${dateText(waiting.untilMs)}`] : [];
+        const state = withdrawn === undefined ? [...channels, ...due].join(", ") : `withdrawn: ${withdrawn}`;
+        return [version, arch, bytesText(bytes), dateText(publishedMs), state];
+      }),
+    ], [2]);
+  }
+  print(`Signed by ${verified.root}, valid until ${dateText(verified.expiresMs)}`);
+}

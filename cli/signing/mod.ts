@@ -1,0 +1,19 @@
+/**
+ * What `lux9 release` and `lux9 registry` share: a repository's keys and place, and the commands `init`, `refresh` and `rekey`.
+ *
+ * @module
+ */
+export { confirmed } from "./confirmed.ts";
+export { defineInit } from "./init.ts";
+export {
+  dateText,
+  fingerprintOf,
+  placeOf,
+  publishing,
+  type PublishOptions,
+  reasonOption,
+  type RepositoryKind,
+  sourceAt,
+  withPublishOptions,
+} from "./publishing.ts";
+export { defineRefresh, defineRekey } from "./renew.ts";
