@@ -19,6 +19,7 @@ export async function connect(
     owner: { name: OWNER, group: OWNER },
     secrets: {},
     options: {},
+    setTrouble() {},
     tree: () => Promise.reject(new NineError("ENOENT", "A test has no node: pass a `tree` to connect")),
     ...context,
     get stateFolder() {

@@ -406,6 +406,7 @@ export const IMPORT_RULES: readonly ImportRule[] = [
     mayImport: ["9p", "servers/ctl", "sdk/files"],
     reason: "every server's process loads the module lux9, so it stays small and imports no package",
   },
+  { part: "servers/dev", mayImport: ["sdk"], reason: "drivers are written on the public interface and libc" },
   { part: "servers/kv", mayImport: ["sdk"], reason: "it is written on the public interface alone" },
   { part: "servers/queue", mayImport: ["sdk"], reason: "it is written on the public interface alone" },
   {

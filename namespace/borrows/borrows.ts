@@ -6,7 +6,7 @@ import type { HeldBorrows, Use, Wait } from "../borrow_gate.ts";
 import type { Namespace } from "../namespace.ts";
 import { isWithin } from "../../os/mod.ts";
 import { Callers } from "./callers.ts";
-import { filesIn, rootsOf } from "./extent.ts";
+import { filesIn, isDevice, rootsOf } from "./extent.ts";
 import { checkUnmoved, locationsOf } from "./places.ts";
 import { type Access, type Borrow, BorrowTable, conflicts, isBorrow, isInStore } from "./rules.ts";
 import type { Outcome, Waiter } from "./rules.ts";
@@ -97,6 +97,9 @@ export class Borrows implements HeldBorrows {
         `${path} cannot be borrowed: it holds control files, computed files, snapshots or another node's files`,
       );
     }
+    if (backings.some(({ mount }) => isDevice(mount)) && (user.standing !== "owner" || user.scopes)) {
+      throw new NineError("EACCES", `${path} belongs to a device, which only the node's owner may borrow`);
+    }
     const [rule] = await Promise.all(
       backings.map(async ({ mount, inner }) =>
         await namespace.checkBorrow(mount.node(inner), request.kind === "exclusive", call)
@@ -183,6 +186,8 @@ export class Borrows implements HeldBorrows {
   }
 
   wait(use: Use, call: Call): Wait | undefined {
+    // A device has many readers, and is borrowed for writing.
+    if (use.kind === "read" && use.file && isDevice(use.file.mount)) return undefined;
     const access = this.#accessOf(use, call);
     // The caller need not wait.
     if (access instanceof Promise) access.catch(() => {});

@@ -16,7 +16,14 @@ export function rootsOf(node: Node, isControl: (top: string) => boolean): Backin
   const { point } = node;
   const below = [...point?.mounted() ?? []].filter((one) => one !== point);
   const all = point ? [point, ...below].flatMap(({ backings }) => backings) : [node as Backing];
-  return all.filter(({ mount }) => isStored(mount, isControl));
+  // A backup that borrows `/` must not hold back a set-point, so a device counts only if the path is in it.
+  const isInDevice = (point?.backings ?? all).some(({ mount }) => isDevice(mount));
+  return all.filter(({ mount }) => isStored(mount, isControl) || isInDevice && isDevice(mount));
+}
+
+/** Whether it shows a driver of `/dev`. */
+export function isDevice({ bound, isExportable, point }: Mount): boolean {
+  return bound ? isDevice(bound) : isExportable === "by grant" && point.path.startsWith("/dev/");
 }
 
 function isStored(mount: Mount, isControl: (top: string) => boolean): boolean {

@@ -8,7 +8,8 @@ import { ControlChannel, FD, type Order, type Received, type Report } from "../.
 import { parseReport } from "../../sdk/launch/mod.ts";
 import { type Confined as Process, socketPair, startConfined } from "../../supervisor/confine/mod.ts";
 import type { PagePool, PagePools } from "../../supervisor/pages/mod.ts";
-import { within } from "../../lib/pause.ts";
+import { escapeText } from "../../lib/escape.ts";
+import { pause, within } from "../../lib/pause.ts";
 import type { Launch } from "./launch.ts";
 import type { ServerLog } from "./server_log.ts";
 
@@ -30,6 +31,8 @@ const EXIT_MS = 200;
 const HANG_UP_MS = 20;
 /** Reports that the node has not asked for. A cancelled swap leaves a few. */
 const UNHEARD_MAX = 10_000;
+/** Keeps a flood of reports from taking the node's time. */
+const TROUBLE_PAUSE_MS = 10;
 /** A page's worth of data and a header, also where there is no pool. */
 const MODULE_MSIZE = PAGE_BYTES + 24;
 
@@ -41,6 +44,8 @@ export class ServerInstance {
   readonly exited: Promise<string>;
   /** Every report of the control channel. */
   readonly reports = new Subscribers<[Received<Report>]>();
+  /** What keeps the server from working, as it has reported. */
+  trouble: string | undefined;
   readonly #options: InstanceOptions;
   readonly #exited = Promise.withResolvers<string>();
   readonly #streams: Duplex[] = [];
@@ -204,6 +209,13 @@ export class ServerInstance {
   async #listen(channel: ControlChannel<Report, Order>): Promise<void> {
     let unheard = 0;
     for await (const received of channel.messages()) {
+      if (received.message.kind === "trouble") {
+        const { text } = received.message;
+        this.trouble = text && escapeText(this.#options.log.withoutSecrets(text));
+        this.#options.log.add("lux9", this.trouble ? `reports: ${this.trouble}` : "works again");
+        await pause(TROUBLE_PAUSE_MS);
+        continue;
+      }
       if (this.reports.size === 0 && ++unheard > UNHEARD_MAX) return this.kill("flooded its control channel");
       if (received.message.kind === "failed") this.#reason ??= received.message.reason;
       this.reports.emit(received);

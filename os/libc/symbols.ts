@@ -33,6 +33,9 @@ export const SYMBOLS = {
   fcntl: { parameters: ["i32", "i32", "i32"], result: "i32" },
   /** `int ioctl(int fd, unsigned long request, ... void *arg);` */
   ioctl: { parameters: ["i32", "usize", "buffer"], result: "i32" },
+  ioctlNumber: { name: "ioctl", parameters: ["i32", "usize", "usize"], result: "i32" },
+  /** `int flock(int fd, int operation);` */
+  flock: { parameters: ["i32", "i32"], result: "i32" },
   /** `int pipe2(int pipefd[2], int flags);` */
   pipe2: { parameters: ["buffer", "i32"], result: "i32" },
   /** `long syscall(long number, ...);` for calls that take up to three integers. */

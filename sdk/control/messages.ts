@@ -69,5 +69,7 @@ export type Report =
   | { readonly kind: "unsaved"; readonly reason: string }
   | { readonly kind: "restored" }
   | { readonly kind: "adopted" }
+  /** What keeps the server from working. Without a text, it works again. */
+  | { readonly kind: "trouble"; readonly text?: string }
   /** Loading failed, or the server threw outside a request. One line, with the place in the source. The process exits with 1. */
   | { readonly kind: "failed"; readonly reason: string };

@@ -20,9 +20,15 @@ export async function loadModule(order: Load): Promise<Loaded> {
 }
 
 /** Calls the module's default export, if that is a function. */
-export async function makeServer({ order, module }: Loaded): Promise<FileServer> {
+export async function makeServer(
+  { order, module }: Loaded,
+  setTrouble: Context["setTrouble"],
+): Promise<FileServer> {
   if (typeof module.default !== "function") return module.default;
-  return checkServer(await module.default(contextOf(order)), "The result of the module's default function");
+  return checkServer(
+    await module.default(contextOf(order, setTrouble)),
+    "The result of the module's default function",
+  );
 }
 
 function checkServer(server: FileServer | undefined, subject: string): FileServer {
@@ -37,9 +43,12 @@ function checkServer(server: FileServer | undefined, subject: string): FileServe
   );
 }
 
-function contextOf({ name, stateFolder, owner, secrets, options }: Load): Context {
+function contextOf(
+  { name, stateFolder, owner, secrets, options }: Load,
+  setTrouble: Context["setTrouble"],
+): Context {
   let tree: Promise<Tree> | undefined;
   const connect = async () =>
     Tree.attach(await Client.start(new DescriptorStream(FD.tree)), { uname: `srv:${name}` });
-  return { name, stateFolder, owner, secrets, options, tree: () => tree ??= connect() };
+  return { name, stateFolder, owner, secrets, options, setTrouble, tree: () => tree ??= connect() };
 }

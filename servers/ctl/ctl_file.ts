@@ -12,6 +12,8 @@ export interface CtlFile {
   stream?(call: Call): Stream;
   /** The lines that are written go to the `command` of that open file's stream. */
   readonly isDialogue?: boolean;
+  /** The most that one write may have; absent: 8 KiB. */
+  readonly lineBytesMax?: number;
   /** Permission bits; absent: 0444, 0200 or 0644 as the functions above say. */
   readonly mode?: number;
   /** For a file beside another server's: it vanishes with its directory, so removing it succeeds and does nothing. */
@@ -37,7 +39,6 @@ export interface CtlHandle {
   readonly isAnswer?: boolean;
 }
 
-/** A line that is written to a control file has at most this many bytes. */
 const LINE_BYTES_MAX = 8192;
 const utf8 = new TextEncoder();
 const decoder = new TextDecoder("utf-8", { fatal: true });
@@ -93,10 +94,11 @@ export function writeCtl(
   data: Uint8Array,
   call: Call,
 ): Later<number> {
-  if (data.byteLength > LINE_BYTES_MAX) {
+  const { lineBytesMax = LINE_BYTES_MAX } = file;
+  if (data.byteLength > lineBytesMax) {
     throw new NineError(
       "EMSGSIZE",
-      `${data.byteLength} bytes at once to ${name}; the limit is ${LINE_BYTES_MAX}`,
+      `${data.byteLength} bytes at once to ${name}; the limit is ${lineBytesMax}`,
     );
   }
   const count = data.byteLength;

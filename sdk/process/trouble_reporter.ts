@@ -1,0 +1,20 @@
+import type { Report } from "../control/mod.ts";
+
+const TEXT_CHARACTERS_MAX = 1000;
+const INTERVAL_MS = 100;
+
+/** The context's `setTrouble`. It reports a change at once, and of those that follow quickly only the last. */
+export function troubleReporter(send: (report: Report) => void): (trouble: string | undefined) => void {
+  let [wanted, sent]: (string | undefined)[] = [];
+  let isPausing = false;
+  function report(): void {
+    isPausing = wanted !== sent;
+    if (!isPausing) return;
+    send({ kind: "trouble", text: sent = wanted });
+    setTimeout(report, INTERVAL_MS);
+  }
+  return (trouble) => {
+    wanted = trouble ? `${trouble}`.slice(0, TEXT_CHARACTERS_MAX) : undefined;
+    if (!isPausing) report();
+  };
+}

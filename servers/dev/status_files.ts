@@ -1,0 +1,24 @@
+import type { Items, Later } from "lux9";
+
+export type Fields = Readonly<Record<string, string | number | boolean | undefined>>;
+
+/** `NAME` with a line for each field, and `NAME.json`. Undefined fields are left out. */
+export function statusFiles(name: string, fields: () => Later<Fields>): Items {
+  return textAndJson(
+    name,
+    fields,
+    (now) => Object.entries(now).flatMap(([key, value]) => value === undefined ? [] : [`${key} ${value}`]),
+  );
+}
+
+export function textAndJson<T>(name: string, value: () => Later<T>, lines: (value: T) => string[]): Items {
+  return {
+    [name]: async () => lines(await value()).map((line) => `${line}\n`).join(""),
+    [`${name}.json`]: async () => `${JSON.stringify(await value(), null, 2)}\n`,
+  };
+}
+
+/** The first fields of every driver's `status`. */
+export function stateOf(trouble: string | undefined): Fields {
+  return { state: trouble === undefined ? "ready" : "failing", trouble };
+}
