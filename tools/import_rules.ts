@@ -409,6 +409,7 @@ export const IMPORT_RULES: readonly ImportRule[] = [
   { part: "servers/dev", mayImport: ["sdk"], reason: "drivers are written on the public interface and libc" },
   { part: "servers/kv", mayImport: ["sdk"], reason: "it is written on the public interface alone" },
   { part: "servers/queue", mayImport: ["sdk"], reason: "it is written on the public interface alone" },
+  { part: "servers/net", mayImport: ["sdk"], reason: "it is written on the public interface alone" },
   {
     part: "servers/volume",
     mayImport: ["9p", "state/operation", "state/store"],

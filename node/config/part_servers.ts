@@ -1,4 +1,5 @@
 import type { Config } from "./config.ts";
+import { netServer } from "./net_server.ts";
 import type { WantedServer } from "./wanted_servers.ts";
 
 /** The top-level names below which a node shows its machine. Only `allow` opens them to others than the owner. */
@@ -8,7 +9,7 @@ export const PART_NAMES = ["net", "cpu", "dev"];
 export type PartServer = WantedServer & { readonly part: string };
 
 /** Each returns the servers that a configuration turns on. */
-const PARTS: readonly ((config: Config) => PartServer[])[] = [];
+const PARTS: readonly ((config: Config) => PartServer[])[] = [netServer];
 
 /** The servers of the machine's parts, by name. Where `lux9.yaml` mounts something at a part's top-level name, that wins. */
 export function partServers(config: Config): Map<string, PartServer> {

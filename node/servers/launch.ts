@@ -64,7 +64,7 @@ export async function launchOf(
   const { words, env, runtime } = denoCommand(cache, {
     read: [...own, ...await withRealPaths(grants.read ?? [])],
     write: await withRealPaths([state, ...grants.write ?? [], ...grants.devices ?? []]),
-    net: [...grants.connect ?? [], ...grants.listen ?? []],
+    net: grants.network ? ["*:*"] : [...grants.connect ?? [], ...grants.listen ?? []],
     isTrusted,
   });
   const gid = principals.gid(owned.gid);

@@ -85,6 +85,7 @@ export const AF_UNIX = 1;
 export const AF_INET = 2;
 export const AF_INET6 = 10;
 export const SOCK_STREAM = 1;
+export const SOCK_DGRAM = 2;
 export const SHUT_RDWR = 2;
 export const MSG_PEEK = 2;
 export const MSG_DONTWAIT = 0x40;
@@ -93,6 +94,7 @@ export const MSG_NOSIGNAL = 0x4000;
 export const SOCKET_OPTION = {
   SO_SNDBUF: [1, 7],
   SO_KEEPALIVE: [1, 9],
+  SO_LINGER: [1, 13],
   SO_RCVLOWAT: [1, 18],
   TCP_NODELAY: [6, 1],
   TCP_KEEPIDLE: [6, 4],

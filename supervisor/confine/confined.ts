@@ -109,8 +109,8 @@ async function planOf(options: ConfinedOptions): Promise<Plan> {
     capabilitiesFor(granted, own),
     grants.unconfined || checkRules([...own, ...granted], home),
   ]);
-  // A server has no UDP, so glibc is to ask name servers by TCP.
-  const resolver = grants.connect?.length ? { RES_OPTIONS: "use-vc" } : undefined;
+  // Without UDP, glibc is to ask name servers by TCP.
+  const resolver = grants.connect?.length && !grants.network ? { RES_OPTIONS: "use-vc" } : undefined;
   const folder = state?.path ?? "/";
   return {
     program: program.path,
@@ -157,8 +157,10 @@ async function start(
     const listener = await launch.run(steps);
     if (listener !== undefined) {
       const writable = plan.rules.filter(({ use }) => use === "write").map(({ path }) => path);
-      const { connect = [], listen = [] } = plan.grants;
-      runBroker(options.name, { listener, writable, connect, listen }).catch(() => launch.signal("SIGKILL"));
+      const { connect = [], listen = [], network = false } = plan.grants;
+      runBroker(options.name, { listener, writable, connect, listen, network }).catch(() =>
+        launch.signal("SIGKILL")
+      );
     }
   } catch (thrown) {
     launch.signal("SIGKILL");
@@ -197,7 +199,8 @@ function addConfinement(steps: Steps, plan: Plan, launch: Launch, free: readonly
     hasFolders,
     writesFolders: Boolean(grants.write?.length),
     hasDevices: Boolean(grants.devices?.length),
-    hasAddresses: Boolean(grants.connect?.length || grants.listen?.length),
+    hasAddresses: Boolean(grants.connect?.length || grants.listen?.length || grants.network),
+    hasUdp: grants.network && hasBroker,
     hasBroker,
   });
   const [SET_MODE_FILTER, NEW_LISTENER, WAIT_KILLABLE_RECV] = [1, 1 << 3, 1 << 5];

@@ -39,7 +39,7 @@ export function fencesOf(
   { landlockAbi, grants, capabilities, hasState, hasBroker }: Confinement,
 ): Record<string, Fence> {
   const yes = (by: string[], detail: string): Fence => ({ holds: "yes", by, detail });
-  const listed = (...keys: Exclude<keyof Grants, "unconfined">[]) =>
+  const listed = (...keys: Exclude<keyof Grants, "unconfined" | "network">[]) =>
     keys.flatMap((key) => grants[key]?.length ? [`${key} ${grants[key].join(" ")}`] : []);
   const addresses = listed("connect", "listen");
   const confining: Record<string, Fence> = {
@@ -60,7 +60,13 @@ export function fencesOf(
         ? "can stat any path, read its xattrs and watch it for changes"
         : "can stat any path",
     },
-    sockets: addresses.length > 0 && hasBroker
+    sockets: grants.network && hasBroker
+      ? {
+        holds: "partly",
+        by: ["seccomp", "node"],
+        detail: "TCP and UDP with any address, but no TCP to the node",
+      }
+      : addresses.length > 0 && hasBroker
       ? yes(["seccomp", "node"], `TCP only: ${addresses.join("; ")}`)
       : yes(["seccomp"], "connects and listens nowhere"),
     children: yes(["seccomp"], "starts threads, and no process"),

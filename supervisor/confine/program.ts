@@ -19,7 +19,7 @@ const COMMON: Record<"execute" | "read" | "device", readonly string[]> = {
 // deno-fmt-ignore
 const FOR_CONNECTING = [
   "/etc/hosts", "/etc/resolv.conf", "/etc/nsswitch.conf", "/etc/gai.conf", "/etc/host.conf", "/etc/ssl/certs",
-  "/etc/ssl/openssl.cnf", "/etc/pki/ca-trust", "/usr/share/ca-certificates",
+  "/etc/ssl/openssl.cnf", "/etc/pki/ca-trust", "/usr/share/ca-certificates", "/etc/services",
 ];
 /** For the owners of files, for qids that differ between machines, and for watching. */
 // deno-fmt-ignore
@@ -54,14 +54,14 @@ export async function findProgram(word: string): Promise<Program> {
 let common: Promise<PathRule[][]> | undefined;
 
 /** The files of the system that a server with these grants may use. */
-export async function systemRules({ connect, read, write }: Grants): Promise<PathRule[]> {
+export async function systemRules({ connect, network, read, write }: Grants): Promise<PathRule[]> {
   common ??= Promise.all(
     Object.entries(COMMON).map(([use, paths]) => existingRules(paths, use as PathRule["use"])),
   );
   // These come and go, or are symlinks that are switched while the node runs.
   const changing = [
     "/etc/localtime",
-    ...connect?.length ? FOR_CONNECTING : [],
+    ...connect?.length || network ? FOR_CONNECTING : [],
     ...read?.length || write?.length ? FOR_SERVING_FOLDERS : [],
   ];
   return [...await existingRules(changing, "read"), ...(await common).flat()];

@@ -21,6 +21,8 @@ export const GRANTS = z.strictObject({
   /** TCP. The host `*` is any host. */
   connect: ADDRESSES,
   listen: ADDRESSES,
+  /** TCP and UDP with any address, but for connections to the node's own ports. */
+  network: z.boolean().optional(),
   /** Runs without Landlock and seccomp, and with the node's capabilities. */
   unconfined: z.boolean().optional(),
 });

@@ -1,5 +1,5 @@
 /** The seccomp filter of a server, in classic BPF: see seccomp(2). A call that no rule allows fails. */
-import { AF_INET, AF_INET6, AF_UNIX, SOCK_STREAM } from "../../os/libc/mod.ts";
+import { AF_INET, AF_INET6, AF_UNIX, SOCK_DGRAM, SOCK_STREAM } from "../../os/libc/mod.ts";
 import { Errno } from "../../os/mod.ts";
 import { SINCE } from "./landlock.ts";
 import {
@@ -20,6 +20,8 @@ export interface FilterOptions {
   readonly writesFolders: boolean;
   readonly hasDevices: boolean;
   readonly hasAddresses: boolean;
+  /** It may send datagrams. Their addresses are in memory, so they may go anywhere. */
+  readonly hasUdp?: boolean;
   /** The node answers the calls of `BROKERED`. Otherwise they are refused. */
   readonly hasBroker: boolean;
 }
@@ -65,6 +67,7 @@ export const ARGUMENT = {
   SOL_SOCKET: 1,
   IPPROTO_IP: 0,
   IPPROTO_TCP: 6,
+  IPPROTO_UDP: 17,
   IPPROTO_IPV6: 41,
   IP_TOS: 1,
   IPV6_V6ONLY: 26,
@@ -132,7 +135,10 @@ function rules(options: FilterOptions): Partial<Record<Call, Verdict>> {
   const itselfOrZero = when(0, [0, pid], ALLOW, REFUSE);
   const withFolders = hasFolders ? ALLOW : REFUSE;
   const brokered = hasBroker ? returning(ACTION.USER_NOTIF) : REFUSE;
-  const isStream = (then: Verdict) => when(1, [SOCK_STREAM], then, REFUSE, 0xf);
+  const tcp = when(2, [0, K.IPPROTO_TCP], ALLOW, REFUSE);
+  const udp = options.hasUdp
+    ? when(1, [SOCK_DGRAM], when(2, [0, K.IPPROTO_UDP], ALLOW, REFUSE), REFUSE, 0xf)
+    : REFUSE;
   // TCP Fast Open connects without connect().
   const sending = (flags: number) => when(flags, [0], ALLOW, REFUSE, K.MSG_FASTOPEN);
   // Before Landlock knew of truncation, opening a file with O_TRUNC, but not for writing, emptied it.
@@ -186,9 +192,9 @@ function rules(options: FilterOptions): Partial<Record<Call, Verdict>> {
       hasDevices ? when(1, [K.TIOCSTI, K.TIOCLINUX, K.TIOCSETD], REFUSE, ofDevices) : REFUSE,
     ),
     // A pair of datagram sockets could send to any address.
-    socketpair: when(0, [AF_UNIX], isStream(ALLOW), REFUSE),
+    socketpair: when(0, [AF_UNIX], when(1, [SOCK_STREAM], ALLOW, REFUSE, 0xf), REFUSE),
     socket: hasAddresses
-      ? when(0, [AF_INET, AF_INET6], isStream(when(2, [0, K.IPPROTO_TCP], ALLOW, REFUSE)), REFUSE)
+      ? when(0, [AF_INET, AF_INET6], when(1, [SOCK_STREAM], tcp, udp, 0xf), REFUSE)
       : REFUSE,
     // The broker listens when it binds.
     listen: hasAddresses && hasBroker ? returning(ACTION.ERRNO | 0) : REFUSE,

@@ -59,6 +59,19 @@ for (const architecture of ["x86_64", "aarch64"] as const) {
       REFUSED,
     ]);
 
+    const withUdp = of(seccompFilter({ ...options, hasAddresses: true, hasUdp: true }, architecture));
+    const [DGRAM, RAW, ICMP] = [2, 3, 1];
+    assert.equal(withUdp("socket", 2, DGRAM, 0), ACTION.ALLOW);
+    assert.deepEqual(
+      [
+        granted("socket", 2, DGRAM, 0),
+        withUdp("socket", 2, DGRAM, ICMP),
+        withUdp("socket", 2, RAW, 0),
+        withUdp("socket", 1, DGRAM, 0),
+      ],
+      Array(4).fill(REFUSED),
+    );
+
     const alone = of(seccompFilter({ ...options, hasAddresses: true, hasBroker: false }, architecture));
     for (const call of ["fchmodat", "connect", "bind", "listen"] as const) assert.equal(alone(call), REFUSED);
   });

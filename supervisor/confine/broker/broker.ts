@@ -10,6 +10,8 @@ export interface Mandate {
   readonly writable: readonly string[];
   readonly connect: readonly string[];
   readonly listen: readonly string[];
+  /** Any address, also by UDP. */
+  readonly network: boolean;
 }
 
 /**

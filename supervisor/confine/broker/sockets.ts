@@ -10,6 +10,7 @@ import {
   isAtEndpoint,
   OPEN,
   setSocketOption,
+  SOCK_DGRAM,
   SOCK_STREAM,
   socketsAt,
 } from "../../../os/libc/mod.ts";
@@ -17,7 +18,7 @@ import { exists, NineError } from "../../../os/mod.ts";
 import { parseAddress } from "../address.ts";
 import { checked } from "../descriptors.ts";
 import type { Mandate } from "./broker.ts";
-import type { Notification } from "./notification.ts";
+import { cText, type Notification } from "./notification.ts";
 
 const EINPROGRESS = 115;
 const [SO_REUSEADDR, SO_REUSEPORT] = [[1, 2], [1, 15]] as const;
@@ -35,16 +36,20 @@ type Sockaddr = Uint8Array<ArrayBuffer>;
 export class Sockets {
   readonly #connect: { readonly host: string; readonly port: number; known: string[] }[];
   readonly #listen: { readonly host: string; readonly port: number }[];
+  readonly #hasNetwork: boolean;
 
-  constructor({ connect, listen }: Mandate) {
+  constructor({ connect, listen, network }: Mandate) {
+    this.#hasNetwork = network;
     this.#connect = connect.map((text) => ({ ...parseAddress(text)!, known: [] }));
     this.#listen = listen.map((text) => parseAddress(text)!);
   }
 
   async connect(asked: Notification): Promise<void> {
     const address = addressOf(asked);
-    if (!await this.#isGranted(address) || isOfNode(address)) throw new NineError("EACCES", "Not granted");
-    const { socket, flags } = newSocket(asked, address);
+    if (!this.#hasNetwork && !await this.#isGranted(address) || isOfNode(address)) {
+      throw new NineError("EACCES", "Not granted");
+    }
+    const { socket, flags } = newSocket(asked, address, this.#isUdp(asked));
     const result = c.connect(socket, address, address.length) < 0 ? errno() : 0;
     if (result === 0 || result === EINPROGRESS) asked.replaceDescriptor(asked.int(0), socket, flags);
     if (result !== 0) throw failure(result, "Connect");
@@ -53,15 +58,24 @@ export class Sockets {
   /** Answers bind(2). The filter turns listen(2) into nothing, since on an unbound socket it would take any port. */
   listen(asked: Notification): void {
     const address = addressOf(asked);
-    if (!this.#listen.some(({ host, port }) => isAt(address, host, port))) {
-      throw new NineError("EACCES", "Not granted");
-    }
-    const { socket, flags } = newSocket(asked, address);
-    // During a swap, two versions of a server listen.
-    for (const option of [SO_REUSEADDR, SO_REUSEPORT]) setSocketOption(socket, option, 1);
+    const isListed = this.#listen.some(({ host, port }) => isAt(address, host, port));
+    if (!isListed && !this.#hasNetwork) throw new NineError("EACCES", "Not granted");
+    const isUdp = this.#isUdp(asked);
+    const { socket, flags } = newSocket(asked, address, isUdp);
+    if (!isUdp) setSocketOption(socket, SO_REUSEADDR, 1);
+    // During a swap, two versions of a server listen. On any other port, this would take a share of another program's clients.
+    if (isListed) setSocketOption(socket, SO_REUSEPORT, 1);
     checked(c.bind(socket, address, address.length), "Bind");
-    checked(c.listen(socket, BACKLOG), "Listen");
+    if (!isUdp) checked(c.listen(socket, BACKLOG), "Listen");
     asked.replaceDescriptor(asked.int(0), socket, flags);
+  }
+
+  /** The kernel tells a socket's protocol in an attribute. A server that swaps the descriptor meanwhile gains nothing. */
+  #isUdp(asked: Notification): boolean {
+    if (!this.#hasNetwork) return false;
+    const name = new Uint8Array(32);
+    c.getxattr(cText(`${asked.proc}/fd/${asked.int(0)}`), cText("system.sockprotoname"), name, name.length);
+    return new TextDecoder().decode(name).startsWith("UDP");
   }
 
   async #isGranted(address: Sockaddr): Promise<boolean> {
@@ -89,19 +103,25 @@ export class Sockets {
 function addressOf(asked: Notification): Sockaddr {
   const family = asked.bytes(1, 2).readUInt16LE();
   const length = { [AF_INET]: 16, [AF_INET6]: 28 }[family];
-  if (length === undefined || asked.int(2) < length) throw new NineError("EACCES", "Only TCP can be granted");
+  if (length === undefined || asked.int(2) < length) throw new NineError("EACCES", "Only IP can be granted");
   const address = asked.bytes(1, length);
   address.writeUInt16LE(family);
   return address;
 }
 
 /** A socket that blocks if the server's does. */
-function newSocket(asked: Notification, address: Sockaddr): { socket: number; flags: number } {
+function newSocket(
+  asked: Notification,
+  address: Sockaddr,
+  isUdp: boolean,
+): { socket: number; flags: number } {
   const info = Deno.readTextFileSync(`${asked.proc}/fdinfo/${asked.int(0)}`);
   const flags = parseInt(/^flags:\s+(\d+)/m.exec(info)![1], 8);
   asked.checkAlive();
   return {
-    socket: asked.own(c.socket(address[0], SOCK_STREAM | OPEN.CLOEXEC | flags & OPEN.NONBLOCK, 0)),
+    socket: asked.own(
+      c.socket(address[0], (isUdp ? SOCK_DGRAM : SOCK_STREAM) | OPEN.CLOEXEC | flags & OPEN.NONBLOCK, 0),
+    ),
     flags,
   };
 }

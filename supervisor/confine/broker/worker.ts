@@ -7,13 +7,15 @@ import { Notification } from "./notification.ts";
 import { Sockets } from "./sockets.ts";
 
 const IDLE_MS = 10_000;
+/** A server of the whole network connects often, and stands still while this Worker starts. */
+const NETWORK_IDLE_MS = 300_000;
 
 const scope = self as unknown as Pick<Worker, "onmessage" | "postMessage">;
 
 scope.onmessage = async ({ data: mandate }: MessageEvent<Mandate>) => {
   const sockets = new Sockets(mandate);
   const polled = Int32Array.of(mandate.listener, POLLIN);
-  while (c.poll(polled, 1, IDLE_MS) > 0 && polled[1] >>> 16 & POLLIN) {
+  while (c.poll(polled, 1, mandate.network ? NETWORK_IDLE_MS : IDLE_MS) > 0 && polled[1] >>> 16 & POLLIN) {
     using notification = Notification.receive(mandate.listener);
     if (notification === undefined) continue;
     try {

@@ -1,0 +1,21 @@
+/** The server `net`: this machine's network as Plan 9's `/net`. docs/net.md describes its files. */
+import type { Context, FileServer } from "lux9";
+import { Conversations } from "./conversations.ts";
+import { netFiles } from "./files.ts";
+import type { Allowed } from "./rights.ts";
+
+let conversations: Conversations | undefined;
+
+/** The option `allow` has the addresses of each user but the owner. */
+export default function net({ stateFolder, owner, options }: Context): FileServer {
+  conversations = new Conversations(stateFolder, owner.name, allowedIn(options));
+  return netFiles(conversations, owner) as FileServer;
+}
+
+export function configure(options: Context["options"]): Promise<void> {
+  return conversations!.allow(allowedIn(options));
+}
+
+function allowedIn({ allow = {} }: Context["options"]): Allowed {
+  return new Map(Object.entries(allow as object));
+}
