@@ -24,7 +24,7 @@ export interface ServedTree {
   readonly poller?: Poller;
 }
 
-/** An idle mount occupies one of Deno's few dozen threads for blocking calls. */
+/** Each mount takes a descriptor and some megabytes of buffers. */
 export const BINDS_MAX = 16;
 /** Bubblewrap makes these, some as symlinks into /proc. */
 const OF_SANDBOX = /^\/(dev)?$|^\/(proc|dev\/(fd|std(in|out|err)|core|ptmx|pts))(\/|$)/;

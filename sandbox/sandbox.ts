@@ -30,7 +30,7 @@ export interface SandboxOptions extends ServingOptions {
   readonly command: readonly (string | Uint8Array)[];
   /** It gets these, and defaults for PATH, USER, LOGNAME and HOME. HOME is an empty folder, unless a bind is there. */
   readonly env?: Readonly<Record<string, string>>;
-  /** In the sandbox; by default HOME. */
+  /** In the sandbox; by default the first bind that is a folder, else HOME. */
   readonly cwd?: string;
   readonly binds: readonly Bind[];
   /** An unpacked image, which is shown read-only instead of the machine's programs. */
@@ -80,8 +80,6 @@ export async function startSandbox(options: SandboxOptions): Promise<Sandbox> {
   checkCommand(command);
   const bubblewrap = findBubblewrap();
   const furnishing = await furnish(options.env ?? {}, binds.map(({ target }) => target), hasNetwork);
-  const cwd = options.cwd ?? furnishing.env.HOME;
-  const inside = programSteps({ command, env: { ...furnishing.env, PWD: cwd }, cwd, hasTerminal });
 
   using unlessStarted = new DisposableStack();
   const served = binds.map(({ source }) =>
@@ -90,6 +88,8 @@ export async function startSandbox(options: SandboxOptions): Promise<Sandbox> {
   const trees = served.filter((one) => typeof one !== "string");
   unlessStarted.defer(() => trees.forEach((tree) => tree.abandon()));
   const mounts = await Promise.all(binds.map((bind, i) => mountOf(bind, served[i], `${STAGE}/tree${i}`)));
+  const cwd = options.cwd ?? mounts.find(({ isDirectory }) => isDirectory)?.target ?? furnishing.env.HOME;
+  const inside = programSteps({ command, env: { ...furnishing.env, PWD: cwd }, cwd, hasTerminal });
   const layout = await layoutArguments({
     image: options.image && await Deno.realPath(options.image),
     mounts: [...furnishing.mounts, ...mounts],
