@@ -66,6 +66,10 @@ const GROUPS: Readonly<Record<string, readonly (readonly [string, string, string
   "Servers": [
     ["server", "write, run and swap file servers", "./commands/server.ts"],
   ],
+  "Programs": [
+    ["exec", "run a program in a private view of the tree", "./commands/programs/exec.ts"],
+    ["enter", "run a shell or a command in this project's workspace", "./commands/programs/enter.ts"],
+  ],
   "Namespace": [
     ["ns", "list the mounts of the node's tree", "./commands/namespace/ns.ts"],
     ["bind", "bind a path of the tree to another path", "./commands/namespace/bind.ts"],

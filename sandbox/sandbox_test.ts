@@ -29,7 +29,7 @@ sandboxTest("a program sees its binds and the system's programs, and nothing els
       echo made >/usr/src/new/project/file; ls -A /usr/src/new/project/home /tmp
       for path in /usr/x /x /etc/x /dev/x /copy/x; do touch $path 2>/dev/null && echo wrote $path; done
       for path in /etc/shadow /root /sys ${folder}; do test -e $path && echo sees $path; done
-      echo $$ $(ls /proc/self/fd) $(pwd) $(id -un) $GIVEN $DENO_DIR
+      echo $$ $(ls /proc/self/fd) $HOME $(id -un) $GIVEN $DENO_DIR
       grep -c : /proc/net/dev; grep CapEff /proc/self/status
       unshare --user true 2>/dev/null || echo no namespace
       exit 7`;

@@ -78,13 +78,17 @@ function inRegistry(place: string): Blobs {
 }
 
 async function anonymousToken(challenge: string, scheme: string, signal: AbortSignal): Promise<string> {
-  const { realm, ...query } = Object.fromEntries([...challenge.matchAll(/(\w+)="([^"]*)"/g)].map(([, ...pair]) => pair));
+  const { realm, ...query } = Object.fromEntries(
+    [...challenge.matchAll(/(\w+)="([^"]*)"/g)].map(([, ...pair]) => pair),
+  );
   const url = new URL(realm);
   if (!["https:", `${scheme}:`].includes(url.protocol)) throw new Error("its tokens do not come by HTTPS");
   for (const name of ["service", "scope"]) if (query[name]) url.searchParams.set(name, query[name]);
   let text = "";
   for await (const piece of (await fetch(url, { signal })).body?.pipeThrough(new TextDecoderStream()) ?? []) {
-    if ((text += piece).length > TOKEN_BYTES_MAX) throw new Error(`its token has more than ${TOKEN_BYTES_MAX} bytes`);
+    if ((text += piece).length > TOKEN_BYTES_MAX) {
+      throw new Error(`its token has more than ${TOKEN_BYTES_MAX} bytes`);
+    }
   }
   const { token, access_token } = JSON.parse(text);
   return `${token ?? access_token}`;

@@ -41,7 +41,9 @@ export async function unpackedImage(reference: Reference, folder: string, home: 
     } catch (thrown) {
       await Deno.remove(draft, { recursive: true });
       // Another command may have been faster.
-      if (!exists(place)) throw new NineError("EINVAL", `Cannot use the image ${reference.place}: ${reasonOf(thrown)}`);
+      if (!exists(place)) {
+        throw new NineError("EINVAL", `Cannot use the image ${reference.place}: ${reasonOf(thrown)}`);
+      }
     }
   }
   return { root: `${place}/root`, env: JSON.parse(await Deno.readTextFile(`${place}/env.json`)) };
@@ -50,7 +52,9 @@ export async function unpackedImage(reference: Reference, folder: string, home: 
 async function removeLeftovers(images: string): Promise<void> {
   for await (const { name } of Deno.readDir(images)) {
     const pid = /^unpacking-(\d+)-/.exec(name)?.[1];
-    if (pid && !exists(`/proc/${pid}`)) await Deno.remove(`${images}/${name}`, { recursive: true }).catch(() => {});
+    if (pid && !exists(`/proc/${pid}`)) {
+      await Deno.remove(`${images}/${name}`, { recursive: true }).catch(() => {});
+    }
   }
 }
 
@@ -71,7 +75,9 @@ async function unpack(blobs: Blobs, digest: string, draft: string): Promise<void
     manifest = await read(MANIFEST, own.digest, "manifests");
   }
   const { architecture, config } = await read(CONFIG, manifest.config.digest, "blobs");
-  if (architecture !== ARCHITECTURE) throw new Error(`it is for ${architecture}, and this machine is ${ARCHITECTURE}`);
+  if (architecture !== ARCHITECTURE) {
+    throw new Error(`it is for ${architecture}, and this machine is ${ARCHITECTURE}`);
+  }
   await Deno.mkdir(`${draft}/root`);
   const unpacker = new Unpacker(`${draft}/root`);
   for (const { digest, size } of manifest.layers) {
@@ -85,10 +91,18 @@ async function unpack(blobs: Blobs, digest: string, draft: string): Promise<void
   const fd = c.open(Buffer.from(`${draft}\0`), 0, 0);
   await c.syncfsInThread(fd).finally(() => c.close(fd));
   const env = (config?.Env ?? []).flatMap((entry) => [/^([^=]+)=(.*)$/s.exec(entry)?.slice(1) ?? []]);
-  await replaceFile(`${draft}/env.json`, JSON.stringify(Object.fromEntries(env.filter((pair) => pair.length > 0))));
+  await replaceFile(
+    `${draft}/env.json`,
+    JSON.stringify(Object.fromEntries(env.filter((pair) => pair.length > 0))),
+  );
 }
 
-async function download(pieces: AsyncIterable<Uint8Array>, digest: string, bytesMax: number, path: string): Promise<void> {
+async function download(
+  pieces: AsyncIterable<Uint8Array>,
+  digest: string,
+  bytesMax: number,
+  path: string,
+): Promise<void> {
   using file = await Deno.create(path);
   const hash = createHash("sha256");
   let bytes = 0;

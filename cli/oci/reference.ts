@@ -9,11 +9,14 @@ export interface Reference {
   readonly digest: string;
 }
 
-const REFERENCE = /^(?:(oci|oci-archive):(.+)|docker:\/\/([\w.:[\]-]+(?:\/[a-z0-9][a-z0-9._-]*)+))@(sha256:[0-9a-f]{64})$/;
+const REFERENCE =
+  /^(?:(oci|oci-archive):(.+)|docker:\/\/([\w.:[\]-]+(?:\/[a-z0-9][a-z0-9._-]*)+))@(sha256:[0-9a-f]{64})$/;
 
 export function parseReference(text: string): Reference {
   const [, transport = "docker", path, repository, digest] = REFERENCE.exec(text) ?? [];
-  if (digest !== undefined) return { transport: transport as Reference["transport"], place: path ?? repository, digest };
+  if (digest !== undefined) {
+    return { transport: transport as Reference["transport"], place: path ?? repository, digest };
+  }
   throw new NineError(
     "EINVAL",
     "An image is oci:FOLDER, oci-archive:FILE or docker://HOST/REPOSITORY, followed by @sha256:DIGEST. " +

@@ -53,7 +53,7 @@ export class Unpacker {
     else if (kind === "directory") Deno.chmodSync(path, mode & 0o777 | 0o700);
     else if (kind === "file") {
       using file = Deno.openSync(path, { write: true, createNew: true });
-      if (entry.size > 0) for await (const piece of piecesOf(layer)) writeAll(file, piece);
+      if (entry.size > 0) { for await (const piece of piecesOf(layer)) writeAll(file, piece); }
       Deno.chmodSync(path, mode & 0o777 | 0o400);
     } else return;
     lutimesSync(path, Math.max(0, mtime.sec), Math.max(0, mtime.sec));
@@ -100,7 +100,9 @@ function lstat(path: string): Deno.FileInfo | undefined {
   try {
     return Deno.lstatSync(path);
   } catch (thrown) {
-    if (thrown instanceof Deno.errors.NotFound || thrown instanceof Deno.errors.NotADirectory) return undefined;
+    if (thrown instanceof Deno.errors.NotFound || thrown instanceof Deno.errors.NotADirectory) {
+      return undefined;
+    }
     throw thrown;
   }
 }

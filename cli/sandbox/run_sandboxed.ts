@@ -12,7 +12,8 @@ import { progress } from "../terminal/mod.ts";
 import { RelayedTerminal } from "./relayed_terminal.ts";
 import { scopesOf, type TreeBind } from "./tree_bind.ts";
 
-export interface Run extends Pick<SandboxOptions, "command" | "env" | "cwd" | "image" | "hasNetwork" | "limits"> {
+export interface Run
+  extends Pick<SandboxOptions, "command" | "env" | "cwd" | "image" | "hasNetwork" | "limits"> {
   readonly home?: string;
   /** The program's user in the tree; by default the node's owner. Either is held to the binds. */
   readonly user?: string;
@@ -69,12 +70,16 @@ async function runToEnd(run: Run): Promise<Ending> {
       )),
     ],
     hidden: [homeOf(home)],
-    stdio: terminal ? [terminal.slave, terminal.slave, Deno.stderr.isTerminal() ? terminal.slave : 2] : [0, 1, 2],
+    stdio: terminal
+      ? [terminal.slave, terminal.slave, Deno.stderr.isTerminal() ? terminal.slave : 2]
+      : [0, 1, 2],
     hasTerminal: terminal !== undefined,
     log: (message) => warn(visible(message)),
   });
   for (const name of PASSED_ON) {
-    if (name !== "SIGHUP" || !Deno.env.has("LUX9_NOHUP")) Deno.addSignalListener(name, () => sandbox.signal(name));
+    if (name !== "SIGHUP" || !Deno.env.has("LUX9_NOHUP")) {
+      Deno.addSignalListener(name, () => sandbox.signal(name));
+    }
   }
   terminal?.start();
   const ending = await sandbox.exited;

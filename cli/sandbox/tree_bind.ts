@@ -12,10 +12,16 @@ export interface TreeBind {
 export function parseBind(text: string): TreeBind {
   const [, path, target = path, mode] = /^(\/.*?)(?::(\/[^:]*))?(?::(ro|rw))?$/s.exec(text) ?? [];
   if (path === undefined) {
-    throw new NineError("EINVAL", `A bind is PATH[:TARGET][:ro] with absolute paths, as /data/project:/src, not ${text}`);
+    throw new NineError(
+      "EINVAL",
+      `A bind is PATH[:TARGET][:ro] with absolute paths, as /data/project:/src, not ${text}`,
+    );
   }
   if (joinPath(path) === "/" && mode !== "ro") {
-    throw new NineError("EINVAL", "A program that may write all of the tree controls the node: add :ro, or bind a folder");
+    throw new NineError(
+      "EINVAL",
+      "A program that may write all of the tree controls the node: add :ro, or bind a folder",
+    );
   }
   return { path: joinPath(path), target: joinPath(target), readOnly: mode === "ro" };
 }

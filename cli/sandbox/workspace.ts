@@ -25,7 +25,10 @@ function parsedBy<T>(parse: (text: string) => T) {
 
 const SCHEMA = z.strictObject({
   binds: z.array(parsedBy(parseBind)).max(BINDS_MAX - 1).default([]),
-  env: z.record(z.string().regex(/^[A-Za-z_]\w*$/), z.union([z.string(), z.number(), z.boolean()]).transform(String))
+  env: z.record(
+    z.string().regex(/^[A-Za-z_]\w*$/),
+    z.union([z.string(), z.number(), z.boolean()]).transform(String),
+  )
     .default({}),
   translators: z.record(
     z.string().regex(/^[a-z0-9][\w-]{0,63}$/),
@@ -50,18 +53,24 @@ export interface Workspace {
 export async function findWorkspace(start: string): Promise<Workspace> {
   let folder = start;
   for (; !exists(joinPath(folder, FILE)); folder = dirname(folder)) {
-    if (folder === "/") throw new NineError("ENOENT", `There is no ${FILE} in ${start} or above it: write one`);
+    if (folder === "/") {
+      throw new NineError("ENOENT", `There is no ${FILE} in ${start} or above it: write one`);
+    }
   }
   const file = joinPath(folder, FILE);
   const { isFile, size } = await Deno.stat(file);
-  if (!isFile || size > BYTES_MAX) throw new NineError("EINVAL", `${file} must be a file of at most ${BYTES_MAX} bytes`);
+  if (!isFile || size > BYTES_MAX) {
+    throw new NineError("EINVAL", `${file} must be a file of at most ${BYTES_MAX} bytes`);
+  }
   const bytes = await Deno.readFile(file);
   const settings = checkedYaml(SCHEMA, bytes, file, BYTES_MAX).value;
   return { folder, file, settings, text: new TextDecoder().decode(bytes), hash: sha256(bytes) };
 }
 
 export async function isApproved(workspace: Workspace, home: string): Promise<boolean> {
-  return (await Deno.readTextFile(approvalOf(workspace, home)).catch(() => "")).startsWith(`${workspace.hash} `);
+  return (await Deno.readTextFile(approvalOf(workspace, home)).catch(() => "")).startsWith(
+    `${workspace.hash} `,
+  );
 }
 
 /** Replaces the approval of an earlier text. */

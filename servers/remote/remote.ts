@@ -178,7 +178,8 @@ export function remote(to: Address | string | Client | Connect, options: RemoteO
       }
       const { root } = await link.first(signal);
       known ??= new Places(link, root.qid);
-      reportsIdentities ??= await identity(root, signal) !== undefined;
+      // A session with scopes may pass the root, and not read its attributes.
+      reportsIdentities ??= await unless(["EACCES"], identity(root, signal)) !== undefined;
       rootAttr ??= await root.getattr(signal);
       return known.root;
     },

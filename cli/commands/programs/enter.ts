@@ -1,7 +1,7 @@
 import type { Command } from "commander";
 import { order } from "../../../faces/client/control/mod.ts";
-import { TRANSLATORS_CTL } from "../../../faces/client/modules/mod.ts";
-import { exists, joinPath } from "../../../os/mod.ts";
+import { statusOf, TRANSLATORS_CTL } from "../../../faces/client/modules/mod.ts";
+import { exists, joinPath, unless } from "../../../os/mod.ts";
 import { Exit } from "../../exit.ts";
 import { homeOf, USUAL_HOME } from "../../home.ts";
 import { unpackedImage } from "../../oci/mod.ts";
@@ -53,14 +53,23 @@ async function enter(words: string[], options: Options): Promise<void> {
   if (!await isApproved(workspace, home)) {
     for (const line of workspace.text.trimEnd().split("\n")) note(`  ${visible(line)}`);
     const command = `lux9 enter --allow ${workspace.hash.slice(0, HASH_DIGITS_MIN * 2)}`;
-    throw new Exit("failed", `${visible(workspace.file)} is not approved on this machine. If you trust the text above: ${command}`);
+    throw new Exit(
+      "failed",
+      `${visible(workspace.file)} is not approved on this machine. If you trust the text above: ${command}`,
+    );
   }
   const { folder, settings } = workspace;
   await provideTranslators(settings.translators, home);
   const image = settings.image && await unpackedImage(settings.image, folder, home);
   const hasBash = exists(`${image?.root ?? ""}/usr/bin/bash`);
   await runSandboxed({
-    ...{ home, treeBinds: settings.binds, hasNetwork: settings.net, limits: settings.limits, image: image?.root },
+    ...{
+      home,
+      treeBinds: settings.binds,
+      hasNetwork: settings.net,
+      limits: settings.limits,
+      image: image?.root,
+    },
     command: words.length > 0 ? lastWords(words.length) : [hasBash ? "bash" : "sh"],
     machineBinds: [{ source: folder, target: PROJECT }],
     cwd: joinPath(PROJECT, Deno.cwd().slice(folder.length)),
@@ -69,7 +78,9 @@ async function enter(words: string[], options: Options): Promise<void> {
 }
 
 async function allow(workspace: Workspace, hash: string, home: string): Promise<void> {
-  if (hash.length < HASH_DIGITS_MIN) throw new Exit("usage", `--allow takes at least ${HASH_DIGITS_MIN} digits of the hash`);
+  if (hash.length < HASH_DIGITS_MIN) {
+    throw new Exit("usage", `--allow takes at least ${HASH_DIGITS_MIN} digits of the hash`);
+  }
   if (!workspace.hash.startsWith(hash)) {
     throw new Exit("failed", `${visible(workspace.file)} has another hash: run lux9 enter to read it again`);
   }
@@ -82,13 +93,13 @@ async function provideTranslators(wanted: Readonly<Record<string, string>>, home
   if (Object.keys(wanted).length === 0) return;
   await using tree = await reach({ home });
   for (const [name, hash] of Object.entries(wanted)) {
-    const found = await tree.readFile(`/translators/${name}/hash`).then(
-      (bytes) => new TextDecoder().decode(bytes).trim(),
-      () => undefined,
-    );
+    const found = (await unless(["ENOENT"], statusOf(tree, name)))?.hash;
     if (found === undefined) await order(tree, ["fetch", name, hash], TRANSLATORS_CTL);
     else if (found !== hash) {
-      throw new Exit("failed", `The workspace needs the translator ${name} with the hash ${hash}, and this node has ${found}: install the right one`);
+      throw new Exit(
+        "failed",
+        `The workspace needs the translator ${name} with the hash ${hash}, and this node has ${found}: install the right one`,
+      );
     }
   }
 }

@@ -2,6 +2,7 @@ import type { Command } from "commander";
 import { LIMITS } from "../../../supervisor/confine/schema.ts";
 import { asUsage, Exit } from "../../exit.ts";
 import { homeOf, USUAL_HOME } from "../../home.ts";
+import type { Image } from "../../oci/mod.ts";
 import { lastWords, runSandboxed } from "../../sandbox/run_sandboxed.ts";
 import { parseBind } from "../../sandbox/tree_bind.ts";
 
@@ -67,7 +68,7 @@ async function exec(words: string[], options: Options): Promise<void> {
   });
 }
 
-async function unpacked(text: string, home: string) {
+async function unpacked(text: string, home: string): Promise<Image> {
   const oci: typeof import("../../oci/mod.ts") = await import(import.meta.resolve("../../oci/mod.ts"));
   return await oci.unpackedImage(asUsage(() => oci.parseReference(text)), Deno.cwd(), home);
 }
