@@ -6,7 +6,7 @@
 export { returnLargeBuffers, returnMemory } from "./free_memory.ts";
 export { type NodeOptions, type RunningNode, startNode } from "./node.ts";
 export { loadMesh } from "./load_mesh.ts";
-export type { AllowedNode, MemberStatus, MeshStatus, VolumeStatus } from "./mesh/mod.ts";
+export type { AllowedNode, Attestation, MemberStatus, MeshStatus, VolumeStatus } from "./mesh/mod.ts";
 export type { Difference, Draft, Explanation, Report } from "./policies/mod.ts";
 export { SERVICE_KEYS } from "./services/list.ts";
 export { buildTree, type Tree, type TreeOptions } from "./tree.ts";

@@ -10,10 +10,14 @@ type Amount = NonNullable<Here["unsent"]>;
 const NAMED_MAX = 3;
 
 /** A shared volume in `lux9 mesh status`. The word "equal" stands in it only where that is true. */
-export function volumeRow({ name, holders, here, access }: VolumeStatus): string[] {
+export function volumeRow({ name, holders, here, access, require }: VolumeStatus): string[] {
   const missing = access === undefined ? "not shared with this node" : `not here: lux9 subscribe ${name}`;
   const copies = `${holders.length === 1 ? "1 copy" : `${holders.length} copies`}: ${holders.join(", ")}`;
-  return [name, here === undefined ? missing : hereText(here), copies].map(visible);
+  return [
+    name,
+    here === undefined ? missing : hereText(here),
+    copies + (require ? `; requires ${require}` : ""),
+  ].map(visible);
 }
 
 function hereText(here: Here): string {

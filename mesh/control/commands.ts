@@ -38,7 +38,7 @@ export async function runCommand(
       }
       return await volumes.setMode(name, { receiveOnly: line.at(1) === "on" });
     case "share":
-      return await volumes.share(name, line.list("with"), line.has("read-only"));
+      return await volumes.share(name, line.list("with"), line.has("read-only"), line.level);
     case "unshare":
       return volumes.unshare(name);
     case "subscribe": {

@@ -1,5 +1,6 @@
 import { NineError } from "../../os/mod.ts";
 import { splitWords } from "../../servers/ctl/mod.ts";
+import type { AttestationLevel } from "../member/mod.ts";
 
 /** A parsed line of `/mesh/ctl`, such as `share notes with=beta,gamma read-only`. */
 export class ControlLine {
@@ -62,6 +63,11 @@ export class ControlLine {
     throw this.#wrong(`${name} is ${JSON.stringify(value)}; it may be ${allowed.join(", ")}`);
   }
 
+  /** The option `require`. */
+  get level(): AttestationLevel | undefined {
+    return this.has("require") ? this.oneOf("require", ["self-reported", "tpm"] as const) : undefined;
+  }
+
   #wrong(why: string): NineError {
     return new NineError("EINVAL", `${why}: write ${this.#usage}`);
   }
@@ -80,11 +86,11 @@ const USAGES = {
   leave: "leave",
   pause: "pause [VOLUME]",
   resume: "resume [VOLUME]",
-  allow: "allow NODE PATH [write] [compute]",
+  allow: "allow NODE PATH [write] [compute] [require=self-reported|tpm]",
   deny: "deny NODE PATH",
   grant: "grant NODE [net=RANGE,RANGE] [listen=RANGE,RANGE] [cpu] [dev=NAME,NAME] [write]",
   withdraw: "withdraw NODE [net=RANGE,RANGE] [listen=RANGE,RANGE] [cpu] [dev=NAME,NAME]",
-  share: "share VOLUME [with=NODE,NODE] [read-only]",
+  share: "share VOLUME [with=NODE,NODE] [read-only] [require=self-reported|tpm]",
   unshare: "unshare VOLUME",
   subscribe: "subscribe VOLUME [at=PATH] [as=NAME] [contents=whole|on-demand] [merge=NAME] [receive-only]",
   "receive-only": "receive-only VOLUME on|off",

@@ -21,6 +21,8 @@ export interface MeshFilesOptions {
   dag(): readonly object[];
   netcheck(): Promise<object>;
   command(line: string, call: Call): Later<void>;
+  /** Answers a line of `attest`. */
+  attest(line: string): Promise<string>;
   readonly events: Feed;
 }
 
@@ -48,6 +50,7 @@ export function meshFiles(options: MeshFilesOptions): CtlTree {
     ...both("netcheck", () => options.netcheck()),
     metrics: { text: async () => metricsText(await options.status()) },
     ctl: { mode: 0o600, text: () => "", command: (line, call) => options.command(line, call) },
+    attest: { mode: 0o600, isListed: false, answer: (line) => options.attest(line) },
     events,
     "events.json": events,
     peers: () =>

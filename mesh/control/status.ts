@@ -1,5 +1,5 @@
 import { parseAddress } from "../../9p/mod.ts";
-import type { Key, Member } from "../member/mod.ts";
+import type { AttestationLevel, Key, Member } from "../member/mod.ts";
 import { isOpen, isYggdrasil, type Peer } from "../net/mod.ts";
 import type { VotersStatus } from "../agreed/mod.ts";
 import type { Mapping } from "../port_mapping/mod.ts";
@@ -48,8 +48,18 @@ export interface MeshStatus {
   readonly volumes: readonly VolumeStatus[];
   /** Subscriptions of lux9.yaml that cannot be fulfilled yet; absent if there are none. */
   readonly waiting?: readonly { readonly volume: string; readonly reason: string }[];
+  /** The required levels of attestation that members do not meet; absent if there are none. */
+  readonly unattested?: readonly Unattested[];
   /** Absent until the mesh uses `/agreed`. */
   readonly agreed?: VotersStatus;
+}
+
+export interface Unattested {
+  readonly node: string;
+  readonly level: AttestationLevel;
+  /** The path of an export, or the name of a shared volume. */
+  readonly of: string;
+  readonly reason: string;
 }
 
 export function meshStatus(mesh: RunningMesh, volumes: readonly VolumeStatus[]): MeshStatus {

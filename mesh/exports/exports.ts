@@ -1,7 +1,9 @@
 import type { Export, User } from "../../9p/mod.ts";
 
 /** An entry of `export:`, with the names of the nodes that it is for. */
-type ExportConfig = Export & { readonly to: readonly string[] };
+type ExportConfig = Export & { readonly to: readonly string[]; readonly require?: Level };
+type Level = "self-reported" | "tpm";
+type Meets = (node: string, level: Level) => boolean;
 
 /** The paths that `allow:` opens, by the node's name. */
 type Granted = ReadonlyMap<string, readonly Export[]>;
@@ -10,6 +12,7 @@ type Granted = ReadonlyMap<string, readonly Export[]>;
 export class Exports {
   #all: readonly ExportConfig[];
   #granted: Granted;
+  #meets: Meets = () => false;
   readonly #byNode = new Map<string, readonly Export[]>();
 
   constructor(all: readonly ExportConfig[], granted: Granted = new Map()) {
@@ -28,10 +31,16 @@ export class Exports {
     this.#byNode.clear();
   }
 
+  /** Says which nodes meet a required level of attestation. Call it again whenever an answer changes. */
+  setAttested(meets: Meets): void {
+    this.#meets = meets;
+    this.#byNode.clear();
+  }
+
   /** The exports for the node of that name. */
   to(node: string): readonly Export[] {
     return this.#byNode.getOrInsertComputed(node, () => [
-      ...this.#all.filter(({ to }) => to.includes(node)),
+      ...this.#all.filter(({ to, require }) => to.includes(node) && (!require || this.#meets(node, require))),
       ...this.#granted.get(node) ?? [],
     ]);
   }

@@ -4,7 +4,7 @@ import { z } from "zod";
 import { SIGNATURE_BYTES } from "../../signing/mod.ts";
 import { concatenate } from "../../lib/concatenate.ts";
 import { NineError } from "../../os/mod.ts";
-import { check, hex, KEY, NAME, OPERATION_ID, pack, SIGNATURE, TIME, unpack } from "./fields.ts";
+import { check, hex, KEY, NAME, OPERATION_ID, pack, SIGNATURE, TIME, TPM_PIN, unpack } from "./fields.ts";
 import { isSignedBy, type Signer } from "./key.ts";
 import type { Body, Operation, OperationId } from "./types.ts";
 
@@ -36,11 +36,18 @@ const BODIES = {
     uses: z.int().min(1).max(1024),
     replaces: NAME.optional(),
   }),
-  admit: z.object({ invitation: OPERATION_ID, key: KEY, name: NAME, proof: SIGNATURE }),
+  admit: z.object({
+    invitation: OPERATION_ID,
+    key: KEY,
+    name: NAME,
+    proof: SIGNATURE,
+    tpm: TPM_PIN.optional(),
+  }),
   role: z.object({ member: KEY, instead: OPERATION_ID, role: ROLE }),
   remove: z.object({ member: KEY, last: OPERATION_ID.optional(), counts: COUNTS }),
   leave: z.object({ counts: COUNTS }),
   rename: z.object({ member: KEY, name: NAME }),
+  tpm: z.object({ member: KEY, tpm: TPM_PIN.optional() }),
   "volume-keys": z.object({
     keys: z.array(z.object({ key: KEY, proof: SIGNATURE.optional() })).min(1).max(KEYS_MAX),
   }),
@@ -50,6 +57,7 @@ const BODIES = {
     name: NAME,
     with: z.array(KEY).max(MEMBERS_MAX).optional(),
     isReadOnly: z.boolean(),
+    require: z.enum(["self-reported", "tpm"]).optional(),
   }),
   unshare: z.object({ share: OPERATION_ID }),
   copy: z.object({ share: OPERATION_ID, isHeld: z.boolean() }),
@@ -154,8 +162,13 @@ export function readOperation(bytes: Uint8Array): Operation {
 
 function readBody(kind: string, fields: Record<string, unknown>): Body {
   if (!Object.hasOwn(BODIES, kind)) return { kind: "unknown", name: kind };
-  const schema = BODIES[kind as keyof typeof BODIES];
-  return { kind, ...check(schema as z.ZodType<object>, fields, `An operation of kind ${kind}`) } as Body;
+  const schema: z.ZodType<object> = BODIES[kind as keyof typeof BODIES];
+  // Earlier releases ignore the parts for attestation, and all nodes must accept the same operations. So a malformed pin
+  // is no pin, and an unknown level is the strictest one.
+  if (kind === "tpm" && !schema.safeParse(fields).success) return { kind: "unknown", name: kind };
+  if (kind === "admit" && !TPM_PIN.safeParse(fields.tpm).success) delete fields.tpm;
+  if (kind === "share" && "require" in fields && fields.require !== "self-reported") fields.require = "tpm";
+  return { kind, ...check(schema, fields, `An operation of kind ${kind}`) } as Body;
 }
 
 function hashOf(content: Uint8Array): OperationId {

@@ -1,13 +1,19 @@
 import { createHash } from "node:crypto";
 import { z } from "zod";
-import { checkName, KEY, NAME, OPERATION_ID, pack, SIGNATURE, unpack } from "./fields.ts";
+import { checkName, KEY, NAME, OPERATION_ID, pack, SIGNATURE, TPM_PIN, unpack } from "./fields.ts";
 import { NineError } from "../../os/mod.ts";
 import type { InvitationLine } from "./invitation_line.ts";
 import { isSignedBy, joinStatement, type Signer, signerOf } from "./key.ts";
-import type { Admit, Invite, Key, Membership } from "./types.ts";
+import type { Admit, Invite, Key, Membership, TpmPin } from "./types.ts";
 
 /** The request of a joining node. */
-const REQUEST = z.object({ mesh: OPERATION_ID, invitation: KEY, name: NAME, proof: SIGNATURE });
+const REQUEST = z.object({
+  mesh: OPERATION_ID,
+  invitation: KEY,
+  name: NAME,
+  proof: SIGNATURE,
+  tpm: TPM_PIN.optional(),
+});
 const REQUEST_BYTES_MAX = 1024;
 const AGAIN = "ask for a new one: lux9 invite makes it";
 
@@ -17,11 +23,16 @@ export function invite(secret: Uint8Array, terms: Omit<Invite, "kind" | "key">):
 }
 
 /** The request to join as `key`, with the name `name` if that is free. Throws EINVAL for an invalid name. */
-export function joinRequest({ mesh, secret }: InvitationLine, key: Key, name: string): Uint8Array {
+export function joinRequest(
+  { mesh, secret }: InvitationLine,
+  key: Key,
+  name: string,
+  tpm?: TpmPin,
+): Uint8Array {
   checkName(name, "node");
   const signer = invitationSigner(secret);
   const proof = signer.sign(joinStatement(mesh, key, name));
-  return pack(z.encode(REQUEST, { mesh, invitation: signer.key, name, proof }));
+  return pack(z.encode(REQUEST, { mesh, invitation: signer.key, name, proof, tpm }));
 }
 
 /**
@@ -36,7 +47,7 @@ export function admit(request: Uint8Array, key: Key, membership: Membership, now
       `A request to join has ${request.length} bytes; the limit is ${REQUEST_BYTES_MAX}`,
     );
   }
-  const { mesh, invitation: invitationKey, name, proof } = unpack(REQUEST, request, "A request to join");
+  const { mesh, invitation: invitationKey, name, proof, tpm } = unpack(REQUEST, request, "A request to join");
   const invitation = [...membership.invitations.values()].find((one) => one.key === invitationKey);
   const refusal = mesh !== membership.id
     ? "The invitation is for another mesh"
@@ -52,7 +63,7 @@ export function admit(request: Uint8Array, key: Key, membership: Membership, now
     ? `This invitation was for ${invitation.uses}, and has been used: ${AGAIN}`
     : undefined;
   if (refusal !== undefined || invitation === undefined) throw new NineError("EACCES", refusal ?? "");
-  return { kind: "admit", invitation: invitation.id, key, name, proof };
+  return { kind: "admit", invitation: invitation.id, key, name, proof, ...tpm && { tpm } };
 }
 
 /** The key pair that an invitation's secret stands for. The mesh knows only its public `key`. */

@@ -14,6 +14,7 @@ export { Operations } from "./operations.ts";
 export { recoverySigner, recoveryText } from "./recovery_key.ts";
 export { accessTo } from "./rules/shared_volumes.ts";
 export type {
+  AttestationLevel,
   Body,
   Count,
   Invitation,
@@ -25,4 +26,5 @@ export type {
   Removed,
   Role,
   SharedVolume,
+  TpmPin,
 } from "./types.ts";

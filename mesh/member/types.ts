@@ -9,6 +9,15 @@ export type OperationId = string;
  */
 export type Role = "admin" | "member" | "reader" | "relay";
 
+/** How well a node has shown its software: by its own word, or with a quote of its pinned TPM. */
+export type AttestationLevel = "self-reported" | "tpm";
+
+/** A TPM's attestation key, and its PCRs at the time of pinning, as hexadecimal text. */
+export interface TpmPin {
+  readonly key: string;
+  readonly pcrs: readonly string[];
+}
+
 /** One entry of a version vector: an author's records count up to this number. */
 export interface Count {
   /** An incarnation of a volume's replica, as `state/tree` names it. */
@@ -25,6 +34,7 @@ export type Body =
   | Remove
   | Leave
   | Rename
+  | PinTpm
   | VolumeKeys
   | Share
   | Unshare
@@ -67,6 +77,8 @@ export interface Admit {
   readonly name: string;
   /** Signature of `joinStatement` by the invitation's key, 64 bytes. */
   readonly proof: Uint8Array;
+  /** The TPM that the node named in its request. */
+  readonly tpm?: TpmPin;
 }
 
 export interface ChangeRole {
@@ -102,6 +114,13 @@ export interface Rename {
   readonly name: string;
 }
 
+/** An admin pins a member's TPM, or removes the pin. */
+export interface PinTpm {
+  readonly kind: "tpm";
+  readonly member: Key;
+  readonly tpm?: TpmPin;
+}
+
 /** Claims keys that sign records in volumes for the operation's author. They lose their rights when it does. */
 export interface VolumeKeys {
   readonly kind: "volume-keys";
@@ -124,6 +143,8 @@ export interface Share {
   readonly with?: readonly Key[];
   /** Only the sharer changes it. */
   readonly isReadOnly: boolean;
+  /** Holders exchange it only with the sharer, and with members that attest at this level. */
+  readonly require?: AttestationLevel;
 }
 
 export interface Unshare {
@@ -222,6 +243,8 @@ export interface Member {
   readonly invitation?: OperationId;
   /** Two homes sign with its key: one was copied, or restored from a backup. */
   readonly isForked: boolean;
+  /** `by` is absent if it was pinned at joining. */
+  readonly tpm?: TpmPin & { readonly by?: Key };
   /** Set once it no longer belongs to the mesh. */
   readonly removed?: Removed;
 }
@@ -260,6 +283,7 @@ export interface SharedVolume {
   /** The members that may have it; absent for all. */
   readonly with?: ReadonlySet<Key>;
   readonly isReadOnly: boolean;
+  readonly require?: AttestationLevel;
   /** The members that have a replica. */
   readonly holders: ReadonlySet<Key>;
 }

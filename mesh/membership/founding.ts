@@ -1,6 +1,6 @@
 import { agreedJournal, startJournal } from "../home/mod.ts";
 import { NineError } from "../../os/mod.ts";
-import { checkName, type Key } from "../member/mod.ts";
+import { checkName, type Key, type TpmPin } from "../member/mod.ts";
 import { StoredMembership } from "./stored_membership.ts";
 import { MeshFolder } from "./mesh_folder.ts";
 
@@ -11,15 +11,17 @@ export interface Founding {
   readonly node: string;
   /** The public half of the recovery key. */
   readonly recovery: Key;
+  readonly tpm?: TpmPin;
 }
 
 /** Founds a mesh with this home as its only member. Throws EEXIST if it is in one. The caller holds the home's lock. */
-export function foundMesh(home: string, { mesh, node, recovery }: Founding): StoredMembership {
+export function foundMesh(home: string, { mesh, node, recovery, tpm }: Founding): StoredMembership {
   checkInNoMesh(home);
   checkName(mesh, "mesh");
   checkName(node, "node");
   const kept = new StoredMembership(MeshFolder.of(home), "new");
   kept.write({ kind: "found", name: mesh, founder: node, recovery });
+  if (tpm) kept.write({ kind: "tpm", member: kept.key, tpm });
   startJournal(agreedJournal(home, kept.key));
   return kept;
 }

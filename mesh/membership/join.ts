@@ -1,4 +1,4 @@
-import { admit, type InvitationLine, joinRequest } from "../member/mod.ts";
+import { admit, type InvitationLine, joinRequest, type TpmPin } from "../member/mod.ts";
 import { Errno, errnoOf, NineError, reasonOf } from "../../os/mod.ts";
 import { orAborted } from "../../lib/or_aborted.ts";
 import type { Net, PeerStream } from "../net/mod.ts";
@@ -27,12 +27,13 @@ export async function joinBy(
   name: string,
   kept: StoredMembership,
   net: Net,
+  tpm?: TpmPin,
   signal: AbortSignal = AbortSignal.timeout(JOIN_MS),
 ): Promise<void> {
   net.learn(line.inviter, line.addresses);
   const stream = new FrameStream(await reached(net, line, signal), MESSAGE_BYTES_MAX);
   try {
-    await stream.send(JOIN.request, joinRequest(line, kept.key, name));
+    await stream.send(JOIN.request, joinRequest(line, kept.key, name, tpm));
     for (;;) {
       const { kind, payload } = await stream.next(signal);
       if (kind === JOIN.end) break;

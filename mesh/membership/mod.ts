@@ -12,4 +12,4 @@ export type { LocalSettings } from "./local_settings.ts";
 export type { StreamNeeds } from "./held_streams.ts";
 export { versionTrouble } from "./member_streams.ts";
 export { MeshFolder } from "./mesh_folder.ts";
-export { type MeshConfig, type MeshEvent, type MeshPart, RunningMesh } from "./running_mesh.ts";
+export { type MeshConfig, type MeshEvent, type MeshPart, pinOf, RunningMesh } from "./running_mesh.ts";

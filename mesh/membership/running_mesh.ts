@@ -1,5 +1,5 @@
 import { type Duplex, NineError, reasonOf } from "../../9p/mod.ts";
-import type { Count, InvitationLine, Key, Member } from "../member/mod.ts";
+import type { Count, InvitationLine, Key, Member, TpmPin } from "../member/mod.ts";
 import {
   type ConnectOptions,
   type Gossip,
@@ -47,6 +47,7 @@ export interface MeshConfig {
   readonly relay?: boolean;
   readonly discover?: boolean;
   readonly bytesPerSecond?: number;
+  readonly tpm?: string;
 }
 
 /** A part of the node that uses the mesh. It implements the events that it needs. */
@@ -55,12 +56,16 @@ export interface MeshPart {
   changed?(): void;
   /** A member is there now, has restarted, is reached another way, or has changed between the releases with and without libp2p. */
   met?(member: Member): void;
+  /** A member's process has restarted so fast that it was never away. `met` follows. */
+  restarted?(key: Key): void;
   /** A member has become unreachable. */
   lost?(member: Member): void;
   /** `isNeighbour` has changed for some of `peers`. */
   neighboursChanged?(): void;
   /** Offers a member's incoming stream. Returns whether this part took it. */
   take?(stream: PeerStream, member: Member): boolean;
+  /** A promise delays the offer of that stream to all parts. It must not reject. */
+  delay?(stream: PeerStream): Promise<unknown> | undefined;
   /** Further addresses of this node, which are announced. */
   mapped?(): readonly string[];
   /** Called before the connections close, in the reverse order of `use`. */
@@ -252,8 +257,9 @@ export class RunningMesh {
 
   /** Joins by an invitation. If that throws, the node is in no mesh. */
   async join(line: InvitationLine, name: string): Promise<void> {
+    const tpm = await pinOf(this.#config);
     await this.#open(line.mesh);
-    await joinBy(line, name, this.kept, this.#net!);
+    await joinBy(line, name, this.kept, this.#net!, tpm);
     this.#announced.set(line.inviter, line.addresses);
     this.#saveAddresses();
     this.#renew();
@@ -331,6 +337,7 @@ export class RunningMesh {
       onNeighbours: () => this.#neighboursChanged(),
       onRestart: (peer) => {
         this.#streams.end(peer.key);
+        for (const part of this.#parts) part.restarted?.(peer.key);
         this.#moved(peer);
       },
       onAddresses: (key, addresses) => this.#announced.set(key, addresses),
@@ -385,7 +392,14 @@ export class RunningMesh {
     const member = this.#member(key);
     if (member === undefined) return duplex.close();
     if (kind === "member") return void this.#streams.talk(key, duplex).catch(failed);
-    if (!this.#parts.some((part) => part.take?.(stream, member))) duplex.close();
+    const delays = this.#parts.flatMap((part) => part.delay?.(stream) ?? []);
+    if (delays.length > 0) Promise.all(delays).then(() => this.#offer(stream)).catch(failed);
+    else this.#offer(stream);
+  }
+
+  #offer(stream: PeerStream): void {
+    const member = this.#isClosed ? undefined : this.#member(stream.key);
+    if (!member || !this.#parts.some((part) => part.take?.(stream, member))) stream.duplex.close();
   }
 
   /** A member has connected, gone away, or is reached another way. */
@@ -475,4 +489,12 @@ export class RunningMesh {
     const member = this.kept.self === undefined ? undefined : this.kept.membership.members.get(key);
     return member?.removed ? undefined : member;
   }
+}
+
+/** The pin of the configured TPM, if there is one. Throws if that gives no quote. */
+export async function pinOf({ tpm }: MeshConfig = {}): Promise<TpmPin | undefined> {
+  if (tpm === undefined) return undefined;
+  const { quoteOf }: typeof import("../tpm/mod.ts") = await import(import.meta.resolve("../tpm/mod.ts"));
+  const { key, pcrs } = await quoteOf(tpm, new Uint8Array());
+  return { key, pcrs };
 }

@@ -35,8 +35,8 @@ export interface MeshVolumeOptions {
   readonly transfers: Transfers;
   /** Whether the user has paused the volume on this node. `renew` is called when that changes. */
   isPaused(): boolean;
-  /** Whether the policies let this node exchange the volume with that one. */
-  maySync(node: string): boolean;
+  /** Whether the policies and the share's requirement let this node exchange the volume with that one. */
+  maySync(member: Member): boolean;
   /** Called with the heads after a change that was made here. */
   onLocalChange(has: string): void;
   /** Called when something fails with a member's replica. */
@@ -254,7 +254,7 @@ export class MeshVolume {
     const { volumes, members } = mesh.kept.membership;
     const [shared, member] = [volumes.get(id), members.get(key)];
     return shared !== undefined && member !== undefined && accessTo(shared, member) !== undefined &&
-      maySync(member.name);
+      maySync(member);
   }
 
   async #connect(key: Key, signal: AbortSignal): Promise<Duplex> {

@@ -2,6 +2,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { type Call, NineError, reasonOf } from "../../9p/mod.ts";
 import {
   accessTo,
+  type AttestationLevel,
   type Count,
   type Key,
   type Member,
@@ -14,6 +15,7 @@ import { copyKey } from "../../state/record/mod.ts";
 import type { ContentsChoice } from "../../state/worker/mod.ts";
 import { chooseContents, takenWork, workOf } from "../copies/mod.ts";
 import type { MeshPart, RunningMesh } from "../membership/mod.ts";
+import { checkAllEnforce } from "./check_all_enforce.ts";
 import { DeclaredSubscriptions, type Subscription } from "./declared_subscriptions.ts";
 import { isCopyHere, PendingVolume, type Wanted } from "./pending_volume.ts";
 import { HeadsGossip } from "./heads_gossip.ts";
@@ -28,6 +30,8 @@ const LOOK_MS = 100;
 export interface MeshVolumesOptions {
   readonly mesh: RunningMesh;
   readonly host: VolumeHost;
+  /** Whether a member has attested at that level. `changed` is called when an answer changes. */
+  meets(member: Key, level: AttestationLevel): boolean;
   /** Called for a failure in the background. `about` is a member's name, or "mesh". */
   onTrouble(about: string, reason: string): void;
 }
@@ -63,16 +67,23 @@ export class MeshVolumes implements MeshPart {
   }
 
   /** Shares a volume of this node, or changes who may have it. */
-  async share(name: string, nodes: readonly string[] | undefined, isReadOnly: boolean): Promise<void> {
+  async share(
+    name: string,
+    nodes: readonly string[] | undefined,
+    isReadOnly: boolean,
+    require?: AttestationLevel,
+  ): Promise<void> {
     const { kept } = this.#mesh;
     const store = await this.#host.store(name);
     const volume = String(store.index.meta("volume"));
     const others = nodes?.map((node) => kept.named(node).key);
+    if (require) checkAllEnforce(this.#mesh, others);
     const before = this.#volumesHere.find(([, own]) => own.name === name)?.[0];
     this.#claim(copyKey(store.index.meta("secret") as Uint8Array));
     kept.write({
       ...{ kind: "share", volume, name, isReadOnly },
       ...others !== undefined && { with: others },
+      ...require && { require },
       ...before !== undefined && { changes: before },
     });
     if (before !== undefined) return;
@@ -100,6 +111,14 @@ export class MeshVolumes implements MeshPart {
       throw new NineError(
         "EACCES",
         `${shared.name} is not shared with this node: lux9 share on ${sharer} changes that`,
+      );
+    }
+    const { self } = this.#mesh.kept;
+    if (shared.require === "tpm" && !self!.tpm && self!.key !== shared.sharer) {
+      throw new NineError(
+        "EACCES",
+        `${shared.name} requires the level tpm, and this node has no pinned TPM: name one as mesh.tpm in lux9.yaml, ` +
+          `then run lux9 attest ${self!.name} --pin on an admin`,
       );
     }
     const { as: name = shared.name, contents = "whole" } = subscription;
@@ -233,13 +252,22 @@ export class MeshVolumes implements MeshPart {
     const { members, volumes } = this.#mesh.kept.membership;
     const nameOf = (key: Key) => members.get(key)?.name ?? key;
     return Promise.all(
-      [...volumes.values()].map(async ({ id, volume, name, sharer, with: others, isReadOnly, holders }) => ({
+      [...volumes.values()].map(async (
+        { id, volume, name, sharer, with: others, isReadOnly, require, holders },
+      ) => ({
         ...{ name, volume, sharer: nameOf(sharer), isReadOnly, holders: [...holders].map(nameOf) },
         ...others !== undefined && { with: [...others].map(nameOf) },
+        ...require && { require },
         ...this.#accessTo(id) !== undefined && { access: this.#accessTo(id) },
         ...await this.#here(id),
       })),
     );
+  }
+
+  /** Whether a member meets the share's requirement. The sharer has the data anyway, and need not. */
+  isAttested(id: OperationId, member: Key): boolean {
+    const { require, sharer } = this.#mesh.kept.membership.volumes.get(id) ?? {};
+    return require === undefined || member === sharer || this.#options.meets(member, require);
   }
 
   /** The status of a member's replicas, by the volume's name. */
@@ -384,7 +412,8 @@ export class MeshVolumes implements MeshPart {
           kept.write({ kind: "copy", share: id, isHeld: true });
         }
         if (this.#pending.get(id) !== coming) return;
-        const maySync = (node: string) => this.#host.maySync(node, wanted.name);
+        const maySync = ({ key, name }: Member) =>
+          this.isAttested(id, key) && this.#host.maySync(name, wanted.name);
         const isPaused = () => this.#mesh.settings.copies[id]?.isPaused === true;
         const copy = new MeshVolume({
           ...{ id, mesh: this.#mesh, store, transfers, isPaused, maySync, onTrouble },

@@ -1,4 +1,5 @@
 import type { Amount, Holding } from "../copies/mod.ts";
+import type { AttestationLevel } from "../member/mod.ts";
 import type { Transfer } from "./transfers.ts";
 
 /** Another member's replica of a shared volume, compared with this node's. */
@@ -37,6 +38,8 @@ export interface VolumeStatus {
   /** The members that may have it; absent for all. */
   readonly with?: readonly string[];
   readonly isReadOnly: boolean;
+  /** The level of attestation that holders require of each other. */
+  readonly require?: AttestationLevel;
   /** This node's access; absent for none. */
   readonly access?: "read" | "write";
   /** The members that have a replica. */

@@ -79,6 +79,7 @@ const exported = z.strictObject({
   ).max(1000),
   write: z.boolean().default(false),
   compute: z.boolean().default(false),
+  require: z.enum(["self-reported", "tpm"]).optional(),
 });
 
 /** Addresses are dial strings. Port 0 is one that is free. */
@@ -89,6 +90,7 @@ const mesh = z.strictObject({
   relay: z.boolean().optional(),
   discover: z.boolean().optional(),
   upnp: z.boolean().optional(),
+  tpm: z.string().max(4096).startsWith("/", "must be the path of a TPM, as /dev/tpmrm0").optional(),
   /** Limits the sync traffic of each connection to a peer. Below the minimum, messages would time out. */
   bytesPerSecond: z.number().int().min(50_000, "must be at least 50000").optional(),
 });

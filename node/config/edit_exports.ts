@@ -2,22 +2,29 @@ import { isSeq } from "yaml";
 import type { ExportConfig } from "./config.ts";
 import { EditedList } from "./edit_list.ts";
 
-export type ExportRights = Pick<ExportConfig, "write" | "compute">;
+export type ExportRights = Pick<ExportConfig, "write" | "compute" | "require">;
 
 /** The text of a `lux9.yaml` in which a node has exactly these rights at a path. */
 export function allowedIn(
   text: string,
   node: string,
   path: string,
-  { write, compute }: ExportRights,
+  { write, compute, require }: ExportRights,
 ): string {
   const rules = new EditedList(text, "export");
   takeBack(rules, node, path);
   const to = rules.where("path", path).find((rule) =>
-    (rule.get("write") === true) === write && (rule.get("compute") === true) === compute
+    (rule.get("write") === true) === write && (rule.get("compute") === true) === compute &&
+    rule.get("require") === require
   )?.get("to");
   if (isSeq(to)) to.add(rules.node(node));
-  else rules.add({ path, to: [node], ...write && { write }, ...compute && { compute } });
+  else {rules.add({
+      path,
+      to: [node],
+      ...write && { write },
+      ...compute && { compute },
+      ...require && { require },
+    });}
   return rules.text();
 }
 

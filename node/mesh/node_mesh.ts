@@ -15,6 +15,7 @@ import {
   checkInNoMesh,
   foundMesh,
   MeshFolder,
+  pinOf,
   RunningMesh,
   StoredMembership,
 } from "../../mesh/membership/mod.ts";
@@ -22,6 +23,12 @@ import { MountedPeers, type PeerHost } from "../../mesh/peers/mod.ts";
 import { MeshVolumes } from "../../mesh/volumes/mod.ts";
 import { ctl } from "../../servers/ctl/mod.ts";
 import { Feed, type Log } from "../../servers/log/mod.ts";
+import {
+  answerAttestLine,
+  type AttestedMembers,
+  attestedMembers,
+  type MeasuredParts,
+} from "../attest/mod.ts";
 import type { ComputedFiles } from "../computing/computed_files.ts";
 import { allowedIn, type Config, type Configuration, deniedIn } from "../config/mod.ts";
 import { isInMesh } from "../home/mod.ts";
@@ -46,6 +53,9 @@ export interface NodeMeshParts {
   readonly log: Pick<Log, "error">;
   readonly exports: Exports;
   readonly computed: Pick<ComputedFiles, "module" | "askForModules">;
+  readonly servers: MeasuredParts["servers"];
+  /** Called when the node has entered a mesh, so that other services can attach their parts. */
+  onEntered(mesh: RunningMesh): void;
   readonly agreed: {
     readonly loaded: NodeAgreed | undefined;
     load(): Promise<NodeAgreed>;
@@ -62,11 +72,21 @@ export class NodeMesh {
   readonly #recent = new RecentMessages();
   #mesh: RunningMesh | undefined;
   #volumes: MeshVolumes | undefined;
+  #attested: AttestedMembers | undefined;
   #upnp: OptionalPortMapping | undefined;
 
   constructor(node: MeshHost, parts: NodeMeshParts) {
     this.#node = node;
     this.#parts = parts;
+  }
+
+  get running(): RunningMesh | undefined {
+    return this.#mesh;
+  }
+
+  /** Whether a member meets the level of attestation that a share requires. */
+  isAttested(share: string, member: string): boolean {
+    return this.#volumes?.isAttested(share, member) ?? false;
   }
 
   /** Serves `/mesh` at once, and dials the other members in the background. */
@@ -116,6 +136,7 @@ export class NodeMesh {
   /** Applies the keys `mesh` and `subscriptions`. Subscribing goes on in the background. */
   async configure(config: Config): Promise<void> {
     this.#volumes?.declared.set(config.subscriptions ?? []);
+    this.#attested?.changed();
     await this.#mesh?.configure(config.mesh);
     await this.#upnp?.set(config.mesh?.upnp === true);
   }
@@ -127,7 +148,8 @@ export class NodeMesh {
   async #found(line: ControlLine): Promise<void> {
     const { home } = this.#node;
     await this.#closeIfExpelled();
-    const kept = foundMesh(home, { mesh: line.at(0), node: line.at(1), recovery: line.at(2) });
+    const tpm = await pinOf(this.#node.config.mesh);
+    const kept = foundMesh(home, { mesh: line.at(0), node: line.at(1), recovery: line.at(2), tpm });
     const mesh = this.#running(MeshFolder.of(home), kept);
     await this.#serve(mesh);
     await mesh.start();
@@ -176,7 +198,13 @@ export class NodeMesh {
     await agreed.enter(mesh);
     mesh.use({ changed: () => agreed.loaded?.membershipChanged() });
     const onTrouble = (about: string, reason: string) => this.#trouble(about, new NineError("EIO", reason));
-    const volumes = new MeshVolumes({ mesh, host: volumeHost(this.#node, this.#parts.volumes), onTrouble });
+    const { servers, computed: { module } } = this.#parts;
+    const attested = attestedMembers(this.#node, mesh, { exports, servers, module, onTrouble });
+    const volumes = new MeshVolumes({
+      ...{ mesh, host: volumeHost(this.#node, this.#parts.volumes), onTrouble },
+      meets: (key, level) => attested.meets(key, level),
+    });
+    attested.judged.subscribe(() => volumes.changed());
     mesh.use({ close: policies.changed.subscribe(() => volumes.changed()) });
     mesh.use({ close: this.#parts.volumes.volumes.leaving.subscribe((name) => volumes.removed(name)) });
     const upnp = new OptionalPortMapping(mesh, (reason) => onTrouble("mesh", reason));
@@ -186,6 +214,7 @@ export class NodeMesh {
           ...meshStatus(mesh, await volumes.status()),
           ...upnp.mapping && { upnp: upnp.mapping },
           ...volumes.declared.waiting.length > 0 && { waiting: volumes.declared.waiting },
+          ...attested.unmet.length > 0 && { unattested: attested.unmet },
           ...agreed.loaded?.links && { agreed: agreed.loaded.voters },
         }),
         voters: async () => (await agreed.load()).voters,
@@ -201,6 +230,7 @@ export class NodeMesh {
           return { ...await mesh.netcheck(), ...mapping && { upnp: mapping } };
         },
         command: (line, by) => this.command(line, by),
+        attest: (line) => answerAttestLine(line, mesh.kept, attested),
         events: this.#events,
       }),
       owned,
@@ -210,15 +240,18 @@ export class NodeMesh {
     this.#mesh = mesh;
     this.#volumes = volumes;
     this.#upnp = upnp;
+    this.#attested = attested;
     mesh.use(upnp);
+    mesh.use(attested);
     mesh.use(volumes);
     mesh.use(new MountedPeers(this.#node, mesh, exports, onTrouble));
-    this.#shareModules(mesh);
+    this.#shareModules(mesh, volumes);
+    this.#parts.onEntered(mesh);
     // The configuration may have changed while the node was joining.
     await this.configure(this.#node.config);
   }
 
-  #shareModules(mesh: RunningMesh): void {
+  #shareModules(mesh: RunningMesh, shared: MeshVolumes): void {
     const { namespace, call, policies } = this.#node;
     const { volumes, exports, computed } = this.#parts;
     const modules = new SharedModules(mesh, {
@@ -226,6 +259,7 @@ export class NodeMesh {
       volume: (name) => volumes.volumes.server(name),
       placesOf: (name) => volumes.placesOf(name),
       module: computed.module,
+      isAttested: (share, member) => shared.isAttested(share, member),
       async mayHave(node, volume, module) {
         const file = await namespace.walkPath(`/translators/${module}/module.wasm`, call);
         namespace.checkRules(file, "read", { ...call, user: exports.user(node) });
@@ -239,7 +273,11 @@ export class NodeMesh {
   /** Takes `/mesh` out of the tree, if it is there. */
   #unmount(): void {
     if (this.#mesh !== undefined) this.#node.namespace.unmount("/mesh", this.#node.call, "mesh");
-    this.#mesh = this.#volumes = this.#upnp = undefined;
+    this.#mesh =
+      this.#volumes =
+      this.#attested =
+      this.#upnp =
+        undefined;
   }
 
   async #leave(mesh: RunningMesh, volumes: MeshVolumes): Promise<void> {
@@ -263,10 +301,14 @@ export class NodeMesh {
     const outcome = await this.#node.configuration.edit(
       `mesh ${line.verb} ${node} ${path}`,
       (text) =>
-        line.verb === "deny"
-          ? deniedIn(text, node, path)
-          : allowedIn(text, node, path, { write: line.has("write"), compute: line.has("compute") }),
+        line.verb === "deny" ? deniedIn(text, node, path) : allowedIn(text, node, path, {
+          write: line.has("write"),
+          compute: line.has("compute"),
+          require: line.level,
+        }),
     );
+    // So that the export is in force when the command returns, or `/mesh/status` says why not.
+    if (line.level) await this.#attested?.pending(mesh.kept.named(node).key);
     if (outcome === undefined && line.verb === "deny") {
       throw new NineError("ENOENT", `${node} is not allowed anything at ${path}: see "export" in lux9.yaml`);
     }

@@ -48,6 +48,8 @@ export interface ModuleHost {
   placesOf(volume: string): string[];
   /** Whether the policies let that node exchange the volume. Throws unless the module is installed, and they let it read that. */
   mayHave(node: string, volume: string, module: string): Promise<boolean>;
+  /** Whether the member meets the level that the share requires. */
+  isAttested(share: string, member: Key): boolean;
   module(name: string): Promise<Module>;
 }
 
@@ -124,6 +126,7 @@ export class SharedModules implements MeshPart {
     const { volume, recipe, name, wantsBytes } = question.parse(jsonOf(payload));
     const shared = mesh.kept.membership.volumes.get(volume);
     const local = mesh.settings.copies[volume]?.name;
+    if (!host.isAttested(volume, member.key)) return;
     if (!shared || !local || !accessTo(shared, member) || !await host.mayHave(member.name, local, name)) {
       return;
     }

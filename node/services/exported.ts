@@ -72,7 +72,11 @@ function rightsIn(allow: Allow = {}): string[] {
 }
 
 function grantsOf(rules: Exports["all"]): string[] {
-  return rules.flatMap(({ path, to, write, compute }) =>
-    to.map((node) => `${node} to read${write ? ", write" : ""}${compute ? ", compute" : ""} ${path}`)
+  return rules.flatMap(({ path, to, write, compute, require }) =>
+    to.map((node) =>
+      `${node} to read${write ? ", write" : ""}${compute ? ", compute" : ""} ${path}${
+        require ? ` while it attests as ${require}` : ""
+      }`
+    )
   );
 }

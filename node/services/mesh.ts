@@ -1,3 +1,5 @@
+import type { RunningMesh } from "../../mesh/membership/mod.ts";
+import { Subscribers } from "../../os/mod.ts";
 import { type Change, type Config, KEYS } from "../config/mod.ts";
 import { isInMesh } from "../home/mod.ts";
 import { loadMesh } from "../load_mesh.ts";
@@ -7,6 +9,7 @@ import { exported } from "./exported.ts";
 import { log } from "./log.ts";
 import { mounts } from "./mounts.ts";
 import { policyFiles } from "./access/policy_files.ts";
+import { servers } from "./servers.ts";
 import { declareService } from "./service.ts";
 import { translators } from "./translators.ts";
 import { volumes } from "./volumes.ts";
@@ -14,18 +17,29 @@ import { volumes } from "./volumes.ts";
 /** `/mesh` and `/n`: the other nodes of a mesh. A node that is in none loads nothing of it. */
 export const mesh = declareService({
   name: "mesh",
-  needs: { volumes, log, exported, agreed, mounts, policyFiles, translators },
+  needs: { volumes, log, exported, agreed, mounts, policyFiles, servers, translators },
   paths: { mesh: { kind: "blocking", isReserved: true }, n: { kind: "blocking", isReserved: true } },
   keys: { mesh: KEYS.mesh, subscriptions: KEYS.subscriptions },
-  async start(node, { volumes, log, exported: { exports }, agreed, translators: { computed } }) {
+  async start(node, { volumes, log, exported: { exports }, agreed, servers, translators: { computed } }) {
+    const entered = new Subscribers<[RunningMesh]>();
+    let nodeMesh: NodeMesh | undefined;
     let loaded: Promise<NodeMesh> | undefined;
     const load = () =>
       loaded ??= loadMesh().then(({ NodeMesh }) =>
-        new NodeMesh(node, { volumes, log, exports, agreed, computed })
+        nodeMesh = new NodeMesh(node, {
+          ...{ volumes, log, exports, agreed, computed, servers: servers.measure },
+          onEntered: (mesh) => entered.emit(mesh),
+        })
       );
 
     if (isInMesh(node.home)) await (await load()).start();
     return {
+      /** The node has founded or joined a mesh. For one that it started in, read `running`. */
+      entered,
+      get running(): RunningMesh | undefined {
+        return nodeMesh?.running;
+      },
+      isAttested: (share: string, member: string) => nodeMesh?.isAttested(share, member) ?? false,
       commands: {
         mesh: async (line, by) => await (await load()).command(line.replace(/^\s*mesh\s*/, ""), by),
       },
@@ -49,7 +63,7 @@ function meshChanges({ mesh: now = {} }: Config, { mesh: next = {} }: Config, is
     const [before, after] = [now, next].map((settings) => JSON.stringify(settings[name]));
     if (before === after) return [];
     const text = after === undefined ? `set ${name} to its default` : `set ${name} to ${after}`;
-    const effect = isInMesh && name !== "bytesPerSecond" && name !== "upnp"
+    const effect = isInMesh && !["bytesPerSecond", "upnp", "tpm"].includes(name)
       ? "; other nodes connect again"
       : "";
     return [{ key: "mesh", action: "change", text: text + effect }];

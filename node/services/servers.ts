@@ -30,6 +30,17 @@ export const servers = declareService({
       /** A server has begun to serve. */
       ready,
       has: (child: object) => [...hosted?.all.values() ?? []].some((server) => server.child === child),
+      /** The code of each server, for attestation. */
+      measure: () =>
+        [...hosted?.all.values() ?? []].map(({ name, entry, instance }) => {
+          const digest = instance?.launch ? instance.launch.version : entry.version;
+          const code = entry.builtin
+            ? "built-in" as const
+            : digest || entry.module
+            ? "copy" as const
+            : "in-place" as const;
+          return { name, code, digest, isRunning: instance?.pid !== undefined };
+        }),
       filesOf: (name: string) => hosted?.all.get(name)?.files,
       files: {
         "servers.ctl": {

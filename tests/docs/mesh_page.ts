@@ -6,21 +6,26 @@ import { ROOT } from "./page.ts";
 import { matches, sessionsOf } from "./session.ts";
 
 /** Nobody outside this machine is asked, and each node has a port of its own. */
-const YAML = 'mesh: {listen: ["tcp!127.0.0.1!0"], discover: false}\n';
+const MESH = 'listen: ["tcp!127.0.0.1!0"], discover: false';
 /** Commands that wait for what another node did. */
 const LOOKS = /^(sleep 1; )?lux9 (cat|ls|subscribe|mesh status)\b/;
 const NEWS_MS = 15_000;
 const INVITATION = /lux9a[a-z2-7]{100,}/;
 
-/** Runs the sessions of a page that name a machine, on three nodes. */
-export async function checkMeshPage(t: Deno.TestContext, page: string): Promise<void> {
+/** Runs the sessions of a page that name a machine, on three nodes. `settings` adds to the key `mesh` of some. */
+export async function checkMeshPage(
+  t: Deno.TestContext,
+  page: string,
+  settings: Readonly<Record<string, string>> = {},
+): Promise<void> {
   const folder = await Deno.makeTempDir({ prefix: "lux9-docs-" });
   await using nodes = new AsyncDisposableStack();
   nodes.defer(() => Deno.remove(folder, { recursive: true }));
   for (const host of ["alpha", "beta", "gamma"]) {
     const home = join(folder, host, "lux9");
     await Deno.mkdir(home, { recursive: true });
-    nodes.use(await TestNode.start({ home, yaml: YAML, data: "volume" }));
+    const yaml = `mesh: {${[MESH, settings[host]].filter(Boolean).join(", ")}}\n`;
+    nodes.use(await TestNode.start({ home, yaml, data: "volume" }));
   }
   /** The last one that was printed is what people copy. */
   let invitation = "";

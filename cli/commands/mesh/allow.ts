@@ -2,7 +2,8 @@ import type { Command } from "commander";
 import type { AllowedNode } from "../../../node/mod.ts";
 import { rightsOf } from "../../../node/config/mod.ts";
 import { Exit } from "../../exit.ts";
-import { orderMesh, readMesh } from "../../mesh/order_mesh.ts";
+import { requireOption, unattestedText } from "../../mesh/attestation_lines.ts";
+import { meshStatusOf, orderMesh, readMesh } from "../../mesh/order_mesh.ts";
 import { withMesh } from "../../mesh/with_mesh.ts";
 import { note, print, printJson, printLines, visible } from "../../output.ts";
 import { type Where, type WhereAndJson, withWhere } from "../../reach.ts";
@@ -10,6 +11,7 @@ import { type Where, type WhereAndJson, withWhere } from "../../reach.ts";
 interface Options extends Where {
   write?: boolean;
   compute?: boolean;
+  require?: AllowedNode["paths"][number]["require"];
   net?: string[];
   listen?: string[];
   cpu?: boolean;
@@ -22,6 +24,7 @@ export function defineAllow(command: Command): void {
     .argument("[path]", "a path in the tree of this node")
     .option("--write", "it may change files there, or write to the device")
     .option("--compute", "it may run translators on them, by /x and recipes")
+    .addOption(requireOption("only while it attests at this level"))
     .option("--net <host:port>", "it may connect from this machine to there", collect)
     .option("--listen <host:port>", "it may listen there, for forward --reverse", collect)
     .option("--cpu", "it may run any program on this machine, confined")
@@ -48,17 +51,29 @@ Examples:
 }
 
 async function allow(node: string, path: string | undefined, options: Options): Promise<void> {
-  const { write, compute, net, listen, cpu, dev } = options;
+  const { write, compute, require, net, listen, cpu, dev } = options;
   const grants = grantWords(path, options);
   if (path === undefined && (compute || write && !dev)) {
     throw new Exit("usage", compute ? "--compute needs a path" : "--write needs a path, or --dev");
   }
-  const rights = [...write ? ["write"] : [], ...compute ? ["compute"] : []];
+  if (path === undefined && require) throw new Exit("usage", "--require needs a path");
+  const rights = [
+    ...write ? ["write"] : [],
+    ...compute ? ["compute"] : [],
+    ...require ? [`require=${require}`] : [],
+  ];
   const words = path === undefined ? ["grant", node, ...grants] : ["allow", node, path];
-  await withMesh(options, (tree) => orderMesh(tree, [...words, ...rights]));
+  const unattested = await withMesh(options, async (tree) => {
+    await orderMesh(tree, [...words, ...rights]);
+    return require &&
+      (await meshStatusOf(tree)).unattested?.find((one) => one.node === node && one.of === path);
+  });
   const devices = Object.fromEntries(dev?.map((name) => [name, write ? "write" : "read"] as const) ?? []);
-  const paths = path === undefined ? [] : [{ path, write: write === true, compute: compute === true }];
+  const paths = path === undefined
+    ? []
+    : [{ path, write: write === true, compute: compute === true, require }];
   printLines(sentences({ node, paths, net, listen, cpu, dev: devices }));
+  if (unattested) note(unattestedText(unattested));
   if (cpu) note(`Any program: lux9 mesh deny ${visible(node)} --cpu ends its jobs and takes this back`);
 }
 
@@ -104,8 +119,9 @@ export function defineAllowed(command: Command): void {
 }
 
 function sentences({ node, paths, ...allowance }: AllowedNode): string[] {
-  const onPaths = paths.map(({ path, write, compute }) =>
-    `${["read", ...write ? ["change"] : [], ...compute ? ["compute with"] : []].join(" and ")} ${path}`
+  const onPaths = paths.map(({ path, write, compute, require }) =>
+    `${["read", ...write ? ["change"] : [], ...compute ? ["compute with"] : []].join(" and ")} ${path}` +
+    (require ? ` while it attests as ${require}` : "")
   );
   return [...onPaths, ...rightsOf(allowance)].map((right) => visible(`${node} may ${right}`));
 }

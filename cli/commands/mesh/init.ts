@@ -41,8 +41,9 @@ async function init(mesh: string, { name = usualNodeName(), json, ...where }: Op
     () => control(["mesh", "init", mesh, name, key], where),
     async (home) => {
       const { loadMesh } = await import("../../../node/mod.ts");
-      const { foundMesh } = await loadMesh();
-      foundMesh(home, { mesh, node: name, recovery: key });
+      const { readConfig } = await import("../../../node/config/mod.ts");
+      const { foundMesh, pinOf } = await loadMesh();
+      foundMesh(home, { mesh, node: name, recovery: key, tpm: await pinOf(readConfig(home).mesh) });
     },
   );
   if (json) return printJson({ mesh, node: name, recovery });

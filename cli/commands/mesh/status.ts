@@ -6,6 +6,7 @@ import { volumeRow } from "../../mesh/volume_row.ts";
 import { withMesh } from "../../mesh/with_mesh.ts";
 import { print, printJson, table, visible } from "../../output.ts";
 import { type WhereAndJson, withWhere } from "../../reach.ts";
+import { unattestedText } from "../../mesh/attestation_lines.ts";
 import { peerRow } from "./peers.ts";
 
 export function defineStatus(command: Command): void {
@@ -24,7 +25,7 @@ async function status({ json, ...where }: WhereAndJson): Promise<void> {
 }
 
 function statusLines(
-  { mesh, node, role, state, members, volumes, waiting = [], agreed, upnp }: MeshStatus,
+  { mesh, node, role, state, members, volumes, waiting = [], unattested = [], agreed, upnp }: MeshStatus,
 ): string[] {
   const others = members.filter(({ way }) => way !== "self");
   const transfers = volumes.flatMap(transferRows);
@@ -46,6 +47,7 @@ function statusLines(
       ? ["No shared volumes: lux9 share VOLUME shares one"]
       : table(volumes.map(volumeRow)),
     ...waiting.map(({ volume, reason }) => visible(`Waiting to subscribe to ${volume}: ${reason}`)),
+    ...unattested.map(unattestedText),
     ...transfers.length > 0 ? ["", ...table(transfers)] : [],
     ...agreed ? ["", visible(`/agreed: ${agreedText(agreed)}`)] : [],
     ...agreed?.warning ? [visible(agreed.warning)] : [],

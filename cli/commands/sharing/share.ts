@@ -12,6 +12,7 @@ import {
   readPlacements,
   replaceFolder,
 } from "../../in_place/mod.ts";
+import { requireOption } from "../../mesh/attestation_lines.ts";
 import { meshStatusOf, orderMesh } from "../../mesh/order_mesh.ts";
 import { withMesh } from "../../mesh/with_mesh.ts";
 import { realFolder } from "../../mount/mounts.ts";
@@ -24,6 +25,7 @@ import { keepLocal, localOption } from "../../local_globs.ts";
 interface Options extends Where {
   with?: string;
   readOnly?: boolean;
+  require?: string;
   as?: string;
   inPlace?: boolean;
   local?: string[];
@@ -34,6 +36,7 @@ export function define(command: Command): void {
     .argument("<volume>", "a volume of this node, or a folder of this machine")
     .option("--with <nodes>", "only with these nodes, as beta,gamma (default: all)")
     .option("--read-only", "the others cannot change it")
+    .addOption(requireOption("only with nodes that attest at this level"))
     .option("--as <name>", "the name of the volume that a folder becomes")
     .option("--in-place", "keep the folder as DIR.before, and mount the volume in its place")
     .addOption(localOption())
@@ -68,7 +71,7 @@ async function share(what: string, options: Options): Promise<void> {
 }
 
 async function shareInPlace(folder: string, options: Options): Promise<void> {
-  const { as, local, with: nodes, readOnly } = options;
+  const { as, local, with: nodes, readOnly, require } = options;
   const home = inPlaceHome(options);
   // The working directory may be about to be set aside.
   Deno.chdir("/");
@@ -76,7 +79,7 @@ async function shareInPlace(folder: string, options: Options): Promise<void> {
   await checkTerms(tree, options);
   const begun = readPlacements(home).find((one) => one.folder === folder);
   if (!begun || !isCommitted(begun)) await checkName(tree, as ?? begun?.name ?? volumeNameOf(folder), folder);
-  const terms = nodes !== undefined || readOnly ? { with: nodes, readOnly } : undefined;
+  const terms = nodes !== undefined || readOnly || require ? { with: nodes, readOnly, require } : undefined;
   const placement = await replaceFolder(tree, {
     home,
     folder,
@@ -126,10 +129,15 @@ async function checkName(tree: Tree, name: string, folder: string): Promise<void
   );
 }
 
-async function shareVolume(tree: Tree, name: string, { with: nodes, readOnly }: Options): Promise<void> {
+async function shareVolume(
+  tree: Tree,
+  name: string,
+  { with: nodes, readOnly, require }: Options,
+): Promise<void> {
   const terms = [...nodes === undefined ? [] : [`with=${nodes}`], ...readOnly ? ["read-only"] : []];
-  await orderMesh(tree, ["share", name, ...terms]);
-  const whom = nodes === undefined ? "all nodes of the mesh" : nodes.split(",").join(", ");
+  await orderMesh(tree, ["share", name, ...terms, ...require ? [`require=${require}`] : []]);
+  const whom = (nodes === undefined ? "all nodes of the mesh" : nodes.split(",").join(", ")) +
+    (require ? `, while they attest as ${require}` : "");
   const { volumes } = await meshStatusOf(tree);
   const known = volumes.find(({ here }) => here?.name === name)?.name ?? name;
   print(

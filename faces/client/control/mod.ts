@@ -4,7 +4,7 @@
  * @module
  */
 export { type LoggedError, readErrors, reasonOnPath } from "./error_log.ts";
-export { order } from "./order.ts";
+export { ask, order } from "./order.ts";
 export { askServers, type ServerRow } from "./servers.ts";
 export { checkSnapshot, restoreSnapshot } from "./snapshots.ts";
 export { purgeOf, usageOf, volumeOf, volumesOf, type VolumeStatus } from "./volume_status.ts";

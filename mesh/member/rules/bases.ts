@@ -32,6 +32,8 @@ const NEEDS: Readonly<Record<Exclude<Body["kind"], "found">, number>> = {
   ...{ invite: ADMIN, role: ADMIN, remove: ADMIN, rename: ADMIN, era: ADMIN },
   ...{ admit: MEMBER, "volume-keys": MEMBER, share: MEMBER, unshare: MEMBER, taken: MEMBER },
   ...{ copy: READER, leave: RELAY, merge: RELAY, unknown: RELAY },
+  // Earlier releases accept it from anybody, as an unknown kind. It has an effect only if an admin wrote it.
+  tpm: RELAY,
 };
 /** Kinds that speak of their author as a member, so the recovery key cannot sign them. A volume's first share is one too. */
 const OF_MEMBERS: ReadonlySet<Body["kind"]> = new Set(["leave", "volume-keys", "copy", "taken"]);

@@ -15,12 +15,14 @@ export function membersOf(
   const grants = grantsOf(history, counting);
   const counts = countsOf(decisions, counting, grants.keys());
   const names = namesOf(history, counting);
+  const pins = pinsOf(decisions, counting);
   const members = new Map<Key, Member>();
   for (const [key, ofKey] of grants) {
     const rank = Math.max(...ofKey.map((grant) => decisions.rankNow(key, grant)));
     const { time, body } = ofKey[0].operation;
     const removal = rank < 0 ? decisions.removalOf(key) : undefined;
     const formerRank = bases.of(ofKey[ofKey.length - 1]).grants.get(key) ?? 0;
+    const tpm = pins.has(key) ? pins.get(key) : body.kind === "admit" ? body.tpm : undefined;
     members.set(key, {
       key,
       name: names.get(key) as string,
@@ -28,6 +30,7 @@ export function membersOf(
       since: time,
       ...body.kind === "admit" ? { invitation: body.invitation } : {},
       isForked: removal === undefined && history.isForked(key),
+      ...tpm && { tpm },
       ...removal
         ? {
           removed: {
@@ -42,6 +45,14 @@ export function membersOf(
   // A dishonest member may name another member's author, so the highest number wins.
   const all = [...counts.values()].flatMap((ofMember) => [...ofMember]);
   return { members, counts: new Map(all.sort(([, a], [, b]) => a - b)) };
+}
+
+/** The latest word of an admin on each member's TPM. It replaces the pin of the admission. */
+function pinsOf(decisions: Decisions, counting: CountedOperations): Map<Key, Member["tpm"]> {
+  return new Map(
+    counting.of("tpm").filter((entry) => decisions.rankOfAuthor(entry) >= ROLES.indexOf("admin"))
+      .map(({ operation: { author, body: { member, tpm } } }) => [member, tpm && { ...tpm, by: author }]),
+  );
 }
 
 /** The operations that gave roles to each key, oldest first. */

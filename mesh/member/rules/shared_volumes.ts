@@ -47,6 +47,7 @@ export function sharedVolumesOf(
       sharer: latest(author),
       ...said.with ? { with: new Set(said.with.map(latest)) } : {},
       isReadOnly: said.isReadOnly,
+      ...said.require && { require: said.require },
       holders: new Set([...held].flatMap(([key, isHeld]) => isHeld ? [key] : [])),
     });
   }

@@ -1,0 +1,10 @@
+/**
+ * Attestation: a member answers a nonce with the hashes of its software, and with a quote if it has a TPM. Commands and
+ * requirements judge that answer (docs/attestation.md).
+ *
+ * @module
+ */
+export { answerChallenge, challenge, evidenceFor } from "./exchange.ts";
+export { type Attestation, judge, shortfall, type SignedRelease } from "./judge.ts";
+export type { Challenge, Evidence, Measurements, Report } from "./report.ts";
+export { reportOf } from "./report.ts";

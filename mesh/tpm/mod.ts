@@ -1,0 +1,7 @@
+/**
+ * Quotes of a TPM 2.0: making them with raw commands, so that a node needs no TPM tools, and checking them.
+ *
+ * @module
+ */
+export { checkQuote, PCR_COUNT, publicKeyPem, type Quote } from "./quote.ts";
+export { quoteOf } from "./tpm.ts";

@@ -1,0 +1,185 @@
+import { within } from "../../lib/pause.ts";
+import type { Attestation } from "../../mesh/attest/mod.ts";
+import type { MeshStatus } from "../../mesh/control/mod.ts";
+import { accessTo, type AttestationLevel, type Key, type Member } from "../../mesh/member/mod.ts";
+import type { MeshPart, RunningMesh } from "../../mesh/membership/mod.ts";
+import type { PeerStream } from "../../mesh/net/mod.ts";
+import { backOffMs, Errno, errnoOf, reasonOf, Subscribers } from "../../os/mod.ts";
+import type { ExportConfig } from "../config/mod.ts";
+import type { Attester } from "./attester.ts";
+
+/** A member that must meet a level is asked again after this time, and sooner after a failure. */
+const RENEW_MS = 5 * 60_000;
+const RETRY = { firstMs: 1000, lastMs: RENEW_MS };
+/** A member keeps its level through this many attempts that do not reach it. */
+const MISSES_MAX = 3;
+/** How long a member's connection waits for its first attestation. */
+const FIRST_MS = 10_000;
+
+export interface AttestedMembersOptions {
+  readonly mesh: Pick<RunningMesh, "kept" | "peer" | "settings">;
+  exports(): readonly ExportConfig[];
+  /** Loads the code that measures and judges, which most nodes never need. */
+  attester(): Promise<Pick<Attester, "attest" | "answer" | "shortfall">>;
+  onTrouble(node: string, reason: string): void;
+}
+
+/** What is known of a member since it last came, restarted or was pinned. */
+interface Standing {
+  readonly pinnedKey: string | undefined;
+  /** Why it does not meet each level; undefined before the first result. */
+  shortfalls?: Readonly<Record<AttestationLevel, string | undefined>>;
+  first?: Promise<unknown>;
+  failures: number;
+  misses: number;
+  timer?: ReturnType<typeof setTimeout>;
+}
+
+/** Answers challenges, and keeps attesting the members of which an export or a share requires a level. */
+export class AttestedMembers implements MeshPart {
+  /** The answers of `meets` may have changed. */
+  readonly judged = new Subscribers();
+  readonly #options: AttestedMembersOptions;
+  readonly #standings = new Map<Key, Standing>();
+  #isClosed = false;
+
+  constructor(options: AttestedMembersOptions) {
+    this.#options = options;
+  }
+
+  meets(key: Key, level: AttestationLevel): boolean {
+    const shortfalls = this.#standings.get(key)?.shortfalls;
+    return shortfalls !== undefined && shortfalls[level] === undefined;
+  }
+
+  get unmet(): Required<MeshStatus>["unattested"] {
+    return this.#requirements().flatMap(({ member, level, of }) => {
+      const reason = this.#standings.get(member.key)?.shortfalls?.[level];
+      return reason === undefined ? [] : [{ node: member.name, level, of, reason }];
+    });
+  }
+
+  /** Sends a new challenge. Its result also counts for the requirements. */
+  async attest(member: Member, wantsFiles: boolean): Promise<Attestation> {
+    const standing = this.#standings.get(member.key);
+    const attester = await this.#options.attester();
+    try {
+      const attestation = await attester.attest(member, wantsFiles);
+      if (standing) standing.misses = 0;
+      this.#record(member, standing, (level) => attester.shortfall(attestation, level));
+      return attestation;
+    } catch (thrown) {
+      const isForgiven = standing?.shortfalls && errnoOf(thrown) !== Errno.EPROTO &&
+        ++standing.misses <= MISSES_MAX;
+      this.#record(member, standing, (level) => isForgiven ? standing.shortfalls![level] : reasonOf(thrown));
+      throw thrown;
+    }
+  }
+
+  /** Resolves when a member that has just come was attested, or after some seconds. Undefined if nothing is to wait for. */
+  pending(key: Key): Promise<unknown> | undefined {
+    const { first, shortfalls } = this.#standings.get(key) ?? {};
+    return first && !shortfalls ? within(FIRST_MS, first) : undefined;
+  }
+
+  /** Without this, a member would find its exports missing for a moment after each restart. */
+  delay({ key, kind }: PeerStream): Promise<unknown> | undefined {
+    return kind === "attest" ? undefined : this.pending(key);
+  }
+
+  /** Also to be called when the exports have changed. */
+  changed(): void {
+    if (this.#isClosed) return;
+    const { mesh } = this.#options;
+    const wanted = new Map(
+      this.#requirements().filter(({ member }) => (mesh.peer(member.key)?.way ?? "away") !== "away")
+        .map(({ member }) => [member.key, member]),
+    );
+    for (const [key, { pinnedKey }] of this.#standings) {
+      if (!wanted.has(key) || wanted.get(key)!.tpm?.key !== pinnedKey) this.#forget(key);
+    }
+    for (const [key, member] of wanted) {
+      if (this.#standings.has(key)) continue;
+      const standing: Standing = { pinnedKey: member.tpm?.key, failures: 0, misses: 0 };
+      this.#standings.set(key, standing);
+      standing.first = this.#renew(key);
+    }
+  }
+
+  met(): void {
+    this.changed();
+  }
+
+  lost({ key }: Member): void {
+    this.#forget(key);
+  }
+
+  restarted(key: Key): void {
+    this.#forget(key);
+  }
+
+  take({ kind, duplex }: PeerStream, member: Member): boolean {
+    if (kind !== "attest" || member.role === "relay") return false;
+    this.#options.attester().then((attester) => attester.answer(duplex, member)).catch((thrown) => {
+      duplex.close();
+      this.#options.onTrouble(member.name, `Its challenge was not answered: ${reasonOf(thrown)}`);
+    });
+    return true;
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    for (const key of this.#standings.keys()) this.#forget(key);
+  }
+
+  async #renew(key: Key): Promise<void> {
+    const member = this.#options.mesh.kept.membership.members.get(key);
+    // The failure is in the member's standing.
+    if (member) await this.attest(member, false).catch(() => {});
+  }
+
+  #record(
+    member: Member,
+    standing: Standing | undefined,
+    shortfall: (level: AttestationLevel) => string | undefined,
+  ) {
+    // An answer from before a restart or a new pin says nothing about the member as it is now.
+    if (standing === undefined || this.#standings.get(member.key) !== standing) return;
+    const before = JSON.stringify(standing.shortfalls);
+    standing.shortfalls = { "self-reported": shortfall("self-reported"), tpm: shortfall("tpm") };
+    const unmet = this.unmet.filter(({ node }) => node === member.name);
+    standing.failures = unmet.length > 0 || standing.misses > 0 ? standing.failures + 1 : 0;
+    clearTimeout(standing.timer);
+    const waitMs = standing.failures > 0 ? backOffMs(RETRY, standing.failures) : RENEW_MS;
+    standing.timer = setTimeout(() => void this.#renew(member.key), waitMs);
+    if (before === JSON.stringify(standing.shortfalls)) return;
+    for (const { node, of, level, reason } of unmet) {
+      this.#options.onTrouble(
+        node,
+        `${node} does not get ${of}, which requires the level ${level}: ${reason}`,
+      );
+    }
+    this.judged.emit();
+  }
+
+  #forget(key: Key): void {
+    clearTimeout(this.#standings.get(key)?.timer);
+    if (this.#standings.delete(key)) this.judged.emit();
+  }
+
+  #requirements(): { member: Member; level: AttestationLevel; of: string }[] {
+    const { mesh: { kept, settings }, exports } = this.#options;
+    const others = () => kept.members.filter(({ key }) => key !== kept.key);
+    const ofExports = exports().flatMap(({ path: of, to, require: level }) =>
+      level ? others().filter(({ name }) => to.includes(name)).map((member) => ({ member, level, of })) : []
+    );
+    const ofShares = Object.keys(settings.copies).flatMap((id) => {
+      const shared = kept.membership.volumes.get(id);
+      if (shared?.require === undefined) return [];
+      const { require: level, name: of, sharer } = shared;
+      return others().filter((member) => member.key !== sharer && accessTo(shared, member))
+        .map((member) => ({ member, level, of }));
+    });
+    return [...ofExports, ...ofShares];
+  }
+}

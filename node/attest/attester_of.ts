@@ -1,0 +1,66 @@
+import { readdir } from "node:fs/promises";
+import { fileURLToPath } from "node:url";
+import type { Measurements } from "../../mesh/attest/mod.ts";
+import type { RunningMesh } from "../../mesh/membership/mod.ts";
+import { statIfThere } from "../../os/mod.ts";
+import { hashFile, sha256 } from "../../releases/manifest/mod.ts";
+import type { Config, Configuration } from "../config/mod.ts";
+import { modulesFolder } from "../home/mod.ts";
+import { Attester } from "./attester.ts";
+import { ProgramFiles } from "./program_files.ts";
+import { type ReleasesHost, SignedReleases } from "./signed_releases.ts";
+
+export interface MeasuredNode extends ReleasesHost {
+  readonly config: Config;
+  readonly configuration: Configuration;
+  status(): Record<string, unknown>;
+}
+
+export interface MeasuredParts {
+  servers(): Measurements["servers"];
+  /** The translator that the node uses under a name. */
+  module(name: string): Promise<{ readonly hash: string }>;
+}
+
+/** The attester of a running node. */
+export function attesterOf(node: MeasuredNode, mesh: RunningMesh, parts: MeasuredParts): Attester {
+  const program = new ProgramFiles(fileURLToPath(new URL("../..", import.meta.url)));
+  const releases = new SignedReleases(node);
+  let runtime: string | undefined;
+  return new Attester({
+    mesh,
+    tpm: () => node.config.mesh?.tpm,
+    signedRelease: (...args) => releases.find(...args),
+    async measure({ wantsFiles, wantsNames }) {
+      const { files, ...release } = await program.measure();
+      runtime ??= (await hashFile(Deno.execPath()))?.sha256 ?? "0".repeat(64);
+      const shown = <T extends { name?: string }>(all: T[]) =>
+        wantsNames ? all : all.map((one) => ({ ...one, name: undefined }));
+      return {
+        release: {
+          version: String(node.status().version),
+          arch: Deno.build.arch,
+          ...release,
+          ...wantsFiles && { files },
+        },
+        runtime,
+        configuration: sha256(node.configuration.text),
+        servers: shown(parts.servers()),
+        modules: shown(await installedModules(modulesFolder(node.home), parts)),
+      };
+    },
+  });
+}
+
+async function installedModules(folder: string, parts: MeasuredParts): Promise<Measurements["modules"]> {
+  const modules: Measurements["modules"] = [];
+  for (
+    const name of (await readdir(folder, { withFileTypes: true })).filter((one) => !one.isFile()).map((
+      { name },
+    ) => name).sort()
+  ) {
+    if (!statIfThere(`${folder}/${name}/module.wasm`)) continue;
+    modules.push({ name, sha256: await parts.module(name).then(({ hash }) => hash, () => undefined) });
+  }
+  return modules;
+}

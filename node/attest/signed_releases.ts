@@ -1,0 +1,55 @@
+import { type Call, Client, type Duplex, type Listener, Tree } from "../../9p/mod.ts";
+import { duplexPair } from "../../lib/duplex_pair.ts";
+import type { SignedRelease } from "../../mesh/attest/mod.ts";
+import { exists, reasonOf } from "../../os/mod.ts";
+import { programOf } from "./program_files.ts";
+
+/** Attestations for requirements come in bursts, and share one reading of the repository. */
+const KEPT_MS = 5000;
+
+export interface ReleasesHost {
+  readonly home: string;
+  /** A request of the node's owner. */
+  readonly call: Call;
+  serve?(duplex: Duplex, who: Listener): void;
+}
+
+/** Looks releases up in this node's copy of the mesh's repository. */
+export class SignedReleases {
+  readonly #recent = new Map<string, Promise<SignedRelease>>();
+
+  constructor(readonly node: ReleasesHost) {}
+
+  /** With `isFresh` it reads the repository anew. */
+  find(version: string, arch: string, isFresh: boolean): Promise<SignedRelease> {
+    if (isFresh) return this.#read(version, arch);
+    return this.#recent.getOrInsertComputed(`${version} ${arch}`, (key) => {
+      Deno.unrefTimer(Number(setTimeout(() => this.#recent.delete(key), KEPT_MS)));
+      return this.#read(version, arch);
+    });
+  }
+
+  async #read(version: string, arch: string): Promise<SignedRelease> {
+    const { home, call, serve } = this.node;
+    const { meshReleases, trustFolder }: typeof import("../../releases/client/mod.ts") = await import(
+      import.meta.resolve("../../releases/client/mod.ts")
+    );
+    try {
+      const [near, far] = duplexPair();
+      serve!(far, { address: "attest", strict: false, identify: () => call.user });
+      await using client = await Client.start(near);
+      const tree = await Tree.attach(client, { uname: call.user.name });
+      // Expiry is ignored: the hashes stay signed, and a wrong clock must not close every export.
+      const releases = await meshReleases(tree, home, { subscribe: false, nowMs: 0 });
+      if (releases.all.length === 0) return { state: "no-releases", reason: "No release is published yet" };
+      const release = releases.all.find((one) => one.version === version && one.arch === arch);
+      if (release === undefined) return { state: "unsigned" };
+      const { files } = await releases.manifest(release);
+      return { state: "signed", isWithdrawn: release.withdrawn !== undefined, ...programOf(files) };
+    } catch (thrown) {
+      // Once a root is pinned, nobody may turn the comparison off by damaging the repository.
+      const isPinned = exists(`${trustFolder(home)}/trusted.json`);
+      return { state: isPinned ? "unreadable" : "no-releases", reason: reasonOf(thrown) };
+    }
+  }
+}
