@@ -33,7 +33,7 @@ const LETTERS: Readonly<Record<string, Readonly<Record<string, string | undefine
 };
 
 /** Commands that take a name, and then a program with arguments of its own. */
-const WRAPPERS = ["lock", "once", "borrow"];
+const WRAPPERS = ["lock", "once", "borrow", "cpu"];
 
 /** The command that has to be loaded for these arguments. */
 export function commandNamed(args: readonly string[]): string | undefined {
