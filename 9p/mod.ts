@@ -36,6 +36,7 @@ export {
   type OthersChange,
   READS_XATTR,
   seekXattr,
+  UPTIME_XATTR,
   type Whence,
 } from "./xattrs.ts";
 export { type Lock, LockTable, LockType } from "./server/lock_table.ts";

@@ -22,6 +22,12 @@ export type OthersChange = "none" | "continued" | "replaced";
  */
 export const DISK_FREE_XATTR = "lux9.free";
 
+/**
+ * Of a file whose answered writes outlive the server's process: the seconds since its machine started, in decimal. A client that
+ * has connected again learns from it that no power loss has taken its writes. It is in no list.
+ */
+export const UPTIME_XATTR = "lux9.uptime";
+
 /** SEEK_DATA and SEEK_HOLE of lseek(2). */
 export type Whence = "data" | "hole";
 

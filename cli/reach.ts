@@ -9,10 +9,10 @@ import {
   Tree,
 } from "../9p/client_only.ts";
 import type { Address } from "../9p/mod.ts";
-import { reasonOf } from "../os/mod.ts";
+import { exists, joinPath, reasonOf } from "../os/mod.ts";
 import { asUsage, Exit } from "./exit.ts";
 import { homeOf, USUAL_HOME } from "./home.ts";
-import { socketOf } from "../node/home/folder.ts";
+import { socketOf, versionsFolder } from "../node/home/folder.ts";
 import { machinePrincipals, processClaim, withUserFolder } from "../node/users/mod.ts";
 
 /** Which node a command is for. */
@@ -27,6 +27,7 @@ export type WhereAndJson = Where & { readonly json?: boolean };
 
 /** How long a node may take to answer the first time, ms. */
 const ANSWER_MS_MAX = 10_000;
+const REDIAL_MS = 25;
 
 /** Adds the options of a command that speaks to a node. `flag` is another one where `-a` means something else. */
 export function withWhere(command: Command, flag = "-a, --addr <address>"): Command {
@@ -52,12 +53,9 @@ export async function reach(where: Where, stop?: AbortSignal): Promise<Tree> {
   try {
     const timeout = AbortSignal.timeout(ANSWER_MS_MAX);
     const signal = stop ? AbortSignal.any([timeout, stop]) : timeout;
-    const tree = await Tree.dial(address, {
-      ...processClaim(),
-      aname: where.aname,
-      principals: machinePrincipals(),
-      signal,
-    });
+    const dial = () =>
+      Tree.dial(address, { ...processClaim(), aname: where.aname, principals: machinePrincipals(), signal });
+    const tree = await dial().catch((thrown) => awaitSuccessor(where, dial, signal, thrown));
     await joinBorrows(tree, signal);
     return tree;
   } catch (thrown) {
@@ -70,6 +68,25 @@ export async function reach(where: Where, stop?: AbortSignal): Promise<Tree> {
       : reasonOf(thrown);
     throw new Exit("unreachable", reason);
   }
+}
+
+/** Dials again while the home's keeper runs, as it is between two versions then. Otherwise throws the first failure. */
+async function awaitSuccessor(
+  { addr, home }: Where,
+  dial: () => Promise<Tree>,
+  signal: AbortSignal,
+  failure: unknown,
+): Promise<Tree> {
+  if (addr !== undefined || !exists(joinPath(versionsFolder(homeOf(home)), "state.json"))) throw failure;
+  const { keeperOf }: typeof import("../node/home/mod.ts") = await import(
+    import.meta.resolve("../node/home/mod.ts")
+  );
+  while (!signal.aborted && keeperOf(homeOf(home)) !== undefined) {
+    await new Promise((wake) => setTimeout(wake, REDIAL_MS));
+    const tree = await dial().catch(() => undefined);
+    if (tree) return tree;
+  }
+  throw failure;
 }
 
 /** Under `lux9 borrow`, makes the session act for the holder. Never throws. */

@@ -26,8 +26,8 @@ export interface RunningNode {
   readonly principals: Principals;
   /** A session of the owner, for a client in this process. End it before `stop`. */
   directSession(): DirectSession;
-  /** Finishes what is in flight, syncs, and leaves no socket behind. */
-  stop(): Promise<void>;
+  /** Finishes what is in flight, syncs, and leaves no socket behind. `hasSuccessor`: clients are to wait for another version. */
+  stop(options?: { readonly hasSuccessor?: boolean }): Promise<void>;
 }
 
 /** How long a node waits for a command that holds its home: a script may ask for the status while the node starts. */
@@ -49,7 +49,7 @@ export async function startNode(options: NodeOptions): Promise<RunningNode> {
     const config = startingConfig(home, SERVICE_KEYS);
     const users = loadUsers(config);
     const { services, close } = await buildTree({ home, config, users, launch: options, onRested, restMs });
-    const { engine, addresses, demoFiles } = services.get(listeners);
+    const { engine, addresses, demoFiles, expectSuccessor } = services.get(listeners);
     return {
       addresses: addresses(),
       urls: services.get(http).urls(),
@@ -57,7 +57,8 @@ export async function startNode(options: NodeOptions): Promise<RunningNode> {
       demoFiles,
       principals: users.principals,
       directSession: () => directSession(engine, users.owner),
-      async stop() {
+      async stop({ hasSuccessor = false } = {}) {
+        if (hasSuccessor) expectSuccessor();
         await close();
         lock.release();
       },

@@ -25,6 +25,7 @@ export const SIDE_DOORS: readonly string[] = [
   "9p/qid.ts",
   "node/home/folder.ts",
   "node/quotas/settings.ts",
+  "node/update/settings.ts",
   "servers/computed/xattrs.ts",
   "servers/host/mounts/mount_table.ts",
   "servers/remote/handover/mod.ts",
@@ -565,6 +566,16 @@ export const IMPORT_RULES: readonly ImportRule[] = [
     reason: "a repository signs and verifies folders, whatever they hold",
   },
   {
+    part: "releases/roll",
+    mayImport: ["releases/manifest"],
+    reason: "the roll is a pure function of agreed files, so that a simulation runs it as a node does",
+  },
+  {
+    part: "releases/versions",
+    mayImport: ["releases/manifest", "sdk/control", "state/disk"],
+    reason: "a keeper outlives many versions of the node, so it knows none",
+  },
+  {
     part: "releases/*",
     mayImport: ["9p", "yaml", "faces/client/control", "mesh/control", "releases/*"],
     reason: "releases stand apart from the node, and reach it only as a client",
@@ -598,6 +609,11 @@ export const IMPORT_RULES: readonly ImportRule[] = [
     part: "node/http",
     mayImport: ["9p", "supervisor", "faces/*", "node/certificates", "node/config", "node/home", "node/users"],
     reason: "the Worker wires the faces together, and reaches the tree only by 9P",
+  },
+  {
+    part: "node/update",
+    mayImport: ["9p", "supervisor", "releases/*", "mesh/agreed", "state/store", "node/config"],
+    reason: "it carries out the steps of a roll; a service hands it the node",
   },
   {
     part: "node/local_folders",

@@ -16,7 +16,7 @@ import {
 } from "../wire/messages.ts";
 import type { Reader } from "../wire/reader.ts";
 import { Aborts } from "./aborts.ts";
-import { RECALLED } from "./connection_lost.ts";
+import { FAREWELL, RECALLED } from "./connection_lost.ts";
 import { FidNumbers } from "./fid_numbers.ts";
 import { Frames, type FrameSink } from "./frames.ts";
 import { orAborted } from "../../lib/or_aborted.ts";
@@ -78,6 +78,7 @@ export class Client implements AsyncDisposable {
   #errorReplies = 0;
   #lastAnswered = 0;
   #pings = 0;
+  #takesFarewell = false;
   #codec: Codec = codecOf("9P2000");
   #msize: number;
   readonly #frames: Frames;
@@ -181,6 +182,17 @@ export class Client implements AsyncDisposable {
     if (this.end) return;
     this.#pings++;
     this.#send("Tflush", PING_TAG, { oldtag: PING_TAG });
+  }
+
+  /**
+   * Asks a Lux9 node to end the connection with `FAREWELL` when it is updated. The question is a Tflush of NOTAG, which means
+   * nothing to other servers, and the farewell an Rflush with that tag.
+   */
+  askForFarewell(): void {
+    if (this.end) return;
+    this.#takesFarewell = true;
+    this.#pings++;
+    this.#send("Tflush", PING_TAG, { oldtag: NOTAG });
   }
 
   /** The requests that have no reply yet, by the name of the reply that they expect. */
@@ -387,6 +399,9 @@ export class Client implements AsyncDisposable {
     if (this.#negotiation) return this.#versionReply(type, tag, from);
     // A flood of such replies would keep this process busy, and pass for a sign of life.
     if (tag === PING_TAG) return this.#pings-- > 0 ? undefined : this.#broken("A reply to no probe");
+    if (tag === NOTAG && this.#takesFarewell && type === MESSAGES.Rflush.type) {
+      return this.#frames.close(FAREWELL);
+    }
     const isFlush = tag >= FLUSH_TAG;
     const waiting = this.#requests.get(isFlush ? tag - FLUSH_TAG : tag);
     if (!waiting || (isFlush ? !waiting.cancelled : waiting.answered)) {

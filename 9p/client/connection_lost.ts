@@ -13,6 +13,9 @@ export class ConnectionLost extends NineError {
   }
 }
 
+/** The end of a connection whose server is being replaced. No request without an answer has had an effect, except a read. */
+export const FAREWELL: NineError = withoutStack(Errno.ECONNRESET, "The node is being updated");
+
 /** The rejection of a request that `Client.recall` took back: it had no effect, and may be sent again. */
 export const RECALLED: NineError = withoutStack(
   Errno.EINTR,

@@ -1,4 +1,4 @@
-import { HEADER_BYTES } from "../wire/codec.ts";
+import { HEADER_BYTES, NOTAG } from "../wire/codec.ts";
 import { NineError } from "../../os/mod.ts";
 import { MESSAGES } from "../wire/messages.ts";
 import { ioBuffer } from "../../lib/io_buffer.ts";
@@ -58,6 +58,9 @@ export class Connection implements Outlet {
   /** Where replies are written now; its bytes leave at the next flush. */
   out = new Replies();
   readonly session: Session;
+  readonly beganAtMs: number = performance.now();
+  /** Set before a farewell: what arrives is dropped. */
+  ignoresRequests = false;
   #spare = new Replies();
   #in = new Uint8Array(IN_BYTES_FIRST);
   #view = new DataView(this.#in.buffer);
@@ -127,6 +130,12 @@ export class Connection implements Outlet {
     return this.#writing !== undefined || this.out.length > 0 || this.session.isBusy;
   }
 
+  /** Tells the client that its unanswered requests had no effect. Only for one that takes it, and is ignored and not busy. */
+  sayFarewell(): void {
+    this.session.send("Rflush", NOTAG, {});
+    this.kick();
+  }
+
   /** Closes, and resolves when the client's resources are released. */
   stop(): Promise<void> {
     this.close();
@@ -186,6 +195,7 @@ export class Connection implements Outlet {
           await this.#pause(() => this.#roomFor(type, start, size));
           if (this.#closed) break;
         }
+        if (this.ignoresRequests) return end;
         // Anything but a read may change or close what was lent.
         if (type !== TREAD && this.out.hasLent) this.#flush();
         this.session.receive(type, tag, this.#reader.window(start + HEADER_BYTES, start + size));

@@ -11,6 +11,9 @@ import { isListenedOn } from "./unix_peer.ts";
 const DRAIN_MS = 2000;
 /** And then for files to be closed: one of an import whose other side hangs never is. */
 const CLOSE_MS = 300;
+/** Before a successor takes over, a connection of at most this age is taken for a short command, which gets some time to end. */
+const COMMAND_AGE_MS = 2000;
+const COMMAND_MS = 500;
 
 export interface ServiceOptions {
   /**
@@ -31,6 +34,8 @@ export class Service {
   }[] = [];
 
   readonly #attention: Attention | undefined;
+  /** Set from the farewell on: a client that comes back must reach the successor. */
+  #hasLeft = false;
 
   constructor(readonly engine: Engine, { poll = isPollWanted() }: ServiceOptions = {}) {
     if (poll) this.#attention = new Attention();
@@ -67,14 +72,19 @@ export class Service {
 
   /** Serves a client that has come another way, until it goes. */
   serve(duplex: Duplex, listener: Listener): void {
+    if (this.#hasLeft) return duplex.close();
     const connection = new Connection(this.engine, listener, duplex);
     this.connections.add(connection);
     connection.run().finally(() => this.connections.delete(connection));
   }
 
-  /** Takes no more clients, finishes what is under way, closes the others, and removes its unix sockets. */
-  async stop(): Promise<void> {
+  /**
+   * Takes no more clients, finishes what is under way, closes the others, and removes its unix sockets. With `hasSuccessor`,
+   * clients that have asked for it get a farewell, so that they can send again what was not answered.
+   */
+  async stop({ hasSuccessor = false } = {}): Promise<void> {
     for (const { socket } of this.#sockets) socket.close();
+    if (hasSuccessor) await this.#sayFarewell();
     await drained(this.connections);
     const closed = Promise.all([...this.connections].map((connection) => connection.stop()));
     let timer: ReturnType<typeof setTimeout> | undefined;
@@ -83,14 +93,34 @@ export class Service {
     for (const { address } of this.#sockets) if (address.net === "unix") removeIfLeft(address.path);
     this.#sockets.length = 0;
   }
+
+  async #sayFarewell(): Promise<void> {
+    this.#hasLeft = true;
+    const since = performance.now() - COMMAND_AGE_MS;
+    const isAny = (test: (connection: Connection) => boolean) => this.connections.values().some(test);
+    await waitWhile(
+      () => isAny(({ session, beganAtMs }) => !session.takesFarewell && beganAtMs > since),
+      COMMAND_MS,
+    );
+    const takers = [...this.connections].filter(({ session }) => session.takesFarewell);
+    for (const connection of takers) connection.ignoresRequests = true;
+    await drained(takers);
+    for (const connection of takers) {
+      if (this.connections.has(connection) && !connection.isBusy) connection.sayFarewell();
+    }
+    // The client closes. Otherwise its next write could fail before it has read the farewell.
+    await waitWhile(() => isAny((connection) => connection.ignoresRequests), COMMAND_MS);
+  }
 }
 
 /** Until no request is under way, though not for ever: a blocked read has no end. */
-async function drained(connections: Iterable<Connection>): Promise<void> {
-  const until = performance.now() + DRAIN_MS;
-  while (performance.now() < until && [...connections].some((connection) => connection.isBusy)) {
-    await new Promise((wake) => setTimeout(wake, 10));
-  }
+function drained(connections: Iterable<Connection>): Promise<void> {
+  return waitWhile(() => [...connections].some((connection) => connection.isBusy), DRAIN_MS);
+}
+
+async function waitWhile(holds: () => boolean, msMax: number): Promise<void> {
+  const until = performance.now() + msMax;
+  while (performance.now() < until && holds()) await new Promise((wake) => setTimeout(wake, 10));
 }
 
 function isPollWanted(): boolean {

@@ -85,6 +85,8 @@ export class Session {
   lockWaits = 0;
   /** The newfid of the last walk, until it is bound. */
   unboundFid: number | undefined;
+  /** See `Client.askForFarewell`. */
+  takesFarewell = false;
   readonly server: FileServer;
   #errorReplies = 0;
   /** Requests that are under way, and those that the gate holds. */

@@ -35,6 +35,7 @@ export async function serveMount(
     aname: root ? "" : options.aname,
     principals,
     sendsBytes: !isOurs,
+    asksForFarewell: isOurs,
     msize: IO_BYTES_MAX + IOHDRSZ,
     waitMs,
     silentMs: Math.min(Math.max(waitMs, SILENT_MS_MIN), SILENT_MS_MAX),

@@ -1,10 +1,11 @@
 import { Buffer } from "node:buffer";
 import { Errno, errnoOf, type FileServer, NineError, type Principal, type User } from "../../9p/mod.ts";
-import { isPolicy, type Lease, Ledger } from "../ledger/mod.ts";
+import { isPolicy, type Lease, Ledger, type Unnamed } from "../ledger/mod.ts";
 import type { Signer } from "../member/mod.ts";
 import { type DrawnBlock, type Host, Replica } from "../replica/mod.ts";
 import { agreedJournal, isJournalUsed, keptLeaseEnds } from "../home/mod.ts";
 import type { RunningMesh } from "../membership/mod.ts";
+import { Subscribers } from "../../os/mod.ts";
 import { Agreement, type Final } from "./agreement.ts";
 import { agreedFiles } from "./files.ts";
 import { Folder } from "./folder.ts";
@@ -35,6 +36,8 @@ export interface NodeAgreedOptions {
 /** `/agreed` of a node, which stays in the tree when the node joins or leaves a mesh. */
 export class NodeAgreed {
   readonly server: FileServer<object>;
+  /** The final state has changed. */
+  readonly progressed: Subscribers = new Subscribers();
   readonly #options: NodeAgreedOptions;
   #agreement: Agreement | undefined;
   #links: Links | undefined;
@@ -87,6 +90,21 @@ export class NodeAgreed {
   membershipChanged(): void {
     this.#agreement?.replica.membershipChanged();
     this.#links?.renew();
+  }
+
+  /** The final state. */
+  get ledger(): Ledger {
+    return this.#agreement!.replica.final.ledger;
+  }
+
+  /** This node's key among the ledger's members. */
+  get member(): string {
+    return this.#agreement!.host.identity.key;
+  }
+
+  /** Makes a change as this node, and waits until it is final. */
+  async decide(change: Unnamed, signal: AbortSignal): Promise<void> {
+    await this.#agreement!.decide(change, signal);
   }
 
   get voters(): VotersStatus {
@@ -163,6 +181,7 @@ export class NodeAgreed {
     const { owned, onChanged, onPolicies, onTrouble } = this.#options;
     const before = this.#told;
     this.#told = ledger;
+    if (ledger !== before) this.progressed.emit();
     const isLostHere = (lease: Lease | null) =>
       lease?.state === "lost" && lease.by === this.#agreement!.host.identity.key;
     // The node may have been paused, or starting, when the job ended.

@@ -119,6 +119,7 @@ export function peerTrees(
         name,
         ownRoot: owned,
         silentMs: SILENT_MS,
+        asksForFarewell: true,
         principals,
         onDemand,
       });

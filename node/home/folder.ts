@@ -20,6 +20,11 @@ export function auditFolder(home: string): string {
   return joinPath(home, "audit.d");
 }
 
+/** Where a home has the versions of Lux9 that updates have brought. */
+export function versionsFolder(home: string): string {
+  return joinPath(home, "versions");
+}
+
 /** Whether a node with that home belongs to a mesh. */
 export function isInMesh(home: string): boolean {
   return exists(joinPath(home, "mesh", "operations"));

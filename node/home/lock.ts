@@ -1,5 +1,6 @@
-import { errnoOf, NineError, reasonOf, statIfThere } from "../../os/mod.ts";
+import { errnoOf, exists, NineError, reasonOf, statIfThere } from "../../os/mod.ts";
 import { join } from "node:path";
+import { versionsFolder } from "./folder.ts";
 
 /** Holds a home for one process. The kernel releases the lock when the process ends, however it ends. */
 export interface HomeLock {
@@ -36,6 +37,11 @@ export function holderText(home: string): string {
 export function holderOf(home: string): number | undefined {
   const pid = Number(Deno.readTextFileSync(pathOf(home)));
   return isHeldBy(home, pid) ? pid : undefined;
+}
+
+/** The process of the home's keeper, which holds the same kind of lock on the folder of versions. */
+export function keeperOf(home: string): number | undefined {
+  return exists(pathOf(versionsFolder(home))) ? holderOf(versionsFolder(home)) : undefined;
 }
 
 export function isHeldBy(home: string, pid: number): boolean {

@@ -60,8 +60,11 @@ export const listeners = declareService({
       await service.stop();
       throw thrown;
     });
+    let hasSuccessor = false;
     return {
       engine,
+      /** Another version takes over after the stop that follows. */
+      expectSuccessor: () => void (hasSuccessor = true),
       demoFiles,
       addresses: () => open.map(({ address }) => formatAddress(address)),
       serve: (duplex, who) => service.serve(duplex, who),
@@ -100,7 +103,7 @@ export const listeners = declareService({
         return changes;
       },
       apply,
-      stop: () => service.stop(),
+      stop: () => service.stop({ hasSuccessor }),
     };
   },
 });

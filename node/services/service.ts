@@ -6,6 +6,7 @@ import type { Change, ConfigKeys, Configuration, ConfigWith } from "../config/mo
 import type { FileServers, TopPath, TopPaths } from "../mounts/mod.ts";
 import type { NodePolicies } from "../policies/node_policies.ts";
 import type { ChangingUsers } from "../users/mod.ts";
+import type { KeeperLink } from "../../releases/versions/mod.ts";
 
 export type Server = FileServer<object>;
 
@@ -101,6 +102,10 @@ export interface Launch {
   /** Adds example files to `/data` before the first client is served. */
   readonly demo?: boolean;
   readonly version: string;
+  /** The keeper, without which a node cannot be updated. The first call may make this process one. */
+  readonly keeper?: () => Promise<KeeperLink>;
+  /** Whether a keeper has started this process. */
+  readonly isKept?: boolean;
 }
 
 /** What every service of a node has to work with. */

@@ -12,6 +12,7 @@ import {
   nameOfBytes,
   NineError,
   O,
+  UPTIME_XATTR,
   type Whence,
 } from "../../9p/mod.ts";
 import { c, errno, failure, XATTR_LIST_MAX, XATTR_SIZE_MAX } from "../../os/libc/mod.ts";
@@ -31,6 +32,7 @@ const buffer = new Uint8Array(new ArrayBuffer(Math.max(XATTR_SIZE_MAX, XATTR_LIS
 /** The value of an extended attribute, at most 64 KiB. */
 export function getxattr(tree: Tree, place: Place, name: string, call: Call): Later<Uint8Array> {
   if (name === IDENTITY_XATTR) return identity(tree, place, call);
+  if (name === UPTIME_XATTR) return new TextEncoder().encode(`${Deno.osUptime()}`);
   const sought = place.inode.isRegular &&
     answerSeek(name, (whence, offset) => seek(tree, place, whence, offset));
   return sought || stored(tree, place, name, call);

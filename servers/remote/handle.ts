@@ -24,8 +24,8 @@ export interface Handle {
   file: RemoteFile;
   /** The locks that it holds. */
   locks: readonly LockRequest[];
-  /** The era of the first write that no fsync has followed. */
-  wroteIn?: number | undefined;
+  /** The first write that no fsync has followed: its era, and when it was answered, by `Date` and by `performance`. */
+  unsynced?: { readonly era: number; readonly wallMs: number; readonly monotonicMs: number } | undefined;
   /** The connection on which the current listing began. */
   listedIn?: Life;
   /** In 9P2000.L: the last page that was listed. After `finishListing`, all entries from there on. */

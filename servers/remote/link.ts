@@ -9,12 +9,14 @@ import {
   connectionLost,
   dial,
   type Duplex,
+  FAREWELL,
   formatAddress,
   isLost,
   NineError,
   patienceMs,
   reasonOf,
   type RemoteFile,
+  SUCCESSOR_MS,
   Tree,
   type User,
 } from "../../9p/mod.ts";
@@ -61,6 +63,8 @@ export interface LinkOptions extends ClientOptions, AttachOptions {
   readonly onDemand?: OnDemand | undefined;
   /** The server's writes outlive it, as those to a file system of this machine do. So an fsync after a reconnection succeeds. */
   readonly keepsWrites?: boolean;
+  /** The server is a Lux9 node. Requests then wait for its successor when it is updated, and none of them fails. */
+  readonly asksForFarewell?: boolean;
   /** No file is a stream or control file, although qids have version 0, as diod's do. */
   readonly hasPlainFiles?: boolean;
   /** Whom to attach as for a user's requests, so that the server learns who asks. Undefined: as `uname`. */
@@ -218,6 +222,7 @@ export class Link implements AsyncDisposable {
     this.#wasUsed = true;
     if (!life && !this.#away && this.#options.onDemand) return this.#wake(signal, waitMs);
     if (!this.#away) this.#lose(life?.client.end?.message ?? "there was no connection yet");
+    if (this.#away!.hasSuccessor && this.#options.waitMs === undefined && waitMs > 0) waitMs = SUCCESSOR_MS;
     const ms = this.#connect ? patienceMs(this.#away!, performance.now(), waitMs) : 0;
     if (ms === 0) throw this.absent();
     return this.#within(ms, signal);
@@ -297,7 +302,7 @@ export class Link implements AsyncDisposable {
   #lose(reason: string, sinceMs = performance.now()): void {
     if (!this.#options.keepsWrites) this.#era++;
     if (this.#life) this.#sinceMs = Date.now() - (performance.now() - sinceMs);
-    this.#away = connectionLost(reason, sinceMs);
+    this.#away = { ...connectionLost(reason, sinceMs), hasSuccessor: this.#life?.client.end === FAREWELL };
     this.#checkForIdle();
     if (this.#connect && this.#options.redials !== false) this.#come(0);
   }
@@ -328,6 +333,7 @@ export class Link implements AsyncDisposable {
       try {
         const { root } = await Tree.attach(client, { ...this.#options, signal });
         signal.throwIfAborted();
+        if (this.#options.asksForFarewell) client.askForFarewell();
         return this.#live({ client, root, era: this.#era });
       } catch (thrown) {
         await client[Symbol.asyncDispose]();

@@ -5,8 +5,10 @@ import {
   type Entry,
   Errno,
   errnoOf,
+  FAREWELL,
   type FileLocks,
   type ForwardingCall,
+  isLost,
   type LockRequest,
   NineError,
   O,
@@ -20,6 +22,7 @@ import {
   type U64,
   type Unanswered,
   untilAnswered,
+  UPTIME_XATTR,
   withLock,
 } from "../../9p/mod.ts";
 import { Drafts } from "./drafts.ts";
@@ -108,7 +111,7 @@ export class OpenFiles {
       handle.isUsed = true;
       const at = appendsHere(handle) ? (await file.getattr(signal)).size : offset;
       const count = await file.write(at, bytes, signal);
-      handle.wroteIn ??= life.era;
+      handle.unsynced ??= { era: life.era, wallMs: Date.now(), monotonicMs: performance.now() };
       this.#drafts.changed(handle);
       return count;
     }, appends ? ONCE : inPlace(handle));
@@ -146,12 +149,13 @@ export class OpenFiles {
     this.#drafts.changed(handle);
   }
 
-  /** Fails for writes of an earlier era, which are lost if the server lost power. */
+  /** Fails for writes of an earlier era, unless the server shows that it has not lost power since. */
   fsync(handle: Handle, dataOnly: boolean, signal: AbortSignal): Promise<void> {
     return this.use(handle, signal, async (file) => {
-      const { wroteIn, life } = handle;
-      handle.wroteIn = undefined;
-      if (wroteIn !== undefined && wroteIn !== life.era) {
+      const { unsynced, life } = handle;
+      const isDoubtful = unsynced && unsynced.era !== life.era && !await hasRunSince(file, unsynced, signal);
+      handle.unsynced = undefined;
+      if (isDoubtful) {
         throw new NineError(
           "EIO",
           `The connection to ${this.link.name} was lost since the file was written, and what was not synced may be lost too`,
@@ -161,7 +165,7 @@ export class OpenFiles {
       try {
         await file.fsync(dataOnly, signal);
       } catch (thrown) {
-        handle.wroteIn ??= wroteIn;
+        handle.unsynced = unsynced ?? handle.unsynced;
         this.#drafts.changed(handle);
         throw thrown;
       }
@@ -193,13 +197,15 @@ export class OpenFiles {
     action: (file: RemoteFile) => Promise<T>,
     request = SAME,
   ): Promise<T> {
-    const send = async () => {
+    const send = async (): Promise<T> => {
       if (handle.life.client.end) await this.#back(handle, signal);
       const { life, file } = handle;
       this.link.watch();
       try {
         return await action(file);
       } catch (thrown) {
+        // A stream, whose read may have had an effect, is not opened again.
+        if (life.client.end === FAREWELL && isLost(life.client, thrown)) return await send();
         throw this.link.explain(life, thrown);
       }
     };
@@ -288,12 +294,31 @@ export class OpenFiles {
   }
 }
 
+/** Margins for comparing another machine's uptime with a time that was measured here. */
+const [CLOCK_DRIFT, ROUNDING_MS] = [1.001, 2000];
 const CLOSED = new NineError("EBADF", "The file was closed");
 const ONCE: Unanswered = { does: "once" };
 
 /** Reads and writes at an offset can be repeated. Those of a stream or control file cannot. */
 function inPlace({ file: { qid }, isPlain }: Handle): Unanswered {
   return !isPlain && qid.version === 0 && !(qid.type & Qt.DIR) ? ONCE : SAME;
+}
+
+/** Whether the machine that stores the file has been up since that write. */
+async function hasRunSince(
+  file: RemoteFile,
+  { wallMs, monotonicMs }: NonNullable<Handle["unsynced"]>,
+  signal: AbortSignal,
+): Promise<boolean> {
+  if (file.client.dialect !== "9P2000.L") return false;
+  const answer = await file.getxattr(UPTIME_XATTR, signal).catch((thrown) => {
+    if (file.client.end || signal.aborted || thrown === RECALLED) throw thrown;
+    return undefined;
+  });
+  // The wall clock can be set back, and the other one stands still during a suspend.
+  const agoMs = Math.max(Date.now() - wallMs, performance.now() - monotonicMs);
+  return answer !== undefined &&
+    Number(new TextDecoder().decode(answer)) * 1000 > agoMs * CLOCK_DRIFT + ROUNDING_MS;
 }
 
 /** Whether the server says that reads of the file end, and do not wait. */

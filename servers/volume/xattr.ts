@@ -6,6 +6,7 @@ import {
   type Later,
   NineError,
   OTHERS_CHANGE_XATTR,
+  UPTIME_XATTR,
 } from "../../9p/mod.ts";
 import { othersChange } from "./changes_since.ts";
 import { historyBelow, historyOf, parseHistoryXattr } from "./history.ts";
@@ -27,6 +28,7 @@ const XATTRS_BYTES_MAX = 256 * 1024;
 
 export function getxattr(tree: Tree, place: Place, name: string, call: Call): Later<Uint8Array> {
   if (name === MOMENTS_XATTR) return momentsOf(tree, place, call);
+  if (name === UPTIME_XATTR) return new TextEncoder().encode(`${Deno.osUptime()}`);
   if (name === DISK_FREE_XATTR) return new TextEncoder().encode(`${tree.store.space().free}`);
   const asked = parseHistoryXattr(name);
   if (asked !== undefined) {

@@ -71,7 +71,7 @@ export { columnsOf, packRows, RowsReader, type Value } from "./rows_stream.ts";
 export { UntrimmedDocuments, UntrimmedDocuments as Untrimmed } from "./untrimmed_documents.ts";
 export { believedSec, mayBeBehind, recordsByAge } from "./copies/wrong_clock.ts";
 export { fileContents, metaOf, nodesIn, rowsOf, run, transaction } from "./queries.ts";
-export { FORMAT, formatOf, openDatabase } from "./schema.ts";
+export { FORMAT, formatInUse, formatOf, HELD_FORMAT_VARIABLE, openDatabase } from "./schema.ts";
 export { statementsOf } from "./statements.ts";
 export { lostName, newConflictName, ownAuthor } from "./conflict_name.ts";
 export { type MeshNames, nodeNames } from "./copies/node_names.ts";

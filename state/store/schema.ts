@@ -9,6 +9,28 @@ import { run, transaction } from "./queries.ts";
  */
 export const FORMAT = 7;
 
+/**
+ * The oldest format that this version can serve without migrating it. An update on trial must leave the volumes readable for the
+ * version before it. So code for a new format must also work on the last released one, and its migration runs while the volume is
+ * served.
+ */
+export const FORMAT_SERVED_MIN = 7;
+
+/** In the environment, which Workers share, while an update is on trial: the format of the version before it. */
+export const HELD_FORMAT_VARIABLE = "LUX9_HELD_FORMAT";
+
+/** `FORMAT`, or the older format that a trial holds the volumes at. */
+export function formatInUse(): number {
+  const { state } = Deno.permissions.querySync({ name: "env", variable: HELD_FORMAT_VARIABLE });
+  const held = state === "granted" && Number(Deno.env.get(HELD_FORMAT_VARIABLE));
+  if (!held) return FORMAT;
+  if (held >= FORMAT_SERVED_MIN) return Math.min(held, FORMAT);
+  throw new NineError(
+    "EINVAL",
+    `This version cannot serve storage format ${held} without migrating it: update to a release with format ${FORMAT_SERVED_MIN} first`,
+  );
+}
+
 /** Entry N migrates a store from format N to N + 1. Format 0 is an empty database. */
 const MIGRATIONS: readonly (string | ((db: DatabaseSync) => void))[] = [
   `
@@ -164,7 +186,7 @@ const MIGRATIONS: readonly (string | ((db: DatabaseSync) => void))[] = [
 ];
 
 /**
- * Opens the database for writing, and migrates it to the current format. Throws EINVAL for a newer format.
+ * Opens the database for writing, and migrates it to the format in use. Throws EINVAL for a newer format.
  */
 export function openDatabase(path: string): DatabaseSync {
   const db = new DatabaseSync(path);
@@ -200,7 +222,7 @@ function migrate(db: DatabaseSync, path: string): void {
       `${path} has format ${format} of a newer lux9; this version supports formats up to ${FORMAT}: use the newer version`,
     );
   }
-  for (; format < FORMAT; format++) {
+  for (const target = formatInUse(); format < target; format++) {
     transaction(db, () => {
       const migration = MIGRATIONS[format];
       if (typeof migration === "string") db.exec(migration);

@@ -1,7 +1,7 @@
 /** The requests that all dialects share. */
 import { O, type Qid, Qt } from "../../qid.ts";
 import { Errno, NineError } from "../../../os/mod.ts";
-import { codecOf, IOHDRSZ, NOFID, PAGED_VERSION } from "../../wire/codec.ts";
+import { codecOf, IOHDRSZ, NOFID, NOTAG, PAGED_VERSION } from "../../wire/codec.ts";
 import { type Dialect, DIALECTS } from "../../wire/field.ts";
 import { type Body, type Message, MESSAGES } from "../../wire/messages.ts";
 import { readDirectory } from "./classic_directory.ts";
@@ -76,6 +76,7 @@ export const common: Handlers<
   },
 
   Tflush(session, { oldtag }, request) {
+    if (oldtag === NOTAG) session.takesFarewell = true;
     const old = oldtag === request.tag ? undefined : session.waiting(oldtag);
     if (!old) return request.reply("Rflush", {});
     // Whatever becomes of the old request, its reply (if any) leaves first.

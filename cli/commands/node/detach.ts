@@ -9,7 +9,7 @@ import { warn, writeOutput } from "../../output.ts";
 import { progress } from "../../terminal/mod.ts";
 
 /** Marks the second process. */
-const DETACHED = "LUX9_DETACHED";
+export const DETACHED = "LUX9_DETACHED";
 /** Ends the node's standard output when it is ready. */
 const READY = "\0";
 /** The line that `ready` logs. */

@@ -1,6 +1,6 @@
 import type { Command } from "commander";
 import { existsSync } from "node:fs";
-import { holderOf, isHeldBy, socketOf, takeHome } from "../../../node/home/mod.ts";
+import { holderOf, isHeldBy, keeperOf, socketOf, takeHome } from "../../../node/home/mod.ts";
 import { Errno, errnoOf } from "../../../os/mod.ts";
 import { commandNamed } from "../../command_line/arguments.ts";
 import { Exit } from "../../exit.ts";
@@ -26,6 +26,9 @@ export function define(command: Command): void {
 
 async function down(options: { home?: string }): Promise<void> {
   const home = homeOf(options.home);
+  // Between two versions no node has the home.
+  const keeper = keeperOf(home);
+  if (keeper !== undefined) return await stop(home, keeper);
   while (mayHaveLock(home)) {
     const taken = await takeHome(home, "run lux9 down as the user of the node");
     // On a full disk the lock file is empty.

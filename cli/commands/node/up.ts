@@ -8,6 +8,8 @@ import { neededWith, suggestedMountPoint } from "../../mount/mount_point.ts";
 import { shellWord, warn } from "../../output.ts";
 import { progress } from "../../terminal/mod.ts";
 import { VERSION } from "../../version.ts";
+import type { KeeperLink } from "../../../releases/versions/mod.ts";
+import type { OwnKeeper } from "./keep.ts";
 
 export interface UpOptions {
   readonly home?: string;
@@ -24,12 +26,15 @@ export interface UpOptions {
 }
 
 const loadDetach = (): Promise<typeof import("./detach.ts")> => import(import.meta.resolve("./detach.ts"));
+const loadKeep = (): Promise<typeof import("./keep.ts")> => import(import.meta.resolve("./keep.ts"));
+const loadKept = (): Promise<typeof import("./await_start.ts")> =>
+  import(import.meta.resolve("./await_start.ts"));
 const loadMount = (): Promise<typeof import("../../mount/with_node.ts")> =>
   import(import.meta.resolve("../../mount/with_node.ts"));
 const loadInPlace = (): Promise<typeof import("../../in_place/mod.ts")> =>
   import(import.meta.resolve("../../in_place/mod.ts"));
 
-/** Runs a node until SIGINT or SIGTERM. */
+/** Runs a node until SIGINT or SIGTERM, or until another version takes its place. */
 export async function up(options: UpOptions): Promise<void> {
   const { inProcess, allowOther } = options;
   if ((inProcess || allowOther) && options.mount === undefined) {
@@ -39,10 +44,21 @@ export async function up(options: UpOptions): Promise<void> {
   const home = homeOf(options.home);
   prepareHome(home);
   const detached = options.detach ? await (await loadDetach()).detach(home) : undefined;
+  const kept = Deno.env.has("LUX9_KEEPER") ? await (await loadKept()).awaitStart(home) : undefined;
   const mount = options.mount === undefined
     ? undefined
     : await (await loadMount()).nodeMount(options.mount, { home, inProcess, allowOther });
-  const { listen = [], http, demo } = options;
+  const { listen = [], http } = options;
+  const demo = options.demo && !kept?.isSuccessor;
+  const stopped = Promise.withResolvers<void>();
+  const link = Promise.withResolvers<KeeperLink>();
+  let ownKeeper: Promise<OwnKeeper> | undefined;
+  if (kept) link.resolve(kept);
+  const keeper = async () => {
+    ownKeeper ??= loadKeep().then(({ becomeKeeper }) => becomeKeeper(home, !!detached, stopped.promise));
+    link.resolve((await ownKeeper.catch((thrown) => (ownKeeper = undefined, Promise.reject(thrown)))).link);
+    return await link.promise;
+  };
   const restMs = restMsOf(Deno.env.get("LUX9_REST_MS"));
   const node = await startNode({
     home,
@@ -50,33 +66,44 @@ export async function up(options: UpOptions): Promise<void> {
     http,
     demo,
     version: VERSION,
+    keeper: kept ? () => link.promise : keeper,
+    isKept: kept !== undefined,
     onRested: returnMemory,
     restMs,
   });
   // Handle signals before announcing readiness: a signal may follow at once.
-  const stopped = Promise.withResolvers<void>();
   let stopping: Promise<void> | undefined;
   let placing: Promise<void> | undefined;
+  let hasSuccessor = false;
   const stop = async () => {
-    progress.begin("stopping");
-    await mount?.unmount();
+    if (!hasSuccessor) progress.begin("stopping");
+    // A mount with a daemon of its own waits for the successor.
+    if (!hasSuccessor || inProcess) await mount?.unmount();
     await placing;
-    await inPlace("unmountPlacements", home);
-    await node.stop();
+    if (!hasSuccessor) await inPlace("unmountPlacements", home);
+    await node.stop({ hasSuccessor });
   };
+  // A second call is ignored: pending writes are synced first.
+  const end = () => void (stopping ??= stop()).then(stopped.resolve, stopped.reject);
   for (const signal of ["SIGINT", "SIGTERM"] as const) {
-    // A second signal is ignored: pending writes are synced first.
-    Deno.addSignalListener(signal, () => (stopping ??= stop()).then(stopped.resolve, stopped.reject));
+    Deno.addSignalListener(signal, () => {
+      link.promise.then((link) => link.say({ kind: "stopping" }));
+      end();
+    });
   }
+  link.promise.then(({ ending }) => ending).then((how) => {
+    hasSuccessor = stopping === undefined && how === "leave";
+    end();
+  });
   try {
-    if (options.demo) console.log(demoText(node.demoFiles));
+    if (demo) console.log(demoText(node.demoFiles));
     if (options.join !== undefined) await joinMesh(home, options.join, options.name);
     if (stopping === undefined) await mount?.mount(node);
     if (stopping === undefined) await (placing = inPlace("mountPlacements", home));
     progress.end();
     // Loading and starting leave garbage that an idle node would never collect.
     returnMemory();
-    console.log(welcome(home, node, mount?.folder, detached?.log));
+    if (!kept?.isSuccessor) console.log(welcome(home, node, mount?.folder, detached?.log));
     detached?.ready();
   } catch (thrown) {
     // A stop that is under way makes these steps fail.
@@ -85,8 +112,12 @@ export async function up(options: UpOptions): Promise<void> {
       throw thrown;
     }
   }
-  await stopped.promise;
+  await stopped.promise.catch((thrown) => hasSuccessor ? warn(reasonOf(thrown)) : Promise.reject(thrown));
   progress.end();
+  if (hasSuccessor) {
+    returnMemory();
+    Deno.exit(await (await ownKeeper)?.code ?? 0);
+  }
   console.log("Stopped: all data is on disk, and all sockets are closed");
   Deno.exit(0);
 }

@@ -1,5 +1,8 @@
 import type { Command } from "commander";
-import { USUAL_HOME } from "../../home.ts";
+import { versionsFolder } from "../../../node/home/folder.ts";
+import { exists, joinPath } from "../../../os/mod.ts";
+import { homeOf, USUAL_HOME } from "../../home.ts";
+import type { UpOptions } from "./up.ts";
 
 export function define(command: Command): void {
   command
@@ -45,7 +48,15 @@ Beyond loopback, --http needs one of these behind HOST:PORT:
   ,mesh-ca                       one from your own authority
   ,behind-proxy,name=HOST        a proxy encrypts`,
     )
-    .action(async (options) => (await import("./up.ts")).up(options));
+    .action(run);
+}
+
+/** A home that was updated names the version that runs it. The keeper for that loads nothing of a node. */
+async function run(options: UpOptions): Promise<void> {
+  const hasVersions = exists(joinPath(versionsFolder(homeOf(options.home)), "state.json"));
+  if (!hasVersions || Deno.env.has("LUX9_KEEPER")) return await (await import("./up.ts")).up(options);
+  const { keep }: typeof import("./keep.ts") = await import(import.meta.resolve("./keep.ts"));
+  await keep(options);
 }
 
 function collect(value: string, before: string[]): string[] {

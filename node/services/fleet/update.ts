@@ -1,0 +1,101 @@
+import { type Call, Client, errnoName, errnoOf, NineError, reasonOf, Tree } from "../../../9p/mod.ts";
+import { duplexPair } from "../../../lib/duplex_pair.ts";
+import { splitWords } from "../../../servers/ctl/mod.ts";
+import { UPDATE } from "../../update/settings.ts";
+import { jsonText } from "../../status_text.ts";
+import type { Updater } from "../../update/mod.ts";
+import { agreed } from "../agreed.ts";
+import { valueChanges } from "../changes.ts";
+import { log } from "../log.ts";
+import { mesh } from "../mesh.ts";
+import { declareService } from "../service.ts";
+import { volumes } from "../volumes.ts";
+
+const loadUpdate = (): Promise<typeof import("../../update/mod.ts")> =>
+  import(import.meta.resolve("../../update/mod.ts"));
+
+/** `/update`: the node's part in updates. Nothing of it is loaded until `update:` is set, or somebody asks. */
+export const update = declareService({
+  name: "update",
+  needs: { log, volumes, agreed, mesh },
+  paths: { update: { kind: "control" }, "update.json": { kind: "control" } },
+  keys: { update: UPDATE.optional() },
+  start(node, { log, volumes: { volumes }, agreed }) {
+    const { home, launch, users, configuration } = node;
+    const isKept = launch?.isKept === true;
+    let loading: Promise<Updater> | undefined;
+    let loaded: Updater | undefined;
+    let isStopped = false;
+
+    function onTrouble(thrown: unknown): void {
+      const [code, reason] = [errnoName(errnoOf(thrown)), reasonOf(thrown)];
+      log.error({ user: node.owned.uid, request: "update", path: "/update", code, reason });
+    }
+
+    async function make(): Promise<Updater> {
+      await node.services.started;
+      const { Updater } = await loadUpdate();
+      return loaded = new Updater({
+        ...{ home, configuration, isKept, onTrouble, version: launch?.version ?? "0.0.0" },
+        agreed: await agreed.load(),
+        settings: () => node.config.update,
+        keeper: () => launch?.keeper?.(),
+        async connect() {
+          const [near, far] = duplexPair();
+          node.serve(far, { address: "update", identify: () => users.owner, strict: false });
+          const client = await Client.start(near);
+          return {
+            tree: await Tree.attach(client),
+            [Symbol.asyncDispose]: () => client[Symbol.asyncDispose](),
+          };
+        },
+        async openVolumes() {
+          for (const name of volumes.served()) if (volumes.names().includes(name)) await volumes.store(name);
+        },
+        workerTrouble: () => node.status().workerTrouble as string | undefined,
+      });
+    }
+
+    function load({ user }: Call = node.call): Promise<Updater> {
+      if (user.standing !== "owner" || user.scopes !== undefined) {
+        throw new NineError(
+          "EACCES",
+          "Only the node's owner may use updates, and not by a token with scopes",
+        );
+      }
+      return loading ??= make().catch((thrown) => (loading = undefined, Promise.reject(thrown)));
+    }
+
+    /** A node that runs for one command only takes no part. */
+    function stir(): void {
+      if (!launch?.keeper || !(isKept || loading || node.config.update)) return;
+      load().then((updater) => isStopped || updater.stir(), onTrouble);
+    }
+
+    const file = (text: (updater: Updater) => string) => ({
+      mode: 0o400,
+      get isListed() {
+        return node.config.update !== undefined;
+      },
+      text: async (call: Call) => text(await load(call)),
+    });
+
+    stir();
+    return {
+      files: {
+        update: file((updater) => updater.statusText),
+        "update.json": file((updater) => jsonText(updater.status())),
+      },
+      commands: {
+        update: async (line, by) => await (await load(by)).command(splitWords(line).slice(1), by.signal),
+      },
+      status: () => loaded?.summary ? { update: `${loaded.summary}: see lux9 update status` } : {},
+      verify: (next) => valueChanges("update", node.config.update, next.update),
+      apply: stir,
+      async stop() {
+        isStopped = true;
+        await loaded?.stop();
+      },
+    };
+  },
+});

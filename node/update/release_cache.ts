@@ -1,0 +1,74 @@
+import { Serial } from "../../lib/serial.ts";
+import { backOffMs, Errno, errnoOf, reasonOf } from "../../os/mod.ts";
+import type { Releases } from "../../releases/client/mod.ts";
+import type { Release } from "../../releases/manifest/mod.ts";
+import type { VersionsFolder } from "../../releases/versions/mod.ts";
+import type { UpdateHost } from "./host.ts";
+
+const loadClient = (): Promise<typeof import("../../releases/client/mod.ts")> =>
+  import(import.meta.resolve("../../releases/client/mod.ts"));
+
+const FRESH_MS = 60_000;
+
+/** The verified releases as this node last saw them. Verifying costs time, so it is not repeated at every step. */
+export class ReleaseCache {
+  /** Empty while they cannot be verified. */
+  all: readonly Release[] = [];
+  trouble: string | undefined;
+  /** When to look again, by `performance.now()`. */
+  dueMs = 0;
+  #misses = 0;
+  readonly #serial = new Serial();
+
+  constructor(readonly host: UpdateHost, readonly versions: VersionsFolder) {}
+
+  /** Looks again. It does so sooner while something is wrong, or the version `wanted` has not arrived. Never throws. */
+  async refresh(wanted: string | undefined, signal: AbortSignal): Promise<void> {
+    let isMissed = true;
+    try {
+      await this.use(signal, () => {});
+      isMissed = wanted !== undefined && !this.all.some(({ version }) => version === wanted);
+    } catch (thrown) {
+      // Nothing is published yet, or the volume is on its way.
+      const isUsual = errnoOf(thrown) === Errno.EAGAIN ||
+        errnoOf(thrown) === Errno.ENOENT && wanted === undefined;
+      [this.all, this.trouble] = [[], isUsual ? undefined : reasonOf(thrown)];
+    }
+    this.#misses = isMissed ? this.#misses + 1 : 0;
+    this.dueMs = performance.now() +
+      (isMissed ? backOffMs({ firstMs: 500, lastMs: FRESH_MS }, this.#misses) : FRESH_MS);
+  }
+
+  /** Has the next step look again. */
+  expire(): void {
+    this.dueMs = this.#misses = 0;
+  }
+
+  /** Unpacks a release beside the running version, or verifies the one that is there. */
+  install({ version, arch }: Release, signal: AbortSignal): Promise<unknown> {
+    const { versions, host } = this;
+    const running = versions.folderOf(host.version);
+    return this.use(
+      signal,
+      (releases) =>
+        releases.install(releases.find(version, arch), versions.folderOf(version), {
+          reuse: [running],
+          signal,
+        }),
+    );
+  }
+
+  /** Verifies the repository now. Throws why it cannot be trusted. */
+  async use<T>(signal: AbortSignal, act: (releases: Releases) => T | Promise<T>): Promise<T> {
+    const { meshReleases } = await loadClient();
+    return await this.#serial.run(async () => {
+      await using owner = await this.host.connect();
+      const releases = await meshReleases(owner.tree, this.host.home, {
+        root: this.host.settings()?.root,
+        signal,
+      });
+      [this.all, this.trouble] = [releases.all, undefined];
+      return await act(releases);
+    });
+  }
+}

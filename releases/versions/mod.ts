@@ -1,0 +1,10 @@
+/**
+ * Versions of Lux9 side by side in a home, and the keeper: the process that runs one of them, tries a new one, and goes back.
+ *
+ * @module
+ */
+export { Keeper } from "./keeper.ts";
+export { KeeperLink } from "./keeper_link.ts";
+export { programOf } from "./program.ts";
+export { type Outcome, rollbackRefusal, type Trial, type Version, type VersionsState } from "./state.ts";
+export { VersionsFolder } from "./versions_folder.ts";
