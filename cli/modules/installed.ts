@@ -12,6 +12,7 @@ import {
 import { readErrors } from "../../faces/client/control/mod.ts";
 import { escapeLines } from "../../lib/escape.ts";
 import { removeTree } from "../tree_paths.ts";
+import { PIN_FILE } from "../../node/config/package_pins.ts";
 import { unless } from "../../os/mod.ts";
 import { MANIFEST, type ModuleFiles, WASM } from "./module_files.ts";
 import { wasmShape } from "./wasm_shape.ts";
@@ -42,6 +43,7 @@ export async function install(
   manifest: string | undefined,
 ): Promise<void> {
   const folder = `${TRANSLATORS}/${name}`;
+  await requireUnpinned(tree, name);
   try {
     await tree.mkdir(folder, 0o755);
   } catch (thrown) {
@@ -69,6 +71,7 @@ async function put(tree: Tree, path: string, bytes: Uint8Array): Promise<void> {
 /** Removes an installed module and its folder. Returns whether a built-in module takes its place. */
 export async function uninstall(tree: Tree, name: string): Promise<boolean> {
   checkName(name);
+  await requireUnpinned(tree, name);
   const folder = `${TRANSLATORS}/${name}`;
   if (!await exists(tree, `${folder}/${WASM}`)) {
     if (!await exists(tree, `${BUILT_IN}/${name}`)) throw await notThere(tree, name);
@@ -85,6 +88,12 @@ export async function uninstall(tree: Tree, name: string): Promise<boolean> {
     throw await withReason(tree, folder, thrown);
   }
   return await exists(tree, `${BUILT_IN}/${name}`);
+}
+
+/** The node would put a pinned translator back at its next start. */
+async function requireUnpinned(tree: Tree, name: string): Promise<void> {
+  if (!await exists(tree, `${TRANSLATORS}/${name}/${PIN_FILE}`).catch(() => false)) return;
+  throw new NineError("EPERM", `${name} is a package of a registry: lux9 registry rm ${name} removes it`);
 }
 
 /** The node's reason for refusing, if it gives one; else the errno's text. */

@@ -9,6 +9,7 @@ import { errnoOf, NineError, replaceFile } from "../../os/mod.ts";
 import { copyCode } from "../../sdk/launch/mod.ts";
 import { readMounts } from "../../servers/host/mod.ts";
 import { codeIndex, Generations, type WantedServer } from "../config/mod.ts";
+import { packageFolder, pinIn } from "../config/package_pins.ts";
 import { withUserFolder } from "../users/mod.ts";
 import { foldersOf } from "./server_home.ts";
 
@@ -156,7 +157,9 @@ async function copy(home: string, name: string, { module }: WantedServer, source
   await Deno.mkdir(folders.versions, { recursive: true, mode: 0o700 });
   const draft = await Deno.makeTempDir({ dir: folders.versions, prefix: "draft-" });
   try {
-    const code = module ? await copyCode(source, draft, folders) : await copyProgram(source, draft);
+    const pin = pinIn(module);
+    const within = pin && resolve(home, packageFolder(pin));
+    const code = module ? await copyCode(source, draft, folders, within) : await copyProgram(source, draft);
     const digest = code.digest.slice(0, DIGEST_LENGTH);
     const folder = join(folders.versions, digest);
     await Deno.rename(draft, folder).catch((thrown) => Deno.stat(folder).catch(() => Promise.reject(thrown)));

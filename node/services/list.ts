@@ -9,6 +9,7 @@ import { log } from "./log.ts";
 import { mesh } from "./mesh.ts";
 import { mounts } from "./mounts.ts";
 import { namespaceControl } from "./namespace_control.ts";
+import { packages } from "./packages.ts";
 import { policyFiles } from "./access/policy_files.ts";
 import { proc } from "./proc.ts";
 import { quota } from "./access/quota.ts";
@@ -32,6 +33,7 @@ export const SERVICES = [
   sync,
   scheduler,
   translators,
+  packages,
   exported,
   agreed,
   servers,

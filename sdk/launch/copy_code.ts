@@ -1,6 +1,6 @@
 import { createHash } from "node:crypto";
 import { dirname, join, relative } from "node:path";
-import { errnoOf, NineError, replaceFile } from "../../os/mod.ts";
+import { errnoOf, isWithin, NineError, replaceFile } from "../../os/mod.ts";
 import { makeCache } from "./make_cache.ts";
 import { sourceFiles } from "./source_files.ts";
 
@@ -24,11 +24,14 @@ const CODE_BYTES_MAX = 64 * 1024 * 1024;
 /**
  * Copies a module and the files that it imports into a folder, durably, and fetches its npm packages. The copy then runs without
  * a network, whatever happens to the original. Makes the folders that are missing. After a failure the caller removes `into`.
+ * An import from outside the folder `within` is refused: the copy would give a stranger's code a file of this machine.
  */
-export async function copyCode(modulePath: string, into: string, folders: DenoFolders): Promise<Code> {
+export async function copyCode(modulePath: string, into: string, folders: DenoFolders, within = "/"): Promise<Code> {
   await checkIsFile(modulePath);
   await linkPackages(folders);
   const files = await sourceFiles(modulePath, folders.packages);
+  const outside = files.find((file) => !isWithin(file, within));
+  if (outside) throw new NineError("EPERM", `${modulePath} imports ${outside}, which is not in its package`);
   const top = commonFolder(files);
   const hash = createHash("sha256");
   let total = 0;

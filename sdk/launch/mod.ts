@@ -9,3 +9,4 @@ export { type DenoCommand, denoCommand, type Permissions } from "./deno_command.
 export { makeCache } from "./make_cache.ts";
 export { parseReport } from "./parse_report.ts";
 export { testCommand } from "./test_command.ts";
+export { sourceFiles } from "./source_files.ts";

@@ -1,0 +1,111 @@
+import { rm } from "node:fs/promises";
+import type { Command } from "commander";
+import { askServers } from "../../../../faces/client/control/mod.ts";
+import { REGISTRY_NAME } from "../../../../node/packages/mod.ts";
+import { reasonOf, resolvePath } from "../../../../os/mod.ts";
+import { findPackage, packagesIn } from "../../../../releases/registry/mod.ts";
+import { Exit } from "../../../exit.ts";
+import { print, printJson, printTable, visible, warn } from "../../../output.ts";
+import { fingerprintOf } from "../../../signing/mod.ts";
+import { type HomeOptions, Registries, withHomeOption } from "./registries.ts";
+
+export function defineSearch(command: Command): void {
+  withHomeOption(command)
+    .argument("[word...]", "each must be in the name, kind or description (default: list all)")
+    .option("--json", "as JSON")
+    .addHelpText("after", "\nExamples:\n  lux9 registry search weather\n  lux9 registry search driver --json")
+    .action(search);
+}
+
+async function search(words: string[], options: HomeOptions): Promise<void> {
+  await using node = await Registries.reach(options);
+  const rows = [];
+  let hasFailed = false;
+  for (const registry of await node.names()) {
+    try {
+      const verified = await node.open(registry);
+      for (const name of new Set(packagesIn(verified.targets).map(({ name }) => name))) {
+        const found = findPackage(verified, name);
+        const text = `${name} ${found?.kind} ${found?.description}`.toLowerCase();
+        if (found && words.every((word) => text.includes(word.toLowerCase()))) rows.push({ ...found, registry });
+      }
+    } catch (thrown) {
+      hasFailed = true;
+      warn(reasonOf(thrown));
+    }
+  }
+  if (options.json) printJson(rows);
+  else if (rows.length === 0) print("No package was found");
+  else {
+    printTable([
+      ["NAME", "VERSION", "KIND", "REGISTRY", "PUBLISHER", "DESCRIPTION"],
+      ...rows.map((row) => [row.name, row.version, row.kind, row.registry, row.publisher, row.description].map(visible)),
+    ]);
+  }
+  if (hasFailed) throw new Exit("failed", "");
+}
+
+export function defineList(command: Command): void {
+  withHomeOption(command.alias("list"))
+    .option("--json", "as JSON")
+    .addHelpText("after", "\nExamples:\n  lux9 registry ls")
+    .action(async (options: HomeOptions) => {
+      await using node = await Registries.reach(options);
+      const registries = [...node.sources].map(([name, entry]) => ({ name, ...entry }));
+      const packages = node.installed.map(({ server: _, ...pin }) => pin);
+      if (options.json) return printJson({ registries, packages });
+      for (const { name, source, root } of registries) print(`Registry ${name}: ${visible(source)}, ${root}`);
+      if (packages.length === 0) return print("No package is installed");
+      printTable([
+        ["NAME", "VERSION", "REGISTRY", "HASH"],
+        ...packages.map(({ name, version, registry, hash }) => [name, version, registry, hash]),
+      ]);
+    });
+}
+
+export function defineRemove(command: Command): void {
+  withHomeOption(command)
+    .argument("<package>", "an installed package")
+    .addHelpText("after", "\nA server's state is kept.\n\nExamples:\n  lux9 registry rm weather")
+    .action(async (name: string, options: HomeOptions) => {
+      await using node = await Registries.reach(options);
+      const found = node.installed.find((one) => one.name === name);
+      if (!found) throw new Exit("failed", `${visible(name)} is no installed package: lux9 registry ls lists them`);
+      await (found.server ? askServers(node.tree, ["rm", name]) : node.order("translator", name));
+      print(`Removed ${name}`);
+    });
+}
+
+export function defineAdd(command: Command): void {
+  withHomeOption(command)
+    .argument("<name>", "its name on this node")
+    .argument("<source>", "a URL, a folder, or volume:NAME")
+    .option("--root <fingerprint>", "as its publisher states it (default: trust the one that is found)", fingerprintOf)
+    .addHelpText("after", "\nThe fingerprint is written to lux9.yaml.\n\nExamples:\n  lux9 registry add lab https://example.org/lux9")
+    .action(async (name: string, given: string, options: HomeOptions & { root?: string }) => {
+      if (!REGISTRY_NAME.test(name)) {
+        throw new Exit("usage", "A registry's name has up to 32 lower-case letters, digits and dashes");
+      }
+      await using node = await Registries.reach(options);
+      const source = /^(https?:\/\/|volume:)/.test(given) ? given : resolvePath(given);
+      // A registry that moves keeps its fingerprint.
+      const { root } = await node.open(name, { source, root: options.root ?? node.sources.get(name)?.root });
+      await node.trust(name, root, source);
+      print(`Added the registry ${name}, with the fingerprint ${root}`);
+    });
+}
+
+export function defineForget(command: Command): void {
+  withHomeOption(command)
+    .argument("<name>", "a registry")
+    .addHelpText("after", "\nExamples:\n  lux9 registry forget lab")
+    .action(async (name: string, options: HomeOptions) => {
+      await using node = await Registries.reach(options);
+      if (!node.sources.has(name)) throw new Exit("failed", `There is no registry ${visible(name)}`);
+      const used = node.installed.find(({ registry }) => registry === name);
+      if (used) throw new Exit("failed", `${used.name} is from ${name}: run lux9 registry rm ${used.name} first`);
+      await node.order("source", name);
+      await rm(`${node.home}/registry/trust/${name}`, { recursive: true, force: true });
+      print(`Forgot the registry ${name}`);
+    });
+}

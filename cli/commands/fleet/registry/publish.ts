@@ -1,0 +1,85 @@
+import { hostname } from "node:os";
+import { relative } from "node:path";
+import type { Command } from "commander";
+import { exists, isWithin, NineError } from "../../../../os/mod.ts";
+import { hashFile } from "../../../../releases/manifest/mod.ts";
+import { type Package, publishPackage, SERVER_PACKAGE, withdrawPackage } from "../../../../releases/registry/mod.ts";
+import { sourceFiles } from "../../../../sdk/launch/mod.ts";
+import { checkedYaml } from "../../../../yaml/mod.ts";
+import { checkForInstall } from "../../../modules/installed.ts";
+import { MANIFEST, readModuleFiles, WASM } from "../../../modules/module_files.ts";
+import { print, printJson } from "../../../output.ts";
+import { publishing, type PublishOptions, reasonOption, withPublishOptions } from "../../../signing/mod.ts";
+import { REGISTRY } from "./registries.ts";
+
+const DESCRIPTOR = "package.yaml";
+const DESCRIPTOR_BYTES_MAX = 64 * 1024;
+
+export function definePublish(command: Command): void {
+  withPublishOptions(command, REGISTRY)
+    .argument("[folder]", `a translator with ${MANIFEST}, or a server or driver with ${DESCRIPTOR}`, ".")
+    .addHelpText(
+      "after",
+      `
+Of a server, only the main module and the files that it imports are published. ${DESCRIPTOR} has its name, version and
+description, and the grants that it asks for.
+
+Examples:
+  lux9 registry publish ./weather`,
+    )
+    .action((given: string, options: PublishOptions) =>
+      publishing(REGISTRY, options, async (publisher, place) => {
+        if (!exists(`${given}/${DESCRIPTOR}`) && !exists(`${given}/${MANIFEST}`)) {
+          throw new NineError("ENOENT", `${given} has neither ${MANIFEST}, as a translator has, nor ${DESCRIPTOR}, as a server has`);
+        }
+        const folder = await Deno.realPath(given);
+        const { paths, ...facts } = await (exists(`${folder}/${DESCRIPTOR}`) ? serverAt(folder) : translatorAt(folder));
+        const files = await Promise.all(paths.sort().map(async (path) => {
+          const found = await hashFile(`${folder}/${path}`);
+          if (!found) throw new NineError("EINVAL", `${given}/${path} is not a regular file`);
+          return { path, sha256: found.sha256, size: found.size };
+        }));
+        const listed = await publishPackage(publisher, folder, { ...facts, publisher: place.publisher ?? hostname(), files });
+        if (options.json) printJson(listed);
+        else print(`Published the ${listed.kind} ${listed.name} ${listed.version}, sha256 ${listed.hash}`);
+      })
+    );
+}
+
+export function defineWithdraw(command: Command): void {
+  withPublishOptions(command, REGISTRY)
+    .argument("<package>", "its name")
+    .argument("<version>", "a published version")
+    .addOption(reasonOption())
+    .addHelpText("after", '\nExamples:\n  lux9 registry withdraw weather 1.1.0 --reason "wrong units"')
+    .action((name: string, version: string, options: PublishOptions & { reason: string }) =>
+      publishing(REGISTRY, options, async (publisher) => {
+        await withdrawPackage(publisher, name, version, options.reason);
+        if (options.json) printJson({ name, version, withdrawn: options.reason });
+        else print(`Withdrew ${name} ${version}`);
+      })
+    );
+}
+
+type Described = Omit<Package, "files" | "publisher"> & { paths: string[] };
+
+async function translatorAt(folder: string): Promise<Described> {
+  const files = await readModuleFiles(folder);
+  await checkForInstall(files, files.name);
+  const { name, version, description } = files.manifest;
+  return { name, version, kind: "translator", description, main: WASM, grants: {}, paths: [MANIFEST, WASM] };
+}
+
+async function serverAt(folder: string): Promise<Described> {
+  const file = `${folder}/${DESCRIPTOR}`;
+  const { isFile, size } = await Deno.stat(file);
+  if (!isFile || size > DESCRIPTOR_BYTES_MAX) {
+    throw new NineError("EFBIG", `${file} must be a file of at most ${DESCRIPTOR_BYTES_MAX} bytes`);
+  }
+  const { value } = checkedYaml(SERVER_PACKAGE, await Deno.readFile(file), file, DESCRIPTOR_BYTES_MAX);
+  const cache = await Deno.makeTempDir({ prefix: "lux9-publish-" });
+  const sources = await sourceFiles(`${folder}/${value.main}`, cache).finally(() => Deno.remove(cache, { recursive: true }));
+  const outside = sources.find((path) => !isWithin(path, folder));
+  if (outside) throw new NineError("EINVAL", `The server imports ${outside}: a package has all its files in its folder`);
+  return { ...value, paths: sources.map((path) => relative(folder, path)) };
+}

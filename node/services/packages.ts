@@ -1,0 +1,64 @@
+import { exists, NineError } from "../../os/mod.ts";
+import { type Change, refusal } from "../config/mod.ts";
+import { PACKAGE_KEYS, pinIn } from "../config/package_pins.ts";
+import { declareService } from "./service.ts";
+
+const load = (): Promise<typeof import("../packages/mod.ts")> => import(import.meta.resolve("../packages/mod.ts"));
+
+/** The keys `registries` and `translators`: where packages come from, and the translators that are pinned. */
+export const packages = declareService({
+  name: "packages",
+  keys: PACKAGE_KEYS,
+  async start(node) {
+    const { home } = node;
+    let { registries = {}, translators = {} } = node.config;
+    let troubles: string[] = [];
+    async function apply(config: typeof node.config): Promise<void> {
+      ({ registries = {}, translators = {} } = config);
+      const isUsed = Object.keys(translators).length > 0 || exists(`${home}/packages`);
+      troubles = isUsed ? await (await load()).applyTranslators(home, translators) : [];
+    }
+    await apply(node.config);
+    return {
+      commands: {
+        async registry(line, { user }) {
+          if (user.standing !== "owner" || user.scopes !== undefined) {
+            throw new NineError("EACCES", "Only the node's owner may install packages");
+          }
+          await (await load()).obeyRegistry(node.configuration, line);
+          node.audit.record({ user: user.name, action: line, path: "/ctl", effect: "allow", rule: "owner" });
+          // A package that was fetched again changes nothing in lux9.yaml.
+          if (troubles.length > 0) await apply(node.config);
+        },
+      },
+      status: () => troubles.length > 0 ? { packageTrouble: troubles.join("; ") } : {},
+      async verify(next) {
+        for (const [name, folder] of Object.entries(next.translators ?? {})) {
+          if (folder === translators[name]) continue;
+          await (await load()).checkTranslator(home, name, folder).catch((thrown) => {
+            throw refusal(next, ["translators", name], thrown);
+          });
+        }
+        return [
+          ...changes("registries", registries, next.registries, (name, { source }) => `registry ${name} at ${source}`),
+          ...changes("translators", translators, next.translators, (name, folder) => `translator ${name} ${pinIn(folder)!.version}`),
+        ];
+      },
+      apply,
+    };
+  },
+});
+
+function changes<T>(
+  key: string,
+  before: Record<string, T>,
+  after: Record<string, T> | undefined,
+  describe: (name: string, value: T) => string,
+): Change[] {
+  const [old, next] = [before, after ?? {}].map((all) => new Map(Object.entries(all)));
+  return [...new Map([...old, ...next])].flatMap(([name, value]) => {
+    if (JSON.stringify(old.get(name)) === JSON.stringify(next.get(name))) return [];
+    const action = !old.has(name) ? "add" : next.has(name) ? "change" : "remove";
+    return [{ key, action, text: `${action === "change" ? "change to" : action} the ${describe(name, value)}` }];
+  });
+}

@@ -1,0 +1,9 @@
+/**
+ * Packages of translators, servers and drivers in a signed repository, and the rights that they ask for. Importing this loads
+ * tuf-js.
+ *
+ * @module
+ */
+export { fetchPackage, findPackage, packagesIn, publishPackage, withdrawPackage } from "./registry.ts";
+export { type Listed, type Package, PACKAGE_FILE, readPackage, SERVER_PACKAGE } from "./package.ts";
+export { addedRights, type Rights, rightLines, updatedRights } from "./rights.ts";
