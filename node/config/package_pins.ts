@@ -21,15 +21,21 @@ const name = z.string().regex(REGISTRY_NAME, "must be lower-case letters, digits
 
 export const PACKAGE_KEYS = {
   registries: z.lazy(() =>
-    z.record(name, z.strictObject({
-      source: z.string().min(1).max(4096),
-      root: z.string().regex(/^[0-9a-f]{64}$/, "must be the 64 digits of the registry's fingerprint"),
-    }))
+    z.record(
+      name,
+      z.strictObject({
+        source: z.string().min(1).max(4096),
+        root: z.string().regex(/^[0-9a-f]{64}$/, "must be the 64 digits of the registry's fingerprint"),
+      }),
+    )
   ).optional(),
   translators: z.lazy(() =>
-    z.record(name, z.string().max(300).refine((path) => FOLDER.exec(path)?.[0] === path, {
-      error: "must be as lux9 registry install wrote it",
-    }))
+    z.record(
+      name,
+      z.string().max(300).refine((path) => FOLDER.exec(path)?.[0] === path, {
+        error: "must be as lux9 registry install wrote it",
+      }),
+    )
   ).optional(),
 };
 

@@ -7,7 +7,8 @@ import { withSection } from "../config/edit_list.ts";
 import { type Configuration, SERVER_ENTRY, serverIn } from "../config/mod.ts";
 import { keepVersion } from "../servers/versions.ts";
 
-const USAGE = "registry source NAME [SOURCE ROOT], registry translator NAME [FOLDER] or registry server NAME JSON";
+const USAGE =
+  "registry source NAME [SOURCE ROOT], registry translator NAME [FOLDER] or registry server NAME JSON";
 
 export async function obeyRegistry(configuration: Configuration, line: string): Promise<void> {
   const [, verb, name, ...rest] = splitWords(line);

@@ -16,16 +16,25 @@ export async function checkTranslator(home: string, name: string, folder: string
   const isWhole = files && FILES.every((file) => files.some(({ path }) => path === file)) &&
     (await differences(`${home}/${folder}`, files)).length === 0;
   if (!isWhole) {
-    throw new NineError("ENOENT", `The package of ${name} is missing or altered: lux9 registry install fetches it`);
+    throw new NineError(
+      "ENOENT",
+      `The package of ${name} is missing or altered: lux9 registry install fetches it`,
+    );
   }
   const installed = `${modulesFolder(home)}/${name}`;
   if (exists(`${installed}/module.wasm`) && !exists(`${installed}/${PIN_FILE}`)) {
-    throw new NineError("EEXIST", `Another translator ${name} is installed: lux9 translator rm ${name} removes it`);
+    throw new NineError(
+      "EEXIST",
+      `Another translator ${name} is installed: lux9 translator rm ${name} removes it`,
+    );
   }
 }
 
 /** Installs the pinned translators, and removes those whose pin is gone. Returns why some could not be installed. */
-export async function applyTranslators(home: string, pins: Readonly<Record<string, string>>): Promise<string[]> {
+export async function applyTranslators(
+  home: string,
+  pins: Readonly<Record<string, string>>,
+): Promise<string[]> {
   const modules = modulesFolder(home);
   for (const name of await readdir(modules).catch(() => [])) {
     if (Object.hasOwn(pins, name) || !exists(`${modules}/${name}/${PIN_FILE}`)) continue;
@@ -39,7 +48,9 @@ export async function applyTranslators(home: string, pins: Readonly<Record<strin
       await checkTranslator(home, name, folder);
       await Deno.mkdir(`${modules}/${name}`, { recursive: true, mode: 0o755 });
       await put(`${modules}/${name}/${PIN_FILE}`, new TextEncoder().encode(folder));
-      for (const file of FILES) await put(`${modules}/${name}/${file}`, await Deno.readFile(`${home}/${folder}/${file}`));
+      for (const file of FILES) {
+        await put(`${modules}/${name}/${file}`, await Deno.readFile(`${home}/${folder}/${file}`));
+      }
     } catch (thrown) {
       troubles.push(reasonOf(thrown));
     }

@@ -3,7 +3,8 @@ import { type Change, refusal } from "../config/mod.ts";
 import { PACKAGE_KEYS, pinIn } from "../config/package_pins.ts";
 import { declareService } from "./service.ts";
 
-const load = (): Promise<typeof import("../packages/mod.ts")> => import(import.meta.resolve("../packages/mod.ts"));
+const load = (): Promise<typeof import("../packages/mod.ts")> =>
+  import(import.meta.resolve("../packages/mod.ts"));
 
 /** The keys `registries` and `translators`: where packages come from, and the translators that are pinned. */
 export const packages = declareService({
@@ -40,8 +41,18 @@ export const packages = declareService({
           });
         }
         return [
-          ...changes("registries", registries, next.registries, (name, { source }) => `registry ${name} at ${source}`),
-          ...changes("translators", translators, next.translators, (name, folder) => `translator ${name} ${pinIn(folder)!.version}`),
+          ...changes(
+            "registries",
+            registries,
+            next.registries,
+            (name, { source }) => `registry ${name} at ${source}`,
+          ),
+          ...changes(
+            "translators",
+            translators,
+            next.translators,
+            (name, folder) => `translator ${name} ${pinIn(folder)!.version}`,
+          ),
         ];
       },
       apply,
@@ -59,6 +70,10 @@ function changes<T>(
   return [...new Map([...old, ...next])].flatMap(([name, value]) => {
     if (JSON.stringify(old.get(name)) === JSON.stringify(next.get(name))) return [];
     const action = !old.has(name) ? "add" : next.has(name) ? "change" : "remove";
-    return [{ key, action, text: `${action === "change" ? "change to" : action} the ${describe(name, value)}` }];
+    return [{
+      key,
+      action,
+      text: `${action === "change" ? "change to" : action} the ${describe(name, value)}`,
+    }];
   });
 }

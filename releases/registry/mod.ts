@@ -6,4 +6,4 @@
  */
 export { fetchPackage, findPackage, packagesIn, publishPackage, withdrawPackage } from "./registry.ts";
 export { type Listed, type Package, PACKAGE_FILE, readPackage, SERVER_PACKAGE } from "./package.ts";
-export { addedRights, type Rights, rightLines, updatedRights } from "./rights.ts";
+export { addedRights, rightLines, type Rights, updatedRights } from "./rights.ts";

@@ -40,6 +40,8 @@ export interface Listed extends z.infer<typeof FACTS> {
 export async function readPackage(folder: string, hash: string): Promise<Package | undefined> {
   const bytes = await unless(["ENOENT"], Deno.readFile(`${folder}/${PACKAGE_FILE}`));
   if (!bytes) return undefined;
-  if (sha256(bytes) !== hash) throw new NineError("EPERM", `${folder} was altered: lux9 registry install repairs it`);
+  if (sha256(bytes) !== hash) {
+    throw new NineError("EPERM", `${folder} was altered: lux9 registry install repairs it`);
+  }
   return parseJson(PACKAGE, bytes, `${folder}/${PACKAGE_FILE}`);
 }

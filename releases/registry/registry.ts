@@ -1,7 +1,14 @@
 import { z } from "zod";
 import { NineError } from "../../os/mod.ts";
 import { compareVersions, MANIFEST_BYTES_MAX, parseJson } from "../manifest/mod.ts";
-import { installFiles, type Publisher, readTarget, storeFiles, type Target, type Verified } from "../repository/mod.ts";
+import {
+  installFiles,
+  type Publisher,
+  readTarget,
+  storeFiles,
+  type Target,
+  type Verified,
+} from "../repository/mod.ts";
 import { FACTS, type Listed, PACKAGE, type Package, PACKAGE_FILE } from "./package.ts";
 
 const LISTED = FACTS.extend({ withdrawn: z.string().max(1000).optional() });
@@ -20,7 +27,9 @@ export function packagesIn(targets: ReadonlyMap<string, Target>): Listed[] {
 export function findPackage({ targets }: Verified, name: string, version?: string): Listed | undefined {
   return packagesIn(targets).find((one) =>
     one.name === name &&
-    (version === undefined ? one.withdrawn === undefined && !one.version.includes("-") : one.version === version)
+    (version === undefined
+      ? one.withdrawn === undefined && !one.version.includes("-")
+      : one.version === version)
   );
 }
 
@@ -50,7 +59,12 @@ export async function publishPackage(publisher: Publisher, folder: string, given
   return packagesIn(publisher.targets).find((one) => pathOf(one) === path)!;
 }
 
-export async function withdrawPackage(publisher: Publisher, name: string, version: string, reason: string): Promise<void> {
+export async function withdrawPackage(
+  publisher: Publisher,
+  name: string,
+  version: string,
+  reason: string,
+): Promise<void> {
   const path = pathOf({ name, version });
   if (!publisher.targets.has(path)) throw new NineError("ENOENT", `${name} ${version} is not published here`);
   publisher.withdraw(path, reason);
@@ -60,7 +74,9 @@ export async function withdrawPackage(publisher: Publisher, name: string, versio
 function parsePackage(text: Uint8Array | string, name: string): Package {
   const manifest = parseJson(PACKAGE, text, name);
   const bytes = manifest.files.reduce((sum, { size }) => sum + size, 0);
-  if (bytes > PACKAGE_BYTES_MAX) throw new NineError("EFBIG", `${name} has ${bytes} bytes; the limit is ${PACKAGE_BYTES_MAX}`);
+  if (bytes > PACKAGE_BYTES_MAX) {
+    throw new NineError("EFBIG", `${name} has ${bytes} bytes; the limit is ${PACKAGE_BYTES_MAX}`);
+  }
   return manifest;
 }
 

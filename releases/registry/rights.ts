@@ -49,7 +49,11 @@ export function addedRights(granted: Rights, wanted: Rights): string[] {
  *
  *     granted a, b, x   old version a, b   new version b, c   →   x, b, c
  */
-export function updatedRights<Granted extends Rights>(granted: Granted, before: Rights, after: Rights): Granted {
+export function updatedRights<Granted extends Rights>(
+  granted: Granted,
+  before: Rights,
+  after: Rights,
+): Granted {
   const asked = new Set([...rightLines(before), ...rightLines(after)]);
   const lists = KINDS.map((kind) => {
     const own = (granted[kind] as Item[] | undefined)?.filter((item) => !asked.has(lineOf(kind, item))) ?? [];

@@ -26,7 +26,12 @@ const CODE_BYTES_MAX = 64 * 1024 * 1024;
  * a network, whatever happens to the original. Makes the folders that are missing. After a failure the caller removes `into`.
  * An import from outside the folder `within` is refused: the copy would give a stranger's code a file of this machine.
  */
-export async function copyCode(modulePath: string, into: string, folders: DenoFolders, within = "/"): Promise<Code> {
+export async function copyCode(
+  modulePath: string,
+  into: string,
+  folders: DenoFolders,
+  within = "/",
+): Promise<Code> {
   await checkIsFile(modulePath);
   await linkPackages(folders);
   const files = await sourceFiles(modulePath, folders.packages);

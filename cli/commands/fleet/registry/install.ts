@@ -75,7 +75,9 @@ async function install(wanted: string | undefined, options: Options): Promise<vo
   await using node = await Registries.reach(options);
   if (wanted === undefined) return await each(node.installed, (one) => restore(node, one));
   const [, from, name, version] = /^(?:([a-z0-9-]+)\/)?([a-z0-9-]+)(?:@([\w.-]+))?$/.exec(wanted) ?? [];
-  if (name === undefined) throw new Exit("usage", `${visible(wanted)}: write NAME, NAME@VERSION or REGISTRY/NAME`);
+  if (name === undefined) {
+    throw new Exit("usage", `${visible(wanted)}: write NAME, NAME@VERSION or REGISTRY/NAME`);
+  }
   const old = node.installed.find((one) => one.name === name);
   if (old && (from ?? old.registry) !== old.registry) {
     throw new Exit("failed", `${name} is installed from ${old.registry}: run lux9 registry rm ${name} first`);
@@ -87,14 +89,22 @@ async function install(wanted: string | undefined, options: Options): Promise<vo
     const listed = findPackage(verified, name, version);
     if (listed) found.push({ registry, verified, listed });
   }
-  if (found.length === 0) throw new Exit("failed", `No registry has ${wanted}: lux9 registry search lists the packages`);
+  if (found.length === 0) {
+    throw new Exit("failed", `No registry has ${wanted}: lux9 registry search lists the packages`);
+  }
   if (found.length > 1) {
-    throw new Exit("failed", `Several registries have it: write ${found.map(({ registry }) => `${registry}/${name}`).join(" or ")}`);
+    throw new Exit(
+      "failed",
+      `Several registries have it: write ${found.map(({ registry }) => `${registry}/${name}`).join(" or ")}`,
+    );
   }
   const { withdrawn, hash } = found[0].listed;
   if (withdrawn !== undefined) throw new Exit("failed", `${wanted} was withdrawn: ${visible(withdrawn)}`);
   if (old && (options.at ?? options.device) !== undefined) {
-    throw new Exit("usage", `${name} is installed: change its path or device in lux9.yaml, and run lux9 apply`);
+    throw new Exit(
+      "usage",
+      `${name} is installed: change its path or device in lux9.yaml, and run lux9 apply`,
+    );
   }
   await (old?.hash === hash ? restore(node, old) : activate(node, found[0], old, options));
 }
@@ -102,7 +112,9 @@ async function install(wanted: string | undefined, options: Options): Promise<vo
 async function update(names: string[], options: Options): Promise<void> {
   await using node = await Registries.reach(options);
   const unknown = names.find((name) => !node.installed.some((one) => one.name === name));
-  if (unknown) throw new Exit("failed", `${visible(unknown)} is no installed package: lux9 registry ls lists them`);
+  if (unknown) {
+    throw new Exit("failed", `${visible(unknown)} is no installed package: lux9 registry ls lists them`);
+  }
   await each(node.installed.filter(({ name }) => names.length === 0 || names.includes(name)), async (old) => {
     const { registry, name, version } = old;
     const verified = await node.open(registry);
@@ -113,7 +125,10 @@ async function update(names: string[], options: Options): Promise<void> {
     const { withdrawn } = findPackage(verified, name, version) ?? { withdrawn: "it is no longer signed" };
     if (withdrawn === undefined) return print(`${name} ${version} is up to date`);
     const advice = listed ? `install ${name}@${listed.version}` : `rm ${name}`;
-    throw new Exit("failed", `${name} ${version} was withdrawn (${visible(withdrawn)}): consider lux9 registry ${advice}`);
+    throw new Exit(
+      "failed",
+      `${name} ${version} was withdrawn (${visible(withdrawn)}): consider lux9 registry ${advice}`,
+    );
   });
 }
 
@@ -136,7 +151,10 @@ async function restore(node: Registries, pin: Installed): Promise<void> {
   const verified = await node.open(registry);
   const listed = findPackage(verified, name, version);
   if (listed?.hash !== hash) {
-    throw new Exit("failed", `The registry ${registry} does not have ${name} ${version} with the pinned hash ${hash}`);
+    throw new Exit(
+      "failed",
+      `The registry ${registry} does not have ${name} ${version} with the pinned hash ${hash}`,
+    );
   }
   const folder = `${node.home}/${packageFolder(pin)}`;
   const wasThere = exists(folder);
@@ -151,7 +169,12 @@ async function restore(node: Registries, pin: Installed): Promise<void> {
 }
 
 /** Shows the package as its verified files describe it, asks if it is new or wants more, and pins it. */
-async function activate(node: Registries, found: Found, old: Installed | undefined, options: Options): Promise<void> {
+async function activate(
+  node: Registries,
+  found: Found,
+  old: Installed | undefined,
+  options: Options,
+): Promise<void> {
   const { registry, verified, listed, listed: { name, version, kind, hash, publisher } } = found;
   const { tree, home } = node;
   const isTranslator = kind === "translator";
@@ -168,13 +191,17 @@ async function activate(node: Registries, found: Found, old: Installed | undefin
   const device = options.device && resolvePath(options.device);
   const at = cleanPath(options.at ?? `/${name}`);
   const before = old && await readPackage(`${home}/${packageFolder(old)}`, old.hash);
-  let wanted: Rights = device ? { ...grants, devices: [...new Set([...grants.devices ?? [], device])] } : grants;
+  let wanted: Rights = device
+    ? { ...grants, devices: [...new Set([...grants.devices ?? [], device])] }
+    : grants;
   let granted: Rights = old?.server?.grants ?? {};
   let moduleHash = "";
   try {
     if (isTranslator) {
       const files = await readModuleFiles(folder);
-      if (files.name !== name) throw new Exit("failed", `The package ${name} holds the translator ${files.name}`);
+      if (files.name !== name) {
+        throw new Exit("failed", `The package ${name} holds the translator ${files.name}`);
+      }
       await checkForInstall(files, name);
       moduleHash = files.hash;
       wanted = reading(files.manifest.capabilities);
@@ -183,14 +210,24 @@ async function activate(node: Registries, found: Found, old: Installed | undefin
       throw new Exit("usage", `${name} is a driver: name its device with --device`);
     }
     const added = addedRights(granted, wanted);
-    print(`${name} ${old ? `${old.version} → ` : ""}${version}, a ${kind}${old || isTranslator ? "" : ` at ${visible(at)}`}`);
+    print(
+      `${name} ${old ? `${old.version} → ` : ""}${version}, a ${kind}${
+        old || isTranslator ? "" : ` at ${visible(at)}`
+      }`,
+    );
     print(`  Publisher: ${visible(publisher)}, in the registry ${registry} (${verified.root})`);
     print(`  Hash:      ${hash}`);
-    const lines = rightLines(wanted).map((line) => visible(line) + (old && added.includes(line) ? " (new)" : ""));
+    const lines = rightLines(wanted).map((line) =>
+      visible(line) + (old && added.includes(line) ? " (new)" : "")
+    );
     print(`  Rights:    ${lines.join("\n             ") || "none"}`);
-    if (isTranslator && (await modulesOf(tree)).get(name) === "built-in") print(`  It replaces the built-in ${name}`);
+    if (isTranslator && (await modulesOf(tree)).get(name) === "built-in") {
+      print(`  It replaces the built-in ${name}`);
+    }
     if (!old) confirmed("Install it?", options.yes, `${name} was not installed`);
-    else if (added.length > 0) confirmed("Grant the new rights?", options.yes, `${name} wants more rights, and was not updated`);
+    else if (added.length > 0) {
+      confirmed("Grant the new rights?", options.yes, `${name} wants more rights, and was not updated`);
+    }
   } catch (thrown) {
     if (!wasThere) await rm(folder, { recursive: true });
     throw thrown;
@@ -202,7 +239,11 @@ async function activate(node: Registries, found: Found, old: Installed | undefin
     await node.order("translator", name, pinned);
     if (wanted.tree?.length) await order(tree, ["allow", name, moduleHash], TRANSLATORS_CTL);
   } else if (old) {
-    await node.order("server", name, JSON.stringify({ module, grants: updatedRights(granted, before?.grants ?? {}, wanted) }));
+    await node.order(
+      "server",
+      name,
+      JSON.stringify({ module, grants: updatedRights(granted, before?.grants ?? {}, wanted) }),
+    );
   } else {
     const entry = { module, at, grants: wanted, ...device && { options: { device } } };
     await askServers(tree, ["add", name, JSON.stringify(entry)]);

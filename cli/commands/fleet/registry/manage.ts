@@ -27,7 +27,9 @@ async function search(words: string[], options: HomeOptions): Promise<void> {
       for (const name of new Set(packagesIn(verified.targets).map(({ name }) => name))) {
         const found = findPackage(verified, name);
         const text = `${name} ${found?.kind} ${found?.description}`.toLowerCase();
-        if (found && words.every((word) => text.includes(word.toLowerCase()))) rows.push({ ...found, registry });
+        if (found && words.every((word) => text.includes(word.toLowerCase()))) {
+          rows.push({ ...found, registry });
+        }
       }
     } catch (thrown) {
       hasFailed = true;
@@ -39,7 +41,9 @@ async function search(words: string[], options: HomeOptions): Promise<void> {
   else {
     printTable([
       ["NAME", "VERSION", "KIND", "REGISTRY", "PUBLISHER", "DESCRIPTION"],
-      ...rows.map((row) => [row.name, row.version, row.kind, row.registry, row.publisher, row.description].map(visible)),
+      ...rows.map((row) =>
+        [row.name, row.version, row.kind, row.registry, row.publisher, row.description].map(visible)
+      ),
     ]);
   }
   if (hasFailed) throw new Exit("failed", "");
@@ -70,7 +74,9 @@ export function defineRemove(command: Command): void {
     .action(async (name: string, options: HomeOptions) => {
       await using node = await Registries.reach(options);
       const found = node.installed.find((one) => one.name === name);
-      if (!found) throw new Exit("failed", `${visible(name)} is no installed package: lux9 registry ls lists them`);
+      if (!found) {
+        throw new Exit("failed", `${visible(name)} is no installed package: lux9 registry ls lists them`);
+      }
       await (found.server ? askServers(node.tree, ["rm", name]) : node.order("translator", name));
       print(`Removed ${name}`);
     });
@@ -80,8 +86,15 @@ export function defineAdd(command: Command): void {
   withHomeOption(command)
     .argument("<name>", "its name on this node")
     .argument("<source>", "a URL, a folder, or volume:NAME")
-    .option("--root <fingerprint>", "as its publisher states it (default: trust the one that is found)", fingerprintOf)
-    .addHelpText("after", "\nThe fingerprint is written to lux9.yaml.\n\nExamples:\n  lux9 registry add lab https://example.org/lux9")
+    .option(
+      "--root <fingerprint>",
+      "as its publisher states it (default: trust the one that is found)",
+      fingerprintOf,
+    )
+    .addHelpText(
+      "after",
+      "\nThe fingerprint is written to lux9.yaml.\n\nExamples:\n  lux9 registry add lab https://example.org/lux9",
+    )
     .action(async (name: string, given: string, options: HomeOptions & { root?: string }) => {
       if (!REGISTRY_NAME.test(name)) {
         throw new Exit("usage", "A registry's name has up to 32 lower-case letters, digits and dashes");
@@ -103,7 +116,9 @@ export function defineForget(command: Command): void {
       await using node = await Registries.reach(options);
       if (!node.sources.has(name)) throw new Exit("failed", `There is no registry ${visible(name)}`);
       const used = node.installed.find(({ registry }) => registry === name);
-      if (used) throw new Exit("failed", `${used.name} is from ${name}: run lux9 registry rm ${used.name} first`);
+      if (used) {
+        throw new Exit("failed", `${used.name} is from ${name}: run lux9 registry rm ${used.name} first`);
+      }
       await node.order("source", name);
       await rm(`${node.home}/registry/trust/${name}`, { recursive: true, force: true });
       print(`Forgot the registry ${name}`);

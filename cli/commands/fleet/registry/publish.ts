@@ -3,7 +3,12 @@ import { relative } from "node:path";
 import type { Command } from "commander";
 import { exists, isWithin, NineError } from "../../../../os/mod.ts";
 import { hashFile } from "../../../../releases/manifest/mod.ts";
-import { type Package, publishPackage, SERVER_PACKAGE, withdrawPackage } from "../../../../releases/registry/mod.ts";
+import {
+  type Package,
+  publishPackage,
+  SERVER_PACKAGE,
+  withdrawPackage,
+} from "../../../../releases/registry/mod.ts";
 import { sourceFiles } from "../../../../sdk/launch/mod.ts";
 import { checkedYaml } from "../../../../yaml/mod.ts";
 import { checkForInstall } from "../../../modules/installed.ts";
@@ -30,16 +35,26 @@ Examples:
     .action((given: string, options: PublishOptions) =>
       publishing(REGISTRY, options, async (publisher, place) => {
         if (!exists(`${given}/${DESCRIPTOR}`) && !exists(`${given}/${MANIFEST}`)) {
-          throw new NineError("ENOENT", `${given} has neither ${MANIFEST}, as a translator has, nor ${DESCRIPTOR}, as a server has`);
+          throw new NineError(
+            "ENOENT",
+            `${given} has neither ${MANIFEST}, as a translator has, nor ${DESCRIPTOR}, as a server has`,
+          );
         }
         const folder = await Deno.realPath(given);
-        const { paths, ...facts } = await (exists(`${folder}/${DESCRIPTOR}`) ? serverAt(folder) : translatorAt(folder));
-        const files = await Promise.all(paths.sort().map(async (path) => {
-          const found = await hashFile(`${folder}/${path}`);
-          if (!found) throw new NineError("EINVAL", `${given}/${path} is not a regular file`);
-          return { path, sha256: found.sha256, size: found.size };
-        }));
-        const listed = await publishPackage(publisher, folder, { ...facts, publisher: place.publisher ?? hostname(), files });
+        const { paths, ...facts } =
+          await (exists(`${folder}/${DESCRIPTOR}`) ? serverAt(folder) : translatorAt(folder));
+        const files = await Promise.all(
+          paths.sort().map(async (path) => {
+            const found = await hashFile(`${folder}/${path}`);
+            if (!found) throw new NineError("EINVAL", `${given}/${path} is not a regular file`);
+            return { path, sha256: found.sha256, size: found.size };
+          }),
+        );
+        const listed = await publishPackage(publisher, folder, {
+          ...facts,
+          publisher: place.publisher ?? hostname(),
+          files,
+        });
         if (options.json) printJson(listed);
         else print(`Published the ${listed.kind} ${listed.name} ${listed.version}, sha256 ${listed.hash}`);
       })
@@ -78,8 +93,12 @@ async function serverAt(folder: string): Promise<Described> {
   }
   const { value } = checkedYaml(SERVER_PACKAGE, await Deno.readFile(file), file, DESCRIPTOR_BYTES_MAX);
   const cache = await Deno.makeTempDir({ prefix: "lux9-publish-" });
-  const sources = await sourceFiles(`${folder}/${value.main}`, cache).finally(() => Deno.remove(cache, { recursive: true }));
+  const sources = await sourceFiles(`${folder}/${value.main}`, cache).finally(() =>
+    Deno.remove(cache, { recursive: true })
+  );
   const outside = sources.find((path) => !isWithin(path, folder));
-  if (outside) throw new NineError("EINVAL", `The server imports ${outside}: a package has all its files in its folder`);
+  if (outside) {
+    throw new NineError("EINVAL", `The server imports ${outside}: a package has all its files in its folder`);
+  }
   return { ...value, paths: sources.map((path) => relative(folder, path)) };
 }

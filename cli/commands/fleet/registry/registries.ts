@@ -46,9 +46,14 @@ export class Registries implements AsyncDisposable {
   readonly sources: Map<string, { source: string; root: string }>;
   readonly installed: readonly Installed[];
 
-  private constructor(readonly tree: Tree, readonly home: string, { registries, translators, servers }: Keys) {
+  private constructor(
+    readonly tree: Tree,
+    readonly home: string,
+    { registries, translators, servers }: Keys,
+  ) {
     this.sources = new Map(Object.entries(registries ?? {}));
-    const pinned = (name: string, path?: string) => [pinIn(path)].filter((pin) => pin?.name === name) as Pin[];
+    const pinned = (name: string, path?: string) =>
+      [pinIn(path)].filter((pin) => pin?.name === name) as Pin[];
     this.installed = [
       ...Object.entries(translators ?? {}).flatMap(([name, folder]) => pinned(name, folder)),
       ...Object.entries(servers ?? {}).flatMap(([name, entry]) =>
@@ -60,7 +65,11 @@ export class Registries implements AsyncDisposable {
   static async reach({ home }: HomeOptions): Promise<Registries> {
     await using stack = new AsyncDisposableStack();
     const tree = stack.use(await reach({ home }));
-    const made = new Registries(tree, homeOf(home), parse(await tree.readText("/configuration/running.yaml"), { merge: true }) ?? {});
+    const made = new Registries(
+      tree,
+      homeOf(home),
+      parse(await tree.readText("/configuration/running.yaml"), { merge: true }) ?? {},
+    );
     stack.move();
     return made;
   }
@@ -73,16 +82,26 @@ export class Registries implements AsyncDisposable {
       .catch((thrown) => errnoOf(thrown) !== Errno.EPERM);
     if (found) names.push(MESH);
     if (names.length > 0) return names;
-    throw new Exit("failed", "There is no registry: lux9 registry add names one, and lux9 registry init makes one");
+    throw new Exit(
+      "failed",
+      "There is no registry: lux9 registry add names one, and lux9 registry init makes one",
+    );
   }
 
   /** Verifies a registry's metadata. */
-  async open(name: string, given: { source: string; root?: string } | undefined = this.sources.get(name)): Promise<Verified> {
-    if (!given && name !== MESH) throw new Exit("failed", `There is no registry ${name}: lux9 registry add names one`);
+  async open(
+    name: string,
+    given: { source: string; root?: string } | undefined = this.sources.get(name),
+  ): Promise<Verified> {
+    if (!given && name !== MESH) {
+      throw new Exit("failed", `There is no registry ${name}: lux9 registry add names one`);
+    }
     const { source = `volume:${REGISTRY.volume}`, root } = given ?? {};
     try {
       return await verifyRepository({
-        source: source.startsWith("volume:") ? await this.#volume(source.slice("volume:".length), !!given) : sourceAt(source),
+        source: source.startsWith("volume:")
+          ? await this.#volume(source.slice("volume:".length), !!given)
+          : sourceAt(source),
         root,
         stateFolder: `${this.home}/registry/trust/${name}`,
         command: "lux9 registry",
