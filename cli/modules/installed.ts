@@ -12,7 +12,7 @@ import {
 import { readErrors } from "../../faces/client/control/mod.ts";
 import { escapeLines } from "../../lib/escape.ts";
 import { removeTree } from "../tree_paths.ts";
-import { PIN_FILE } from "../../node/config/package_pins.ts";
+import { PIN_FILE } from "../../node/config/mod.ts";
 import { unless } from "../../os/mod.ts";
 import { MANIFEST, type ModuleFiles, WASM } from "./module_files.ts";
 import { wasmShape } from "./wasm_shape.ts";

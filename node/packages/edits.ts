@@ -3,8 +3,7 @@ import { isMap, parseDocument, YAMLMap } from "yaml";
 import { NineError } from "../../os/mod.ts";
 import { parseJson } from "../../releases/manifest/mod.ts";
 import { splitWords } from "../../servers/ctl/mod.ts";
-import { withSection } from "../config/edit_list.ts";
-import { type Configuration, SERVER_ENTRY, serverIn } from "../config/mod.ts";
+import { type Configuration, SERVER_ENTRY, serverIn, withSection } from "../config/mod.ts";
 import { keepVersion } from "../servers/versions.ts";
 
 const USAGE =

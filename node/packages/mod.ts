@@ -4,5 +4,4 @@
  * @module
  */
 export { obeyRegistry } from "./edits.ts";
-export { packageFolder, type Pin, pinIn, REGISTRY_NAME } from "../config/package_pins.ts";
 export { applyTranslators, checkTranslator } from "./translators.ts";

@@ -1,6 +1,5 @@
 import { exists, NineError } from "../../os/mod.ts";
-import { type Change, refusal } from "../config/mod.ts";
-import { PACKAGE_KEYS, pinIn } from "../config/package_pins.ts";
+import { type Change, PACKAGE_KEYS, pinIn, refusal } from "../config/mod.ts";
 import { declareService } from "./service.ts";
 
 const load = (): Promise<typeof import("../packages/mod.ts")> =>

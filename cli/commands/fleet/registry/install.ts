@@ -2,7 +2,7 @@ import { rm } from "node:fs/promises";
 import type { Command } from "commander";
 import { askServers, order } from "../../../../faces/client/control/mod.ts";
 import { modulesOf, statusOf, TRANSLATORS_CTL } from "../../../../faces/client/modules/mod.ts";
-import { packageFolder } from "../../../../node/packages/mod.ts";
+import { packageFolder } from "../../../../node/config/mod.ts";
 import { exists, reasonOf, resolvePath } from "../../../../os/mod.ts";
 import { compareVersions } from "../../../../releases/manifest/mod.ts";
 import {

@@ -1,7 +1,7 @@
 import { rm } from "node:fs/promises";
 import type { Command } from "commander";
 import { askServers } from "../../../../faces/client/control/mod.ts";
-import { REGISTRY_NAME } from "../../../../node/packages/mod.ts";
+import { REGISTRY_NAME } from "../../../../node/config/mod.ts";
 import { reasonOf, resolvePath } from "../../../../os/mod.ts";
 import { findPackage, packagesIn } from "../../../../releases/registry/mod.ts";
 import { Exit } from "../../../exit.ts";
