@@ -149,8 +149,13 @@ export const IMPORT_RULES: readonly ImportRule[] = [
       "it keeps copies equal over any stream to a peer; who connects, and who is a member, is told to it",
   },
   {
+    part: "mesh/attest",
+    mayImport: ["9p", "mesh/member", "mesh/membership", "mesh/tpm"],
+    reason: "it carries and judges reports; node/attest measures the node",
+  },
+  {
     part: "mesh/membership",
-    mayImport: ["9p", "mesh/member", "mesh/net", "mesh/presence", "mesh/home", "state/disk"],
+    mayImport: ["9p", "mesh/member", "mesh/net", "mesh/presence", "mesh/tpm", "mesh/home", "state/disk"],
     reason: "who is a member and who is there is known without a tree; what to do with members is told to it",
   },
   {
