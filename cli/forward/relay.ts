@@ -1,0 +1,149 @@
+import { NineError } from "../../9p/mod.ts";
+import { c, descriptorOf, SOCKET_OPTION } from "../../os/libc/mod.ts";
+import type { Conversation } from "./remote_net.ts";
+
+/** A node answers a read of a stream with at most so many bytes. */
+const READ_BYTES = 64 * 1024;
+const WRITE_BYTES = 128 * 1024;
+/** The requests of one direction that may be under way. The bytes of one round trip bound the throughput. */
+const [READS_MAX, WRITES_MAX] = [32, 16];
+/**
+ * Requests beyond the first of each direction, for all connections together. The two nodes have one session for all their
+ * requests, and it takes 1,024.
+ */
+let spareRequests = 96;
+
+/** A failure of the local socket. The program at its end knows of it, so it is no news. */
+class LocalFailure extends Error {}
+
+/**
+ * Carries bytes both ways until both ends have finished, and passes on each half-close. If one end breaks, the other gets a
+ * reset, so that it cannot take a part of the data for the whole. Throws if the remote end broke. The caller closes both.
+ */
+export async function relay(socket: Deno.TcpConn, remote: Conversation): Promise<void> {
+  const fd = descriptorOf(socket.localAddr, socket.remoteAddr);
+  // From the start, so that the kernel resets the connection if this process is killed.
+  setResetOnClose(fd, true);
+  try {
+    socket.setNoDelay(true);
+    socket.setKeepAlive(true);
+  } catch {
+    return;
+  }
+  const down = download(remote, socket);
+  // A server may answer and close before it has read everything. Its answer still counts.
+  const up = upload(socket, remote).catch(async (thrown) => {
+    if (!(thrown instanceof LocalFailure)) await down;
+    throw thrown;
+  });
+  try {
+    await Promise.all([down, up]);
+    setResetOnClose(fd, false);
+  } catch (thrown) {
+    resetDescriptor(fd);
+    if (!(thrown instanceof LocalFailure)) throw await remote.explain(thrown);
+  }
+}
+
+export function reset(socket: Deno.TcpConn): void {
+  resetDescriptor(descriptorOf(socket.localAddr, socket.remoteAddr));
+}
+
+/** Deno's close sends an orderly end first, whatever SO_LINGER says. Connecting to AF_UNSPEC resets: see connect(2). */
+function resetDescriptor(fd: number | undefined): void {
+  if (fd !== undefined) c.connect(fd, new Uint8Array(16), 16);
+}
+
+function setResetOnClose(fd: number | undefined, isOn: boolean): void {
+  if (fd !== undefined) c.setsockopt(fd, ...SOCKET_OPTION.SO_LINGER, Int32Array.of(Number(isOn), 0), 8);
+}
+
+/** Keeps more reads under way while they come back full. */
+async function download({ data }: Conversation, socket: Deno.TcpConn): Promise<void> {
+  const reads = new Window<Uint8Array>(READS_MAX);
+  let count = 0;
+  const read = () => reads.add(data.readBytes(count++, READ_BYTES));
+  try {
+    for (read();;) {
+      const bytes = await reads.take();
+      // No bytes for a read that others wait behind means only that the connection is idle.
+      if (bytes.length === 0 && reads.size === 0) return await socket.closeWrite().catch(failLocally);
+      for (let done = 0; done < bytes.length;) {
+        done += await socket.write(bytes.subarray(done)).catch(failLocally);
+      }
+      const wanted = bytes.length >= READ_BYTES / 2 ? 2 : bytes.length >= READ_BYTES / 16 ? 1 : 0;
+      for (let i = 0; reads.size === 0 && i === 0 || i < wanted && reads.hasRoom; i++) read();
+    }
+  } finally {
+    reads.clear();
+  }
+}
+
+async function upload(socket: Deno.TcpConn, remote: Conversation): Promise<void> {
+  const writes = new Window<void>(WRITES_MAX);
+  const { data } = remote;
+  const buffer = new Uint8Array(Math.min(WRITE_BYTES, data.iounit));
+  const failed = Promise.withResolvers<never>();
+  const sending = async () => {
+    for (let offset = 0;;) {
+      const count = await socket.read(buffer).catch(failLocally);
+      if (count === null) break;
+      while (!writes.hasRoom) await writes.take();
+      const bytes = data.client.isReady ? buffer.subarray(0, count) : buffer.slice(0, count);
+      const written = data.write(offset, bytes).then((taken) => {
+        if (taken < count) throw new NineError("EPROTO", `The node took ${taken} of ${count} bytes`);
+        writes.forget(written);
+      });
+      // The socket may stay silent, and so would hide the failure.
+      written.catch(failed.reject);
+      writes.add(written);
+      offset += count;
+    }
+    while (writes.size > 0) await writes.take();
+    await remote.order("shutdown");
+  };
+  await Promise.race([sending().finally(() => writes.clear()), failed.promise]);
+}
+
+function failLocally(cause: unknown): never {
+  throw new LocalFailure("The local connection broke", { cause });
+}
+
+/** The requests of one direction that are under way, the oldest first. All but one come out of `spareRequests`. */
+class Window<T> {
+  readonly #requests: Promise<T>[] = [];
+
+  constructor(readonly sizeMax: number) {}
+
+  get size(): number {
+    return this.#requests.length;
+  }
+
+  get hasRoom(): boolean {
+    return this.size === 0 || this.size < this.sizeMax && spareRequests > 0;
+  }
+
+  add(request: Promise<T>): void {
+    request.catch(() => {});
+    if (this.#requests.push(request) > 1) spareRequests--;
+  }
+
+  /** The result of the oldest. */
+  async take(): Promise<T> {
+    const [oldest] = this.#requests;
+    const result = await oldest;
+    this.forget(oldest);
+    return result;
+  }
+
+  forget(request: Promise<T>): void {
+    const at = this.#requests.indexOf(request);
+    if (at === -1) return;
+    this.#requests.splice(at, 1);
+    if (this.size > 0) spareRequests++;
+  }
+
+  clear(): void {
+    while (this.size > 0) this.forget(this.#requests[0]);
+  }
+}
