@@ -100,8 +100,7 @@ export class RemoteNet {
 
 /** Whether the fids of a `RemoteNet` have failed, before any conversation began. */
 export function isStale(thrown: unknown): boolean {
-  return !(thrown instanceof Explained) && errnoOf(thrown) !== Errno.EMFILE &&
-    errnoOf(thrown) !== Errno.ENOTCONN;
+  return !(thrown instanceof Explained) && errnoOf(thrown) !== Errno.EMFILE;
 }
 
 /** The likely reason behind an errno of that node's `/net`. */
