@@ -95,6 +95,7 @@ const GROUPS: Readonly<Record<string, readonly (readonly [string, string, string
   ],
   "Fleet": [
     ["release", "sign and publish releases of Lux9", "./commands/fleet/release.ts"],
+    ["registry", "publish and install translators, servers and drivers", "./commands/fleet/registry.ts"],
   ],
   "This program": [
     ["version", "print the versions of the program and its parts", "./commands/program/version.ts"],
