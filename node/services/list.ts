@@ -20,6 +20,7 @@ import { servers } from "./servers.ts";
 import { status } from "./status.ts";
 import { sync } from "./sync.ts";
 import { translators } from "./translators.ts";
+import { update } from "./fleet/update.ts";
 import { users } from "./access/users.ts";
 import { volumes } from "./volumes.ts";
 
@@ -45,6 +46,7 @@ export const SERVICES = [
   configuration,
   mesh,
   remoteChanges,
+  update,
   // These stay last: clients must find the whole tree.
   listeners,
   http,
