@@ -95,6 +95,7 @@ const GROUPS: Readonly<Record<string, readonly (readonly [string, string, string
   ],
   "Fleet": [
     ["release", "sign and publish releases of Lux9", "./commands/fleet/release.ts"],
+    ["update", "update the nodes of a mesh, one at a time", "./commands/fleet/update.ts"],
     ["registry", "publish and install translators, servers and drivers", "./commands/fleet/registry.ts"],
   ],
   "This program": [
