@@ -3,6 +3,7 @@ import { errnoOf, NineError, parseAddress, reasonOf } from "../../9p/mod.ts";
 import { checkedYaml, yamlText } from "../../yaml/mod.ts";
 import { ALLOW } from "./allow.ts";
 import { CONFIG_BYTES_MAX, configFileOf, readConfigFile } from "./config_file.ts";
+import { DEVICES } from "./devices.ts";
 import { parseHttpListen } from "./http_listen.ts";
 import { parseListen } from "./listen.ts";
 import { SERVERS } from "./server_entry.ts";
@@ -101,6 +102,7 @@ export const KEYS = {
   http: z.array(textFor(parseHttpListen)).max(16).optional(),
   mounts: z.array(mount).max(1000).default([]),
   servers: SERVERS,
+  devices: DEVICES,
   retention: retention.optional(),
   volumes: z.array(z.strictObject({ volume, retention: retention.optional() })).max(1000).optional(),
   subscriptions: z.array(subscription).max(1000).superRefine((all, context) => {

@@ -1,5 +1,6 @@
 import type { Config } from "./config.ts";
 import { netServer } from "./net_server.ts";
+import { driverServers } from "./devices.ts";
 import type { WantedServer } from "./wanted_servers.ts";
 
 /** The top-level names below which a node shows its machine. Only `allow` opens them to others than the owner. */
@@ -9,7 +10,7 @@ export const PART_NAMES = ["net", "cpu", "dev"];
 export type PartServer = WantedServer & { readonly part: string };
 
 /** Each returns the servers that a configuration turns on. */
-const PARTS: readonly ((config: Config) => PartServer[])[] = [netServer];
+const PARTS: readonly ((config: Config) => PartServer[])[] = [driverServers, netServer];
 
 /** The servers of the machine's parts, by name. Where `lux9.yaml` mounts something at a part's top-level name, that wins. */
 export function partServers(config: Config): Map<string, PartServer> {

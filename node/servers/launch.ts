@@ -5,6 +5,7 @@ import { denoCommand, makeCache } from "../../sdk/launch/mod.ts";
 import type { Claim } from "../../servers/remote/mod.ts";
 import type { ConfinedOptions, Grants } from "../../supervisor/confine/mod.ts";
 import { codeIndex, type WantedServer } from "../config/mod.ts";
+import { type DeviceEntry, type DeviceWatch, driverLaunch } from "./driver_launch.ts";
 import type { Hosting } from "./hosting.ts";
 import { withUserFolder } from "../users/mod.ts";
 import { claimOf, isPlainStore } from "./claims.ts";
@@ -20,6 +21,8 @@ export interface Launch {
   readonly attach: Claim & { readonly aname?: string };
   /** The digest of the copy that runs. */
   readonly version?: string;
+  /** Of a driver whose device can be unplugged. */
+  readonly watch?: DeviceWatch;
   /** Pins a copy that was made for this start. Until one works, each start takes the source anew, so a fix is picked up. */
   onReady?(): Promise<void>;
 }
@@ -43,10 +46,13 @@ export async function launchOf(
   if (version?.pin && entry.version !== undefined && entry.version !== version.digest) {
     log.add("lux9", `this home has no copy of version ${entry.version}: the source is now ${version.digest}`);
   }
-  const grants = machineGrants(entry, home);
+  const driver = entry.builtin?.startsWith("dev/")
+    ? await driverLaunch(entry.options as DeviceEntry)
+    : undefined;
+  const grants = { ...machineGrants(entry, home), ...driver?.grants };
   const attach = { ...claimOf(owner, entry, principals), aname: entry.aname };
   const process = { name, home, stateFolder: state, limits: entry.limits, grants };
-  const launch = { attach, version: version?.digest, onReady: version?.pin };
+  const launch = { attach, version: version?.digest, onReady: version?.pin, watch: driver?.watch };
   if (entry.exec) {
     const at = codeIndex(entry.exec);
     const command = entry.exec.map((word, i) =>
@@ -59,7 +65,7 @@ export async function launchOf(
     return { ...launch, process: { ...process, command, env, code } };
   }
   const isHost = entry.builtin === "host";
-  const isTrusted = isHost || grants.unconfined === true;
+  const isTrusted = isHost || driver !== undefined || grants.unconfined === true;
   const own = version ? [version.folder, packages] : [];
   const { words, env, runtime } = denoCommand(cache, {
     read: [...own, ...await withRealPaths(grants.read ?? [])],
@@ -76,7 +82,7 @@ export async function launchOf(
       module: version
         ? pathToFileURL(version.main).href
         : import.meta.resolve(`../../servers/${entry.builtin}/main.ts`),
-      options: isHost ? { folder: grants.write![0] } : entry.options ?? {},
+      options: isHost ? { folder: grants.write![0] } : { ...entry.options, ...driver?.options },
       owner: {
         name: attach.uname,
         uid: attach.nUname,

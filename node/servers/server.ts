@@ -127,7 +127,9 @@ export class HostedServer {
 
   /** What a person should know about it, if anything. */
   get trouble(): string | undefined {
-    return this.child.trouble ?? (this.#awaited && `waits for ${this.#awaited}`) ?? this.swaps.trouble;
+    const reported = this.#instance?.trouble;
+    return this.child.trouble ?? (this.#awaited && `waits for ${this.#awaited}`) ?? this.swaps.trouble ??
+      (reported && `reports that ${reported}`);
   }
 
   /** Starts it if it rests, and waits until it serves. Throws ENOTCONN with the reason if it does not. */
@@ -249,6 +251,7 @@ export class HostedServer {
     this.#configure();
     run.ready();
     this.swaps.onReady(instance);
+    this.#watchDevice(instance);
     this.#watchIdleness();
     this.#around.onReady();
   }
@@ -282,6 +285,18 @@ export class HostedServer {
       }
       this.#run!.exited(hasRetired ? undefined : reason);
     });
+  }
+
+  #watchDevice(instance: ServerInstance): void {
+    const watch = instance.launch?.watch;
+    if (!watch) return;
+    const timer = setInterval(async () => {
+      const hasChanged = await watch.hasChanged(instance.trouble !== undefined).catch(() => false);
+      if (!hasChanged || this.#instance !== instance || !this.isServing) return;
+      this.log.add("lux9", "its device has changed");
+      this.restart();
+    }, watch.everyMs);
+    instance.exited.then(() => clearInterval(timer));
   }
 
   /** Lets the process exit once it has had no request and no open file for `idleSeconds`. */

@@ -46,6 +46,8 @@ export const servers = declareService({
         "servers.ctl": {
           mode: 0o600,
           isListed: false,
+          // A device comes with its register map.
+          lineBytesMax: 512 * 1024,
           async answer(line, call) {
             // A server is code that runs on this machine, so no policy and no token can grant this.
             if (call.user.standing !== "owner" || call.user.scopes !== undefined) {

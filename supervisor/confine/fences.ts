@@ -47,7 +47,7 @@ export function fencesOf(
       ["landlock"],
       [
         `ABI ${landlockAbi}: its code${hasState ? " and state folder" : ""}`,
-        ...listed("read", "write", "devices"),
+        ...listed("read", "write", "devices", "readDisks", "writeDisks"),
       ].join("; "),
     ),
     attributes: hasBroker

@@ -35,7 +35,14 @@ export async function checkGrants(grants: Grants | undefined, home: string): Pro
     ...resolved(grants?.write, "write"),
     ...resolved(grants?.devices, "device"),
   ]);
-  if (rules.length === 0 || grants?.unconfined) return rules;
+  const disks = await Promise.all([
+    ...resolved(grants?.readDisks, "read"),
+    ...resolved(grants?.writeDisks, "device"),
+  ]);
+  for (const { path, named } of disks) {
+    if (!(await Deno.stat(path)).isBlockDevice) refuse(named, "it is no disk");
+  }
+  if (rules.length === 0 || grants?.unconfined) return [...rules, ...disks];
   // A first `lux9 up` checks its configuration before there is a home.
   const realHome = await Deno.realPath(home).catch(() => resolve(home));
   await checkRules(rules, realHome);
@@ -47,7 +54,7 @@ export async function checkGrants(grants: Grants | undefined, home: string): Pro
       : kernelDanger(rule) ?? (rule.use === "write" ? await writeDanger(rule.path, home) : undefined);
     if (reason !== undefined) refuse(rule.named, reason);
   }
-  return rules;
+  return [...rules, ...disks];
 }
 
 /** The checks that hold for a server's code and state folder as well as for its grants. */

@@ -36,7 +36,8 @@ export const LIMITS = z.strictObject({
   cpu: z.int().min(1).max(100_000).optional(),
 });
 
-export type Grants = z.infer<typeof GRANTS>;
+/** Disks are only for the driver `block`: lux9.yaml cannot grant one to a server. */
+export type Grants = z.infer<typeof GRANTS> & { readDisks?: string[]; writeDisks?: string[] };
 export type Limits = z.infer<typeof LIMITS>;
 
 /** NaN if the text is no size. */
