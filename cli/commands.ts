@@ -66,6 +66,7 @@ const GROUPS: Readonly<Record<string, readonly (readonly [string, string, string
   ],
   "Servers": [
     ["server", "write, run and swap file servers", "./commands/server.ts"],
+    ["dev", "show serial lines, meters, sensors and disks as files", "./commands/dev.ts"],
   ],
   "Programs": [
     ["exec", "run a program in a private view of the tree", "./commands/programs/exec.ts"],

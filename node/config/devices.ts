@@ -2,6 +2,7 @@
 import { z } from "zod";
 import { parseAddress } from "../../supervisor/confine/schema.ts";
 import { VOLUME_NAME, VOLUME_NAME_PROBLEM } from "../home/mod.ts";
+import type { PartServer } from "./part_servers.ts";
 
 export const DRIVERS = ["serial", "modbus", "sensors", "sys", "block"] as const;
 
@@ -40,8 +41,10 @@ function registerSchema() {
   });
 }
 
-/** A register map: the fields of a `modbus` device that `lux9 dev add --map` reads from a file. */
-export function registerMapSchema() {
+/** The fields of a `modbus` device that `lux9 dev add --map` reads from a file. */
+export const REGISTER_MAP = z.lazy(registerMapSchema);
+
+function registerMapSchema() {
   const name = z.string().max(200).regex(
     /^(?!status(\.json)?(\/|$))[A-Za-z0-9][\w.-]*(\/[A-Za-z0-9][\w.-]*)*$/,
     "must be a name or path of letters, digits, dots and dashes, and not status",
@@ -120,7 +123,9 @@ export function pathOfDevice(entry: DeviceEntry): string | undefined {
 }
 
 /** A server for each device. Its rights on the machine's files are found at each start, as devices come and go. */
-export function driverServers({ devices = {} }: { devices?: Readonly<Record<string, DeviceEntry>> }) {
+export function driverServers(
+  { devices = {} }: { devices?: Readonly<Record<string, DeviceEntry>> },
+): PartServer[] {
   return Object.entries(devices).map(([name, entry]) => ({
     part: `/dev/${name}`,
     builtin: `dev/${entry.driver}` as const,

@@ -22,7 +22,16 @@ export {
 export { CONFIG_BYTES_MAX } from "./config_file.ts";
 export { Configuration, startingConfig } from "./configuration.ts";
 export { changeLines, generationLines, type ListedGeneration, listGenerations } from "./descriptions.ts";
+export {
+  DEVICE_ENTRY,
+  DEVICE_NAME,
+  type DeviceEntry,
+  DRIVERS,
+  pathOfDevice,
+  REGISTER_MAP,
+} from "./devices.ts";
 export { grantedIn, withdrawnIn } from "./edit_allow.ts";
+export { deviceIn } from "./edit_devices.ts";
 export { allowedIn, deniedIn, type ExportRights } from "./edit_exports.ts";
 export { withSection } from "./edit_list.ts";
 export { localIn } from "./edit_local.ts";

@@ -2,9 +2,17 @@ import { rm } from "node:fs/promises";
 import { z } from "zod";
 import { type Call, errnoOf, NineError, reasonOf } from "../../9p/mod.ts";
 import { splitWords } from "../../servers/ctl/mod.ts";
-import { SERVER_ENTRY, SERVER_NAME, serverIn, serverRemovedIn } from "../config/mod.ts";
+import {
+  DEVICE_ENTRY,
+  DEVICE_NAME,
+  SERVER_ENTRY,
+  SERVER_NAME,
+  serverIn,
+  serverRemovedIn,
+} from "../config/mod.ts";
 import { VOLUME_NAME } from "../home/mod.ts";
 import { jsonText } from "../status_text.ts";
+import { addDevice, listDevices, removeDevice } from "./device_control.ts";
 import { type HostedServers, sourceOf } from "./hosted_servers.ts";
 import type { HostedServer } from "./server.ts";
 import { foldersOf, writeSecret } from "./server_home.ts";
@@ -12,13 +20,13 @@ import { obeySwap, ROLLBACK_ORDER, SWAP_ORDER } from "./swap/mod.ts";
 import { keepVersion } from "./versions.ts";
 
 const USAGE =
-  "ls, add NAME JSON, swap NAME [JSON], rollback NAME [JSON], rm NAME [purge], start NAME, stop NAME, restart NAME or secret NAME JSON";
+  "ls, add NAME JSON, swap NAME [JSON], rollback NAME [JSON], rm NAME [purge], start NAME, stop NAME, restart NAME, secret NAME JSON, dev-ls, dev-add NAME JSON or dev-rm NAME";
 
 /** Answers a line of `/servers.ctl` with JSON. A server's entry or a secret follows its name as JSON, as it is or quoted as one word. */
 export async function answerControl(servers: HostedServers, line: string, { user }: Call): Promise<string> {
   const [, verb, name = "", rest = ""] = /^\s*(\S*)(?:\s+(\S+))?(?:\s+(.*?))?\s*$/s.exec(line)!;
   const answer = await obey(servers, verb, name, rest.startsWith("'") ? splitWords(rest)[0] : rest);
-  if (verb !== "ls") {
+  if (verb !== "ls" && verb !== "dev-ls") {
     // The rest of the line may be a secret.
     const action = `server ${verb} ${name}`;
     servers.node.audit.record({
@@ -63,6 +71,13 @@ async function obey(servers: HostedServers, verb: string, name: string, rest: st
       await server.child.stopped();
       return rowOf(server);
     }
+    case "dev-ls":
+      return listDevices(servers);
+    case "dev-add":
+      checked(DEVICE_NAME, name, "The device's name");
+      return await addDevice(servers, name, checked(DEVICE_ENTRY, parseJson(rest), "The device"));
+    case "dev-rm":
+      return await removeDevice(servers, name);
     case "secret":
       checked(z.string().regex(VOLUME_NAME), name, "The secret's name");
       await writeSecret(
@@ -84,7 +99,7 @@ async function obey(servers: HostedServers, verb: string, name: string, rest: st
 export function rowOf({ name, entry, child, instance, trouble }: HostedServer): Record<string, unknown> {
   return {
     name,
-    at: entry.at ?? null,
+    at: entry.at ?? entry.part ?? null,
     kind: entry.module ? "module" : entry.exec ? "exec" : "builtin",
     source: entry.builtin ?? sourceOf(entry),
     state: child.state.phase.name,
@@ -136,7 +151,9 @@ async function remove(servers: HostedServers, name: string, purges: boolean) {
     if (needing) throw new NineError("EBUSY", `The server ${needing.name} needs ${name}: remove that first`);
     await configuration.edit(`server rm ${name}`, (text) => serverRemovedIn(text, name));
   } else if (servers.all.has(name)) {
-    throw new NineError("EINVAL", `${name} serves a mount of lux9.yaml: remove it there, and run lux9 apply`);
+    const { part } = servers.required(name).entry;
+    const advice = part?.startsWith("/dev/") ? "use lux9 dev rm" : "remove it there, and run lux9 apply";
+    throw new NineError("EINVAL", `${name} serves ${part ?? "a mount"} of lux9.yaml: ${advice}`);
   } else if (!purges || !await Deno.stat(top).catch(() => false)) servers.required(name);
   await rm(purges ? top : history, { recursive: true, force: true });
   // Only an empty folder goes.

@@ -2,9 +2,7 @@
 import { NineError, unless } from "../../os/mod.ts";
 import { sensorFolders } from "../../servers/dev/mod.ts";
 import type { Grants } from "../../supervisor/confine/mod.ts";
-import type { Config } from "../config/mod.ts";
-
-export type DeviceEntry = NonNullable<Config["devices"]>[string];
+import { type DeviceEntry, pathOfDevice } from "../config/mod.ts";
 
 export interface DriverLaunch {
   readonly grants: Grants;
@@ -22,7 +20,7 @@ export interface DeviceWatch {
 export async function driverLaunch(entry: DeviceEntry): Promise<DriverLaunch> {
   if (entry.driver === "sys") return { grants: { read: ["/proc/loadavg", "/proc/meminfo", "/proc/uptime"] } };
   if (entry.driver === "sensors") return await sensorsLaunch();
-  const path = entry.device;
+  const path = pathOfDevice(entry);
   if (path === undefined) return { grants: {} };
   const granted = await statOf(path);
   async function hasChanged(isFailing: boolean): Promise<boolean> {

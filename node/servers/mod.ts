@@ -7,5 +7,6 @@
  * @module
  */
 export { answerControl } from "./control.ts";
+export type { DeviceRow } from "./device_control.ts";
 export { HostedServers } from "./hosted_servers.ts";
 export { grantRules } from "./tree_grants.ts";
