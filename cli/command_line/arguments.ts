@@ -34,6 +34,8 @@ const LETTERS: Readonly<Record<string, Readonly<Record<string, string | undefine
 
 /** Commands that take a name, and then a program with arguments of its own. */
 const WRAPPERS = ["lock", "once", "borrow", "cpu"];
+/** Commands whose first operand is the program. */
+const RUNNERS = ["exec", "enter"];
 
 /** The command that has to be loaded for these arguments. */
 export function commandNamed(args: readonly string[]): string | undefined {
@@ -47,8 +49,9 @@ export function usualArguments(args: readonly string[], program: CommandShape): 
   if (words.length === 0) return [...args];
   if (words[0] === "help") return words.length > 2 ? [...words.slice(1), "--help"] : words;
   const [command, ...rest] = commandFirst(args, program);
-  if (WRAPPERS.includes(command)) {
-    return [command, ...programApart(rest, program.commands.find((one) => one.name() === command)!)];
+  if (WRAPPERS.includes(command) || RUNNERS.includes(command)) {
+    const shape = program.commands.find((one) => one.name() === command)!;
+    return [command, ...programApart(rest, shape, RUNNERS.includes(command))];
   }
   return [command, ...spelledOut(rest, LETTERS[command] ?? {}, command)];
 }
@@ -74,10 +77,14 @@ function commandFirst(args: readonly string[], program: CommandShape): readonly 
 }
 
 /** Puts `--` before the program's first word, so that no option is looked for from there on. */
-function programApart(args: readonly string[], { options }: CommandShape): readonly string[] {
+function programApart(
+  args: readonly string[],
+  { options }: CommandShape,
+  needsNoName: boolean,
+): readonly string[] {
   const takesValue = (flag: string) =>
     options.some((one) => one.required && [one.short, one.long].includes(flag));
-  let hasName = false;
+  let hasName = needsNoName;
   for (let at = 0; at < args.length && args[at] !== "--"; at++) {
     const word = args[at];
     if (word.startsWith("--")) at += takesValue(word) ? 1 : 0;

@@ -14,7 +14,7 @@ const CASES = `
 export DENO_DIR=${GUEST_PROJECT}/.lux9/deno-dir
 deno="$(echo ${GUEST_PROJECT}/.lux9/deno-2*/deno) run -q -A --cached-only --config ${GUEST_PROJECT}/deno.json"
 deno="$deno /guest/in_guest.ts ${GUEST_PROJECT}"
-user="setpriv --reuid 1000 --regid 1000 --clear-groups"
+user="/usr/bin/setpriv --reuid 1000 --regid 1000 --clear-groups"
 $user $deno
 $deno
 echo $$ >/sys/fs/cgroup/given/cgroup.procs
@@ -34,7 +34,7 @@ interopTest(
         "/guest/cases.sh": new TextEncoder().encode(CASES),
         "/guest/in_guest.ts": Deno.readFileSync(`${import.meta.dirname}/testdata/in_guest.ts`),
       },
-      extraPrograms: [...programs, "/usr/bin/bwrap"],
+      extraPrograms: [...programs, "/usr/bin/bwrap", "/usr/bin/setpriv"],
       memoryMiB: 2048,
       timeoutMs: 600_000,
     });

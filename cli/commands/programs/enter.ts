@@ -1,9 +1,10 @@
 import type { Command } from "commander";
-import { order } from "../../../faces/client/control/mod.ts";
-import { statusOf, TRANSLATORS_CTL } from "../../../faces/client/modules/mod.ts";
+import { statusOf } from "../../../faces/client/modules/mod.ts";
 import { exists, joinPath, unless } from "../../../os/mod.ts";
 import { Exit } from "../../exit.ts";
 import { homeOf, USUAL_HOME } from "../../home.ts";
+import { checkForInstall, install } from "../../modules/installed.ts";
+import { readModuleFiles } from "../../modules/module_files.ts";
 import { unpackedImage } from "../../oci/mod.ts";
 import { note, print, visible } from "../../output.ts";
 import { reach } from "../../reach.ts";
@@ -59,7 +60,7 @@ async function enter(words: string[], options: Options): Promise<void> {
     );
   }
   const { folder, settings } = workspace;
-  await provideTranslators(settings.translators, home);
+  await provideTranslators(workspace, home);
   const image = settings.image && await unpackedImage(settings.image, folder, home);
   const hasBash = exists(`${image?.root ?? ""}/usr/bin/bash`);
   await runSandboxed({
@@ -88,18 +89,26 @@ async function allow(workspace: Workspace, hash: string, home: string): Promise<
   print(`Approved ${visible(workspace.file)}`);
 }
 
-/** Fetches missing ones from the mesh. An installed one is never replaced: other recipes may depend on it. */
-async function provideTranslators(wanted: Readonly<Record<string, string>>, home: string): Promise<void> {
-  if (Object.keys(wanted).length === 0) return;
+/** Installs missing ones from the project. An installed one is never replaced: other recipes may depend on it. */
+async function provideTranslators({ folder, settings }: Workspace, home: string): Promise<void> {
+  const wanted = Object.entries(settings.translators);
+  if (wanted.length === 0) return;
   await using tree = await reach({ home });
-  for (const [name, hash] of Object.entries(wanted)) {
-    const found = (await unless(["ENOENT"], statusOf(tree, name)))?.hash;
-    if (found === undefined) await order(tree, ["fetch", name, hash], TRANSLATORS_CTL);
-    else if (found !== hash) {
+  for (const [name, hash] of wanted) {
+    const refuse = (reason: string): never => {
       throw new Exit(
         "failed",
-        `The workspace needs the translator ${name} with the hash ${hash}, and this node has ${found}: install the right one`,
+        visible(`The workspace needs the translator ${name} with the hash ${hash}, but ${reason}`),
       );
-    }
+    };
+    const found = (await unless(["ENOENT"], statusOf(tree, name)))?.hash;
+    if (found === hash) continue;
+    if (found !== undefined) refuse(`this node's has ${found}: install the right one`);
+    const own = joinPath(folder, "translators", name);
+    if (!exists(own)) refuse(`this node lacks it: install it, or put its folder at ${own}`);
+    const files = await readModuleFiles(own);
+    if (files.hash !== hash) refuse(`${files.path} has ${files.hash}`);
+    await install(tree, name, files, await checkForInstall(files, name));
+    note(`Installed the translator ${name}`);
   }
 }

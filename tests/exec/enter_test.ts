@@ -1,0 +1,31 @@
+import assert from "node:assert/strict";
+import { sandboxMissing } from "../../sandbox/_sandboxed.ts";
+import { interopTest } from "../interop/interop_test_case.ts";
+import { inFolder, LAUNCHER } from "../scenarios/lux9_command.ts";
+
+const SCRIPT = `
+exec 2>&1
+launcher=$1 home=$PWD/home
+lux9() { "$launcher" --home "$home" "$@"; }
+approve() { lux9 enter --allow "$(sha256sum <lux9.workspace.yaml | cut -c1-64)" >/dev/null; }
+lux9 up --detach >/dev/null 2>&1; trap 'lux9 down >/dev/null' EXIT
+mkdir -p translators/first && cp "$(dirname "$launcher")"/translators/gallery/head/module.wasm translators/first
+echo "translators: {first: $(echo | sha256sum | cut -c1-64)}" >lux9.workspace.yaml
+approve; lux9 enter true
+echo "translators: {first: $(sha256sum <translators/first/module.wasm | cut -c1-64)}" >lux9.workspace.yaml
+approve; lux9 enter ls -A home --color=never; echo "home is empty: $?"
+`;
+
+interopTest(
+  "enter installs a project's translator only by its hash, hides the home, and leaves options to the command",
+  sandboxMissing,
+  () =>
+    inFolder(async (cwd) => {
+      const args = ["-c", SCRIPT, "sh", LAUNCHER];
+      const { stdout } = await new Deno.Command("sh", { args, cwd, stdin: "null" }).output();
+      assert.match(
+        new TextDecoder().decode(stdout),
+        /^.*needs the translator first .*module.wasm has \w{64}\n.*Installed the translator first\nhome is empty: 0\n$/,
+      );
+    }),
+);
