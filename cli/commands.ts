@@ -100,6 +100,7 @@ const GROUPS: Readonly<Record<string, readonly (readonly [string, string, string
     ["registry", "publish and install translators, servers and drivers", "./commands/fleet/registry.ts"],
   ],
   "This program": [
+    ["image", "build and run a machine that is only Lux9", "./commands/fleet/image.ts"],
     ["version", "print the versions of the program and its parts", "./commands/program/version.ts"],
     ["completions", "print a script that completes commands in a shell", "./commands/program/completions.ts"],
     ["uninstall", "remove the program, and list what stays", "./commands/program/uninstall.ts"],

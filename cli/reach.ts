@@ -12,7 +12,7 @@ import type { Address } from "../9p/mod.ts";
 import { exists, joinPath, reasonOf } from "../os/mod.ts";
 import { asUsage, Exit } from "./exit.ts";
 import { homeOf, USUAL_HOME } from "./home.ts";
-import { socketOf, versionsFolder } from "../node/home/folder.ts";
+import { adminSocketOf, socketOf, versionsFolder } from "../node/home/folder.ts";
 import { machinePrincipals, processClaim, withUserFolder } from "../node/users/mod.ts";
 
 /** Which node a command is for. */
@@ -32,13 +32,23 @@ const REDIAL_MS = 25;
 /** Adds the options of a command that speaks to a node. `flag` is another one where `-a` means something else. */
 export function withWhere(command: Command, flag = "-a, --addr <address>"): Command {
   return command
-    .option(flag, "the 9P server, as tcp!host!port, unix!/path or host:port (default: this user's node)")
+    .option(
+      flag,
+      "the 9P server, as tcp!host!port, unix!/path, host:port or mesh!NODE (default: this user's node)",
+    )
     .option("--home <dir>", `the home of the node ${USUAL_HOME}`)
     .option("--aname <tree>", "the name of the server's tree");
 }
 
+/** The node of `mesh!NODE`, which is reached through this user's own node. */
+function nodeIn(addr: string | undefined): string | undefined {
+  return /^mesh!([^/!]+)$/.exec(addr ?? "")?.[1];
+}
+
 /** The address that the options name: the one given, else the node's own socket. */
 export function addressOf({ addr, home }: Where): Address {
+  const node = nodeIn(addr);
+  if (node !== undefined) addr = `unix!${adminSocketOf(homeOf(home), node)}`;
   return asUsage(() =>
     parseAddress(addr === undefined ? `unix!${socketOf(homeOf(home))}` : withUserFolder(addr))
   );
@@ -50,6 +60,13 @@ export function addressOf({ addr, home }: Where): Address {
  */
 export async function reach(where: Where, stop?: AbortSignal): Promise<Tree> {
   const address = addressOf(where);
+  const node = nodeIn(where.addr);
+  if (node !== undefined) {
+    const { control }: typeof import("./control.ts") = await import(import.meta.resolve("./control.ts"));
+    await control(["mesh", "administer", node], { home: where.home }).catch((thrown) => {
+      throw new Exit("unreachable", reasonOf(thrown));
+    });
+  }
   try {
     const timeout = AbortSignal.timeout(ANSWER_MS_MAX);
     const signal = stop ? AbortSignal.any([timeout, stop]) : timeout;

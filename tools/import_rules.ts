@@ -26,6 +26,7 @@ export const SIDE_DOORS: readonly string[] = [
   "node/home/folder.ts",
   "node/quotas/settings.ts",
   "node/update/settings.ts",
+  "releases/versions/program.ts",
   "servers/computed/xattrs.ts",
   "servers/host/mounts/mount_table.ts",
   "servers/remote/handover/mod.ts",
@@ -586,6 +587,12 @@ export const IMPORT_RULES: readonly ImportRule[] = [
     reason: "releases stand apart from the node, and reach it only as a client",
   },
   {
+    part: "machine",
+    mayImport: ["supervisor", "releases/versions"],
+    reason:
+      "the first process must never fail, so it loads little, and runs the node in a process of its own",
+  },
+  {
     part: "node/home",
     mayImport: ["9p", "state/volume"],
     reason: "the folder of a node is looked at by commands too, which need no node for it",
@@ -641,6 +648,7 @@ export const IMPORT_RULES: readonly ImportRule[] = [
       "state/*",
       "mesh/*",
       "faces/*",
+      "machine",
       "node/*",
       "releases/*",
     ],
@@ -651,6 +659,7 @@ export const IMPORT_RULES: readonly ImportRule[] = [
     mayImport: [
       "9p",
       "yaml",
+      "machine",
       "mesh/agreed",
       "mesh/home",
       "mesh/member",

@@ -29,7 +29,9 @@ Deno.test("no other source file opens a native library: add a row to os/libc/sym
       !/_test\.ts$|\/testdata\//.test(file) && /\bdlopen\(/.test(Deno.readTextFileSync(join(root, file)))
     );
   // no_inspector.ts runs before the program is loaded, and so imports nothing. ticker.ts needs librt.
+  // initramfs.ts has the text of /init.
   assert.deepEqual(opening.sort(), [
+    "cli/image/initramfs.ts",
     "os/libc/libc.ts",
     "os/no_inspector.ts",
     "translators/engine/process/ticker.ts",

@@ -83,6 +83,7 @@ const USAGES = {
   "add-voter": "add-voter NODE",
   "remove-voter": "remove-voter NODE",
   "reset-voters": "reset-voters [recovery=KEY]",
+  administer: "administer NODE",
   leave: "leave",
   pause: "pause [VOLUME]",
   resume: "resume [VOLUME]",

@@ -5,7 +5,15 @@ import type { ListenReport as NetReport } from "../tls/mod.ts";
 export type { Key, NetReport };
 
 /** What a stream is for. Only `join` is open to non-members; `sync ID` is an exchange of the shared volume with that id. */
-export type Kind = "9p" | "attest" | "member" | "join" | "module" | `cpu ${string}` | `sync ${string}`;
+export type Kind =
+  | "9p"
+  | "admin"
+  | "attest"
+  | "member"
+  | "join"
+  | "module"
+  | `cpu ${string}`
+  | `sync ${string}`;
 
 /** An incoming stream. */
 export interface PeerStream {

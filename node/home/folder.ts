@@ -5,6 +5,11 @@ export function socketOf(home: string): string {
   return joinPath(home, "run", "9p");
 }
 
+/** The socket by which the owner of a home administers another node, once `mesh administer NODE` has made it. */
+export function adminSocketOf(home: string, node: string): string {
+  return joinPath(home, "run", `@${node}`);
+}
+
 /** Where a home has tokens, certificates and notes of unfinished uploads. */
 export function httpFolder(home: string): string {
   return joinPath(home, "http");

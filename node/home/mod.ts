@@ -3,7 +3,15 @@
  *
  * @module
  */
-export { auditFolder, httpFolder, isInMesh, modulesFolder, socketOf, versionsFolder } from "./folder.ts";
+export {
+  adminSocketOf,
+  auditFolder,
+  httpFolder,
+  isInMesh,
+  modulesFolder,
+  socketOf,
+  versionsFolder,
+} from "./folder.ts";
 export { holderOf, isHeldBy, keeperOf, lockHome } from "./lock.ts";
 export { prepareHome, prepareSocketFolder } from "./prepare_home.ts";
 export { takeHome, type Taken } from "./take_home.ts";

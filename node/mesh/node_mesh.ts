@@ -35,11 +35,12 @@ import { isInMesh } from "../home/mod.ts";
 import type { NodePolicies } from "../policies/node_policies.ts";
 import { allowedNodes, runGrantLine } from "./grant_lines.ts";
 import { OptionalPortMapping } from "./optional_port_mapping.ts";
+import { type AdminHost, RemoteAdmin } from "./remote_admin.ts";
 import { SharedModules } from "./shared_modules.ts";
 import { type MountedVolumes, volumeHost } from "./volume_host.ts";
 
 /** The parts of the node that the mesh needs. */
-export interface MeshHost extends PeerHost {
+export interface MeshHost extends AdminHost, PeerHost {
   readonly home: string;
   readonly config: Config;
   readonly configuration: Configuration;
@@ -73,6 +74,7 @@ export class NodeMesh {
   #mesh: RunningMesh | undefined;
   #volumes: MeshVolumes | undefined;
   #attested: AttestedMembers | undefined;
+  #admin: RemoteAdmin | undefined;
   #upnp: OptionalPortMapping | undefined;
 
   constructor(node: MeshHost, parts: NodeMeshParts) {
@@ -121,6 +123,8 @@ export class NodeMesh {
         return await (await this.#parts.agreed.load()).removeVoter(line.at(0), by.signal);
       case "reset-voters":
         return await (await this.#parts.agreed.load()).resetVoters(signerOf(line), by.signal);
+      case "administer":
+        return await this.#admin!.open(line.at(0));
       case "allow":
       case "deny":
         return await this.#export(mesh, line);
@@ -244,6 +248,7 @@ export class NodeMesh {
     mesh.use(upnp);
     mesh.use(attested);
     mesh.use(volumes);
+    mesh.use(this.#admin = new RemoteAdmin(this.#node, mesh));
     mesh.use(new MountedPeers(this.#node, mesh, exports, onTrouble));
     this.#shareModules(mesh, volumes);
     this.#parts.onEntered(mesh);

@@ -3,6 +3,7 @@ import { agreed } from "./agreed.ts";
 import { borrows } from "./access/borrows.ts";
 import { configuration } from "./configuration.ts";
 import { exported } from "./exported.ts";
+import { machine } from "./fleet/machine.ts";
 import { http } from "./http.ts";
 import { listeners } from "./listeners.ts";
 import { log } from "./log.ts";
@@ -43,6 +44,7 @@ export const SERVICES = [
   quota,
   borrows,
   proc,
+  machine,
   configuration,
   mesh,
   remoteChanges,

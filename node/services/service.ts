@@ -101,6 +101,8 @@ export interface Launch {
   readonly onlySocket?: string;
   /** Adds example files to `/data` before the first client is served. */
   readonly demo?: boolean;
+  /** The admins of the mesh may act as the owner of this node. */
+  readonly remoteAdmin?: boolean;
   readonly version: string;
   /** The keeper, without which a node cannot be updated. The first call may make this process one. */
   readonly keeper?: () => Promise<KeeperLink>;

@@ -223,6 +223,8 @@ const CPU_SEC: Readonly<Record<string, number>> = {
   "tests/exec/enter_test.ts": 5,
   "tests/exec/images_test.ts": 6,
   "tests/exec/process_limit_test.ts": 200,
+  "tests/image/machine_test.ts": 600,
+  "tests/image/remote_admin_test.ts": 12,
   "tests/isolation/cgroups_test.ts": 200,
   "tests/isolation/isolation_test.ts": 6,
   "tests/mcp/sdk_test.ts": 7,

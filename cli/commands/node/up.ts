@@ -23,6 +23,7 @@ export interface UpOptions {
   /** An invitation, and the name for this node in the mesh. */
   readonly join?: string;
   readonly name?: string;
+  readonly remoteAdmin?: boolean;
 }
 
 const loadDetach = (): Promise<typeof import("./detach.ts")> => import(import.meta.resolve("./detach.ts"));
@@ -65,6 +66,7 @@ export async function up(options: UpOptions): Promise<void> {
     listen,
     http,
     demo,
+    remoteAdmin: options.remoteAdmin,
     version: VERSION,
     keeper: kept ? () => link.promise : keeper,
     isKept: kept !== undefined,
@@ -152,6 +154,8 @@ function welcome(
   mounted: string | undefined,
   log?: string,
 ): string {
+  // On an image there is no terminal to give advice to.
+  if (Deno.env.has("LUX9_MACHINE")) return `lux9 ${VERSION} serves your tree`;
   const own = home === homeOf(undefined) ? "" : ` --home ${shellWord(home)}`;
   const tcp = addresses.slice(1).map((address) => `  ${address}`);
   return [

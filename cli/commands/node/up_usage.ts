@@ -26,6 +26,7 @@ export function define(command: Command): void {
     .option("--demo", "add example files to /data")
     .option("--join <invitation>", "join a mesh first, with the line that lux9 invite printed")
     .option("--name <node>", "the name of this node in that mesh (default: the name of this machine)")
+    .option("--remote-admin", "let the mesh's admins act as the owner of this node, by --addr 'mesh!NODE'")
     .addHelpText(
       "after",
       `

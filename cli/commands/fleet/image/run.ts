@@ -1,0 +1,88 @@
+import { type Command, InvalidArgumentError } from "commander";
+import { join } from "node:path";
+import { NineError } from "../../../../os/mod.ts";
+import { Exit } from "../../../exit.ts";
+import { temporaryFolder } from "../../../folders.ts";
+import { ARCHITECTURES } from "../../../image/architectures.ts";
+import { readAbout, USUAL_FOLDER } from "../../../image/image_folder.ts";
+import { canUseKvm, pressPowerButton, qemuArguments } from "../../../image/qemu.ts";
+import { note } from "../../../output.ts";
+import { findProgram } from "../../../programs.ts";
+import { progress } from "../../../terminal/mod.ts";
+
+interface Options {
+  readonly memory: number;
+  readonly cpus: number;
+  readonly network: string;
+  readonly emulate?: boolean;
+}
+
+export function defineRun(command: Command): void {
+  command
+    .argument("[folder]", "as lux9 image build made it", USUAL_FOLDER)
+    .argument("[qemu-arguments...]", "behind the folder and --")
+    .option("--memory <MiB>", "the machine's memory", within(768, 1_048_576), 1024)
+    .option("--cpus <count>", "its processors", within(1, 255), 1)
+    .option("--network <netdev>", "as QEMU's -netdev", "user")
+    .option("--emulate", "do not use KVM")
+    .addHelpText(
+      "after",
+      `
+It shows the console until the machine is off. ^C presses the power button, and
+a second ^C cuts the power. Without KVM a start takes about a minute.
+
+Examples:
+  lux9 image run
+  lux9 image run pi --network tap,ifname=tap0,script=no
+  lux9 image run lux9-image -- -device i6300esb`,
+    )
+    .action(run);
+}
+
+async function run(
+  folder: string,
+  more: string[],
+  { memory, cpus, network, emulate }: Options,
+): Promise<void> {
+  const { arch } = readAbout(folder);
+  const program = findProgram(`qemu-system-${arch}`);
+  if (program === undefined) {
+    const advice = `Debian: apt-get install ${ARCHITECTURES[arch].qemu.package}`;
+    throw new NineError("ENOENT", `This needs the program qemu-system-${arch} (${advice})`);
+  }
+  const sockets = Deno.makeTempDirSync({ dir: temporaryFolder(), prefix: "lux9-qemu-" });
+  const monitor = join(sockets, "monitor");
+  const hasKvm = !emulate && canUseKvm(arch);
+  progress.end();
+  // In a session of its own, since ^C would end QEMU as a cut of the power does.
+  const qemu = new Deno.Command(program, {
+    args: [...qemuArguments({ folder, arch, memoryMiB: memory, cpus, network, hasKvm, monitor }), ...more],
+    stdin: "null",
+    detached: true,
+  }).spawn();
+  let signals = 0;
+  for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"] as const) {
+    Deno.addSignalListener(signal, () => {
+      if (++signals > 1) return qemu.kill("SIGKILL");
+      // QEMU may not listen yet, or has just ended.
+      pressPowerButton(monitor).catch(() => {});
+      if (signal === "SIGINT") note("Pressed the power button. Another ^C cuts the power");
+    });
+  }
+  const { success, code } = await qemu.status;
+  Deno.removeSync(sockets, { recursive: true });
+  if (signals > 1) throw new Exit("interrupted", "Cut the power");
+  if (!success) {
+    throw new Exit(
+      "failed",
+      `QEMU ended with code ${code}${hasKvm ? ": if KVM is the cause, add --emulate" : ""}`,
+    );
+  }
+}
+
+function within(min: number, max: number): (text: string) => number {
+  return (text) => {
+    if (/^\d+$/.test(text) && Number(text) >= min && Number(text) <= max) return Number(text);
+    throw new InvalidArgumentError(`Write a number from ${min} to ${max}.`);
+  };
+}

@@ -1,0 +1,46 @@
+import { Buffer } from "node:buffer";
+import { type FileServer, NineError } from "../../9p/mod.ts";
+import { POWER_SIGNALS, type PowerAction } from "../../machine/mod.ts";
+import { c, errno, failure } from "../../os/libc/mod.ts";
+import { ctl, type CtlOptions } from "../../servers/ctl/mod.ts";
+import type { AuditLog } from "../audit/mod.ts";
+import { checkOwner, readable } from "../proc/mod.ts";
+import { jsonText, statusText } from "../status_text.ts";
+
+const SYSLOG_ACTION_READ_ALL = 3;
+const LOG_BYTES_MAX = 256 * 1024;
+/** Lets the answer to the write reach an admin on another node. */
+const POWER_DELAY_MS = 1000;
+
+export function machineFiles(
+  { owned, audit }: { readonly owned: CtlOptions; readonly audit: AuditLog },
+  statusFile: string,
+): FileServer<object> {
+  const status = () => ({ ...JSON.parse(Deno.readTextFileSync(statusFile)), uptimeSec: Deno.osUptime() });
+  return ctl({
+    status: readable(() => statusText(status())),
+    "status.json": readable(() => jsonText(status())),
+    log: readable(kernelLog),
+    ctl: {
+      ...readable(() => ""),
+      mode: 0o600,
+      command(line, call) {
+        checkOwner(call);
+        const action = line.trim();
+        if (!Object.hasOwn(POWER_SIGNALS, action)) {
+          throw new NineError("EINVAL", `${JSON.stringify(line)}: write reboot or poweroff`);
+        }
+        audit.record({ user: call.user.name, action, path: "/machine/ctl", effect: "allow", rule: "owner" });
+        setTimeout(() => Deno.kill(1, POWER_SIGNALS[action as PowerAction]), POWER_DELAY_MS);
+      },
+    },
+  }, owned) as FileServer<object>;
+}
+
+/** The first process writes its own lines and the node's there too. */
+function kernelLog(): string {
+  const bytes = Buffer.alloc(LOG_BYTES_MAX);
+  const count = c.klogctl(SYSLOG_ACTION_READ_ALL, bytes, bytes.length);
+  if (count < 0) throw failure(errno(), "Reading the kernel's log");
+  return bytes.toString("utf8", 0, count).replace(/^<\d+>/gm, "");
+}

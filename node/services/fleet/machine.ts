@@ -1,0 +1,24 @@
+import { mountOnDemand } from "../mount_on_demand.ts";
+import { mounts } from "../mounts.ts";
+import { declareService } from "../service.ts";
+
+const load = (): Promise<typeof import("../../machine/mod.ts")> =>
+  import(import.meta.resolve("../../machine/mod.ts"));
+
+/** `/machine`, where the node runs on an image (docs/image.md). Other nodes have no such folder. */
+export const machine = declareService({
+  name: "machine",
+  needs: { mounts },
+  paths: { machine: { kind: "control" } },
+  async start(node) {
+    const statusFile = Deno.env.get("LUX9_MACHINE");
+    if (statusFile === undefined) return {};
+    await mountOnDemand(node, "machine", 0o500, async () => (await load()).machineFiles(node, statusFile));
+    return {
+      status() {
+        const { trouble } = JSON.parse(Deno.readTextFileSync(statusFile));
+        return trouble === undefined ? {} : { machineTrouble: `${trouble}: see /machine/log` };
+      },
+    };
+  },
+});
