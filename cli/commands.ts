@@ -57,6 +57,7 @@ const GROUPS: Readonly<Record<string, readonly (readonly [string, string, string
     ["subscribe", "keep a copy of a shared volume", "./commands/sharing/subscribe.ts"],
     ["unsubscribe", "stop keeping a copy of a shared volume", "./commands/sharing/unsubscribe.ts"],
     ["forward", "reach a port through another node", "./commands/sharing/forward.ts"],
+    ["attest", "check what a node runs, by its word or its TPM", "./commands/mesh/attest.ts"],
     ["lock", "run a command on one node at a time", "./commands/agreed/lock.ts"],
     ["once", "run a command at most once in the mesh", "./commands/agreed/once.ts"],
   ],

@@ -22,6 +22,7 @@ export const ALWAYS: readonly (
   { place: "tests/interop/mount_test.ts", only: "lux9 mount by FUSE", cpuSec: 15 },
   { place: "tests/install/install_test.ts" },
   { place: "tests/isolation/isolation_test.ts" },
+  { place: "tests/docs/grid_test.ts" },
 ];
 
 /** A file that takes more processor time is heavy: `./lux9 test` leaves it out, and the short tier rotates it. */
@@ -234,9 +235,10 @@ const CPU_SEC: Readonly<Record<string, number>> = {
   "tests/docs/net_test.ts": 9,
   "tests/interop/tpm_test.ts": 1,
   "tests/docs/attestation_test.ts": 37,
+  "tests/docs/grid_test.ts": 60,
   "tests/mesh/": 40,
   "tests/mesh/agreed_test.ts": 26,
-  "tests/mesh/attest_test.ts": 50,
+  "tests/mesh/attest_test.ts": 67,
   "tests/mesh/broken_path_test.ts": 3,
   "tests/mesh/configured_test.ts": 10,
   "tests/mesh/faults_test.ts": 41,
