@@ -31,8 +31,10 @@ export class RollFiles implements Shared {
   constructor(agreed: NodeAgreed) {
     this.#agreed = agreed;
     const ledger = this.#ledger = agreed.ledger;
-    this.name = ledger.nameOf(agreed.member);
-    this.role = ledger.get("members", agreed.member)?.role;
+    // The ledger learns of a member with that member's first change.
+    const self = ledger.get("members", agreed.member);
+    this.name = self?.name ?? agreed.links?.mesh.nameOf(agreed.member) ?? "this node";
+    this.role = self?.role;
     this.order = this.#read(ORDER_FILE, ORDER, (by) => ledger.get("members", by)?.role === "admin") ??
       NO_ORDER;
     this.turn = this.#read(TURN_FILE, TURN, () => true) ?? NO_TURN;

@@ -1,0 +1,108 @@
+/** One real node through trials: its checks, its configuration, a power loss, a rollback and a migration. */
+import assert from "node:assert/strict";
+import { DatabaseSync } from "node:sqlite";
+import { FORMAT, formatOf } from "../../state/store/mod.ts";
+import { inFolder, lux9, ok } from "../scenarios/lux9_command.ts";
+import { TestNode } from "../scenarios/node.ts";
+import { until } from "../slowness.ts";
+import { FAULTS, MIGRATION, type Patches, writeTestRelease } from "./test_release.ts";
+import { dial, statusWhen } from "./updates.ts";
+
+const YAML = `update:
+  channel: manual
+  soakSeconds: 0
+  checks: [{read: /data/file}, "test -e healthy"]
+`;
+
+Deno.test("a node ends on a version that works, and says what happened", (t) =>
+  inFolder(async (folder) => {
+    const home = `${folder}/home`;
+    Deno.mkdirSync(home);
+    let node = await TestNode.start({ home, yaml: YAML, data: "volume" });
+    await using _ = { [Symbol.asyncDispose]: () => node[Symbol.asyncDispose]() };
+    const run = (...words: string[]) => ok(...words, "--home", home);
+    const when = (what: string, holds: Parameters<typeof statusWhen>[2]) => statusWhen(home, what, holds);
+    const setHealthy = (isSo: boolean) =>
+      isSo ? Deno.writeTextFileSync(`${home}/healthy`, "") : Deno.removeSync(`${home}/healthy`);
+    const onTrial = () => when("the check fails", ({ trial }) => trial?.waiting.includes("test -e healthy"));
+    const config = () => Deno.readTextFileSync(`${home}/lux9.yaml`);
+    const format = () => {
+      using db = new DatabaseSync(`${home}/volumes/data/index.sqlite`, { readOnly: true });
+      return formatOf(db);
+    };
+    async function write(text: string): Promise<void> {
+      await using tree = await dial(home);
+      await tree.writeFile("/data/file", new TextEncoder().encode(text));
+    }
+    async function roll(version: string, patches?: Patches): Promise<void> {
+      await run("release", "publish", writeTestRelease(`${folder}/${version}`, version, patches));
+      await run("update", "roll", version);
+    }
+    await write("first");
+    await run("release", "init", "--root-key", `${folder}/root.key`);
+
+    await t.step("a release that does not load never disturbs the node", async () => {
+      await roll("0.1.1", FAULTS["does not load"]);
+      const { roll: stopped } = await when("the roll stops", ({ roll }) => roll?.state === "stopped");
+      assert.match(stopped!.reason!, /0\.1\.1 failed on .*broken at load/);
+      assert.equal((await node.status()).pid, node.pid);
+    });
+
+    await t.step(
+      "an aborted trial goes back with its writes, the old format and the old configuration",
+      async () => {
+        await roll("0.1.2", MIGRATION);
+        await onTrial();
+        await write("on trial");
+        await run("snapshot", "create", "data", "trial");
+        await run("serve", folder, "/extra");
+        assert.equal(format(), FORMAT);
+        await run("update", "abort");
+        const { last } = await when("it is back", ({ version }) => version === "0.1.0");
+        assert.equal(last?.reason, "an admin called it off");
+        assert.deepEqual([await run("cat", "/data/file"), config(), format()], ["on trial", YAML, FORMAT]);
+      },
+    );
+
+    await t.step("after a power loss during a trial the old version starts, and tries again", async () => {
+      await roll("0.2.0");
+      await onTrial();
+      const { pid } = await node.status();
+      node.signal("SIGSTOP");
+      Deno.kill(pid, "SIGKILL");
+      await node.stop("SIGKILL");
+      setHealthy(true);
+      node = await TestNode.start({ home, data: "volume" });
+      assert.match(node.stdout, /^lux9 0\.1\.0 serves/);
+      assert.match(node.stderr, /0\.2\.0 is postponed: the machine or the keeper went down/);
+      await when("it is updated", ({ version, roll }) => version === "0.2.0" && roll?.state === "done");
+      assert.match((await lux9("up", "--home", home)).err, /Another node .* uses the home/);
+      assert.match((await lux9("update", "roll", "0.1.1", "--home", home)).err, /older than 0\.2\.0/);
+    });
+
+    await t.step("a rollback brings the configuration of that time", async () => {
+      await run("serve", folder, "/extra");
+      await run("update", "rollback", "--wait");
+      await when("it is back", ({ version, trial }) => version === "0.1.0" && !trial);
+      assert.equal(config(), YAML);
+    });
+
+    await t.step("a confirmed release migrates, and then a rollback is refused", async () => {
+      await run("update", "roll", "0.1.2", "--wait");
+      await until("the volume is migrated", () => format() === FORMAT + 1, 20_000);
+      const { code, err } = await lux9("update", "rollback", "--home", home);
+      assert.equal(code, 1);
+      assert.match(err, new RegExp(`0\\.1\\.2 has migrated its volumes to storage format ${FORMAT + 1}`));
+    });
+
+    await t.step("down stops keeper and node, and the next start runs the confirmed version", async () => {
+      await run("down");
+      assert.equal((await node.ended).code, 0);
+      try {
+        assert.match(await run("up", "--detach"), /^lux9 0\.1\.2 serves/);
+        assert.equal(await run("cat", "/data/file"), "on trial");
+      } finally {
+        await run("down");
+      }
+    });
+  }));

@@ -1,0 +1,60 @@
+/** Releases of a few small files that run this checkout under another version, so that making and spreading them costs nothing. */
+import { dirname } from "node:path";
+import { fileURLToPath } from "node:url";
+
+const CHECKOUT = new URL("../../", import.meta.url);
+
+/** Changes to source files, by path. */
+export type Patches = Readonly<Record<string, (source: string) => string>>;
+
+const afterStart = (code: string): Patches => ({
+  "node/node.ts": (source) => replaced(source, "    return {\n      addresses:", `${code}\n$&`),
+});
+
+export const FAULTS = {
+  "does not load": { "node/node.ts": (source) => `${source}\nthrow new Error("broken at load");` },
+  "crashes": afterStart(`setTimeout(() => { throw new Error("broken at work"); }, 100);`),
+  "hangs": afterStart("setTimeout(() => { for (;;); }, 100);"),
+  "loses the network": {
+    "node/mesh/node_mesh.ts": (source) => replaced(source, /^ *mesh\.start\(\)\.catch.*$/m, ""),
+  },
+} as const satisfies Record<string, Patches>;
+
+/** Raises the storage format by one. */
+export const MIGRATION: Patches = {
+  "state/store/schema.ts": (source) =>
+    replaced(source, /^\];$/m, '"CREATE TABLE later(id INTEGER)",\n];')
+      .replace(/FORMAT = (\d+);/, (_, format) => `FORMAT = ${Number(format) + 1};`),
+};
+
+/** Writes a release for `lux9 release publish`. It takes Deno and its caches from the environment of its keeper. */
+export function writeTestRelease(folder: string, version: string, patches: Patches = {}): string {
+  const write = (path: string, text: string, mode = 0o644) => {
+    Deno.mkdirSync(dirname(`${folder}/${path}`), { recursive: true });
+    Deno.writeTextFileSync(`${folder}/${path}`, text, { mode });
+  };
+  const pathOf = (path: string) => fileURLToPath(new URL(path, CHECKOUT));
+  const { imports } = JSON.parse(Deno.readTextFileSync(pathOf("deno.json")));
+  const all: Patches = {
+    "cli/version.ts": () => `export const VERSION = "${version}";\n`,
+    "state/store/schema.ts": (source) => source,
+    ...patches,
+  };
+  for (const [path, patch] of Object.entries(all)) {
+    const original = new URL(path, CHECKOUT);
+    const source = patch(Deno.readTextFileSync(original));
+    write(path, source.replace(/"(\.\.?\/[^"]+\.ts)"/g, (_, relative) => `"${new URL(relative, original)}"`));
+    imports[original.href] = `./${path}`;
+  }
+  write("deno.json", JSON.stringify({ imports, nodeModulesDir: "none", lock: pathOf("deno.lock") }));
+  write("cli/main.ts", "");
+  const command = `'${Deno.execPath()}' run --quiet -A --cached-only --config "\${0%/*}/deno.json"`;
+  write("lux9", `#!/bin/sh\nexec ${command} '${pathOf("cli/main.ts")}' "$@"\n`, 0o755);
+  return folder;
+}
+
+function replaced(source: string, pattern: string | RegExp, replacement: string): string {
+  const result = source.replace(pattern, replacement);
+  if (result === source) throw new Error(`The source no longer has ${pattern}`);
+  return result;
+}
