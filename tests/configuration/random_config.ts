@@ -67,6 +67,7 @@ export function nextConfig(random: Random, before: Keys): Keys {
     copies: () => ({ days: 100 + random.below(2) }),
     merge: () => some(["*.md", "*.txt"]),
     audit: () => ({ owner: random.once(2) }),
+    update: () => ({ channel: "manual", soakSeconds: random.below(2) }),
   };
   const next = { ...before, mounts: draw.mounts() } as Keys;
   for (const key of Object.keys(draw).slice(1)) {
