@@ -1,0 +1,126 @@
+/** Five real nodes, three of them voters, each with a client that appends and syncs through a mount. */
+import assert from "node:assert/strict";
+import { pause } from "../../lib/pause.ts";
+import { Lab, type LabNode } from "../mesh/lab.ts";
+import { testShort } from "../mesh/mesh_case.ts";
+import { ok } from "../scenarios/lux9_command.ts";
+import { slowness, until } from "../slowness.ts";
+import { FAULTS, type Patches, writeTestRelease } from "./test_release.ts";
+import { dial, statusWhen } from "./updates.ts";
+
+const NAMES = ["alpha", "beta", "gamma", "delta", "omega"];
+const WRITE_PAUSE_MS = 100;
+const SYNC_EVERY = 30;
+
+const yaml = (timeoutSeconds: number) =>
+  `update: {channel: stable, soakSeconds: 2, timeoutSeconds: ${timeoutSeconds}}\n`;
+
+/** Appends numbered lines to one open file until it is stopped. Any error ends the test. */
+async function startClient(node: LabNode, folder: string) {
+  await Deno.mkdir(folder);
+  await ok("mount", "--home", node.home, "--with", "fuse", "--wait", "300", folder);
+  const file = await Deno.open(`${folder}/data/${node.name}.log`, { create: true, append: true });
+  const client = { node, text: "", longestMs: 0, isStopped: false, done: Promise.resolve() };
+  client.done = (async () => {
+    try {
+      for (let count = 1; !client.isStopped; count++) {
+        const [line, beganMs] = [`${count}\n`, performance.now()];
+        await file.write(new TextEncoder().encode(line));
+        client.text += line;
+        if (count % SYNC_EVERY === 0) await file.sync();
+        client.longestMs = Math.max(client.longestMs, performance.now() - beganMs);
+        await pause(WRITE_PAUSE_MS);
+      }
+    } finally {
+      file.close();
+      await ok("umount", folder);
+    }
+  })();
+  client.done.catch(() => {});
+  return client;
+}
+
+await testShort([{
+  name: "five nodes under load take a good release, and three bad ones stop at the canary",
+  async run({ tell }) {
+    await using lab = await Lab.meshed(NAMES, { yaml: yaml(120) });
+    const [alpha, beta, , , omega] = lab.nodes;
+    const { folder } = lab.network;
+    await alpha.run("mesh", "voters", "add", "beta", "gamma");
+    await alpha.run("release", "init", "--root-key", `${folder}/root.key`);
+    await statusWhen(alpha.home, "all report", ({ nodes }) => nodes.length === NAMES.length);
+    async function roll(version: string, patches?: Patches): Promise<void> {
+      await alpha.run("release", "publish", writeTestRelease(`${folder}/${version}`, version, patches));
+      await alpha.run("update", "roll", version, "--canary", "beta");
+    }
+    assert.match((await beta.try("update", "pause")).err, /needs the role admin/);
+
+    const clients: Awaited<ReturnType<typeof startClient>>[] = [];
+    try {
+      for (const node of lab.nodes) clients.push(await startClient(node, `${folder}/${node.name}.mount`));
+      await roll("0.2.0");
+      const done = await statusWhen(
+        alpha.home,
+        "the roll ends",
+        ({ roll }) => roll?.state !== "running",
+        180_000,
+      );
+      assert.deepEqual(
+        done.nodes.map(({ version }) => version),
+        NAMES.map(() => "0.2.0"),
+        JSON.stringify(done),
+      );
+      tell(
+        `the longest wait of each node's client: ${
+          clients.map(({ longestMs }) => longestMs.toFixed(0)).join(", ")
+        } ms`,
+      );
+    } finally {
+      for (const client of clients) client.isStopped = true;
+      await Promise.allSettled(clients.map(({ done }) => done));
+    }
+    await Promise.all(clients.map(({ done }) => done));
+    for (const { node, text } of clients) {
+      await using tree = await dial(alpha.home);
+      await until(
+        `alpha has every line of ${node.name}`,
+        async () => await tree.readText(`/data/${node.name}.log`) === text,
+        30_000,
+      );
+    }
+
+    await Deno.writeTextFile(`${beta.home}/lux9.yaml`, yaml(Math.ceil(8 * slowness())));
+    await beta.run("apply");
+    const bad = [["crashes", /broken at work/], ["hangs", /it hung/], [
+      "loses the network",
+      /reach the mesh/,
+    ]] as const;
+    for (const [at, [fault, reason]] of bad.entries()) {
+      await roll(`0.3.${at}`, FAULTS[fault]);
+      const { roll: stopped, nodes } = await statusWhen(
+        alpha.home,
+        fault,
+        ({ roll }) => roll?.state !== "running",
+      );
+      assert.match(stopped?.reason ?? "", reason);
+      assert.deepEqual(
+        nodes.map(({ version, failures }) => [version, failures.length]),
+        nodes.map(({ name }) => ["0.2.0", name === "beta" ? at + 1 : 0]),
+      );
+      tell(stopped!.reason!);
+    }
+
+    // A node that was away catches up, and the others do not wait for it.
+    await omega.stop();
+    await alpha.run("update", "rollback");
+    await statusWhen(
+      alpha.home,
+      "the others go back",
+      ({ roll }) => `${roll?.remaining}` === "omega",
+      180_000,
+    );
+    await omega.start();
+    await statusWhen(alpha.home, "omega follows", ({ roll }) => roll?.state === "done");
+    await Promise.all(lab.nodes.map((node) => node.stop()));
+  },
+}]);
