@@ -3,7 +3,8 @@ import { NineError, reasonOf } from "lux9";
 import { type FrameFormat, FrameReader } from "../../../lib/frame_reader.ts";
 import type { Line } from "./pdu.ts";
 
-const CONNECT_MS_MIN = 3000;
+/** The node connects for the driver, and may have to start a Worker for that on a small or busy machine. */
+const CONNECT_MS_MIN = 15_000;
 const PDU_BYTES_MAX = 253;
 
 interface Answer {
