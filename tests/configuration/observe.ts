@@ -22,10 +22,13 @@ export async function observe(home: string): Promise<Record<string, unknown>> {
   );
   seen.volumes = volumes.map(({ name, at, retention, local }) => ({ name, at: at.sort(), retention, local }));
   for (const { path, members } of await json("/ns.json")) seen[`mount ${path}`] = members;
-  for (const path of ["/", "/vol", "/snap", "/srv", "/c", ...PLACES]) seen[`ls ${path}`] = await names(path);
+  for (const path of ["/", "/vol", "/snap", "/srv", "/dev", "/c", ...PLACES]) {
+    seen[`ls ${path}`] = await names(path);
+  }
   seen.servers = (await json("/proc.json")).filter(({ kind }: { kind: string }) => kind === "process").map((
-    { at, state }: Record<string, string>,
-  ) => [at, state]);
+    { name, at, state }: Record<string, string>,
+    // A driver may still be starting.
+  ) => name.startsWith("dev-") ? name : [at, state]);
   const { listen, http = [] } = await json("/status.json");
   Object.assign(seen, { listen: listen.sort(), http: http.length });
   for (const name of ["s0", "s1"]) {

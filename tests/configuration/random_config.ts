@@ -49,6 +49,8 @@ export function nextConfig(random: Random, before: Keys): Keys {
           { builtin, lazy: true, ...random.once(2) && { at: random.pick([`/${builtin}`, `/c/${builtin}`]) } },
         ]),
       ),
+    // Seldom, since a driver starts a process.
+    devices: () => random.once(10) ? { sys: { driver: "sys" } } : {},
     listen: () =>
       some(["s0", "s1"]).map((name) => `unix!HOME/${name},users=${random.pick(["owner", "none"])}`),
     http: () => some(["127.0.0.1:0"]),
