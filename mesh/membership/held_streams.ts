@@ -1,3 +1,4 @@
+import { stretched } from "../../lib/time/slowdown.ts";
 import type { Duplex } from "../../9p/mod.ts";
 import { pause } from "../../lib/pause.ts";
 import type { Key } from "../member/mod.ts";
@@ -68,7 +69,7 @@ export class HeldStreams {
     this.#redial.only([...this.#held.keys()]);
     if (this.#watched.length === 0) return this.#stopBeating();
     this.#beating ??= setInterval(() => {
-      for (const key of this.#watched) streams.beat(key, SILENT_BEATS_MAX);
+      for (const key of this.#watched) streams.beat(key, stretched(SILENT_BEATS_MAX));
     }, BEAT_MS);
   }
 
@@ -103,7 +104,7 @@ export class HeldStreams {
     const { carrier } = this.#held.get(key)!;
     while (key < own) {
       await streams.absent(key, signal);
-      await pause(YIELD_MS, signal);
+      await pause(stretched(YIELD_MS), signal);
       if (signal.aborted) return;
       if (!streams.has(key)) break;
     }

@@ -1,3 +1,4 @@
+import { stretched } from "../../lib/time/slowdown.ts";
 import { firstOf } from "../../lib/first_of.ts";
 import { Errno, errnoOf, NineError } from "../../os/mod.ts";
 import type { OldMembers } from "../legacy/net/mod.ts";
@@ -42,7 +43,7 @@ export class LinkRoutes {
       if (link?.speaks === "old") await old.dial(key, signal, true);
       return LINKED;
     };
-    await firstOf(onlyDirect ? [direct] : [direct, through], OTHER_WAY_MS, signal);
+    await firstOf(onlyDirect ? [direct] : [direct, through], stretched(OTHER_WAY_MS), signal);
   }
 
   /** Makes a link through a relay, unless there is a link. */
@@ -59,7 +60,11 @@ export class LinkRoutes {
     if (attempts.length === 0) {
       throw new NineError("EHOSTUNREACH", `No member can bring this node to ${key.slice(0, 8)}`);
     }
-    await firstOf(attempts, OTHER_WAY_MS, AbortSignal.any([signal, AbortSignal.timeout(DIAL_MS)]));
+    await firstOf(
+      attempts,
+      stretched(OTHER_WAY_MS),
+      AbortSignal.any([signal, AbortSignal.timeout(stretched(DIAL_MS))]),
+    );
   }
 
   async #direct(key: Key, signal: AbortSignal): Promise<void> {

@@ -1,3 +1,4 @@
+import { slowdown, stretched } from "../../lib/time/slowdown.ts";
 import { type Duplex, formatAddress, reasonOf } from "../../9p/mod.ts";
 import { OldMembers } from "../legacy/net/mod.ts";
 import { type P2p, startP2p } from "../p2p/mod.ts";
@@ -23,9 +24,14 @@ const PROOF_MS = 10_000;
 /** The limits for connections that have proven no key yet: in all, and from one host. */
 const LOBBY = { total: 256, perHost: 32 };
 const BEAT_MS = 1000;
-/** The interval, in beats, at which absent members are looked for by multicast DNS, for each `ASK_MEMBERS` that are there. */
+/**
+ * The interval, in beats, at which absent members are looked for by multicast DNS, with up to `ASK_MEMBERS` that are there.
+ * Every node in the local network answers, and reads all answers. So the interval grows with the square of their number.
+ */
 const ASK_BEATS = 30;
 const ASK_MEMBERS = 7;
+/** A node of a larger mesh first tries the addresses that it knows for so many beats. */
+const FIRST_ASK_BEATS = 3;
 /** The interval, in beats, at which a failed listener is opened again, and this node's addresses are looked at. */
 const LISTEN_BEATS = 2;
 /** The most non-members whose addresses are kept. */
@@ -202,7 +208,7 @@ export class Net implements AsyncDisposable {
       onFound: (key, addresses) => this.#find(key, addresses),
       report: (message) => this.options.onReport?.({ message }),
     });
-    this.#lookAround();
+    if ((this.options.members ?? 0) <= ASK_MEMBERS) this.#lookAround();
   }
 
   /**
@@ -224,7 +230,8 @@ export class Net implements AsyncDisposable {
     const hasChanged = this.#presence.allow(allowed);
     // Also if the members are the same: a new role may open or close a topic.
     this.#p2p.allow(allowed);
-    if (hasChanged && this.#presence.members.edges.size === 0) this.#askedBeat = -Infinity;
+    if (!hasChanged || this.#presence.members.edges.size > 0) return;
+    this.#askedBeat = allowed.size < ASK_MEMBERS ? -Infinity : this.#beats - ASK_BEATS + FIRST_ASK_BEATS;
   }
 
   /** The members that are allowed, without this node. */
@@ -328,6 +335,7 @@ export class Net implements AsyncDisposable {
 
   #beat(): void {
     try {
+      slowdown.beat(this.options.beatMs ?? BEAT_MS, performance.now());
       const sleptMs = Date.now() - performance.now();
       let hasMoved = sleptMs - this.#sleptMs > SLEPT_MS;
       this.#sleptMs = sleptMs;
@@ -339,9 +347,9 @@ export class Net implements AsyncDisposable {
       if (hasMoved) { for (const { redialler } of contacts) redialler.retry(); }
       this.#old.beat();
       this.#presence.beat();
-      // Every node in the local network answers, so a large mesh asks less often.
       const there = contacts.filter(({ isThere }) => isThere).length;
-      const isDue = this.#beats - this.#askedBeat >= ASK_BEATS * Math.ceil((there + 1) / ASK_MEMBERS);
+      const isDue =
+        this.#beats - this.#askedBeat >= stretched(ASK_BEATS) * Math.ceil((there + 1) / ASK_MEMBERS) ** 2;
       const isMissing = there === 0 || contacts.some(({ isWanted, isThere }) => isWanted && !isThere);
       if (hasMoved || (isDue && isMissing)) this.#lookAround();
     } catch (thrown) {

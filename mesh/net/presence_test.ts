@@ -3,6 +3,7 @@ import assert from "node:assert/strict";
 import { parseAddress } from "../../9p/mod.ts";
 import { until } from "../../tests/slowness.ts";
 import { newSecretKey } from "../member/mod.ts";
+import { Identity } from "../tls/mod.ts";
 import { echo, introduce, type TestNet, testNet } from "./_nets.ts";
 import { Proxy } from "./_proxy.ts";
 import type { Net, Peer } from "./mod.ts";
@@ -78,6 +79,18 @@ Deno.test("a ring of five", async (t) => {
     assert.deepEqual(new Set(away.map(({ key }) => key)), new Set([b.key, e.key]));
     assert.match(nodes[0].reports.join("\n"), /All neighbours were lost at once/);
   });
+});
+
+Deno.test("links that are not needed end, also while other members are away", async () => {
+  await using stack = new AsyncDisposableStack();
+  const nets: Net[] = [];
+  for (let i = 0; i < 4; i++) nets.push(stack.use(await testNet({ degree: 2, beatMs: 300 })).net);
+  const absent = Array.from({ length: 12 }, () => new Identity(newSecretKey()).key);
+  for (const net of nets) net.allow([...nets.map(({ key }) => key), ...absent]);
+  for (const net of nets) for (const other of nets) net.learn(other.key, other.addresses());
+  const linksOf = (net: Net) => net.peers().filter(({ latencyMs }) => latencyMs !== undefined).length;
+  const isRing = () => nets.every((net) => neighboursOf(net).length === 2 && linksOf(net) === 2);
+  await until("only neighbours are linked", isRing, WAIT_MS);
 });
 
 Deno.test("two members", async (t) => {

@@ -1,3 +1,4 @@
+import { stretched } from "../../lib/time/slowdown.ts";
 import { Errno, errnoOf, formatAddress, NineError } from "../../9p/mod.ts";
 import { dialDirect, type Identity, type MemberStream, type TcpAddress } from "../tls/mod.ts";
 import { firstOf } from "../../lib/first_of.ts";
@@ -59,7 +60,7 @@ export class Routes {
     // Making the link must not use up the head start of the call-back.
     const linkFirst: Attempt = async (signal) => {
       await links.through(key, signal);
-      return await firstOf([back, onLink], OTHER_WAY_MS, signal);
+      return await firstOf([back, onLink], stretched(OTHER_WAY_MS), signal);
     };
     // A member that dialled the link, and was never reached, may be behind NAT.
     const hasDialled = link ? !link.isDialler && link.relay === undefined : old.callable(key) !== undefined;
@@ -102,7 +103,7 @@ export class Routes {
 
   /** Notes the route that wins, for the next stream. */
   async #race(key: Key, ways: readonly Attempt[], signal?: AbortSignal): Promise<MemberStream> {
-    const stream = await firstOf(ways, OTHER_WAY_MS, this.#within(signal));
+    const stream = await firstOf(ways, stretched(OTHER_WAY_MS), this.#within(signal));
     this.options.members.contacts.get(key)?.reached({
       way: stream.isRelayed ? "relayed" : "direct",
       address: stream.address,
@@ -129,12 +130,12 @@ export class Routes {
       dialDirect(identity, entrance.address, entrance.key, `join ${key}`, signal)
     );
     const direct = (signal: AbortSignal) => this.openDirect(key, "join", signal);
-    return await firstOf([direct, ...through], OTHER_WAY_MS, this.#within(signal));
+    return await firstOf([direct, ...through], stretched(OTHER_WAY_MS), this.#within(signal));
   }
 
   async #callBack(key: Key, kind: AnyKind, signal: AbortSignal): Promise<MemberStream> {
     const { callBacks, links, old, requests } = this.options;
-    const late = this.#within(signal, AbortSignal.timeout(DIAL_MS));
+    const late = this.#within(signal, AbortSignal.timeout(stretched(DIAL_MS)));
     const held = old.callable(key);
     if (!held && old.link(key)) throw new NineError("EHOSTUNREACH", `${key.slice(0, 8)} cannot call back`);
     if (!held) await links.through(key, late);
@@ -148,7 +149,7 @@ export class Routes {
   }
 
   async #openOnLink(key: Key, kind: AnyKind, signal: AbortSignal): Promise<MemberStream> {
-    const late = this.#within(signal, AbortSignal.timeout(DIAL_MS));
+    const late = this.#within(signal, AbortSignal.timeout(stretched(DIAL_MS)));
     const { links, members } = this.options;
     // No relay is to take the place of a direct link that is being made again.
     if (!members.contacts.get(key)?.isEdge) await links.through(key, late);
@@ -167,12 +168,12 @@ export class Routes {
     if (addresses.length === 0) {
       throw new NineError("EHOSTUNREACH", `No address of ${key.slice(0, 8)} is known`);
     }
-    const late = AbortSignal.timeout(DIAL_MS);
+    const late = AbortSignal.timeout(stretched(DIAL_MS));
     try {
       const dials = addresses.map((address) => (signal: AbortSignal) =>
         dialDirect(identity, address, key, kind, signal)
       );
-      const stream = await firstOf(dials, STAGGER_MS, this.#within(signal, late));
+      const stream = await firstOf(dials, stretched(STAGGER_MS), this.#within(signal, late));
       book.worked(key, stream.address);
       return this.#checked(key, kind, stream);
     } catch (thrown) {

@@ -45,6 +45,8 @@ export interface NetOptions {
   readonly beatMs?: number;
   /** The most neighbours. All nodes of a mesh need the same. Default: `degree()` */
   readonly degree?: number;
+  /** The size of the mesh at the start. A node of a large one does not begin with a question by multicast DNS. */
+  readonly members?: number;
   /** A small value that JSON can hold. Other members read it with `Net.about`. */
   readonly about?: unknown;
   /** Takes incoming streams: those of members, and those of the kind `join`. */

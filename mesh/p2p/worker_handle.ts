@@ -1,3 +1,4 @@
+import { stretched } from "../../lib/time/slowdown.ts";
 import { type Duplex, formatAddress, NineError, parseAddress, reasonOf } from "../../9p/mod.ts";
 import { escapeText } from "../../lib/escape.ts";
 import { onAbort, orAborted } from "../../lib/or_aborted.ts";
@@ -100,7 +101,7 @@ class WorkerHandle implements P2p {
   async open(key: Key, kind: string, signal?: AbortSignal): Promise<MemberStream> {
     const stream = (await this.#ask({ type: "open", key }, signal))!;
     using _listener = onAbort(signal, () => stream.close());
-    using _timer = setTimeout(() => stream.close(), KIND_MS);
+    using _timer = setTimeout(() => stream.close(), stretched(KIND_MS));
     try {
       await requestKind(stream, kind);
       signal?.throwIfAborted();
@@ -284,7 +285,7 @@ class WorkerHandle implements P2p {
   /** libp2p has proven the other end's key. The stream then names its kind, as a direct one does. */
   async #admit(key: Key, stream: PortStream): Promise<void> {
     const { judge, take, report } = this.options;
-    using _timer = setTimeout(() => stream.close(), KIND_MS);
+    using _timer = setTimeout(() => stream.close(), stretched(KIND_MS));
     try {
       const kind = await readKind(stream);
       const refusal = judge(key, kind);

@@ -7,12 +7,13 @@ import type { Random } from "../../tests/fuzz/random.ts";
 import { type LinkState, LinkStates } from "./link_states.ts";
 import { DEGREE, overlayOf } from "./neighbours.ts";
 import { Overlay, type Plan } from "./overlay.ts";
+import { recordDelayBeats } from "./record_delay.ts";
 
 const BEAT_MS = 1000;
 const SILENT_BEATS = 3;
 /** Within a beat, so many rounds of planning, dialling and gossip follow each other. */
 const ROUNDS = 3;
-const SETTLE_BEATS_MAX = 60;
+const SETTLE_BEATS_MAX = 120;
 
 export interface Figures {
   readonly nodes: number;
@@ -87,12 +88,14 @@ class Node {
   /** `cutBeat` is when the link stopped working. */
   readonly links = new Map<string, { readonly to: Node; readonly isDialler: boolean; cutBeat?: number }>();
   plan: Plan | undefined;
+  /** Since when a change of its links is in no record. */
+  unsentBeat: number | undefined;
   isStale = true;
   isRunning = true;
   side = 0;
 
   constructor(readonly key: string, members: ReadonlySet<string>) {
-    const times = { holdMs: SILENT_BEATS * BEAT_MS, lingerMs: 6 * BEAT_MS };
+    const times = { holdMs: SILENT_BEATS * BEAT_MS, lingerMs: 6 * BEAT_MS, settleMs: BEAT_MS / 2 };
     this.overlay = new Overlay({ own: key, degree: DEGREE, states: this.states, ...times });
     this.overlay.allow(members.difference(new Set([key])));
   }
@@ -138,9 +141,9 @@ class World {
     const graphs = new Map([...sides].map(([side, nodes]) => [side, overlayOf(nodes.map(({ key }) => key))]));
     const knows = ({ plan, side }: Node) =>
       plan!.there.size === sides.get(side)!.length - 1 && plan!.there.isSubsetOf(graphs.get(side)!);
-    const isLinked = ({ key, side, links }: Node) => {
+    const isLinked = ({ key, side, links, unsentBeat }: Node) => {
       const neighbours = new Set(graphs.get(side)!.get(key));
-      return neighbours.size === links.size && neighbours.isSubsetOf(links);
+      return unsentBeat === undefined && neighbours.size === links.size && neighbours.isSubsetOf(links);
     };
     let knownBeats = 1;
     for (let beats = 1; beats <= SETTLE_BEATS_MAX; beats++) {
@@ -182,7 +185,7 @@ class World {
       if (to.links.get(node.key)?.to === node) this.#unlink(to, node.key);
       this.#unlink(node, key);
     }
-    node.isStale ||= hasChanged || plan.isHolding;
+    node.isStale ||= hasChanged || plan.isHolding || node.unsentBeat !== undefined;
     if (plan.there.size === this.keys.length - 1) return;
     const absent = this.keys.filter((key) =>
       key !== node.key && !plan.there.has(key) && !plan.wanted.has(key)
@@ -212,7 +215,13 @@ class World {
   #publish(node: Node): void {
     const links = [...node.links.keys()].sort();
     const last = node.states.get(node.key);
-    if (last?.links.join() === links.join()) return;
+    if (last?.links.join() === links.join()) return void (node.unsentBeat = undefined);
+    node.unsentBeat ??= this.#beats;
+    const change = { own: node.key, states: node.states, links: new Set(links), wanted: node.plan!.wanted };
+    if (this.#beats - node.unsentBeat < recordDelayBeats({ ...change, members: this.keys.length - 1 })) {
+      return;
+    }
+    node.unsentBeat = undefined;
     const state = { key: node.key, sequence: ++this.#sequence, links, isOpenRelay: false };
     node.states.take(state);
     const { messages, hops } = this.#flood(node, state);

@@ -8,6 +8,8 @@ export interface OverlayOptions {
   readonly holdMs: number;
   /** How long a link that is not wanted is kept after its last use. */
   readonly lingerMs: number;
+  /** How long a member must have been chosen in the place of an absent one before it is wanted. */
+  readonly settleMs: number;
   readonly states: LinkStates<LinkState>;
 }
 
@@ -23,7 +25,7 @@ export interface Plan {
   readonly there: ReadonlySet<string>;
   /** The members to keep a link with, or to dial: the neighbours, relays, bridges, and absent members that would be neighbours. */
   readonly wanted: ReadonlySet<string>;
-  /** Some member is there for the hold time only, so the plan changes by itself. */
+  /** A hold time or a settling time runs, so the plan changes by itself. */
   readonly isHolding: boolean;
 }
 
@@ -38,7 +40,8 @@ const SWEEP_CHANCE = 0.5;
  * 1. A member is there if the graph of links reaches it.
  * 2. A member that the graph loses is there for `holdMs` more. It may have lost all its neighbours, or this node its own, and
  *    new ones are found in that time. This does not hold for a member whose wanted link with this node has ended: that one was checked.
- * 3. The neighbours are a function of the members that are there.
+ * 3. The neighbours are a function of the members that are there. While records arrive, that choice changes with each one. So a
+ *    node that has a link dials a stand-in for an absent member only when the choice has lasted `settleMs`.
  * 4. An absent member is dialled by the nodes that would be its neighbours if all were there, and now and then by any other
  *    (`sweep`). So partitions heal, and the dials at one absent member do not grow with the mesh.
  * 5. Any other link is ended by the node that has dialled it, unless it is a bridge: the only path to its member (`prune`).
@@ -56,6 +59,8 @@ export class Overlay {
   readonly #unlinkedMs = new Map<string, number>();
   /** The wanted members, without the bridges. */
   #wanted: ReadonlySet<string> = new Set();
+  /** Since when each member is chosen as a neighbour. */
+  #chosenMs = new Map<string, number>();
   readonly #bridges = new Set<string>();
   /** When each link was last wanted or used. */
   readonly #neededMs = new Map<string, number>();
@@ -76,14 +81,16 @@ export class Overlay {
     this.#hold(links, reached, nowMs);
     const there = new Set([...reached, ...this.#heldSinceMs.keys()].filter((key) => this.#members.has(key)));
     const chosen = neighboursOf(own, there, degree);
+    const settled = this.#settle(chosen, links, nowMs);
     const relays = isOpen ? [] : [...there].filter((key) => states.get(key)?.isOpenRelay);
     const absent = this.#ideal.filter((key) => !there.has(key));
-    this.#wanted = new Set([...chosen, ...neighboursOf(own, relays, RELAYS), ...absent]);
+    this.#wanted = new Set([...settled, ...neighboursOf(own, relays, RELAYS), ...absent]);
     for (const key of links) this.#neededMs.getOrInsert(key, nowMs);
     for (const kept of [this.#neededMs, this.#bridges]) {
       for (const key of kept.keys()) if (!links.has(key)) kept.delete(key);
     }
-    return { there, wanted: this.#wanted.union(this.#bridges), isHolding: this.#heldSinceMs.size > 0 };
+    const isHolding = this.#heldSinceMs.size > 0 || settled.length < chosen.length;
+    return { there, wanted: this.#wanted.union(this.#bridges), isHolding };
   }
 
   /** Keeps a link that was made for a stream. */
@@ -124,6 +131,14 @@ export class Overlay {
       picked.push(...left.splice(Math.floor(random() * left.length), 1));
     }
     return picked;
+  }
+
+  #settle(chosen: readonly string[], links: ReadonlySet<string>, nowMs: number): string[] {
+    this.#chosenMs = new Map(chosen.map((key) => [key, this.#chosenMs.get(key) ?? nowMs]));
+    return chosen.filter((key) =>
+      links.size === 0 || links.has(key) || this.#ideal.includes(key) ||
+      nowMs - this.#chosenMs.get(key)! >= this.#options.settleMs
+    );
   }
 
   #hold(links: ReadonlySet<string>, reached: ReadonlySet<string>, nowMs: number): void {

@@ -3,9 +3,9 @@ import { type LinkState, LinkStates } from "./link_states.ts";
 import { Overlay } from "./overlay.ts";
 
 /** The overlay of `a`, on a ring in the order of the alphabet. */
-function overlayOfA(members: string) {
+function overlayOfA(members: string, settleMs = 0) {
   const states = new LinkStates<LinkState>();
-  const overlay = new Overlay({ own: "a", degree: 2, holdMs: 3000, lingerMs: 6000, states });
+  const overlay = new Overlay({ own: "a", degree: 2, holdMs: 3000, lingerMs: 6000, settleMs, states });
   overlay.allow(new Set(members));
   let sequence = 0;
   const tell = (key: string, links: string, isOpenRelay = false) =>
@@ -23,6 +23,17 @@ Deno.test("Overlay: a link counts only if both ends name it, and absent neighbou
   tell("c", "b");
   tell("d", "c");
   assert.deepEqual(plan("b", 0), { there: "bc", wanted: "bce" });
+});
+
+Deno.test("Overlay: a stand-in is wanted once its choice has lasted", () => {
+  const { tell, plan } = overlayOfA("bcde", 500);
+  tell("b", "ac");
+  tell("c", "bd");
+  assert.equal(plan("b", 0).wanted, "be");
+  tell("d", "c");
+  assert.equal(plan("b", 400).wanted, "be");
+  assert.equal(plan("b", 800).wanted, "be");
+  assert.equal(plan("b", 900).wanted, "bde");
 });
 
 Deno.test("Overlay: a lost neighbour is away at once, and the members behind it after the hold time", () => {

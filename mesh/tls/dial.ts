@@ -1,3 +1,4 @@
+import { stretched } from "../../lib/time/slowdown.ts";
 import { type Address, formatAddress, NineError, reasonOf } from "../../9p/mod.ts";
 import { onAbort } from "../../lib/or_aborted.ts";
 import { certificate, SERVER_NAME } from "./certificate.ts";
@@ -54,7 +55,7 @@ async function startTls(
   key: Key,
   signal: AbortSignal,
 ): Promise<TlsStream> {
-  const late = AbortSignal.timeout(CONNECT_MS);
+  const late = AbortSignal.timeout(stretched(CONNECT_MS));
   const tcp = await Deno.connect({ hostname: host, port, signal: AbortSignal.any([signal, late]) }).catch(
     (thrown) => {
       throw thrown === late.reason

@@ -1,4 +1,5 @@
 import { randomBytes } from "node:crypto";
+import { stretched } from "../../lib/time/slowdown.ts";
 import { type ErrnoName, formatAddress, NineError, reasonOf } from "../../9p/mod.ts";
 import { onAbort } from "../../lib/or_aborted.ts";
 import { pause } from "../../lib/pause.ts";
@@ -111,7 +112,7 @@ export class Listener {
     const evicted = new AbortController();
     const leave = this.options.lobby.enter(hostname, () => evicted.abort());
     if (!leave) return stream.close();
-    const late = setTimeout(() => evicted.abort(), this.options.proofMs);
+    const late = setTimeout(() => evicted.abort(), stretched(this.options.proofMs));
     // Connections that prove no key are not reported, or a flood of them would flood the log.
     this.#admit(stream, evicted.signal).catch(() => stream.close()).finally(() => {
       clearTimeout(late);

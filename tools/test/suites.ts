@@ -44,7 +44,7 @@ const CPU_SEC: Readonly<Record<string, number>> = {
   "mesh/member/simulation_test.ts": 2,
   "mesh/net/discovery_test.ts": 3,
   "mesh/net/net_test.ts": 6,
-  "mesh/net/presence_test.ts": 14,
+  "mesh/net/presence_test.ts": 18,
   "mesh/net/relays_test.ts": 8,
   "mesh/p2p/bad_gossip_test.ts": 5,
   "mesh/p2p/closing_test.ts": 5,

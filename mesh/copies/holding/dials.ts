@@ -1,3 +1,4 @@
+import { stretched } from "../../../lib/time/slowdown.ts";
 import { type Duplex, reasonOf } from "../../../9p/mod.ts";
 import type { PeerIdentity } from "../connected_peers.ts";
 
@@ -45,7 +46,7 @@ export class Dials implements Disposable {
     const late = () => this.#fail(peer, dial, `It did not answer for ${DIAL_MS / 1000} s`);
     const dial: Dial = {
       ...{ sinceMs: performance.now(), stop: new AbortController(), over: Promise.withResolvers() },
-      timer: setTimeout(late, DIAL_MS).unref(),
+      timer: setTimeout(late, stretched(DIAL_MS)).unref(),
     };
     this.#running.set(peer.key, dial);
     this.#run(peer, dial).then(

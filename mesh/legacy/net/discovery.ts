@@ -1,6 +1,7 @@
 import { Buffer } from "node:buffer";
 import { createHash } from "node:crypto";
 import type { EventEmitter } from "node:events";
+import { stretched } from "../../../lib/time/slowdown.ts";
 import { formatAddress, parseAddress, reasonOf } from "../../../9p/mod.ts";
 import { isKey } from "../../tls/mod.ts";
 import type { Key } from "../../member/mod.ts";
@@ -76,7 +77,7 @@ export class Discovery {
   announce(): void {
     const now = performance.now();
     const addresses = this.options.addresses().slice(0, ADDRESSES_MAX);
-    if (now - this.#answeredAt < ANSWER_REST_MS || addresses.length === 0) return;
+    if (now - this.#answeredAt < stretched(ANSWER_REST_MS) || addresses.length === 0) return;
     this.#answeredAt = now;
     const { key } = this.options;
     const name = `${key.slice(0, 16)}.${SERVICE}`;

@@ -1,5 +1,6 @@
 import { createHash } from "node:crypto";
 import { z } from "zod";
+import { slowdown, stretched } from "../../../lib/time/slowdown.ts";
 import { TimeBudget } from "../../../lib/time/time_budget.ts";
 import type { MemberStream } from "../../tls/mod.ts";
 import { parseJson, readParcel, writeJson, writeParcel } from "../parcels.ts";
@@ -11,6 +12,8 @@ export interface ComparisonsOptions {
   readonly records: Records;
   /** Opens a stream of the kind `records` on the link. */
   open(key: Key, signal: AbortSignal): Promise<MemberStream>;
+  /** A link that is not wanted is compared only when it begins, since a comparison keeps it from ending. */
+  isWanted(key: Key): boolean;
   /** The host at the other end of the link, or "". */
   hostOf(key: Key): string;
   /** A member has said as which host it sees this node. */
@@ -75,9 +78,12 @@ export class Comparisons {
   }
 
   beat(): void {
-    const isTime = ++this.#quietBeats >= REST_BEATS;
+    this.#quietBeats += 1 / slowdown.factor;
+    const isTime = this.#quietBeats >= REST_BEATS;
     if (!isTime && this.#quietBeats <= this.#options.records.states.size / RECORDS_A_BEAT - 1) return;
-    const next = [...this.#partners].find(([, { due, isAsking }]) => !isAsking && (due || isTime));
+    const next = [...this.#partners].find(([key, { due, isAsking }]) =>
+      !isAsking && (due || isTime) && this.#options.isWanted(key)
+    );
     if (next) void this.#ask(...next);
   }
 
@@ -95,7 +101,11 @@ export class Comparisons {
     this.#partners.delete(key);
     this.#partners.set(key, partner);
     try {
-      await this.#compare(key, partner, await this.#options.open(key, AbortSignal.timeout(COMPARE_MS)));
+      await this.#compare(
+        key,
+        partner,
+        await this.#options.open(key, AbortSignal.timeout(stretched(COMPARE_MS))),
+      );
     } catch (thrown) {
       partner.due = "soon";
       this.#options.onFail(key, thrown);
@@ -106,7 +116,7 @@ export class Comparisons {
 
   async #compare(key: Key, { budget }: Partner, stream: MemberStream): Promise<void> {
     const { records, hostOf, onSeen } = this.#options;
-    using _timer = setTimeout(() => stream.close(), COMPARE_MS);
+    using _timer = setTimeout(() => stream.close(), stretched(COMPARE_MS));
     using _stream = { [Symbol.dispose]: () => stream.close() };
     const spend = async <T>(work: () => T): Promise<T> => {
       let result: T;
@@ -132,7 +142,11 @@ export class Comparisons {
         if (await spend(() => records.receive(bytes)) === "news") hasNews = true;
       }
       if (!hasNews) return;
-      for (const [other, partner] of this.#partners) if (other !== key) partner.due = "now";
+      // On a slow node the news were mostly still on their way by gossip, and hurrying would multiply the comparisons.
+      if (slowdown.factor >= 2) return;
+      for (const [other, partner] of this.#partners) {
+        if (other !== key && this.#options.isWanted(other)) partner.due = "now";
+      }
       this.flush();
     };
     await Promise.all([send(), receive()]);

@@ -1,3 +1,4 @@
+import { stretched } from "../../../lib/time/slowdown.ts";
 import { Errno, errnoOf, reasonOf } from "../../../os/mod.ts";
 import type { Link } from "../../p2p/mod.ts";
 import type { MemberStream } from "../../tls/mod.ts";
@@ -145,7 +146,7 @@ export class Contact {
       else this.#aliveAt = now;
       if (link.relay !== undefined) {
         this.#hasFailed = how.isSilent;
-        this.#patientUntil = now + RELAYED_GRACE_BEATS * this.#options.beatMs;
+        this.#patientUntil = now + RELAYED_GRACE_BEATS * this.#beatMs;
       } else if (!how.isMeant) {
         this.#grace = { sinceAt: now, isDialable: how.isDialable, wasWanted: this.#isWanted };
         this.#reviewGrace(now, true);
@@ -201,7 +202,7 @@ export class Contact {
       isLegacy,
     };
     if (isThere && isWanted && !this.#isWanted) {
-      this.#patientUntil = performance.now() + SILENT_BEATS * this.#options.beatMs;
+      this.#patientUntil = performance.now() + SILENT_BEATS * this.#beatMs;
     }
     if (!before.isNeighbour) this.neighbourAt = performance.now();
     this.#isWanted = isWanted;
@@ -211,7 +212,7 @@ export class Contact {
 
   /** Called every `beatMs`. Silence before `awakeAt` does not count, as this process was not reading. */
   beat(now: number, awakeAt: number): void {
-    const { beatMs } = this.#options;
+    const beatMs = this.#beatMs;
     const deadAt = now - SILENT_BEATS * beatMs;
     if (this.#grace) this.#aliveAt = Math.max(this.#aliveAt, awakeAt);
     this.#reviewGrace(now, this.#isWanted);
@@ -226,6 +227,10 @@ export class Contact {
     this.#grace = undefined;
     this.redialler.close();
     this.streams.close();
+  }
+
+  get #beatMs(): number {
+    return stretched(this.#options.beatMs);
   }
 
   get #linkWay(): Route["way"] | undefined {
@@ -254,7 +259,7 @@ export class Contact {
   #reviewGrace(now: number, shouldProbe: boolean): void {
     const grace = this.#grace;
     if (!grace) return;
-    const { beatMs, probe } = this.#options;
+    const [beatMs, { probe }] = [this.#beatMs, this.#options];
     if (now - Math.max(this.#aliveAt, this.streams.heardAt) >= SILENT_BEATS * beatMs) {
       if (grace.wasWanted) this.streams.close();
       return this.#endGrace();

@@ -1,3 +1,4 @@
+import { slowdown, stretched } from "../../../lib/time/slowdown.ts";
 import { reasonOf } from "../../../os/mod.ts";
 import type { Link, P2p } from "../../p2p/mod.ts";
 import { type LinkStates, Overlay, type Plan } from "../../presence/mod.ts";
@@ -24,6 +25,7 @@ export interface MembersOptions {
 
 /** A link that this node has dialled and does not want is kept for so many beats after its last use. */
 const LINGER_BEATS = 6;
+const SETTLE_BEATS = 0.5;
 /** Neighbours that go within so many beats were lost at once. */
 const AT_ONCE_BEATS = 5;
 
@@ -48,14 +50,31 @@ export class Members {
     const { beatMs } = options;
     this.#overlay = new Overlay({
       ...options,
-      holdMs: SILENT_BEATS * beatMs,
+      get holdMs(): number {
+        return stretched(SILENT_BEATS * beatMs);
+      },
       lingerMs: LINGER_BEATS * beatMs,
+      get settleMs(): number {
+        return (slowdown.factor - 1 + SETTLE_BEATS) * beatMs;
+      },
     });
   }
 
   /** The members that this node's record names as links. */
   get edges(): ReadonlySet<Key> {
     return this.#edges;
+  }
+
+  /** The members that the last plan wants a link with. */
+  get wanted(): ReadonlySet<Key> {
+    return this.#plan?.wanted ?? new Set();
+  }
+
+  /** Whether the graph reaches a member that is wanted, and no direct link does. */
+  get isStranded(): boolean {
+    return this.wanted.keys().some((key) =>
+      this.#plan!.there.has(key) && this.contacts.get(key)?.lacksDirectWay
+    );
   }
 
   /** The direct libp2p links with nodes. */
@@ -138,7 +157,7 @@ export class Members {
     for (const contact of this.contacts.values()) contact.beat(now, this.#awakeAt);
     if (this.#plan?.isHolding) onChange();
     this.#prune(now);
-    this.#sweep();
+    if (Math.random() * slowdown.factor < 1) this.#sweep();
   }
 
   /** Dials a member for which a first address is known, if this node has no link yet. */

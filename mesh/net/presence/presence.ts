@@ -1,7 +1,9 @@
+import { stretched } from "../../../lib/time/slowdown.ts";
 import { reasonOf } from "../../../os/mod.ts";
 import type { OldMembers } from "../../legacy/net/mod.ts";
 import type { Signer } from "../../member/mod.ts";
 import type { Link, P2p } from "../../p2p/mod.ts";
+import { recordDelayBeats } from "../../presence/mod.ts";
 import { type AddressBook, hostOf } from "../address_book.ts";
 import { Comparisons } from "./comparisons.ts";
 import { SILENT_BEATS } from "./contact.ts";
@@ -48,6 +50,8 @@ export class Presence {
   #planning: ReturnType<typeof setTimeout> | undefined;
   #publishing: ReturnType<typeof setTimeout> | undefined;
   #publishedAt = -Infinity;
+  /** Since when a change that can wait is in no record. */
+  #unsentAt: number | undefined;
   #through = "";
   #isClosed = false;
 
@@ -72,6 +76,7 @@ export class Presence {
     this.comparisons = new Comparisons({
       records: this.records,
       open: (key, signal) => p2p.open(key, "records", signal),
+      isWanted: (key) => this.members.wanted.has(key),
       hostOf: (key) => hostOf(p2p.links.get(key)?.address ?? ""),
       onSeen: (key, host) => this.#noteHost(key, "seen", host),
       onFail: (key, thrown) => isMisdeed(thrown) && options.report({ message: reasonOf(thrown), key }),
@@ -147,7 +152,7 @@ export class Presence {
   /** Soon makes a new plan, and a new record. */
   changed(): void {
     if (this.#isClosed) return;
-    const gatherMs = GATHER_MS + GATHER_MS_PER_MEMBER * this.members.contacts.size;
+    const gatherMs = stretched(GATHER_MS + GATHER_MS_PER_MEMBER * this.members.contacts.size);
     this.#planning ??= setTimeout(() => this.#reporting(() => this.#plan()), gatherMs);
   }
 
@@ -156,6 +161,7 @@ export class Presence {
     this.comparisons.beat();
     // A twin is forgotten, or outbid again, by time alone.
     if (this.records.states.get(this.#options.signer.key)?.twins.length) this.changed();
+    if (this.#unsentAt !== undefined) this.changed();
   }
 
   close(): void {
@@ -172,7 +178,7 @@ export class Presence {
     this.members.plan(isDialableByAll(addresses()), new Set([...old.named, ...linked.map(({ key }) => key)]));
     const { max, timesMembers } = RECORDS_A_BEAT;
     const rate = Math.max(1, Math.min(max, timesMembers / this.members.contacts.size));
-    const restMs = this.#publishedAt + beatMs / rate - performance.now();
+    const restMs = this.#publishedAt + stretched(beatMs / rate) - performance.now();
     if (this.#isClosed) return;
     if (restMs <= 0) this.#publish();
     else this.#publishing ??= setTimeout(() => this.#reporting(() => this.#publish()), restMs);
@@ -185,7 +191,7 @@ export class Presence {
     const fields = this.#fields();
     if (fields.through.join() !== this.#through) p2p.reserve(fields.through);
     this.#through = fields.through.join();
-    const record = this.records.renew(fields);
+    const record = this.#canWait(fields) ? undefined : this.records.renew(fields);
     if (record) {
       this.#publishedAt = performance.now();
       if (this.members.edges.size > 0) gossip.publish(TOPIC, record.bytes);
@@ -194,12 +200,30 @@ export class Presence {
     this.comparisons.flush();
   }
 
+  /** Whether the new fields differ from the last record's only in ways that others need not know yet. */
+  #canWait(fields: OwnFields): boolean {
+    const { signer: { key: own }, beatMs } = this.#options;
+    const { members: { edges, wanted, contacts }, records } = this;
+    const { states } = records;
+    const unsentAt = this.#unsentAt ?? performance.now();
+    this.#unsentAt = undefined;
+    const last = states.get(own);
+    if (!last || !records.differsOnlyInLinks(fields)) return false;
+    const [before, now] = [new Set(last.through), new Set(fields.through)];
+    const hasOtherRelays = (now.size > 0 && now.isDisjointFrom(before)) ||
+      now.symmetricDifference(before).keys().some((key) => !last.isOpenRelay && states.get(key)?.isOpenRelay);
+    const beats = recordDelayBeats({ own, states, links: edges, wanted, members: contacts.size });
+    if (hasOtherRelays || performance.now() - unsentAt >= stretched(beats * beatMs)) return false;
+    this.#unsentAt = unsentAt;
+    return true;
+  }
+
   #fields(): OwnFields {
     const { addresses, relays, old, book, about } = this.#options;
     const { members, records: { states } } = this;
     const isOpen = (key: Key) => Number(states.get(key)?.isOpenRelay);
     // A member that is wanted and not reached directly may have no other way here than a link that is not wanted.
-    const isStranded = [...members.contacts.values()].some((one) => one.isWanted && one.lacksDirectWay);
+    const { isStranded } = members;
     // A reservation outlasts the link's grace, as the Worker asks for it again.
     const through = [...members.edges].filter((key) => {
       const { isNeighbour, route } = members.contacts.get(key)!;

@@ -40,7 +40,7 @@ const TWIN_REST_MS = 5000;
 export class Records {
   readonly states = new LinkStates<PresenceRecord>();
   readonly #options: RecordsOptions;
-  #fieldsText = "";
+  #fields: OwnFields | undefined;
   /** A foreign record with this node's key, which the next own one replaces. */
   #rival: PresenceRecord | undefined;
   #replaces: string | undefined;
@@ -55,6 +55,14 @@ export class Records {
     return performance.now() - this.#twinAt < TWIN_MS;
   }
 
+  /** Whether `links` or `through` have changed since the last record, and nothing else calls for a new one. */
+  differsOnlyInLinks(fields: OwnFields): boolean {
+    const last = this.#fields;
+    if (!last || this.#rival || this.hasTwin) return false;
+    const isLast = (other: OwnFields) => JSON.stringify(other) === JSON.stringify(last);
+    return !isLast(fields) && isLast({ ...fields, links: last.links, through: last.through });
+  }
+
   /** Signs a new record of this node if there is something new to say, and returns it. */
   renew(fields: OwnFields): PresenceRecord | undefined {
     const { signer, mesh, run } = this.#options;
@@ -62,15 +70,15 @@ export class Records {
       0,
       RECORD_MAX.twins,
     );
-    const text = JSON.stringify({ ...fields, twins });
+    const isSame = JSON.stringify({ ...fields, twins }) === JSON.stringify(this.#fields);
     const isResting = this.hasTwin && performance.now() - this.#signedAt < TWIN_REST_MS;
-    if (text === this.#fieldsText && (!this.#rival || isResting)) return undefined;
+    if (isSame && (!this.#rival || isResting)) return undefined;
     const last = Math.max(this.states.get(signer.key)?.sequence ?? Date.now(), this.#rival?.sequence ?? 0);
     this.#replaces = this.#rival?.run ?? this.#replaces;
     const sequence = Math.min(last + 1, Number.MAX_SAFE_INTEGER);
     const record = signRecord(signer, mesh, { sequence, run, replaces: this.#replaces, ...fields, twins });
     this.states.take(record);
-    [this.#fieldsText, this.#rival, this.#signedAt] = [text, undefined, performance.now()];
+    [this.#fields, this.#rival, this.#signedAt] = [{ ...fields, twins }, undefined, performance.now()];
     return record;
   }
 

@@ -1,3 +1,4 @@
+import { stretched } from "../../../lib/time/slowdown.ts";
 import { redialMs } from "../../presence/mod.ts";
 
 export interface RediallerOptions {
@@ -83,12 +84,12 @@ export class Redialler {
     clearTimeout(this.#timer);
     if (this.#link === "direct" || this.#dialling) return;
     const now = performance.now();
-    const waitMs = redialMs({
+    const waitMs = stretched(redialMs({
       failures: this.#failures,
       awayMs: now - this.#lostAt,
       isSecond: this.#options.isSecond,
       isRelayed: this.#link === "relayed",
-    }, Math.random());
+    }, Math.random()));
     this.#dueAt = now + waitMs;
     if (this.#isWanted) this.#timer = setTimeout(() => this.dial(), waitMs);
   }

@@ -2,6 +2,7 @@ import type { Connection } from "@libp2p/interface";
 import { multiaddr } from "@multiformats/multiaddr";
 import { once } from "node:events";
 import { Socket } from "node:net";
+import { stretched } from "../../../lib/time/slowdown.ts";
 import { firstOf } from "../../../lib/first_of.ts";
 import { onAbort } from "../../../lib/or_aborted.ts";
 import { c, F_DUPFD_CLOEXEC } from "../../../os/libc/mod.ts";
@@ -52,7 +53,7 @@ export class Dialler {
     const attempts = endpoints.map((endpoint) => (signal: AbortSignal) =>
       this.#dialOne(key, endpoint, signal)
     );
-    await firstOf(attempts, STAGGER_MS, signal);
+    await firstOf(attempts, stretched(STAGGER_MS), signal);
   }
 
   async dialThrough(key: string, relay: string, signal: AbortSignal): Promise<void> {
@@ -116,10 +117,8 @@ async function connect(host: string, port: number, signal: AbortSignal): Promise
   signal.throwIfAborted();
   const socket = new Socket({ allowHalfOpen: true });
   using _listener = onAbort(signal, () => socket.destroy(new Error("The attempt was given up")));
-  using _timer = setTimeout(
-    () => socket.destroy(new Error(`It did not answer within ${CONNECT_MS} ms`)),
-    CONNECT_MS,
-  );
+  const maxMs = stretched(CONNECT_MS);
+  using _timer = setTimeout(() => socket.destroy(new Error(`It did not answer within ${maxMs} ms`)), maxMs);
   await once(socket.connect({ host, port }), "connect");
   return socket.setNoDelay(true);
 }

@@ -1,5 +1,6 @@
 import type { Connection } from "@libp2p/interface";
 import type { Libp2p } from "libp2p";
+import { slowdown } from "../../../lib/time/slowdown.ts";
 import { orAborted } from "../../../lib/or_aborted.ts";
 import { NineError, reasonOf, Subscribers } from "../../../os/mod.ts";
 import type { Post, Settings, StreamEnd } from "../messages.ts";
@@ -168,6 +169,7 @@ export class Links {
   }
 
   #beat(): void {
+    slowdown.beat(this.settings.beatMs, performance.now());
     for (const peer of [...this.#connections.values()].flat()) {
       const { key } = peer;
       peer.beat(this.settings.beatMs, () => {

@@ -1,5 +1,6 @@
 import type { PeerDiscovery, PeerInfo } from "@libp2p/interface";
 import type { EventEmitter } from "node:events";
+import { stretched } from "../../../lib/time/slowdown.ts";
 import { reasonOf } from "../../../os/mod.ts";
 import type { Post } from "../messages.ts";
 import type { Components } from "./components.ts";
@@ -64,7 +65,7 @@ export class LocalDiscovery {
       this.#isAnswerDue = false;
       this.#answeredAt = performance.now();
       this.#respond(QUERY);
-    }, Math.max(0, this.#answeredAt + ANSWER_REST_MS - performance.now()));
+    }, Math.max(0, this.#answeredAt + stretched(ANSWER_REST_MS) - performance.now()));
   }
 
   #find({ id, multiaddrs }: PeerInfo): void {

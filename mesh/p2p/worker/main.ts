@@ -1,4 +1,5 @@
 /** The libp2p Worker's entry: it obeys the main isolate with one `Peer`. */
+import { stretched } from "../../../lib/time/slowdown.ts";
 import { collectGarbage } from "../../../lib/collect_garbage.ts";
 import {
   Errno,
@@ -76,7 +77,8 @@ async function answer({ dialler, links }: Peer, id: number, request: Request): P
   const aborter = new AbortController();
   const { signal } = aborter;
   requests.set(id, aborter);
-  using _timer = setTimeout(() => aborter.abort(new Error(`No answer within ${REQUEST_MS} ms`)), REQUEST_MS);
+  const maxMs = stretched(REQUEST_MS);
+  using _timer = setTimeout(() => aborter.abort(new Error(`No answer within ${maxMs} ms`)), maxMs);
   try {
     if (request.type === "accept") await dialler.accept(request.fd, request.address, signal);
     else if (request.type === "dial") await dialler.dial(request.key, request.addresses, signal);

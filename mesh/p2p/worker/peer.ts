@@ -20,6 +20,7 @@ import { Reservations, type ReservationStore } from "./reservations.ts";
 
 /** Above the lobby's limit together with the links of the largest mesh. */
 const CONNECTIONS_MAX = 2000;
+const BACKSTOP_MS = 120_000;
 
 /** This node's libp2p peer: the settings of libp2p, and the parts that run on it. */
 export class Peer {
@@ -88,6 +89,10 @@ export class Peer {
         inboundConnectionThreshold: CONNECTIONS_MAX,
         maxIncomingPendingConnections: CONNECTIONS_MAX,
         reconnectRetries: 0,
+        // The requests of the main isolate have their own deadlines, which grow when this node is slow.
+        inboundUpgradeTimeout: BACKSTOP_MS,
+        inboundStreamProtocolNegotiationTimeout: BACKSTOP_MS,
+        outboundStreamProtocolNegotiationTimeout: BACKSTOP_MS,
       },
       services: {
         // It answers, and does not ask: a link learns what it needs from its first stream.

@@ -1,5 +1,6 @@
 import type { Connection, MultiaddrConnection, Stream } from "@libp2p/interface";
 import { peerIdFromString } from "@libp2p/peer-id";
+import { stretched } from "../../../lib/time/slowdown.ts";
 import { NineError } from "../../../os/mod.ts";
 import { RELAYED } from "../messages.ts";
 import type { Link } from "../types.ts";
@@ -98,7 +99,8 @@ export class PeerConnection {
    * other end has the result by the time that it counts the link as begun.
    */
   async greet(run: string, prepare: () => Promise<void>): Promise<void> {
-    using _timer = setTimeout(() => this.close(`It did not greet within ${GREET_MS} ms`), GREET_MS);
+    const maxMs = stretched(GREET_MS);
+    using _timer = setTimeout(() => this.close(`It did not greet within ${maxMs} ms`), maxMs);
     const start = performance.now();
     try {
       await this.#inside.muxer.ping({ signal: this.#closed.signal });
@@ -149,7 +151,7 @@ export class PeerConnection {
   /** Silence is counted in beats, not in time, so that a pause of this process does not end its links. */
   beat(beatMs: number, onLatency: () => void): void {
     if (this.speaks === undefined) return;
-    const limit = SILENT_BEATS[this.speaks];
+    const limit = stretched(SILENT_BEATS[this.speaks]);
     if (++this.#silentBeats >= limit) return this.close(`It was silent for ${(limit - 1) * beatMs} ms`, true);
     if (++this.#beats % PING_BEATS[this.speaks] === 2) {
       if (++this.#unansweredPings > PINGS_MAX) return this.close("It does not answer pings", true);
