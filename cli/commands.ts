@@ -71,6 +71,7 @@ const GROUPS: Readonly<Record<string, readonly (readonly [string, string, string
   ],
   "Programs": [
     ["exec", "run a program in a private view of the tree", "./commands/programs/exec.ts"],
+    ["cpu", "run a command on another node, with your files", "./commands/programs/cpu.ts"],
     ["enter", "run a shell or a command in this project's workspace", "./commands/programs/enter.ts"],
   ],
   "Namespace": [

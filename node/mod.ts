@@ -8,6 +8,7 @@ export { type NodeOptions, type RunningNode, startNode } from "./node.ts";
 export { loadMesh } from "./load_mesh.ts";
 export type { AllowedNode, Attestation, MemberStatus, MeshStatus, VolumeStatus } from "./mesh/mod.ts";
 export type { Difference, Draft, Explanation, Report } from "./policies/mod.ts";
+export type { OfferLine } from "./cpu/mod.ts";
 export type { DeviceRow } from "./servers/mod.ts";
 export { SERVICE_KEYS } from "./services/list.ts";
 export { buildTree, type Tree, type TreeOptions } from "./tree.ts";

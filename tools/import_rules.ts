@@ -428,6 +428,11 @@ export const IMPORT_RULES: readonly ImportRule[] = [
     reason: "a file server knows the protocol's interface and itself, never another server or the namespace",
   },
   {
+    part: "sandbox/cpu",
+    mayImport: ["9p", "sdk", "faces/fuse", "sandbox", "servers/remote", "supervisor/confine"],
+    reason: "it puts a caller's tree into a sandbox, and knows the node only by a socket",
+  },
+  {
     part: "sandbox",
     mayImport: ["9p", "faces/fuse", "supervisor/confine"],
     reason: "a sandbox shows the trees that are handed to it, and knows no node",
@@ -642,6 +647,7 @@ export const IMPORT_RULES: readonly ImportRule[] = [
       "policies",
       "policies/text",
       "namespace",
+      "sandbox/cpu",
       "sdk/*",
       "servers/*",
       "translators/*",
@@ -672,6 +678,7 @@ export const IMPORT_RULES: readonly ImportRule[] = [
       "node/*",
       "releases/*",
       "sandbox",
+      "sandbox/cpu",
       "sdk/*",
       "signing",
       "supervisor/confine",

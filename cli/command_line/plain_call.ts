@@ -1,13 +1,13 @@
 /**
  * Parses the usual command lines of short commands without commander, which takes longer to load than they take to run
- * (docs/decisions/47-start-time.md). Every other line goes to commander: help, mistakes, `--flag=value`, `--`.
+ * (docs/decisions/47-start-time.md). Every other line goes to commander: help, mistakes, `--flag=value`, repeatable options.
  */
 import type { Command } from "commander";
 import { commandNamed, type CommandShape, usualArguments } from "./arguments.ts";
 import { COMMANDS } from "../commands.ts";
 
 /** Their `define` uses only the methods of `Definition`. plain_call_test.ts compares each with commander. */
-export const PLAIN_COMMANDS = ["cat", "ls", "stat", "tail", "rm", "mkdir", "status"];
+export const PLAIN_COMMANDS = ["cat", "ls", "stat", "tail", "rm", "mkdir", "status", "cpu"];
 
 type Action = (...args: unknown[]) => unknown;
 
@@ -31,7 +31,8 @@ export async function plainCall(typed: readonly string[]): Promise<PlainCall | u
 
 /** Stands in for commander's `Command`, and records what `define` declares. */
 class Definition implements CommandShape {
-  readonly options: { short?: string; long?: string; required: boolean; key: string }[] = [];
+  readonly options: { short?: string; long?: string; required: boolean; key: string; isParsed: boolean }[] =
+    [];
   readonly #defaults: Record<string, unknown> = {};
   readonly #operands: { syntax: string; preset: unknown }[] = [];
   #action: Action | undefined;
@@ -42,6 +43,7 @@ class Definition implements CommandShape {
   aliases = (): string[] => [];
   addHelpText = (): this => this;
   description = (): this => this;
+  usage = (): this => this;
 
   /** `flags` is as `-n, --lines <count>`. */
   option(flags: string, _help: string, preset?: unknown): this {
@@ -50,7 +52,9 @@ class Definition implements CommandShape {
       /-(\w)/g,
       (_, first) => first.toUpperCase(),
     );
-    this.options.push({ short, long, required: value !== undefined, key });
+    const isParsed = typeof preset === "function";
+    this.options.push({ short, long, required: value !== undefined, key, isParsed });
+    if (isParsed) return this;
     if (long?.startsWith("--no-")) preset ??= true;
     if (preset !== undefined) this.#defaults[key] = preset;
     return this;
@@ -71,12 +75,16 @@ class Definition implements CommandShape {
     const options = { ...this.#defaults };
     const given: string[] = [];
     for (let at = 0; at < words.length; at++) {
+      if (words[at] === "--") {
+        given.push(...words.slice(at + 1));
+        break;
+      }
       if (!words[at].startsWith("-")) {
         given.push(words[at]);
         continue;
       }
       const option = this.options.find(({ short, long }) => words[at] === short || words[at] === long);
-      if (!option) return undefined;
+      if (!option || option.isParsed) return undefined;
       if (option.required && (++at === words.length || words[at].startsWith("-"))) return undefined;
       options[option.key] = option.required ? words[at] : !option.long?.startsWith("--no-");
     }

@@ -20,10 +20,7 @@ for (const name of PLAIN_COMMANDS) {
   Deno.test(`plainCall: ${name} gets the arguments that commander would give it`, async () => {
     const { define } = await COMMANDS.find((row) => row.name === name)!.load();
     const [{ options, registeredArguments }] = programWith(name, define).commands;
-    assert.ok(
-      ![...options, ...registeredArguments].some((one) => one.parseArg),
-      "plainCall calls no parsers",
-    );
+    assert.ok(!registeredArguments.some((one) => one.parseArg), "plainCall calls no parsers");
     const flags = options.flatMap(({ short, long }) => [short, long]).filter((flag) => flag !== undefined);
     const word = fc.oneof(fc.constantFrom(...flags), fc.constantFrom(...WORDS), fc.constant("/path"));
     const before = fc.constantFrom<string[]>([], [], ["--home", "h"], ["-a", "h:1"], ["help"]);

@@ -7,6 +7,6 @@ export { IO_BYTES_MAX } from "./kernel/abi.ts";
 export { mountDevice, type MountPoint } from "./kernel/mount.ts";
 export { Owners } from "./owners.ts";
 export { FuseSession, type SessionOptions } from "./session.ts";
-export { Poller } from "./kernel/poller.ts";
+export { type Polled, Poller, POLLOUT } from "./kernel/poller.ts";
 export { dialPolled } from "./kernel/socket.ts";
 export { treePathOf } from "./tree_path.ts";

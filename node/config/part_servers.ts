@@ -10,7 +10,7 @@ export const PART_NAMES = ["net", "cpu", "dev"];
 export type PartServer = WantedServer & { readonly part: string };
 
 /** Each returns the servers that a configuration turns on. */
-const PARTS: readonly ((config: Config) => PartServer[])[] = [driverServers, netServer];
+const PARTS: readonly ((config: Config) => PartServer[])[] = [cpuServers, driverServers, netServer];
 
 /** The servers of the machine's parts, by name. Where `lux9.yaml` mounts something at a part's top-level name, that wins. */
 export function partServers(config: Config): Map<string, PartServer> {
@@ -25,4 +25,10 @@ export function partServers(config: Config): Map<string, PartServer> {
     named.set(name, server);
   }
   return named;
+}
+
+/** It mounts and starts sandboxes, which no confined process can. It is not lazy, so that the first job starts as fast as any. */
+function cpuServers({ allow = {} }: Config): PartServer[] {
+  const isOn = Object.values(allow).some(({ cpu }) => cpu);
+  return isOn ? [{ part: "/cpu", builtin: "cpu", grants: { unconfined: true } }] : [];
 }

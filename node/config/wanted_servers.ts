@@ -4,7 +4,7 @@ import type { ServerEntry } from "./server_entry.ts";
 
 /** An entry of `servers`, the server of a mount with `isolated: true`, or that of a part of the machine. */
 export type WantedServer = Omit<ServerEntry, "builtin"> & {
-  readonly builtin?: ServerEntry["builtin"] | "host" | "mem" | `dev/${string}` | "net";
+  readonly builtin?: ServerEntry["builtin"] | "host" | "mem" | "cpu" | `dev/${string}` | "net";
   /** Where it shows a part of the machine, as `/net` or `/dev/meter`. */
   readonly part?: string;
 };

@@ -3,7 +3,7 @@
  *
  * @module
  */
-export { procDetails } from "./proc_details.ts";
+export { procDetails, procJobs } from "./proc_details.ts";
 export { checkOwner, readable } from "./owner_only.ts";
 export { procFiles, procJson } from "./proc_files.ts";
 export type { ProcStatus } from "./proc_status.ts";

@@ -7,5 +7,8 @@ interface ProcDetails {
   readonly files: CtlTree;
 }
 
+/** The jobs of `lux9 cpu` that run here or use this node's files, by their names in `/proc`. */
+export const procJobs = new Map<string, Pick<ProcStatus, "state" | "pid" | "user" | "command">>();
+
 /** The fields and files that a child has beyond those of every child, or in their place. */
 export const procDetails = new WeakMap<Child, ProcDetails>();

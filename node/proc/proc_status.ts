@@ -1,6 +1,6 @@
 import { children } from "../../supervisor/mod.ts";
 import type { PageCounts } from "../../supervisor/pages/mod.ts";
-import { procDetails } from "./proc_details.ts";
+import { procDetails, procJobs } from "./proc_details.ts";
 
 export interface Services {
   states(): { readonly name: string; readonly state: string }[];
@@ -9,7 +9,7 @@ export interface Services {
 /** `/proc/NAME/status.json`, and a row of `lux9 ps`. */
 export interface ProcStatus {
   readonly name: string;
-  readonly kind: "node" | "service" | "worker" | "process";
+  readonly kind: "node" | "service" | "worker" | "process" | "job";
   /** Services and Workers run in the node's process. Null while no instance exists. */
   readonly pid: number | null;
   readonly state: string;
@@ -25,11 +25,15 @@ export interface ProcStatus {
   readonly at?: string;
   readonly version?: string;
   readonly pages?: PageCounts;
+  /** Of a job that runs here. */
+  readonly user?: string;
+  readonly command?: string;
 }
 
-/** The process, its children, then its services. A service and its Worker share a name and a row. */
+/** The process, its children, its services, then its jobs. A service and its Worker share a name and a row. */
 export function procNames(services: Services): string[] {
-  return [...new Set(["node", ...[...children.keys()].sort(), ...services.states().map(({ name }) => name)])];
+  const names = services.states().map(({ name }) => name);
+  return [...new Set(["node", ...[...children.keys()].sort(), ...names, ...procJobs.keys()])];
 }
 
 export async function procStatus(services: Services, name: string): Promise<ProcStatus> {
@@ -37,6 +41,8 @@ export async function procStatus(services: Services, name: string): Promise<Proc
   if (name === "node") {
     return { name, kind: name, pid, state: "running", restarts: 0, rssBytes: Deno.memoryUsage().rss };
   }
+  const job = procJobs.get(name);
+  if (job) return { name, kind: "job", restarts: 0, ...job };
   const child = children.get(name);
   if (child === undefined) {
     const state = services.states().find((service) => service.name === name)?.state ?? "stopped";

@@ -2,6 +2,7 @@ import type { ConfigKeys } from "../config/mod.ts";
 import { agreed } from "./agreed.ts";
 import { borrows } from "./access/borrows.ts";
 import { configuration } from "./configuration.ts";
+import { cpu } from "./os/cpu.ts";
 import { exported } from "./exported.ts";
 import { machine } from "./fleet/machine.ts";
 import { http } from "./http.ts";
@@ -48,6 +49,7 @@ export const SERVICES = [
   configuration,
   mesh,
   remoteChanges,
+  cpu,
   update,
   // These stay last: clients must find the whole tree.
   listeners,

@@ -2,7 +2,8 @@
 import { Buffer } from "node:buffer";
 import { basename, dirname } from "node:path";
 import { c } from "../../os/libc/mod.ts";
-import { bytesOf, type Limits } from "./schema.ts";
+import type { Limits } from "./schema.ts";
+import { bytesOf } from "./size.ts";
 
 const ROOT = "/sys/fs/cgroup";
 /** A cgroup with controllers for its children may have no processes, so the node moves into this child. */

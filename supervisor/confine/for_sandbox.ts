@@ -4,6 +4,7 @@ export { checked, readable } from "./descriptors.ts";
 export { aboveChannel, addSending, Launch, launcherDescriptor } from "./launch.ts";
 export { CHANNEL, Steps, words } from "./launcher.ts";
 export { RLIMIT } from "./limiter.ts";
-export { bytesOf, type Limits } from "./schema.ts";
+export type { Limits } from "./schema.ts";
+export { bytesOf } from "./size.ts";
 export { ACTION, ARGUMENT, AUDIT_ARCH } from "./seccomp.ts";
 export { type Call, numberOf } from "./syscalls.ts";

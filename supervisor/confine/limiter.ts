@@ -3,7 +3,8 @@ import { Cgroup } from "./cgroup.ts";
 import type { Fence } from "./fences.ts";
 import type { Launch } from "./launch.ts";
 import { type Steps, words } from "./launcher.ts";
-import { bytesOf, type Limits } from "./schema.ts";
+import type { Limits } from "./schema.ts";
+import { bytesOf } from "./size.ts";
 
 export const RLIMIT = { DATA: 2, NPROC: 6 } as const;
 /** RLIMIT_DATA counts memory that is mapped and never touched: V8 has 570 MB of it, and each thread its stack. */

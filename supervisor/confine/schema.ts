@@ -1,6 +1,7 @@
 /** `grants` and `limits` of a server in lux9.yaml. Every node loads this file, so it imports next to nothing. */
 import { z } from "zod";
 import { parseAddress } from "./address.ts";
+import { bytesOf } from "./size.ts";
 
 export { parseAddress };
 
@@ -39,9 +40,3 @@ export const LIMITS = z.strictObject({
 /** Disks are only for the driver `block`: lux9.yaml cannot grant one to a server. */
 export type Grants = z.infer<typeof GRANTS> & { readDisks?: string[]; writeDisks?: string[] };
 export type Limits = z.infer<typeof LIMITS>;
-
-/** NaN if the text is no size. */
-export function bytesOf(text: string): number {
-  const [, digits, prefix] = /^(\d{1,6}(?:\.\d{1,2})?) ?([MG])(?:iB)?$/i.exec(text) ?? [];
-  return Math.floor(Number(digits) * 2 ** (prefix?.toUpperCase() === "G" ? 30 : 20));
-}

@@ -30,9 +30,10 @@ async function ps({ json, ...where }: WhereAndJson): Promise<void> {
   });
   if (json) return printBytes(bytes);
   const rows = (JSON.parse(new TextDecoder().decode(bytes)) as ProcStatus[]).map((row) => {
-    const { name, kind, state, restarts, lastReason, diedAt } = row;
+    const { name, kind, state, restarts, lastReason, diedAt, user, command } = row;
     const memory = row.rssBytes ?? row.heapBytes;
-    const reason = lastReason === undefined ? "" : `${lastReason} (${momentText(diedAt!)})`;
+    const job = command === undefined ? "" : `for ${user}: ${command}`;
+    const reason = lastReason === undefined ? job : `${lastReason} (${momentText(diedAt!)})`;
     return [name, kind, state, memory === undefined ? "-" : bytesText(memory), restarts, reason].map((cell) =>
       visible(String(cell))
     );

@@ -1,0 +1,95 @@
+import { isWithin, joinPath, NineError, resolvePath, statIfThere } from "../../os/mod.ts";
+import { Exit } from "../exit.ts";
+import { homeOf } from "../home.ts";
+import { locate } from "../mount/mounted_paths.ts";
+import { visible, warn } from "../output.ts";
+import type { Where } from "../reach.ts";
+
+export interface OfferOptions {
+  readonly folder?: readonly string[];
+  readonly bind?: readonly string[];
+  readonly readOnly?: boolean;
+  readonly cwd: boolean;
+}
+
+/** A folder for the job. With `inode` it is one of this machine, and else a path of the tree. */
+export interface OfferedFolder {
+  readonly path: string;
+  readonly target: string;
+  readonly write: boolean;
+  readonly inode?: number;
+}
+
+export interface Offered {
+  readonly offers: readonly OfferedFolder[];
+  readonly directory: string | undefined;
+}
+
+/** The folders that a command line offers, and the job's working directory. */
+export async function offeredBy(options: OfferOptions & Where): Promise<Offered> {
+  const named = [
+    ...await Promise.all((options.folder ?? []).map((text) => folderOffer(parse(text, "--folder"), options))),
+    ...(options.bind ?? []).map((text) => treeOffer(parse(text, "--bind"))),
+  ];
+  if (!options.cwd) return { offers: named, directory: undefined };
+  const directory = Deno.cwd();
+  // As with `--folder ..`, a named folder may bring the working directory along.
+  const holder = named.find(({ path, target }) => path === target && isWithin(directory, target));
+  if (holder?.inode !== undefined) {
+    if (options.readOnly && holder.write) {
+      throw new Exit(
+        "usage",
+        `--read-only has no effect inside ${visible(holder.path)}: add :ro to that folder`,
+      );
+    }
+    return { offers: named, directory };
+  }
+  if (
+    [Deno.env.get("HOME"), homeOf(options.home)].some((home) => home && isWithin(realOf(home), directory))
+  ) {
+    warn(
+      `${
+        visible(directory)
+      } is not offered, since it contains your keys. Change to a project's folder, or use --no-cwd`,
+    );
+    return { offers: named, directory: undefined };
+  }
+  const own = await folderOffer({ source: directory, write: !options.readOnly }, options);
+  return { offers: [own, ...named], directory };
+}
+
+interface Parsed {
+  readonly source: string;
+  readonly target?: string;
+  readonly write: boolean;
+}
+
+function parse(text: string, flag: string): Parsed {
+  const [, source, target, mode] = /^([^:]+)(?::(\/[^:]*))?(?::(ro|rw))?$/.exec(text) ?? [];
+  if (source === undefined) {
+    throw new Exit("usage", `${flag} ${visible(text)}: write SOURCE[:TARGET][:ro], with an absolute TARGET`);
+  }
+  return { source, target: target && joinPath(target), write: mode !== "ro" };
+}
+
+/** The node cannot serve a folder inside its own mount as one of the machine, so that is offered by its path in the tree. */
+async function folderOffer({ source, target, write }: Parsed, where: Where): Promise<OfferedFolder> {
+  const path = realOf(source);
+  const info = statIfThere(path);
+  if (!info?.isDirectory) throw new NineError("ENOTDIR", `${visible(source)} is no folder of this machine`);
+  const [inTree] = (await locate([path], where)).paths;
+  return { path: inTree, target: target ?? path, write, ...inTree === path && { inode: info.ino! } };
+}
+
+function treeOffer({ source, target, write }: Parsed): OfferedFolder {
+  const path = joinPath("/", source);
+  return { path, target: target ?? path, write };
+}
+
+function realOf(path: string): string {
+  try {
+    return Deno.realPathSync(path);
+  } catch {
+    return resolvePath(path);
+  }
+}

@@ -1,0 +1,72 @@
+import type { Call, Duplex, Export, Listener, User } from "../../9p/mod.ts";
+import type { RunningMesh } from "../../mesh/membership/mod.ts";
+import type { Namespace } from "../../namespace/mod.ts";
+import type { Limits } from "../../supervisor/confine/mod.ts";
+import type { AuditLog } from "../audit/mod.ts";
+import type { Config } from "../config/mod.ts";
+import type { FileServers } from "../mounts/mod.ts";
+import type { NodePolicies } from "../policies/node_policies.ts";
+import type { Users } from "../users/mod.ts";
+
+/** The key `cpu` of lux9.yaml. */
+export interface CpuSettings {
+  readonly jobs?: number;
+  readonly limits?: Limits;
+}
+
+/** The parts of a node that jobs need. */
+export interface CpuHost {
+  /** `ServiceContext` describes these. */
+  readonly node: {
+    readonly home: string;
+    readonly config: Config & { readonly cpu?: CpuSettings };
+    readonly users: Users;
+    readonly owned: { readonly uid: string; readonly gid: string };
+    readonly call: Call;
+    readonly namespace: Namespace;
+    readonly servers: FileServers;
+    readonly policies: NodePolicies;
+    readonly audit: AuditLog;
+    readonly services: { readonly started: Promise<void> };
+    serve(duplex: Duplex, who: Listener): void;
+  };
+  /** Where the offers to detached jobs are kept. */
+  readonly offersFile: string;
+  mesh(): RunningMesh | undefined;
+  /** The paths that lux9.yaml opens to a node. */
+  exportsTo(node: string): readonly Export[];
+  /** Whether a member meets the level of attestation that a share requires. */
+  isAttested(share: string, member: string): boolean;
+  placesOf(volume: string): readonly string[];
+  hasLocalFiles(volume: string): Promise<boolean>;
+}
+
+/** A folder that can be served to a job. */
+export interface Served {
+  /** Its path in the tree that `serve` serves. */
+  readonly root: string;
+  serve(duplex: Duplex): void;
+  close?(): void;
+}
+
+/** A path of the node's tree, for another node that has these exports and no others. Throws if they do not reach it. */
+export async function servedFromTree(
+  { node }: CpuHost,
+  name: string,
+  root: string,
+  exports: () => readonly Export[],
+): Promise<Served> {
+  const user: User = {
+    name: `node:${name}`,
+    groups: new Set(),
+    standing: "claimed",
+    get exports() {
+      return exports();
+    },
+  };
+  node.namespace.check(await node.namespace.walkPath(root, node.call), "read", { ...node.call, user });
+  return {
+    root,
+    serve: (duplex) => node.serve(duplex, { address: `cpu!${name}`, strict: false, identify: () => user }),
+  };
+}

@@ -1,0 +1,54 @@
+import assert from "node:assert/strict";
+import { Client, O, S, Tree } from "../../9p/mod.ts";
+import { duplexPair } from "../../lib/duplex_pair.ts";
+import { FileServers } from "../mounts/mod.ts";
+import { parseConfig } from "../config/mod.ts";
+import { loadUsers } from "../users/mod.ts";
+import { SERVICE_KEYS } from "../services/list.ts";
+import type { CpuHost } from "./cpu_host.ts";
+import { offeredFolder } from "./offered_folder.ts";
+
+Deno.test("offeredFolder: a client that is no honest kernel gains no rights on the caller's machine", async () => {
+  await using stack = new AsyncDisposableStack();
+  const top = await Deno.makeTempDir();
+  stack.defer(() => Deno.remove(top, { recursive: true }));
+  for (const name of ["home", "work"]) Deno.mkdirSync(`${top}/${name}`);
+  for (const name of ["beside", "work/file", "work/setuid"]) Deno.writeTextFileSync(`${top}/${name}`, "text");
+  Deno.chmodSync(`${top}/work/setuid`, 0o4755);
+  const users = loadUsers(parseConfig("", "lux9.yaml", SERVICE_KEYS));
+  const servers = stack.adopt(new FileServers(users), (all) => all.closeAll());
+  const owned = { uid: users.owner.name, gid: [...users.owner.groups][0] };
+  const call = { user: users.owner, signal: new AbortController().signal };
+  const host = { node: { home: `${top}/home`, users, servers, owned, call } } as CpuHost;
+
+  async function offered(path: string, write: boolean, inode = Deno.statSync(path).ino!): Promise<Tree> {
+    const served = stack.adopt(await offeredFolder(host, { path, write, inode }), (one) => one.close!());
+    const [ours, theirs] = duplexPair();
+    served.serve(theirs);
+    return await Tree.attach(stack.use(await Client.start(ours)));
+  }
+
+  await assert.rejects(offered(top, false), /overlaps the node's home/);
+  await assert.rejects(offered(`${top}/work`, false, 1), /another folder/);
+
+  const tree = await offered(`${top}/work`, true);
+  await tree.writeFile("/files/new", "made");
+  await tree.symlink(`${top}/beside`, "/files/link");
+  for (const path of ["/files/../beside", "/files/link"]) {
+    await assert.rejects(tree.readFile(path), { code: "ENOENT" });
+  }
+  await assert.rejects(tree.setattr("/files/new", { mode: 0o4755 }), { code: "EPERM" });
+  await assert.rejects(tree.create("/files/other", 0o2755, O.WRONLY), { code: "EPERM" });
+  await assert.rejects(tree.make("/files/device", { mode: S.IFCHR | 0o666, rdev: 259 }), { code: "EPERM" });
+  await assert.rejects(tree.open("/files/setuid", O.WRONLY), { code: "EPERM" });
+  await assert.rejects(tree.remove("/files"));
+  await tree.setattr("/files/new", { uid: "uid:4321" });
+  assert.equal(Deno.statSync(`${top}/work/new`).uid, Deno.uid());
+
+  const readOnly = await offered(`${top}/work`, false);
+  assert.equal(await readOnly.readText("/files/new"), "made");
+  await assert.rejects(readOnly.open("/files/file", O.RDONLY | O.TRUNC), { code: "EROFS" });
+  await assert.rejects(readOnly.remove("/files/file"), { code: "EROFS" });
+  await assert.rejects(readOnly.rename("/files/file", "/files/moved"), { code: "EROFS" });
+  await assert.rejects(readOnly.mkdir("/files/dir"), { code: "EROFS" });
+});

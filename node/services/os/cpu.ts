@@ -1,0 +1,100 @@
+import { z } from "zod";
+import type { RunningMesh } from "../../../mesh/membership/mod.ts";
+import { exists, NineError } from "../../../os/mod.ts";
+import { LIMITS } from "../../../supervisor/confine/schema.ts";
+import { type Config, partServers } from "../../config/mod.ts";
+import type { CpuHost, JobDesk, Offers } from "../../cpu/mod.ts";
+import { valueChanges } from "../changes.ts";
+import { exported } from "../exported.ts";
+import { mesh } from "../mesh.ts";
+import { declareService } from "../service.ts";
+import { volumes } from "../volumes.ts";
+
+type Module = typeof import("../../cpu/mod.ts");
+const load = (): Promise<Module> => import(import.meta.resolve("../../cpu/mod.ts"));
+
+const SETTINGS = z.lazy(() =>
+  z.strictObject({ jobs: z.int().min(1).max(256).optional(), limits: LIMITS.optional() })
+).optional();
+
+/** The node's side of `lux9 cpu`: `/cpu.ctl` offers folders to jobs elsewhere, and the server of `/cpu` gets its jobs admitted. */
+export const cpu = declareService({
+  name: "cpu",
+  needs: { mesh, volumes, exported },
+  paths: { "cpu.ctl": { kind: "control" } },
+  keys: { cpu: SETTINGS },
+  async start(node, needs) {
+    const host: CpuHost = {
+      node,
+      offersFile: `${node.home}/cpu-offers.json`,
+      mesh: () => needs.mesh.running,
+      exportsTo: (name) => needs.exported.exports.to(name),
+      isAttested: needs.mesh.isAttested,
+      placesOf: (volume) => needs.volumes.placesOf(volume),
+      hasLocalFiles: (volume) => needs.volumes.volumes.hasLocalFiles(volume),
+    };
+    let loading: Promise<Module & { offers: Offers; restored: Promise<Offers> }> | undefined;
+    let desk: JobDesk | undefined;
+    const loaded = () =>
+      loading ??= load().then((module) => {
+        const offers = new module.Offers(host);
+        return { ...module, offers, restored: offers.restore().then(() => offers, () => offers) };
+      });
+
+    const attach = (running: RunningMesh) =>
+      running.use({
+        changed: () => desk?.review(),
+        take({ kind, duplex }, { key }) {
+          if (!kind.startsWith("cpu ")) return false;
+          loaded().then(async ({ restored }) =>
+            (await restored).serve(kind.slice("cpu ".length), key, duplex)
+          );
+          return true;
+        },
+      });
+    needs.mesh.entered.subscribe(attach);
+    if (needs.mesh.running) attach(needs.mesh.running);
+
+    async function apply(config: Config): Promise<void> {
+      const [name] = [...partServers(config)].find(([, { part }]) => part === "/cpu") ?? [];
+      const folder = name && `${node.home}/servers/${name}/state`;
+      desk?.review();
+      if (desk?.stateFolder === folder) return;
+      desk?.stop();
+      desk = undefined;
+      if (folder === undefined) return;
+      const { JobDesk, offers } = await loaded();
+      desk = new JobDesk(host, offers, folder);
+    }
+
+    await apply(node.config);
+    if (exists(host.offersFile)) await loaded();
+    return {
+      files: {
+        "cpu.ctl": {
+          mode: 0o600,
+          isListed: false,
+          isDialogue: true,
+          stream({ user }) {
+            // An offer hands out files with the rights of the node's process.
+            if (user.standing !== "owner" || user.scopes || user.isDelegated) {
+              throw new NineError("EACCES", "Only the node's owner may offer folders to jobs");
+            }
+            const control = loaded().then(({ offerControl, restored }) => offerControl(restored));
+            return {
+              read: async (max, signal) => (await control).read(max, signal),
+              command: async (line, call) => (await control).command!(line, call),
+              close: () => void control.then((one) => one.close()),
+            };
+          },
+        },
+      },
+      verify: (next) => valueChanges("cpu", node.config.cpu, next.cpu),
+      apply,
+      async stop() {
+        desk?.stop();
+        await (await loading)?.offers.stop();
+      },
+    };
+  },
+});

@@ -1,0 +1,10 @@
+import { sandboxMissing } from "../../sandbox/_sandboxed.ts";
+import { which } from "../interop/command.ts";
+import { interopTest } from "../interop/interop_test_case.ts";
+import { checkMeshPage } from "./mesh_page.ts";
+
+interopTest(
+  "docs/cpu.md: every command prints what it shows",
+  which("make") ? sandboxMissing : "needs make",
+  (t) => checkMeshPage(t, "docs/cpu.md"),
+);

@@ -1,0 +1,158 @@
+/** `lux9 cpu` between real nodes. alpha calls, and beta and gamma run. */
+import assert from "node:assert/strict";
+import { type CommandResult, run, which } from "../interop/command.ts";
+import { interopTest } from "../interop/interop_test_case.ts";
+import { LAUNCHER } from "../scenarios/lux9_command.ts";
+import { until } from "../slowness.ts";
+import { Lab } from "./lab.ts";
+import { networkMissing } from "./network.ts";
+
+const TERMINAL = new URL("./cpu_terminal.py", import.meta.url).pathname;
+const WAIT_MS = 30_000;
+const absent = ["bwrap", "python3"].find((program) => !which(program));
+
+interopTest("lux9 cpu", absent ? `needs ${absent}` : await networkMissing(), async (t) => {
+  await using lab = await Lab.meshed(["alpha", "beta", "gamma"]);
+  const [alpha, beta, gamma] = lab.nodes;
+  const top = await Deno.realPath(lab.network.folder);
+  const project = `${top}/work/my project`;
+  await Deno.mkdir(project, { recursive: true });
+  await Deno.mkdir(`${top}/work/lib`);
+  await Deno.writeTextFile(`${top}/work/lib/secret`, "beside\n");
+
+  /** Runs a script in the project, in which `cpu` is alpha's command and `wait_for FILE` waits for a file. */
+  const sh = (script: string): Promise<CommandResult> => {
+    const preamble =
+      'cpu() { "$LUX9" --home "$ALPHA" cpu "$@"; }; wait_for() { until [ -e "$1" ]; do sleep .05; done; }';
+    const [program, ...args] = [...lab.network.on("alpha"), "bash", "-c", `${preamble}\n${script}`];
+    return run(program, args, { cwd: project, env: { LUX9: LAUNCHER, ALPHA: alpha.home, BETA: beta.home } });
+  };
+  const says = async (script: string, stdout: string, code = 0) =>
+    assert.deepEqual(await sh(script), { code, stdout, stderr: "" });
+  const fails = async (script: string, code: number, message: RegExp) => {
+    const result = await sh(script);
+    assert.match(result.stderr, message);
+    assert.equal(result.code, code);
+  };
+  const jobsOn = async (node = beta): Promise<{ name: string; user?: string; command?: string }[]> =>
+    JSON.parse(await node.node.asOwner((client) => client.get(client.root, "proc.json")))
+      .filter(({ kind }: { kind: string }) => kind === "job");
+  const noJobs = (node = beta) =>
+    until("no job is left", async () => (await jobsOn(node)).length === 0, WAIT_MS);
+  const appears = (name: string) =>
+    until(name, () => Deno.stat(`${project}/${name}`).then(() => true, () => false), WAIT_MS);
+
+  await t.step("is closed until it is allowed by name, also by an export of /", async () => {
+    await beta.run("mesh", "allow", "gamma", "--cpu");
+    await beta.run("mesh", "allow", "alpha", "/", "--write");
+    await fails("cpu beta -- true", 255, /On beta: lux9 mesh allow alpha --cpu/);
+    await beta.run("mesh", "deny", "alpha", "/");
+    await fails("cpu delta -- true", 255, /no node delta/);
+    await beta.run("mesh", "allow", "alpha", "--cpu");
+  });
+
+  await t.step("carries files, separate streams and the exit code", async () => {
+    const result = await sh(
+      `echo in >a; echo typed | cpu beta -e A=1 -- sh -c 'pwd; cat a -; echo $A >b; echo err >/dev/stderr; exit 7'`,
+    );
+    assert.deepEqual(result, { code: 7, stdout: `${project}\nin\ntyped\n`, stderr: "err\n" });
+    assert.equal(await Deno.readTextFile(`${project}/b`), "1\n");
+    await says("head -c 5000000 /dev/urandom >big; cpu beta -- cat <big | cmp - big; rm big", "");
+    await says('cpu beta -- yes | head -1; echo "${PIPESTATUS[0]}"', "y\n141\n");
+    await fails("cpu beta -- no-such-program", 127, /no-such-program/);
+    await noJobs();
+    await noJobs(alpha);
+  });
+
+  await t.step("shows a change of the caller to a job that has cached the file", async () => {
+    await says(
+      `echo old >c; (wait_for seen; echo new >c; echo made >d) &
+      cpu beta -- sh -c 'cat c; test ! -e d; touch seen; until [ -s d ] && grep -q new c; do sleep .05; done; cat c d'`,
+      "old\nnew\nmade\n",
+    );
+  });
+
+  await t.step("offers only the working directory and named paths", async () => {
+    await alpha.run("put", `${top}/work/lib/secret`, "/data/note");
+    await says(
+      `ln -s ../lib/secret link; cpu beta -e BETA -- sh -c 'cat link || ls "$BETA" || grep -c : /proc/net/dev' 2>/dev/null`,
+      "1\n",
+    );
+    await says(
+      `cpu beta --folder ../lib:ro --bind /data:/mnt -- sh -c 'cat link /mnt/note; touch ../lib/x 2>/dev/null || echo ro'`,
+      "beside\nbeside\nro\n",
+    );
+    await fails(`cpu beta --folder "$ALPHA" -- true`, 255, /overlaps the node's home/);
+    await fails(`cd "$ALPHA/.."; cpu beta -- true`, 0, /is not offered/);
+    await fails("cpu beta --bind /ctl -- true", 255, /\/ctl/);
+  });
+
+  await t.step("passes signals, and hangs up the job of a killed caller", async () => {
+    await says(
+      `"$LUX9" --home "$ALPHA" cpu beta -- sh -c 'exec 2>&-; trap "echo caught; exit 3" TERM; echo up; while :; do sleep .1; done' >out &
+      until [ -s out ]; do sleep .05; done; kill $!; wait $!; echo $?; cat out`,
+      "3\nup\ncaught\n",
+    );
+    await sh(
+      `"$LUX9" --home "$ALPHA" cpu beta -- sh -c 'trap "" HUP; touch deaf; sleep 1000' & wait_for deaf; kill -9 $!`,
+    );
+    await noJobs();
+  });
+
+  await t.step("gives a terminal with resizing, ^C, detaching and coming back", async () => {
+    await says(`python3 "${TERMINAL}" "$LUX9" --home "$ALPHA" cpu beta`, "ok\n");
+    await noJobs(alpha);
+  });
+
+  await t.step(
+    "a detached job keeps its files through a cut and a restart of the caller's node",
+    async () => {
+      const { stdout } = await sh(
+        `cpu beta -d -- sh -c 'echo early; until [ -e go ]; do sleep .1; done; cat go; exit 4'`,
+      );
+      const id = stdout.trim();
+      assert.deepEqual((await jobsOn()).map(({ name, user }) => [name, user]), [[`cpu:${id}`, "node:alpha"]]);
+      await assert.rejects(gamma.run("cpu", "beta", "--attach", id), /You have no job/);
+
+      const attached = sh("cpu beta -- sh -c 'touch attached; sleep 1000'");
+      await appears("attached");
+      await lab.network.cut(["alpha"], ["beta", "gamma"]);
+      const { code, stderr } = await attached;
+      assert.match(stderr, /connection .* is lost/);
+      assert.equal(code, 255);
+      await until("only the detached job is left", async () => (await jobsOn()).length === 1, WAIT_MS);
+      await alpha.stop("SIGKILL");
+      await lab.network.heal();
+      await alpha.start();
+      await lab.allMeet(WAIT_MS);
+      await says(`echo late >go.new; mv go.new go; cpu beta --attach ${id}`, "early\nlate\n", 4);
+      await noJobs(alpha);
+      await says("cpu beta --jobs --json", "[]\n");
+    },
+  );
+
+  await t.step("--near takes the least busy holder, and its own copy", async () => {
+    await gamma.run("mesh", "allow", "alpha", "--cpu");
+    await until("the note arrives", async () => (await gamma.try("cat", "/data/note")).code === 0, WAIT_MS);
+    await says(
+      "cpu beta -d --no-cwd -- sleep 1000 >/dev/null; cpu beta -d --no-cwd -- sleep 1000 >/dev/null",
+      "",
+    );
+    await says("cpu --near /data -- sh -c 'cat /data/note; echo near >/data/made'", "beside\n");
+    assert.match(await gamma.run("cat", "/log/audit"), /"action":"create","path":"\/data\/made"/);
+    await fails("cpu --near /nowhere -- true", 255, /neither in a shared volume/);
+    await fails("cpu --near /n/beta/data -- true", 255, /may not read \/data/);
+  });
+
+  await t.step("a withdrawn grant ends all jobs, and the audit log has them", async () => {
+    const attached = sh("cpu beta -- sh -c 'touch last; sleep 1000'");
+    await appears("last");
+    await beta.run("mesh", "deny", "alpha", "--cpu");
+    assert.notEqual((await attached).code, 0);
+    await noJobs();
+    const audit = await beta.run("cat", "/log/audit");
+    assert.match(audit, /"user":"node:alpha","action":"run sleep 1000"/);
+    assert.match(audit, /"action":"exit 7"/);
+    assert.match(audit, /"action":"kill".*the grant was withdrawn/);
+  });
+});
