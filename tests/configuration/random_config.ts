@@ -69,6 +69,7 @@ export function nextConfig(random: Random, before: Keys): Keys {
     copies: () => ({ days: 100 + random.below(2) }),
     merge: () => some(["*.md", "*.txt"]),
     audit: () => ({ owner: random.once(2) }),
+    cpu: () => ({ jobs: 1 + random.below(2) }),
     update: () => ({ channel: "manual", soakSeconds: random.below(2) }),
   };
   const next = { ...before, mounts: draw.mounts() } as Keys;
