@@ -331,7 +331,7 @@ export class RunningMesh {
       mapped: () => this.#parts.flatMap((part) => part.mapped?.() ?? []),
       relay: config.relay,
       mdns: config.discover,
-      members: this.kept.members.length,
+      members: this.kept.self && this.kept.members.length,
       onStream: (stream) => this.#take(stream),
       about: this.#version(),
       onPeer: (peer) => this.#moved(peer),
