@@ -198,6 +198,8 @@ export class Updater {
         return 0;
       case "try":
         await this.#attempt(() => this.#try(step, signal));
+        // The keeper removes a release that has failed.
+        this.#fetched = undefined;
         return 0;
       case "wait":
         if (step.reason || files.turn.holder || this.trouble) return LOOK_MS;

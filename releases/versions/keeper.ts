@@ -86,6 +86,7 @@ export class Keeper {
     const next = await this.#prepare(trial);
     if (!(next instanceof KeptNode)) {
       await this.#end(trial, next);
+      if (next.kind === "failed") await this.#tidy();
       old.send({ kind: "state", state: this.#state });
       return old;
     }
@@ -187,6 +188,7 @@ export class Keeper {
       return tried;
     }
     old.send({ kind: "start", state: this.#state, isSuccessor: true });
+    if (end.kind === "failed") await this.#tidy();
     return old;
   }
 

@@ -43,7 +43,7 @@ async function startClient(node: LabNode, folder: string) {
 await testShort([{
   name: "five nodes under load take a good release, and three bad ones stop at the canary",
   async run({ tell }) {
-    await using lab = await Lab.meshed(NAMES, { yaml: yaml(120) });
+    await using lab = await Lab.meshed(NAMES, { yaml: yaml(600) });
     const [alpha, beta, , , omega] = lab.nodes;
     const { folder } = lab.network;
     await alpha.run("mesh", "voters", "add", "beta", "gamma");
