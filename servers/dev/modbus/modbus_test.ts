@@ -86,6 +86,22 @@ Deno.test("modbus RTU does not take a late answer for that of the next request",
   assert.equal(await next, "11\n");
 });
 
+Deno.test("modbus RTU does not take an adapter's echo for the answer to a write", async () => {
+  const [WRITE, REFUSAL] = ["010600000001480a", "0186030261"];
+  using pty = new Pty();
+  {
+    await using driver = await started({ device: pty.path, timeoutMs: 60_000 });
+    const requests = scripted(pty, [READ_A + TEN, WRITE + REFUSAL, WRITE + WRITE]);
+    await assert.rejects(driver.tree.writeFile("/a", "1"), { code: "EINVAL" });
+    await driver.tree.writeFile("/a", "1");
+    assert.deepEqual(requests, [READ_A, WRITE, WRITE]);
+  }
+  await using driver = await started({ device: pty.path, timeoutMs: 60_000 });
+  const requests = scripted(pty, [TEN, WRITE, WRITE]);
+  for (const text of ["1", "1"]) await driver.tree.writeFile("/a", text);
+  assert.deepEqual(requests, [READ_A, WRITE, WRITE]);
+});
+
 Deno.test("modbus TCP shares one connection, and makes a new one when that ends", async () => {
   const meter = new Meter();
   await using server = await meter.listen(0);

@@ -41,6 +41,12 @@ export function writeRequest(register: Register, data: Uint8Array): Uint8Array {
   return Uint8Array.of(WRITE.registers, ...at, 0, data.length / 2, data.length, ...data);
 }
 
+/** For a write whose answer equals it byte for byte: the read of the same address. */
+export function readOfMirrored([code, high, low]: Uint8Array): Uint8Array | undefined {
+  if (code !== WRITE.coil && code !== WRITE.register) return undefined;
+  return Uint8Array.of(code === WRITE.coil ? READ.coil : READ.holding, high, low, 0, 1);
+}
+
 export function isRead([code]: Uint8Array): boolean {
   return code <= READ.input;
 }

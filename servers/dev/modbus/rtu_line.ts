@@ -1,10 +1,11 @@
 /** Modbus RTU: `id[1] pdu crc[2]` on a serial line. */
+import { Buffer } from "node:buffer";
 import { NineError } from "lux9";
 import { concatenate } from "../../../lib/concatenate.ts";
 import { pause } from "../../../lib/pause.ts";
 import { byteMs, type LineSettings } from "../tty/line_settings.ts";
 import { Port } from "../tty/port.ts";
-import { answerBytes, EXCEPTION, EXCEPTION_BYTES, type Line } from "./pdu.ts";
+import { answerBytes, EXCEPTION, EXCEPTION_BYTES, type Line, readOfMirrored } from "./pdu.ts";
 
 /** Of earlier bytes, only so many can belong to an answer that is not complete yet. */
 const KEPT_BYTES = 256;
@@ -17,6 +18,8 @@ export class RtuLine implements Line {
   #heardAtMs = -Infinity;
   /** By id: until when a device may still answer a request that has timed out. */
   readonly #lateUntilMs = new Map<number, number>();
+  /** Whether the adapter hears its own bytes, as some do on RS-485. Unknown until a request has shown it. */
+  #echoes: boolean | undefined;
 
   /** `onChange` is called whenever `trouble` may have changed. */
   constructor(
@@ -31,6 +34,7 @@ export class RtuLine implements Line {
         this.#listener?.onBytes(bytes);
       },
       onChange: (failure) => {
+        this.#echoes = undefined;
         if (failure) this.#listener?.onFailure(failure);
         queueMicrotask(onChange);
       },
@@ -42,6 +46,13 @@ export class RtuLine implements Line {
   }
 
   async exchange(id: number, request: Uint8Array): Promise<Uint8Array> {
+    const read = readOfMirrored(request);
+    // The echo of such a write would pass for its answer. That of a read does not, whatever the device makes of it.
+    if (read && this.#echoes === undefined) await this.#exchange(id, read, false).catch(() => {});
+    return await this.#exchange(id, request, read !== undefined);
+  }
+
+  async #exchange(id: number, request: Uint8Array, isMirrored: boolean): Promise<Uint8Array> {
     const eachMs = byteMs(this.#port.settings);
     // An answer names no register, so a late one would pass for the answer to this request.
     await pauseUntil(this.#lateUntilMs.get(id) ?? 0);
@@ -51,10 +62,19 @@ export class RtuLine implements Line {
     const { promise, resolve, reject } = Promise.withResolvers<Uint8Array>();
     let received: Uint8Array = new Uint8Array();
     let count = 0;
+    let awaitsEcho = !isMirrored || this.#echoes;
+    this.#echoes ??= false;
     this.#listener = {
-      onBytes(bytes) {
+      onBytes: (bytes) => {
         count += bytes.length;
         received = concatenate([received.subarray(-KEPT_BYTES), bytes]);
+        const echoAt = awaitsEcho ? Buffer.from(received).indexOf(frame) : -1;
+        if (echoAt >= 0) {
+          awaitsEcho = false;
+          this.#echoes = true;
+          received = received.subarray(echoAt + frame.length);
+          count -= frame.length;
+        }
         const answer = findAnswer(received, id, request);
         if (answer) resolve(answer);
       },
