@@ -59,7 +59,11 @@ export async function addDevice(
     const trouble = server.instance?.trouble;
     if (trouble && path && await Deno.stat(path).catch(() => false)) throw new NineError("EIO", trouble);
   } catch (thrown) {
-    await takeOut(servers, name, (text) => deviceIn(text, name));
+    await takeOut(servers, name, (text) => deviceIn(text, name)).catch((failure) => {
+      if (!serverOf(servers, name)) return;
+      const stays = `It stays in lux9.yaml until lux9 dev rm ${name}, as taking it out failed`;
+      throw new NineError(errnoOf(thrown), `${reasonOf(thrown)}. ${stays}: ${reasonOf(failure)}`);
+    });
     throw new NineError(errnoOf(thrown), `${reasonOf(thrown)}. It was not added`);
   }
   return listDevices(servers).find((row) => row.name === name)!;
@@ -81,8 +85,11 @@ export async function removeDevice(servers: HostedServers, name: string): Promis
 async function takeOut(servers: HostedServers, name: string, edit: (text: string) => string): Promise<void> {
   const server = serverOf(servers, name);
   await servers.node.configuration.edit(`dev rm ${name}`, edit);
+  if (!server) return;
+  const { state, cache } = foldersOf(servers.node.home, server.name);
   // Not the whole state folder: a removed server of the user's may have had this name.
-  if (server) await rm(`${foldersOf(servers.node.home, server.name).state}/serial-line`, { force: true });
+  await rm(`${state}/serial-line`, { force: true });
+  await rm(cache, { recursive: true, force: true, maxRetries: 3 });
 }
 
 function serverOf(servers: HostedServers, name: string): HostedServer | undefined {

@@ -27,6 +27,11 @@ interopTest("devices: serial, block and sys", rigMissing("mkfs.ext4", "debugfs")
       /the node's own files/,
     );
     assert.equal(await rig.lux9("dev", "ls", "--json").then(JSON.parse).then(({ length }) => length), 0);
+    assert.ok(!existsSync(`${rig.home}/servers/dev-x/cache`));
+    await Deno.writeTextFile(`${rig.folder}/map.yaml`, "registers: {a: {holding: 0}}");
+    const add = '"$1" --home "$2" dev add bus modbus ttyV0 --map map.yaml';
+    assert.match(await sh(`cd "$3"; ${add}`, LAUNCHER, rig.home, rig.folder), /\/ttyV0 is not there/);
+    await rig.lux9("dev", "rm", "bus");
   });
 
   await t.step("a shell talks to a serial line, which its driver alone may open", async () => {

@@ -74,7 +74,7 @@ async function add(
   if (hasDevice && !device) throw new Exit("usage", `Name the device: lux9 dev add NAME ${driver} DEVICE`);
   if (!hasDevice && device !== undefined) throw new Exit("usage", `The driver ${driver} takes no device`);
   if (driver === "modbus" && !map) throw new Exit("usage", "Name the register map: --map FILE");
-  const isAddress = driver === "modbus" && !device!.includes("/");
+  const isAddress = driver === "modbus" && !device!.includes("/") && /[:.]/.test(device!);
   const entry = {
     driver,
     ...device && (isAddress ? { address: device } : { device: resolvePath(device) }),

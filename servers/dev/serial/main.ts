@@ -1,5 +1,5 @@
 /** The driver `serial`: `data`, `ctl` and `status` of a serial line. */
-import type { Context, FileServer } from "lux9";
+import { type Context, errnoOf, type FileServer, NineError, reasonOf } from "lux9";
 import { replaceFile } from "../../../os/mod.ts";
 import { statusFiles } from "../status_files.ts";
 import { settingsOf, wordsOf } from "../tty/line_settings.ts";
@@ -16,6 +16,13 @@ export default async function ({ options, stateFolder, setTrouble }: Context): P
   const [keptKey, kept] = (await Deno.readTextFile(file).catch(() => "")).split("\n");
   if (keptKey !== key) await Deno.remove(file).catch(() => {});
   const line = serial = new SerialLine(device, settingsOf(keptKey === key ? kept : configured), setTrouble);
+  const keep = (words: string) =>
+    replaceFile(file, `${key}\n${words}\n`).catch((thrown) => {
+      throw new NineError(
+        errnoOf(thrown),
+        `The line has ${words} only until its driver restarts: ${reasonOf(thrown)}`,
+      );
+    });
   return withData({
     ctl: {
       read: () => `${wordsOf(line.port.tty.settings)}\n`,
@@ -25,7 +32,7 @@ export default async function ({ options, stateFolder, setTrouble }: Context): P
           await line.command(text, call);
         } finally {
           const { settings } = line.port;
-          if (settings !== before) await replaceFile(file, `${key}\n${wordsOf(settings)}\n`);
+          if (settings !== before) await keep(wordsOf(settings));
         }
       },
     },
