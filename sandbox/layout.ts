@@ -40,6 +40,8 @@ const CERTIFICATES = [
 ];
 /** An image's own are empty, or left from its build. */
 const OF_KERNEL = ["/proc", "/dev", "/sys"];
+/** Every sandbox has mounts below these. Images of Fedora's bootc and of OpenWrt have a symlink there, which a folder replaces. */
+const ALWAYS_FOLDERS = ["/home", "/var"];
 
 /** Throws EINVAL for a target that lies behind a symlink or a file. */
 export async function layoutArguments({ image, mounts, hidden, empty }: Layout): Promise<string[]> {
@@ -85,6 +87,7 @@ async function show(root: string, path: string, mounts: readonly Mount[]): Promi
   if (info === undefined) return [];
   const below = mounts.filter(({ target }) => isWithin(target, path));
   if (below.length > 0 && !info.isDirectory) {
+    if (info.isSymlink && ALWAYS_FOLDERS.includes(path)) return [["--dir", path]];
     refuseTarget(below[0].target, `${path} is a ${info.isSymlink ? "symlink" : "file"} in the sandbox`);
   }
   if (info.isSymlink) return [["--symlink", await Deno.readLink(root + path), path]];

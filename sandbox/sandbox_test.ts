@@ -8,6 +8,7 @@ import { mem } from "../servers/mem/mod.ts";
 import { readable } from "../supervisor/confine/for_sandbox.ts";
 import { runScript, sandboxTest, startScript } from "./_sandboxed.ts";
 import { withAdvice } from "./bubblewrap.ts";
+import { layoutArguments } from "./layout.ts";
 import { type Bind, openTerminal } from "./mod.ts";
 
 function tree(): AsyncDisposable & { readonly server: FileServer<object> } {
@@ -150,4 +151,16 @@ Deno.test("a ban on user namespaces is explained by the setting that causes it",
   );
   assert.match(advice({ "/proc/sys/user/max_user_namespaces": "0" }), /user.max_user_namespaces=15000/);
   assert.match(advice({}), /Docker/);
+});
+
+Deno.test("an image whose /home is a symlink gets a folder in its place", async () => {
+  const image = Deno.realPathSync(Deno.makeTempDirSync());
+  try {
+    Deno.symlinkSync("/usr", `${image}/home`);
+    const mounts = [{ source: "/scratch", target: "/home/ann", isDirectory: true, readOnly: false }];
+    const words = await layoutArguments({ image, mounts, hidden: [], empty: "/empty" });
+    assert.match(words.join(" "), /--dev \/dev --dir \/home --bind \/scratch \/home\/ann --remount-ro/);
+  } finally {
+    Deno.removeSync(image, { recursive: true });
+  }
 });

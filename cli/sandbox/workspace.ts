@@ -1,11 +1,12 @@
 /** `lux9.workspace.yaml`: finding it, its schema, and its approval on this machine. */
 import { createHash } from "node:crypto";
 import { dirname } from "node:path";
+import { parse } from "yaml";
 import { z } from "zod";
 import { exists, joinPath, NineError, reasonOf, replaceFile } from "../../os/mod.ts";
 import { BINDS_MAX } from "../../sandbox/mod.ts";
 import { LIMITS } from "../../supervisor/confine/schema.ts";
-import { checkedYaml } from "../../yaml/mod.ts";
+import { checkedYaml, yamlText } from "../../yaml/mod.ts";
 import { parseReference } from "../oci/mod.ts";
 import { parseBind } from "./tree_bind.ts";
 
@@ -64,6 +65,11 @@ export async function findWorkspace(start: string): Promise<Workspace> {
   }
   const bytes = await Deno.readFile(file);
   const settings = checkedYaml(SCHEMA, bytes, file, BYTES_MAX).value;
+  // As they are written: YAML reads 3.10 as the number 3.1.
+  const written = parse(yamlText(bytes), { schema: "failsafe", logLevel: "error" })?.env;
+  for (const name of Object.keys(settings.env)) {
+    if (typeof written?.[name] === "string") settings.env[name] = written[name];
+  }
   return { folder, file, settings, text: new TextDecoder().decode(bytes), hash: sha256(bytes) };
 }
 

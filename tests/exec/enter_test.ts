@@ -14,6 +14,8 @@ echo "translators: {first: $(echo | sha256sum | cut -c1-64)}" >lux9.workspace.ya
 approve; lux9 enter true
 echo "translators: {first: $(sha256sum <translators/first/module.wasm | cut -c1-64)}" >lux9.workspace.yaml
 approve; lux9 enter ls -A home --color=never; echo "home is empty: $?"
+echo "env: {A: 3.10, B: 007, C: 'x'}" >lux9.workspace.yaml
+approve; lux9 enter sh -c 'echo $A $B $C'
 `;
 
 interopTest(
@@ -25,7 +27,7 @@ interopTest(
       const { stdout } = await new Deno.Command("sh", { args, cwd, stdin: "null" }).output();
       assert.match(
         new TextDecoder().decode(stdout),
-        /^.*needs the translator first .*module.wasm has \w{64}\n.*Installed the translator first\nhome is empty: 0\n$/,
+        /^.*needs the translator first .*module.wasm has \w{64}\n.*Installed the translator first\nhome is empty: 0\n3\.10 007 x\n$/,
       );
     }),
 );
