@@ -14,7 +14,7 @@ import {
 } from "../../9p/mod.ts";
 import { Namespace } from "../../namespace/mod.ts";
 import { isWithin } from "../../os/mod.ts";
-import { host } from "../../servers/host/mod.ts";
+import { type Handle, host, kernelLocks } from "../../servers/host/mod.ts";
 import { log } from "../../servers/log/mod.ts";
 import type { CpuHost, Served } from "./cpu_host.ts";
 
@@ -97,6 +97,8 @@ function restricted(files: Server, write: boolean, owned: { uid: string; gid: st
       return files.setattr(node, change, handle, call);
     }),
     ...{ remove: changing(files.remove), rename: changing(files.rename), link: changing(files.link) },
+    // The user's own programs and other jobs work in the same folder.
+    locks: (_node, handle) => kernelLocks(handle as Handle),
     getxattr(node, name, call) {
       if (name.startsWith("user.")) return files.getxattr(node, name, call);
       throw new NineError("ENODATA", "Only attributes in user.* are offered");

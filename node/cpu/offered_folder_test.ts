@@ -8,7 +8,7 @@ import { SERVICE_KEYS } from "../services/list.ts";
 import type { CpuHost } from "./cpu_host.ts";
 import { offeredFolder } from "./offered_folder.ts";
 
-Deno.test("offeredFolder: a client that is no honest kernel gains no rights on the caller's machine", async () => {
+Deno.test("offeredFolder: a client that is no honest kernel gains no rights on the caller's machine, and locks hold there", async () => {
   await using stack = new AsyncDisposableStack();
   const top = await Deno.makeTempDir();
   stack.defer(() => Deno.remove(top, { recursive: true }));
@@ -44,6 +44,24 @@ Deno.test("offeredFolder: a client that is no honest kernel gains no rights on t
   await assert.rejects(tree.remove("/files"));
   await tree.setattr("/files/new", { uid: "uid:4321" });
   assert.equal(Deno.statSync(`${top}/work/new`).uid, Deno.uid());
+
+  // Another job has a tree of its own, so only the kernel can keep the two apart.
+  const files = [tree, await offered(`${top}/work`, true)].map((one) => one.open("/files/file", O.RDWR));
+  const [first, second] = await Promise.all(files);
+  const range = { type: "write", start: 10, length: 5, procId: 1, clientId: "" } as const;
+  for (const procId of [1, 2]) assert.ok(await first.lock({ ...range, type: "read", procId }));
+  await first.lock({ ...range, type: "unlock", start: 0, length: 0 });
+  assert.equal(await second.lock(range), false, "the other process of the first job still reads");
+  assert.partialDeepStrictEqual(await second.getlock(range), { type: "read", start: 10, length: 5 });
+  assert.ok(await second.lock({ ...range, start: 15 }));
+  await first.close();
+  assert.ok(await second.lock(range));
+  using own = Deno.openSync(`${top}/work/file`);
+  const flock = { ...range, start: 0, length: 0, clientId: "flock 7" };
+  own.lockSync(true);
+  assert.equal(await second.lock(flock), false);
+  own.unlockSync();
+  assert.ok(await second.lock(flock));
 
   const readOnly = await offered(`${top}/work`, false);
   assert.equal(await readOnly.readText("/files/new"), "made");

@@ -31,6 +31,8 @@ export const SYMBOLS = {
   dup3: { parameters: ["i32", "i32", "i32"], result: "i32" },
   /** `int fcntl(int fd, int cmd, ... int arg);` */
   fcntl: { parameters: ["i32", "i32", "i32"], result: "i32" },
+  /** `int fcntl(int fd, int cmd, ... struct flock *lock);` */
+  fcntlLock: { name: "fcntl", parameters: ["i32", "i32", "buffer"], result: "i32" },
   /** `int ioctl(int fd, unsigned long request, ... void *arg);` */
   ioctl: { parameters: ["i32", "usize", "buffer"], result: "i32" },
   ioctlNumber: { name: "ioctl", parameters: ["i32", "usize", "usize"], result: "i32" },

@@ -72,6 +72,13 @@ interopTest("lux9 cpu", absent ? `needs ${absent}` : await networkMissing(), asy
     );
   });
 
+  await t.step("respects the locks of the caller's programs", async () => {
+    await says(
+      `exec 9>lock; flock 9; cpu beta -- flock -n lock true; echo $?; flock -u 9; cpu beta -- flock -n lock echo free`,
+      "1\nfree\n",
+    );
+  });
+
   await t.step("offers only the working directory and named paths", async () => {
     await alpha.run("put", `${top}/work/lib/secret`, "/data/note");
     await says(
