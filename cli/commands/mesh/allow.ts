@@ -1,6 +1,8 @@
 import type { Command } from "commander";
+import type { Tree } from "../../../9p/mod.ts";
 import type { AllowedNode } from "../../../node/mod.ts";
 import { rightsOf } from "../../../node/config/mod.ts";
+import { unless } from "../../../os/mod.ts";
 import { Exit } from "../../exit.ts";
 import { requireOption, unattestedText } from "../../mesh/attestation_lines.ts";
 import { meshStatusOf, orderMesh, readMesh } from "../../mesh/order_mesh.ts";
@@ -64,6 +66,7 @@ async function allow(node: string, path: string | undefined, options: Options): 
   ];
   const words = path === undefined ? ["grant", node, ...grants] : ["allow", node, path];
   const unattested = await withMesh(options, async (tree) => {
+    if (path === undefined) await requireGrants(tree);
     await orderMesh(tree, [...words, ...rights]);
     return require &&
       (await meshStatusOf(tree)).unattested?.find((one) => one.node === node && one.of === path);
@@ -98,7 +101,10 @@ Examples:
     .action(async (node: string, path: string | undefined, options: Options) => {
       const grants = grantWords(path, options);
       const words = path === undefined ? ["withdraw", node, ...grants] : ["deny", node, path];
-      await withMesh(options, (tree) => orderMesh(tree, words));
+      await withMesh(options, async (tree) => {
+        if (path === undefined) await requireGrants(tree);
+        await orderMesh(tree, words);
+      });
       const taken = path ?? grants.map((word) => `--${word.replace("=", " ")}`).join(" ");
       print(`${visible(node)} is not allowed ${visible(taken)} any more`);
     });
@@ -110,12 +116,25 @@ export function defineAllowed(command: Command): void {
     .addHelpText("after", "\nExamples:\n  lux9 mesh allowed")
     .action(async ({ json, ...where }: WhereAndJson) => {
       const nodes: AllowedNode[] = JSON.parse(
-        await withMesh(where, (tree) => readMesh(tree, "allowed.json")),
+        await withMesh(where, async (tree) => {
+          await requireGrants(tree);
+          return await readMesh(tree, "allowed.json");
+        }),
       );
       if (json) printJson(nodes);
       else if (nodes.length > 0) printLines(nodes.flatMap(sentences));
       else print("No other node may use anything of this one: lux9 mesh allow changes that");
     });
+}
+
+/** A node that was started before an upgrade would answer with its list of known lines. */
+async function requireGrants(tree: Tree): Promise<void> {
+  const has = async (path: string) => await unless(["ENOENT"], tree.stat(path)) !== undefined;
+  if (await has("/mesh/allowed.json") || !await has("/mesh/status.json")) return;
+  throw new Exit(
+    "failed",
+    "The running node is an older Lux9, which lacks this: run lux9 down, then lux9 up",
+  );
 }
 
 function sentences({ node, paths, ...allowance }: AllowedNode): string[] {
