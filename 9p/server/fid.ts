@@ -37,6 +37,8 @@ export class Fid {
   use: Use = { kind: "idle" };
   /** Requests that are under way on it. */
   readonly pending = new Set<Request>();
+  /** How much its last read has brought. */
+  lastReadBytes = 0;
 
   constructor(
     readonly node: unknown,

@@ -155,3 +155,23 @@ Deno.test("Tlock: who waits too long is told BLOCKED, and those who wait never k
   await client.rpc("Tclunk", { fid: 0 });
   assert.equal(on.engine.locks.size, 0);
 });
+
+Deno.test("Tread: a stream gives 64 KiB at a time, and 256 KiB while it flows", async () => {
+  const ready = [1024, 1024, 100, 1, 1024, 1024].map((kib) => kib * 1024);
+  const stream: FileServer<object> = {
+    ...REFUSING,
+    qid: () => ({ type: Qt.FILE, version: 0, path: 1 }),
+    read(_node, _handle, _offset, into) {
+      const count = Math.min(ready.shift()!, into.length);
+      return ready.length % 2 === 0 ? count : Promise.resolve(new Uint8Array(count));
+    },
+  };
+  await using on = await served(stream);
+  await using client = await attached(on.address);
+  await client.rpc("Tlopen", { fid: 0, flags: 0 });
+  const kibs: number[] = [];
+  while (ready.length > 0) {
+    kibs.push((await client.rpc("Tread", { fid: 0, offset: 0, count: 1 << 20 })).data.length / 1024);
+  }
+  assert.deepEqual(kibs, [64, 256, 100, 1, 64, 256]);
+});

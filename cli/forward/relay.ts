@@ -1,17 +1,21 @@
-import { NineError } from "../../9p/mod.ts";
+import { NineError, type RemoteFile } from "../../9p/mod.ts";
 import { c, descriptorOf, SOCKET_OPTION } from "../../os/libc/mod.ts";
 import type { Conversation } from "./remote_net.ts";
 
-/** A node answers a read of a stream with at most so many bytes. */
-const READ_BYTES = 64 * 1024;
-const WRITE_BYTES = 128 * 1024;
+/** A node answers a read of a stream with at most so many bytes, and with 64 KiB until the stream flows. */
+const READ_BYTES = 256 * 1024;
+const WRITE_BYTES = 256 * 1024;
+/** After a read of so many bytes, one more read is kept under way; after a short one, one fewer. */
+const [LONG_BYTES, SHORT_BYTES] = [32 * 1024, 4 * 1024];
 /** The requests of one direction that may be under way. The bytes of one round trip bound the throughput. */
-const [READS_MAX, WRITES_MAX] = [32, 16];
+const [READS_MAX, WRITES_MAX] = [32, 8];
 /**
  * Requests beyond the first of each direction, for all connections together. The two nodes have one session for all their
  * requests, and it takes 1,024.
  */
 let spareRequests = 96;
+/** So many of them are left to bulk transfers. */
+const SPARE_FOR_BULK = 64;
 
 /** A failure of the local socket. The program at its end knows of it, so it is no news. */
 class LocalFailure extends Error {}
@@ -30,9 +34,10 @@ export async function relay(socket: Deno.TcpConn, remote: Conversation): Promise
   } catch {
     return;
   }
-  const down = download(remote, socket);
+  const reads = new Reads(remote.data);
+  const down = download(reads, socket);
   // A server may answer and close before it has read everything. Its answer still counts.
-  const up = upload(socket, remote).catch(async (thrown) => {
+  const up = upload(socket, remote, reads).catch(async (thrown) => {
     if (!(thrown instanceof LocalFailure)) await down;
     throw thrown;
   });
@@ -59,27 +64,24 @@ function setResetOnClose(fd: number | undefined, isOn: boolean): void {
 }
 
 /** Keeps more reads under way while they come back full. */
-async function download({ data }: Conversation, socket: Deno.TcpConn): Promise<void> {
-  const reads = new Window<Uint8Array>(READS_MAX);
-  let count = 0;
-  const read = () => reads.add(data.readBytes(count++, READ_BYTES));
+async function download(reads: Reads, socket: Deno.TcpConn): Promise<void> {
   try {
-    for (read();;) {
+    for (reads.ask();;) {
       const bytes = await reads.take();
       // No bytes for a read that others wait behind means only that the connection is idle.
       if (bytes.length === 0 && reads.size === 0) return await socket.closeWrite().catch(failLocally);
       for (let done = 0; done < bytes.length;) {
         done += await socket.write(bytes.subarray(done)).catch(failLocally);
       }
-      const wanted = bytes.length >= READ_BYTES / 2 ? 2 : bytes.length >= READ_BYTES / 16 ? 1 : 0;
-      for (let i = 0; reads.size === 0 && i === 0 || i < wanted && reads.hasRoom; i++) read();
+      const wanted = bytes.length >= LONG_BYTES ? 2 : bytes.length >= SHORT_BYTES ? 1 : 0;
+      for (let i = 0; reads.size === 0 && i === 0 || i < wanted && reads.hasRoom; i++) reads.ask();
     }
   } finally {
     reads.clear();
   }
 }
 
-async function upload(socket: Deno.TcpConn, remote: Conversation): Promise<void> {
+async function upload(socket: Deno.TcpConn, remote: Conversation, reads: Reads): Promise<void> {
   const writes = new Window<void>(WRITES_MAX);
   const { data } = remote;
   const buffer = new Uint8Array(Math.min(WRITE_BYTES, data.iounit));
@@ -97,6 +99,7 @@ async function upload(socket: Deno.TcpConn, remote: Conversation): Promise<void>
       // The socket may stay silent, and so would hide the failure.
       written.catch(failed.reject);
       writes.add(written);
+      if (count < SHORT_BYTES) reads.expectAnswer();
       offset += count;
     }
     while (writes.size > 0) await writes.take();
@@ -145,5 +148,34 @@ class Window<T> {
 
   clear(): void {
     while (this.size > 0) this.forget(this.#requests[0]);
+  }
+}
+
+/** The reads of a conversation, numbered as `sequenced` wants them. */
+class Reads extends Window<Uint8Array> {
+  #count = 0;
+  /** The last reply had no bytes. The end shows only when no read is left, so further reads would put it off. */
+  #mayBeAtEnd = false;
+
+  constructor(readonly data: RemoteFile) {
+    super(READS_MAX);
+  }
+
+  ask(): void {
+    this.add(this.data.readBytes(this.#count++, READ_BYTES));
+  }
+
+  override async take(): Promise<Uint8Array> {
+    const bytes = await super.take();
+    this.#mayBeAtEnd = bytes.length === 0;
+    return bytes;
+  }
+
+  /**
+   * Sends the read that will follow the answer now, in one packet with the question. On its own it would wake each process
+   * on the way once more.
+   */
+  expectAnswer(): void {
+    if (this.size === 1 && !this.#mayBeAtEnd && spareRequests > SPARE_FOR_BULK) this.ask();
   }
 }

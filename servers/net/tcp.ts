@@ -1,3 +1,4 @@
+import { Buffer } from "node:buffer";
 import { once } from "node:events";
 import { type AddressInfo, createServer, Socket } from "node:net";
 import { type Call, type Later, NineError } from "lux9";
@@ -5,8 +6,11 @@ import { type Endpoint, formatEndpoint, plainAddress, socketError } from "./addr
 import { Backlog, type Channel, CLOSED } from "./channel.ts";
 import { Line } from "./line.ts";
 
-/** The socket is not read while so many bytes wait for a reader, and writers wait while so many are unsent. */
+/** Writers wait while so many bytes are unsent, and so many may always wait for a reader. */
 const BUFFERED_BYTES = 64 * 1024;
+/** So many bytes may wait, to go with one read, unless all connections together hold `RECEIVED_BYTES_MAX`. */
+const PIECE_BYTES = 256 * 1024;
+const RECEIVED_BYTES_MAX = 8 * 1024 * 1024;
 /** For each address of a name. The last one gets the kernel's time. */
 const ATTEMPT_MS = 3000;
 /** A peer that has gone without a word would keep its conversation for ever. */
@@ -16,6 +20,9 @@ const LINGER_MS = 30_000;
 /** After this time without data, all sequenced reads but the last are answered with no bytes. */
 const SURPLUS_MS = 500;
 const NOTHING = new Uint8Array();
+
+/** The bytes that wait for a reader, in all connections. */
+let allReceivedBytes = 0;
 
 /** Tries the addresses in turn. */
 export async function dialTcp<T extends Endpoint>(
@@ -72,6 +79,7 @@ class TcpStream implements Channel {
   #received: Uint8Array[] = [];
   #receivedBytes = 0;
   #isAtEnd = false;
+  #isClosed = false;
   #isShedding = false;
   #surplusTimer: ReturnType<typeof setTimeout> | undefined;
 
@@ -81,10 +89,11 @@ class TcpStream implements Channel {
     this.remote = { host: plainAddress(socket.remoteAddress ?? "::"), port: socket.remotePort ?? 0 };
     this.#closed = new Promise((resolve) => socket.on("close", () => resolve()));
     socket.on("data", (bytes: Uint8Array) => {
+      if (this.#isClosed) return;
       this.#received.push(bytes);
-      this.#receivedBytes += bytes.length;
+      this.#countReceived(bytes.length);
       this.#readers.advance();
-      if (this.#receivedBytes >= BUFFERED_BYTES) socket.pause();
+      if (this.#isFull) socket.pause();
     }).on("end", () => {
       this.#isAtEnd = true;
       this.#readers.advance();
@@ -125,7 +134,9 @@ class TcpStream implements Channel {
     clearTimeout(this.#surplusTimer);
     this.#readers.fail(failure ?? CLOSED);
     this.#writers.fail(failure ?? CLOSED);
+    this.#isClosed = true;
     this.#received = [];
+    this.#countReceived(-this.#receivedBytes);
     if (failure) this.#reset();
     else if (!this.#socket.destroyed) this.#socket.destroySoon();
     const timer = setTimeout(() => this.#reset(), LINGER_MS);
@@ -134,17 +145,36 @@ class TcpStream implements Channel {
   }
 
   #take(max: number): Uint8Array | undefined {
-    const [first] = this.#received;
-    if (first === undefined) {
+    if (this.#received.length === 0) {
       if (this.#isAtEnd) return NOTHING;
       if (this.failure) throw this.failure;
       if (this.#socket.isPaused()) this.#socket.resume();
       return this.#isShedding && this.#readers.length > 1 ? NOTHING : undefined;
     }
+    const pieces: Uint8Array[] = [];
+    for (let left = max; left > 0 && this.#received.length > 0; left -= pieces.at(-1)!.length) {
+      pieces.push(this.#shift(left));
+    }
+    if (this.#socket.isPaused() && !this.#isFull) this.#socket.resume();
+    return pieces.length === 1 ? pieces[0] : Buffer.concat(pieces);
+  }
+
+  /** Up to `max` bytes of the oldest piece. */
+  #shift(max: number): Uint8Array {
+    const [first] = this.#received;
     if (first.length <= max) this.#received.shift();
     else this.#received[0] = first.subarray(max);
-    this.#receivedBytes -= Math.min(first.length, max);
+    this.#countReceived(-Math.min(first.length, max));
     return first.subarray(0, max);
+  }
+
+  #countReceived(bytes: number): void {
+    this.#receivedBytes += bytes;
+    allReceivedBytes += bytes;
+  }
+
+  get #isFull(): boolean {
+    return this.#receivedBytes >= (allReceivedBytes < RECEIVED_BYTES_MAX ? PIECE_BYTES : BUFFERED_BYTES);
   }
 
   #send(data: Uint8Array): number | undefined {

@@ -20,6 +20,8 @@ export const LISTED_BYTES_MAX = 256 * 1024;
 
 /** A read of a stream may block for long, so it must not hold megabytes. */
 const STREAM_BYTES_MAX = 64 * 1024;
+/** After a read that brought at least that much, more is likely to be ready. */
+const FLOWING_BYTES_MAX = 256 * 1024;
 /**
  * Reads of so many bytes may be lent: shorter ones are copied faster than they are lent, and longer ones do not leave at
  * once.
@@ -115,7 +117,7 @@ export const common: Handlers<
     if (!session.server.read) throw new NineError("EOPNOTSUPP", "The file server cannot read files");
     const { outlet, engine: { turn } } = session;
     const room = isStream(qid)
-      ? Math.min(wanted, STREAM_BYTES_MAX)
+      ? Math.min(wanted, fid.lastReadBytes < STREAM_BYTES_MAX ? STREAM_BYTES_MAX : FLOWING_BYTES_MAX)
       : outlet.room(turn.room(Math.min(wanted, fid.account.readBytesMax)));
     const { out } = outlet;
     const start = out.begin(MESSAGES.Rread.type, request.tag);
@@ -140,6 +142,7 @@ export const common: Handlers<
         out.commit(now);
         outlet.roomUsed(now);
         turn.copied(now);
+        fid.lastReadBytes = now;
         request.moved(now);
         return out.end(start);
       }
@@ -277,6 +280,7 @@ function replyLater(session: Session, fid: Fid, data: Uint8Array, request: Reque
   }
   const sent = data.subarray(0, room);
   request.moved(sent.byteLength);
+  fid.lastReadBytes = sent.byteLength;
   const { out } = session.outlet;
   const page = out.wantsPage(sent.byteLength) ? request.forwarding?.pageOf(data) : undefined;
   if (!page) return request.reply("Rread", { data: sent });
