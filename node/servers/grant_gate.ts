@@ -1,4 +1,16 @@
-import { type Attr, type Call, canWrite, NineError, O, plainAttr, S, then, type User } from "../../9p/mod.ts";
+import {
+  type Attr,
+  type CachingCall,
+  type Call,
+  canWrite,
+  type ForwardingCall,
+  NineError,
+  O,
+  plainAttr,
+  S,
+  then,
+  type User,
+} from "../../9p/mod.ts";
 import { isWithin } from "../../os/mod.ts";
 import { type Allow, grantedPaths, principalOf } from "../config/mod.ts";
 import type { Hosting, Server } from "./hosting.ts";
@@ -107,7 +119,7 @@ export class GrantGate {
     if (isUnrestricted(user)) return request(call);
     this.#check(user, writes, handle);
     const aborter = new AbortController();
-    const result = request(Object.create(call, { signal: { value: aborter.signal } }));
+    const result = request(new CallUnder(aborter.signal, call) as Call);
     if (!(result instanceof Promise)) return result;
     const use = { user, writes, end: () => aborter.abort() };
     this.#waiting.add(use);
@@ -168,4 +180,37 @@ export class GrantGate {
 
 function isUnrestricted({ standing, scopes, isDelegated }: User): boolean {
   return standing === "owner" && !scopes && !isDelegated;
+}
+
+/** A call with another signal. `Object.create(call)` would leave a hidden class in V8's old generation for each request. */
+class CallUnder {
+  constructor(readonly signal: AbortSignal, readonly of: CachingCall & ForwardingCall) {}
+
+  get user(): User {
+    return this.of.user;
+  }
+
+  get session(): Call["session"] {
+    return this.of.session;
+  }
+
+  get tag(): Call["tag"] {
+    return this.of.tag;
+  }
+
+  get dropped(): Call["dropped"] {
+    return this.of.dropped;
+  }
+
+  get seen(): CachingCall["seen"] {
+    return this.of.seen;
+  }
+
+  get keepsData(): CachingCall["keepsData"] {
+    return this.of.keepsData;
+  }
+
+  get forwarding(): ForwardingCall["forwarding"] {
+    return this.of.forwarding;
+  }
 }
