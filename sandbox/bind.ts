@@ -18,6 +18,8 @@ export interface ServedTree {
   readonly root: readonly string[];
   /** Whether the server is a node. */
   readonly isNode?: boolean;
+  /** Spares round trips to a distant server: see `SessionOptions`. */
+  readonly mayLag?: boolean;
   /** Whether the server is a direct session of a node in this isolate. */
   readonly isDirect?: boolean;
   /** The one that serves the server's socket, if any does. */

@@ -33,11 +33,14 @@ export class ServedMount {
   /** Resolves when the mount is gone, or was abandoned. */
   readonly ended: Promise<void>;
 
-  constructor({ server, root, isNode = false, isDirect, poller }: ServedTree, options: ServingOptions) {
+  constructor(
+    { server, root, isNode = false, isDirect, mayLag, poller }: ServedTree,
+    options: ServingOptions,
+  ) {
     const { principals = new Principals([], []), log = () => {} } = options;
     this.#device.promise.catch(() => {});
     this.#session = FuseSession.start({
-      ...{ server, root, isNode, isDirect, log, mayBeFile: true },
+      ...{ server, root, isNode, isDirect, mayLag, log, mayBeFile: true },
       owners: new OneOwner(principals, { uid: Deno.uid()!, gid: Deno.gid()! }),
       poller: poller ?? new Poller({ isShared: true }),
     }, (isDirectory) => {

@@ -28,6 +28,8 @@ export interface SessionOptions {
   readonly isNode: boolean;
   /** Whether it is a direct session, which cannot find a node again that nobody holds. */
   readonly isDirect?: boolean;
+  /** Whether changes by others may take a second to show also at an open, and for a name that was missing. */
+  readonly mayLag?: boolean;
   readonly owners: Owners;
   /** The one that serves the socket of a remote tree; a shared one for a direct session. */
   readonly poller: Poller;
@@ -126,9 +128,9 @@ export class FuseSession implements Receiver {
       (signal) => this.#pending.values().find((one) => one.signal === signal),
     );
     const operations: Operations = {
-      ...nameOperations(fs),
+      ...nameOperations(fs, options.mayLag),
       ...attributeOperations(fs),
-      ...fileOperations(fs, options.log),
+      ...fileOperations(fs, options.log, options.mayLag),
       ...directoryOperations(fs),
       ...lockOperations(fs),
     };

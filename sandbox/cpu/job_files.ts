@@ -43,7 +43,7 @@ export async function jobFiles(
     bind: {
       target,
       readOnly,
-      source: { server, root: namesOf(answer.root), isNode: true, poller: node.poller },
+      source: { server, root: namesOf(answer.root), isNode: true, mayLag: true, poller: node.poller },
     },
     [Symbol.asyncDispose]() {
       first?.close();

@@ -79,6 +79,16 @@ interopTest("lux9 cpu", absent ? `needs ${absent}` : await networkMissing(), asy
     );
   });
 
+  await t.step(
+    "shows a job its own changes at once, although reads and missing names are cached",
+    async () => {
+      const script =
+        "cat e 2>&-; echo 1 >e; cat e e; echo 22 >e; cat e; echo 3 >>e; cat e; truncate -s 1 e; cat e; " +
+        "echo 4 >e2; mv e2 e; cat e; flock e true; flock -w 20 e echo free; rm e; cat e 2>&- || echo gone";
+      await says(`cpu beta -- sh -c '${script}'`, "1\n1\n22\n22\n3\n24\nfree\ngone\n");
+    },
+  );
+
   await t.step("offers only the working directory and named paths", async () => {
     await alpha.run("put", `${top}/work/lib/secret`, "/data/note");
     await says(

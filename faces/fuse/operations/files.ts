@@ -23,6 +23,7 @@ import { abi, Fopen, Fuse } from "../kernel/abi.ts";
 import { type Reply, type Request, UNINTERRUPTED } from "../kernel/request.ts";
 import { OpenFile } from "../open_file.ts";
 import { ReadAhead } from "../read_ahead.ts";
+import { RecentOpens } from "../recent_opens.ts";
 import { creationOf, handOver, isGuest } from "./creation.ts";
 import { checkSameResult, isSnapshot, prepareMadeUp } from "./made_up.ts";
 
@@ -41,9 +42,11 @@ const STREAM_FLAGS = Fopen.STREAM | Fopen.NOFLUSH;
 const AHEAD: CachingCall = { ...UNINTERRUPTED, keepsData: true };
 
 /** Opening, reading, writing and closing regular files. */
-export function fileOperations(fs: FileSystem, log: (message: string) => void): Operations {
+export function fileOperations(fs: FileSystem, log: (message: string) => void, mayLag = false): Operations {
   const { server, files, cache } = fs;
   const buffers = new Buffers();
+  // Nothing is lost if the close of a reader fails, as it does after the mount has ended.
+  const recent = mayLag ? new RecentOpens((file) => void file.close().catch(() => {})) : undefined;
 
   /** A write that waits for a borrow is in the page cache already, and holds the locks of its page and of a flush. */
   function mayMeetWrite({ flags, inode }: OpenFile): boolean {
@@ -68,6 +71,7 @@ export function fileOperations(fs: FileSystem, log: (message: string) => void): 
         (offset, count) => file.read(offset, new Uint8Array(count), AHEAD),
       );
       if (!(open_flags & Fopen.KEEP_CACHE)) file.ahead.start();
+      recent?.add(file);
     }
     return (out) => out.put(abi.open_out, { fh: files.add(file), open_flags });
   }
@@ -119,6 +123,10 @@ export function fileOperations(fs: FileSystem, log: (message: string) => void): 
   return {
     async OPEN(request, inode) {
       const flags = request.take(abi.open_in).flags & OPEN_FLAGS;
+      const parked = flags === O.RDONLY && !fs.isBorrowed ? recent?.take(inode) : undefined;
+      if (parked) {
+        return (out) => out.put(abi.open_out, { fh: files.add(parked), open_flags: Fopen.KEEP_CACHE });
+      }
       const { node, writes } = inode;
       const isQuiet = inode.opens.length === 0;
       // An open changes the attributes of a truncated or computed file. For other files, all requests go out
@@ -302,6 +310,10 @@ export function fileOperations(fs: FileSystem, log: (message: string) => void): 
       await server.fsync(file.node, file.handle, false, request);
     },
 
-    RELEASE: (request) => close(files.remove(request.take(abi.release_in).fh)),
+    RELEASE(request, inode) {
+      const file = files.remove(request.take(abi.release_in).fh);
+      // Locks end only with the server's handle.
+      if (!recent || [...fs.locks.holders(inode)].length > 0 || !recent.park(file)) close(file);
+    },
   };
 }

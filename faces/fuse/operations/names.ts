@@ -1,15 +1,25 @@
-import { bytesOfPath, type Creation, NineError, pathOfBytes, Qt, S } from "../../../9p/mod.ts";
+import {
+  bytesOfPath,
+  type Creation,
+  Errno,
+  errnoOf,
+  NineError,
+  pathOfBytes,
+  Qt,
+  S,
+} from "../../../9p/mod.ts";
 import { type FileSystem, type Operations, stale } from "../file_system.ts";
 import type { Dentry, Inode } from "../inodes.ts";
 import { abi } from "../kernel/abi.ts";
 import type { Reply, Request } from "../kernel/request.ts";
+import { LAG_SEC } from "../recent_opens.ts";
 import { creationOf, handOver } from "./creation.ts";
 
 /** renameat2(2). 9P cannot exchange two names. */
 const RENAME_NOREPLACE = 1;
 
 /** Finding, making, moving and removing names. */
-export function nameOperations(fs: FileSystem): Operations {
+export function nameOperations(fs: FileSystem, mayLag = false): Operations {
   const { server, inodes } = fs;
 
   async function make(
@@ -85,7 +95,10 @@ export function nameOperations(fs: FileSystem): Operations {
   }
 
   return {
-    LOOKUP: (request, dir) => fs.lookup(dir, request.name(), request),
+    LOOKUP(request, dir) {
+      const found = fs.lookup(dir, request.name(), request);
+      return mayLag ? found.catch(cachedAsMissing) : found;
+    },
     MKDIR(request, dir) {
       const { mode } = request.take(abi.mkdir_in);
       return make(request, dir, request.name(), S.IFDIR | mode);
@@ -114,4 +127,10 @@ export function nameOperations(fs: FileSystem): Operations {
     RENAME: (request, dir) => rename(request, dir, request.take(abi.rename_in)),
     RENAME2: (request, dir) => rename(request, dir, request.take(abi.rename2_in)),
   };
+}
+
+/** For an entry with node ID 0, the kernel gives ENOENT until the entry expires. */
+function cachedAsMissing(thrown: unknown): Reply {
+  if (errnoOf(thrown) !== Errno.ENOENT) throw thrown;
+  return (out) => out.put(abi.entry_out, { entry_valid: LAG_SEC }).zeros(abi.attr.bytes);
 }
