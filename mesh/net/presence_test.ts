@@ -84,10 +84,13 @@ Deno.test("a ring of five", async (t) => {
 Deno.test("links that are not needed end, also while other members are away", async () => {
   await using stack = new AsyncDisposableStack();
   const nets: Net[] = [];
-  for (let i = 0; i < 4; i++) nets.push(stack.use(await testNet({ degree: 2, beatMs: 300 })).net);
+  for (let i = 0; i < 5; i++) {
+    nets.push(stack.use(await testNet({ degree: 2, beatMs: 300, relay: true })).net);
+  }
   const absent = Array.from({ length: 12 }, () => new Identity(newSecretKey()).key);
   for (const net of nets) net.allow([...nets.map(({ key }) => key), ...absent]);
-  for (const net of nets) for (const other of nets) net.learn(other.key, other.addresses());
+  // All begin with a link to the first, which is not everybody's neighbour.
+  for (const net of nets) net.learn(nets[0].key, nets[0].addresses());
   const linksOf = (net: Net) => net.peers().filter(({ latencyMs }) => latencyMs !== undefined).length;
   const isRing = () => nets.every((net) => neighboursOf(net).length === 2 && linksOf(net) === 2);
   await until("only neighbours are linked", isRing, WAIT_MS);
