@@ -84,6 +84,7 @@ const GROUPS: Readonly<Record<string, readonly (readonly [string, string, string
   "Web and agents": [
     ["open", "open the node's page in a browser", "./commands/http/open.ts"],
     ["token", "make, list and revoke tokens for HTTP", "./commands/http/token.ts"],
+    ["share-link", "make, list and revoke public links to files", "./commands/http/share_link.ts"],
     [
       "certificate",
       "show the mesh's authority for HTTPS, or sign for a node",

@@ -522,6 +522,16 @@ export const IMPORT_RULES: readonly ImportRule[] = [
     reason: "moving bytes needs no schemas, which cost memory",
   },
   {
+    part: "faces/zip",
+    mayImport: ["9p", "faces/files", "faces/http"],
+    reason: "an archive is ordinary reads as the user who asks",
+  },
+  {
+    part: "faces/share_link",
+    mayImport: ["9p", "faces/files", "faces/http", "faces/zip"],
+    reason: "a visitor only reads, and needs no schemas",
+  },
+  {
     part: "faces/page/app",
     mayImport: [],
     reason: "it runs in a browser, which gets no other folder",

@@ -10,13 +10,13 @@ export interface Grant {
 }
 
 export interface NewToken extends Grant {
-  /** A `session` is a browser's cookie. A `ticket` is good only for starting one session. */
-  readonly kind: "token" | "session" | "ticket";
+  /** A `session` is a browser's cookie. A `ticket` is good only for starting one session. A `link` is a share link. */
+  readonly kind: "token" | "session" | "ticket" | "link";
   /** What it is for, in the owner's words. */
   readonly name?: string;
   /** ISO 8601. Absent: never. */
   readonly expires?: string;
-  /** The id of the token that a session was started with, and ends with. */
+  /** The id of the token that a session or a link was made with, and ends with. */
   readonly parent?: string;
   /** Of a ticket: only a process of this user on this machine may use it. */
   readonly uid?: number;
@@ -41,9 +41,9 @@ export function isLive({ expires }: Token, nowMs: number): boolean {
 export class Tokens {
   readonly #folder: string;
 
-  /** `httpFolder` is where the home keeps what the faces need. */
-  constructor(httpFolder: string) {
-    this.#folder = `${httpFolder}/tokens`;
+  /** `httpFolder` is where the home keeps the state of the faces. */
+  constructor(readonly httpFolder: string, shelf: "tokens" | "links" = "tokens") {
+    this.#folder = `${httpFolder}/${shelf}`;
   }
 
   /** Makes a token. Its text is returned here and kept nowhere. */
@@ -66,7 +66,12 @@ export class Tokens {
 
   /** Asks the disk each time, so that revoking holds from the next request on. */
   isRevoked({ id, parent }: Token): boolean {
-    return !exists(this.#file(id)) || parent !== undefined && !exists(this.#file(parent));
+    return !exists(this.#file(id)) || parent !== undefined && !exists(`${this.httpFolder}/tokens/${parent}`);
+  }
+
+  /** The token that a session or a link was made with. */
+  parent(id: string): Token | undefined {
+    return new Tokens(this.httpFolder).#read(id);
   }
 
   /** All that are kept, oldest first. */

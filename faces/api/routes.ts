@@ -1,5 +1,6 @@
 import type { FaceNode } from "../http/mod.ts";
 import { fileRoutes } from "./files.ts";
+import { linkRoutes } from "./links.ts";
 import { computeRoutes } from "./node/compute.ts";
 import { conflictRoutes } from "./node/conflicts.ts";
 import { eventRoutes } from "./node/events.ts";
@@ -8,10 +9,13 @@ import { meshRoutes } from "./node/mesh.ts";
 import { snapshotRoutes } from "./node/snapshots.ts";
 import { statusRoutes } from "./node/status.ts";
 import type { Api } from "./schemas.ts";
+import { zipRoutes } from "./zip.ts";
 
 /** In the order of the document. */
 export const ROUTES: readonly ((api: Api, node: FaceNode) => void)[] = [
   fileRoutes,
+  zipRoutes,
+  linkRoutes,
   historyRoutes,
   snapshotRoutes,
   conflictRoutes,

@@ -15,7 +15,7 @@ const SWEEP_MS = 1000;
 /** The tokens in use, each with its connection to the tree. */
 export class Callers {
   readonly #known = new Map<string, Known>();
-  readonly #timer = setInterval(() => this.#sweep(), SWEEP_MS);
+  #timer: ReturnType<typeof setInterval> | undefined;
 
   constructor(
     readonly tokens: Tokens,
@@ -50,12 +50,13 @@ export class Callers {
   }
 
   #admit(text: string, token: Token): Known {
+    this.#timer ??= setInterval(() => this.#sweep(), SWEEP_MS);
     const ending = new AbortController();
     const { user = this.owner, scopes, id: tokenId } = token;
     const isOwner = token.user === undefined && !scopes;
     const grant = { user: token.user, scopes };
     const caller = this.connect(grant)
-      .then((files) => ({ user, grant, scopes, tokenId, isOwner, files, ended: ending.signal }));
+      .then((files) => ({ user, grant, scopes, token, tokenId, isOwner, files, ended: ending.signal }));
     const client = caller.then(({ files }) => files.tree.client);
     client.then(({ ended }) => ended).catch(() => {}).then(() => ending.abort());
     ending.signal.addEventListener("abort", () => {

@@ -1,6 +1,6 @@
 import { Hono } from "hono";
 import type { Scope } from "../../9p/mod.ts";
-import type { Grant } from "../access/mod.ts";
+import type { Grant, Token } from "../access/mod.ts";
 import type { Files } from "../files/mod.ts";
 import { errorResponse, HttpError } from "./errors.ts";
 import { explained } from "./explained.ts";
@@ -13,6 +13,7 @@ export interface Caller {
   readonly isOwner: boolean;
   readonly scopes?: readonly Scope[];
   readonly tokenId: string;
+  readonly token: Token;
   readonly grant: Grant;
   readonly files: Files;
   /** Aborted when the token is revoked or expires, and when the node stops. */
@@ -39,8 +40,11 @@ export interface FaceNode {
 export interface Face {
   /** It gets the requests for this path and below. Its routes have full paths. */
   readonly at: string;
-  /** How a request without a token is told to sign in. `basic` makes file managers ask for a password. */
-  readonly signIn: "bearer" | "basic" | "none";
+  /**
+   * How a request without a token is told to sign in. `basic` makes file managers ask for a password.
+   * With `link`, the secret of a share link in the URL stands for the token.
+   */
+  readonly signIn: "bearer" | "basic" | "link" | "none";
   /** It gets OPTIONS without a caller, also for `/`: Windows asks so before it signs in. */
   readonly answersOptions?: boolean;
   /** Called at its first request. */

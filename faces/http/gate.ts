@@ -1,8 +1,10 @@
+import { tokenOfLink } from "../access/mod.ts";
 import { baseOf, withoutBase } from "./base.ts";
 import type { Callers } from "./callers.ts";
-import { errorResponse, HttpError } from "./errors.ts";
+import { errorResponse, HttpError, statusOf } from "./errors.ts";
 import type { Caller, Face, FaceNode } from "./face.ts";
 import { rawPath } from "./paths.ts";
+import { noticePage } from "./plain_page.ts";
 import { answerSession, credentialOf, SESSION_PATH } from "./session.ts";
 import { checkOrigin, checkUrl, type Site } from "./site.ts";
 
@@ -24,7 +26,13 @@ export class Gate {
   readonly #loaded = new Map<Face, ReturnType<Face["load"]>>();
   readonly #underWay = new WeakMap<Caller, number>();
 
-  constructor(readonly faces: readonly Face[], readonly node: FaceNode, readonly callers: Callers) {}
+  /** `visitors` are the callers who come by share links. */
+  constructor(
+    readonly faces: readonly Face[],
+    readonly node: FaceNode,
+    readonly callers: Callers,
+    readonly visitors: Callers,
+  ) {}
 
   /** Never throws. */
   async answer(request: Request, site: Site, peer: Deno.NetAddr): Promise<Response> {
@@ -69,6 +77,15 @@ export class Gate {
     if (face.signIn === "none" || face.answersOptions && request.method === "OPTIONS") {
       return await (await this.#load(face)).fetch(request, { base });
     }
+    if (face.signIn === "link") {
+      // Links are followed from other sites, and no cookie counts here.
+      const visitor = await this.visitors.of(tokenOfLink(rawPath(request.url)) ?? "").catch((thrown) => {
+        if (statusOf(thrown) !== 401) throw thrown;
+      });
+      if (!visitor) return noticePage(404, "This link has expired, or was revoked.");
+      site.assign(peer, visitor.tokenId);
+      return await this.#forward(face, request, visitor, base);
+    }
     checkOrigin(request, site);
     const cookieSite = { isSecure: site.isSecure, port: site.port, base };
     if (rawPath(request.url) === SESSION_PATH) {
@@ -76,6 +93,10 @@ export class Gate {
     }
     const caller = await this.callers.of(credentialOf(request, cookieSite));
     site.assign(peer, caller.tokenId);
+    return await this.#forward(face, request, caller, base);
+  }
+
+  async #forward(face: Face, request: Request, caller: Caller, base: string): Promise<Response> {
     const count = this.#underWay.get(caller) ?? 0;
     if (count >= REQUESTS_MAX) {
       throw new HttpError(429, "EAGAIN", `This token has ${count} requests under way: wait for some`, {

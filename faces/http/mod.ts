@@ -14,6 +14,7 @@ export { Gate } from "./gate.ts";
 export { mediaType } from "./media_type.ts";
 export { checkedPath, treePath, urlPath } from "./paths.ts";
 export { type PartNote, PartNotes } from "./part_notes.ts";
-export { sendFile } from "./send_file.ts";
+export { noticePage, plainPage } from "./plain_page.ts";
+export { attachment, sendFile } from "./send_file.ts";
 export { SESSION_PATH } from "./session.ts";
 export type { Site } from "./site.ts";

@@ -84,7 +84,7 @@ function rangeOf({ headers, method }: Request, { size, etag }: FileInfo): [numbe
 }
 
 /** RFC 6266, with the encoding of RFC 8187. */
-function attachment(name: string): string {
+export function attachment(name: string): string {
   const encoded = encodeURIComponent(name).replace(
     /['()*]/g,
     (sign) => `%${sign.charCodeAt(0).toString(16)}`,

@@ -8,6 +8,7 @@ export const FACES: readonly Face[] = [
   { at: "/api/v1/uploads", signIn: "bearer", load: from("contents", "uploadRoutes") },
   { at: "/api/v1", signIn: "bearer", load: from("api", "api") },
   { at: "/api", signIn: "none", load: from("api", "apiDocument") },
+  { at: "/link", signIn: "link", load: from("share_link", "shareLink") },
   { at: "/trust", signIn: "none", load: from("../node/certificates", "trustPage") },
   { at: "/", signIn: "none", load: from("page", "page") },
 ];

@@ -46,7 +46,8 @@ async function serve({ listens, home, socket, folder, version, users }: Start): 
   const sweep = (): Promise<void> => parts.sweep(connect).finally(() => setTimeout(sweep, PATIENCE_MS));
   sweep();
   const callers = new Callers(new Tokens(folder), owner.name, connect);
-  const gate = new Gate(FACES, { version, home, folder, parts }, callers);
+  const visitors = new Callers(new Tokens(folder, "links"), owner.name, connect);
+  const gate = new Gate(FACES, { version, home, folder, parts }, callers, visitors);
   reportRests(gate);
   const listeners: Listener[] = [];
   const troubles: (string | undefined)[] = [];
@@ -62,6 +63,7 @@ async function serve({ listens, home, socket, folder, version, users }: Start): 
   port.onmessage = async () => {
     await within(DRAIN_MS, Promise.allSettled(all.map((listener) => listener.close())));
     callers.close();
+    visitors.close();
     port.postMessage({ kind: "stopped" });
   };
   port.postMessage({

@@ -1,0 +1,124 @@
+import { namesOf, NineError, O, S, type Tree } from "../../9p/mod.ts";
+import { isWithin, unless } from "../../os/mod.ts";
+import { isLive, type Token, Tokens } from "./tokens.ts";
+
+/** A share link as its maker sees it. */
+export interface ShareLink {
+  readonly id: string;
+  readonly path: string;
+  /** Whose rights it uses. Absent: the node's owner. */
+  readonly user?: string;
+  readonly created: string;
+  readonly expires: string;
+}
+
+const LINK_PATH = "/link";
+const DAY_MS = 86_400_000;
+const USUAL_MS = 7 * DAY_MS;
+const DAYS_MAX = 366;
+/** Of one user. */
+const LINKS_MAX = 1000;
+
+/**
+ * Links by which anybody reads one file or folder. Each is a token with one scope, in a folder of its own: so no route takes
+ * its secret for a token, nor does a release that knows no links.
+ */
+export class ShareLinks {
+  readonly tokens: Tokens;
+
+  constructor(httpFolder: string) {
+    this.tokens = new Tokens(httpFolder, "links");
+  }
+
+  /**
+   * Makes a link that ends no later than `maker`, the token that asks; `tree` is the maker's view. Without a maker it is the
+   * owner's. The returned path of its URL is kept nowhere.
+   */
+  async create(
+    tree: Tree,
+    { path, expires = new Date(Date.now() + USUAL_MS) }: { path: string; expires?: Date },
+    maker?: Token,
+  ): Promise<ShareLink & { url: string }> {
+    if (!(+expires > Date.now() && +expires <= Date.now() + DAYS_MAX * DAY_MS)) {
+      throw new NineError("EINVAL", `A link must expire in the future, within ${DAYS_MAX} days`);
+    }
+    if (maker?.scopes?.some((scope) => isWithin(path, scope.path)) === false) {
+      throw new NineError("EACCES", `${path} is in no scope of the token, so the token cannot share it`);
+    }
+    await checkShareable(tree, path);
+    const parent = maker && lastingId(maker);
+    const endMs = Date.parse(parent && this.tokens.parent(parent)?.expires || expires.toISOString());
+    const all = this.tokens.list();
+    const ended = all.filter((link) => !this.#works(link));
+    await Promise.allSettled(ended.map(({ id }) => this.tokens.revoke(id)));
+    if (all.filter((link) => link.user === maker?.user && !ended.includes(link)).length >= LINKS_MAX) {
+      throw new NineError("EDQUOT", `A user has at most ${LINKS_MAX} links: revoke some`);
+    }
+    const { token, text } = await this.tokens.create({
+      kind: "link",
+      user: maker?.user,
+      scopes: [{ path, write: false }],
+      parent,
+      expires: new Date(Math.min(+expires, endMs)).toISOString(),
+    });
+    const secret = Uint8Array.fromHex(text.slice("lux9_".length)).toBase64({ alphabet: "base64url" });
+    return { ...shown(token), url: `${LINK_PATH}/${secret}/` };
+  }
+
+  /** The links that work, oldest first. The owner sees all, other users their own, and a token with scopes those that it made. */
+  list(asker?: Token): ShareLink[] {
+    const isVisible = ({ user, parent }: Token) =>
+      asker?.scopes
+        ? parent !== undefined && parent === lastingId(asker)
+        : !asker?.user || user === asker.user;
+    return this.tokens.list().filter((link) => this.#works(link) && isVisible(link)).map(shown);
+  }
+
+  /** Takes an id, or the link itself. */
+  async revoke(idOrUrl: string, asker?: Token): Promise<void> {
+    const id = tokenOfLink(idOrUrl)?.slice("lux9_".length).slice(0, 12) ?? idOrUrl;
+    if (!this.list(asker).some((link) => link.id === id)) {
+      throw new NineError(
+        "ENOENT",
+        `No link has the id ${JSON.stringify(id)}: "lux9 share-link ls" lists them`,
+      );
+    }
+    await this.tokens.revoke(id);
+  }
+
+  #works(link: Token): boolean {
+    return isLive(link, Date.now()) && !this.tokens.isRevoked(link);
+  }
+}
+
+/** The text of the token that a link's URL stands for. */
+export function tokenOfLink(url: string): string | undefined {
+  const [, secret] = /\/link\/([\w-]{40})(?:[/?#]|$)/.exec(url) ?? [];
+  return secret && `lux9_${Uint8Array.fromBase64(secret, { alphabet: "base64url" }).toHex()}`;
+}
+
+/** The token that a link ends with. A link outlives the browser's session that made it. */
+function lastingId({ kind, id, parent }: Token): string | undefined {
+  return kind === "token" ? id : parent;
+}
+
+function shown({ id, scopes, user, created, expires }: Token): ShareLink {
+  return { id, path: scopes![0].path, user, created, expires: expires! };
+}
+
+async function checkShareable(tree: Tree, path: string): Promise<void> {
+  const [top] = namesOf(path);
+  if (top === undefined || top === "x") {
+    throw new NineError("EINVAL", `A link cannot lead to ${path}: choose a stored file or folder`);
+  }
+  const { mode } = await tree.stat(path);
+  await using plain = await unless(["ENOTDIR", "ENOENT"], tree.root.walk(namesOf(path)));
+  if (!plain || !isFileOrFolder(mode)) {
+    throw new NineError("EINVAL", `${path} is a special file, or passes a symbolic link: give the real path`);
+  }
+  await plain.open(O.RDONLY);
+}
+
+function isFileOrFolder(mode: number): boolean {
+  return (mode & S.IFMT) === S.IFREG || (mode & S.IFMT) === S.IFDIR;
+}

@@ -1,0 +1,83 @@
+import { createRoute, z } from "@hono/zod-openapi";
+import { ShareLinks } from "../access/mod.ts";
+import type { FaceNode } from "../http/mod.ts";
+import { type Api, ERRORS, json, jsonBody, TreePath } from "./schemas.ts";
+
+const tags = ["links"];
+const path = "/api/v1/links";
+
+const fields = {
+  id: z.string(),
+  path: z.string(),
+  user: z.string().optional().describe("Whose rights it uses. Absent: the node's owner"),
+  created: z.iso.datetime(),
+  expires: z.iso.datetime(),
+};
+const Link = z.object(fields).openapi("Link");
+const NewLink = z.object({
+  ...fields,
+  url: z.string().describe("A path on this host. It is not shown again"),
+})
+  .openapi("NewLink");
+
+const WantedLink = z.strictObject({
+  path: TreePath,
+  expires: z.iso.datetime({ offset: true }).optional()
+    .describe("Within a year; by default in a week. A link also ends with the token that made it"),
+}).openapi("WantedLink");
+
+const CREATE = createRoute({
+  method: "post",
+  path,
+  operationId: "createLink",
+  tags,
+  summary: "Make a link by which anybody reads a file or directory",
+  request: { body: jsonBody(WantedLink) },
+  responses: { 201: json(NewLink, "The link"), ...ERRORS },
+});
+
+const LIST = createRoute({
+  method: "get",
+  path,
+  operationId: "listLinks",
+  tags,
+  summary: "List your links, or those to one path",
+  request: { query: z.object({ path: TreePath.optional() }) },
+  responses: { 200: json(z.object({ links: z.array(Link) }).openapi("Links"), "Oldest first"), ...ERRORS },
+});
+
+const REVOKE = createRoute({
+  method: "delete",
+  path: `${path}/{id}`,
+  operationId: "revokeLink",
+  tags,
+  summary: "End a link, and its downloads",
+  request: { params: z.object({ id: z.string().max(100) }) },
+  responses: { 204: { description: "It has ended" }, ...ERRORS },
+});
+
+/** Share links. `faces/share_link` serves them. */
+export function linkRoutes(api: Api, { folder }: FaceNode): void {
+  const links = new ShareLinks(folder);
+  api.openapi(CREATE, async (c) => {
+    const { path, expires } = c.req.valid("json");
+    const { files, token } = c.env.caller;
+    const link = await links.create(
+      files.tree,
+      { path, expires: expires ? new Date(expires) : undefined },
+      token,
+    );
+    return c.json({ ...link, url: c.env.base + link.url }, 201);
+  });
+  api.openapi(LIST, (c) => {
+    const { path } = c.req.valid("query");
+    return c.json(
+      { links: links.list(c.env.caller.token).filter((link) => !path || link.path === path) },
+      200,
+    );
+  });
+  api.openapi(REVOKE, async (c) => {
+    await links.revoke(c.req.valid("param").id, c.env.caller.token);
+    return c.body(null, 204);
+  });
+}

@@ -1,0 +1,46 @@
+import { html } from "hono/html";
+import type { FileInfo } from "../files/mod.ts";
+import { plainPage, urlPath } from "../http/mod.ts";
+
+interface Listing {
+  /** The link's own path on the host, without a slash at its end. */
+  readonly top: string;
+  /** The name of the shared file or folder. */
+  readonly name: string;
+  /** The names that lead from there to the folder that is shown. */
+  readonly below: readonly string[];
+  readonly isFolder: boolean;
+  readonly entries: readonly FileInfo[];
+  readonly next?: string;
+  readonly expires: string;
+}
+
+/** A page without scripts. `html` escapes the names. */
+export function listingPage({ top, name, below, isFolder, entries, next, expires }: Listing): string {
+  const urlOf = (names: readonly string[]) => `${top}/${urlPath(names.join("/"))}`;
+  const trail = [name, ...below].map((step, depth) =>
+    depth === below.length ? step : html`
+      <a href="${urlOf(below.slice(0, depth))}">${step}</a> /
+    `
+  );
+  const rows = entries.map(({ name, type, size }) => {
+    const url = urlOf([...below, name]);
+    // deno-fmt-ignore
+    return type === "directory"
+      ? html`<li><a href="${url}/">${name}/</a></li>`
+      : html`<li><a href="${url}">${name}</a> <span>${sizeText(size)}</span>
+        <a href="${url}?download" aria-label="Download ${name}">Download</a></li>`;
+  });
+  // deno-fmt-ignore
+  return plainPage(below.at(-1) ?? name, html`
+    <h1>${trail}</h1>
+    ${isFolder && html`<p><a href="${urlOf(below)}?zip">Download all as zip</a></p>`}
+    ${rows.length > 0 ? html`<ul>${rows}</ul>` : html`<p>This folder is empty.</p>`}
+    ${next && html`<p><a href="${urlOf(below)}?after=${encodeURIComponent(next)}">More files</a></p>`}
+    <p>This link works until ${expires.slice(0, 16).replace("T", " ")} UTC.</p>`);
+}
+
+function sizeText(bytes: number): string {
+  const power = Math.min(4, Math.floor(Math.log10(Math.max(1, bytes)) / 3));
+  return `${Number((bytes / 1000 ** power).toPrecision(3))} ${["B", "kB", "MB", "GB", "TB"][power]}`;
+}

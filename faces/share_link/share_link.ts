@@ -1,0 +1,62 @@
+import type { Context, Hono } from "hono";
+import { namesOf, NineError, pathOf, Qt } from "../../9p/mod.ts";
+import type { FileInfo } from "../files/mod.ts";
+import { faceApp, type FaceEnv, logFault, noticePage, sendFile, statusOf, treePath } from "../http/mod.ts";
+import { sendZip } from "../zip/mod.ts";
+import { listingPage } from "./listing_page.ts";
+
+/** The gate has turned the secret into a caller who may read the one path, and nothing else. */
+export function shareLink(): Hono<FaceEnv> {
+  // The node's reasons name users and paths above the link.
+  return faceApp().get("*", answer).onError((thrown) => {
+    const status = statusOf(thrown);
+    if (status === 500) logFault(thrown);
+    const isPassing = status >= 500 || status === 429;
+    return noticePage(
+      status,
+      isPassing ? "This cannot be read now. Try again later." : "This is not shared.",
+    );
+  });
+}
+
+async function answer(c: Context<FaceEnv>): Promise<Response> {
+  const { files, scopes, token } = c.env.caller;
+  const [secret, ...below] = namesOf(treePath(c.req.url, "/link"));
+  const shared = namesOf(scopes![0].path);
+  const isFolder = await isPlainFolder(c, shared);
+  // A file's link ends in its name, so that a download gets that name.
+  if (!isFolder && below.length > 0 && pathOf(below) !== `/${shared.at(-1)}`) {
+    throw new NineError("ENOENT", "The link has one file");
+  }
+  const path = pathOf(isFolder ? [...shared, ...below] : shared);
+  if (below.length > 0 && !await isPlainFolder(c, namesOf(path))) {
+    return await sendFile(c.req.raw, files, path, c.req.query("download") !== undefined);
+  }
+  if (isFolder && c.req.query("zip") !== undefined) return await sendZip(files, path);
+  const { entries, next } = isFolder
+    ? await files.list(path, { sort: "name", cursor: c.req.query("after") })
+    : { entries: [await files.stat(path)], next: undefined };
+  return await c.html(
+    listingPage({
+      top: `${c.env.base}/link/${secret}`,
+      name: shared.at(-1)!,
+      below,
+      isFolder,
+      entries: entries.filter(({ type }: FileInfo) => type === "file" || type === "directory"),
+      next,
+      expires: token.expires!,
+    }),
+    200,
+    { "content-security-policy": LISTING_POLICY, "x-robots-tag": "noindex" },
+  );
+}
+
+const LISTING_POLICY =
+  "default-src 'none'; style-src 'unsafe-inline'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'";
+
+/** Throws for a symbolic link, also on the way: every scope may read `/x`, where a link could run translators. */
+async function isPlainFolder(c: Context<FaceEnv>, names: string[]): Promise<boolean> {
+  await using file = await c.env.caller.files.tree.root.walk(names);
+  if (file.qid.type & Qt.SYMLINK) throw new NineError("ENOENT", "A share link follows no symbolic link");
+  return file.isDirectory;
+}
