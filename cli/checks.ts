@@ -7,9 +7,10 @@ import { findLibrary, WasmEngine, WASMTIME_VERSION } from "../translators/engine
 import { galleryFolder } from "../translators/gallery/mod.ts";
 import { whyUnconfinable } from "../supervisor/confine/mod.ts";
 import { findTool, type Language, LANGUAGES } from "../translators/sdk/mod.ts";
+import { containerOf, isLocked } from "./home_container.ts";
 import { Exit } from "./exit.ts";
 import { temporaryFolder } from "./folders.ts";
-import { homeOf } from "./home.ts";
+import { homeOf, homePath, unlockCommand } from "./home.ts";
 import { adviceFor, isMounted, readPlacements } from "./in_place/mod.ts";
 import { readModuleFiles } from "./modules/module_files.ts";
 import { visible } from "./output.ts";
@@ -113,9 +114,16 @@ function openFiles(): Check {
 function home(where: Where): Check {
   let path: string;
   try {
-    path = homeOf(where.home);
+    path = homePath(where.home);
   } catch (thrown) {
     return failure("home", reasonOf(thrown), "Pass --home DIR");
+  }
+  if (isLocked(path)) {
+    return warning("home", `${path} is encrypted and locked`, `Run ${unlockCommand(where.home)}`);
+  }
+  const container = containerOf(path);
+  if (container && exists(`${container}/plain`)) {
+    return warning("home", `${container}/plain is not erased yet`, "Run lux9 home encrypt again");
   }
   try {
     const { isDirectory, mode, uid } = Deno.statSync(path);
@@ -129,7 +137,7 @@ function home(where: Where): Check {
       const advice = `Other users have access to it: chmod 700 ${path}`;
       return warning("home", `${path}, mode 0${((mode ?? 0) & 0o777).toString(8)}`, advice);
     }
-    return ok("home", path);
+    return ok("home", container ? `${path}, encrypted` : path);
   } catch (thrown) {
     if (!(thrown instanceof Deno.errors.NotFound)) {
       return failure("home", reasonOf(thrown), OTHER_HOME);
@@ -140,7 +148,7 @@ function home(where: Where): Check {
 
 async function disk(where: Where): Promise<Check> {
   const { statfs } = await import("node:fs/promises");
-  let folder = homeOf(where.home);
+  let folder = homePath(where.home);
   while (folder !== "/" && !exists(folder)) folder = dirname(folder);
   const { bavail, bsize } = await statfs(folder);
   const free = bavail * bsize;
@@ -214,8 +222,8 @@ async function tools({ title, tools }: Language): Promise<Check> {
 
 async function node(where: Where): Promise<Check> {
   const name = "node";
-  const at = formatAddress(addressOf(where));
   try {
+    const at = formatAddress(addressOf(where));
     const started = performance.now();
     await using tree = await reach(where);
     await tree.stat("/");

@@ -24,6 +24,7 @@ const GROUPS: Readonly<Record<string, readonly (readonly [string, string, string
     ["plan", "show what a configuration would change", "./commands/node/plan.ts"],
     ["apply", "change the configuration while the node runs", "./commands/node/apply.ts"],
     ["rollback", "go back to an earlier configuration", "./commands/node/rollback.ts"],
+    ["home", "encrypt, lock and unlock the node's home", "./commands/node/home.ts"],
     ["doctor", "check this machine and the node", "./commands/node/doctor.ts"],
     ["umount", "unmount the node's tree from a folder", "./commands/umount.ts"],
   ],

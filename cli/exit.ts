@@ -23,11 +23,11 @@ export function exitsText(): string {
   return `Exit codes: ${Object.values(EXITS).map(({ code, meaning }) => `${code} ${meaning}`).join("; ")}.`;
 }
 
-/** Runs a check of the user's arguments: its failure means that the command line is wrong. */
+/** Runs a check of the user's arguments: a failure without its own exit code means that the command line is wrong. */
 export function asUsage<T>(check: () => T): T {
   try {
     return check();
   } catch (thrown) {
-    throw new Exit("usage", reasonOf(thrown));
+    throw thrown instanceof Exit ? thrown : new Exit("usage", reasonOf(thrown));
   }
 }

@@ -1,7 +1,9 @@
 import { Errno, errnoOf, exists, joinPath, NineError, resolvePath } from "../os/mod.ts";
+import { isLocked } from "./home_container.ts";
 import { Exit } from "./exit.ts";
 import { withUserFolder } from "../node/users/mod.ts";
 import { dataFolder } from "./folders.ts";
+import { shellWord } from "./output.ts";
 
 /** A home has at least one of these, even before its first node has run. */
 const PARTS = ["volumes", "lux9.yaml", "lock", "run", "key", "data"];
@@ -11,8 +13,21 @@ const VOLUME_FILE = "index.sqlite";
 /** The end of the help of `--home`. */
 export const USUAL_HOME = "(default: $XDG_DATA_HOME/lux9, else ~/.local/share/lux9)";
 
-/** The node's home: `--home DIR`, else `$XDG_DATA_HOME/lux9`, else `~/.local/share/lux9`. */
+/** The node's home, for a command that uses it. Exit code 3 if it is encrypted and locked. */
 export function homeOf(option: string | undefined): string {
+  const home = homePath(option);
+  if (!isLocked(home)) return home;
+  throw new Exit("unreachable", `The home ${home} is encrypted and locked: run ${unlockCommand(option)}`);
+}
+
+export function unlockCommand(option: string | undefined): string {
+  const home = homePath(option);
+  const data = dataFolder();
+  return `lux9 home unlock${data && home === joinPath(data, "lux9") ? "" : ` --home ${shellWord(home)}`}`;
+}
+
+/** `--home DIR`, else `$XDG_DATA_HOME/lux9`, else `~/.local/share/lux9`. It may be locked. */
+export function homePath(option: string | undefined): string {
   if (option) return resolvePath(withUserFolder(option));
   const data = dataFolder();
   if (data !== undefined) return joinPath(data, "lux9");

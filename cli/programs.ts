@@ -36,19 +36,22 @@ export async function run(program: string, args: readonly string[]): Promise<Out
 
 /**
  * Runs a program that goes on in the background after its exit. Its output goes through a file: a pipe would stay open
- * as long as the background part lives.
+ * as long as the background part lives. `input` is its standard input, and must fit a pipe.
  */
-export async function runDaemon(program: string, args: readonly string[]): Promise<Outcome> {
+export async function runDaemon(program: string, args: readonly string[], input?: string): Promise<Outcome> {
   const output = await Deno.makeTempFile({ dir: temporaryFolder(), prefix: "lux9-" });
   try {
-    const script = 'output=$1; shift; exec "$@" >"$output" 2>&1 </dev/null';
+    const script = 'output=$1; shift; exec "$@" >"$output" 2>&1';
     const command = new Deno.Command("/bin/sh", {
       args: ["-c", script, "sh", output, program, ...args],
-      stdin: "null",
+      stdin: input === undefined ? "null" : "piped",
       stdout: "null",
       stderr: "null",
     });
-    const { code } = await command.spawn().status;
+    const child = command.spawn();
+    // A program that fails early does not read it.
+    if (input !== undefined) await new Blob([input]).stream().pipeTo(child.stdin).catch(() => {});
+    const { code } = await child.status;
     return { code, text: (await Deno.readTextFile(output)).trim() };
   } finally {
     await Deno.remove(output);

@@ -1,6 +1,6 @@
 import { isWithin, joinPath, NineError, resolvePath, statIfThere } from "../../os/mod.ts";
 import { Exit } from "../exit.ts";
-import { homeOf } from "../home.ts";
+import { homePath } from "../home.ts";
 import { locate } from "../mount/mounted_paths.ts";
 import { visible, warn } from "../output.ts";
 import type { Where } from "../reach.ts";
@@ -45,7 +45,7 @@ export async function offeredBy(options: OfferOptions & Where): Promise<Offered>
     return { offers: named, directory };
   }
   if (
-    [Deno.env.get("HOME"), homeOf(options.home)].some((home) => home && isWithin(realOf(home), directory))
+    [Deno.env.get("HOME"), homePath(options.home)].some((home) => home && isWithin(realOf(home), directory))
   ) {
     warn(
       `${

@@ -2,7 +2,7 @@ import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { userFolder } from "../../node/users/mod.ts";
 import { dataFolder } from "../folders.ts";
-import { homeOf, isHome } from "../home.ts";
+import { homePath, isHome } from "../home.ts";
 import { isWithin } from "../../os/mod.ts";
 import { mountedAt, realFolder } from "./mounts.ts";
 
@@ -15,7 +15,7 @@ export interface Needed {
 /** The program's own folders, and the node's home: the one that `--home` names, else the user's if it exists. */
 export function neededWith(option: string | undefined): Needed[] {
   const packages = Deno.env.get("DENO_DIR");
-  const home = option === undefined && dataFolder() === undefined ? undefined : homeOf(option);
+  const home = option === undefined && dataFolder() === undefined ? undefined : homePath(option);
   return [
     { path: dirname(fileURLToPath(new URL("..", import.meta.url))), what: "the program itself" },
     { path: Deno.execPath(), what: "Deno, which runs the program" },

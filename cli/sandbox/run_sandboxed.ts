@@ -5,7 +5,7 @@ import { dialPolled, IO_BYTES_MAX, Poller } from "../../faces/fuse/mod.ts";
 import { delegatedUname, machinePrincipals, processUser } from "../../node/users/mod.ts";
 import { type Bind, type Ending, type SandboxOptions, startSandbox } from "../../sandbox/mod.ts";
 import { remote } from "../../servers/remote/mod.ts";
-import { homeOf } from "../home.ts";
+import { homePath } from "../home.ts";
 import { visible, warn } from "../output.ts";
 import { addressOf, reach } from "../reach.ts";
 import { progress } from "../terminal/mod.ts";
@@ -69,7 +69,7 @@ async function runToEnd(run: Run): Promise<Ending> {
         { source: { server, root: namesOf(path), isNode: true, poller }, target, readOnly }
       )),
     ],
-    hidden: [homeOf(home)],
+    hidden: [homePath(home)],
     stdio: terminal
       ? [terminal.slave, terminal.slave, Deno.stderr.isTerminal() ? terminal.slave : 2]
       : [0, 1, 2],

@@ -80,10 +80,13 @@ async function demoNode(options: Deno.CommandOptions): Promise<AsyncDisposable> 
     stdin: "null",
     stdout: "piped",
   }).spawn();
+  let hasEnded = false;
+  node.status.then(() => hasEnded = true);
   await said(node.stdout, "serves your tree");
   return {
     async [Symbol.asyncDispose]() {
-      node.kill("SIGTERM");
+      // A session may have stopped it.
+      if (!hasEnded) node.kill("SIGTERM");
       assert.equal((await node.status).code, 0);
     },
   };

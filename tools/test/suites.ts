@@ -177,6 +177,8 @@ const CPU_SEC: Readonly<Record<string, number>> = {
   "tests/docs/borrow_test.ts": 7,
   "tests/docs/copies_test.ts": 8,
   "tests/docs/cpu_test.ts": 12,
+  "tests/docs/encryption_test.ts": 6,
+  "tests/scenarios/encrypted_home_test.ts": 28,
   "tests/docs/exec_test.ts": 9,
   "tests/docs/devices_test.ts": 10,
   "tests/docs/gallery_test.ts": 30,

@@ -4,7 +4,7 @@ import { holderOf, isHeldBy, keeperOf, socketOf, takeHome } from "../../../node/
 import { Errno, errnoOf } from "../../../os/mod.ts";
 import { commandNamed } from "../../command_line/arguments.ts";
 import { Exit } from "../../exit.ts";
-import { homeOf, USUAL_HOME } from "../../home.ts";
+import { homePath, USUAL_HOME } from "../../home.ts";
 import { note, print } from "../../output.ts";
 import { reach } from "../../reach.ts";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -25,7 +25,7 @@ export function define(command: Command): void {
 }
 
 async function down(options: { home?: string }): Promise<void> {
-  const home = homeOf(options.home);
+  const home = homePath(options.home);
   // Between two versions no node has the home.
   const keeper = keeperOf(home);
   if (keeper !== undefined) return await stop(home, keeper);

@@ -1,7 +1,8 @@
 import type { Command } from "commander";
 import { versionsFolder } from "../../../node/home/folder.ts";
 import { exists, joinPath } from "../../../os/mod.ts";
-import { homeOf, USUAL_HOME } from "../../home.ts";
+import { isLocked } from "../../home_container.ts";
+import { homeOf, homePath, USUAL_HOME } from "../../home.ts";
 import type { UpOptions } from "./up.ts";
 
 export function define(command: Command): void {
@@ -54,6 +55,12 @@ Beyond loopback, --http needs one of these behind HOST:PORT:
 
 /** A home that was updated names the version that runs it. The keeper for that loads nothing of a node. */
 async function run(options: UpOptions): Promise<void> {
+  if (isLocked(homePath(options.home))) {
+    const { unlockForStart }: typeof import("../../encryption/mod.ts") = await import(
+      import.meta.resolve("../../encryption/mod.ts")
+    );
+    await unlockForStart(homePath(options.home));
+  }
   const hasVersions = exists(joinPath(versionsFolder(homeOf(options.home)), "state.json"));
   if (!hasVersions || Deno.env.has("LUX9_KEEPER")) return await (await import("./up.ts")).up(options);
   const { keep }: typeof import("./keep.ts") = await import(import.meta.resolve("./keep.ts"));

@@ -4,9 +4,10 @@ import { fileURLToPath } from "node:url";
 import type { Command } from "commander";
 import { isInMesh, volumesIn } from "../../../node/home/mod.ts";
 import { userFolder } from "../../../node/users/mod.ts";
+import { containerOf } from "../../home_container.ts";
 import { Exit } from "../../exit.ts";
 import { absolute } from "../../folders.ts";
-import { homeOf, isHome, USUAL_HOME } from "../../home.ts";
+import { homePath, isHome, USUAL_HOME } from "../../home.ts";
 import { isCommitted, readPlacements, restoreCommand } from "../../in_place/mod.ts";
 import { realFolder } from "../../mount/mounts.ts";
 import { print, shellWord, table, visible } from "../../output.ts";
@@ -48,7 +49,7 @@ Examples:
 }
 
 async function uninstall({ home: option, yes }: { home?: string; yes?: boolean }): Promise<void> {
-  const home = homeOf(option);
+  const home = homePath(option);
   const removed = installed();
   const left = leftBehind(home);
   const obstacles = await obstaclesTo(home, removed);
@@ -78,6 +79,8 @@ function leftBehind(home: string): Item[] {
   if (isHome(home)) {
     items.push([home, `the node's home, with keys and volumes: ${volumesIn(home).join(", ") || "none"}`]);
   }
+  const container = containerOf(home);
+  if (container) items.push([container, "the encrypted files of the node's home"]);
   if (isInMesh(home)) {
     items.push([join(home, "mesh"), "the node stays in its mesh, unless lux9 mesh leave ends that"]);
   }
