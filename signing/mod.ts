@@ -15,4 +15,4 @@ export {
   verifySignature,
 } from "./ed25519.ts";
 export { bits, certificatePem, sequence, tlv } from "./der.ts";
-export { sharedSecret } from "./x25519.ts";
+export { montgomeryOf, scalarOf, sharedSecret } from "./x25519.ts";

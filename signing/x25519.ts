@@ -11,11 +11,9 @@ const P = 2n ** 255n - 19n;
  * `crypto_sign_ed25519_sk_to_curve25519` and `…_pk_to_curve25519`. Hash it before use. Throws for a public key of small order.
  */
 export function sharedSecret(secret: Uint8Array, publicKey: Uint8Array): Uint8Array {
-  // X25519 clamps the scalar itself.
-  const scalar = createHash("sha512").update(secret).digest().subarray(0, 32);
   const shared = diffieHellman({
     privateKey: createPrivateKey({
-      key: Buffer.concat([PRIVATE_PREFIX, scalar]),
+      key: Buffer.concat([PRIVATE_PREFIX, scalarOf(secret)]),
       format: "der",
       type: "pkcs8",
     }),
@@ -29,8 +27,13 @@ export function sharedSecret(secret: Uint8Array, publicKey: Uint8Array): Uint8Ar
   return new Uint8Array(shared);
 }
 
+/** The X25519 secret of an Ed25519 secret. X25519 clamps it itself. */
+export function scalarOf(secret: Uint8Array): Uint8Array {
+  return createHash("sha512").update(secret).digest().subarray(0, 32);
+}
+
 /** u = (1 + y) / (1 - y), RFC 7748, section 4.1. The key is public, so the time that this takes reveals nothing. */
-function montgomeryOf(publicKey: Uint8Array): Uint8Array {
+export function montgomeryOf(publicKey: Uint8Array): Uint8Array {
   const y = BigInt.asUintN(255, BigInt(`0x${Uint8Array.from(publicKey).reverse().toHex()}`)) % P;
   const u = (1n + y) * inverseOf((P + 1n - y) % P) % P;
   return Uint8Array.fromHex(u.toString(16).padStart(64, "0")).reverse();

@@ -3,8 +3,9 @@ import { recoverySigner, type Role, type Signer } from "../member/mod.ts";
 import type { RunningMesh } from "../membership/mod.ts";
 import type { MeshVolumes } from "../volumes/mod.ts";
 import type { ControlLine } from "./control_line.ts";
+import type { ShownRole } from "./status.ts";
 
-const ROLES: readonly Role[] = ["member", "admin", "reader", "relay"];
+const ROLES: readonly ShownRole[] = ["member", "admin", "reader", "relay", "vault"];
 const CONTENTS = ["whole", "on-demand"] as const;
 
 /** Runs a line of `/mesh/ctl` about members or shared volumes. The node runs the other lines itself. */
@@ -21,11 +22,12 @@ export async function runCommand(
     case "revoke":
       return revoke(name, mesh, volumes, signerOf(line));
     case "role": {
-      const role = line.at(1) as Role;
+      const role = line.at(1) as ShownRole;
       if (!ROLES.includes(role)) {
         throw new NineError("EINVAL", `${JSON.stringify(role)} is no role: write ${ROLES.join(", ")}`);
       }
-      return mesh.kept.write({ kind: "role", member: mesh.kept.named(name).key, role }, signerOf(line));
+      const member = mesh.kept.named(name).key;
+      return mesh.kept.write({ kind: "role", member, ...roleFields(role) }, signerOf(line));
     }
     case "pause":
     case "resume": {
@@ -68,6 +70,10 @@ export function signerOf(line: ControlLine): Signer | undefined {
   return recovery === undefined ? undefined : recoverySigner(recovery);
 }
 
+function roleFields(role: ShownRole): { role: Role; isVault?: true } {
+  return role === "vault" ? { role: "relay", isVault: true } : { role };
+}
+
 /** A member that is to be replaced is removed at once: its machine is lost, or its key cannot be trusted. */
 function invite(line: ControlLine, mesh: RunningMesh, volumes: MeshVolumes): void {
   const replaces = line.option("replaces");
@@ -79,7 +85,7 @@ function invite(line: ControlLine, mesh: RunningMesh, volumes: MeshVolumes): voi
   }
   // Read first, so that a line with a wrong option removes nobody.
   const terms = {
-    role: line.oneOf("role", ROLES),
+    ...roleFields(line.oneOf("role", ROLES)),
     expires: line.number("expires"),
     uses: line.number("uses"),
   };

@@ -6,11 +6,14 @@ import type { Mapping } from "../port_mapping/mod.ts";
 import type { VolumeStatus } from "../volumes/mod.ts";
 import { type RunningMesh, versionTrouble } from "../membership/mod.ts";
 
+/** A role as users name it. To the rules of membership, a vault is a relay. */
+export type ShownRole = Member["role"] | "vault";
+
 /** A member as this node sees it. */
 export interface MemberStatus {
   readonly name: string;
   readonly key: Key;
-  readonly role: Member["role"];
+  readonly role: ShownRole;
   /** How it is reached. */
   readonly way: "self" | Peer["way"];
   /** Other members report that it is there, and this node has found no direct route. `way` is `relayed`. */
@@ -31,7 +34,7 @@ export interface MeshStatus {
   readonly id: string;
   readonly node: string;
   readonly key: Key;
-  readonly role: Member["role"];
+  readonly role: ShownRole;
   readonly state: "running" | "paused" | "removed";
   readonly addresses: readonly string[];
   /** The one of `addresses` that is in Yggdrasil, if there is one. */
@@ -72,7 +75,7 @@ export function meshStatus(mesh: RunningMesh, volumes: readonly VolumeStatus[]):
     id,
     node: self.name,
     key: self.key,
-    role: self.role,
+    role: shownRole(self),
     state: self.removed ? "removed" : isPaused ? "paused" : "running",
     addresses: mesh.addresses,
     ...yggdrasil !== undefined && { yggdrasil },
@@ -87,7 +90,9 @@ export function meshStatus(mesh: RunningMesh, volumes: readonly VolumeStatus[]):
 export function memberStatus(mesh: RunningMesh): MemberStatus[] {
   const { twins, listenTrouble } = mesh;
   const peers = new Map(mesh.peers.map((peer) => [peer.key, peer]));
-  return mesh.kept.members.map(({ key, name, role, isForked }) => {
+  return mesh.kept.members.map((member) => {
+    const { key, name, isForked } = member;
+    const role = shownRole(member);
     const forked = isForked || twins.has(key) ? forkedText(name) : undefined;
     if (key === mesh.kept.key) {
       const trouble = forked ?? listenTrouble;
@@ -109,6 +114,10 @@ export function memberStatus(mesh: RunningMesh): MemberStatus[] {
       ...trouble !== undefined && { trouble },
     };
   });
+}
+
+function shownRole({ role, isVault }: Member): ShownRole {
+  return isVault ? "vault" : role;
 }
 
 function forwardOf({ addresses, entrances }: RunningMesh): Pick<MeshStatus, "forward"> {

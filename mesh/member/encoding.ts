@@ -32,6 +32,7 @@ const BODIES = {
   invite: z.object({
     key: KEY,
     role: ROLE,
+    isVault: z.literal(true).optional(),
     expires: TIME,
     uses: z.int().min(1).max(1024),
     replaces: NAME.optional(),
@@ -43,7 +44,7 @@ const BODIES = {
     proof: SIGNATURE,
     tpm: TPM_PIN.optional(),
   }),
-  role: z.object({ member: KEY, instead: OPERATION_ID, role: ROLE }),
+  role: z.object({ member: KEY, instead: OPERATION_ID, role: ROLE, isVault: z.literal(true).optional() }),
   remove: z.object({ member: KEY, last: OPERATION_ID.optional(), counts: COUNTS }),
   leave: z.object({ counts: COUNTS }),
   rename: z.object({ member: KEY, name: NAME }),
@@ -168,6 +169,8 @@ function readBody(kind: string, fields: Record<string, unknown>): Body {
   if (kind === "tpm" && !schema.safeParse(fields).success) return { kind: "unknown", name: kind };
   if (kind === "admit" && !TPM_PIN.safeParse(fields.tpm).success) delete fields.tpm;
   if (kind === "share" && "require" in fields && fields.require !== "self-reported") fields.require = "tpm";
+  // They ignore `isVault` too.
+  if (fields.isVault !== true) delete fields.isVault;
   return { kind, ...check(schema, fields, `An operation of kind ${kind}`) } as Body;
 }
 

@@ -60,6 +60,8 @@ export interface Invite {
   /** The public half of the key that a joining node signs its request with. */
   readonly key: Key;
   readonly role: Role;
+  /** Makes a relay a vault. Earlier releases refuse a role that they do not know, but ignore this field. */
+  readonly isVault?: true;
   /** Seconds since 1970. */
   readonly expires: number;
   /** How many nodes may join by it. */
@@ -87,6 +89,8 @@ export interface ChangeRole {
   /** The operation that gave the member its former role. `Operations.write` fills it in. */
   readonly instead?: OperationId;
   readonly role: Role;
+  /** As in `Invite`. */
+  readonly isVault?: true;
 }
 
 export interface Remove {
@@ -237,6 +241,8 @@ export interface Member {
   /** If two members got the same name concurrently, the later one is renamed. So lasting references must use the key. */
   readonly name: string;
   readonly role: Role;
+  /** It is a relay that also stores encrypted volumes. */
+  readonly isVault?: true;
   /** Seconds since 1970, by the clock of the member that admitted it. */
   readonly since: number;
   /** The invitation it came with; absent for the founder. */

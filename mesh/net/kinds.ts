@@ -24,7 +24,7 @@ export type AnyKind =
   | `joins ${string}`;
 
 export function isKind(text: string): text is AnyKind {
-  return /^(?:9p|admin|attest|member|join|module|records|call|check|hold|libp2p|try|back [0-9a-f]{32}|joins? [0-9a-f]{64}|cpu [0-9a-f]{32}|sync [!-~]{1,100})$/
+  return /^(?:9p|admin|attest|member|join|module|vault|records|call|check|hold|libp2p|try|back [0-9a-f]{32}|joins? [0-9a-f]{64}|cpu [0-9a-f]{32}|sync [!-~]{1,100})$/
     .test(
       text,
     );

@@ -12,6 +12,7 @@ export type Kind =
   | "member"
   | "join"
   | "module"
+  | "vault"
   | `cpu ${string}`
   | `sync ${string}`;
 

@@ -175,6 +175,8 @@ export class Clone implements Disposable {
   #unchecked = 0;
   #isAsked = false;
   #isWhole = false;
+  /** Keys to admit although the received state does not list them. Set by a restore, which has no source to do that. */
+  admitted: readonly Uint8Array[] | undefined;
 
   constructor(folder: string, readonly contents: ContentsChoice, keyFile?: string, checkPort?: MessagePort) {
     this.#folder = folder;
@@ -272,6 +274,15 @@ export class Clone implements Disposable {
       }
     } finally {
       chunks.return();
+    }
+  }
+
+  /** Takes every chunk from `read`. One that it lacks is stored as zeros, which the check marks as absent. */
+  async fill(read: (id: Uint8Array) => Promise<Uint8Array | undefined>): Promise<void> {
+    for (const chunk of this.#chunksFrom(await this.contentsFrom(() => {}))) {
+      const bytes = await read(chunk.id);
+      const isSound = bytes?.length === chunk.length;
+      this.#putPack({ ...chunk, bytes: isSound ? bytes : new Uint8Array(chunk.length) }, OFFSET_END);
     }
   }
 
@@ -397,7 +408,11 @@ export class Clone implements Disposable {
     if (metaOf(db, "key") === undefined) {
       throw new NineError("EINVAL", "The other copy did not send the key that names chunks");
     }
-    if (db.prepare("SELECT 1 FROM copy WHERE key = ?").get(copyKey(this.#secret).publicKey) === undefined) {
+    const admit = db.prepare("INSERT OR IGNORE INTO copy(key, since) VALUES(?, unixepoch())");
+    for (const key of this.admitted ?? []) admit.run(key);
+    const isAdmitted = this.admitted !== undefined ||
+      db.prepare("SELECT 1 FROM copy WHERE key = ?").get(copyKey(this.#secret).publicKey) !== undefined;
+    if (!isAdmitted) {
       throw new NineError("EINVAL", "The other copy did not add this one to the volume");
     }
     this.#checkChunks(db);

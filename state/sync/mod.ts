@@ -15,7 +15,13 @@ export { type Demand, Demands, type DemandStore, Peer, type Unmet } from "./chun
 export { Fetching } from "./chunks/fetching.ts";
 export { Serving } from "./chunks/serving.ts";
 export { checkAll, type Checked, type CheckOptions, type Split } from "./record_check.ts";
-export { MESSAGE_BYTES_MAX, packMessage, PROTOCOL, unpackMessage } from "./protocol/messages.ts";
+export {
+  type Message,
+  MESSAGE_BYTES_MAX,
+  packMessage,
+  PROTOCOL,
+  unpackMessage,
+} from "./protocol/messages.ts";
 export type { Ending, Moved, Summary, Whose } from "./outcome.ts";
 export type { Refused } from "./protocol/refused.ts";
 export { Session, type SessionLimits } from "./session.ts";

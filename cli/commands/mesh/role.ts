@@ -12,7 +12,9 @@ interface Options extends Where {
 export function defineRole(command: Command): void {
   withWhere(command)
     .argument("<node>", "a node of the mesh")
-    .addArgument(new Argument("<role>", "its new role").choices(["admin", "member", "reader", "relay"]))
+    .addArgument(
+      new Argument("<role>", "its new role").choices(["admin", "member", "reader", "relay", "vault"]),
+    )
     .option("--recovery", "sign with the recovery key, which is read from the standard input")
     .addHelpText(
       "after",

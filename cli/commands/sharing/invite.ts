@@ -8,7 +8,7 @@ import { note, plural, print, printJson } from "../../output.ts";
 import { type Where, withWhere } from "../../reach.ts";
 
 interface Options extends Where {
-  role: "admin" | "member" | "reader" | "relay";
+  role: "admin" | "member" | "reader" | "relay" | "vault";
   expires: number;
   uses: number;
   replace?: string;
@@ -20,7 +20,8 @@ const HOUR_SEC = 3600;
 export function define(command: Command): void {
   withWhere(command)
     .addOption(
-      new Option("--role <role>", "what the new node may do").choices(["admin", "member", "reader", "relay"])
+      new Option("--role <role>", "what the new node may do")
+        .choices(["admin", "member", "reader", "relay", "vault"])
         .default("member"),
     )
     .option(
@@ -38,6 +39,7 @@ export function define(command: Command): void {
 Prints one line for lux9 join. Whoever has it can join: send it by a way that
 nobody else reads. An admin may invite and remove nodes; a member changes and
 shares volumes; a reader only reads; a relay connects others and gets no files.
+A vault is a relay that also stores volumes, encrypted: see lux9 help vault.
 
 Examples:
   lux9 invite
@@ -62,6 +64,7 @@ async function invite({ role, expires, uses, replace, json, ...where }: Options)
     }
     return line;
   });
+  if (role === "vault") note("When it has joined, lux9 vault add VOLUME NODE stores a volume there");
   if (json) return printJson({ invitation: line, role, uses, expires: new Date(until * 1000).toISOString() });
   if (!Deno.stdout.isTerminal()) return print(line);
   const { renderUnicodeCompact } = await import("uqr");

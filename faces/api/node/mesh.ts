@@ -9,7 +9,7 @@ import { Word } from "./word.ts";
 
 const tags = ["mesh"];
 const text = z.string();
-const Role = z.enum(["admin", "member", "reader", "relay"]);
+const Role = z.enum(["admin", "member", "reader", "relay", "vault"]);
 
 const Member = z.looseObject({
   name: text,

@@ -23,10 +23,12 @@ export function membersOf(
     const removal = rank < 0 ? decisions.removalOf(key) : undefined;
     const formerRank = bases.of(ofKey[ofKey.length - 1]).grants.get(key) ?? 0;
     const tpm = pins.has(key) ? pins.get(key) : body.kind === "admit" ? body.tpm : undefined;
+    const grant = ofKey.findLast((each) => decisions.rankNow(key, each) === rank)!;
     members.set(key, {
       key,
       name: names.get(key) as string,
       role: ROLES[removal ? formerRank : rank],
+      ...ROLES[rank] === "relay" && grantsVault(history, grant) && { isVault: true },
       since: time,
       ...body.kind === "admit" ? { invitation: body.invitation } : {},
       isForked: removal === undefined && history.isForked(key),
@@ -45,6 +47,11 @@ export function membersOf(
   // A dishonest member may name another member's author, so the highest number wins.
   const all = [...counts.values()].flatMap((ofMember) => [...ofMember]);
   return { members, counts: new Map(all.sort(([, a], [, b]) => a - b)) };
+}
+
+function grantsVault(history: History, { operation: { body } }: Entry): boolean {
+  const terms = body.kind === "admit" ? history.get(body.invitation)?.operation.body : body;
+  return (terms?.kind === "invite" || terms?.kind === "role") && terms.isVault === true;
 }
 
 /** The latest word of an admin on each member's TPM. It replaces the pin of the admission. */

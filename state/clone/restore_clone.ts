@@ -1,0 +1,26 @@
+import { Clone, type Cloned } from "./clone.ts";
+import { NineError } from "../../os/mod.ts";
+
+/** The state that a replica once sent to a clone, as it was stored. */
+export interface StoredState {
+  /** The head, and then all rows. */
+  readonly messages: AsyncIterable<Uint8Array>;
+  chunk(id: Uint8Array): Promise<Uint8Array | undefined>;
+}
+
+/**
+ * Creates a replica in `folder` from a stored state. No other replica takes part, so the new one admits the `keys` itself,
+ * and its own unless it `isReader`. Other replicas accept its records once one of them has admitted its key too.
+ */
+export async function restoreClone(
+  folder: string,
+  { messages, chunk }: StoredState,
+  { keys, isReader }: { readonly keys: readonly Uint8Array[]; readonly isReader: boolean },
+): Promise<Cloned> {
+  using clone = new Clone(folder, "whole");
+  clone.admitted = isReader ? keys : [...keys, Uint8Array.fromHex(clone.key)];
+  for await (const message of messages) clone.take(message);
+  if (!clone.isAsking) throw new NineError("EINVAL", "The stored state ends before its last row");
+  await clone.fill(chunk);
+  return await clone.finish();
+}
