@@ -1,6 +1,8 @@
 import assert from "node:assert/strict";
 import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
+import { packedBy } from "../cli/image/program.ts";
+import { filesBelow } from "../cli/image/tools.ts";
 import { VERSION } from "../cli/version.ts";
 import { WASMTIME_VERSION } from "../translators/engine/mod.ts";
 import { sourceFiles } from "./source_files.ts";
@@ -24,4 +26,23 @@ Deno.test("package.json: every folder of the program is packed", async () => {
   const { files } = JSON.parse(read("package.json"));
   const missing = [...folders].filter((name) => !files.includes(`${name}/`) && !LEFT_OUT.includes(name));
   assert.deepEqual(missing, [], "Name them in `files`, or in LEFT_OUT here");
+});
+
+Deno.test("package.json: the patterns that trim npm packages keep the file that each is imported by", () => {
+  const isPacked = packedBy(JSON.parse(read("package.json")).files);
+  const packages = join(Deno.env.get("DENO_DIR")!, "npm");
+  const entryOf = (target: unknown): unknown =>
+    typeof target !== "object" || target === null ? target : entryOf(
+      Object.entries(target).find(([key]) => [".", "node", "import", "default"].includes(key))?.[1],
+    );
+  const manifests = filesBelow(packages, (path) => !/\/\d+\.\d+\.[^/]+\/./.test(path))
+    .filter((path) => /\/\d+\.\d+\.[^/]+\/package\.json$/.test(path));
+  assert.ok(manifests.length > 100);
+  const cut = manifests.flatMap((path) => {
+    const { name, exports, main } = JSON.parse(Deno.readTextFileSync(join(packages, path)));
+    const entry = entryOf(exports) ?? main;
+    if (typeof entry !== "string" || name.startsWith("@types/")) return [];
+    return isPacked(join(".lux9/deno-dir/npm", dirname(path), entry)) ? [] : [name];
+  });
+  assert.deepEqual(cut.filter((name) => !["fast-check", "loro-crdt", "pure-rand"].includes(name)), []);
 });
