@@ -1,4 +1,12 @@
-import { type Attr, type FileServer, type Later, type Qid, Qt } from "../../9p/mod.ts";
+import {
+  type Attr,
+  type FileServer,
+  type Later,
+  NineError,
+  plainStatfs,
+  type Qid,
+  Qt,
+} from "../../9p/mod.ts";
 
 type Server = FileServer<object>;
 
@@ -67,10 +75,11 @@ export function openedOnDemand(begin: () => Promise<Server>, options: OnDemandOp
       begun!.server.lend?.(inner(node), handle, offset, length, call),
     list: (dir, handle, cookie, max, withAttr, call) =>
       begun!.server.list!(inner(dir), handle, cookie, max, withAttr, call),
-    readlink: (node, call) => on(node, (server, node) => server.readlink!(node, call)),
-    statfs: (node, call) => on(node, (server, node) => server.statfs!(node, call)),
-    getxattr: (node, name, call) => on(node, (server, node) => server.getxattr!(node, name, call)),
-    listxattr: (node, call) => on(node, (server, node) => server.listxattr!(node, call)),
+    readlink: (node, call) => on(node, (server, node) => able(server, "readlink").readlink(node, call)),
+    statfs: (node, call) => on(node, (server, node) => server.statfs?.(node, call) ?? plainStatfs()),
+    getxattr: (node, name, call) =>
+      on(node, (server, node) => able(server, "getxattr").getxattr(node, name, call)),
+    listxattr: (node, call) => on(node, (server, node) => server.listxattr?.(node, call) ?? []),
     fsync: (node, handle, dataOnly, call) =>
       on(node, (server, node) => server.fsync?.(node, handle, dataOnly, call)),
   };
@@ -81,20 +90,41 @@ export function openedOnDemand(begin: () => Promise<Server>, options: OnDemandOp
   return {
     ...reads,
     setattr: (node, change, handle, call) =>
-      on(node, (server, node) => server.setattr!(node, change, handle, call)),
+      on(node, (server, node) => able(server, "setattr").setattr(node, change, handle, call)),
     create: (dir, name, what, flags, call) =>
-      on(dir, (server, dir) => server.create!(dir, name, what, flags, call)),
-    make: (dir, name, what, call) => on(dir, (server, dir) => server.make!(dir, name, what, call)),
+      on(dir, (server, dir) => able(server, "create").create(dir, name, what, flags, call)),
+    make: (dir, name, what, call) =>
+      on(dir, (server, dir) => able(server, "make").make(dir, name, what, call)),
     write: (node, handle, offset, data, call) =>
       begun!.server.write!(inner(node), handle, offset, data, call),
     locks: (node, handle, isLocked) => begun!.server.locks?.(inner(node), handle, isLocked),
-    remove: (node, call) => on(node, (server, node) => server.remove!(node, call)),
+    remove: (node, call) => on(node, (server, node) => able(server, "remove").remove(node, call)),
     rename: (node, dir, name, noReplace, call) =>
-      on(node, (server, node) => server.rename!(node, inner(dir), name, noReplace, call)),
-    link: (node, dir, name, call) => on(node, (server, node) => server.link!(node, inner(dir), name, call)),
+      on(node, (server, node) => able(server, "rename").rename(node, inner(dir), name, noReplace, call)),
+    link: (node, dir, name, call) =>
+      on(node, (server, node) => able(server, "link").link(node, inner(dir), name, call)),
     setxattr: (node, name, value, flags, call) =>
-      on(node, (server, node) => server.setxattr!(node, name, value, flags, call)),
+      on(node, (server, node) => able(server, "setxattr").setxattr(node, name, value, flags, call)),
   };
+}
+
+/** The namespace refuses a request that a server has no method for, but here it sees every method. */
+const REFUSALS = {
+  readlink: ["EINVAL", "Not a symbolic link"],
+  getxattr: ["EOPNOTSUPP", "The file server does not support extended attributes"],
+  setattr: ["EROFS", "The file server cannot change attributes"],
+  create: ["EROFS", "The file server cannot make files"],
+  make: ["EROFS", "The file server cannot make files of this type"],
+  remove: ["EROFS", "The file server cannot remove files"],
+  rename: ["EROFS", "The file server cannot rename files"],
+  link: ["EOPNOTSUPP", "The file server cannot make hard links"],
+  setxattr: ["EOPNOTSUPP", "The file server does not support extended attributes"],
+} as const;
+
+function able<M extends keyof typeof REFUSALS>(server: Server, method: M): Pick<Required<Server>, M> {
+  if (server[method]) return server as Required<Server>;
+  const [code, message] = REFUSALS[method];
+  throw new NineError(code, message);
 }
 
 const NOBODY = { name: "none", groups: new Set<string>(), standing: "none" } as const;
