@@ -1,6 +1,8 @@
 import { existsSync } from "node:fs";
-import { isInMesh, prepareHome } from "../../../node/home/mod.ts";
+import { Tree } from "../../../9p/mod.ts";
+import { isInMesh, prepareHome, socketOf } from "../../../node/home/mod.ts";
 import { returnLargeBuffers, returnMemory, type RunningNode, startNode } from "../../../node/mod.ts";
+import { processClaim } from "../../../node/users/mod.ts";
 import { reasonOf } from "../../../os/mod.ts";
 import { Exit } from "../../exit.ts";
 import { homeOf, inPlaceFolder } from "../../home.ts";
@@ -143,8 +145,10 @@ async function joinMesh(home: string, invitation: string, name: string | undefin
   if (isInMesh(home)) return;
   // Loaded here, as most starts do not join.
   const { usualNodeName } = await import("../../mesh/node_name.ts");
-  const { control } = await import("../../control.ts");
-  await control(["mesh", "join", invitation.replace(/\s+/g, ""), name ?? usualNodeName()], { home });
+  const { order } = await import("../../../faces/client/control/mod.ts");
+  // With no time limit: the node is this process, and on a slow machine it may still be loading.
+  await using tree = await Tree.dial({ net: "unix", path: socketOf(home) }, processClaim());
+  await order(tree, ["mesh", "join", invitation.replace(/\s+/g, ""), name ?? usualNodeName()], "/ctl");
 }
 
 /** Suggests the next commands to try. */
