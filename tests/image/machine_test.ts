@@ -116,12 +116,15 @@ function startMachine(beside: LabNode, image: string) {
   const process = new Deno.Command(program, { args, stdin: "null", stdout: "piped" }).spawn();
   // The second signal cuts the power.
   const guarded = guard('kill "$1"; sleep 1; kill "$1"', `${process.pid}`);
-  let unread = "";
+  let [unread, lastLine] = ["", ""];
   let isOff = false;
   const ended = (async () => {
     for await (const text of process.stdout.pipeThrough(new TextDecoderStream())) {
       unread += text;
-      console.log(text.trimEnd());
+      // A serial line brings a few characters at a time.
+      const lines = (lastLine + text).split("\n");
+      lastLine = lines.pop()!;
+      if (lines.length > 0) console.log(lines.join("\n"));
     }
     isOff = true;
   })();

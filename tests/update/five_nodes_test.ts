@@ -1,44 +1,16 @@
 /** Five real nodes, three of them voters, each with a client that appends and syncs through a mount. */
 import assert from "node:assert/strict";
-import { pause } from "../../lib/pause.ts";
-import { Lab, type LabNode } from "../mesh/lab.ts";
+import { Lab } from "../mesh/lab.ts";
 import { testShort } from "../mesh/mesh_case.ts";
-import { ok } from "../scenarios/lux9_command.ts";
-import { slowness, until } from "../slowness.ts";
+import { slowness } from "../slowness.ts";
+import { underLoad } from "./under_load.ts";
 import { FAULTS, type Patches, writeTestRelease } from "./test_release.ts";
-import { dial, statusWhen } from "./updates.ts";
+import { statusWhen } from "./updates.ts";
 
 const NAMES = ["alpha", "beta", "gamma", "delta", "omega"];
-const WRITE_PAUSE_MS = 100;
-const SYNC_EVERY = 30;
 
 const yaml = (timeoutSeconds: number) =>
   `update: {channel: stable, soakSeconds: 2, timeoutSeconds: ${timeoutSeconds}}\n`;
-
-/** Appends numbered lines to one open file until it is stopped. Any error ends the test. */
-async function startClient(node: LabNode, folder: string) {
-  await Deno.mkdir(folder);
-  await ok("mount", "--home", node.home, "--with", "fuse", "--wait", "300", folder);
-  const file = await Deno.open(`${folder}/data/${node.name}.log`, { create: true, append: true });
-  const client = { node, text: "", longestMs: 0, isStopped: false, done: Promise.resolve() };
-  client.done = (async () => {
-    try {
-      for (let count = 1; !client.isStopped; count++) {
-        const [line, beganMs] = [`${count}\n`, performance.now()];
-        await file.write(new TextEncoder().encode(line));
-        client.text += line;
-        if (count % SYNC_EVERY === 0) await file.sync();
-        client.longestMs = Math.max(client.longestMs, performance.now() - beganMs);
-        await pause(WRITE_PAUSE_MS);
-      }
-    } finally {
-      file.close();
-      await ok("umount", folder);
-    }
-  })();
-  client.done.catch(() => {});
-  return client;
-}
 
 await testShort([{
   name: "five nodes under load take a good release, and three bad ones stop at the canary",
@@ -55,9 +27,7 @@ await testShort([{
     }
     assert.match((await beta.try("update", "pause")).err, /needs the role admin/);
 
-    const clients: Awaited<ReturnType<typeof startClient>>[] = [];
-    try {
-      for (const node of lab.nodes) clients.push(await startClient(node, `${folder}/${node.name}.mount`));
+    const waits = await underLoad(lab, async () => {
       await roll("0.2.0");
       const done = await statusWhen(
         alpha.home,
@@ -70,24 +40,8 @@ await testShort([{
         NAMES.map(() => "0.2.0"),
         JSON.stringify(done),
       );
-      tell(
-        `the longest wait of each node's client: ${
-          clients.map(({ longestMs }) => longestMs.toFixed(0)).join(", ")
-        } ms`,
-      );
-    } finally {
-      for (const client of clients) client.isStopped = true;
-      await Promise.allSettled(clients.map(({ done }) => done));
-    }
-    await Promise.all(clients.map(({ done }) => done));
-    for (const { node, text } of clients) {
-      await using tree = await dial(alpha.home);
-      await until(
-        `alpha has every line of ${node.name}`,
-        async () => await tree.readText(`/data/${node.name}.log`) === text,
-        30_000,
-      );
-    }
+    });
+    tell(waits);
 
     await Deno.writeTextFile(`${beta.home}/lux9.yaml`, yaml(Math.ceil(8 * slowness())));
     await beta.run("apply");

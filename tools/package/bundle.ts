@@ -24,6 +24,7 @@ const listing = execFileSync("npm", ["pack", "--dry-run", "--json"], {
   maxBuffer: 64 << 20,
 });
 const files: { path: string }[] = JSON.parse(listing)[0].files;
+Deno.mkdirSync(dirname(archive), { recursive: true });
 const stage = Deno.makeTempDirSync({ prefix: "lux9-bundle-" });
 try {
   for (const { path } of files) add(join(ROOT, path), path);
