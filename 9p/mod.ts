@@ -74,6 +74,7 @@ export {
 } from "./server/accounts.ts";
 export { Connection, type Duplex } from "./server/connection.ts";
 export { Engine, type EngineOptions, type ErrorReport } from "./server/engine.ts";
+export type { FidStream } from "./server/fid.ts";
 export type { Listener } from "./server/listener.ts";
 export { SplicedListing } from "./server/spliced_listing.ts";
 export { type DirectSession, directSession } from "./server/direct/mod.ts";

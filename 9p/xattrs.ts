@@ -28,6 +28,9 @@ export const DISK_FREE_XATTR = "lux9.free";
  */
 export const UPTIME_XATTR = "lux9.uptime";
 
+/** Txattrwalk to it makes a fid that is a stream of requests for the files below a directory. It is in no list. */
+export const BULK_XATTR = "lux9.bulk";
+
 /** SEEK_DATA and SEEK_HOLE of lseek(2). */
 export type Whence = "data" | "hole";
 

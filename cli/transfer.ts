@@ -1,6 +1,7 @@
 import { posix } from "node:path";
 import type { Command } from "commander";
 import { type CopyOptions, copyTree, moveTree, type Place, reasonOf, S, type Tree } from "../9p/mod.ts";
+import { type Ends, streamTree } from "./copy/stream_tree.ts";
 import { Exit } from "./exit.ts";
 import { adviseIfFull } from "./full_disk.ts";
 import { print, visible, warn } from "./output.ts";
@@ -24,6 +25,8 @@ export interface TransferOptions extends CopyFlags {
   readonly preserve?: boolean;
   /** Both. */
   readonly archive?: boolean;
+  /** Between the machine and a tree, a new directory is copied as one stream. */
+  readonly ends?: Ends;
   /** Replaces the warning for each file that is copied without an attribute. */
   readonly onLost?: CopyOptions["onLost"];
   /** Called after the warning for a file that has failed. */
@@ -58,14 +61,15 @@ export async function transfer(source: Place, target: Place, options: TransferOp
   const recursive = options.recursive || options.archive;
   const keepsAll = options.preserve || options.archive;
   const attr = await source.side.stat(source.path, !recursive);
-  if (attr && (attr.mode & S.IFMT) === S.IFDIR && !recursive) {
+  const isDirectory = attr !== undefined && (attr.mode & S.IFMT) === S.IFDIR;
+  if (isDirectory && !recursive) {
     throw new Exit(
       "usage",
       `${visible(source.path)} is a directory: add -r to copy it with everything in it`,
     );
   }
   await shown(async (common) => {
-    const { failed } = await copyTree(source, target, {
+    const how = {
       ...common,
       onLost: options.onLost ?? common.onLost,
       onError(path, thrown) {
@@ -78,9 +82,13 @@ export async function transfer(source: Place, target: Place, options: TransferOp
       contentsOnly: !recursive,
       skipsExisting: options.clobber === false,
       onCopied: options.verbose
-        ? (path) => printCopied(path, posix.join(target.path, path.slice(source.path.length)))
+        ? (path: string) => printCopied(path, posix.join(target.path, path.slice(source.path.length)))
         : undefined,
-    });
+    } satisfies CopyOptions;
+    const streamed = options.ends && isDirectory && !keepsAll
+      ? await streamTree(options.ends, source, target, how)
+      : undefined;
+    const { failed } = streamed ?? await copyTree(source, target, how);
     if (failed > 0) throw new Exit("failed", "");
   });
 }

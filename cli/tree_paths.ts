@@ -1,10 +1,13 @@
 import { namesOf, pathOf, Qt, type Tree } from "../9p/client_only.ts";
 import type { RemoteEntry } from "../9p/mod.ts";
+import type { Bulk } from "../faces/bulk/mod.ts";
 import { mapConcurrently } from "../lib/slots.ts";
 import { Errno, errnoOf, unless } from "../os/mod.ts";
 
 /** Files of one directory that are removed at a time. */
 const REMOVED_MAX = 64;
+
+type OnError = (path: string, thrown: unknown) => void;
 
 /** Whether there is a directory, following links. */
 export async function isDirectory(tree: Tree, path: string): Promise<boolean> {
@@ -29,10 +32,23 @@ export function baseName(path: string): string {
 export async function removeTree(
   tree: Tree,
   path: string,
-  onError: (path: string, thrown: unknown) => void = (_, thrown) => {
+  onError: OnError = (_, thrown) => {
     throw thrown;
   },
 ): Promise<boolean> {
+  return await removeAtOnce(tree, path) || await removeEach(tree, path, onError);
+}
+
+/** Asks a node to remove a directory by one request. Whatever stays is left to `removeEach`, which reports the reasons. */
+async function removeAtOnce(tree: Tree, path: string): Promise<boolean> {
+  const names = namesOf(path);
+  const name = names.pop();
+  if (name === undefined || !((await tree.stat(path)).qid.type & Qt.DIR)) return false;
+  await using bulk = await bulkOn(tree, pathOf(names));
+  return await bulk?.removeTree(name).catch(() => false) ?? false;
+}
+
+async function removeEach(tree: Tree, path: string, onError: OnError): Promise<boolean> {
   let isEmpty = true;
   const tell = (thrown: unknown, where = path) => {
     isEmpty = false;
@@ -51,7 +67,7 @@ export async function removeTree(
       entries,
       ({ qid }) => qid.type & Qt.DIR ? "folders" : "files",
     );
-    for (const { name } of folders) isEmpty = await removeTree(tree, `${path}/${name}`, onError) && isEmpty;
+    for (const { name } of folders) isEmpty = await removeEach(tree, `${path}/${name}`, onError) && isEmpty;
     await using dir = await tree.walk(path);
     await mapConcurrently(files, REMOVED_MAX, async ({ name }) => {
       try {
@@ -64,4 +80,16 @@ export async function removeTree(
   }
   if (isEmpty) await tree.remove(path).catch(tell);
   return isEmpty;
+}
+
+/** A bulk stream on a directory, unless its server has none, or waits at each step: many requests at once are faster then. */
+export async function bulkOn(tree: Tree, path: string): Promise<Bulk | undefined> {
+  if (namesOf(path)[0] === "agreed") return undefined;
+  const { openBulk }: typeof import("../faces/bulk/mod.ts") = await import(
+    import.meta.resolve("../faces/bulk/mod.ts")
+  );
+  await using dir = await tree.walk(path, { follow: true });
+  const bulk = await openBulk(dir);
+  if (bulk?.isImmediate) return bulk;
+  await bulk?.[Symbol.asyncDispose]();
 }

@@ -46,13 +46,17 @@ export const turns = new Turns();
 
 /** Work that may become long, from its beginning on: it asks after each piece whether it is to give way to others. */
 export class Slice {
-  #endMs = performance.now() + SLICE_MS;
+  #endMs: number;
+
+  constructor(readonly lengthMs = SLICE_MS) {
+    this.#endMs = performance.now() + lengthMs;
+  }
 
   /** Resolves when it is this one's turn again; undefined where it is still. */
   breathe(): Promise<void> | undefined {
     if (performance.now() <= this.#endMs) return undefined;
     return turns.next().then(() => {
-      this.#endMs = performance.now() + SLICE_MS;
+      this.#endMs = performance.now() + this.lengthMs;
     });
   }
 }

@@ -3,8 +3,8 @@ import { errnoOf, NineError, reasonOf } from "../../os/mod.ts";
 import { Qt, type U64 } from "../qid.ts";
 import { Accounts } from "./accounts.ts";
 import { Budget } from "./budget.ts";
-import type { Fid, OpenUse } from "./fid.ts";
-import { type FileServer, type Later, then, type User } from "./file_server.ts";
+import type { Fid, FidStream, OpenUse } from "./fid.ts";
+import { type Call, type FileServer, type Later, then, type User } from "./file_server.ts";
 import { LockQueue } from "./lock_queue.ts";
 import type { Request } from "./request.ts";
 import { Turn } from "./turn.ts";
@@ -28,6 +28,8 @@ export interface EngineOptions {
   readonly lockWaitMs?: number;
   /** Where use is counted, and who decides when requests start. */
   readonly accounts?: Accounts;
+  /** Opens the stream of BULK_XATTR on a directory. Without it, that is an ordinary attribute. */
+  readonly openBulk?: (dir: object, call: Call) => Promise<FidStream>;
   readonly onError?: (report: ErrorReport) => void;
 }
 
@@ -83,6 +85,7 @@ export class Engine {
   connections = 0;
   /** Bytes of asynchronous writes in progress. */
   writingBytes = 0;
+  readonly openBulk: EngineOptions["openBulk"];
 
   constructor(readonly server: FileServer, options: EngineOptions) {
     this.principals = options.principals;
@@ -92,6 +95,7 @@ export class Engine {
     this.stallMs = options.stallMs ?? 30_000;
     this.lockWaitMs = options.lockWaitMs ?? LOCK_WAIT_MS;
     this.#fidsMax = options.fidsMax ?? FIDS_MAX;
+    this.openBulk = options.openBulk;
     this.#onError = options.onError ?? (() => {});
   }
 
@@ -160,6 +164,8 @@ export class Engine {
         ? this.#closeOpen(fid, use, request)
         : use.kind === "xattr-write"
         ? this.#commitXattr(fid, use, request)
+        : use.kind === "bulk"
+        ? use.stream.close()
         : undefined;
       if (later instanceof Promise) return later.finally(letGo);
     } catch (thrown) {

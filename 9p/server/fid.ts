@@ -1,7 +1,7 @@
 import { canRead, canWrite, Qt, type U64 } from "../qid.ts";
 import { NineError } from "../../os/mod.ts";
 import type { Account } from "./accounts.ts";
-import type { User } from "./file_server.ts";
+import type { Call, User } from "./file_server.ts";
 import type { Request } from "./request.ts";
 
 /** What a fid is used for beyond naming a file. */
@@ -19,8 +19,17 @@ export type Use =
   }
   /** Of Txattrwalk: the value, or the list of names, as it was then. */
   | { kind: "xattr-read"; value: Uint8Array }
+  /** Of Txattrwalk to BULK_XATTR. */
+  | { kind: "bulk"; stream: FidStream }
   /** Of Txattrcreate: what was written so far of `value.length` bytes. */
   | { kind: "xattr-write"; name: string; value: Uint8Array; written: number; flags: number };
+
+/** Bytes in both directions, without offsets. `data` is a view that dies when `write` returns its promise. */
+export interface FidStream {
+  read(count: number): Promise<Uint8Array>;
+  write(data: Uint8Array, call: Call): Promise<number>;
+  close(): Promise<void>;
+}
 
 /** Where the next read of a directory goes on. 9P2000 counts bytes (rule R28), 9P2000.L has cookies. */
 export interface Listing {
@@ -73,7 +82,7 @@ export class Fid {
 
   /** Throws where the fid stands for an extended attribute instead of a file. */
   asFile(): this {
-    if (this.use.kind === "xattr-read" || this.use.kind === "xattr-write") {
+    if (this.use.kind !== "idle" && this.use.kind !== "open") {
       throw new NineError(
         "EBADF",
         "The fid stands for an extended attribute: only read, write and clunk are for it",

@@ -1,19 +1,43 @@
-import { type CopySide, type FileServer, type Place, S, serverSide, type Source } from "../../9p/mod.ts";
+import {
+  type CopySide,
+  type FileServer,
+  namesOf,
+  type Place,
+  S,
+  serverSide,
+  type Source,
+} from "../../9p/mod.ts";
+import { type Bulk, serverBulk } from "../../faces/bulk/mod.ts";
 import { loadUsers } from "../../node/users/mod.ts";
 import { host } from "../../servers/host/mod.ts";
 
 /** Kept small: a copy visits each file once, and cached entries only burden the garbage collector. */
 const PLACES_MAX = 256;
+/** A command has no other clients, so it pauses only to notice ^C. */
+const SLICE_MS = 50;
+
+export interface MachineSide extends CopySide, Disposable {
+  /** The files below a folder. */
+  bulk(folder: string): Promise<Bulk>;
+}
 
 /** The files of this machine as one side of a copy, with all attributes that the host server supports. */
-export function machineSide(): CopySide & Disposable {
+export function machineSide(): MachineSide {
   const { principals, owner } = loadUsers({ users: {}, groups: {} });
   const server = host("/", { principals, placesMax: PLACES_MAX });
-  const side = serverSide(server as FileServer<object>, {
-    user: owner,
-    signal: new AbortController().signal,
+  const files = server as FileServer<object>;
+  const call = { user: owner, signal: new AbortController().signal };
+  return Object.assign(serverSide(files, call), {
+    async bulk(folder: string) {
+      const names = namesOf(await Deno.realPath(folder));
+      let dir = await files.attach("", call);
+      for (const name of names) dir = await files.walk(dir, name, call);
+      // Held until the server is disposed of.
+      files.hold?.(dir);
+      return serverBulk(files, dir, call, SLICE_MS);
+    },
+    [Symbol.dispose]: () => server[Symbol.dispose](),
   });
-  return Object.assign(side, { [Symbol.dispose]: () => server[Symbol.dispose]() });
 }
 
 /** The source of a copy at a path of this machine. Without `isTree`, symlinks are followed. */

@@ -1,4 +1,5 @@
 import { type Address, directSession, Engine, formatAddress, Service } from "../../9p/mod.ts";
+import type { BulkStreams } from "../../faces/bulk/mod.ts";
 import { type Config, formatListen, KEYS, type Listen, parseListen, refusal } from "../config/mod.ts";
 import { fillDemo } from "../demo.ts";
 import { prepareSocketFolder, socketOf } from "../home/mod.ts";
@@ -13,9 +14,11 @@ export const listeners = declareService({
   needs: { scheduler },
   keys: { listen: KEYS.listen },
   async start({ home, config, launch, users, call, servers, services }, { scheduler: { accounts } }) {
-    const engine = new Engine(servers.ownMounts.listenTo(services.tree), {
+    let bulk: Promise<BulkStreams> | undefined;
+    const engine: Engine = new Engine(servers.ownMounts.listenTo(services.tree), {
       principals: users.principals,
       accounts,
+      openBulk: async (dir, by) => (await (bulk ??= bulkStreams(engine))).open(dir, by),
       onError: (report) => services.onError(report),
     });
     let demoFiles = 0;
@@ -107,6 +110,16 @@ export const listeners = declareService({
     };
   },
 });
+
+async function bulkStreams(engine: Engine): Promise<BulkStreams> {
+  const { BulkStreams }: typeof import("../../faces/bulk/mod.ts") = await import(
+    import.meta.resolve("../../faces/bulk/mod.ts")
+  );
+  return new BulkStreams({
+    sessionFor: ({ user, session }) => directSession(engine, user, session),
+    onError: (thrown) => engine.reportQuiet(thrown),
+  });
+}
 
 /** Two listeners with the same result may exclude each other. */
 function endpointOf({ address }: Listen): string | number {

@@ -101,6 +101,10 @@ export const common: Handlers<
       request.moved(data.byteLength);
       return request.reply("Rread", { data });
     }
+    if (fid.use.kind === "bulk") {
+      const read = fid.use.stream.read(wanted).then((data) => request.reply("Rread", { data }));
+      return session.during(fid, request, read);
+    }
     const { handle } = fid.asFile().opened("read");
     const qid = session.server.qid(fid.node);
     if (isDirectory(qid)) {
@@ -160,6 +164,11 @@ export const common: Handlers<
 
   Twrite(session, { fid: number, offset, data }, request) {
     const fid = session.fid(number, request);
+    // The bytes of a bulk stream are counted when they are written to their files.
+    if (fid.use.kind === "bulk") {
+      const written = fid.use.stream.write(data, request).then((count) => request.reply("Rwrite", { count }));
+      return session.during(fid, request, written);
+    }
     request.moved(data.byteLength);
     if (fid.use.kind === "xattr-write") return writeXattr(fid.use, offset, data, request);
     const later = writeFile(session, fid, offset, data, request);

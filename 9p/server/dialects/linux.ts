@@ -5,6 +5,7 @@ import { NineError } from "../../../os/mod.ts";
 import { O, S } from "../../qid.ts";
 import { IOHDRSZ } from "../../wire/codec.ts";
 import { type Message, MESSAGES } from "../../wire/messages.ts";
+import { BULK_XATTR } from "../../xattrs.ts";
 import {
   becomeFile,
   isExists,
@@ -258,6 +259,9 @@ export const linux: Handlers<
     else if (fid.isOpen) {
       throw new NineError("EBADF", "An open fid cannot become an attribute: give another newfid");
     }
+    if (name === BULK_XATTR && session.engine.openBulk && newfid !== number) {
+      return session.during(fid, request, openBulk(session, fid, newfid, request));
+    }
     const list = () => {
       if (!server.listxattr) return new Uint8Array();
       return then(
@@ -307,6 +311,18 @@ export const linux: Handlers<
 };
 
 const utf8 = new TextEncoder();
+
+async function openBulk(session: Session, fid: Fid, newfid: number, request: Request): Promise<void> {
+  checkDirectory(session, fid, BULK_XATTR);
+  const stream = await session.engine.openBulk!(fid.node as object, request);
+  try {
+    session.bind(newfid, fid.node, fid.root, fid.user, request).use = { kind: "bulk", stream };
+  } catch (thrown) {
+    await stream.close();
+    throw thrown;
+  }
+  request.reply("Rxattrwalk", { size: 0 });
+}
 
 function creation(session: Session, fid: Fid, mode: number, gid: number): Creation {
   const what: Creation = { mode, uid: fid.user.name };

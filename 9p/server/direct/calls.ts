@@ -49,20 +49,22 @@ interface Pending {
 export class Calls {
   #hasEnded = false;
   #lastTag = 0;
+  readonly #session: object;
   readonly #pending = new Set<Pending>();
   readonly account: Account;
   #queue: GateQueue | undefined;
   /** For the gate, open files have numbers, so that it keeps a close behind the calls on its file. */
   readonly #fids = new WeakMap<object, number>();
 
-  constructor(readonly engine: Engine, readonly user: User) {
+  constructor(readonly engine: Engine, readonly user: User, session?: object) {
+    this.#session = session ?? this;
     this.account = engine.accounts.of(user.name);
   }
 
   /** Does `act` as the session's user, until `by` is aborted. A failure is always a rejected Promise, as from a remote tree. */
   run<T>(subject: Subject, by: Pick<Call, "signal">, act: (call: Call) => Later<T>): Later<T> {
     if (this.#hasEnded) return Promise.reject(new NineError("ENOTCONN", "The session has ended"));
-    const call = new SessionCall(this.user, this, ++this.#lastTag);
+    const call = new SessionCall(this.user, this.#session, ++this.#lastTag);
     try {
       const { gate } = this.engine.accounts;
       const later = gate === undefined || gate.lone === this.account
@@ -89,7 +91,7 @@ export class Calls {
   async end(): Promise<Call> {
     this.#hasEnded = true;
     await interrupted([...this.#pending]);
-    return Object.assign(new SessionCall(this.user, this), { dropped: true });
+    return Object.assign(new SessionCall(this.user, this.#session), { dropped: true });
   }
 
   #counted<T>({ bytes }: Subject, call: Call, act: (call: Call) => Later<T>): Later<T> {

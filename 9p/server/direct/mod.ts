@@ -36,10 +36,13 @@ const STREAM_BYTES_MAX = 64 * 1024;
 /** After a page of a listing with so many names, other clients have their turn. */
 const LONG_PAGE = 512;
 
-/** It shares locks, exclusive files and the log of errors with the engine's other sessions. */
-export function directSession(engine: Engine, user: User): DirectSession {
+/**
+ * It shares locks, exclusive files and the log of errors with the engine's other sessions. With `session`, servers
+ * take its calls for those of that session.
+ */
+export function directSession(engine: Engine, user: User, session?: object): DirectSession {
   const tree = engine.server as FileServer<object>;
-  const calls = new Calls(engine, user);
+  const calls = new Calls(engine, user, session);
   const files = new OpenFiles(engine, calls);
   const held = new Map<object, number>();
 

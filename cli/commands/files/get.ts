@@ -55,7 +55,7 @@ async function get(paths: string[], options: Where & TransferOptions): Promise<v
         ["source"],
         { side: remoteSide(tree), path: from },
         await into(target, baseName(path), isInto),
-        options,
+        { ...options, ends: { tree, machine } },
       );
       await printNotes(tree, from);
     },

@@ -89,10 +89,9 @@ async function put(paths: string[], options: Where & TransferOptions & AgreedOpt
       }
       const source = await onPath(file, () => machineSource(machine, resolve(file), isTree));
       const to = await into(target, nameOf(file), isInto);
+      const how = { ...options, ends: { tree, machine } };
       // The remarks include the reason.
-      await (remarks
-        ? transfer(source, to, options)
-        : transferWithReason(tree, ["target"], source, to, options));
+      await (remarks ? transfer(source, to, how) : transferWithReason(tree, ["target"], source, to, how));
     },
   });
 }

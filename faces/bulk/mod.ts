@@ -1,0 +1,19 @@
+/**
+ * Work on many files of one directory tree, without a round trip for each: `Bulk` is the interface, `serverBulk` does the
+ * work on a file server, and `openBulk` and `BulkStreams` carry it over one fid (docs/decisions/72-bulk.md).
+ *
+ * @module
+ */
+export {
+  type Bulk,
+  type BulkChange,
+  type BulkEntry,
+  CONTENT_BYTES_MAX,
+  type Expected,
+  type Listed,
+  type NewEntry,
+  type Wanted,
+} from "./bulk.ts";
+export { BulkStreams } from "./bulk_streams.ts";
+export { openBulk, type RemoteBulk } from "./remote_bulk.ts";
+export { serverBulk } from "./server_bulk.ts";
