@@ -26,6 +26,8 @@ const GROUPS: Readonly<Record<string, readonly (readonly [string, string, string
     ["rollback", "go back to an earlier configuration", "./commands/node/rollback.ts"],
     ["home", "encrypt, lock and unlock the node's home", "./commands/node/home.ts"],
     ["doctor", "check this machine and the node", "./commands/node/doctor.ts"],
+    ["advise", "show what needs attention, and the command for it", "./commands/everyday/advise.ts"],
+    ["top", "watch nodes, transfers, servers and events live", "./commands/everyday/top.ts"],
     ["umount", "unmount the node's tree from a folder", "./commands/umount.ts"],
   ],
   "Files": [

@@ -1,6 +1,8 @@
 import { escapeJson, escapeLines, escapeText } from "../lib/escape.ts";
 import { progress, styledError, widthOf } from "./terminal/mod.ts";
 
+export { shellWord } from "../lib/shell_word.ts";
+
 const utf8 = new TextEncoder();
 const LINES_AT_ONCE = 1000;
 /** The exit code that a shell reports for a program killed by SIGPIPE. */
@@ -87,9 +89,4 @@ export function printTable(rows: readonly (readonly string[])[], right?: readonl
 /** `1 record`, `2 records` */
 export function plural(count: number, what: string): string {
   return `${count} ${what}${count === 1 ? "" : "s"}`;
-}
-
-/** The word as a POSIX shell reads it back. */
-export function shellWord(word: string): string {
-  return /^[\w@%+=:,./-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`;
 }

@@ -33,6 +33,7 @@ export interface ChildOptions {
 }
 
 const LOG_LINES_MAX = 200;
+const CRASH_TIMES_MAX = 10;
 const REASON_LENGTH_MAX = 1000;
 
 const listed = new Map<string, Child>();
@@ -75,6 +76,8 @@ export class Child {
 
   /** When it last died, as ISO 8601. */
   diedAt: string | undefined;
+  /** When it last crashed, oldest first. A stop clears them. */
+  crashTimesMs: readonly number[] = [];
 
   /** Adds it to `children`, and returns its name there. Only a process with several nodes repeats a name. */
   list(name: string): string {
@@ -116,6 +119,10 @@ export class Child {
       const [state, ...actions] = step(before, this.#queue[0], performance.now(), this.#options.backOff);
       this.#state = state;
       if (state.death !== before.death) this.diedAt = new Date().toISOString();
+      if (state.phase.name === "stopped") this.crashTimesMs = [];
+      else if (state.failures > before.failures) {
+        this.crashTimesMs = [...this.crashTimesMs, Date.now()].slice(-CRASH_TIMES_MAX);
+      }
       if (state.deadlineMs !== before.deadlineMs) this.#setTimer();
       for (const action of actions) this.#do(action);
       if (!this.#isClosed && state.phase !== before.phase) this.#options.onChange?.(state);

@@ -23,6 +23,7 @@ export interface ImportRule {
 export const SIDE_DOORS: readonly string[] = [
   "9p/client_only.ts",
   "9p/qid.ts",
+  "node/advice/disk_samples.ts",
   "node/home/folder.ts",
   "node/quotas/settings.ts",
   "node/update/settings.ts",
@@ -641,6 +642,23 @@ export const IMPORT_RULES: readonly ImportRule[] = [
     part: "node/update",
     mayImport: ["9p", "supervisor", "releases/*", "mesh/agreed", "state/store", "node/config"],
     reason: "it carries out the steps of a roll; a service hands it the node",
+  },
+  {
+    part: "node/advice",
+    mayImport: [
+      "9p",
+      "supervisor",
+      "faces/client/advice",
+      "faces/client/control",
+      "mesh/membership",
+      "state/disk",
+      "state/store",
+      "state/volume",
+      "node/certificates",
+      "node/config",
+      "node/home",
+    ],
+    reason: "the observer only measures and reads; a service hands it the node",
   },
   {
     part: "node/local_folders",

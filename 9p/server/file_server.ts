@@ -50,6 +50,8 @@ export interface User {
   readonly scopes?: readonly Scope[];
   /** The session is that of a token or an agent, which acts for the user. */
   readonly isDelegated?: boolean;
+  /** The node's own observer, which reads everybody's errors despite its scopes. No client can claim this. */
+  readonly isObserver?: boolean;
 }
 
 /** Who asks, and whether the answer is still wanted. It dies with the request. */

@@ -3,8 +3,9 @@ import { Exit } from "../exit.ts";
 import { printDependents, printSources } from "../graph/mod.ts";
 import { escapeLines } from "../../lib/escape.ts";
 import { type Explanation, explanationOf } from "../text/explanation.ts";
+import { type Level, withLevel } from "../command_line/level.ts";
 import { locate } from "../mount/mounted_paths.ts";
-import { print, printJson, printTable, table, visible } from "../output.ts";
+import { plural, print, printJson, printTable, table, visible } from "../output.ts";
 import { reach, type WhereAndJson, withWhere } from "../reach.ts";
 import { durationText } from "../trace/latencies.ts";
 import { bytesText } from "../text/file_size.ts";
@@ -23,10 +24,11 @@ interface Options extends WhereAndJson {
   svg?: boolean;
   dependents?: boolean;
   in?: string;
+  level: Level;
 }
 
 export function define(command: Command): void {
-  withWhere(command)
+  withLevel(withWhere(command), "one line", "also whole hashes and cache keys")
     .argument("<path>", "a computed file: the output of a recipe, or a path below /x; also inside a mount")
     .option("--graph", "draw all its inputs and modules, without computing it")
     .option("--svg", "draw the graph as SVG")
@@ -52,7 +54,7 @@ Examples:
 
 async function explain(
   given: string,
-  { json, graph, svg, dependents, in: top, ...options }: Options,
+  { json, graph, svg, dependents, in: top, level, ...options }: Options,
 ): Promise<void> {
   if (svg && json) throw new Exit("usage", "--svg and --json are two formats: choose one");
   if (top !== undefined && !dependents) throw new Exit("usage", "--in is for --dependents");
@@ -71,16 +73,25 @@ async function explain(
     );
   } else if (!found.computed) {
     print(`${visible(clean)}: ${found.what}`);
-  } else show(clean, found.explanation);
+  } else if (level === "brief") print(sentenceOf(clean, found.explanation));
+  else show(clean, found.explanation, level === "expert");
   if (found.computed && found.explanation.failure !== undefined) throw new Exit("failed", "");
 }
 
-function show(path: string, { inputs, stages, size, hash, failure }: Explanation): void {
+function sentenceOf(path: string, { inputs, stages, failure }: Explanation): string {
+  if (failure !== undefined) return `${visible(path)}: ${escapeLines(failure.split("\n")[0])}`;
+  const from = inputs.length === 1 ? inputs[0].path : plural(inputs.length, "input");
+  const by = stages.length === 0 ? "" : ` by ${stages.map(({ name }) => name).join(", then ")}`;
+  return visible(`${path}: computed from ${from}${by}`);
+}
+
+function show(path: string, { inputs, stages, size, hash, failure }: Explanation, isExpert: boolean): void {
+  const hashText = (hash: string) => visible(isExpert ? hash : hash.slice(0, HASH_CHARS));
   print(
     size === undefined
       ? `${visible(path)}: computing it failed`
       : `${visible(path)}: computed, ${bytesText(size)}${
-        hash === undefined ? "" : `, sha256 ${shortHash(hash)}`
+        hash === undefined ? "" : `, sha256 ${hashText(hash)}`
       }`,
   );
   print("");
@@ -91,7 +102,7 @@ function show(path: string, { inputs, stages, size, hash, failure }: Explanation
     `  ${visible(path)}`,
     bytesText(size),
     `version ${version}`,
-    stamped ? "not hashed" : `sha256 ${shortHash(hash)}`,
+    stamped ? "not hashed" : `sha256 ${hashText(hash)}`,
   ]);
   printTable(rows, [1]);
   print("");
@@ -99,6 +110,11 @@ function show(path: string, { inputs, stages, size, hash, failure }: Explanation
   table(stages.map(stageRow), [2, 3, 4, 5]).forEach((line, i) => {
     print(line);
     if (stages[i].args.length > 0) print(`      ${stages[i].args.map(visible).join(" ")}`);
+    if (isExpert) {
+      const { module, key, about } = stages[i];
+      const hashes = [["module", module], ["cache key", key], ["output", about?.hash]];
+      for (const [name, hash] of hashes) if (hash) print(`      ${name} ${visible(hash)}`);
+    }
     for (const note of stages[i].about?.notes?.split("\n") ?? []) print(`      note: ${escapeLines(note)}`);
   });
   if (failure !== undefined) print(`\n${escapeLines(failure)}`);
@@ -112,8 +128,4 @@ function stageRow({ name, version, from, about }: Explanation["stages"][number])
     `${bytesText(about.size)} out`,
   ];
   return [`  ${visible(name)} ${visible(version)}`, FROM[from], ...costs];
-}
-
-function shortHash(hash = ""): string {
-  return visible(hash.slice(0, HASH_CHARS));
 }

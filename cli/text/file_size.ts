@@ -1,3 +1,5 @@
+export { bytesText } from "../../lib/bytes_text.ts";
+
 const UNITS = ["", "K", "M", "G", "T", "P"];
 
 /** A size as `ls -h` writes it: `340`, `1.2K`, `45M`. Units are of 1,024, rounded up. */
@@ -11,16 +13,4 @@ export function shortSize(bytes: number): string {
   if (unit === 0) return String(size);
   const tenths = Math.ceil(size * 10) / 10;
   return `${tenths < 10 ? tenths.toFixed(1) : Math.ceil(size)}${UNITS[unit]}`;
-}
-
-/** `12.3 MB` */
-export function bytesText(bytes: number): string {
-  const units = ["B", "kB", "MB", "GB", "TB", "PB"];
-  let unit = 0;
-  let value = bytes;
-  while (value >= 1000 && unit < units.length - 1) {
-    value /= 1000;
-    unit++;
-  }
-  return `${unit === 0 ? value : value.toFixed(1)} ${units[unit]}`;
 }

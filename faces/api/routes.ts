@@ -1,6 +1,7 @@
 import type { FaceNode } from "../http/mod.ts";
 import { fileRoutes } from "./files.ts";
 import { linkRoutes } from "./links.ts";
+import { adviceRoutes } from "./node/advice.ts";
 import { computeRoutes } from "./node/compute.ts";
 import { conflictRoutes } from "./node/conflicts.ts";
 import { eventRoutes } from "./node/events.ts";
@@ -22,5 +23,6 @@ export const ROUTES: readonly ((api: Api, node: FaceNode) => void)[] = [
   computeRoutes,
   meshRoutes,
   statusRoutes,
+  adviceRoutes,
   eventRoutes,
 ];

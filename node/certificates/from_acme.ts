@@ -49,8 +49,7 @@ export function fromAcme(
   folder: string,
   now: () => number = Date.now,
 ): () => Promise<Certificate> {
-  const id = createHash("sha256").update(`${tls.directory} ${names}`).digest("hex").slice(0, 16);
-  const [file, backOffFile] = [`${folder}/acme/${id}.json`, `${folder}/acme/${id}.wait`];
+  const [file, backOffFile] = ["json", "wait"].map((ending) => `${pathOf(tls, names, folder)}.${ending}`);
   let isFirst = true;
   let last: Certificate | undefined;
   let backOff: BackOff | undefined;
@@ -104,6 +103,19 @@ export function fromAcme(
     // If this fails, the next call gives the certificate all the same.
     return await keep(file, last);
   };
+}
+
+/** The certificate that the last order brought, in PEM. */
+export async function orderedCertificate(
+  tls: Acme,
+  names: readonly string[],
+  folder: string,
+): Promise<string | undefined> {
+  return (await read(`${pathOf(tls, names, folder)}.json`, certificateSchema))?.cert;
+}
+
+function pathOf({ directory }: Acme, names: readonly string[], folder: string): string {
+  return `${folder}/acme/${createHash("sha256").update(`${directory} ${names}`).digest("hex").slice(0, 16)}`;
 }
 
 /** A damaged file is as good as none. */

@@ -43,7 +43,7 @@ export class EditedList {
     return entries;
   }
 
-  add(entry: object): void {
+  add(entry: object | string): void {
     this.#list.add(this.node(entry));
   }
 

@@ -1,4 +1,5 @@
 import type { ConfigKeys } from "../config/mod.ts";
+import { advice } from "./observe/advice.ts";
 import { agreed } from "./agreed.ts";
 import { borrows } from "./access/borrows.ts";
 import { configuration } from "./configuration.ts";
@@ -51,6 +52,7 @@ export const SERVICES = [
   remoteChanges,
   cpu,
   update,
+  advice,
   // These stay last: clients must find the whole tree.
   listeners,
   http,

@@ -18,6 +18,8 @@ import { unseenFiles } from "./copies/unseen_files.ts";
 const COUNTED_NAMES_MAX = 100_000;
 const COUNT_PAUSE_FACTOR = 100;
 
+type ConflictRow = Pick<EdgeRow, "name" | "ino"> & { readonly parent: number };
+
 /**
  * A consistent view of the index as of the last `renew`. It contains exactly the operations up to `applied`.
  * Lookups are synchronous and take a few microseconds.
@@ -31,7 +33,7 @@ export class IndexReader implements Disposable {
   readonly #xattrs: StatementSync;
   readonly #meta: StatementSync;
   readonly #unsettled: StatementSync;
-  #conflicts = { count: 0, untilMs: 0 };
+  #conflicts = { files: [] as readonly ConflictRow[], untilMs: 0 };
   readonly chunks: ChunkRows;
   readonly past: PastReader;
   readonly changes: ChangeReader;
@@ -104,20 +106,24 @@ export class IndexReader implements Disposable {
     return headsOf(this.#db);
   }
 
+  conflicts(): number {
+    return this.conflictFiles().length;
+  }
+
   /**
-   * Counts the files with a conflict name. That includes real names, such as that of a file whose writer
+   * The files with a conflict name. That includes real names, such as that of a file whose writer
    * continued after losing a conflict.
    */
-  conflicts(): number {
+  conflictFiles(): readonly ConflictRow[] {
     const beganMs = performance.now();
-    if (beganMs < this.#conflicts.untilMs) return this.#conflicts.count;
-    const names = this.#db.prepare("SELECT name FROM edge WHERE name GLOB '*.conflict-*'").all();
-    const count = names.filter(({ name }) => lostName(name as string) !== undefined).length;
-    // The query scans all names, a million in 0.1 s, so a large volume reuses the last count for a while.
+    if (beganMs < this.#conflicts.untilMs) return this.#conflicts.files;
+    const rows = this.#db.prepare("SELECT parent, name, ino FROM edge WHERE name GLOB '*.conflict-*'").all();
+    const files = (rows as unknown as ConflictRow[]).filter(({ name }) => lostName(name) !== undefined);
+    // The query scans all names, a million in 0.1 s, so a large volume reuses the last list for a while.
     const tookMs = performance.now() - beganMs;
     const isLarge = this.lastEid() > COUNTED_NAMES_MAX;
-    this.#conflicts = { count, untilMs: isLarge ? beganMs + tookMs * COUNT_PAUSE_FACTOR : 0 };
-    return count;
+    this.#conflicts = { files, untilMs: isLarge ? beganMs + tookMs * COUNT_PAUSE_FACTOR : 0 };
+    return files;
   }
 
   /** The number of absent chunks, not counting those that wait to be fetched on demand. */

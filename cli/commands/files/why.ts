@@ -4,13 +4,14 @@ import { Exit } from "../../exit.ts";
 import { type LoggedError, readErrors } from "../../../faces/client/control/mod.ts";
 import { escapeText } from "../../../lib/escape.ts";
 import { explanationOf } from "../../text/explanation.ts";
+import { type Level, withLevel } from "../../command_line/level.ts";
 import { locate } from "../../mount/mounted_paths.ts";
-import { print, printJson, visible } from "../../output.ts";
+import { print, printJson, printTable, visible } from "../../output.ts";
 import { reach, type WhereAndJson, withWhere } from "../../reach.ts";
 import { cleanPath } from "../../tree_paths.ts";
 
 export function define(command: Command): void {
-  withWhere(command)
+  withLevel(withWhere(command), "only the last reason", "also who asked, and how often")
     .argument("[path]", "the path that failed, in the node's tree or inside a mount", "/")
     .option("--json", "as JSON")
     .addHelpText(
@@ -24,12 +25,15 @@ Examples:
   lux9 why /data/report.html
   lux9 why ~/tree/data/report.html
   lux9 why /mesh      what other nodes were refused, or did wrong
-  lux9 why`,
+  lux9 why --level brief`,
     )
     .action(why);
 }
 
-async function why(given: string, { json, ...options }: WhereAndJson): Promise<void> {
+async function why(
+  given: string,
+  { json, level, ...options }: WhereAndJson & { level: Level },
+): Promise<void> {
   const { paths: [path], where } = await locate([given], options);
   await using tree = await reach(where);
   const clean = cleanPath(path);
@@ -43,9 +47,22 @@ async function why(given: string, { json, ...options }: WhereAndJson): Promise<v
       `No errors on ${visible(clean)}: the node keeps the last 1000 since its start`,
     );
   }
-  for (const { time, code, request, path, reason } of errors) {
-    print(`${time}  ${code}  ${request}  ${visible(path ?? "?")}\n    ${escapeText(reason)}`);
+  if (level === "brief") return print(escapeText(errors.at(-1)!.reason));
+  for (const { time, code, request, path, reason, user } of errors) {
+    const by = level === "expert" ? `  by ${visible(user)}` : "";
+    print(`${time}  ${code}  ${request}  ${visible(path ?? "?")}${by}\n    ${escapeText(reason)}`);
   }
+  if (level === "expert") printTotals(errors);
+}
+
+function printTotals(errors: readonly LoggedError[]): void {
+  const groups = [...Map.groupBy(errors, ({ code, user }) => `${code} ${user}`).values()];
+  const rows = groups.sort((a, b) => b.length - a.length).map((same) => {
+    const [{ code, user, time }] = same;
+    return [String(same.length), code, user, time, same.at(-1)!.time].map(visible);
+  });
+  print("");
+  printTable([["COUNT", "CODE", "USER", "FIRST", "LAST"], ...rows], [0]);
 }
 
 /** Reports a stored file that hides a recipe's output. It is no error, but may surprise. */

@@ -1,9 +1,9 @@
 import type { Command } from "commander";
 import type { MemberStatus } from "../../../node/mod.ts";
-import { momentText } from "../../text/field_text.ts";
 import { readMesh } from "../../mesh/order_mesh.ts";
+import { peerRow } from "../../mesh/peer_row.ts";
 import { withMesh } from "../../mesh/with_mesh.ts";
-import { print, printJson, printTable, visible } from "../../output.ts";
+import { print, printJson, printTable } from "../../output.ts";
 import { type WhereAndJson, withWhere } from "../../reach.ts";
 
 export function definePeers(command: Command): void {
@@ -21,20 +21,4 @@ async function peers({ json, ...where }: WhereAndJson): Promise<void> {
     if (others.length === 0) return print("This node is alone in its mesh: lux9 invite lets another one in");
     printTable(others.map(peerRow));
   });
-}
-
-/** Name, role, route, and the reason why the peer is unreachable. */
-export function peerRow(member: MemberStatus): string[] {
-  const { name, role, way, address, latencyMs, since, trouble } = member;
-  const how = way === "away"
-    ? since === undefined ? "away" : `away since ${momentText(since)}`
-    : member.isUnchecked
-    ? "there, as other nodes report"
-    : [
-      way,
-      way === "relayed" ? undefined : address,
-      latencyMs === undefined ? undefined : `${latencyMs.toFixed(1)} ms`,
-    ]
-      .filter((part) => part !== undefined).join(", ");
-  return [name, role, how, trouble ?? ""].map(visible);
 }

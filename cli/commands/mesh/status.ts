@@ -7,7 +7,7 @@ import { withMesh } from "../../mesh/with_mesh.ts";
 import { print, printJson, table, visible } from "../../output.ts";
 import { type WhereAndJson, withWhere } from "../../reach.ts";
 import { unattestedText } from "../../mesh/attestation_lines.ts";
-import { peerRow } from "./peers.ts";
+import { peerRow } from "../../mesh/peer_row.ts";
 
 export function defineStatus(command: Command): void {
   withWhere(command)

@@ -1,7 +1,7 @@
 import type { Command } from "commander";
-import { formatAddress } from "../../../9p/client_only.ts";
+import { formatAddress, type Tree } from "../../../9p/client_only.ts";
 import { fieldText } from "../../text/field_text.ts";
-import { printBytes, printTable } from "../../output.ts";
+import { plural, printJson, printTable } from "../../output.ts";
 import { addressOf, reach, type WhereAndJson, withWhere } from "../../reach.ts";
 
 export function define(command: Command): void {
@@ -13,12 +13,23 @@ export function define(command: Command): void {
 
 async function status({ json, ...where }: WhereAndJson): Promise<void> {
   await using tree = await reach(where);
-  const bytes = await tree.readFile("/status.json");
-  if (json) return printBytes(bytes);
+  const fields: Record<string, unknown> = JSON.parse(await tree.readText("/status.json"));
+  const address = addressOf(where);
+  // The owner does not usually come by TCP, and anybody else would leave a refusal in the log.
+  const advice = address.net === "tcp" ? undefined : await countFindings(tree);
+  if (json) return printJson({ ...fields, ...advice !== undefined && { advice } });
   const { client } = tree;
   const rows = Object.entries({
-    reached: `${formatAddress(addressOf(where))} (${client.dialect}, msize ${client.msize})`,
-    ...JSON.parse(new TextDecoder().decode(bytes)) as Record<string, unknown>,
+    reached: `${formatAddress(address)} (${client.dialect}, msize ${client.msize})`,
+    ...fields,
+    ...advice && { advice: `${plural(advice, "finding")}: see lux9 advise` },
   }).map(([key, value]) => [key, fieldText(key, value)]);
   printTable(rows);
+}
+
+/** Undefined for an older node, and for others than the owner. */
+function countFindings(tree: Tree): Promise<number | undefined> {
+  return tree.readText("/advice.json").then((text) => JSON.parse(text).findings.length).catch(() =>
+    undefined
+  );
 }

@@ -1,0 +1,52 @@
+import type { Finding } from "../../faces/client/advice/mod.ts";
+import { escapeText } from "../../lib/escape.ts";
+import type { Level } from "../command_line/level.ts";
+import { shellWord, visible } from "../output.ts";
+import type { Where } from "../reach.ts";
+import { styled } from "../terminal/mod.ts";
+import { wrapped } from "../terminal/wrap.ts";
+
+interface Form {
+  readonly level: Level;
+  readonly columns: number;
+  readonly isMuted?: boolean;
+  /** Without colours. */
+  readonly isPlain?: boolean;
+}
+
+/** A finding for a terminal. Its command stays on one line, so that it can be copied. */
+export function findingLines(finding: Finding, { level, columns, isMuted, isPlain }: Form): string[] {
+  const { id, severity, summary, evidence, rule, sources, remedy: { command, effect, on } } = finding;
+  const style: typeof styled = isPlain ? (_, text) => text : styled;
+  const indented = (text: string) => wrapped(visible(text), columns - 2).map((line) => `  ${line}`);
+  const label = isMuted ? "muted" : severity;
+  const colour = isMuted ? "dim" : severity === "urgent" ? "red" : "yellow";
+  const [first, ...rest] = wrapped(`${label}: ${visible(summary)}`, columns - 2);
+  const head = [style(colour, label) + first.slice(label.length), ...rest.map((line) => `  ${line}`)];
+  const run = `  ${on === undefined ? "Run" : `Run on ${visible(on)}`}: ${
+    style("bold", escapeText(command))
+  }`;
+  if (level === "brief") return [...head, run];
+  return [
+    ...head,
+    ...evidence.flatMap(indented),
+    run,
+    ...indented(effect),
+    ...level === "expert" ? [`Rule: ${rule}`, `Read from: ${sources.join(", ")}`].flatMap(indented) : [],
+    `  ${isMuted ? "To show: lux9 advise --unmute" : "To hide: lux9 advise --mute"} ${
+      escapeText(shellWord(id))
+    }`,
+  ];
+}
+
+/** Points the command at the node that was asked, if that is not the user's usual one. */
+export function withTarget(finding: Finding, { addr, home }: Where): Finding {
+  const { argv, on } = finding.remedy;
+  const isForNode = argv[0] === "lux9" && on === undefined && !argv.includes("--home");
+  const target = !isForNode || argv[1] === "certificate"
+    ? []
+    : [...addr === undefined ? [] : ["--addr", addr], ...home === undefined ? [] : ["--home", home]];
+  const end = argv.includes("--") ? argv.indexOf("--") : argv.length;
+  const words = argv.toSpliced(end, 0, ...target);
+  return { ...finding, remedy: { ...finding.remedy, argv: words, command: words.map(shellWord).join(" ") } };
+}

@@ -1,0 +1,73 @@
+import { bytesText } from "../../../lib/bytes_text.ts";
+import { FORECAST_DAYS } from "../disk_trend.ts";
+import type { DiskHealth, Health } from "../health.ts";
+import { type Check, DAY_MS, type Problem, spanText } from "./check.ts";
+
+const LOW_PART = 0.05;
+const LOW_BYTES_MAX = 1e9;
+
+export const diskFilling: Check = {
+  name: "disk-filling",
+  rule:
+    "The home's disk has lost space steadily for six hours or more, at a rate that fills it within a week; " +
+    "or it has less than 5 % and less than 1 GB free.",
+  sources: ["/health.json"],
+  find({ health }) {
+    const { disk, home } = health;
+    if (!isShort(disk)) return [];
+    const { bytes, freeBytes, lossBytesPerDay, watchedMs } = disk;
+    const leftMs = lossBytesPerDay > 0 ? freeBytes / lossBytesPerDay * DAY_MS : Infinity;
+    const state = freeBytes === 0
+      ? "is full"
+      : leftMs < FORECAST_DAYS * DAY_MS
+      ? `will be full in about ${spanText(leftMs)}`
+      : "is nearly full";
+    return [{
+      isUrgent: freeBytes === 0 || leftMs < DAY_MS,
+      summary: `The disk of this node ${state}`,
+      evidence: [
+        `${bytesText(freeBytes)} of ${bytesText(bytes)} are free for ${home}`,
+        ...lossBytesPerDay > 0
+          ? [`It has lost ${bytesText(lossBytesPerDay)} a day for ${spanText(watchedMs)}`]
+          : [],
+        ...largestFirst(health, "contentBytes").slice(0, 3).map(({ name, contentBytes, historyBytes }) =>
+          `The volume ${name} takes ${bytesText(contentBytes)}` +
+          (historyBytes ? `, of which ${bytesText(historyBytes)} are history` : "")
+        ),
+      ],
+      remedy: remedyFor(health),
+    }];
+  },
+};
+
+export function isShort(disk: DiskHealth): boolean {
+  return missingBytes(disk) > 0;
+}
+
+function missingBytes({ bytes, freeBytes, lossBytesPerDay }: DiskHealth): number {
+  return Math.max(Math.min(bytes * LOW_PART, LOW_BYTES_MAX), lossBytesPerDay * FORECAST_DAYS) - freeBytes;
+}
+
+/** History is given up only where that is enough. */
+function remedyFor(health: Health): Problem["remedy"] {
+  const missing = missingBytes(health.disk);
+  const [{ name = "", historyBytes = 0 } = {}] = largestFirst(health, "historyBytes");
+  if (historyBytes >= missing) {
+    const megabytes = Math.floor(Math.max(0, Math.min(historyBytes / 2, historyBytes - 2 * missing)) / 1e6);
+    return {
+      argv: ["lux9", "volume", "retention", name, "--size", `${megabytes}MB`],
+      effect: `Deletes the oldest versions in ${name} for good. Current files and snapshots stay.`,
+    };
+  }
+  const [largest] = largestFirst(health, "contentBytes");
+  return largest?.at.length && largest.contentBytes >= missing
+    ? { argv: ["lux9", "du", largest.at[0]], effect: "Shows which files and snapshots take the space." }
+    : {
+      argv: ["df", "-h", health.home],
+      effect: "Names the disk. Lux9 cannot free enough on it: remove other files there.",
+    };
+}
+
+function largestFirst({ volumes }: Health, by: "contentBytes" | "historyBytes"): Health["volumes"] {
+  return volumes.filter((one) => one[by]).sort((a, b) => b[by]! - a[by]!);
+}

@@ -1,0 +1,72 @@
+import type { LoggedError } from "../../../faces/client/control/mod.ts";
+import { escapeText } from "../../../lib/escape.ts";
+import { type Check, HOUR_MS, type Problem, spanText } from "./check.ts";
+
+const REFUSALS_MIN = 10;
+/** A client that is refused on many paths must not bury the other findings. */
+const FINDINGS_MAX = 5;
+const PATH_LENGTH_MAX = 500;
+/** The beginning of the reason that `node/quotas` gives. */
+const QUOTA =
+  /^\/quota\/(volumes|users)\/([^/]+)\/(bytes|files) allows (\d+), (\d+) are used, and this needs (\d+)/;
+const WRITING = /^T(l?create|write|mkdir|symlink|mknod|link|rename|renameat|remove|unlinkat|setattr|wstat)$/;
+
+export const repeatedRefusal: Check = {
+  name: "repeated-refusal",
+  rule: "One quota, or one user on one path, had ten refusals in the last hour, " +
+    "and since the last change of lux9.yaml, a quota or a policy.",
+  sources: ["/log/errors", "/health.json"],
+  find({ errors, health, nowMs }) {
+    const sinceMs = Math.max(nowMs - HOUR_MS, Math.min(nowMs, health.rulesChangedMs));
+    const refusals = errors.filter(({ time }) => Date.parse(time) > sinceMs);
+    return [...Map.groupBy(refusals, subjectOf)]
+      .filter(([subject, same]) => subject !== undefined && same.length >= REFUSALS_MIN)
+      .sort(([, a], [, b]) => b.length - a.length).slice(0, FINDINGS_MAX)
+      .map(([subject, same]) => {
+        const last = same.at(-1)!;
+        const quota = quotaOf(last);
+        return {
+          subject,
+          summary: quota
+            ? `The quota of ${quota.name} has refused ${same.length} requests`
+            : `${last.user} was refused ${same.length} times on ${last.path}`,
+          evidence: [
+            `The first was ${spanText(nowMs - Date.parse(same[0].time))} ago, the last ${
+              spanText(nowMs - Date.parse(last.time))
+            } ago`,
+            `${last.request} by ${last.user}: ${last.reason}`,
+          ],
+          remedy: quota?.remedy ?? explanation(last),
+        };
+      });
+  },
+};
+
+function subjectOf(error: LoggedError): string | undefined {
+  const { code, user, path } = error;
+  if (code === "EDQUOT") return quotaOf(error)?.file;
+  if (code !== "EACCES" && code !== "EPERM" || !path?.startsWith("/")) return undefined;
+  // `lux9 status` and the page ask for it on behalf of any user.
+  if (path === "/advice.json") return undefined;
+  return escapeText(`${user}:${path.slice(0, PATH_LENGTH_MAX)}`);
+}
+
+function quotaOf({ code, reason }: LoggedError) {
+  const match = code === "EDQUOT" && QUOTA.exec(reason);
+  if (!match) return undefined;
+  const [, kind, name, unit, limit, used, more] = match;
+  const wanted = 2 * Math.max(Number(limit), Number(used) + Number(more));
+  const remedy: Problem["remedy"] = {
+    argv: ["lux9", "quota", ...kind === "volumes" ? ["--volume"] : [], name, `--${unit}`, String(wanted)],
+    effect: `Raises the limit from ${limit} ${unit}. Or remove files.`,
+  };
+  return { name, file: escapeText(`/quota/${kind}/${name}/${unit}`), remedy };
+}
+
+/** Anybody can cause refusals, so the observer never proposes to give access. */
+function explanation({ user, request, path }: LoggedError): Problem["remedy"] {
+  return {
+    argv: ["lux9", "policy", "explain", "--", user, WRITING.test(request) ? "write" : "read", path!],
+    effect: "Shows the rule that decides. Change the rule, or stop the program that asks.",
+  };
+}

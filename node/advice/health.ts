@@ -1,0 +1,74 @@
+/** `/health.json`: the facts that the checks need. Reading it opens no volume and dials no node. */
+export interface Health {
+  readonly home: string;
+  readonly disk: DiskHealth;
+  /** The volumes that are open. */
+  readonly volumes: readonly VolumeHealth[];
+  /** The Workers and servers that have crashed, and were not stopped since. */
+  readonly crashes: readonly Crashes[];
+  readonly certificates: readonly CertificateHealth[];
+  readonly mesh?: MeshHealth;
+  readonly hasUnappliedEdits: boolean;
+  /** When `lux9.yaml`, a quota or a policy last changed; 0 if there are none. */
+  readonly rulesChangedMs: number;
+}
+
+export interface DiskHealth {
+  readonly bytes: number;
+  /** Without the reserve that volumes keep. */
+  readonly freeBytes: number;
+  /** 0 unless the loss is steady. */
+  readonly lossBytesPerDay: number;
+  /** How long the node has watched the disk. */
+  readonly watchedMs: number;
+}
+
+export interface VolumeHealth {
+  readonly name: string;
+  readonly at: readonly string[];
+  /** Of files and directories. */
+  readonly names: number;
+  readonly contentBytes: number;
+  /** Only while the disk is short of space, as counting it wakes the volume's Worker. */
+  readonly historyBytes?: number;
+  /** For a shared volume the other holders; otherwise the copies that `lux9 sync` still waits for. */
+  readonly otherCopies: number;
+  /** Its name in the mesh, and the other members that may subscribe to it. */
+  readonly shared?: { readonly name: string; readonly candidates: readonly string[] };
+  readonly conflicts: number;
+  /** The oldest conflict files, by their paths in the tree. */
+  readonly oldestConflicts: readonly { readonly path: string; readonly writtenMs: number }[];
+}
+
+export interface Crashes {
+  readonly name: string;
+  readonly isServer: boolean;
+  /** Without a healthy run between them. */
+  readonly inARow: number;
+  /** The latest ones, oldest first. */
+  readonly timesMs: readonly number[];
+  readonly reason: string;
+}
+
+/** The certificate of a listener with `cert=` or `acme=`. The node's own authority renews the others. */
+export interface CertificateHealth {
+  readonly listener: string;
+  readonly names: readonly string[];
+  readonly issuer: string;
+  readonly isSelfSigned: boolean;
+  readonly fromMs: number;
+  readonly untilMs: number;
+  /** Absent for ACME. */
+  readonly files?: { readonly cert: string; readonly key: string };
+  /** Why an order by ACME fails. */
+  readonly trouble?: string;
+}
+
+export interface MeshHealth {
+  readonly node: string;
+  readonly role: string;
+  /** The other members that can hold files. */
+  readonly others: readonly { readonly name: string; readonly role: string }[];
+  /** Absent until the mesh uses `/agreed`. */
+  readonly voters?: readonly string[];
+}

@@ -1,0 +1,92 @@
+import { readdirSync, statSync } from "node:fs";
+import { join } from "node:path";
+import { within } from "../../lib/pause.ts";
+import type { RunningMesh } from "../../mesh/membership/mod.ts";
+import { roomAt } from "../../state/disk/mod.ts";
+import { children } from "../../supervisor/mod.ts";
+import { certificatesOf } from "./certificates_of.ts";
+import { isShort } from "./checks/disk_filling.ts";
+import { type DiskSample, withSample } from "./disk_samples.ts";
+import { lossPerDay } from "./disk_trend.ts";
+import type { Crashes, DiskHealth, Health, MeshHealth } from "./health.ts";
+import type { GaugedStore, VolumeGauge } from "./volume_gauge.ts";
+
+/** The parts of a node that are measured. */
+export interface Gauged {
+  readonly home: string;
+  diskSamples(): readonly DiskSample[];
+  openVolumes(): { readonly name: string; readonly at: string[]; readonly store: Promise<GaugedStore> }[];
+  mesh(): RunningMesh | undefined;
+  voters(): readonly string[] | undefined;
+  isServer(child: object): boolean;
+  httpListeners(): readonly string[];
+  httpTrouble(): string | undefined;
+  hasUnappliedEdits(): boolean;
+}
+
+/** How long a measurement waits for a volume's index to catch up with its log. */
+const LAG_MS = 1000;
+
+/** Returns the function that measures a node. */
+export function healthGauge(node: Gauged): () => Promise<Health> {
+  const gauges = new WeakMap<GaugedStore, VolumeGauge>();
+  return async () => {
+    const { home } = node;
+    const [disk, mesh] = [diskOf(node), node.mesh()];
+    const volumes = await Promise.all(
+      node.openVolumes().map(async ({ name, at, store: opening }) => {
+        // A volume that is being removed, or cannot be opened, has nothing to measure.
+        const store = await opening.catch(() => undefined);
+        if (store === undefined) return [];
+        const lag = store.lag();
+        if (lag) await within(LAG_MS, lag);
+        // It brings the modules of volumes, which a node without any has not loaded.
+        const { VolumeGauge }: typeof import("./volume_gauge.ts") = await import(
+          import.meta.resolve("./volume_gauge.ts")
+        );
+        const gauge = gauges.getOrInsertComputed(store, () => new VolumeGauge(store));
+        return [{ name, at, ...await gauge.measure(at[0], mesh?.kept, isShort(disk)) }];
+      }),
+    );
+    return {
+      ...{ home, disk, volumes: volumes.flat(), crashes: crashesOf(node) },
+      certificates: await certificatesOf(home, node.httpListeners(), node.httpTrouble()),
+      ...mesh?.kept.self && !mesh.kept.self.removed && { mesh: meshOf(mesh, node.voters()) },
+      hasUnappliedEdits: node.hasUnappliedEdits(),
+      rulesChangedMs: rulesChangedMs(home),
+    };
+  };
+}
+
+function diskOf({ home, diskSamples }: Gauged): DiskHealth {
+  const { bytes, free: freeBytes } = roomAt(home);
+  const timeMs = Date.now();
+  const samples = withSample(diskSamples(), { timeMs, freeBytes });
+  const lossBytesPerDay = Math.round(lossPerDay(samples));
+  return { bytes, freeBytes, lossBytesPerDay, watchedMs: timeMs - samples[0].timeMs };
+}
+
+function crashesOf({ isServer }: Gauged): Crashes[] {
+  return [...children].flatMap(([name, child]) => {
+    const { crashTimesMs: timesMs, state: { failures: inARow, death } } = child;
+    return timesMs.length > 0 && death
+      ? [{ name, isServer: isServer(child), inARow, timesMs, reason: death.reason }]
+      : [];
+  });
+}
+
+function meshOf({ kept }: RunningMesh, voters: readonly string[] | undefined): MeshHealth {
+  const others = kept.members.filter(({ key, role }) => key !== kept.key && role !== "relay");
+  return {
+    ...{ node: kept.self!.name, role: kept.self!.role },
+    others: others.map(({ name, role }) => ({ name, role })),
+    ...voters && { voters },
+  };
+}
+
+function rulesChangedMs(home: string): number {
+  const changedMs = (name: string) => statSync(join(home, name), { throwIfNoEntry: false })?.mtimeMs ?? 0;
+  const policies = changedMs("policies.d") > 0 ? readdirSync(join(home, "policies.d")) : [];
+  const names = ["lux9.yaml", "quotas.json", "policies.d", ...policies.map((name) => `policies.d/${name}`)];
+  return Math.max(...names.map(changedMs));
+}

@@ -1,0 +1,61 @@
+import type { Tree } from "../../9p/mod.ts";
+import type { Advice, Finding } from "../../faces/client/advice/mod.ts";
+import { readErrors } from "../../faces/client/control/mod.ts";
+import { shellWord } from "../../lib/shell_word.ts";
+import { reasonOf } from "../../os/mod.ts";
+import { certificateExpiring } from "./checks/certificate_expiring.ts";
+import type { Check, Problem, Sources } from "./checks/check.ts";
+import { crashLoop } from "./checks/crash_loop.ts";
+import { diskFilling } from "./checks/disk_filling.ts";
+import { loneVoter } from "./checks/lone_voter.ts";
+import { oldConflicts } from "./checks/old_conflicts.ts";
+import { onlyCopy } from "./checks/only_copy.ts";
+import { repeatedRefusal } from "./checks/repeated_refusal.ts";
+import { unappliedEdits } from "./checks/unapplied_edits.ts";
+
+/** Findings of one severity are shown in this order. */
+export const CHECKS: readonly Check[] = [
+  diskFilling,
+  crashLoop,
+  certificateExpiring,
+  onlyCopy,
+  loneVoter,
+  oldConflicts,
+  repeatedRefusal,
+  unappliedEdits,
+];
+
+/** Runs all checks. `muted` has ids of findings and names of checks. */
+export async function observe(
+  tree: Tree,
+  muted: ReadonlySet<string>,
+  nowMs: () => number = Date.now,
+): Promise<Advice> {
+  const all: Finding[] = [];
+  const unchecked: Advice["unchecked"][number][] = [];
+  const health = tree.readText("/health.json").then(JSON.parse);
+  const read = Promise.all([health, readErrors(tree)]).then(([health, errors]): Sources => (
+    { health, errors, nowMs: nowMs() }
+  ));
+  for (const check of CHECKS) {
+    try {
+      all.push(...check.find(await read).map((problem) => findingOf(check, problem)));
+    } catch (thrown) {
+      unchecked.push({ check: check.name, reason: reasonOf(thrown) });
+    }
+  }
+  all.sort((a, b) => Number(b.severity === "urgent") - Number(a.severity === "urgent"));
+  const isMuted = ({ id, check }: Finding) => muted.has(id) || muted.has(check);
+  return { findings: all.filter((one) => !isMuted(one)), muted: all.filter(isMuted), unchecked };
+}
+
+function findingOf({ name, rule, sources }: Check, problem: Problem): Finding {
+  const { subject, isUrgent, summary, evidence, remedy } = problem;
+  return {
+    id: subject === undefined ? name : `${name}:${subject}`,
+    check: name,
+    severity: isUrgent ? "urgent" : "warning",
+    ...{ summary, evidence, rule, sources },
+    remedy: { ...remedy, command: remedy.argv.map(shellWord).join(" ") },
+  };
+}

@@ -1,0 +1,118 @@
+import { within } from "../../lib/pause.ts";
+import type { RunningMesh } from "../../mesh/membership/mod.ts";
+import { type IndexReader, ROOT_INO } from "../../state/store/mod.ts";
+import { COPY_DAYS, type VolumeStore } from "../../state/volume/mod.ts";
+import { DAY_MS } from "./checks/check.ts";
+import type { VolumeHealth } from "./health.ts";
+
+export type GaugedStore = Pick<VolumeStore, "index" | "lag" | "report" | "state">;
+type Membership = RunningMesh["kept"];
+
+/** So many conflict files are dated, and the oldest of them are named. */
+const DATED_MAX = 1000;
+const NAMED_MAX = 20;
+/** Up to this many names, a volume is counted at each look. A larger one takes at most 1 % of the time. */
+const COUNTED_NAMES_MAX = 100_000;
+const PAUSE_FACTOR = 100;
+const HISTORY_MS = 2000;
+/** A bound for a damaged index. */
+const DEPTH_MAX = 1000;
+
+/** Measures one volume by its index. */
+export class VolumeGauge {
+  #counts: Pick<VolumeHealth, "names" | "contentBytes"> | undefined;
+  #countedUntilMs = 0;
+  #history: { contentBytes: number; untilMs: number; bytes: Promise<number | undefined> } | undefined;
+
+  constructor(readonly store: GaugedStore) {}
+
+  /** `place` is where the volume is mounted. */
+  async measure(
+    place: string | undefined,
+    mesh: Membership | undefined,
+    withHistory: boolean,
+  ): Promise<Omit<VolumeHealth, "name" | "at">> {
+    const counts = this.#count();
+    const facts = { ...counts, ...this.#copies(mesh), ...conflictsOf(this.store.index, place) };
+    const historyBytes = withHistory ? await this.#historyBytes(counts.contentBytes) : undefined;
+    return { ...facts, ...historyBytes !== undefined && { historyBytes } };
+  }
+
+  #count(): Pick<VolumeHealth, "names" | "contentBytes"> {
+    const beganMs = performance.now();
+    if (this.#counts && beganMs < this.#countedUntilMs) return this.#counts;
+    const { names, contentBytes } = this.store.index.counts();
+    if (names > COUNTED_NAMES_MAX) {
+      this.#countedUntilMs = beganMs + (performance.now() - beganMs) * PAUSE_FACTOR;
+    }
+    return this.#counts = { names, contentBytes };
+  }
+
+  #copies(mesh: Membership | undefined): Pick<VolumeHealth, "otherCopies" | "shared"> {
+    const id = this.store.index.meta("volume");
+    const shared = mesh?.membership.volumes.values().find(({ volume, holders }) =>
+      volume === id && holders.has(mesh.key)
+    );
+    const [own, ...copies] = this.store.index.copies(
+      Date.now() / 1000,
+      (this.store.state.options.copyDays ?? COPY_DAYS) * DAY_MS / 1000,
+    );
+    const others = copies.filter(({ key, isLeftOut }) => key !== own?.key && !isLeftOut);
+    if (!mesh || !shared) return { otherCopies: new Set(others.map(({ key }) => key)).size };
+    const members = mesh.members.filter(({ key }) => key !== mesh.key);
+    const candidates = members.filter(({ key, role }) =>
+      role !== "relay" && !shared.holders.has(key) && shared.with?.has(key) !== false
+    );
+    return {
+      otherCopies: members.filter(({ key }) => shared.holders.has(key)).length,
+      shared: { name: shared.name, candidates: candidates.map(({ name }) => name) },
+    };
+  }
+
+  /** The Worker reads the whole index for this, so the answer is kept until contents go, or a minute after they grew. */
+  async #historyBytes(contentBytes: number): Promise<number | undefined> {
+    const last = this.#history;
+    const isKept = last &&
+      (contentBytes === last.contentBytes ||
+        contentBytes > last.contentBytes && performance.now() < last.untilMs);
+    if (!isKept) {
+      const bytes = this.store.report("usage", []).then(({ history }) => history, () => {
+        this.#history = undefined;
+        return undefined;
+      });
+      this.#history = { contentBytes, untilMs: performance.now() + 60_000, bytes };
+    }
+    return await within(HISTORY_MS, this.#history!.bytes) ?? undefined;
+  }
+}
+
+function conflictsOf(
+  index: IndexReader,
+  place: string | undefined,
+): Pick<VolumeHealth, "conflicts" | "oldestConflicts"> {
+  const files = index.conflictFiles();
+  if (place === undefined) return { conflicts: files.length, oldestConflicts: [] };
+  const dated = files.slice(0, DATED_MAX).flatMap((file) => {
+    // The list of a large volume may be some seconds old.
+    const node = index.edge(file.parent, file.name) && index.node(file.ino);
+    return node ? [{ ...file, writtenMs: node.mtime.sec * 1000 }] : [];
+  });
+  const oldest = dated.sort((a, b) => a.writtenMs - b.writtenMs).slice(0, NAMED_MAX);
+  return {
+    conflicts: files.length,
+    oldestConflicts: oldest.map(({ parent, name, writtenMs }) => (
+      { path: [place.replace(/\/$/, ""), ...namesTo(index, parent), name].join("/"), writtenMs }
+    )),
+  };
+}
+
+function namesTo(index: IndexReader, directory: number): string[] {
+  const names: string[] = [];
+  for (let ino = directory; ino !== ROOT_INO && names.length < DEPTH_MAX;) {
+    const [edge] = index.changes.namesOf(ino, index.seq);
+    if (edge === undefined) break;
+    names.unshift(edge.name);
+    ino = edge.parent;
+  }
+  return names;
+}

@@ -1,0 +1,67 @@
+import { roomAt } from "../../../state/disk/mod.ts";
+import { type DiskSample, SAMPLE_MS, withSample } from "../../advice/disk_samples.ts";
+import type { adviceFiles } from "../../advice/mod.ts";
+import { jsonText } from "../../status_text.ts";
+import { agreed } from "../agreed.ts";
+import { mesh } from "../mesh.ts";
+import { servers } from "../servers.ts";
+import { declareService } from "../service.ts";
+import { volumes } from "../volumes.ts";
+
+const load = (): Promise<typeof import("../../advice/mod.ts")> =>
+  import(import.meta.resolve("../../advice/mod.ts"));
+
+/** `/advice` and `/health.json`. Until somebody reads them, the service only notes the disk's free space once an hour. */
+export const advice = declareService({
+  name: "advice",
+  needs: { volumes, mesh, agreed, servers },
+  paths: {
+    advice: { kind: "control" },
+    "advice.json": { kind: "control" },
+    "health.json": { kind: "control" },
+  },
+  start(node, { volumes: { volumes, placesOf }, mesh, agreed, servers }) {
+    let samples: readonly DiskSample[] = [];
+    function sampleDisk(timeMs = Date.now()): void {
+      try {
+        samples = withSample(samples, { timeMs, freeBytes: roomAt(node.home).free });
+      } catch {
+        // The home is gone, which /advice reports when it is read.
+      }
+    }
+    sampleDisk();
+    const timer = setInterval(() => sampleDisk(), SAMPLE_MS);
+    Deno.unrefTimer(Number(timer));
+
+    let loaded: Promise<ReturnType<typeof adviceFiles>> | undefined;
+    const files = () =>
+      loaded ??= load().then(({ adviceFiles }) =>
+        adviceFiles({
+          ...{ home: node.home, owner: node.call.user, serve: node.serve, isServer: servers.has },
+          diskSamples: () => samples,
+          openVolumes: () =>
+            volumes.opened().map((name) => ({ name, at: placesOf(name), store: volumes.store(name) })),
+          mesh: () => mesh.running,
+          voters: () => agreed.loaded?.links && agreed.loaded.voters.voters.map(({ name }) => name),
+          httpListeners: () => [...node.config.http ?? [], ...node.launch?.http ?? []],
+          httpTrouble: () => node.status().httpTrouble as string | undefined,
+          hasUnappliedEdits: () => node.configuration.status().isEdited,
+        })
+      );
+    // They are not listed, so that a copy or a search of the tree does not start the observer.
+    const hidden = { isListed: false, mode: 0o400 };
+    return {
+      sampleDisk,
+      files: {
+        advice: {
+          ...{ ...hidden, mode: 0o600 },
+          text: async (call) => await (await files()).text(call),
+          command: async (line, call) => await (await files()).command(line, call),
+        },
+        "advice.json": { ...hidden, text: async (call) => jsonText(await (await files()).advice(call)) },
+        "health.json": { ...hidden, text: async (call) => jsonText(await (await files()).health(call)) },
+      },
+      stop: () => clearInterval(timer),
+    };
+  },
+});
