@@ -17,6 +17,10 @@ const GROUPS: Readonly<Record<string, readonly (readonly [string, string, string
     ["mesh", "found and manage a mesh of nodes", "./commands/mesh.ts"],
     ["translator", "write, test and install translators", "./commands/translator.ts"],
   ],
+  "Plain requests": [
+    ["ask", "say what you want, and get the command for it", "./commands/ask/ask.ts"],
+    ["undo", "take back the last plan of ask", "./commands/ask/undo.ts"],
+  ],
   "Node": [
     ["down", "stop the node cleanly", "./commands/node/down.ts"],
     ["ps", "list services and Workers, and why they last died", "./commands/node/ps.ts"],

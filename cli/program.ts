@@ -10,6 +10,13 @@ import { subcommand } from "./command_line/subcommands.ts";
 /** Parses the command line with commander, runs the command, and returns the exit code. Throws the command's errors. */
 export async function runProgram(typed: readonly string[]): Promise<number> {
   const named = commandNamed(typed);
+  if (named !== undefined && !COMMANDS.some(({ name }) => name === named)) {
+    const { runExternal }: typeof import("./command_line/external.ts") = await import(
+      import.meta.resolve("./command_line/external.ts")
+    );
+    const code = await runExternal(named, typed);
+    if (code !== undefined) return code;
+  }
   const program = await buildProgram(({ name }) => name === named);
   const args = usualArguments(typed, program);
   if (args.length === 0) {

@@ -543,6 +543,11 @@ export const IMPORT_RULES: readonly ImportRule[] = [
     reason: "the page's files are served to anybody, so their server has no way to the tree",
   },
   {
+    part: "faces/ask",
+    mayImport: ["9p", "faces/client/control", "faces/client/history", "faces/files"],
+    reason: "planning only reads the tree, so the command and the API share it",
+  },
+  {
     part: "faces/restore",
     mayImport: ["9p", "faces/client/history", "faces/files"],
     reason: "a restore is ordinary reads and writes as the user who asks",

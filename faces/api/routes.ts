@@ -2,6 +2,7 @@ import type { FaceNode } from "../http/mod.ts";
 import { fileRoutes } from "./files.ts";
 import { linkRoutes } from "./links.ts";
 import { adviceRoutes } from "./node/advice.ts";
+import { askRoutes } from "./node/ask.ts";
 import { computeRoutes } from "./node/compute.ts";
 import { conflictRoutes } from "./node/conflicts.ts";
 import { eventRoutes } from "./node/events.ts";
@@ -25,4 +26,5 @@ export const ROUTES: readonly ((api: Api, node: FaceNode) => void)[] = [
   statusRoutes,
   adviceRoutes,
   eventRoutes,
+  askRoutes,
 ];

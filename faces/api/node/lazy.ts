@@ -1,5 +1,6 @@
 /** These parts bring along the volume store or the mesh, so they are read at their first request. */
 interface Parts {
+  "ask": typeof import("../../ask/mod.ts");
   "client/conflicts": typeof import("../../client/conflicts/mod.ts");
   "client/history": typeof import("../../client/history/mod.ts");
   "client/invitation": typeof import("../../client/invitation/mod.ts");

@@ -1,0 +1,62 @@
+import { planRequest } from "../../faces/ask/mod.ts";
+import { survey } from "../../faces/ask/names/surroundings.ts";
+import type { Answer, Model } from "../../faces/ask/mod.ts";
+import { liveNode } from "../../node/services/_live_node.ts";
+
+/** A request and the commands that would serve it, such as `snapshot restore`. It has none if it must be asked back. */
+export interface Labelled {
+  readonly request: string;
+  readonly commands: readonly string[];
+}
+
+export interface Outcome extends Labelled {
+  readonly answer: Answer;
+  /** Of the first right plan, from 1; 0 if there is none. */
+  readonly rank: number;
+}
+
+const FILES = "budget.ods notes.md plan.md report.docx thesis.tex todo.txt old.log secrets.txt today.json"
+  .split(" ");
+
+/** A line has the request, a tab, and the commands with `|` between, or `-`. */
+export function parseRequests(text: string): Labelled[] {
+  return text.split("\n").filter((line) => line.trim() !== "" && !line.startsWith("#")).map((line) => {
+    const [request, commands] = line.split("\t");
+    return { request, commands: commands.trim() === "-" ? [] : commands.split("|").map((one) => one.trim()) };
+  });
+}
+
+/** Plans each request on a real node. Only the names of two other nodes and of a server are made up. */
+export async function measure(
+  requests: readonly Labelled[],
+  models: readonly Model[] = [],
+): Promise<Outcome[]> {
+  await using node = await liveNode("volumes: [{volume: photos}]");
+  const tree = node.client;
+  for (const folder of ["docs", "photos"]) await tree.mkdir(`/data/${folder}`);
+  for (const name of FILES) await node.write(`/data/${name}`, name);
+  for (const name of ["friday", "before-cleanup"]) await node.write("/ctl", `snapshot create data ${name}\n`);
+  const around = { ...await survey(tree), nodes: ["beta", "gamma"], servers: ["kv"] };
+  const outcomes: Outcome[] = [];
+  for (const labelled of requests) {
+    const { answer } = await planRequest(labelled.request, { tree, around, models });
+    const isRight = ({ argv }: Answer["plans"][number]) =>
+      labelled.commands.some((one) => `${argv.join(" ")} `.startsWith(`${one} `));
+    outcomes.push({ ...labelled, answer, rank: answer.plans.findIndex(isRight) + 1 });
+  }
+  return outcomes;
+}
+
+export function sharesOf(
+  outcomes: readonly Outcome[],
+): Record<"first" | "amongThree" | "askedBack", [number, number]> {
+  const { served = [], refused = [] } = Object.groupBy(
+    outcomes,
+    ({ commands }) => commands.length > 0 ? "served" : "refused",
+  );
+  return {
+    first: [served.filter(({ rank }) => rank === 1).length, served.length],
+    amongThree: [served.filter(({ rank }) => rank > 0).length, served.length],
+    askedBack: [refused.filter(({ answer }) => answer.plans.length === 0).length, refused.length],
+  };
+}

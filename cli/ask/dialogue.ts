@@ -1,0 +1,40 @@
+import type { Answer, Plan } from "../../faces/ask/mod.ts";
+import { escapeText } from "../../lib/escape.ts";
+import { Exit } from "../exit.ts";
+import { print, printLines } from "../output.ts";
+import { progress } from "../terminal/mod.ts";
+
+export function printAnswer({ question, plans }: Answer, only?: number): void {
+  if (question !== undefined) return print(question);
+  printLines(plans.flatMap((plan, i) => only === undefined || only === i + 1 ? linesOf(plan, i + 1) : []));
+}
+
+function linesOf({ summary, command, undo, notes, missing }: Plan, number: number): string[] {
+  const open = missing.length === 0 ? [] : [`The request does not say: ${missing.join(", ")}.`];
+  return [`${number}. ${summary}`, ...[command, undo, ...notes, ...open].map((line) => `   ${line}`)].map(
+    escapeText,
+  );
+}
+
+/** Asks at the terminal. An empty line picks none, so a stray Enter runs nothing. */
+export function pickedOf(plans: readonly Plan[]): number | undefined {
+  progress.end();
+  for (;;) {
+    const typed = prompt(`Which plan? [${
+      plans.map((_, i) => i + 1).join(", ")
+    }, or Enter for none]`)?.trim() ?? "";
+    if (/^(|n|no|none|q)$/i.test(typed)) return undefined;
+    if (/^\d$/.test(typed) && plans[Number(typed) - 1]) return Number(typed);
+  }
+}
+
+/** Returns if the user agrees at the terminal. What cannot be undone takes the whole word. */
+export function confirmPlan({ undoable }: Plan): void {
+  if (!Deno.stdin.isTerminal()) {
+    throw new Exit("usage", "Nothing was run: this plan changes something, so add --yes");
+  }
+  progress.end();
+  const typed =
+    prompt(undoable ? "Run it? [y/N]" : "lux9 undo cannot take this back. Type yes to run it:")?.trim() ?? "";
+  if (!(undoable ? /^y(es)?$/i : /^yes$/i).test(typed)) throw new Exit("failed", "Nothing was run");
+}

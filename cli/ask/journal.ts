@@ -1,0 +1,78 @@
+import { z } from "zod";
+import type { Tree } from "../../9p/mod.ts";
+import { order } from "../../faces/client/control/mod.ts";
+import { joinPath, NineError, replaceFile, unless } from "../../os/mod.ts";
+
+const Run = z.object({
+  /** Also the name of the snapshots before it. Later runs have greater ones. */
+  id: z.string(),
+  time: z.string(),
+  command: z.string(),
+  /** The commands that take it back. None if it cannot be undone. */
+  steps: z.array(z.array(z.string())),
+  /** The plan's sentence about undoing. */
+  undo: z.string(),
+  /** The paths that the steps replace or remove. */
+  places: z.array(z.object({ volume: z.string(), path: z.string(), inside: z.string() })),
+  /** Whether the state after it was noted: in the snapshots `ID-after`, or as `generation`. */
+  isFinished: z.boolean(),
+  generation: z.number().optional(),
+});
+
+/** A plan that ran and may have changed something. */
+export type Run = z.infer<typeof Run>;
+
+/** Snapshots keep old contents, so they are not kept for ever. */
+const RUNS_MAX = 10;
+
+/** The plans that ran, a file each, so that two commands at once lose nothing. */
+export class Journal {
+  readonly #folder: string;
+
+  constructor(home: string) {
+    this.#folder = joinPath(home, "ask", "undo");
+  }
+
+  /** The latest first. */
+  async list(): Promise<Run[]> {
+    const entries = await unless(["ENOENT"], Array.fromAsync(Deno.readDir(this.#folder))) ?? [];
+    const names = entries.map(({ name }) => name).filter((name) => /^ask-.*\.json$/.test(name)).sort()
+      .reverse();
+    return await Promise.all(names.map(async (name) => {
+      const path = joinPath(this.#folder, name);
+      const text = await Deno.readTextFile(path);
+      try {
+        return Run.parse(JSON.parse(text));
+      } catch {
+        throw new NineError("EINVAL", `${path} is damaged: remove it`);
+      }
+    }));
+  }
+
+  write(run: Run): Promise<void> {
+    return replaceFile(joinPath(this.#folder, `${run.id}.json`), JSON.stringify(run));
+  }
+
+  /** Also removes its snapshots. A run that has some stays while there is no `tree`. */
+  async remove(run: Run, tree: Tree | undefined): Promise<void> {
+    if (run.places.length > 0 && tree === undefined) return;
+    for (const volume of volumesIn(run)) {
+      for (const name of [run.id, afterOf(run)]) {
+        await unless(["ENOENT"], order(tree!, ["snapshot", "rm", volume, name], "/ctl"));
+      }
+    }
+    await unless(["ENOENT"], Deno.remove(joinPath(this.#folder, `${run.id}.json`)));
+  }
+
+  async trim(tree: Tree | undefined): Promise<void> {
+    for (const run of (await this.list()).slice(RUNS_MAX)) await this.remove(run, tree);
+  }
+}
+
+export function volumesIn({ places }: Pick<Run, "places">): string[] {
+  return [...new Set(places.map(({ volume }) => volume))];
+}
+
+export function afterOf({ id }: Run): string {
+  return `${id}-after`;
+}

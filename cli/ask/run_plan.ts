@@ -1,0 +1,122 @@
+import type { Tree } from "../../9p/mod.ts";
+import type { Place, Plan, Safeguard } from "../../faces/ask/mod.ts";
+import { order } from "../../faces/client/control/mod.ts";
+import { joinPath, unless } from "../../os/mod.ts";
+import { runAttached } from "../command_line/attached.ts";
+import { LAUNCHER } from "../launcher.ts";
+import { note } from "../output.ts";
+import { reach } from "../reach.ts";
+import { afterOf, Journal, type Run, volumesIn } from "./journal.ts";
+
+/** Runs a confirmed plan, and returns its exit code. The snapshots and the way back are on the disk before it starts. */
+export async function runPlan(plan: Plan, home: string): Promise<number> {
+  const { safeguard } = plan;
+  if (!plan.changes || plan.intent === "undo") return await runAttached(LAUNCHER, plan.argv);
+  const journal = new Journal(home);
+  const needsNode = safeguard !== undefined && safeguard.kind !== "command";
+  await using tree = needsNode ? await reach({ home }) : undefined;
+  const time = new Date().toISOString();
+  const id = `ask-${time.slice(0, 23).replaceAll(":", ".")}`;
+  const before = safeguard?.kind === "configuration" ? await generationOf(tree!) : undefined;
+  let run: Run = {
+    id,
+    time,
+    command: plan.command,
+    undo: plan.undo,
+    steps: [],
+    places: [],
+    isFinished: false,
+  };
+  if (safeguard?.kind === "snapshot") {
+    await snapshot(tree!, volumesIn({ places: [...safeguard.places] }), id);
+    run = { ...run, ...await wayBack(tree!, safeguard, id) };
+  } else if (safeguard) {
+    run.steps = [safeguard.kind === "command" ? [...safeguard.argv] : ["rollback", String(before)]];
+  }
+  await journal.write(run);
+
+  const code = await runAttached(LAUNCHER, plan.argv);
+
+  if (safeguard?.kind === "snapshot") await snapshot(tree!, volumesIn(run), afterOf(run));
+  run = {
+    ...run,
+    isFinished: true,
+    generation: before === undefined ? undefined : await generationOf(tree!),
+  };
+  // A command on files may fail halfway, so its snapshots tell whether it did anything.
+  const hasChanged = safeguard?.kind === "snapshot"
+    ? (await changesIn(tree!, run, id, afterOf(run))).length > 0
+    : before === undefined
+    ? code === 0
+    : run.generation !== before;
+  if (!hasChanged) await journal.remove(run, tree);
+  else {
+    await journal.write(run);
+    await journal.trim(tree);
+    if (safeguard) note("lux9 undo takes this back.");
+  }
+  return code;
+}
+
+/** The paths at or below a run's places that differ between two states of their volumes. */
+export async function changesIn(tree: Tree, run: Run, from: string, to: string): Promise<string[]> {
+  const changed = new Set<string>();
+  for (const volume of volumesIn(run)) {
+    const lines = (await tree.readText(`/snap/${volume}/@diff/${from}/${to}`, 2 ** 28)).split("\n").filter(
+      Boolean,
+    );
+    const differences: { kind: string; path: string; from?: string }[] = lines.map((line) =>
+      JSON.parse(line)
+    );
+    for (const { path, inside } of run.places.filter((place) => place.volume === volume)) {
+      const below = inside === "/" ? "" : inside;
+      for (const difference of differences) {
+        for (const name of [difference.path, difference.from ?? []].flat()) {
+          if (`${name}/`.startsWith(`${below}/`)) changed.add(path + name.slice(below.length));
+          else if (difference.kind === "moved" && below.startsWith(`${name}/`)) changed.add(path);
+        }
+      }
+    }
+  }
+  return [...changed];
+}
+
+export async function generationOf(tree: Tree): Promise<number> {
+  const generations: { number: number; isCurrent: boolean }[] = JSON.parse(
+    await tree.readText("/configuration/generations.json"),
+  );
+  return generations.find(({ isCurrent }) => isCurrent)!.number;
+}
+
+async function snapshot(tree: Tree, volumes: readonly string[], name: string): Promise<void> {
+  for (const volume of volumes) await order(tree, ["snapshot", "create", volume, name], "/ctl");
+}
+
+/** What the snapshot has is restored. What it has not is removed afterwards, with the folders that were made for it. */
+async function wayBack(
+  tree: Tree,
+  { places }: Safeguard & { kind: "snapshot" },
+  id: string,
+): Promise<Pick<Run, "steps" | "places">> {
+  const wasThere = async ({ volume, inside }: Place) =>
+    await unless(["ENOENT", "ENOTDIR"], tree.stat(`/snap/${volume}/${id}${inside}`)) !== undefined;
+  const [restored, removed]: Place[][] = [[], []];
+  for (let place of places) {
+    if (await wasThere(place)) restored.push(place);
+    else {
+      while (!await wasThere(above(place))) place = above(place);
+      removed.push(place);
+    }
+  }
+  return {
+    steps: [
+      ...restored.map(({ volume, path }) => ["snapshot", "restore", volume, id, path]),
+      ...removed.map(({ path }) => ["rm", "-r", "-f", path]),
+    ],
+    places: [...restored, ...removed],
+  };
+}
+
+function above({ volume, path, inside }: Place): Place {
+  return { volume, path: joinPath(path, ".."), inside: joinPath(inside, "..") };
+}

@@ -1,0 +1,11 @@
+/**
+ * Turns a request in plain words into plans: commands of Lux9 whose operands were found in the tree. It is a client of the tree
+ * with the asker's rights, and runs nothing.
+ *
+ * @module
+ */
+export { type Choice, forgetChoices, readChoices, rememberChoice } from "./choices.ts";
+export { describeIntents } from "./intent_texts.ts";
+export type { LocalPath } from "./names/mentions.ts";
+export { type Answer, type Place, type Plan, REQUEST_LENGTH_MAX, type Safeguard, shownOf } from "./plan.ts";
+export { type Model, planRequest } from "./planner.ts";

@@ -1,0 +1,68 @@
+import type { Tree } from "../../../9p/mod.ts";
+import { isWithin } from "../../../os/mod.ts";
+import { askServers, type ServerRow, volumesOf, type VolumeStatus } from "../../client/control/mod.ts";
+import type { Place } from "../plan.ts";
+import { type Entry, listEntries } from "./entries.ts";
+
+/** The things that a request can name, as far as its asker may see them. */
+export interface Surroundings {
+  readonly volumes: readonly Pick<VolumeStatus, "name" | "at" | "snapshots">[];
+  /** The volumes that the mesh shares. */
+  readonly offered: readonly string[];
+  /** The other nodes of the mesh. */
+  readonly nodes: readonly string[];
+  readonly servers: readonly string[];
+  /** Where something is mounted. */
+  readonly mounts: readonly string[];
+  readonly entries: readonly Entry[];
+  /** False if the tree has more names than `entries`. */
+  readonly isComplete: boolean;
+}
+
+interface Mount {
+  readonly path: string;
+  readonly members: readonly { readonly label: string }[];
+  readonly kind?: string;
+}
+
+interface Mesh {
+  readonly node: string;
+  readonly members: readonly { readonly name: string }[];
+  readonly volumes: readonly { readonly name: string }[];
+}
+
+/** A part that is absent, or closed to the asker, has no names. Without a tree there are none at all. */
+export async function survey(tree: Tree | undefined): Promise<Surroundings> {
+  const read = <T>(path: string) => tree?.readText(path).then((text): T => JSON.parse(text)).catch(() => {});
+  const [volumes, mounts, mesh, servers] = await Promise.all([
+    tree && volumesOf(tree).catch(() => {}),
+    read<Mount[]>("/ns.json"),
+    read<Mesh>("/mesh/status.json"),
+    tree && askServers<ServerRow[]>(tree, ["ls"]).catch(() => {}),
+  ]);
+  const places = (mounts || []).map(({ path }) => path);
+  const roots = mounts ? mounts.filter(holdsFiles).map(({ path }) => path) : ["/"];
+  const names = (rows: readonly { name: string }[] | void) => (rows || []).map(({ name }) => name);
+  return {
+    volumes: volumes || [],
+    offered: names(mesh && mesh.volumes),
+    nodes: mesh ? names(mesh.members).filter((name) => name !== mesh.node) : [],
+    servers: names(servers),
+    mounts: places,
+    ...tree ? await listEntries(tree, roots, places) : { entries: [], isComplete: true },
+  };
+}
+
+/** Volumes and folders of the machine. Listing anything else could start a server, or wait for a network. */
+function holdsFiles({ members, kind = "stored" }: Mount): boolean {
+  return kind === "stored" && members.every(({ label }) => /^(volume:|\/|mem\b)/.test(label));
+}
+
+/** The volume that stores a path, which need not exist. */
+export function placeOf({ volumes, mounts }: Surroundings, path: string): Place | undefined {
+  const [nearest] = [...mounts, ...volumes.flatMap(({ at }) => at)].filter((at) => isWithin(path, at))
+    .sort((a, b) => b.length - a.length);
+  const volume = volumes.find(({ at }) => at.includes(nearest));
+  return volume &&
+    { volume: volume.name, path, inside: nearest === "/" ? path : path.slice(nearest.length) || "/" };
+}
