@@ -1,0 +1,96 @@
+import { resolve } from "node:path";
+import { withUserFolder } from "../../node/users/mod.ts";
+import { isWithin, statIfThere } from "../../os/mod.ts";
+import { Exit } from "../exit.ts";
+import { usualNodeName } from "../mesh/node_name.ts";
+import { print, visible } from "../output.ts";
+import type { Survey } from "./survey.ts";
+
+export interface Wishes {
+  readonly serve: readonly string[];
+  readonly sync: readonly string[];
+  readonly mesh?:
+    | { readonly found: string; readonly node: string }
+    | { readonly invitation: string; readonly node: string };
+  readonly page: boolean;
+  readonly phone: boolean;
+  readonly login: boolean;
+}
+
+/** Returns the typed line; "" takes the default. */
+export type Ask = (question: string) => string;
+
+const NAME = /^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$/;
+
+export function askAtTerminal(question: string): string {
+  const answer = prompt(question);
+  if (answer === null) throw new Exit("failed", "Nothing was changed");
+  return answer.trim();
+}
+
+/** Leaves out the questions that the survey has answered. With an `ask` that answers "", this gives the defaults. */
+export function wishesOf(found: Survey, ask: Ask): Wishes {
+  const folders = askFolders(found, ask);
+  const mesh = found.isInMesh ? undefined : askMesh(ask);
+  const hasPage = found.listeners.some(({ tls }) => tls.by === "nobody");
+  return {
+    ...{ ...folders, mesh },
+    page: !hasPage && agrees(ask, "Serve the web page to this machine?", true),
+    login: found.unit !== undefined && !(found.unit.isEnabled && found.unit.text === undefined) &&
+      agrees(ask, "Start the node at each login?", true),
+    phone: found.address !== undefined && agrees(ask, "Link a phone in this network by a QR code?", false),
+  };
+}
+
+export function agrees(ask: Ask, question: string, usual: boolean): boolean {
+  return choose(ask, question, ["yes", "no"], usual ? "yes" : "no") === "yes";
+}
+
+function askFolders({ folders, knownFolders, home }: Survey, ask: Ask): Pick<Wishes, "serve" | "sync"> {
+  const chosen = { serve: [] as string[], sync: [] as string[], skip: [] as string[] };
+  const askUse = (folder: string) =>
+    chosen[choose(ask, `${visible(folder)}:`, ["serve", "sync", "skip"], "serve")].push(folder);
+  const holdsHome = (folder: string) => isWithin(home, folder) || isWithin(folder, home);
+  folders.filter((folder) => !holdsHome(folder)).forEach(askUse);
+  for (let typed; (typed = ask("A folder to add (Enter for no more):")) !== "";) {
+    const folder = resolve(withUserFolder(typed));
+    if (!statIfThere(folder)?.isDirectory) print(`There is no folder ${visible(folder)}`);
+    else if (holdsHome(folder)) print(`That overlaps the node's own files in ${visible(home)}`);
+    else if ([...knownFolders, ...chosen.serve, ...chosen.sync].includes(folder)) {
+      print("That is added already");
+    } else askUse(folder);
+  }
+  return { serve: chosen.serve, sync: chosen.sync };
+}
+
+function askMesh(ask: Ask): Wishes["mesh"] {
+  const how = choose(ask, "A mesh with your other machines:", ["found", "join", "none"], "none");
+  if (how === "none") return undefined;
+  const askNode = () => askName(ask, "The name of this node", usualNodeName());
+  if (how === "found") return { found: askName(ask, "The name of the mesh", "home"), node: askNode() };
+  for (;;) {
+    const typed = ask("The line that lux9 invite printed there (Enter for no mesh):");
+    if (typed === "") return undefined;
+    const invitation = typed.replace(/^lux9 join /, "").replace(/\s+/g, "");
+    if (/^lux9\w{20,}$/i.test(invitation)) return { invitation, node: askNode() };
+    print("An invitation is one long word that begins with lux9");
+  }
+}
+
+function askName(ask: Ask, question: string, usual: string): string {
+  for (;;) {
+    const name = ask(`${question} [${usual}]:`) || usual;
+    if (NAME.test(name)) return name;
+    print("Write at most 64 letters, digits, dots, dashes and underscores");
+  }
+}
+
+/** A beginning that fits one choice is enough. */
+function choose<Choice extends string>(ask: Ask, question: string, choices: Choice[], usual: Choice): Choice {
+  for (;;) {
+    const typed = ask(`${question} ${choices.join("/")} [${usual}]`).toLowerCase() || usual;
+    const fitting = choices.filter((choice) => choice.startsWith(typed));
+    if (fitting.length === 1) return fitting[0];
+    print(`Write one of ${choices.join(", ")}`);
+  }
+}

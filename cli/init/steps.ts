@@ -1,0 +1,148 @@
+import { readFileSync } from "node:fs";
+import { basename, join } from "node:path";
+import { pause } from "../../lib/pause.ts";
+import { httpAddedIn } from "../../node/config/mod.ts";
+import { exists } from "../../os/mod.ts";
+import { Exit } from "../exit.ts";
+import { LAUNCHER } from "../launcher.ts";
+import { meshStatusOf } from "../mesh/order_mesh.ts";
+import { writeOutput } from "../output.ts";
+import { reach } from "../reach.ts";
+import { printPhoneLink } from "./phone.ts";
+import type { Wishes } from "./questions.ts";
+import type { Survey } from "./survey.ts";
+import { commandSystemd, installUnit } from "./unit.ts";
+
+/** A line of the plan. */
+export interface Step {
+  readonly text: string;
+  run(): Promise<void>;
+}
+
+const [PAGE_PORT, PHONE_PORT] = [8090, 8443];
+const START_MS = 60_000;
+const LOOK_MS = 100;
+
+/** The steps that work on a home without a node come first. Most run the command that a user would. */
+export function stepsFor(found: Survey, wishes: Wishes): Step[] {
+  const { home, listeners, address, unit } = found;
+  const steps: Step[] = [];
+  const add = (text: string, run: Step["run"]) => steps.push({ text, run });
+  const paths = [...found.takenPaths];
+
+  for (const folder of wishes.serve) {
+    const at = freePath(`/files/${basename(folder)}`, paths);
+    add(`Serve ${folder} at ${at}`, () => lux9(home, ["serve", folder, at]));
+  }
+  if (wishes.page) {
+    const listener = `127.0.0.1:${freePort("127.0.0.1", PAGE_PORT)}`;
+    add(`Serve the web page at http://${listener}`, () => addListener(home, listener));
+  }
+  let phonePort = listeners.find(({ tls, hostname, port }) =>
+    tls.by === "mesh" && port > 0 && ["0.0.0.0", "::", address].includes(hostname)
+  )?.port;
+  if (wishes.phone && phonePort === undefined) {
+    const listener = `0.0.0.0:${phonePort = freePort("0.0.0.0", PHONE_PORT)},mesh-ca`;
+    add(
+      `Serve it by HTTPS on port ${phonePort} of every network of this machine; only a token gets in`,
+      () => addListener(home, listener),
+    );
+  }
+  const { mesh } = wishes;
+  if (mesh && "found" in mesh) {
+    const words = ["mesh", "init", mesh.found, "--name", mesh.node];
+    add(`Found the mesh ${mesh.found} as ${mesh.node}`, () => lux9(home, words, { isShown: true }));
+  } else if (mesh) {
+    // Other users can read a program's arguments.
+    const input = mesh.invitation;
+    add(`Join the mesh as ${mesh.node}`, () => lux9(home, ["join", "-", "--name", mesh.node], { input }));
+  }
+  if (wishes.login && unit) {
+    add(
+      unit.text === undefined ? `Enable ${unit.path} as it is` : `Write and enable ${unit.path}`,
+      () => installUnit(unit),
+    );
+  }
+  if (!found.isRunning && unit && (wishes.login || unit.isEnabled)) {
+    add("Start the node by systemd", () => startUnit(home, unit.name));
+  } else if (!found.isRunning) add("Start the node in the background", () => lux9(home, ["up", "--detach"]));
+  for (const folder of wishes.sync) {
+    const name = basename(folder);
+    if (found.isInMesh || mesh) {
+      add(`Keep ${folder} in sync with the mesh's volume ${name}`, () => syncInMesh(home, folder, name));
+    } else {
+      const at = freePath(`/data/${name}`, paths);
+      add(`Keep ${folder} in sync with ${at}`, () => lux9(home, ["folder", "add", folder, at]));
+    }
+  }
+  if (wishes.phone) {
+    add("Show the QR code for the phone", () => printPhoneLink(home, `https://${address}:${phonePort}`));
+  }
+  return steps;
+}
+
+/** Notes the path in `taken`. */
+function freePath(wanted: string, taken: string[]): string {
+  let path = wanted;
+  for (let i = 2; taken.includes(path); i++) path = `${wanted}-${i}`;
+  taken.push(path);
+  return path;
+}
+
+function freePort(hostname: string, first: number): number {
+  for (let port = first;; port++) {
+    try {
+      Deno.listen({ hostname, port }).close();
+      return port;
+    } catch (thrown) {
+      if (!(thrown instanceof Deno.errors.AddrInUse)) throw thrown;
+    }
+  }
+}
+
+function addListener(home: string, listener: string): Promise<void> {
+  const file = join(home, "lux9.yaml");
+  return lux9(home, ["apply", "-"], {
+    input: httpAddedIn(exists(file) ? readFileSync(file, "utf8") : "", listener),
+  });
+}
+
+async function startUnit(home: string, name: string): Promise<void> {
+  await commandSystemd("start", name);
+  for (const untilMs = performance.now() + START_MS; performance.now() < untilMs; await pause(LOOK_MS)) {
+    await using tree = await reach({ home }).catch(() => undefined);
+    // The socket opens before the HTTP listeners, which make the authority.
+    if (tree && await isStarted(tree)) return;
+  }
+  throw new Exit("failed", `The node has not started: see journalctl --user -u ${name}`);
+}
+
+async function isStarted(tree: Awaited<ReturnType<typeof reach>>): Promise<boolean> {
+  const rows: { kind: string; state: string }[] = JSON.parse(await tree.readText("/proc.json"));
+  return rows.every(({ kind, state }) => kind !== "service" || state === "running");
+}
+
+/** On a second machine the volume exists already. */
+async function syncInMesh(home: string, folder: string, name: string): Promise<void> {
+  await using tree = await reach({ home });
+  const isShared = (await meshStatusOf(tree)).volumes.some((volume) => volume.name === name);
+  await lux9(home, isShared ? ["subscribe", name, "--sync", folder] : ["share", folder, "--sync"]);
+}
+
+/** Its errors and its progress line go to the terminal. */
+async function lux9(
+  home: string,
+  words: readonly string[],
+  { input, isShown }: { input?: string; isShown?: boolean } = {},
+): Promise<void> {
+  const child = new Deno.Command("/bin/sh", {
+    args: [LAUNCHER, ...words, "--home", home],
+    stdin: input === undefined ? "null" : "piped",
+    stdout: "piped",
+  }).spawn();
+  // A command that ends without reading has printed why.
+  if (input !== undefined) await new Blob([input]).stream().pipeTo(child.stdin).catch(() => {});
+  const output = await new Response(child.stdout).bytes();
+  if (isShown) writeOutput(output);
+  if (!(await child.status).success) throw new Exit("failed", `lux9 ${words[0]} failed`);
+}

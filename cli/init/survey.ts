@@ -1,0 +1,87 @@
+import { readFileSync } from "node:fs";
+import { dirname, join, resolve } from "node:path";
+import { isPermitted } from "../../faces/certificates/mod.ts";
+import { type HttpListen, parseConfig, parseHttpListen } from "../../node/config/mod.ts";
+import { isInMesh } from "../../node/home/mod.ts";
+import { SERVICE_KEYS } from "../../node/mod.ts";
+import { userFolder, withUserFolder } from "../../node/users/mod.ts";
+import { exists, statIfThere } from "../../os/mod.ts";
+import { roomAt } from "../../state/disk/mod.ts";
+import { Exit } from "../exit.ts";
+import { absolute } from "../folders.ts";
+import { reach } from "../reach.ts";
+import { type Unit, unitFor } from "./unit.ts";
+
+/** The machine and the home, as `lux9 init` finds them. */
+export interface Survey {
+  readonly home: string;
+  readonly isRunning: boolean;
+  readonly isInMesh: boolean;
+  readonly freeBytes: number;
+  /** The text of `lux9.yaml`. */
+  readonly yaml: string;
+  /** The usual folders of a user that the node does not have yet. */
+  readonly folders: readonly string[];
+  /** The folders that it has, and the names at the top of its tree that `lux9.yaml` takes. */
+  readonly knownFolders: readonly string[];
+  readonly takenPaths: readonly string[];
+  readonly listeners: readonly HttpListen[];
+  /** The machine's address in its local network. */
+  readonly address?: string;
+  /** Absent where no systemd manages the user's services. */
+  readonly unit?: Unit;
+}
+
+/** The keys of `user-dirs.dirs`, with their usual names. */
+const USER_FOLDERS = { DOCUMENTS: "Documents", PICTURES: "Pictures", MUSIC: "Music" };
+
+/** Changes nothing. */
+export async function survey(home: string): Promise<Survey> {
+  const yaml = textOf(join(home, "lux9.yaml"));
+  const config = parseConfig(yaml, join(home, "lux9.yaml"), SERVICE_KEYS);
+  await using tree = await reach({ home }).catch(() => undefined);
+  const trouble = tree && JSON.parse(await tree.readText("/status.json")).configuration;
+  // Applying the plan would bring those edits along, unseen.
+  if (trouble) throw new Exit("failed", `${trouble}. Run lux9 init again after lux9 apply`);
+  const knownFolders = config.mounts.flatMap((mount) => "host" in mount ? [mount.host] : [])
+    .map((folder) => resolve(home, withUserFolder(folder)));
+  let above = home;
+  while (!exists(above)) above = dirname(above);
+  return {
+    ...{ home, yaml, knownFolders, isRunning: tree !== undefined, isInMesh: isInMesh(home) },
+    freeBytes: roomAt(above).available,
+    folders: usualFolders().filter((folder) => !knownFolders.includes(folder)),
+    takenPaths: config.mounts.map(({ at }) => at),
+    listeners: (config.http ?? []).map(parseHttpListen),
+    address: localAddress(),
+    unit: await unitFor(home),
+  };
+}
+
+/** Desktops translate the names of these folders, and note them in `user-dirs.dirs`. */
+function usualFolders(): string[] {
+  const user = userFolder();
+  if (user === undefined) return [];
+  const noted = textOf(join(absolute("XDG_CONFIG_HOME") ?? join(user, ".config"), "user-dirs.dirs"));
+  const folders = Object.entries(USER_FOLDERS).map(([key, name]) => {
+    const path = new RegExp(`^XDG_${key}_DIR="(.*)"$`, "m").exec(noted)?.[1];
+    return resolve(user, path?.replace(/^\$HOME\/?/, "") ?? name);
+  });
+  // A folder that is switched off there points to the user's home.
+  return [...new Set(folders)].filter((folder) =>
+    folder !== resolve(user) && statIfThere(folder)?.isDirectory
+  );
+}
+
+/** A private IPv4 address, preferably of the interface with the default route. */
+function localAddress(): string | undefined {
+  const routed = /^(\S+)\t00000000\t/m.exec(textOf("/proc/net/route"))?.[1];
+  const own = Deno.networkInterfaces().filter(({ name, family, address }) =>
+    family === "IPv4" && !/^(lo$|docker|br-|virbr|podman|veth)/.test(name) && isPermitted(address)
+  );
+  return (own.find(({ name }) => name === routed) ?? own[0])?.address;
+}
+
+function textOf(path: string): string {
+  return exists(path) ? readFileSync(path, "utf8") : "";
+}
