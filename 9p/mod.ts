@@ -29,6 +29,7 @@ export {
   type Watcher,
 } from "./invalidation.ts";
 export {
+  ABSENT_XATTR,
   answerSeek,
   checkListable,
   DISK_FREE_XATTR,

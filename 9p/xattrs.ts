@@ -31,6 +31,12 @@ export const UPTIME_XATTR = "lux9.uptime";
 /** Txattrwalk to it makes a fid that is a stream of requests for the files below a directory. It is in no list. */
 export const BULK_XATTR = "lux9.bulk";
 
+/**
+ * A file has this attribute while some of its contents are only on other nodes, and a directory while that is so for any file of
+ * its volume. It is empty, and in no list.
+ */
+export const ABSENT_XATTR = "user.lux9.absent";
+
 /** SEEK_DATA and SEEK_HOLE of lseek(2). */
 export type Whence = "data" | "hole";
 

@@ -44,6 +44,7 @@ const GROUPS: Readonly<Record<string, readonly (readonly [string, string, string
     ["rm", "remove files", "./commands/files/rm.ts"],
     ["mkdir", "make directories", "./commands/files/mkdir.ts"],
     ["stat", "show a file's attributes", "./commands/files/stat.ts"],
+    ["search", "find files by words in their names and contents", "./commands/files/search.ts"],
     ["tail", "print the end of a file and follow it", "./commands/files/tail.ts"],
     ["du", "show the space that files, history and snapshots take", "./commands/files/du.ts"],
     ["borrow", "run a command while nobody else opens or changes a path", "./commands/files/borrow.ts"],

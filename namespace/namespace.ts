@@ -19,6 +19,7 @@ import { Mount, Source } from "./mount.ts";
 import type { Backing, Node } from "./node.ts";
 import type { Point } from "./point.ts";
 import { Positions } from "./positions.ts";
+import { ReadCheck } from "./read_check.ts";
 import { type Handle, serve } from "./serve.ts";
 import { scoped } from "./scoped.ts";
 import { Sight } from "./sight.ts";
@@ -54,6 +55,8 @@ export class Namespace {
   readonly gate = new BorrowGate();
   /** Something was mounted or unmounted at a path. */
   readonly remounted = new Subscribers<[path: string]>();
+  /** File servers that every scope of a token may use, since they check scopes themselves. */
+  readonly openToScopes = new WeakSet<FileServer<object>>();
   readonly #tree: Tree;
   readonly #sight: Sight;
   readonly #guard: Guard;
@@ -82,6 +85,7 @@ export class Namespace {
       serve(this.#tree, this.#guard, this.gate, this.#sight, this.events),
       this.#tree,
       this.#positions,
+      this.openToScopes,
     );
     this.server = auditor ? audited(server, this.#tree, this.#guard, auditor) : server;
   }
@@ -203,6 +207,24 @@ export class Namespace {
         create: member.create ?? member === point.memberForNew,
       })),
     }));
+  }
+
+  /** The mount points, and whether they show files that this node stores: in a volume, in memory, or in a folder of the machine. */
+  places(): { path: string; isStored: boolean; isOfMachine: boolean }[] {
+    return Array.from(this.#tree.root.mounted(), ({ path, members }) => {
+      const stored = members.filter(({ source }) => source.isExclusive || source.origin?.kind === "store");
+      return {
+        path,
+        isStored: stored.length > 0,
+        isOfMachine: stored.some(({ source }) => !source.isExclusive),
+      };
+    });
+  }
+
+  /** Checks files below `top` for the user of the call, without a trace in the audit log. */
+  readCheck(top: string, call: Call): ReadCheck {
+    const guard = new Guard(this.#tree, this.#positions);
+    return new ReadCheck(this.#tree, guard, (node) => this.server.getattr(node, undefined, call), top, call);
   }
 
   /** Where the whole tree of a server is shown. */

@@ -19,7 +19,12 @@ const ALWAYS_PASS = /^\/(log|snap)$/;
  * Confines each session that has scopes to them. Recipes, `/x` and modules read their inputs through this
  * server, so they reach no further than the caller.
  */
-export function scoped(server: Server, tree: Tree, positions: Positions): Server {
+export function scoped(
+  server: Server,
+  tree: Tree,
+  positions: Positions,
+  openToScopes: WeakSet<FileServer<object>>,
+): Server {
   /** By the file's own path or, in a snapshot, by the path that it had in its volume. */
   function accessTo(scopes: readonly Scope[], node: Node, name?: string): number {
     const own = accessAt(scopes, tree.path(node, name));
@@ -44,6 +49,7 @@ export function scoped(server: Server, tree: Tree, positions: Positions): Server
     const mount = tree.backing(node, undefined)?.mount;
     // `/x` stores nothing, and opens its inputs through this server.
     if (mount?.source.origin?.kind === "mirror") return Access.WRITE;
+    if (mount && openToScopes.has(mount.server)) return Access.WRITE;
     const path = tree.path(node, name);
     return ALWAYS_READ.test(path) ? Access.READ : ALWAYS_PASS.test(path) ? Access.PASS : Access.NONE;
   }

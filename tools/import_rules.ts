@@ -569,7 +569,14 @@ export const IMPORT_RULES: readonly ImportRule[] = [
   },
   {
     part: "faces/mcp",
-    mayImport: ["9p", "faces/client/history", "faces/files", "faces/http", "state/disk"],
+    mayImport: [
+      "9p",
+      "faces/client/history",
+      "faces/client/search",
+      "faces/files",
+      "faces/http",
+      "state/disk",
+    ],
     reason: "an agent's session is the same in a node and in a command",
   },
   {
@@ -664,6 +671,20 @@ export const IMPORT_RULES: readonly ImportRule[] = [
       "node/home",
     ],
     reason: "the observer only measures and reads; a service hands it the node",
+  },
+  {
+    part: "node/search",
+    mayImport: [
+      "9p",
+      "faces/client/search",
+      "faces/files",
+      "namespace",
+      "node/users",
+      "servers/ctl",
+      "state/disk",
+      "supervisor",
+    ],
+    reason: "the index reads the tree as a client, and asks the namespace who may see a hit",
   },
   {
     part: "node/local_folders",

@@ -7,7 +7,7 @@ import { commandNamed, type CommandShape, usualArguments } from "./arguments.ts"
 import { COMMANDS } from "../commands.ts";
 
 /** Their `define` uses only the methods of `Definition`. plain_call_test.ts compares each with commander. */
-export const PLAIN_COMMANDS = ["cat", "ls", "stat", "tail", "rm", "mkdir", "status", "cpu"];
+export const PLAIN_COMMANDS = ["cat", "ls", "stat", "tail", "rm", "mkdir", "status", "cpu", "search"];
 
 type Action = (...args: unknown[]) => unknown;
 

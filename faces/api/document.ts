@@ -2,6 +2,7 @@ import type { Hono } from "hono";
 import { faceApp, type FaceEnv, type FaceNode } from "../http/mod.ts";
 import { api } from "./api.ts";
 import { describeRoutes } from "./described.ts";
+import type { Api } from "./schemas.ts";
 
 const POLICY =
   "default-src 'none'; script-src 'self'; style-src 'self'; connect-src 'self'; img-src data:; " +
@@ -15,23 +16,7 @@ const CONSOLE = [
 
 /** `/api/openapi.json`, and the console at `/api`. They are the same on every node, so they need no token. */
 export function apiDocument(node: FaceNode): Hono<FaceEnv> {
-  const described = api(node);
-  describeRoutes(described);
-  described.openAPIRegistry.registerComponent("securitySchemes", "token", {
-    type: "http",
-    scheme: "bearer",
-    description: "From lux9 token create",
-  });
-  // More generators read 3.0 than 3.1.
-  const document = described.getOpenAPIDocument({
-    openapi: "3.0.3",
-    info: {
-      title: "Lux9",
-      version: node.version,
-      description: "The tree of a Lux9 node, as the user of a token sees it.",
-    },
-    security: [{ token: [] }],
-  });
+  const document = openApiDocument(node);
   const app = faceApp();
   app.get(
     "/api/openapi.json",
@@ -52,4 +37,24 @@ export function apiDocument(node: FaceNode): Hono<FaceEnv> {
     );
   }
   return app;
+}
+
+export function openApiDocument(node: FaceNode): ReturnType<Api["getOpenAPIDocument"]> {
+  const described = api(node);
+  describeRoutes(described);
+  described.openAPIRegistry.registerComponent("securitySchemes", "token", {
+    type: "http",
+    scheme: "bearer",
+    description: "From lux9 token create",
+  });
+  // More generators read 3.0 than 3.1.
+  return described.getOpenAPIDocument({
+    openapi: "3.0.3",
+    info: {
+      title: "Lux9",
+      version: node.version,
+      description: "The tree of a Lux9 node, as the user of a token sees it.",
+    },
+    security: [{ token: [] }],
+  });
 }

@@ -5,17 +5,19 @@ import { adviceRoutes } from "./node/advice.ts";
 import { askRoutes } from "./node/ask.ts";
 import { computeRoutes } from "./node/compute.ts";
 import { conflictRoutes } from "./node/conflicts.ts";
-import { eventRoutes } from "./node/events.ts";
+import { eventRoutes } from "./events/events.ts";
 import { historyRoutes } from "./node/history.ts";
 import { meshRoutes } from "./node/mesh.ts";
 import { snapshotRoutes } from "./node/snapshots.ts";
 import { statusRoutes } from "./node/status.ts";
 import type { Api } from "./schemas.ts";
+import { searchRoutes } from "./search.ts";
 import { zipRoutes } from "./zip.ts";
 
 /** In the order of the document. */
 export const ROUTES: readonly ((api: Api, node: FaceNode) => void)[] = [
   fileRoutes,
+  searchRoutes,
   zipRoutes,
   linkRoutes,
   historyRoutes,

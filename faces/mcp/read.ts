@@ -2,7 +2,7 @@
 import { NineError, O, type RemoteFile } from "../../9p/mod.ts";
 import type { Files } from "../files/mod.ts";
 import { concatenate } from "../../lib/concatenate.ts";
-import { characterStart, decode, formOf, HEAD_BYTES } from "./text.ts";
+import { characterStart, decode, formOf, HEAD_BYTES } from "../../lib/text/saved_text.ts";
 import { type Content, json } from "./tool.ts";
 
 /** Of a picture that is shown, and of a file that is searched. */

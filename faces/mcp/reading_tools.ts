@@ -1,13 +1,16 @@
 /** The tools that change nothing. Their answers are short, as they go into a model's context. */
 import { z } from "zod";
+import { NineError } from "../../os/mod.ts";
 import { historyOf } from "../client/history/mod.ts";
+import { search, WORDS_LENGTH_MAX } from "../client/search/mod.ts";
 import type { FileInfo, Files } from "../files/mod.ts";
 import { read, WHOLE_BYTES_MAX } from "./read.ts";
-import { linesOf, textOf } from "./text.ts";
+import { linesOf, textOf } from "../../lib/text/saved_text.ts";
 import { json, type Tool, tool, TreePath } from "./tool.ts";
 import { changedPaths } from "./undo.ts";
 
 const ENTRIES_MAX = 200;
+const HITS_SHOWN = 50;
 const READ_BYTES_DEFAULT = 64 * 1024;
 const READ_BYTES_MAX = 1024 * 1024;
 const SEARCHED_FILES_MAX = 10_000;
@@ -39,10 +42,25 @@ export const READING_TOOLS: readonly Tool[] = [
   ),
   tool(
     "search",
-    "Find files below a folder by a part of their name, lines by a text in them, or both. Case is ignored; there are no " +
-      "patterns. If `complete` is false, search more narrowly.",
-    { path: TreePath, name: z.string().max(255).default(""), text: z.string().min(1).max(1000).optional() },
-    async ({ path, name, text }, { files }, signal) => {
+    "Find files below a folder. Prefer `words`: it asks an index of names and contents, also of PDF and office files, and " +
+      "gives the best matches; if `complete` is false, ask again later. Otherwise give a part of the `name`, an exact " +
+      "`text` to get its lines, or both; these read the files, and if `complete` is false, search more narrowly. Case is " +
+      "ignored; there are no patterns.",
+    {
+      path: TreePath,
+      words: z.string().min(1).max(WORDS_LENGTH_MAX).optional()
+        .describe('All must occur. "a b" is a phrase, and a* a prefix'),
+      name: z.string().max(255).default(""),
+      text: z.string().min(1).max(1000).optional(),
+    },
+    async ({ path, words, name, text }, { files }, signal) => {
+      if (words !== undefined) {
+        if (name || text) throw new NineError("EINVAL", "Give `words` without `name` and `text`");
+        const { hits, ...rest } = await search(files.tree, { words, path, limit: HITS_SHOWN });
+        return [
+          json({ matches: hits.map((hit) => ({ ...brief(hit), text: hit.excerpt || undefined })), ...rest }),
+        ];
+      }
       const deadline = performance.now() + SEARCH_MS_MAX;
       const limit = text === undefined ? ENTRIES_MAX : SEARCHED_FILES_MAX;
       const top = await files.stat(path);
@@ -76,7 +94,9 @@ export const READING_TOOLS: readonly Tool[] = [
   ),
 ];
 
-function brief({ path, type, size, modified, target }: FileInfo): object {
+function brief(
+  { path, type, size, modified, target }: Pick<FileInfo, "path" | "type" | "size" | "modified" | "target">,
+): object {
   return { path, type, size: type === "file" ? size : undefined, modified, target };
 }
 

@@ -3,7 +3,7 @@ import { z } from "zod";
 import { type Found, removeFile, writeFile } from "./change.ts";
 import { concatenate } from "../../lib/concatenate.ts";
 import { NineError } from "../../os/mod.ts";
-import { canEncode, encode, placesOf, replaced, textOf } from "./text.ts";
+import { canEncode, encode, placesOf, replaced, textOf } from "../../lib/text/saved_text.ts";
 import { json, type Tool, tool, TreePath } from "./tool.ts";
 
 export const WRITING_TOOLS: readonly Tool[] = [

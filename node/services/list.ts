@@ -19,6 +19,7 @@ import { quota } from "./access/quota.ts";
 import { remoteChanges } from "./remote_changes.ts";
 import { keysOf } from "./running_services.ts";
 import { scheduler } from "./access/scheduler.ts";
+import { search } from "./daily/search.ts";
 import { servers } from "./servers.ts";
 import { status } from "./status.ts";
 import { sync } from "./sync.ts";
@@ -46,6 +47,7 @@ export const SERVICES = [
   quota,
   borrows,
   proc,
+  search,
   machine,
   configuration,
   mesh,

@@ -1,4 +1,5 @@
 import {
+  ABSENT_XATTR,
   answerSeek,
   type Call,
   checkListable,
@@ -40,6 +41,11 @@ export function getxattr(tree: Tree, place: Place, name: string, call: Call): La
   if (contents && name.startsWith(OTHERS_CHANGE_XATTR)) {
     const version = Number(name.slice(OTHERS_CHANGE_XATTR.length));
     return new TextEncoder().encode(othersChange(tree.store, place.inode, version));
+  }
+  if (name === ABSENT_XATTR && tree.store.hasAbsent) {
+    if (!contents) return new Uint8Array();
+    const content = contents.settledContent(tree.store);
+    if (content && tree.store.lacks(content, 0, contents.size)) return new Uint8Array();
   }
   const value =
     (contents && answerSeek(name, (whence, offset) => contents.seek(tree.store, whence, offset))) ??

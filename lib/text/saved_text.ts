@@ -1,7 +1,7 @@
 /** Text as people save it, read by the rules of the built-in translators, and written back in the same form. Pure. */
 import { Buffer, isAscii, isUtf8 } from "node:buffer";
 import { NineError } from "../../os/mod.ts";
-import { concatenate } from "../../lib/concatenate.ts";
+import { concatenate } from "../concatenate.ts";
 
 export type Charset = "utf-8" | "windows-1252" | "utf-16le" | "utf-16be" | "utf-32le" | "utf-32be";
 

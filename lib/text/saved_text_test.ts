@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";
-import { characterStart, placesOf, replaced, textOf } from "./text.ts";
+import { characterStart, placesOf, replaced, textOf } from "./saved_text.ts";
 
 const utf16 = (text: string) => Buffer.from(text, "utf16le");
 const utf32 = (text: string) => Buffer.from(Uint32Array.from(text, (char) => char.codePointAt(0)!).buffer);

@@ -1,11 +1,9 @@
 import { createRoute, z } from "@hono/zod-openapi";
 import { type Api, ERRORS } from "../schemas.ts";
-import { NineError, reasonOf } from "../../../os/mod.ts";
-import { pause } from "../../../lib/pause.ts";
+import type { FaceNode } from "../../http/mod.ts";
 import { EventJournal, type Numbered } from "./event_journal.ts";
+import { acceptSocket, sendEvents } from "./event_socket.ts";
 
-const UNSENT_BYTES_MAX = 256 * 1024;
-const DRAIN_MS = 100;
 const Id = z.string().regex(/^\d{1,16}$/, "Write the id of an event").optional();
 
 const EVENTS = createRoute({
@@ -29,7 +27,18 @@ const EVENTS = createRoute({
   },
 });
 
-export function eventRoutes(api: Api): void {
+const RPC = createRoute({
+  method: "get",
+  path: "/api/v1/rpc",
+  operationId: "rpc",
+  tags: ["rpc"],
+  summary: "Call these operations by JSON-RPC 2.0 on a WebSocket",
+  description: "A method is named by its operationId. The method rpc.discover describes all of them.",
+  responses: { 101: { description: "The WebSocket" }, ...ERRORS },
+});
+
+export function eventRoutes(api: Api, node: FaceNode): void {
+  api.openapi(RPC, (c) => acceptSocket(c, node, new AbortController()).response);
   api.openapi(EVENTS, async (c) => {
     if (c.req.raw.method === "HEAD") return new Response();
     const after = c.req.valid("header")["last-event-id"] ?? c.req.valid("query").after;
@@ -37,7 +46,10 @@ export function eventRoutes(api: Api): void {
     const left = new AbortController();
     const batches = journal.follow(after === undefined ? undefined : Number(after), left.signal);
     const isSocket = c.req.header("upgrade")?.toLowerCase() === "websocket";
-    return isSocket ? bySocket(c.req.raw, batches, left, journal.ended) : byStream(batches, left);
+    if (!isSocket) return byStream(batches, left);
+    const { socket, response } = acceptSocket(c, node, left);
+    socket.onopen = () => sendEvents(socket, batches, journal.ended);
+    return response;
   });
 }
 
@@ -56,38 +68,4 @@ function byStream(batches: AsyncGenerator<Numbered[]>, left: AbortController): R
     cancel: () => left.abort(),
   });
   return new Response(body, { headers: { "content-type": "text/event-stream", "x-accel-buffering": "no" } });
-}
-
-function bySocket(
-  request: Request,
-  batches: AsyncGenerator<Numbered[]>,
-  left: AbortController,
-  ended: AbortSignal,
-): Response {
-  try {
-    const { socket, response } = Deno.upgradeWebSocket(request);
-    socket.onclose = socket.onerror = () => left.abort();
-    socket.onmessage = () => socket.close(1003, "This socket takes no messages");
-    socket.onopen = () =>
-      send(socket, batches, ended).catch(() => socket.close(1011, "The events cannot be read"));
-    return response;
-  } catch (thrown) {
-    left.abort();
-    throw new NineError("EINVAL", reasonOf(thrown));
-  }
-}
-
-async function send(
-  socket: WebSocket,
-  batches: AsyncGenerator<Numbered[]>,
-  ended: AbortSignal,
-): Promise<void> {
-  const isOpen = () => socket.readyState === WebSocket.OPEN && !ended.aborted;
-  for await (const batch of batches) {
-    if (!isOpen()) break;
-    for (const { json } of batch) socket.send(json);
-    // A WebSocket has no event for a drained buffer.
-    while (isOpen() && socket.bufferedAmount > UNSENT_BYTES_MAX) await pause(DRAIN_MS);
-  }
-  socket.close(1008, "The token has ended");
 }

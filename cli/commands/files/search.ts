@@ -1,0 +1,103 @@
+import type { Command } from "commander";
+import { O, type Tree } from "../../../9p/client_only.ts";
+import { type Hit, type Hits, HITS_MAX, search } from "../../../faces/client/search/mod.ts";
+import { pause } from "../../../lib/pause.ts";
+import { Exit } from "../../exit.ts";
+import { note, print, printJson, visible, warn } from "../../output.ts";
+import { reach, type WhereAndJson, withWhere } from "../../reach.ts";
+import { progress, styled } from "../../terminal/mod.ts";
+import { cleanPath } from "../../tree_paths.ts";
+
+interface Options extends WhereAndJson {
+  readonly in?: string;
+  readonly limit?: string;
+  readonly filesOnly?: boolean;
+  readonly status?: boolean;
+  readonly forget?: boolean;
+}
+
+const USUAL_LIMIT = 20;
+/** How often the node is asked while its index catches up. */
+const POLL_MS = 500;
+
+export function define(command: Command): void {
+  withWhere(command)
+    .argument("[words...]", "all must occur, in the name or in the contents")
+    .option("--in <path>", "only below this folder")
+    .option("-n, --limit <count>", `at most this many files (default: ${USUAL_LIMIT})`)
+    .option("-l, --files-only", "print only the paths")
+    .option("--json", "as JSON")
+    .option("--status", "show the state and size of the index")
+    .option("--forget", "delete the index, until the next search")
+    .addHelpText(
+      "after",
+      `
+Case and accents are ignored. The first search builds the index. Finding
+nothing is exit code 1.
+
+Examples:
+  lux9 search rent 2024
+  lux9 search '"notice period"' --in /data/contracts
+  lux9 search 'invoic*' --limit 100 --files-only`,
+    )
+    .action(run);
+}
+
+async function run(words: readonly string[], options: Options): Promise<void> {
+  if ([words.length > 0, options.status, options.forget].filter(Boolean).length !== 1) {
+    throw new Exit("usage", "Give the words to search for, or --status, or --forget");
+  }
+  await using tree = await reach(options);
+  if (options.forget) {
+    await using ctl = await tree.open("/search/ctl", O.WRONLY);
+    return void await ctl.write(0, new TextEncoder().encode("forget\n"));
+  }
+  if (options.status) {
+    return print((await tree.readText(`/search/status${options.json ? ".json" : ""}`)).trimEnd());
+  }
+  const { hits, more, trouble } = await searchAll(tree, words.join(" "), options);
+  if (trouble) warn(trouble);
+  if (more && !options.json) note("There are more: add words, or raise --limit");
+  if (hits.length === 0 && !options.json) note("Nothing was found");
+  if (hits.length === 0 || trouble) throw new Exit("failed", "");
+}
+
+/** Asks until the index has caught up. Hits are printed as they come, so an index that is nearly current answers at once. */
+async function searchAll(tree: Tree, words: string, options: Options): Promise<Hits> {
+  const limit = limitOf(options.limit ?? `${USUAL_LIMIT}`);
+  const printed = new Set<string>();
+  for (;; await pause(POLL_MS)) {
+    const found = await search(tree, { words, limit, path: options.in && cleanPath(options.in) });
+    for (const hit of options.json ? [] : found.hits) {
+      if (printed.size === limit || printed.has(hit.path)) continue;
+      printed.add(hit.path);
+      print(options.filesOnly ? visible(hit.path) : linesOf(hit));
+    }
+    if (found.complete || found.trouble || printed.size === limit && found.more) {
+      if (options.json) printJson(found);
+      return found;
+    }
+    // Only the owner may read the status.
+    const status = await tree.readText("/search/status.json").catch(() => "{}");
+    const { names, waiting } = JSON.parse(status);
+    progress.tell(
+      `indexing${names ? `, ${names} names` : ""}${waiting ? `, ${waiting} documents to read` : ""}`,
+    );
+  }
+}
+
+function linesOf({ path, type, excerpt, marks }: Hit): string {
+  const title = styled("bold", visible(path) + (type === "directory" ? "/" : ""));
+  if (excerpt === "") return title;
+  const cuts = [0, ...marks.flat(), excerpt.length];
+  const parts = cuts.slice(1).map((end, i) => {
+    const text = visible(excerpt.slice(cuts[i], end));
+    return i % 2 === 1 ? styled(["bold", "red"], text) : text;
+  });
+  return `${title}\n  ${parts.join("")}`;
+}
+
+function limitOf(text: string): number {
+  if (/^[1-9]\d*$/.test(text) && Number(text) <= HITS_MAX) return Number(text);
+  throw new Exit("usage", `--limit takes a whole number from 1 to ${HITS_MAX}`);
+}

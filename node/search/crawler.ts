@@ -1,0 +1,261 @@
+import {
+  ABSENT_XATTR,
+  Errno,
+  errnoOf,
+  NineError,
+  O,
+  type RemoteAttr,
+  type RemoteFile,
+  S,
+  splitPath,
+  type Tree,
+  WATCHED_XATTR,
+} from "../../9p/mod.ts";
+import { isOutput, isPartName } from "../../faces/files/mod.ts";
+import { mapConcurrently } from "../../lib/slots.ts";
+import { joinPath } from "../../os/mod.ts";
+import { documentReader, plainText } from "./file_text.ts";
+import { isStored, namesToStored, type Place, stampOf } from "./places.ts";
+import { type Row, type SearchIndex, State } from "./search_index.ts";
+
+/** A folder that has a file of this name is not entered. */
+export const NO_INDEX = ".noindex";
+const NOT_ENTERED = [".git", "node_modules"];
+const FILES_AT_ONCE = 32;
+const PATH_LENGTH_MAX = 4096;
+const READ_MS_MAX = 60_000;
+/** Above the limits of the translators, which should fail first. */
+const DOCUMENT_MS_MAX = 600_000;
+
+/** Compares the tree with the index, and brings the index up to date. It reads only files that have changed. */
+export class Crawler {
+  places: readonly Place[] = [];
+  /** Folders of the machine that the node watches, by qid.path. A watch lasts as long as its fid. */
+  readonly #watched = new Map<number, { path: string; fid: RemoteFile }>();
+  readonly #watchedPaths = new Map<string, number>();
+  /** Paths whose changes nobody reports, or that could not be read for a passing reason. */
+  readonly uncertain = new Set<string>();
+
+  /** `onWritten` is called after each change of the index. It may throw to end the crawl. */
+  constructor(
+    readonly tree: Tree,
+    readonly index: SearchIndex,
+    readonly onWritten: () => Promise<void> | void,
+  ) {}
+
+  watchedPath(dir: number): string | undefined {
+    return this.#watched.get(dir)?.path;
+  }
+
+  /** Updates one name. A folder is entered if it is new, or with `isDeep`. */
+  async update(path: string, isDeep: boolean): Promise<void> {
+    if (path === "/") {
+      return await this.#enter(path, this.tree.root, await this.#names(path, this.tree.root) ?? []);
+    }
+    const { dir, name } = splitPath(path);
+    if (name === NO_INDEX) return await this.update(dir, true);
+    if (dir !== "/" && this.index.get(dir)?.state !== State.ENTERED || !this.#isWanted(path)) return;
+    const row = this.index.get(path);
+    const walk = () => this.tree.root.walk(path.split("/").slice(1));
+    if (await this.#visit(path, walk, row, true) === "folder") {
+      await this.#visitFolder(path, walk, row, isDeep);
+    }
+  }
+
+  /** Gives a waiting document to its translator. */
+  async translate(row: Row): Promise<void> {
+    const { path, stamp } = row;
+    const text = await this.#ask(
+      documentReader(path)!(this.tree, path, AbortSignal.timeout(DOCUMENT_MS_MAX)),
+    );
+    // The translator went by the path. Another file's text must never stand under this stamp.
+    const attr = await this.#ask(this.tree.stat(path));
+    if (this.index.get(path)?.id !== row.id) return;
+    this.index.remove(row);
+    if (attr instanceof Failure || stampOf(attr) !== stamp) return void this.uncertain.add(path);
+    if (text instanceof Failure) this.index.add(path, stamp, State.REFUSED);
+    else this.index.add(path, stamp, State.DONE, text);
+    await this.onWritten();
+  }
+
+  #isWanted(path: string): boolean {
+    if (path.length > PATH_LENGTH_MAX || isPartName(splitPath(path).name)) return false;
+    return isStored(this.places, path) || namesToStored(this.places, path).length > 0;
+  }
+
+  /** Updates anything but a folder. */
+  async #visit(
+    path: string,
+    walk: () => Promise<RemoteFile>,
+    row: Row | undefined,
+    mayBeAbsent: boolean,
+  ): Promise<"folder" | void> {
+    const file = await this.#ask(walk());
+    if (file instanceof Failure) return await this.#failed(path, row, file);
+    try {
+      const attr = await this.#ask(file.getattr());
+      if (attr instanceof Failure) return await this.#failed(path, row, attr);
+      // A recipe's output is computed when it is opened, and with the rights of its reader.
+      if (attr.ctimeNsec <= 1 && await this.#ask(isOutput(this.tree, path)) === true) {
+        return await this.#drop(row);
+      }
+      if (file.isDirectory) return "folder";
+      const stamp = stampOf(attr);
+      if (row?.stamp === stamp && row.state !== State.UNREAD) return;
+      const [state, text] = await this.#read(path, file, attr, mayBeAbsent);
+      if (row?.stamp === stamp && state === State.UNREAD) return;
+      await this.#replace(path, stamp, state, text);
+    } finally {
+      file.letGo();
+    }
+  }
+
+  async #read(
+    path: string,
+    file: RemoteFile,
+    { mode, size }: RemoteAttr,
+    mayBeAbsent: boolean,
+  ): Promise<[state: number, text?: string]> {
+    if ((mode & S.IFMT) !== S.IFREG || size === 0) return [State.DONE];
+    // A search must not make a copy with contents on demand fetch them all.
+    if (mayBeAbsent && await this.#isAbsent(file)) return [State.UNREAD];
+    if (documentReader(path)) return [State.WAITING];
+    const late = new AbortController();
+    using _timer = setTimeout(() => late.abort(), READ_MS_MAX);
+    const text = await this.#ask(plainText(file, size, late.signal));
+    if (!(text instanceof Failure)) return [State.DONE, text];
+    if (text.errno !== Errno.EACCES) this.uncertain.add(path);
+    return [State.UNREAD];
+  }
+
+  async #isAbsent(file: RemoteFile): Promise<boolean> {
+    return !(await this.#ask(file.getxattr(ABSENT_XATTR)) instanceof Failure);
+  }
+
+  async #visitFolder(
+    path: string,
+    walk: () => Promise<RemoteFile>,
+    row: Row | undefined,
+    isDeep: boolean,
+  ): Promise<void> {
+    const dir = await this.#ask(walk());
+    if (dir instanceof Failure) return await this.#failed(path, row, dir);
+    try {
+      const stamp = `${dir.qid.path}`;
+      const isKnown = row?.stamp === stamp && row.state === State.ENTERED;
+      if (isKnown && !isDeep) return;
+      // The watch comes before the listing, so that no change falls between them.
+      if (!NOT_ENTERED.includes(splitPath(path).name)) await this.#watch(path, dir);
+      const names = await this.#ask(this.#names(path, dir));
+      if (names instanceof Failure && names.errno !== Errno.EACCES) {
+        return await this.#failed(path, row, names);
+      }
+      if (names instanceof Failure || names === undefined) {
+        if (row?.stamp !== stamp || row.state !== State.DONE) await this.#replace(path, stamp, State.DONE);
+        return;
+      }
+      if (!isKnown) await this.#replace(path, stamp, State.ENTERED);
+      await this.#enter(path, dir, names);
+    } finally {
+      dir.letGo();
+    }
+  }
+
+  /** Undefined for a folder that is not to be entered. */
+  async #names(path: string, dir: RemoteFile): Promise<string[] | undefined> {
+    // Listing another node or a server may wait.
+    if (!isStored(this.places, path)) return namesToStored(this.places, path);
+    if (NOT_ENTERED.includes(splitPath(path).name)) return undefined;
+    await using opened = await dir.clone();
+    const names = await Array.fromAsync((await opened.open(O.RDONLY)).list(), ({ name }) => name);
+    return names.includes(NO_INDEX) ? undefined : names;
+  }
+
+  async #enter(path: string, dir: RemoteFile, all: readonly string[]): Promise<void> {
+    const rows = new Map(this.index.children(path).map((row) => [row.path, row]));
+    const children = [...new Set(all)].map((name) => ({
+      path: joinPath(path, name),
+      walk: () => dir.walk([name]),
+    }))
+      .filter(({ path }) => this.#isWanted(path));
+    const mayBeAbsent = await this.#isAbsent(dir);
+    const kinds = await mapConcurrently(
+      children,
+      FILES_AT_ONCE,
+      ({ path, walk }) => this.#visit(path, walk, rows.get(path), mayBeAbsent),
+    );
+    for (const [i, { path, walk }] of children.entries()) {
+      if (kinds[i] === "folder") await this.#visitFolder(path, walk, rows.get(path), true);
+      rows.delete(path);
+    }
+    for (const row of rows.values()) await this.#drop(row);
+  }
+
+  async #watch(path: string, dir: RemoteFile): Promise<void> {
+    const id = Number(dir.qid.path);
+    if (!isStored(this.places, path) || this.#watched.get(id)?.path === path) return;
+    const seconds = await this.#ask(dir.getxattr(WATCHED_XATTR));
+    // In a volume, every change is an event of the node.
+    if (!(seconds instanceof Failure) && seconds.length === 0) return;
+    const fid = seconds instanceof Failure || this.#watched.has(id)
+      ? undefined
+      : await this.#ask(dir.clone());
+    if (fid === undefined || fid instanceof Failure) return void this.uncertain.add(path);
+    this.#unwatch(path);
+    this.#watched.set(id, { path, fid });
+    this.#watchedPaths.set(path, id);
+  }
+
+  #unwatch(path: string): void {
+    const id = this.#watchedPaths.get(path);
+    if (id === undefined) return;
+    this.#watched.get(id)!.fid.letGo();
+    this.#watched.delete(id);
+    this.#watchedPaths.delete(path);
+  }
+
+  /** Only a name that is surely gone loses its row. */
+  async #failed(path: string, row: Row | undefined, { errno }: Failure): Promise<void> {
+    const gone: number[] = [Errno.ENOENT, Errno.ENOTDIR, Errno.EACCES];
+    if (gone.includes(errno)) await this.#drop(row);
+    else this.uncertain.add(path);
+  }
+
+  async #replace(path: string, stamp: string, state: number, text?: string): Promise<void> {
+    // `translate` may have replaced the row since it was looked up.
+    const old = this.index.get(path);
+    if (old?.state === State.ENTERED) await this.#dropBelow(path);
+    if (old) this.index.remove(old);
+    this.index.add(path, stamp, state, text);
+    await this.onWritten();
+  }
+
+  async #drop(row: Row | undefined): Promise<void> {
+    if (!row) return;
+    if (row.state === State.ENTERED) await this.#dropBelow(row.path);
+    this.#unwatch(row.path);
+    this.index.remove(this.index.get(row.path) ?? row);
+    await this.onWritten();
+  }
+
+  async #dropBelow(dir: string): Promise<void> {
+    for (let rows; (rows = this.index.someBelow(dir)).length > 0; await this.onWritten()) {
+      for (const row of rows) {
+        this.#unwatch(row.path);
+        this.index.remove(row);
+      }
+    }
+  }
+
+  /** A request's result, or its failure. Throws if the connection has ended, since that says nothing about a file. */
+  #ask<T>(request: Promise<T>): Promise<T | Failure> {
+    return request.catch((thrown) => {
+      if (this.tree.client.end) throw new NineError("ECONNRESET", "The node has closed the connection");
+      return new Failure(errnoOf(thrown));
+    });
+  }
+}
+
+class Failure {
+  constructor(readonly errno: number) {}
+}

@@ -1,0 +1,82 @@
+/** The text that is indexed for a file. */
+import { O, pieces, type RemoteFile, type Tree } from "../../9p/mod.ts";
+import { concatenate } from "../../lib/concatenate.ts";
+import { characterStart, formOf, textOf } from "../../lib/text/saved_text.ts";
+
+/** Of a longer text, only the beginning is indexed. */
+const TEXT_BYTES_MAX = 4 * 1024 * 1024;
+/** This much tells whether a file is text. */
+const HEAD_BYTES = 64 * 1024;
+
+type Reader = (tree: Tree, path: string, signal: AbortSignal) => Promise<string>;
+
+const fromXml = (member: string): Reader => async (tree, path, signal) =>
+  xmlText(await output(tree, `/x/zip${path}/${member}`, signal));
+
+/** Documents that are read through translators, by the end of their name. */
+const DOCUMENTS = new Map<string, Reader>([
+  ["pdf", (tree, path, signal) => output(tree, `/x/pdf2text${path}`, signal)],
+  ["xlsx", workbookText],
+  ["xlsm", workbookText],
+  ["docx", fromXml("word/document.xml")],
+  ["ods", fromXml("content.xml")],
+  ["odt", fromXml("content.xml")],
+  ["odp", fromXml("content.xml")],
+]);
+
+/** Undefined for a file that needs no translator. */
+export function documentReader(path: string): Reader | undefined {
+  return DOCUMENTS.get(/\.(\w+)$/.exec(path)?.[1].toLowerCase() ?? "");
+}
+
+/** Opens the file and reads its text, which is empty for other data. It does not wait for a borrow. */
+export async function plainText(file: RemoteFile, size: number, signal: AbortSignal): Promise<string> {
+  await file.open(O.RDONLY | O.NONBLOCK, signal);
+  const head = await file.readBytes(0, Math.min(size, HEAD_BYTES), signal);
+  const text = textIn(head, head.length < size);
+  return text === "" || head.length >= size ? text : await readText(file, size, signal);
+}
+
+async function output(tree: Tree, path: string, signal: AbortSignal): Promise<string> {
+  await using file = await tree.open(path, O.RDONLY, signal);
+  return await readText(file, 0, signal);
+}
+
+async function readText(file: RemoteFile, size: number, signal: AbortSignal): Promise<string> {
+  const parts: Uint8Array[] = [];
+  let length = 0;
+  for await (const piece of pieces(file, { size: Math.min(size, TEXT_BYTES_MAX), signal })) {
+    parts.push(piece.slice());
+    if ((length += piece.length) > TEXT_BYTES_MAX) break;
+  }
+  return textIn(concatenate(parts).subarray(0, TEXT_BYTES_MAX), length > TEXT_BYTES_MAX);
+}
+
+function textIn(bytes: Uint8Array, isCut: boolean): string {
+  const even = bytes.subarray(0, bytes.length - bytes.length % 4);
+  const end = isCut && even.length > 4
+    ? characterStart(even, even.length - 4, formOf(even).charset)
+    : undefined;
+  return textOf(bytes.subarray(0, end))?.text ?? "";
+}
+
+async function workbookText(tree: Tree, path: string, signal: AbortSignal): Promise<string> {
+  let text = "";
+  for (const { name } of await Array.fromAsync(tree.list(`/x/xlsx${path}`, signal))) {
+    if (text.length >= TEXT_BYTES_MAX) break;
+    text += `${name.replace(/\.csv$/, "")}\n${await output(tree, `/x/xlsx${path}/${name}`, signal)}\n`;
+  }
+  return text.slice(0, TEXT_BYTES_MAX);
+}
+
+const ENTITIES: Readonly<Record<string, string>> = { amp: "&", lt: "<", gt: ">", quot: '"', apos: "'" };
+
+/** Formatting may split a word, so only the ends of paragraphs and the elements for blanks part words. */
+function xmlText(xml: string): string {
+  return xml.replace(/<\/\w+:[ph]>/g, "\n").replace(/<\w+:(s|tab|br|line-break)(?=[ />])/g, " $&")
+    .replace(/<[^<>]*>?/g, "")
+    .replace(
+      /&(?:(amp|lt|gt|quot|apos)|#(\d{1,6}|x[0-9a-fA-F]{1,5}));/g,
+      (_, name, code) => name ? ENTITIES[name] : String.fromCodePoint(Number(`0${code}`)),
+    );
+}

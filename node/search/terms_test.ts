@@ -1,0 +1,78 @@
+import assert from "node:assert/strict";
+import { type Cursor, SearchIndex, State } from "./search_index.ts";
+import { excerptOf, parseTerms } from "./terms.ts";
+
+const TEXTS = {
+  "/d/TaxReturn2024.txt": "nothing due",
+  "/d/a.txt": "See plan.md, NOT the old plan.\nThe CAFÉ opens at nine",
+  "/d/b.txt": "md plan invoices 東京都に住む ПРИВЕТ",
+  "/d/\udcf6.txt": "undecodable",
+  [`/d/${String.fromCharCode(0xdcf7)}.txt`]: "undecodable",
+  "/d0/c.txt": "invoices",
+};
+
+Deno.test("queries find words, phrases, prefixes and parts of names, and no query is a syntax error", () => {
+  const index = new SearchIndex(":memory:");
+  for (const [path, text] of Object.entries(TEXTS)) index.add(path, "", State.DONE, text);
+  function found(words: string): string {
+    const paths = new Set<string>();
+    let cursor: Cursor | undefined;
+    do {
+      const { rows, next } = index.candidates(parseTerms(words), ["/d"], cursor);
+      for (const { path } of rows) paths.add(path.slice(3, -4));
+      cursor = next;
+    } while (cursor);
+    return [...paths].sort().join();
+  }
+  const expected = {
+    "plan.md": "a",
+    "plan md": "a,b",
+    '"md plan"': "b",
+    "NOT cafe": "a",
+    "cafe\u0301": "a",
+    "invoice": "",
+    "invoice*": "b",
+    "京都": "b",
+    "都京": "",
+    "привет": "b",
+    "xretur": "TaxReturn2024",
+    "tax due": "TaxReturn2024",
+    "undecodable": "\udcf6,\udcf7",
+    'name:plan (^ "OR \0 -x': "",
+  };
+  assert.deepEqual(Object.fromEntries(Object.keys(expected).map((words) => [words, found(words)])), expected);
+  assert.throws(() => parseTerms('* "" -'), /letter or a digit/);
+  assert.throws(() => parseTerms("a ".repeat(17)), /the limit is 16/);
+});
+
+Deno.test("candidates go on past a ranked group, to the last match", () => {
+  const index = new SearchIndex(":memory:");
+  for (let i = 0; i < 2100; i++) index.add(`/d/${i}`, "", State.DONE, "same");
+  const paths = new Set<string>();
+  let cursor: Cursor | undefined;
+  do {
+    const { rows, next } = index.candidates(parseTerms("same"), ["/"], cursor);
+    for (const { path } of rows) paths.add(path);
+    cursor = next;
+  } while (cursor);
+  assert.equal(paths.size, 2100);
+});
+
+Deno.test("an excerpt is one line from where most terms meet, with its matches marked", () => {
+  function shown(text: string, words: string): string {
+    const { excerpt, marks } = excerptOf(text, parseTerms(words));
+    return marks.reduceRight(
+      (all, [from, to]) => `${all.slice(0, from)}[${all.slice(from, to)}]${all.slice(to)}`,
+      excerpt,
+    );
+  }
+  assert.equal(
+    shown(`rent ${"and ".repeat(99)}\nİ current Rent\x1b\n of the Café`, "rent cafe"),
+    "İ current [Rent] of the [Café]",
+  );
+  assert.equal(shown("a plan, then plan.md", "plan.md"), "a plan, then [plan.md]");
+  assert.equal(shown("two invoices", "invo*"), "two [invoices]");
+  assert.equal(shown("東京都に住む", "京都"), "東[京都]に住む");
+  assert.match(shown(`${"before ".repeat(99)}x ${"after ".repeat(99)}`, "x"), /^…(before )+\[x\]( after)+…$/);
+  assert.equal(shown("other", "x"), "");
+});

@@ -1,0 +1,31 @@
+import { socketOf } from "../../home/mod.ts";
+import type { Search } from "../../search/mod.ts";
+import { mountOnDemand } from "../mount_on_demand.ts";
+import { mounts } from "../mounts.ts";
+import { declareService } from "../service.ts";
+
+const load = (): Promise<typeof import("../../search/mod.ts")> =>
+  import(import.meta.resolve("../../search/mod.ts"));
+
+/** `/search`: finds files by words in their names and contents. */
+export const search = declareService({
+  name: "search",
+  needs: { mounts },
+  paths: { search: { kind: "control" } },
+  async start(node) {
+    const { home, namespace, owned, launch, onRested } = node;
+    const socket = launch?.onlySocket ?? socketOf(home);
+    const options = { namespace, owned, folder: `${home}/search`, socket, onRested };
+    let running: Search | undefined;
+    await mountOnDemand(node, "search", 0o555, async () => {
+      running = new (await load()).Search(options);
+      return running.files();
+    });
+    namespace.openToScopes.add(node.paths.defaults.get("search")!);
+    return {
+      options,
+      status: () => running?.trouble ? { searchTrouble: running.trouble } : {},
+      stop: () => running?.stop(),
+    };
+  },
+});
