@@ -67,7 +67,7 @@ Deno.test("lux9 help lists every command and the exit codes, and each command ha
   for (const { name, summary } of COMMANDS) {
     assert.match(out, new RegExp(`^  ${name} .*${summary.slice(0, 12)}`, "m"));
   }
-  assert.match(out, /\n\nStart here:\n {2}up .*\n( {2}\w.*\n){4}\n/);
+  assert.match(out, /\n\nStart here:\n {2}init .*\n {2}up .*\n( {2}\w.*\n){4}\n/);
   assert.doesNotMatch(out, /^Commands:/m, "every command is in a group");
   assert.match(out, /3 the node cannot be reached/);
   const { buildProgram } = await import("./program.ts");

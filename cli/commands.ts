@@ -11,6 +11,7 @@ export interface CommandRow {
 /** The commands under the headings of `lux9 --help`: name, summary, and the module that exports `define`. */
 const GROUPS: Readonly<Record<string, readonly (readonly [string, string, string])[]>> = {
   "Start here": [
+    ["init", "set up a node by a few questions", "./commands/everyday/init.ts"],
     ["up", "run a node", "./commands/node/up_usage.ts"],
     ["status", "show the state of the node", "./commands/node/status.ts"],
     ["mount", "mount the node's tree on a folder", "./commands/mount.ts"],
