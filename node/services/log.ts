@@ -20,7 +20,7 @@ export const log = declareService({
   name: "log",
   paths: { log: { kind: "blocking", isReserved: true } },
   keys: { audit: KEYS.audit },
-  async start({ namespace, owned, call, audit }): Promise<LogService> {
+  async start({ namespace, owned, call, audit, paths }): Promise<LogService> {
     const changed: LogService["changed"] = new Subscribers();
     const watched: LogService["watched"] = new Subscribers();
     let unlisten: (() => void) | undefined;
@@ -28,6 +28,8 @@ export const log = declareService({
     function tell(event: ChangeEvent, view: View): void {
       // Exchanges change no file by what is written to them.
       if (event.path.startsWith("/sync/")) return;
+      // Nor does a search, and others need not hear of it.
+      if (event.path === "/search/query" && paths.isControl("search")) return;
       logs.event(event, view);
       changed.emit(event, view);
     }
