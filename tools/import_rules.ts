@@ -538,8 +538,21 @@ export const IMPORT_RULES: readonly ImportRule[] = [
     reason: "it runs in a browser, which gets no other folder",
   },
   {
+    part: "faces/page/worker",
+    mayImport: [
+      "faces/page/app",
+      "state/text",
+      "state/tree",
+      "translators/manifest",
+      "translators/pipeline",
+      "translators/wasi",
+    ],
+    reason: "it runs in a browser, which gets only code that needs no Deno",
+    pastDoors: true,
+  },
+  {
     part: "faces/page",
-    mayImport: ["faces/http"],
+    mayImport: ["faces/http", "translators/gallery", "translators/manifest"],
     reason: "the page's files are served to anybody, so their server has no way to the tree",
   },
   {

@@ -3,8 +3,9 @@ import { readdirSync, readFileSync } from "node:fs";
 import { stripTypeScriptTypes } from "node:module";
 import { extname } from "node:path";
 import { fileURLToPath } from "node:url";
-import type { Hono } from "hono";
-import { faceApp, type FaceEnv } from "../http/mod.ts";
+import type { Context, Hono } from "hono";
+import { faceApp, type FaceEnv, HttpError } from "../http/mod.ts";
+import type { OfflineFile } from "./offline_files.ts";
 
 const APP = fileURLToPath(new URL("app/", import.meta.url));
 const TYPES: Record<string, string> = {
@@ -28,31 +29,44 @@ export function page(): Hono<FaceEnv> {
     const stored = readFileSync(APP + name);
     const body = name.endsWith(".ts") ? stripTypeScriptTypes(stored.toString()) : new Uint8Array(stored);
     const etag = `"${createHash("sha256").update(body).digest("base64url")}"`;
-    app.get(pathOf(name), (c) => {
-      const isKnown = c.req.header("If-None-Match")?.includes(etag);
-      return new Response(isKnown ? null : body, {
-        status: isKnown ? 304 : 200,
-        headers: {
-          "Content-Type": TYPES[extname(name)],
-          "Content-Security-Policy": policy(new URL(c.req.url).host, c.env.base),
-          "Cache-Control": "no-cache",
-          "Service-Worker-Allowed": `${c.env.base}/`,
-          ETag: etag,
-        },
-      });
+    app.get(pathOf(name), (c) => send(c, { type: TYPES[extname(name)], etag, read: () => body }));
+  }
+  let offline: Promise<Map<string, OfflineFile>> | undefined;
+  for (const route of ["/app/offline.json", "/app/lux9/*", "/app/translators/*"]) {
+    app.get(route, async (c) => {
+      offline ??= import(import.meta.resolve("./offline_files.ts"))
+        .then((loaded: typeof import("./offline_files.ts")) => loaded.offlineFiles());
+      const file = (await offline).get(c.req.path.slice("/app/".length));
+      if (!file) throw new HttpError(404, "ENOENT", "The page has no such file");
+      // A Worker has the policy of its own script, so the page itself still cannot compile WebAssembly.
+      return send(c, file, " 'wasm-unsafe-eval'");
     });
   }
   return app;
 }
 
-function policy(host: string, base: string): string {
+function send(c: Context<FaceEnv>, { type, etag, read }: OfflineFile, moreScripts = ""): Response {
+  const isKnown = c.req.header("If-None-Match")?.includes(etag);
+  return new Response(isKnown ? null : read(), {
+    status: isKnown ? 304 : 200,
+    headers: {
+      "Content-Type": type,
+      "Content-Security-Policy": policy(new URL(c.req.url).host, c.env.base, moreScripts),
+      "Cache-Control": "no-cache",
+      "Service-Worker-Allowed": `${c.env.base}/`,
+      ETag: etag,
+    },
+  });
+}
+
+function policy(host: string, base: string, moreScripts: string): string {
   // 'self' would cover users' scripts below /api. A policy cannot name an IPv6 address.
   const own = /^[a-z0-9.-]+(:\d+)?$/.test(host) ? `${host}${base}/app/` : "'self'";
   return [
     "default-src 'none'",
-    `script-src ${own}`,
+    `script-src ${own}${moreScripts}`,
     `style-src ${own}`,
-    "img-src 'self' data:",
+    "img-src 'self' data: blob:",
     "media-src 'self'",
     "connect-src 'self'",
     "manifest-src 'self'",

@@ -6,7 +6,7 @@ export interface Lab {
   signInUrl(): Promise<string>;
   newToken(scope: string): Promise<string>;
   revokeScopedTokens(): Promise<void>;
-  put(path: string, body: string | Uint8Array<ArrayBuffer>, on?: "second"): Promise<void>;
+  put(path: string, body: string | Uint8Array<ArrayBuffer>, on?: "second", modified?: Date): Promise<void>;
   /** Undefined where there is no such file. */
   read(path: string, on?: "second"): Promise<string | undefined>;
   lux9(...words: string[]): Promise<string>;
@@ -14,4 +14,15 @@ export interface Lab {
   second(...words: string[]): Promise<string>;
   stop(): Promise<unknown>;
   start(): Promise<void>;
+  signal(name: "SIGSTOP" | "SIGCONT"): void;
 }
+
+/** Each has its own node and browser. */
+export const TOUR_NAMES = [
+  "basics",
+  "daily files",
+  "photos",
+  "servers, advice and ask",
+  "a pinned folder",
+] as const;
+export type Tour = typeof TOUR_NAMES[number];

@@ -1,10 +1,18 @@
 /** The parts of the page that need no browser. */
 import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";
+import { writeFile } from "node:fs/promises";
+import { dirname } from "node:path";
 import fc from "fast-check";
 import { diffLines } from "../../faces/page/app/base/diff.ts";
+import { numbered } from "../../faces/page/app/base/paths.ts";
 import { recipeText, stageText } from "../../faces/page/app/base/pipeline.ts";
 import { decode } from "../../faces/page/app/base/text.ts";
+import { sorted } from "../../faces/page/app/folder/order.ts";
+import { conflictPath } from "../../faces/page/app/offline/conflict_path.ts";
+import type { Outcome } from "../../faces/page/app/offline/jobs.ts";
+import { offlineFiles } from "../../faces/page/offline_files.ts";
+import { isName, lostName } from "../../state/entries/mod.ts";
 import { parsePipeline } from "../../translators/pipeline/mod.ts";
 import { parseRecipe } from "../../translators/recipe/mod.ts";
 
@@ -54,4 +62,60 @@ Deno.test("decode: a text is editable only where saving keeps its bytes", () => 
   assert.equal(decode(Buffer.from("Kö").subarray(0, 2), true)!.text, "K");
   assert.ok(decode(Buffer.from(`name\0${",value".repeat(20)}`)));
   assert.equal(decode(new Uint8Array(64)), undefined);
+});
+
+Deno.test("sorted: folders come first, and equal entries go by name", () => {
+  const entry = (path: string, size: number, type = "file") => ({ path, size, type, modified: "2020-01-01" });
+  const entries = [
+    entry("a10", 5),
+    entry("z", 9, "directory"),
+    entry("a2", 5),
+    entry("b", 7),
+    entry("y", 1, "directory"),
+  ];
+  assert.equal(sorted(entries, "Largest first").map(({ path }) => path).join(), "y,z,b,a2,a10");
+  assert.equal(sorted(entries, "Name, reversed").map(({ path }) => path).join(), "z,y,b,a10,a2");
+});
+
+Deno.test("numbered: the number stands before the extension", () => {
+  assert.deepEqual(
+    ["/a.b/c", "/v1.2.txt", "/a.tar.gz", "/.profile"].map((path) => numbered(path, 2)),
+    ["/a.b/c (2)", "/v1.2 (2).txt", "/a (2).tar.gz", "/.profile (2)"],
+  );
+});
+
+Deno.test("conflictPath: a volume takes it for a conflict, also of a long name", () => {
+  for (const name of ["a.md", "😀".repeat(63)]) {
+    const made = conflictPath(`/data/${name}`, "0123456789abcdef01").slice("/data/".length);
+    assert.ok(isName(made) && name.startsWith(lostName(made)!), made);
+  }
+});
+
+Deno.test("offlineFiles: the page's Worker links and runs with the modules that a browser gets", async () => {
+  const folder = await Deno.makeTempDir({ prefix: "lux9-" });
+  try {
+    for (const [name, { read }] of offlineFiles()) {
+      const contents = read();
+      if (name.endsWith(".ts")) assert.doesNotMatch(String(contents), /\bDeno\.[a-z]|\bBuffer\./, name);
+      await Deno.mkdir(dirname(`${folder}/${name}`), { recursive: true });
+      await writeFile(`${folder}/${name}`, contents);
+    }
+    const worker = new Worker(`file://${folder}/lux9/faces/page/worker/main.ts`, { type: "module" });
+    const run = (pipeline: string) =>
+      new Promise<Outcome>((done) => {
+        worker.onmessage = ({ data }) => done(data);
+        worker.postMessage({
+          kind: "run",
+          pipeline,
+          input: Buffer.from("b\nc\na\n"),
+          names: ["sort", "head"],
+        });
+      });
+    assert.equal(new TextDecoder().decode((await run("sort,head:2")).bytes), "a\nb\n");
+    assert.match((await run("head:n=x")).error!, /must be of type integer/);
+    assert.equal((await run("wc")).error, "wc runs only on the node");
+    worker.terminate();
+  } finally {
+    await Deno.remove(folder, { recursive: true });
+  }
 });

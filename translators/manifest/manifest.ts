@@ -1,9 +1,7 @@
 import { z } from "zod";
 import { checkedYaml } from "../../yaml/mod.ts";
 import { bytesOf, bytesText, millisecondsOf, timeText } from "./amounts.ts";
-
-/** What a module is called, in paths and recipes. */
-export const NAME = /^[a-z][a-z0-9-]{0,31}$/;
+import { NAME } from "./name.ts";
 
 const MANIFEST_CHARS_MAX = 64 * 1024;
 const PARAMETERS_MAX = 64;

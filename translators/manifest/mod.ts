@@ -11,9 +11,9 @@ export {
   LIMITS_DEFAULT,
   type Manifest,
   manifestJsonSchema,
-  NAME,
   type Parameter,
   parseManifest,
   readsText,
 } from "./manifest.ts";
+export { NAME } from "./name.ts";
 export { runLimits } from "./run_limits.ts";

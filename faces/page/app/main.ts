@@ -1,13 +1,15 @@
 /** Signs in, draws the frame, and shows the view that the address names: `#/VIEW/PATH?QUERY`. */
-import { connection, get } from "./base/api.ts";
-import { followChanges } from "./base/changes.ts";
+import { adviceRead, readAdvice } from "./base/advice.ts";
+import { connection, get, hasStatus, startWatchdog } from "./base/api.ts";
+import { followChanges, poll } from "./base/changes.ts";
 import { div, fill, h, span } from "./base/dom.ts";
+import { arrive, enter } from "./base/history.ts";
 import { isWithin, link, nameOf } from "./base/paths.ts";
-import { forgetAll } from "./base/seen.ts";
-import { currentSession, type Session, signIn, signOut } from "./base/session.ts";
+import { currentSession, forgetSession, type Session, signIn, signOut } from "./session.ts";
 import { registerServiceWorker } from "./base/trusted.ts";
-import { latest, mayLeave } from "./base/view.ts";
+import { latest, mayLeave, type View } from "./base/view.ts";
 import { visible } from "./base/words.ts";
+import { forgetCopies, forgetPinned, pinningUsers } from "./offline/users.ts";
 import {
   failure,
   heading,
@@ -17,27 +19,53 @@ import {
   messageOf,
   toasts,
 } from "./parts/controls.ts";
-import { icon } from "./parts/icon.ts";
+import { type Destination, drawNavigation, nav, setCount } from "./parts/navigation.ts";
 import * as files from "./views/files.ts";
-import { signInForm } from "./views/sign_in.ts";
+import { signInForm } from "./sign_in.ts";
 
-const VIEWS = [
-  { name: "files", title: "Files", hasPath: true, load: () => files },
+interface ViewRow extends Destination {
+  /** Who finds it in the navigation, if not everybody. */
+  readonly listedFor?: "owner" | "nobody";
+  load(): Promise<{ view: View }>;
+}
+
+const VIEWS: readonly ViewRow[] = [
+  { name: "files", title: "Files", hasPath: true, load: () => Promise.resolve(files) },
   { name: "time", title: "Time", hasPath: true, load: () => import("./views/time.ts") },
-  { name: "conflicts", title: "Conflicts", hasPath: false, load: () => import("./views/conflicts.ts") },
+  { name: "conflicts", title: "Conflicts", load: () => import("./views/conflicts.ts") },
   { name: "compute", title: "Compute", hasPath: true, load: () => import("./views/compute.ts") },
-  { name: "mesh", title: "Mesh", hasPath: false, load: () => import("./views/mesh.ts") },
-] as const;
+  { name: "mesh", title: "Mesh", load: () => import("./views/mesh.ts") },
+  {
+    name: "advice",
+    title: "Advice",
+    isMinor: true,
+    listedFor: "owner",
+    load: () => import("./views/advice.ts"),
+  },
+  {
+    name: "servers",
+    title: "Servers",
+    isMinor: true,
+    listedFor: "owner",
+    load: () => import("./views/servers.ts"),
+  },
+  { name: "links", title: "Links", isMinor: true, load: () => import("./views/links.ts") },
+  { name: "pinned", title: "Offline", isMinor: true, load: () => import("./views/pinned.ts") },
+  { name: "ask", title: "Ask", listedFor: "nobody", load: () => import("./views/ask.ts") },
+  { name: "more", title: "More", listedFor: "nobody", load: () => import("./views/more.ts") },
+];
 const THEME = "lux9-theme";
 const TICKET = "#ticket=";
+const ADVICE_MS = 60_000;
 
 const main = h("main");
-const nav = h("nav", { "aria-label": "Views" });
 const next = latest();
-let scopes: Session["scopes"];
+let session: Session;
 let home = "/";
 /** The file or folder that the person looked at last. It goes along from view to view. */
 let subject = "/";
+/** The view could not be shown for lack of the node. */
+let awaitsNode = false;
 
 document.documentElement.style.colorScheme = localStorage.getItem(THEME) ?? "";
 addEventListener("unhandledrejection", (event) => {
@@ -45,7 +73,7 @@ addEventListener("unhandledrejection", (event) => {
   else lastingToast(messageOf(event.reason));
 });
 addEventListener("beforeunload", (event) => {
-  if (document.querySelector("[data-unsaved], [data-uploading]")) event.preventDefault();
+  if (document.querySelector("[data-unsaved], [data-working]")) event.preventDefault();
 });
 addEventListener("hashchange", ({ oldURL }) => {
   if (location.hash.startsWith(TICKET)) location.reload();
@@ -60,29 +88,69 @@ async function start(): Promise<void> {
     history.replaceState(null, "", "./");
     await signIn(ticket);
   }
-  const status = h("aside", { class: "offline", "aria-label": "Connection", "aria-live": "polite" });
-  connection.addEventListener(
-    "offline",
-    () => status.textContent ||= "Offline. You see what was here when you last looked.",
-  );
-  connection.addEventListener("online", () => status.textContent = "");
-  const session = await currentSession();
-  if (!session) return fill(document.body, signInForm());
+  const status = connectionStatus();
+  // With pinned folders, a node that does not answer must not hold up the start.
+  if (pinningUsers().length > 0) startWatchdog();
+  const signedIn = await currentSession();
+  if (!signedIn) return fill(document.body, signInForm());
+  session = signedIn;
   connection.addEventListener("signedout", async () => {
-    await forgetAll();
+    await forgetSession();
     if (!document.querySelector("[data-unsaved]")) return location.reload();
     lastingToast("Your session has ended. Sign in again in another tab, then save here.");
   });
-  fill(document.body, frame(session), div("content", status, main), toasts);
+  await forgetCopies(session.user);
+  if (pinningUsers().includes(session.user)) (await import("./offline/pinned.ts")).pinnedOf(session.user);
+  fill(document.body, frame(), div("content", status, main), toasts);
   followChanges();
-  ({ scopes } = session);
-  const path = scopes?.[0]?.path ?? "/data";
-  subject = home = await get("stat", { path }).then(() => path, () => "/");
+  const path = session.scopes?.[0]?.path ?? "/data";
+  subject = home = await get("stat", { path }).then(
+    () => path,
+    (thrown) => hasStatus(thrown, 0) ? path : "/",
+  );
   await route();
   registerServiceWorker();
+  if (session.isOwner) followAdvice();
 }
 
-function frame({ user }: Session): HTMLElement {
+function connectionStatus(): HTMLElement {
+  const status = h("aside", { class: "offline", "aria-label": "Connection", "aria-live": "polite" });
+  connection.addEventListener("offline", () => {
+    status.textContent ||= pinningUsers().length > 0
+      ? "Offline. Edits in pinned folders wait here until the node is back."
+      : "Offline. You see what was here when you last looked.";
+  });
+  connection.addEventListener("online", () => {
+    status.textContent = "";
+    if (awaitsNode) route();
+  });
+  return status;
+}
+
+function followAdvice(): void {
+  adviceRead.addEventListener("count", (event) => setCount("advice", (event as CustomEvent).detail));
+  readAdvice().catch(() => {});
+  poll(new AbortController().signal, readAdvice, ADVICE_MS);
+}
+
+function askField(): HTMLElement {
+  const input = h("input", {
+    type: "search",
+    maxlength: 500,
+    required: true,
+    placeholder: "Ask Lux9…",
+    "aria-label": "Ask Lux9",
+    title: "Say what you want, such as: bring back budget.ods as it was yesterday",
+    enterkeyhint: "go",
+  });
+  function onsubmit(event: Event): void {
+    event.preventDefault();
+    location.hash = `${link("ask")}?${new URLSearchParams({ request: input.value })}`;
+  }
+  return h("form", { class: "ask", role: "search", onsubmit }, input);
+}
+
+function frame(): HTMLElement {
   return h(
     "header",
     {},
@@ -92,13 +160,14 @@ function frame({ user }: Session): HTMLElement {
       h("img", { src: "app/icon.svg", alt: "", width: 30, height: 30 }),
       "Lux9",
     ),
+    askField(),
     nav,
     div(
       "account",
-      span("grow muted", visible(user)),
+      span("grow muted", visible(session.user)),
       iconButton("theme", "Switch between dark and light", switchTheme),
-      iconButton("leave", "Sign out", () => {
-        if (!mayLeave()) return;
+      iconButton("leave", "Sign out", async () => {
+        if (!mayLeave() || !await forgetPinned()) return;
         fill(document.body);
         return signOut();
       }),
@@ -115,11 +184,13 @@ function switchTheme(): void {
 
 async function route(): Promise<void> {
   const signal = next();
+  const spot = enter();
   const [, name, written, query] = /^#\/(\w+)(\/[^?]*)?(?:\?(.*))?$/.exec(location.hash) ?? [];
   const chosen = VIEWS.find((view) => view.name === name) ?? VIEWS[0];
   for (const open of document.querySelectorAll("dialog")) open.close();
   // The old view stays in sight until the new one is ready, but takes no more clicks.
   main.inert = true;
+  awaitsNode = false;
   let content;
   try {
     const path = written ? decodeURIComponent(written).replace(/(?<=.)\/+$/, "") : home;
@@ -128,19 +199,23 @@ async function route(): Promise<void> {
       " · ",
     );
     const mayChange = path !== "/" && !isWithin(path, "/snap") &&
-      (scopes?.some((scope) => scope.write && isWithin(path, scope.path)) ?? true);
+      (session.scopes?.some((scope) => scope.write && isWithin(path, scope.path)) ?? true);
     content = await (await chosen.load()).view({
       path,
       query: new URLSearchParams(query),
+      user: session.user,
       mayChange,
+      isReturn: spot !== undefined,
       signal,
     });
   } catch (thrown) {
+    awaitsNode = !signal.aborted && hasStatus(thrown, 0);
     content = [
       heading(
         chosen.title,
         "This cannot be shown",
         linkButton("files", "Back to your files", link("files", home)),
+        awaitsNode && pinningUsers().length > 0 && linkButton("pinned", "Pinned folders", link("pinned")),
       ),
       failure(thrown),
     ];
@@ -148,22 +223,11 @@ async function route(): Promise<void> {
   if (signal.aborted) return;
   main.inert = false;
   fill(main, content);
-  scrollTo(0, 0);
-  // A screen reader says where the person is now.
-  main.querySelector("h1")?.focus({ preventScroll: true });
+  arrive(main, spot);
 }
 
 function drawLinks(current: string, path: string): void {
   subject = path === "/" ? home : path;
-  fill(
-    nav,
-    VIEWS.map(({ name, title, hasPath }) =>
-      h(
-        "a",
-        { href: link(name, hasPath ? subject : "/"), "aria-current": name === current && "page" },
-        icon(name),
-        title,
-      )
-    ),
-  );
+  const listed = VIEWS.filter(({ listedFor }) => !listedFor || listedFor === "owner" && session.isOwner);
+  drawNavigation(listed, current, subject);
 }

@@ -58,10 +58,8 @@ export async function files(me: Person): Promise<void> {
   await me.sees("from elsewhere");
 
   await me.follow("data");
-  await me.find("searchbox", "Search by name").fill("9P");
-  await me.find("link", "notes/9p.md").waitFor();
-  await page.keyboard.press("Tab");
-  await page.keyboard.press("Enter");
+  await me.find("searchbox", "Search this folder").fill("9P");
+  await me.find("link", "notes/9p.md").press("Enter");
   await me.find("heading", "9P in a page").waitFor();
   await me.check("markdown");
 }
@@ -85,7 +83,7 @@ async function dragging(me: Person): Promise<void> {
     }
     await me.sees("Replace towns.csv?");
     await me.page.locator("progress").waitFor();
-    await me.press("Cancel");
+    await me.press("Skip");
     await me.page.locator("progress").waitFor({ state: "detached" });
     assert.equal(await me.lab.read("/data/inbox/album/one.txt"), "dropped");
     const stat = await me.page.evaluate(async () =>

@@ -19,7 +19,7 @@ export class Person {
     await this.find("button", name)[this.size === "phone" ? "tap" : "click"]();
   }
 
-  async follow(...names: string[]): Promise<void> {
+  async follow(...names: (string | RegExp)[]): Promise<void> {
     for (const name of names) {
       const link = this.find("link", name).first();
       await this.#navigate(
@@ -27,6 +27,21 @@ export class Person {
         () => link[this.size === "phone" ? "tap" : "click"](),
       );
     }
+  }
+
+  /** Opens a view that a phone has behind More. Its name may end in a count. */
+  async goTo(view: string): Promise<void> {
+    if (this.size === "phone") await this.follow(/^More( \d+)?$/);
+    await this.follow(new RegExp(`^${view}( \\d+)?$`));
+  }
+
+  /** Waits until the listing has these names, in this order. */
+  async lists(...names: string[]): Promise<void> {
+    await this.page.waitForFunction(
+      (names) =>
+        [...document.querySelectorAll(".entries .name")].map((one) => one.textContent).join("/") === names,
+      names.join("/"),
+    );
   }
 
   async open(view: string, path: string): Promise<void> {

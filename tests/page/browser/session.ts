@@ -19,7 +19,7 @@ export async function firstView(me: Person): Promise<void> {
 export async function openFirstView(page: Page, url: string): Promise<{ ms: number; bytes: number }> {
   await page.addInitScript(() => {
     new MutationObserver(() => {
-      if (document.querySelector(".list")) performance.mark("listed");
+      if (document.querySelector(".entries li")) performance.mark("listed");
     }).observe(document, { childList: true, subtree: true });
   });
   await page.goto(url);
@@ -64,6 +64,7 @@ export async function scopedToken(me: Person): Promise<void> {
   await me.follow("9p.md");
   await me.find("heading", "9P in a page").waitFor();
   assert.equal(await me.find("button", "Edit").count(), 0);
+  assert.equal(await page.locator("a[href^='#/servers'], a[href^='#/advice']").count(), 0);
   await me.press("Switch between dark and light");
   assert.equal(await page.evaluate(() => getComputedStyle(document.body).colorScheme), "light");
   for (const folder of ["notes", "inbox"]) await lab.put(`/data/${folder}/a.conflict-687ad3b3-4bdae1ad`, "");

@@ -2,16 +2,27 @@ import assert from "node:assert/strict";
 import { createRequire } from "node:module";
 import type { BrowserContext, BrowserType } from "playwright-core";
 import { slowness, within } from "../../slowness.ts";
-import type { Lab } from "../lab.ts";
+import type { Lab, Tour } from "../lab.ts";
 import { compute, conflicts, editing, files, inviting, revoking, time } from "./activities.ts";
 import { anotherSite, hostileFiles } from "./bad_input.ts";
+import { searchingContents, selecting, sharing, skippingUploads, sorting, zipping } from "./daily_files.ts";
+import { advice, asking, servers } from "./node_views.ts";
 import { Person } from "./person.ts";
+import { ALBUM, makeAlbum, photos, scrollThrough } from "./photos.ts";
+import { comingBack, computingOffline, editingOffline, pinning, refusedEdit, silentNode } from "./pinned.ts";
 import { firstView, offline, openFirstView, scopedToken } from "./session.ts";
 
 // The suite runs with the product's import map, which has no packages for tests.
 const { chromium }: { chromium: BrowserType } = createRequire(import.meta.url)("playwright-core");
 
-const ACTIVITIES = [firstView, files, editing, time, compute, inviting, conflicts, revoking];
+const BASICS = [files, editing, time, compute, inviting, conflicts, revoking];
+const TOURS: Record<Tour, (isDesktop: boolean) => ((me: Person) => Promise<void>)[]> = {
+  basics: (isDesktop) => [...BASICS, ...isDesktop ? [hostileFiles, anotherSite] : [offline, scopedToken]],
+  "daily files": () => [sorting, selecting, zipping, skippingUploads, sharing, searchingContents],
+  photos: () => [photos],
+  "servers, advice and ask": () => [servers, advice, asking],
+  "a pinned folder": () => [pinning, computingOffline, editingOffline, comingBack, silentNode, refusedEdit],
+};
 const SIZES = {
   desktop: { viewport: { width: 1280, height: 900 }, colorScheme: "light" },
   phone: { viewport: { width: 375, height: 760 }, colorScheme: "dark", isMobile: true, hasTouch: true },
@@ -19,7 +30,12 @@ const SIZES = {
 const WAIT_MS = 30_000;
 const STEP_MS = 120_000;
 
-export async function visit(t: Deno.TestContext, lab: Lab, size: keyof typeof SIZES): Promise<void> {
+export async function visit(
+  t: Deno.TestContext,
+  lab: Lab,
+  size: keyof typeof SIZES,
+  tour: Tour,
+): Promise<void> {
   await using stack = new AsyncDisposableStack();
   const context = await launch(stack, lab.chromium, size);
   const [page] = context.pages();
@@ -29,12 +45,7 @@ export async function visit(t: Deno.TestContext, lab: Lab, size: keyof typeof SI
     if (request.url().startsWith("http") && !request.url().startsWith(lab.url)) problems.push(request.url());
   });
   const person = new Person(page, lab, size);
-  for (
-    const step of [
-      ...ACTIVITIES,
-      ...size === "desktop" ? [hostileFiles, anotherSite] : [offline, scopedToken],
-    ]
-  ) {
+  for (const step of [firstView, ...TOURS[tour](size === "desktop")]) {
     context.setDefaultTimeout(WAIT_MS * slowness());
     const isGood = await t.step(step.name, async () => {
       assert.ok(
@@ -56,6 +67,23 @@ export async function visit(t: Deno.TestContext, lab: Lab, size: keyof typeof SI
 export async function timeFirstView(path: string, url: string): Promise<{ ms: number; bytes: number }> {
   await using stack = new AsyncDisposableStack();
   return await openFirstView((await launch(stack, path, "desktop")).pages()[0], url);
+}
+
+/** For `deno task bench-page`: the times between frames while a folder of new photos scrolls by. */
+export async function timeScrolling(
+  lab: Lab,
+  size: keyof typeof SIZES,
+  pxPerFrame: number,
+): Promise<number[]> {
+  await using stack = new AsyncDisposableStack();
+  const [page] = (await launch(stack, lab.chromium, size)).pages();
+  await openFirstView(page, await lab.signInUrl());
+  await makeAlbum(page, lab, 1600, true);
+  const person = new Person(page, lab, size);
+  await person.open("files", ALBUM);
+  await person.sees("2,000 items");
+  await page.locator(".tiles img").first().waitFor();
+  return await scrollThrough(page, pxPerFrame);
 }
 
 async function launch(

@@ -31,9 +31,11 @@ export class ApiError extends Error {
 export const hasStatus = (thrown: unknown, status: number): boolean =>
   thrown instanceof ApiError && thrown.status === status;
 
-/** Sends `online`, `offline` and `signedout`. */
+/** Sends `offline`, `online` when the node is back, and `signedout`. */
 export const connection = new EventTarget();
 export const TEXT_BYTES_MAX = 1024 * 1024;
+const DOUBT_MS = 2000;
+const PROBE_MS = 6000;
 
 export function apiUrl(route: string, query?: Record<string, string>): string {
   return `${BASE}/api/v1/${route}${query ? `?${new URLSearchParams(query)}` : ""}`;
@@ -42,21 +44,83 @@ export const fileUrl = (path: string): string => apiUrl(`files${encodePath(path)
 export const runUrl = (pipeline: string, path: string): string =>
   apiUrl(`run/${encodeURIComponent(pipeline)}`, { path });
 
-export async function request(url: string, init: RequestInit = {}): Promise<Response> {
+/** Answers in place of a node that is out of reach, or returns undefined. Its errors are ApiErrors. */
+export type StandIn = (url: string, init: RequestInit) => Promise<Response | undefined>;
+
+let standIn: StandIn | undefined;
+/** `doubtful` follows a failed request. `away` follows a failed probe: requests then fail without waiting for the network. */
+let reach: "there" | "doubtful" | "away" = "there";
+let cutOff = new AbortController();
+let isProbing = false;
+let hasWatchdog = false;
+
+export const isOffline = (): boolean => reach !== "there";
+
+export function setStandIn(given: StandIn): void {
+  standIn = given;
+  startWatchdog();
+}
+
+/** Away from home, a request to the node's address gets no answer at all, for minutes. From now on a slow one causes a probe. */
+export function startWatchdog(): void {
+  hasWatchdog = true;
+}
+
+export function request(url: string, init: RequestInit = {}): Promise<Response> {
+  return requestNode(url, init).catch(async (thrown) =>
+    hasStatus(thrown, 0) && await standIn?.(url, init) || Promise.reject(thrown)
+  );
+}
+
+/** As `request`, but only the node answers. */
+export async function requestNode(url: string, init: RequestInit = {}): Promise<Response> {
+  if (reach === "away" && url !== apiUrl("session")) throw unreachable();
+  const watchdog = hasWatchdog ? setTimeout(probe, DOUBT_MS) : undefined;
+  // A change that is cut off may still happen, so it is left to end by itself.
+  const signal = AbortSignal.any([init.signal, !init.method && cutOff.signal].filter((one) => !!one));
   // The browser's own cache would outlast a sign-out.
-  const response = await fetch(url, { cache: "no-store", ...init }).catch(() => undefined);
+  const response = await fetch(url, { cache: "no-store", ...init, signal }).catch(() => undefined);
+  clearTimeout(watchdog);
   init.signal?.throwIfAborted();
   const said = response && !response.ok ? await response.json().catch(() => undefined) : undefined;
   // A proxy answers for a node that is down.
   if (!response || response.status >= 502 && !said?.code) {
+    if (reach === "there") reach = "doubtful";
     connection.dispatchEvent(new Event("offline"));
-    throw new ApiError(0, "The node cannot be reached. Try again when it is back");
+    probe();
+    throw unreachable();
   }
-  connection.dispatchEvent(new Event(response.status === 401 ? "signedout" : "online"));
+  const wasOffline = isOffline();
+  reach = "there";
+  if (wasOffline) connection.dispatchEvent(new Event("online"));
+  if (response.status === 401) connection.dispatchEvent(new Event("signedout"));
   if (!response.ok) {
     throw new ApiError(response.status, said?.message ?? `The node answered ${response.status}`);
   }
   return response;
+}
+
+/** Asks until the node answers. The answer also tells whether the token was revoked. */
+export async function probe(): Promise<void> {
+  if (isProbing) return;
+  isProbing = true;
+  const answers = () =>
+    requestNode(apiUrl("session"), { signal: AbortSignal.timeout(PROBE_MS) }).then(
+      () => true,
+      (thrown) => thrown instanceof ApiError && thrown.status !== 0,
+    );
+  while (!await answers()) {
+    reach = "away";
+    cutOff.abort(unreachable());
+    cutOff = new AbortController();
+    connection.dispatchEvent(new Event("offline"));
+    await new Promise((wake) => setTimeout(wake, DOUBT_MS));
+  }
+  isProbing = false;
+}
+
+function unreachable(): ApiError {
+  return new ApiError(0, "The node cannot be reached. Try again when it is back");
 }
 
 /** At most `bytesMax` of an answer; offline, the answer that was seen last. */
@@ -78,7 +142,7 @@ export async function read(url: string, bytesMax: number, signal?: AbortSignal):
   }
   reader.cancel().catch(() => {});
   const bytes = new Uint8Array(await new Blob(parts).arrayBuffer());
-  if (isFresh) keep(key, bytes, headers);
+  if (isFresh && !isOffline()) keep(key, bytes, headers);
   signal?.throwIfAborted();
   return { bytes: bytes.subarray(0, bytesMax), isCut: bytes.length > bytesMax, headers };
 }
@@ -89,6 +153,14 @@ export async function get<T>(
   signal?: AbortSignal,
 ): Promise<T> {
   return JSON.parse(new TextDecoder().decode((await read(apiUrl(route, query), Infinity, signal)).bytes));
+}
+
+/** Undefined where nothing is. */
+export function find(path: string, signal?: AbortSignal): Promise<FileInfo | undefined> {
+  return request(apiUrl("stat", { path }), { signal }).then(
+    (response) => response.json(),
+    (thrown) => hasStatus(thrown, 404) ? undefined : Promise.reject(thrown),
+  );
 }
 
 export async function post<T>(route: string, body: object): Promise<T> {

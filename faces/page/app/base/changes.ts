@@ -1,23 +1,30 @@
-import { apiUrl, request } from "./api.ts";
+import { apiUrl, connection, probe } from "./api.ts";
 import { isWithin } from "./paths.ts";
 
 const RETRY_MS = 3000;
+const POLL_MS = 2000;
 const GATHER_MS = 300;
+const REST_MS_MAX = 10_000;
 /** They get no paths where anything may have changed. */
 const listeners = new Set<(paths: string[]) => void>();
+
+connection.addEventListener("online", () => announce([]));
+
+/** Tells the views of a change. */
+export function announce(paths: string[]): void {
+  for (const listener of listeners) listener(paths);
+}
 
 /** Follows the node's events for as long as the page is open. */
 export function followChanges(isRetry = false): void {
   const socket = new WebSocket(location.origin.replace("http", "ws") + apiUrl("events"));
-  const tell = (paths: string[]) => listeners.forEach((listener) => listener(paths));
   socket.onmessage = ({ data }) => {
     const { event, path, from } = JSON.parse(data);
-    if (event !== "ready" || isRetry) tell([path, from].filter(Boolean));
+    if (event !== "ready" || isRetry) announce([path, from].filter(Boolean));
   };
-  socket.onopen = socket.onclose = ({ type }: Event) => {
-    // The answer tells whether the node is there, and whether the token was revoked.
-    if (isRetry || type === "close") request(apiUrl("session")).catch(() => {});
-    if (type === "close") setTimeout(followChanges, RETRY_MS, true);
+  socket.onclose = () => {
+    probe();
+    setTimeout(followChanges, RETRY_MS, true);
   };
 }
 
@@ -25,17 +32,30 @@ export function followChanges(isRetry = false): void {
 export function onChange(path: string, signal: AbortSignal, refresh: () => Promise<void>): void {
   if (signal.aborted) return;
   let isDue = false;
+  /** A view that is slow to read, such as a large folder, must not keep the node busy all the time. */
+  let restMs = 0;
   let last = Promise.resolve();
   function listener(paths: string[]): void {
     if (isDue || paths.length > 0 && !paths.some((one) => isWithin(one, path) || isWithin(path, one))) return;
     isDue = true;
     last = last.then(async () => {
-      await new Promise((wake) => setTimeout(wake, GATHER_MS));
+      await new Promise((wake) => setTimeout(wake, Math.max(GATHER_MS, restMs)));
       isDue = false;
+      const startedMs = performance.now();
       // After a failure the view keeps what it shows.
       if (!signal.aborted) await refresh().catch(() => {});
+      restMs = Math.min(REST_MS_MAX, performance.now() - startedMs);
     });
   }
   listeners.add(listener);
   signal.addEventListener("abort", () => listeners.delete(listener));
+}
+
+/** For state that changes without events. It rests while the page is hidden. */
+export function poll(signal: AbortSignal, refresh: () => Promise<unknown>, everyMs = POLL_MS): void {
+  setTimeout(async () => {
+    if (signal.aborted) return;
+    if (!document.hidden) await refresh().catch(() => {});
+    poll(signal, refresh, everyMs);
+  }, everyMs);
 }

@@ -9,6 +9,10 @@ export const extensionOf = (path: string): string =>
 export const isWithin = (path: string, folder: string): boolean =>
   path === folder || path.startsWith(join(folder, ""));
 
+/** `a.tar.gz` becomes `a (2).tar.gz`. */
+export const numbered = (path: string, count: number): string =>
+  join(parentOf(path), nameOf(path).replace(/(?<=.)((\.tar)?\.[^.]*)?$/s, ` (${count})$1`));
+
 /** The browser would resolve `..`, and so turn a file's address into another route of the API. */
 export function encodePath(path: string): string {
   const names = path.split("/");

@@ -14,7 +14,10 @@ export async function keep(url: string, bytes: Uint8Array<ArrayBuffer>, headers:
   // A full disk costs only the offline copy.
   await seen.put(url, new Response(bytes, { headers })).catch(() => {});
   if (kept++ % 50 > 0) return;
-  for (const old of (await seen.keys()).slice(0, -ANSWERS_MAX)) await seen.delete(old);
+  for (const old of (await seen.keys()).slice(0, -ANSWERS_MAX)) {
+    // Without the session the page cannot start offline.
+    if (!old.url.includes("/api/v1/session?")) await seen.delete(old);
+  }
 }
 
 export async function recall(url: string): Promise<Response | undefined> {

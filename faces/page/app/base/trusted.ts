@@ -10,6 +10,10 @@ export function parseInert(html: string): Document {
   return new DOMParser().parseFromString(policy.createHTML(html), "text/html");
 }
 
+export function startWorker(): Worker {
+  return new Worker(policy.createScriptURL("app/lux9/faces/page/worker/main.ts"), { type: "module" });
+}
+
 export function registerServiceWorker(): void {
   // Private windows refuse it; the page then works online only.
   navigator.serviceWorker?.register(policy.createScriptURL("app/service_worker.ts"), { scope: "./" }).catch(

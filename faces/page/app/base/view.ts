@@ -3,8 +3,11 @@ import type { Child } from "./dom.ts";
 export interface Place {
   readonly path: string;
   readonly query: URLSearchParams;
+  readonly user: string;
   /** False where a change is sure to be refused. The node decides in any case. */
   readonly mayChange: boolean;
+  /** The person comes back to this view, and will be put where they were. */
+  readonly isReturn: boolean;
   /** Aborts when the person leaves the view. */
   readonly signal: AbortSignal;
 }

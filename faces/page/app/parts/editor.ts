@@ -1,4 +1,4 @@
-import { hasStatus, write } from "../base/api.ts";
+import { hasStatus, isOffline, write } from "../base/api.ts";
 import { withMarkers } from "../base/diff.ts";
 import { div, h, span } from "../base/dom.ts";
 import { mayLeave } from "../base/view.ts";
@@ -52,7 +52,7 @@ export function editor(
     ({ etag } = await write(path, encode(value), replaced));
     saved = value;
     mark();
-    toast("Saved");
+    toast(isOffline() ? "Saved on this device, until the node is back" : "Saved");
     onSaved?.();
   }
 
@@ -72,6 +72,10 @@ export function editor(
 
   async function settle(theirs: Version | undefined): Promise<void> {
     const other = theirs?.decoded?.text;
+    // The version is new and the text is not, as after an offline edit has reached the node.
+    if (other === saved && theirs?.decoded?.encode?.(saved) === encode(saved)) {
+      return await store(theirs.etag);
+    }
     function merge(): void {
       etag = theirs!.etag;
       saved = other!;

@@ -17,6 +17,16 @@ const PATHS = {
   download: "M12 4v11m-5-5 5 5 5-5M5 20h14",
   edit: "M4 20l1-5L16 4l4 4L9 19z",
   remove: "M4 7h16M9 7V4h6v3M6 7l1 13h10l1-13",
+  prev: "M15 5l-7 7 7 7",
+  next: "M9 5l7 7-7 7",
+  rows: "M4 6h16M4 12h16M4 18h16",
+  tiles: "M4 4h7v7H4zm9 0h7v7h-7zM4 13h7v7H4zm9 0h7v7h-7z",
+  links: "M10 14a4 4 0 0 0 6 0l3-3a4 4 0 0 0-6-6l-1 1m2 4a4 4 0 0 0-6 0l-3 3a4 4 0 0 0 6 6l1-1",
+  pinned: "M8 3h8M9 3v6l-3 5h12l-3-5V3m-3 11v7",
+  servers: "M4 4h16v7H4zm0 9h16v7H4zM8 7.5h.01M8 16.5h.01",
+  advice: "M9 17v-1.5a6.5 6.5 0 1 1 6 0V17zm1 4h4",
+  ask: "M4 5h16v11h-9l-4 4v-4H4z",
+  more: "M4 12h2m5 0h2m5 0h2",
   done: `${RING}M8 12l3 3 5-6`,
 };
 

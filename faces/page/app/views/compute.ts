@@ -1,14 +1,15 @@
-import { type FileInfo, fileUrl, get, hasStatus, runUrl, write } from "../base/api.ts";
+import { type FileInfo, fileUrl, find, get, runUrl, write } from "../base/api.ts";
 import { onChange } from "../base/changes.ts";
 import { type Child, div, fill, h, span } from "../base/dom.ts";
+import { rewriteAddress } from "../base/history.ts";
 import { extensionOf, join, link, nameOf, parentOf } from "../base/paths.ts";
 import { recipeText, type Stage, stageText } from "../base/pipeline.ts";
 import { latest, type Place, type View } from "../base/view.ts";
-import { visible } from "../base/words.ts";
+import { shellWord, visible } from "../base/words.ts";
+import { listing } from "../folder/listing.ts";
 import { button, copyable, iconButton, lastingToast, linkButton, pathHeading } from "../parts/controls.ts";
 import { askName } from "../parts/dialog.ts";
 import { icon } from "../parts/icon.ts";
-import { listing } from "../parts/listing.ts";
 import { type Output, output } from "../parts/output.ts";
 import { type Parameter, parameterForm } from "../parts/parameters.ts";
 
@@ -48,7 +49,8 @@ export const view: View = async (place) => {
       (await get<{ translators: Translator[] }>("translators", undefined, signal)).translators,
     );
   }
-  const { element } = await listing(path, signal, { linkTo: (path) => `${link("compute", path)}?${query}` });
+  const stages = new URLSearchParams({ stages: query.get("stages") ?? "[]" });
+  const { element } = await listing(place, { linkTo: (path) => `${link("compute", path)}?${stages}` });
   return [
     pathHeading("compute", path),
     div(
@@ -99,14 +101,14 @@ function builder({ path, query, signal }: Place, translators: Translator[]): Chi
     const signal = next();
     await new Promise((wake) => setTimeout(wake, TYPING_MS));
     signal.throwIfAborted();
-    history.replaceState(null, "", address(path));
+    rewriteAddress(address(path));
     fill(
       actions,
       steps.length > 0 && [linkButton("download", "Download", runUrl(pipeline(), path), resultName()), save],
     );
     fill(
       command,
-      steps.length > 0 && copyable(`lux9 cat '${`/x/${pipeline()}${path}`.replaceAll("'", "'\\''")}'`),
+      steps.length > 0 && copyable(`lux9 cat ${shellWord(`/x/${pipeline()}${path}`)}`),
     );
     let isGood = true;
     for (const [i, step] of steps.entries()) {
@@ -199,10 +201,7 @@ function saveRecipe(input: string, stages: readonly Stage[], suggested: string):
   return askName("Save as recipe", "Save", suggested, async (name) => {
     const path = join(parentOf(input), name.replace(/\.fn$/, ""));
     // A stored file would hide the output.
-    const isTaken = await get("stat", { path }).catch((thrown) =>
-      !hasStatus(thrown, 404) && Promise.reject(thrown)
-    );
-    if (isTaken) throw new Error(`${nameOf(path)} already exists: choose another name`);
+    if (await find(path)) throw new Error(`${nameOf(path)} already exists: choose another name`);
     await write(`${path}.fn`, recipeText(nameOf(input), stages));
     lastingToast("Saved. ", h("a", { href: link("files", path) }, `Open ${visible(nameOf(path))}`));
   }, `A file of this name appears beside ${visible(nameOf(input))}, and follows its changes.`);

@@ -1,17 +1,21 @@
-import { type FileInfo, fileUrl, get, post, request, write } from "../base/api.ts";
+import { apiUrl, type FileInfo, fileUrl, get, post, write } from "../base/api.ts";
 import { onChange } from "../base/changes.ts";
-import { type Child, div, fill, h } from "../base/dom.ts";
-import { join, link, parentOf } from "../base/paths.ts";
+import { type Child, div, fill, h, span } from "../base/dom.ts";
+import { join, link, nameOf, parentOf } from "../base/paths.ts";
 import { latest, type Place, type View } from "../base/view.ts";
 import { sizeText, timeText, visible } from "../base/words.ts";
+import { downloadZip, remove, rename, transfer } from "../folder/actions.ts";
+import { listing } from "../folder/listing.ts";
+import { neighbours } from "../folder/neighbours.ts";
+import { share } from "../folder/share.ts";
+import { droppedItems, upload } from "../folder/upload.ts";
+import { pinButton } from "../offline/pin_button.ts";
 import { readVersion } from "../parts/comparison.ts";
 import { button, failure, iconButton, linkButton, note, pathHeading } from "../parts/controls.ts";
-import { askName, dialog } from "../parts/dialog.ts";
+import { askName } from "../parts/dialog.ts";
 import { editor } from "../parts/editor.ts";
 import { icon } from "../parts/icon.ts";
-import { listing } from "../parts/listing.ts";
 import { mayBeText, preview } from "../parts/preview.ts";
-import { droppedItems, upload } from "../parts/upload.ts";
 
 export const view: View = async (place) => {
   const { path, signal } = place;
@@ -19,16 +23,37 @@ export const view: View = async (place) => {
   return info.type === "directory" ? await folder(place) : file(info, place);
 };
 
-async function folder({ path, mayChange, signal }: Place): Promise<Child> {
-  const { element, refresh } = await listing(path, signal, {
+async function folder(place: Place): Promise<Child> {
+  const { path, user, mayChange, signal } = place;
+  const { element, refresh } = await listing(place, {
     linkTo: (path) => link("files", path),
     actions: (entry): Child =>
       mayChange && [
         iconButton("edit", `Rename ${visible(entry.name)}`, () => rename(entry).then(refresh)),
-        iconButton("remove", `Delete ${visible(entry.name)}`, () => remove(entry).then(refresh)),
+        iconButton("remove", `Delete ${visible(entry.name)}`, () => remove([entry]).then(refresh)),
       ],
+    selectionActions(chosen, clear): Child {
+      const changing = (label: string, act: () => Promise<boolean>) =>
+        button(label, async () => {
+          if (await act()) clear();
+          await refresh();
+        });
+      return div(
+        "row",
+        mayChange && changing("Move", () => transfer("move", path, chosen)),
+        changing("Copy", () => transfer("copy", path, chosen)),
+        chosen.every((one) => parentOf(one.path) === path) && button("Zip", () => downloadZip(path, chosen)),
+        mayChange && chosen.length === 1 && changing("Rename", () => rename(chosen[0])),
+        mayChange && changing("Delete", () => remove(chosen)),
+      );
+    },
   });
-  if (!mayChange) return [pathHeading("files", path), element];
+  const forReaders = path !== "/" && [
+    linkButton("download", "Zip", apiUrl("zip", { path }), `${nameOf(path)}.zip`),
+    shareButton(path),
+    await pinButton(path, user),
+  ];
+  if (!mayChange) return [pathHeading("files", path, forReaders), element];
   const chooser = h("input", { type: "file", multiple: true, hidden: true, onchange });
   async function onchange(): Promise<void> {
     const items = [...chooser.files!].map((file) => ({ name: file.name, file }));
@@ -54,6 +79,7 @@ async function folder({ path, mayChange, signal }: Place): Promise<Child> {
     pathHeading(
       "files",
       path,
+      forReaders,
       button("New folder", newFolder),
       button("New file", newFile),
       button([icon("upload"), "Upload"], () => chooser.click(), "primary"),
@@ -64,28 +90,13 @@ async function folder({ path, mayChange, signal }: Place): Promise<Child> {
   ];
 }
 
-function rename({ path, name }: FileInfo): Promise<boolean> {
-  return askName(
-    `Rename ${visible(name)}`,
-    "Rename",
-    name,
-    (to) => to === name || post("move", { from: path, to: join(parentOf(path), to), overwrite: false }),
-  );
-}
-
-function remove({ path, name, type }: FileInfo): Promise<boolean> {
-  return dialog(
-    `Delete ${visible(name)}${type === "directory" ? " and all in it" : ""}?`,
-    h("p", {}, "In a volume, Time can bring it back. Elsewhere it is gone for good."),
-    {
-      Delete: () => request(`${fileUrl(path)}?recursive=true`, { method: "DELETE" }),
-    },
-  );
+function shareButton(path: string): Child {
+  return button([icon("links"), "Share"], () => share(path));
 }
 
 function file({ name, mode, etag }: FileInfo, { path, mayChange, signal }: Place): Child {
   const next = latest(signal);
-  const body = div("card", note("Reading…"));
+  const [facts, body] = [span("grow"), div("", note("Reading…"))];
   const isEditing = () => body.querySelector("textarea") !== null;
 
   async function show(): Promise<void> {
@@ -95,7 +106,8 @@ function file({ name, mode, etag }: FileInfo, { path, mayChange, signal }: Place
         get<FileInfo>("stat", { path }, signal),
         preview(path, signal),
       ]);
-      fill(body, div("bar-title", `${sizeText(size)} · ${timeText(modified)}`), shown);
+      facts.textContent = `${sizeText(size)} · ${timeText(modified)}`;
+      fill(body, shown);
     } catch (thrown) {
       if (!signal.aborted) fill(body, failure(thrown));
     }
@@ -117,8 +129,9 @@ function file({ name, mode, etag }: FileInfo, { path, mayChange, signal }: Place
       path,
       isWritable && linkButton("time", "History", link("time", path)),
       linkButton("download", "Download", `${fileUrl(path)}?download=true`, name),
+      shareButton(path),
       isWritable && mayChange && mayBeText(path) && button([icon("edit"), "Edit"], edit, "primary"),
     ),
-    body,
+    div("card", div("bar-title row file-bar", facts, neighbours(path, signal)), body),
   ];
 }

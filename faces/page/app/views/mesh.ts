@@ -1,4 +1,5 @@
 import { apiUrl, get, hasStatus, post, request } from "../base/api.ts";
+import { poll } from "../base/changes.ts";
 import { type Child, div, fill, h, span } from "../base/dom.ts";
 import type { View } from "../base/view.ts";
 import { plural, timeText, visible } from "../base/words.ts";
@@ -44,9 +45,6 @@ interface Mesh {
   readonly volumes: Volume[];
 }
 
-/** Connections cause no events. */
-const POLL_MS = 2000;
-
 export const view: View = async ({ signal }) => {
   const load = () => get<Mesh>("mesh", undefined, signal);
   const first = await load().catch((thrown) => hasStatus(thrown, 404) ? undefined : Promise.reject(thrown));
@@ -82,8 +80,7 @@ export const view: View = async ({ signal }) => {
   }
   const refresh = () => load().then(show, () => {});
   show(first);
-  const timer = setInterval(() => document.hidden || refresh(), POLL_MS);
-  signal.addEventListener("abort", () => clearInterval(timer));
+  poll(signal, refresh);
   return [
     heading(
       first.mesh,

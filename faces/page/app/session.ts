@@ -1,6 +1,9 @@
-import { apiUrl, get, hasStatus, request } from "./api.ts";
-import { BASE } from "./paths.ts";
-import { forgetAll, startKeeping } from "./seen.ts";
+import { forgetLooks } from "./folder/looks.ts";
+import { forgetCopies } from "./offline/users.ts";
+import { apiUrl, get, hasStatus, request } from "./base/api.ts";
+import { forgetSpots } from "./base/history.ts";
+import { BASE } from "./base/paths.ts";
+import { forgetAll, startKeeping } from "./base/seen.ts";
 
 export interface Session {
   readonly user: string;
@@ -22,7 +25,14 @@ export async function currentSession(): Promise<Session | undefined> {
     if (!hasStatus(thrown, 401)) throw thrown;
   }
   localStorage.removeItem(SIGNING_OUT);
-  await forgetAll();
+  await forgetSession();
+}
+
+/** Deletes the files and names that the browser has kept, except for offline edits. */
+export async function forgetSession(): Promise<void> {
+  forgetLooks();
+  forgetSpots();
+  await Promise.all([forgetAll(), forgetCopies()]);
 }
 
 export async function signIn(token: string): Promise<void> {
@@ -35,7 +45,7 @@ export async function signIn(token: string): Promise<void> {
 
 export async function signOut(): Promise<void> {
   localStorage.setItem(SIGNING_OUT, "yes");
-  await forgetAll();
+  await forgetSession();
   tabs.postMessage("signed out");
   location.replace("./");
 }

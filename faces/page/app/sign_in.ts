@@ -1,6 +1,6 @@
-import { div, fill, h } from "../base/dom.ts";
-import { signIn } from "../base/session.ts";
-import { failure, field } from "../parts/controls.ts";
+import { div, fill, h } from "./base/dom.ts";
+import { signIn } from "./session.ts";
+import { failure, field } from "./parts/controls.ts";
 
 export function signInForm(trouble?: unknown): HTMLElement {
   const error = div("", trouble !== undefined && failure(trouble));

@@ -1,0 +1,85 @@
+/** Renaming, moving, copying, deleting and packing the entries that the person chose. */
+import { type FileInfo, fileUrl, hasStatus, post, request } from "../base/api.ts";
+import { h } from "../base/dom.ts";
+import { join, parentOf } from "../base/paths.ts";
+import { plural, visible } from "../base/words.ts";
+import { askName, dialog } from "../parts/dialog.ts";
+import { chooseFolder } from "./choose_folder.ts";
+import { freePath, targetChooser } from "./clashes.ts";
+import { withProgress } from "./progress.ts";
+
+const nameOfAll = (entries: readonly FileInfo[]): string =>
+  entries.length === 1 ? visible(entries[0].name) : plural(entries.length, "item");
+
+export function rename({ path, name }: FileInfo): Promise<boolean> {
+  return askName(
+    `Rename ${visible(name)}`,
+    "Rename",
+    name,
+    (to) => to === name || post("move", { from: path, to: join(parentOf(path), to), overwrite: false }),
+  );
+}
+
+export async function remove(entries: readonly FileInfo[]): Promise<boolean> {
+  const hasFolder = entries.some(({ type }) => type === "directory");
+  const inside = !hasFolder ? "" : entries.length === 1 ? " and all in it" : " and all in them";
+  return await dialog(
+    `Delete ${nameOfAll(entries)}${inside}?`,
+    h("p", {}, "In a volume, Time can bring files back. Elsewhere they are gone for good."),
+    { Delete() {} },
+  ) && await withProgress({
+    words: { job: "deletion", done: "Deleted", noun: "item" },
+    items: outermost(entries),
+    cancel: new AbortController(),
+    act: ({ path }) =>
+      request(`${fileUrl(path)}?recursive=true`, { method: "DELETE" }).then(
+        () => "done",
+        // A computed file goes with its recipe.
+        (thrown) => hasStatus(thrown, 404) ? "uncounted" : Promise.reject(thrown),
+      ),
+  });
+}
+
+export async function transfer(
+  verb: "move" | "copy",
+  folder: string,
+  entries: readonly FileInfo[],
+): Promise<boolean> {
+  const [title, done] = verb === "move" ? ["Move", "Moved"] : ["Copy", "Copied"];
+  const folders = entries.filter(({ type }) => type === "directory").map(({ path }) => path);
+  const to = await chooseFolder(`${title} ${nameOfAll(entries)}`, `${title} here`, folder, folders);
+  if (to === undefined) return false;
+  const cancel = new AbortController();
+  const chooseTarget = targetChooser(entries.length > 1, cancel);
+  const paths = new Set(entries.map(({ path }) => path));
+  // The recipe makes its output again in the new place.
+  const isOutput = ({ path, mode }: FileInfo) => paths.has(`${path}.fn`) && !(mode & 0o222);
+  return await withProgress({
+    words: { job: verb, done, noun: "item" },
+    items: outermost(entries).filter((entry) => !isOutput(entry)),
+    cancel,
+    async act({ path, name, type }) {
+      const wanted = join(to, name);
+      const target = wanted !== path
+        ? await chooseTarget(wanted, type === "directory")
+        : verb === "copy" && { path: await freePath(path) };
+      if (!target) return "skipped";
+      await post(verb, { from: path, to: target.path, overwrite: "old" in target });
+      return "done";
+    },
+  });
+}
+
+export async function downloadZip(folder: string, entries: readonly FileInfo[]): Promise<void> {
+  const names = entries.map(({ name }) => name);
+  const { url } = await post<{ url: string }>("zip", { path: folder, names });
+  h("a", { href: url, download: "" }).click();
+}
+
+/** A search lists a folder beside the files in it. */
+function outermost(entries: readonly FileInfo[]): FileInfo[] {
+  const paths = new Set(entries.map(({ path }) => path));
+  const isInside = (path: string): boolean =>
+    path !== "/" && (paths.has(parentOf(path)) || isInside(parentOf(path)));
+  return entries.filter(({ path }) => !isInside(path));
+}

@@ -1,0 +1,78 @@
+import { type FileInfo, fileUrl, hasStatus, request, runUrl } from "../base/api.ts";
+import { h } from "../base/dom.ts";
+import { extensionOf } from "../base/paths.ts";
+
+/** The types that the translator `thumbnail` reads. */
+const SHRUNK = /^(jpe?g|png|webp)$/;
+/** No SVG: with a blob: address it would have the page's origin. */
+const PHOTOS = /^(jpe?g|png|webp|gif|avif|bmp)$/;
+const PIPELINE = "thumbnail:size=320:quality=75";
+/** Without a thumbnail, a picture of up to this size is shown itself. */
+const WHOLE_BYTES_MAX = 2_000_000;
+/** A browser has six connections to a node, and clicks must not wait behind pictures. */
+const AT_ONCE = 3;
+const KEPT_MAX = 2000;
+
+/** Addresses of blobs, by version. An empty one marks a file that has no thumbnail. */
+const kept = new Map<string, string>();
+const waiting = new Map<HTMLElement, FileInfo>();
+let running = 0;
+
+export const isPhoto = ({ type, path }: FileInfo): boolean =>
+  type === "file" && PHOTOS.test(extensionOf(path));
+
+/** Replaces the contents of `frame` with the file's thumbnail, unless the frame has left the document by its turn. */
+export function showThumbnail(frame: HTMLElement, file: FileInfo): void {
+  const src = kept.get(versionOf(file));
+  if (src !== undefined) return place(frame, src);
+  if (waiting.size === 0) queueMicrotask(startLoads);
+  waiting.set(frame, file);
+}
+
+const versionOf = ({ path, etag }: FileInfo): string => `${etag} ${path}`;
+
+function startLoads(): void {
+  for (const frame of waiting.keys()) if (!frame.isConnected) waiting.delete(frame);
+  while (running < AT_ONCE && waiting.size > 0) {
+    const all = [...waiting];
+    const [frame, file] = all.find(([frame]) => isOnScreen(frame)) ?? all[0];
+    waiting.delete(frame);
+    running++;
+    // A node that is out of reach leaves the icon.
+    load(file).then((src) => place(frame, src), () => {}).finally(() => {
+      running--;
+      startLoads();
+    });
+  }
+}
+
+function isOnScreen(frame: HTMLElement): boolean {
+  const { top, bottom } = frame.getBoundingClientRect();
+  return bottom > 0 && top < innerHeight;
+}
+
+async function load(file: FileInfo): Promise<string> {
+  const extension = extensionOf(file.path);
+  const bytesAt = (url: string) =>
+    request(url).then(
+      (response) => response.arrayBuffer(),
+      (thrown) => hasStatus(thrown, 0) ? Promise.reject(thrown) : undefined,
+    );
+  const bytes = SHRUNK.test(extension) && await bytesAt(runUrl(PIPELINE, file.path)) ||
+    file.size <= WHOLE_BYTES_MAX && await bytesAt(fileUrl(file.path));
+  const src = bytes ? URL.createObjectURL(new Blob([bytes], { type: `image/${extension}` })) : "";
+  kept.set(versionOf(file), src);
+  if (kept.size > KEPT_MAX) {
+    const [[version, oldest]] = kept;
+    URL.revokeObjectURL(oldest);
+    kept.delete(version);
+  }
+  return src;
+}
+
+function place(frame: HTMLElement, src: string): void {
+  if (!src) return;
+  const before = [...frame.childNodes];
+  const onerror = () => frame.replaceChildren(...before);
+  frame.replaceChildren(h("img", { src, alt: "", decoding: "async", draggable: "false", onerror }));
+}

@@ -1,0 +1,52 @@
+import { fill, h, span } from "../base/dom.ts";
+import { link } from "../base/paths.ts";
+import { icon, type IconName } from "./icon.ts";
+
+export interface Destination {
+  readonly name: IconName;
+  readonly title: string;
+  readonly hasPath?: boolean;
+  /** On a phone it is behind More. */
+  readonly isMinor?: boolean;
+}
+
+export const nav = h("nav", { "aria-label": "Views" });
+export const moreLinks = h("ul", { class: "list" });
+const counts = new Map<string, number>();
+let redraw = () => {};
+
+/** `subject` is the file or folder that goes along from view to view. */
+export function drawNavigation(all: readonly Destination[], current: string, subject: string): void {
+  const minor = all.filter(({ isMinor }) => isMinor);
+  function anchor({ name, title, hasPath }: Destination, classes?: string): HTMLElement {
+    const standsFor = (name === "more" ? minor.map((one) => one.name) : []).concat(name);
+    const count = standsFor.reduce((sum, one) => sum + (counts.get(one) ?? 0), 0);
+    return h(
+      "a",
+      {
+        class: classes,
+        href: link(name, hasPath ? subject : "/"),
+        "aria-current": standsFor.includes(current as IconName) && "page",
+      },
+      icon(name),
+      title,
+      count > 0 && [" ", span("count", count.toLocaleString())],
+    );
+  }
+  redraw = () => {
+    fill(
+      nav,
+      all.map((one) => anchor(one, one.isMinor ? "minor" : undefined)),
+      anchor({ name: "more", title: "More" }, "more"),
+    );
+    fill(moreLinks, minor.map((one) => h("li", {}, anchor(one, "grow"))));
+  };
+  redraw();
+}
+
+/** Shows a number beside a view's name, unless it is 0. */
+export function setCount(view: string, count: number): void {
+  if ((counts.get(view) ?? 0) === count) return;
+  counts.set(view, count);
+  redraw();
+}

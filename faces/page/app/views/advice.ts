@@ -1,0 +1,62 @@
+import { type Finding, readAdvice } from "../base/advice.ts";
+import { post } from "../base/api.ts";
+import { poll } from "../base/changes.ts";
+import { type Child, div, fill, h, span } from "../base/dom.ts";
+import type { View } from "../base/view.ts";
+import { visible } from "../base/words.ts";
+import { button, copyable, empty, heading } from "../parts/controls.ts";
+
+const POLL_MS = 10_000;
+
+export const view: View = async ({ signal }) => {
+  const body = div("stack");
+  let shown = "";
+
+  async function refresh(): Promise<void> {
+    const { findings, muted, unchecked } = await readAdvice(signal);
+    if (shown === (shown = JSON.stringify([findings, muted, unchecked]))) return;
+    fill(
+      body,
+      findings.map(card),
+      findings.length === 0 && div("card", empty("done", muted.length > 0 ? "No new advice" : "No advice")),
+      unchecked.map(({ check, reason }) => div("banner", visible(`Not checked: ${check}. ${reason}`))),
+      muted.length > 0 && h(
+        "section",
+        { class: "card", "aria-label": "Muted" },
+        h("h2", { class: "toolbar" }, "Muted"),
+        h(
+          "ul",
+          { class: "list" },
+          muted.map((one) => h("li", {}, div("grow lines", visible(one.summary)), muteButton(one, false))),
+        ),
+      ),
+    );
+  }
+
+  function muteButton({ id }: Finding, muted: boolean): HTMLElement {
+    const verb = muted ? "Mute" : "Unmute";
+    const element = button(verb, () => post("advice/mute", { id, muted }).then(refresh));
+    return Object.assign(element, { ariaLabel: `${verb} ${visible(id)}` });
+  }
+
+  function card(finding: Finding): Child {
+    const { severity, summary, evidence, rule, remedy: { command, effect, on } } = finding;
+    return h(
+      "section",
+      { class: "card padded stack" },
+      div(
+        "row",
+        span(severity === "urgent" ? "tag removed" : "tag", severity),
+        h("h2", { class: "grow" }, visible(summary)),
+      ),
+      h("ul", { class: "evidence" }, evidence.map((line) => h("li", {}, visible(line)))),
+      h("p", {}, on && h("strong", {}, `On ${visible(on)}: `), visible(effect)),
+      copyable(command),
+      div("row spread", span("muted", visible(rule)), muteButton(finding, true)),
+    );
+  }
+
+  await refresh();
+  poll(signal, refresh, POLL_MS);
+  return [heading("Advice", "The observer only reads. You run the commands"), body];
+};

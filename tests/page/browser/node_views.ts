@@ -1,0 +1,54 @@
+/** The views of servers and advice, and the field for requests. */
+import assert from "node:assert/strict";
+import type { Person } from "./person.ts";
+
+export async function servers(me: Person): Promise<void> {
+  const state = async () => JSON.parse(await me.lab.lux9("server", "ls", "--json"))[0].state;
+  await me.goTo("Servers");
+  await me.sees("There are no servers");
+  await me.lab.lux9("server", "add", "kv", "--at", "/kv");
+  const card = me.find("region", "kv");
+  await me.sees("running", card);
+  await me.check("servers");
+  await me.press("Stop kv");
+  await me.press("Stop");
+  await me.sees("stopped", card);
+  assert.equal(await state(), "stopped");
+  await me.press("Start kv");
+  await me.sees("running", card);
+  await me.press("Log kv");
+  await me.sees(/running/, me.page.getByRole("dialog"));
+  await me.check("log");
+  await me.press("Close");
+}
+
+/** The node is in no mesh, so its files have one copy. */
+export async function advice(me: Person): Promise<void> {
+  const { findings } = JSON.parse(await me.lab.lux9("advise", "--json"));
+  const { summary, remedy } = findings.find(({ id }: { id: string }) => id === "only-copy:data");
+  const counted = (count: number) =>
+    me.find("navigation", "Views").getByRole("link", {
+      name: new RegExp(`^(Advice|More)${count ? ` ${count}` : ""}$`),
+    });
+  await me.goTo("Advice");
+  await me.find("heading", summary).waitFor();
+  await me.sees(remedy.command);
+  await counted(findings.length).waitFor();
+  await me.check("advice");
+  await me.press("Mute only-copy:data");
+  await counted(findings.length - 1).waitFor();
+  await me.press("Unmute only-copy:data");
+  await me.find("heading", summary).waitFor();
+}
+
+export async function asking(me: Person): Promise<void> {
+  const field = me.find("searchbox", "Ask Lux9");
+  await field.fill("delete /data/README.txt");
+  await field.press("Enter");
+  await me.sees(/^lux9 rm .*\/data\/README.txt/);
+  await me.check("ask");
+  assert.notEqual(await me.lab.read("/data/README.txt"), undefined);
+  await field.fill("do not delete anything");
+  await field.press("Enter");
+  await me.page.locator(".empty").waitFor();
+}
