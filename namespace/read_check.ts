@@ -28,7 +28,10 @@ export class ReadCheck {
     if (scopes && accessAt(scopes, this.top) < Access.PASS) {
       throw new NineError("EACCES", `${name} may not read ${this.top}: no scope of the token allows it`);
     }
-    return ((await this.getattr(await this.#folder(this.top))).qid.type & Qt.DIR) !== 0;
+    const top = await this.#folder(this.top).catch((thrown) => {
+      throw errnoOf(thrown) === Errno.ENOENT ? new NineError("ENOENT", `${this.top} does not exist`) : thrown;
+    });
+    return ((await this.getattr(top)).qid.type & Qt.DIR) !== 0;
   }
 
   /** The attributes of a file that the user may read. */

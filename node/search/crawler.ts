@@ -23,6 +23,8 @@ export const NO_INDEX = ".noindex";
 const NOT_ENTERED = [".git", "node_modules"];
 const FILES_AT_ONCE = 32;
 const PATH_LENGTH_MAX = 4096;
+const LARGE_BYTES = 1024 * 1024;
+const LARGE_PAUSE_MS = 30_000;
 const READ_MS_MAX = 60_000;
 /** Above the limits of the translators, which should fail first. */
 const DOCUMENT_MS_MAX = 600_000;
@@ -30,9 +32,12 @@ const DOCUMENT_MS_MAX = 600_000;
 /** Compares the tree with the index, and brings the index up to date. It reads only files that have changed. */
 export class Crawler {
   places: readonly Place[] = [];
-  /** Folders of the machine that the node watches, by qid.path. A watch lasts as long as its fid. */
-  readonly #watched = new Map<number, { path: string; fid: RemoteFile }>();
-  readonly #watchedPaths = new Map<string, number>();
+  /** Folders of the machine that the node watches, with their qid.path. A watch lasts as long as its fid. */
+  readonly #watches = new Map<string, { id: number; fid: RemoteFile }>();
+  /** A folder may be served twice, and one that was renamed has both paths for a moment. */
+  readonly #watchedPaths = new Map<number, readonly string[]>();
+  /** When large files were last read again, oldest first. */
+  readonly #largeReadMs = new Map<string, number>();
   /** Paths whose changes nobody reports, or that could not be read for a passing reason. */
   readonly uncertain = new Set<string>();
 
@@ -43,8 +48,8 @@ export class Crawler {
     readonly onWritten: () => Promise<void> | void,
   ) {}
 
-  watchedPath(dir: number): string | undefined {
-    return this.#watched.get(dir)?.path;
+  watchedPaths(dir: number): readonly string[] {
+    return this.#watchedPaths.get(dir) ?? [];
   }
 
   /** Updates one name. A folder is entered if it is new, or with `isDeep`. */
@@ -102,6 +107,10 @@ export class Crawler {
       if (file.isDirectory) return "folder";
       const stamp = stampOf(attr);
       if (row?.stamp === stamp && row.state !== State.UNREAD) return;
+      if (row && row.state !== State.ENTERED && !documentReader(path) && this.#isTooSoon(path, attr.size)) {
+        this.index.markUnread(row);
+        return void this.uncertain.add(path);
+      }
       const [state, text] = await this.#read(path, file, attr, mayBeAbsent);
       if (row?.stamp === stamp && state === State.UNREAD) return;
       await this.#replace(path, stamp, state, text);
@@ -193,25 +202,38 @@ export class Crawler {
 
   async #watch(path: string, dir: RemoteFile): Promise<void> {
     const id = Number(dir.qid.path);
-    if (!isStored(this.places, path) || this.#watched.get(id)?.path === path) return;
+    if (!isStored(this.places, path) || this.#watches.get(path)?.id === id) return;
     const seconds = await this.#ask(dir.getxattr(WATCHED_XATTR));
     // In a volume, every change is an event of the node.
     if (!(seconds instanceof Failure) && seconds.length === 0) return;
-    const fid = seconds instanceof Failure || this.#watched.has(id)
-      ? undefined
-      : await this.#ask(dir.clone());
-    if (fid === undefined || fid instanceof Failure) return void this.uncertain.add(path);
+    const fid = seconds instanceof Failure ? seconds : await this.#ask(dir.clone());
+    if (fid instanceof Failure) return void this.uncertain.add(path);
     this.#unwatch(path);
-    this.#watched.set(id, { path, fid });
-    this.#watchedPaths.set(path, id);
+    this.#watches.set(path, { id, fid });
+    this.#watchedPaths.set(id, [...this.watchedPaths(id), path]);
   }
 
   #unwatch(path: string): void {
-    const id = this.#watchedPaths.get(path);
-    if (id === undefined) return;
-    this.#watched.get(id)!.fid.letGo();
-    this.#watched.delete(id);
-    this.#watchedPaths.delete(path);
+    const watch = this.#watches.get(path);
+    if (!watch) return;
+    watch.fid.letGo();
+    this.#watches.delete(path);
+    const others = this.watchedPaths(watch.id).filter((other) => other !== path);
+    if (others.length > 0) this.#watchedPaths.set(watch.id, others);
+    else this.#watchedPaths.delete(watch.id);
+  }
+
+  /** Reading a large log at each of its changes would keep the Worker busy, and no search would ever be complete. */
+  #isTooSoon(path: string, size: number): boolean {
+    if (size < LARGE_BYTES) return false;
+    const now = performance.now();
+    for (const [other, ms] of this.#largeReadMs) {
+      if (now - ms < LARGE_PAUSE_MS) break;
+      this.#largeReadMs.delete(other);
+    }
+    if (this.#largeReadMs.has(path)) return true;
+    this.#largeReadMs.set(path, now);
+    return false;
   }
 
   /** Only a name that is surely gone loses its row. */

@@ -52,8 +52,7 @@ export class Indexer {
     this.#crawler.places = places;
     for (const [path, isDeep] of paths) this.#mark(path, isDeep);
     for (const { dir, name, isNew } of names) {
-      const path = this.#crawler.watchedPath(dir);
-      if (path !== undefined) this.#mark(joinPath(path, name), isNew);
+      for (const path of this.#crawler.watchedPaths(dir)) this.#mark(joinPath(path, name), isNew);
     }
     this.#start();
   }
@@ -81,6 +80,7 @@ export class Indexer {
   }
 
   #mark(path: string, isDeep: boolean): void {
+    if (this.#queue.get("/")) return;
     this.#queue.set(path, isDeep || this.#queue.get(path) === true);
   }
 

@@ -35,7 +35,7 @@ export interface SearchOptions {
 }
 
 /** Changes collect for this long before the Worker gets them. A search sends them at once. */
-const GATHER_MS = 1000;
+const GATHER_MS = 5000;
 const REST_MS = 15 * 60_000;
 const SEARCH_MS_MAX = 10_000;
 /** Of one user. */

@@ -10,7 +10,7 @@ export const State = {
   ENTERED: 1,
   /** A document that waits for its translator. */
   WAITING: 2,
-  /** A file that could not be read, or whose contents are on other nodes. */
+  /** A file that could not be read, whose contents are on other nodes, or that is to be read again. */
   UNREAD: 3,
   /** A document that its translator refused. */
   REFUSED: 4,
@@ -115,6 +115,12 @@ export class SearchIndex {
       spaced(normal),
     );
     if (text) this.#sql("INSERT INTO texts VALUES (?, ?)").run(id, deflateRawSync(normal, { level: 1 }));
+  }
+
+  /** Keeps the row's text, which is out of date. */
+  markUnread({ id }: Row): void {
+    this.#begin();
+    this.#sql(`UPDATE files SET state = ${State.UNREAD} WHERE id = ?`).run(id);
   }
 
   /** Removes one row, and leaves those below it. */

@@ -15,8 +15,12 @@ const YAML = `
 users: {alice: {uid: 2001}}
 mounts: [{at: /m, mem: {}}, {at: /host, host: a}]`;
 
-async function until<T>(ask: () => T | Promise<T>, isDone: (value: T) => boolean): Promise<T> {
-  for (const endMs = performance.now() + 60_000;; await pause(20)) {
+async function until<T>(
+  ask: () => T | Promise<T>,
+  isDone: (value: T) => boolean,
+  msMax = 60_000,
+): Promise<T> {
+  for (const endMs = performance.now() + msMax;; await pause(20)) {
     const value = await ask();
     if (isDone(value)) return value;
     assert.ok(performance.now() < endMs, `Still ${JSON.stringify(value)}`);
@@ -90,6 +94,20 @@ Deno.test("search", async (t) => {
     await until(() => found("walrus"), (paths) => paths.join() === "/host/sub/deep/one.txt");
     Deno.writeTextFileSync(`${home}/a/sub/deep/one.txt`, "narwhal");
     await until(() => found("narwhal"), (paths) => paths.length === 1);
+    // The new name sorts first, so it is entered while the old one is still watched.
+    Deno.renameSync(`${home}/a/sub/deep`, `${home}/a/sub/below`);
+    await until(() => found("narwhal"), (paths) => paths.join() === "/host/sub/below/one.txt");
+    Deno.writeTextFileSync(`${home}/a/sub/below/two.txt`, "narwhal");
+    await until(() => found("narwhal"), (paths) => paths.length === 2, 30_000);
+  });
+
+  await t.step("a large text that keeps changing is not read for each search", async () => {
+    for (const word of ["first", "second", "third"]) {
+      await put("/m/busy.log", word + " ".repeat(1 << 20));
+      assert.equal((await found(word)).length, word === "third" ? 0 : 1);
+    }
+    assert.equal((await node.json("/search/status.json")).unread, 1);
+    await client.remove("/m/busy.log");
   });
 
   await t.step("a user finds only files that they could list and read", async () => {
