@@ -55,6 +55,7 @@ const GROUPS: Readonly<Record<string, readonly (readonly [string, string, string
     ["volume", "make, inspect, check and copy volumes", "./commands/volume.ts"],
     ["history", "list the versions of a file", "./commands/history.ts"],
     ["snapshot", "make, compare and restore snapshots of volumes", "./commands/snapshot.ts"],
+    ["folder", "keep an ordinary folder in sync with a volume", "./commands/files/folder.ts"],
     ["sync", "synchronize the copies of volumes", "./commands/sync.ts"],
     ["conflicts", "list and resolve conflicts between copies", "./commands/conflicts.ts"],
   ],

@@ -22,13 +22,16 @@ export interface ImportRule {
  */
 export const SIDE_DOORS: readonly string[] = [
   "9p/client_only.ts",
+  "9p/name_bytes.ts",
   "9p/qid.ts",
   "node/advice/disk_samples.ts",
+  "node/folders/settings.ts",
   "node/home/folder.ts",
   "node/quotas/settings.ts",
   "node/update/settings.ts",
   "releases/versions/program.ts",
   "servers/computed/xattrs.ts",
+  "servers/host/libc/mod.ts",
   "servers/host/mounts/mount_table.ts",
   "servers/remote/handover/mod.ts",
   "state/volume/for_worker.ts",
@@ -439,6 +442,11 @@ export const IMPORT_RULES: readonly ImportRule[] = [
     reason: "a sandbox shows the trees that are handed to it, and knows no node",
   },
   {
+    part: "folders",
+    mayImport: ["9p", "supervisor", "servers/host", "state/entries"],
+    reason: "it syncs with a tree that is handed to it; node/folders knows the volumes",
+  },
+  {
     part: "namespace",
     mayImport: ["9p", "policies"],
     reason: "the namespace mounts whatever is a file server, so it names none; node/ hands them to it",
@@ -714,6 +722,7 @@ export const IMPORT_RULES: readonly ImportRule[] = [
       "policies",
       "policies/text",
       "namespace",
+      "folders",
       "sandbox/cpu",
       "sdk/*",
       "servers/*",

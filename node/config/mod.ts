@@ -34,6 +34,7 @@ export { grantedIn, withdrawnIn } from "./edit_allow.ts";
 export { deviceIn } from "./edit_devices.ts";
 export { allowedIn, deniedIn, type ExportRights } from "./edit_exports.ts";
 export { httpAddedIn } from "./edit_http.ts";
+export { folderIn } from "./edit_folders.ts";
 export { withSection } from "./edit_list.ts";
 export { localIn } from "./edit_local.ts";
 export { mountedIn, unmountedIn } from "./edit_mounts.ts";

@@ -5,6 +5,7 @@ import { borrows } from "./access/borrows.ts";
 import { configuration } from "./configuration.ts";
 import { cpu } from "./os/cpu.ts";
 import { exported } from "./exported.ts";
+import { folders } from "./os/folders.ts";
 import { machine } from "./fleet/machine.ts";
 import { http } from "./http.ts";
 import { listeners } from "./listeners.ts";
@@ -53,6 +54,7 @@ export const SERVICES = [
   mesh,
   remoteChanges,
   cpu,
+  folders,
   update,
   advice,
   // These stay last: clients must find the whole tree.

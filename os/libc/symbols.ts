@@ -107,6 +107,10 @@ export const SYMBOLS = {
     result: "i32",
     nonblocking: true,
   },
+  /** `ssize_t copy_file_range(int fd_in, off_t *off_in, int fd_out, off_t *off_out, size_t len, unsigned flags);` */
+  copy_file_range: { parameters: ["i32", "buffer", "i32", "buffer", "usize", "u32"], result: "i32" },
+  /** `int sync_file_range(int fd, off_t offset, off_t nbytes, unsigned flags);` */
+  sync_file_range: { parameters: ["i32", "i64", "i64", "u32"], result: "i32" },
   /** `int memfd_create(const char *name, unsigned flags);` */
   memfd_create: { parameters: ["buffer", "u32"], result: "i32" },
   /** `int faccessat(int dirfd, const char *pathname, int mode, int flags);` */
@@ -147,6 +151,8 @@ export const SYMBOLS = {
   fgetxattr: { parameters: ["i32", "buffer", "buffer", "usize"], result: "i32" },
   /** `ssize_t listxattr(const char *path, char *list, size_t size);` */
   listxattr: { parameters: ["buffer", "buffer", "usize"], result: "i32" },
+  /** `ssize_t flistxattr(int fd, char *list, size_t size);` */
+  flistxattr: { parameters: ["i32", "buffer", "u32"], result: "i32" },
   /** `int setxattr(const char *path, const char *name, const void *value, size_t size, int flags);` */
   setxattr: { parameters: ["buffer", "buffer", "buffer", "usize", "i32"], result: "i32" },
   /** `int removexattr(const char *path, const char *name);` */

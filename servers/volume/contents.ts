@@ -54,6 +54,11 @@ export class Contents {
     this.#extents.cut(size);
   }
 
+  /** Whether it has changes for which no version was requested yet. */
+  get isBeingWritten(): boolean {
+    return this.#changesSince > 0;
+  }
+
   get isVersionDue(): boolean {
     return this.#bytesSince > VERSION_BYTES || this.#changesSince > VERSION_CHANGES;
   }

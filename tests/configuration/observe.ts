@@ -62,6 +62,7 @@ export async function observe(home: string): Promise<Record<string, unknown>> {
     const { uid, gid } = await classic.stat("/memory/owned");
     seen[`names of ${id}`] = [uid, gid];
   }
+  seen.folders = await json("/folders.json");
   seen.isAudited = await isAudited(tree);
   return seen;
 }

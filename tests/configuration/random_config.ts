@@ -70,6 +70,12 @@ export function nextConfig(random: Random, before: Keys): Keys {
     merge: () => some(["*.md", "*.txt"]),
     audit: () => ({ owner: random.once(2) }),
     cpu: () => ({ jobs: 1 + random.below(2) }),
+    // Paused, so that no Worker starts, and nothing is written beside the home.
+    folders: () =>
+      some(["p0", "p1"]).map((name) => ({
+        ...{ folder: `HOME.${name}`, path: `/data/${random.pick(FOLDERS)}`, paused: true },
+        direction: random.pick(["both", "send-only"]),
+      })),
     update: () => ({ channel: "manual", soakSeconds: random.below(2) }),
   };
   const next = { ...before, mounts: draw.mounts() } as Keys;

@@ -1,9 +1,12 @@
 import { basename, resolve } from "node:path";
-import type { Command } from "commander";
+import { type Command, Option } from "commander";
 import { remoteSide, S, type Tree } from "../../../9p/mod.ts";
 import { order, volumeOf, volumesOf } from "../../../faces/client/control/mod.ts";
+import { statIfThere } from "../../../os/mod.ts";
 import { machineSide } from "../../copy/machine_side.ts";
 import { Exit } from "../../exit.ts";
+import { foldersOf } from "../../folder/folder_files.ts";
+import { syncFolder } from "../../folder/sync_folder.ts";
 import {
   inPlaceHome,
   isCommitted,
@@ -28,6 +31,8 @@ interface Options extends Where {
   require?: string;
   as?: string;
   inPlace?: boolean;
+  sync?: boolean;
+  sendOnly?: boolean;
   local?: string[];
 }
 
@@ -38,6 +43,8 @@ export function define(command: Command): void {
     .option("--read-only", "the others cannot change it")
     .addOption(requireOption("only with nodes that attest at this level"))
     .option("--as <name>", "the name of the volume that a folder becomes")
+    .addOption(new Option("--sync", "keep the folder and the volume in sync").conflicts(["inPlace", "local"]))
+    .option("--send-only", "with --sync: nothing is written to the folder")
     .option("--in-place", "keep the folder as DIR.before, and mount the volume in its place")
     .addOption(localOption())
     .addHelpText(
@@ -45,12 +52,14 @@ export function define(command: Command): void {
       `
 Others get a copy with lux9 subscribe. A folder, written with a slash in it, is
 copied into a new volume; the folder stays as it is, and is not shared.
+With --sync it stays an ordinary folder, and follows the volume both ways.
 With --in-place the folder shows the volume whenever lux9 up runs;
 lux9 unshare --restore makes it a plain folder again.
 
 Examples:
   lux9 share notes
   lux9 share notes --with beta,gamma --read-only
+  lux9 share ~/Documents --sync
   lux9 share ~/Documents --in-place
   lux9 share ~/code --local node_modules --local /target`,
     )
@@ -58,6 +67,8 @@ Examples:
 }
 
 async function share(what: string, options: Options): Promise<void> {
+  if (options.sendOnly && !options.sync) throw new Exit("usage", "--send-only is for a folder with --sync");
+  if (options.sync) return await withMesh(options, (tree) => shareSynced(tree, realFolder(what), options));
   if (options.inPlace) return await shareInPlace(realFolder(what), options);
   await withMesh(options, async (tree) => {
     const isFolder = what.includes("/");
@@ -68,6 +79,33 @@ async function share(what: string, options: Options): Promise<void> {
     if (!isFolder) await keepLocal(tree, (await volumeOf(tree, name)).name, options.local);
     await shareVolume(tree, name, options);
   });
+}
+
+/** After an interruption, the same command goes on where it was. */
+async function shareSynced(tree: Tree, folder: string, options: Options): Promise<void> {
+  await checkTerms(tree, options);
+  const synced = (await foldersOf(tree)).find((one) => one.folder === folder);
+  const volumes = await volumesOf(tree);
+  const own = volumes.find(({ at }) => synced && at.includes(synced.path));
+  if (synced && !own) {
+    const advice = "share that volume, or end the sync with lux9 folder rm";
+    throw new Exit(
+      "failed",
+      visible(`${folder} is synced with ${synced.path}, a part of a volume: ${advice}`),
+    );
+  }
+  const name = own?.name ?? options.as ?? volumeNameOf(folder);
+  if (!own) {
+    if (!statIfThere(folder)?.isDirectory) throw new Exit("failed", `${visible(folder)} is not a folder`);
+    if (volumes.some((one) => one.name === name)) {
+      throw new Exit("failed", `This node already has a volume ${name}: choose another name with --as`);
+    }
+    await checkName(tree, name, folder, "--sync");
+    await order(tree, ["volume", "create", name], "/ctl");
+  }
+  const direction = options.sendOnly ? "send-only" : synced?.direction ?? "both";
+  await syncFolder(tree, folder, synced?.path ?? `/vol/${name}`, direction);
+  await shareVolume(tree, name, options);
 }
 
 async function shareInPlace(folder: string, options: Options): Promise<void> {
@@ -115,12 +153,12 @@ async function checkTerms(tree: Tree, { with: nodes }: Options): Promise<void> {
 }
 
 /** A second volume of the same name would never exchange with the first. */
-async function checkName(tree: Tree, name: string, folder: string): Promise<void> {
+async function checkName(tree: Tree, name: string, folder: string, how = "--in-place"): Promise<void> {
   const other = (await meshStatusOf(tree)).volumes.find((one) => one.name === name);
   if (other === undefined) return;
   const takeUp = other.access === undefined
     ? ""
-    : ` To keep this folder the same as that: lux9 subscribe ${name} --in-place ${shellWord(folder)}.`;
+    : ` To keep this folder the same as that: lux9 subscribe ${name} ${how} ${shellWord(folder)}.`;
   throw new Exit(
     "failed",
     visible(
@@ -132,7 +170,7 @@ async function checkName(tree: Tree, name: string, folder: string): Promise<void
 async function shareVolume(
   tree: Tree,
   name: string,
-  { with: nodes, readOnly, require }: Options,
+  { with: nodes, readOnly, require, sync }: Options,
 ): Promise<void> {
   const terms = [...nodes === undefined ? [] : [`with=${nodes}`], ...readOnly ? ["read-only"] : []];
   await orderMesh(tree, ["share", name, ...terms, ...require ? [`require=${require}`] : []]);
@@ -140,11 +178,8 @@ async function shareVolume(
     (require ? `, while they attest as ${require}` : "");
   const { volumes } = await meshStatusOf(tree);
   const known = volumes.find(({ here }) => here?.name === name)?.name ?? name;
-  print(
-    `The volume ${visible(name)} is shared with ${visible(whom)}: lux9 subscribe ${
-      shellWord(known)
-    } copies it there`,
-  );
+  const how = `lux9 subscribe ${shellWord(known)}${sync ? " --sync FOLDER" : ""}`;
+  print(`The volume ${visible(name)} is shared with ${visible(whom)}: ${how} copies it there`);
   const other = volumes.find((one) => one.name === name && one.name !== known);
   if (other === undefined) return;
   warn(

@@ -2,6 +2,7 @@ import { type Command, Option } from "commander";
 import type { Tree } from "../../../9p/mod.ts";
 import type { VolumeStatus } from "../../../node/mod.ts";
 import { Exit } from "../../exit.ts";
+import { syncFolder } from "../../folder/sync_folder.ts";
 import { homeOf } from "../../home.ts";
 import {
   checkAdoptable,
@@ -33,6 +34,7 @@ interface Options extends Where {
   receiveOnly?: boolean;
   merge?: boolean;
   inPlace?: string;
+  sync?: string;
   yes?: boolean;
 }
 
@@ -55,6 +57,9 @@ export function define(command: Command): void {
     .option("--receive-only", "take the changes of other nodes, and refuse changes on this one")
     .option("--no-receive-only", "accept changes on this node again")
     .option("--merge", "put the files of this node's own volume of that name into it")
+    .addOption(
+      new Option("--sync <dir>", "keep this ordinary folder in sync with it").conflicts(["inPlace", "local"]),
+    )
     .option("--in-place <dir>", "put this folder's files into it, and mount it in the folder's place")
     .addOption(localOption())
     .addHelpText(
@@ -64,7 +69,8 @@ The copy is complete: it works while the other nodes are away, and exchanges
 changes when they are back. ^C stops waiting; the node goes on copying. With
 --merge, the volume that was here stays as NAME-before; files that differ are
 put beside the shared ones as FILE.before. --in-place does the same with a
-folder of this machine, which stays as DIR.before.
+folder of this machine, which stays as DIR.before. With --sync, the folder and
+the volume each get the files of the other, and follow each other from then on.
 
 For a copy that is here already, --contents changes the setting: whole fetches
 what is missing, and on-demand frees the room of files larger than 64 KiB.
@@ -75,6 +81,7 @@ Examples:
   lux9 subscribe photos --contents on-demand
   lux9 subscribe photos --receive-only
   lux9 subscribe notes --as team-notes --at /notes
+  lux9 subscribe Documents --sync ~/Documents
   lux9 subscribe Documents --in-place ~/Documents
   lux9 subscribe data --merge`,
     )
@@ -134,7 +141,8 @@ async function subscribeOn(tree: Tree, volume: string, options: Options): Promis
   }
 
   const goesOn = here?.name === name && (at === undefined || here.at.includes(at)) &&
-    (folder !== undefined || isUnfinished || contents !== undefined || receiveOnly !== undefined ||
+    (folder !== undefined || options.sync !== undefined || isUnfinished || contents !== undefined ||
+      receiveOnly !== undefined ||
       here.state === "arriving");
   const displaced = placementOf(home, idOf(name));
   if (!goesOn) {
@@ -163,6 +171,10 @@ async function subscribeOn(tree: Tree, volume: string, options: Options): Promis
 
   const toTakeUp = own ?? displaced?.volume;
   if (toTakeUp !== undefined) await takeUpVolume(tree, home, toTakeUp, name);
+  if (options.sync !== undefined) {
+    const direction = shared?.access === "read" || isReceiveOnly ? "receive-only" : "both";
+    await syncFolder(tree, realFolder(options.sync), places[0], direction);
+  }
   if (folder !== undefined) {
     await takeUpFolder(tree, home!, folder, {
       name,

@@ -11,6 +11,7 @@ export const IN = {
   MOVED_TO: 0x80,
   CREATE: 0x100,
   DELETE: 0x200,
+  MOVE_SELF: 0x800,
   Q_OVERFLOW: 0x4000,
   IGNORED: 0x8000,
   ONLYDIR: 0x100_0000,
@@ -52,6 +53,10 @@ export class Inotify {
     this.#bell = bell;
   }
 
+  get descriptors(): readonly number[] {
+    return [this.#fd, this.#bell];
+  }
+
   /** The watch descriptor for the file that `fd` stands for, the same each time; -1 where it cannot be watched. */
   add(fd: number, mask: number): number {
     return c.inotify_add_watch(this.#fd, procfd(fd), mask);
@@ -75,11 +80,11 @@ export class Inotify {
     }
   }
 
-  /** Resolves when there are events, or this is closed. A thread waits meanwhile. */
-  async wait(): Promise<void> {
+  /** Resolves when there are events, this is closed, or the time is over. A thread waits meanwhile. */
+  async wait(timeoutMs = -1): Promise<void> {
     const pollfds = new Int32Array(new ArrayBuffer(16));
     pollfds.set([this.#fd, POLLIN, this.#bell, POLLIN]);
-    await (this.#waiting = c.pollInThread(pollfds, 2, -1));
+    await (this.#waiting = c.pollInThread(pollfds, 2, timeoutMs));
     // The thread writes to it until here.
     pollfds.fill(0);
   }

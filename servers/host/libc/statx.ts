@@ -33,6 +33,10 @@ export const stat = {
   get blksize(): number {
     return word[1];
   },
+  /** STATX_ATTR_MOUNT_ROOT, since Linux 5.8. */
+  get isMountRoot(): boolean {
+    return (word[2] & 0x2000) !== 0;
+  },
   get nlink(): number {
     return word[4];
   },

@@ -1,0 +1,172 @@
+import { type Command, Option } from "commander";
+import { resolvePath } from "../../../os/mod.ts";
+import { addSubcommands, type SubcommandRow } from "../../command_line/subcommands.ts";
+import { Exit } from "../../exit.ts";
+import { type FolderRow, foldersOf, orderFolder } from "../../folder/folder_files.ts";
+import { amountOf, noteLines, orderAndReport, syncFolder } from "../../folder/sync_folder.ts";
+import { realFolder } from "../../mount/mounts.ts";
+import { print, printJson, printTable, shellWord, visible } from "../../output.ts";
+import { reach, type Where, type WhereAndJson, withWhere } from "../../reach.ts";
+import type { Tree } from "../../../9p/mod.ts";
+
+interface AddOptions extends Where {
+  receiveOnly?: boolean;
+  sendOnly?: boolean;
+  wait: boolean;
+}
+
+const COMMANDS: readonly SubcommandRow[] = [
+  ["add", "keep a folder in sync with a path of a volume", defineAdd],
+  ["ls", "list the folders, and what is not in sync", defineList],
+  [
+    "rm",
+    "stop syncing a folder; all files stay",
+    edit("rm", () => "is not synced any more. It and the volume keep their files"),
+  ],
+  [
+    "pause",
+    "stop syncing a folder for now",
+    edit("pause", (folder) => `is paused: lux9 folder resume ${shellWord(folder)} continues`),
+  ],
+  ["resume", "go on syncing a paused folder", edit("resume", () => "is resumed")],
+  ["scan", "look for changes now, and wait until they are synced", orderOf("scan", "")],
+  [
+    "confirm",
+    "let a large deletion go ahead",
+    orderOf(
+      "confirm",
+      `History keeps the deleted files. If another directory has taken the folder's
+place, as after a new disk, this fills it from the volume, and deletes nothing.`,
+    ),
+  ],
+  [
+    "revert",
+    "undo a large deletion, or changes against the direction",
+    orderOf(
+      "revert",
+      `A receive-only folder gets the volume's files back, and a send-only folder
+sends its own again. Files that differ are kept as conflict files.`,
+    ),
+  ],
+];
+
+export function define(command: Command): void {
+  command.addHelpText(
+    "after",
+    `
+A synced folder stays an ordinary folder, and gains history, merging and the
+mesh. A file .lux9ignore leaves out names, as .gitignore does.
+
+Examples:
+  lux9 folder add ~/notes /data/notes
+  lux9 folder ls
+  lux9 folder pause ~/notes`,
+  );
+  addSubcommands(command, COMMANDS);
+}
+
+function defineAdd(command: Command): void {
+  withWhere(command)
+    .argument("<folder>", "a folder of this machine")
+    .argument("<path>", "a directory in a volume")
+    .addOption(new Option("--receive-only", "changes in the folder stay there").conflicts("sendOnly"))
+    .option("--send-only", "nothing is written to the folder")
+    .option("--no-wait", "return before the folder is in sync")
+    .addHelpText(
+      "after",
+      `
+Either side may be missing, or have files: each gets those of the other. Where
+they differ, the folder's file becomes NAME.conflict-…. For a folder that is
+synced already, this changes the direction.
+
+Examples:
+  lux9 folder add ~/notes /data/notes
+  lux9 folder add /media/usb/photos /vol/photos --receive-only`,
+    )
+    .action(add);
+}
+
+async function add(
+  given: string,
+  path: string,
+  { receiveOnly, sendOnly, wait, ...where }: AddOptions,
+): Promise<void> {
+  if (!path.startsWith("/")) {
+    throw new Exit("usage", `${visible(path)} is not a path of the tree, such as /data/notes`);
+  }
+  const direction = receiveOnly ? "receive-only" : sendOnly ? "send-only" : "both";
+  await using tree = await reach(where);
+  const folder = await folderOf(tree, given);
+  if (wait) await syncFolder(tree, folder, resolvePath(path), direction);
+  else await orderFolder(tree, ["add", folder, resolvePath(path), direction]);
+}
+
+function defineList(command: Command): void {
+  withWhere(command)
+    .argument("[folder]", "only this one, with up to 100 names that are not in sync")
+    .option("--json", "as JSON")
+    .addHelpText("after", "\nExamples:\n  lux9 folder ls\n  lux9 folder ls --json | jq -r '.[].state'")
+    .action(list);
+}
+
+async function list(given: string | undefined, { json, ...where }: WhereAndJson): Promise<void> {
+  await using tree = await reach(where);
+  const only = given === undefined ? undefined : await folderOf(tree, given);
+  const rows = (await foldersOf(tree)).filter(({ folder }) => only === undefined || folder === only);
+  if (only !== undefined && rows.length === 0) {
+    throw new Exit("failed", `${visible(only)} is not synced: see lux9 folder ls`);
+  }
+  if (json) return printJson(rows);
+  if (rows.length === 0) return print("No folder is synced: lux9 folder add FOLDER PATH adds one");
+  printTable(rows.map((row) => [
+    visible(row.folder),
+    visible(row.path),
+    row.direction === "both" ? row.state : `${row.state}, ${row.direction}`,
+    row.state === "paused" ? "" : amountOf(row),
+  ]));
+  for (const row of rows) {
+    const lines = detailsOf(row, only === undefined ? 5 : Infinity);
+    if (lines.length > 0) print(`\n${visible(row.folder)}:\n${lines.map((line) => `  ${line}`).join("\n")}`);
+  }
+}
+
+function detailsOf({ state, reason, problems, unsynced, scanSeconds }: FolderRow, max: number): string[] {
+  return [
+    ...reason !== undefined && state !== "incomplete" ? [visible(reason)] : [],
+    ...noteLines(problems, max),
+    ...noteLines(unsynced, max),
+    ...scanSeconds === undefined ? [] : [
+      `Scanned every ${scanSeconds} s: it is on a network file system, or fs.inotify.max_user_watches is too low`,
+    ],
+  ];
+}
+
+function edit(verb: string, outcome: (folder: string) => string): (command: Command) => void {
+  return onFolder(verb, "", async (tree, folder) => {
+    await orderFolder(tree, [verb, folder]);
+    print(visible(`${folder} ${outcome(folder)}`));
+  });
+}
+
+function orderOf(verb: string, help: string): (command: Command) => void {
+  return onFolder(verb, help, (tree, folder) => orderAndReport(tree, verb, folder));
+}
+
+function onFolder(verb: string, help: string, act: (tree: Tree, folder: string) => Promise<unknown>) {
+  return (command: Command): void => {
+    withWhere(command)
+      .argument("<folder>", "a synced folder")
+      .addHelpText("after", `${help && `\n${help}\n`}\nExamples:\n  lux9 folder ${verb} ~/notes`)
+      .action(async (given: string, where: Where) => {
+        await using tree = await reach(where);
+        await act(tree, await folderOf(tree, given));
+      });
+  };
+}
+
+/** The folder as the node has it. lux9.yaml may name it through a symlink. */
+async function folderOf(tree: Tree, given: string): Promise<string> {
+  const real = realFolder(given);
+  const known = (await foldersOf(tree)).map(({ folder }) => folder);
+  return known.find((folder) => folder === resolvePath(given) || realFolder(folder) === real) ?? real;
+}

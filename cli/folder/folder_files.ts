@@ -1,0 +1,15 @@
+import type { Tree } from "../../9p/mod.ts";
+import type { FolderRow } from "../../node/folders/settings.ts";
+import { unless } from "../../os/mod.ts";
+import { order } from "../../faces/client/control/mod.ts";
+
+export type { FolderRow };
+
+/** A node of an earlier release has none. */
+export async function foldersOf(tree: Tree): Promise<FolderRow[]> {
+  return JSON.parse(await unless(["ENOENT"], tree.readText("/folders.json")) ?? "[]");
+}
+
+export function orderFolder(tree: Tree, words: readonly string[]): Promise<void> {
+  return order(tree, words, "/folders.ctl");
+}

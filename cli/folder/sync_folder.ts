@@ -1,0 +1,73 @@
+import type { Tree } from "../../9p/mod.ts";
+import { pause } from "../../lib/pause.ts";
+import { orAborted } from "../../lib/or_aborted.ts";
+import { Exit } from "../exit.ts";
+import { interruptible } from "../interrupt.ts";
+import { plural, print, shellWord, visible, warn } from "../output.ts";
+import { progress } from "../terminal/mod.ts";
+import { bytesText } from "../text/file_size.ts";
+import { type FolderRow, foldersOf, orderFolder } from "./folder_files.ts";
+
+const LOOK_MS = 500;
+const SHOWN_MAX = 10;
+
+/** Adds a folder, or changes its direction, and waits until it is in sync. */
+export async function syncFolder(
+  tree: Tree,
+  folder: string,
+  path: string,
+  direction: FolderRow["direction"],
+): Promise<void> {
+  await orderFolder(tree, ["add", folder, path, direction]);
+  const { bytes } = await orderAndReport(tree, "wait", folder) ?? { bytes: 0 };
+  if (bytes > 0) {
+    print(
+      `The volume keeps its own copy of up to ${bytesText(bytes)}, and the history: lux9 du ${
+        shellWord(path)
+      }`,
+    );
+  }
+}
+
+/** Gives an order that ends when the folder is in sync, shows the progress, and prints the outcome. */
+export async function orderAndReport(
+  tree: Tree,
+  verb: string,
+  folder: string,
+): Promise<FolderRow | undefined> {
+  const rowOf = async () => (await foldersOf(tree)).find((row) => row.folder === folder);
+  await interruptible(() => "The node goes on syncing: see lux9 folder ls", async (signal) => {
+    const over = new AbortController();
+    const ordered = orderFolder(tree, [verb, folder]).finally(() => over.abort());
+    const showing = (async () => {
+      while (await pause(LOOK_MS, over.signal), !over.signal.aborted) {
+        const row = await rowOf();
+        if (row) progress.tell(`${amountOf(row)} so far`);
+      }
+    })();
+    await orAborted(Promise.all([ordered, showing]), signal).finally(() => over.abort());
+  });
+  const row = await rowOf();
+  if (row === undefined) return undefined;
+  for (const line of noteLines(row.problems)) warn(line);
+  if (row.state !== "synced" && row.state !== "syncing") {
+    const isListed = row.state === "incomplete";
+    const what = isListed
+      ? `All but ${plural(row.problems.count, "name")} is in sync. The node goes on trying`
+      : row.reason;
+    if (!isListed) throw new Exit("failed", visible(what ?? row.state));
+    warn(what!);
+  }
+  const state = row.state === "synced" && row.unsynced.count === 0 ? "is in sync" : "syncs";
+  print(`${visible(folder)} ${state} with ${visible(row.path)}: ${amountOf(row)}`);
+  return row;
+}
+
+export function amountOf({ files, bytes }: FolderRow): string {
+  return `${plural(files, "file")}, ${bytesText(bytes)}`;
+}
+
+export function noteLines({ count, first }: FolderRow["problems"], max = SHOWN_MAX): string[] {
+  const lines = first.slice(0, max).map(({ path, reason }) => visible(`${path}: ${reason}`));
+  return count > lines.length ? [...lines, `and ${count - lines.length} more`] : lines;
+}

@@ -1,0 +1,317 @@
+import { Errno } from "../../os/mod.ts";
+import { lostName } from "../../state/entries/mod.ts";
+import { move } from "../disk/replacer.ts";
+import { BLOCK_BYTES, blockCount, changedMeanwhile, childOf, hashAt, split } from "../entry.ts";
+import type { Entry, Side } from "../types.ts";
+import { syncAttributes } from "./attributes.ts";
+import { Look } from "./marks.ts";
+import type { Pass } from "./pass.ts";
+import { named, receiveFile } from "./receive.ts";
+import { type Name, recorded, seeLocal, type Seen, seeTree, treeHashes } from "./seen.ts";
+import { sendFile } from "./send.ts";
+
+/** A directory that both sides have now. `madeIn`: that side has just got it, and it is empty there. */
+export interface Descent {
+  readonly isDeep: boolean;
+  readonly madeIn?: Side;
+  /** The time that the new directory gets once it is filled. */
+  readonly mtime?: string;
+}
+
+/**
+ * Brings one name into step, by comparing each side with the base:
+ *
+ * 1. A side that differs from the base has changed, and its change is copied. Only contents count, not times.
+ * 2. A name is deleted only if it has a base, and the remaining side is as the base has it. So an edit wins over a deletion.
+ * 3. If both changed, the texts merge, or the folder's version becomes a conflict file.
+ */
+export async function reconcile(pass: Pass, name: Name): Promise<Descent | undefined> {
+  const { path, folder, tree, base } = name;
+  const { index, backlog } = pass.is;
+  if (folder?.kind === "special" || folder?.kind === "mount" || tree?.kind === "special") {
+    // Without a base, the name is not taken for deleted once this is gone.
+    if (base) index.forget(path);
+    const reason = folder?.kind === "mount"
+      ? "Another file system is mounted here: add it as a folder of its own"
+      : "Devices, fifos and sockets are not copied";
+    // Programs leave sockets and fifos in many folders.
+    return void backlog.note(path, folder?.kind === "special" && !tree ? "unsynced" : "skipped", reason);
+  }
+  if (!folder && !tree) return void index.forget(path);
+  if (folder?.kind === tree?.kind) {
+    return await inBoth(pass, base?.kind === folder!.kind ? name : { ...name, base: undefined });
+  }
+  for (const side of ["folder", "tree"] as const) {
+    if (!base || name[side]?.kind !== base.kind) continue;
+    const isAsBase = await isUnchanged(pass, name, side);
+    if (isAsBase === undefined) return;
+    if (isAsBase) return void await deleted(pass, name, side);
+  }
+  if (folder && tree) return void await conflict(pass, name);
+  const side = folder ? "folder" : "tree";
+  if (!base && await followRename(pass, name, side)) return;
+  return await (folder ? create(pass, name) : fetch(pass, name));
+}
+
+async function inBoth(pass: Pass, name: Name): Promise<Descent | undefined> {
+  const { path, folder, tree, base } = name;
+  if (folder!.kind !== "directory") return void await inBothFiles(pass, name);
+  if (folder!.stamp !== base?.folder.stamp || tree!.stamp !== base.tree.stamp) {
+    await syncAttributes(pass, name, (await seeLocal(pass, name))!, await seeTree(pass, name));
+  }
+  pass.is.backlog.resolved(path);
+  return { isDeep: folder!.id !== base?.folder.id || tree!.id !== base.tree.id };
+}
+
+async function inBothFiles(pass: Pass, name: Name): Promise<void> {
+  const { path, folder, base } = name;
+  const isLocalAsBase = folder!.stamp === base?.folder.stamp;
+  markOtherNames(pass, name);
+  const read = await seeLocal(pass, name, !isLocalAsBase);
+  if (read === undefined) return;
+  if (read.hashes === undefined && read.entry.stamp !== base!.folder.stamp) throw changedMeanwhile(path);
+  const local = { ...read, hashes: read.hashes ?? base!.hashes };
+  let remote = await seeTree(pass, name);
+  const hasLocalChange = local.hashes !== base?.hashes;
+  const { size } = remote.entry;
+  // A large file is read only if it may be equal, or a mix of the base and the folder's file.
+  if (size === local.entry.size || hasLocalChange && base && size <= Math.max(base.size, local.entry.size)) {
+    remote = { ...remote, hashes: await treeHashes(pass, name, remote) };
+  }
+  if (remote.hashes === local.hashes) return await syncAttributes(pass, name, local, remote);
+  if (!hasLocalChange) return await receiveFile(pass, name, remote, local);
+  if (base && addsNothing(remote, local, base.hashes) || !base && remote.entry.size === 0) {
+    return await sendFile(pass, name, local, remote);
+  }
+  if (!await merge(pass, name, local, remote)) await conflict(pass, name);
+}
+
+/** Whether each block of the tree's file is the base's or the folder's. An interrupted patch leaves such a file. */
+function addsNothing(remote: Seen, local: Seen, base: string): boolean {
+  const { hashes } = remote;
+  if (hashes === base) return true;
+  if (hashes === undefined || hashes.length < Math.min(base.length, local.hashes!.length)) return false;
+  return Array.from({ length: blockCount(remote.entry.size) }, (_, block) => hashAt(hashes, block))
+    .every((hash, block) => hash === hashAt(base, block) || hash === hashAt(local.hashes!, block));
+}
+
+/** A write by one name of a file has no event for the others. */
+function markOtherNames(pass: Pass, { path, base, ...sides }: Name): void {
+  for (const side of ["folder", "tree"] as const) {
+    const { nlink, id, stamp } = sides[side]!;
+    if (nlink < 2 || !base?.[side].stamp || stamp === base[side].stamp) continue;
+    for (const other of pass.is.index.pathsOf(side, id)) if (other !== path) pass.is.mark(other, Look.TREE);
+  }
+}
+
+/** Puts the merged text into the tree, after the folder's text as a version. The next pass brings it into the folder. */
+async function merge(pass: Pass, { path, base }: Name, local: Seen, remote: Seen): Promise<boolean> {
+  const { tree, index, direction } = pass.is;
+  if (
+    direction !== "both" || base?.kind !== "file" || base.size > BLOCK_BYTES || !local.bytes || !remote.bytes
+  ) return false;
+  const { size, hashes } = base;
+  const bytes = await tree.merge(path, { id: base.tree.id, size, hashes }, [local.bytes, remote.bytes]);
+  if (bytes === undefined) return false;
+  const attributes = { mode: remote.entry.mode, xattrs: remote.xattrs };
+  const source = { bytes, earlier: local.bytes };
+  const entry = await pass.sendNow({ op: "put", path, expected: remote.entry.stamp, source, attributes });
+  index.set(path, {
+    ...{ kind: "file", size: local.entry.size, hashes: local.hashes! },
+    folder: { ...base.folder, stamp: "" },
+    tree: { ...base.tree, id: entry!.id, stamp: "", version: undefined },
+  });
+  pass.is.mark(path, Look.TREE);
+  return true;
+}
+
+/** Frees the name on the side that gives way. The next pass copies both files. */
+async function conflict(pass: Pass, { path, tree }: Name): Promise<void> {
+  const { direction, replacer, disk, index } = pass.is;
+  let aside: string;
+  if (direction === "send-only") {
+    aside = replacer.conflictPath(path);
+    await pass.sendNow({ op: "rename", from: path, path: aside });
+  } else {
+    if (!await pass.mayReceive(path, tree!.kind === "directory" ? "mkdir" : "write", tree!.stamp)) return;
+    aside = replacer.setAside(disk, path);
+    pass.touched.add(split(path)[0]);
+  }
+  index.forget(path);
+  for (const one of [path, aside]) pass.is.mark(one, Look.ALL);
+}
+
+/** Whether a side has the base's contents. Undefined if that cannot be told yet. */
+async function isUnchanged(pass: Pass, name: Name, side: Side): Promise<boolean | undefined> {
+  const [entry, base] = [name[side]!, name.base!];
+  if (base.kind === "directory" || entry.stamp === base[side].stamp) return true;
+  if (base.kind === "file" && entry.size !== base.size) return false;
+  if (side === "tree") return await treeHashes(pass, name, await seeTree(pass, name)) === base.hashes;
+  const local = await seeLocal(pass, name);
+  if (local === undefined) return undefined;
+  if (local.entry.stamp !== entry.stamp) throw changedMeanwhile(name.path);
+  if (local.hashes !== base.hashes) return false;
+  return local.isRacy ? void pass.is.backlog.postpone(name.path, 500) : true;
+}
+
+/** The other side has deleted what `side` still has. That waits, for it may be half of a rename, or of a large deletion. */
+async function deleted(pass: Pass, name: Name, side: Side): Promise<void> {
+  const { path, base } = name;
+  const { backlog, index, deleting } = pass.is;
+  if (!(side === "tree" ? pass.maySend(path) : await pass.mayReceive(path, "remove"))) return;
+  if (!deleting.has(path)) {
+    return backlog.deleted(path, side, base!.kind === "directory" ? index.filesBelow(path) : 1);
+  }
+  await remove(pass, name, side);
+  // Something of another kind may be waiting for the name.
+  if (name.folder && name.tree) pass.is.mark(path, Look.ALL);
+}
+
+/** Removes a name, and below it all that is as its base. A directory that keeps something comes back on the other side. */
+async function remove(pass: Pass, name: Name, side: Side): Promise<void> {
+  const { path } = name;
+  const { index, disk, tree, replacer } = pass.is;
+  const entry = name[side]!;
+  if (entry.kind === "directory") {
+    const listed = side === "tree" ? await tree.list(path) : undefined;
+    for (const [childName] of index.children(path)) {
+      const below = childOf(path, childName);
+      const found = listed ? listed.get(childName) : disk.stat(below);
+      const child: Name = {
+        path: below,
+        base: index.get(below),
+        folder: undefined,
+        tree: undefined,
+        [side]: found,
+      };
+      try {
+        if (found?.kind === child.base!.kind && await isUnchanged(pass, child, side)) {
+          await remove(pass, child, side);
+        }
+      } catch (thrown) {
+        pass.failed(below, thrown);
+      }
+      await pass.pace();
+    }
+  }
+  const stays = (error: { errno?: number }) => {
+    if (error.errno !== Errno.ENOTEMPTY) return pass.failed(path, error);
+    index.forget(path);
+    pass.is.mark(path, Look.ALL);
+  };
+  if (side === "tree") {
+    const expected = entry.kind === "directory" ? undefined : entry.stamp;
+    return pass.send({ op: "remove", path, expected }, () => index.forget(path), stays);
+  }
+  try {
+    if (entry.kind === "directory") disk.remove(path, true);
+    else replacer.remove(disk, path, entry);
+  } catch (thrown) {
+    return stays(thrown as { errno?: number });
+  }
+  pass.touched.add(split(path)[0]);
+  index.forget(path);
+}
+
+/** If a new name on one side has a file that has left its old name there, renames it on the other side too. */
+async function followRename(pass: Pass, name: Name, side: Side): Promise<boolean> {
+  const { path } = name;
+  const { index, disk, backlog, direction } = pass.is;
+  const entry = name[side]!;
+  if (direction === (side === "folder" ? "receive-only" : "send-only")) return false;
+  // A conflict file has left its name to the other version.
+  if (lostName(split(path)[1]) !== undefined) return false;
+  for (const from of index.pathsOf(side, entry.id)) {
+    if (index.get(from)?.kind !== entry.kind || path.startsWith(`${from}/`)) continue;
+    await pass.drainSends();
+    const sides = { folder: disk.find(from), tree: await findInTree(pass, from) };
+    if (sides[side] || sides[side === "tree" ? "folder" : "tree"]?.kind !== entry.kind) continue;
+    if (side === "folder") await pass.sendNow({ op: "rename", from, path });
+    else {
+      if (!await pass.mayReceive(path, "rename", entry.stamp)) return true;
+      await pass.drainStaged();
+      // On other file systems the name may be refused only after the move, so the file is copied instead.
+      if (!disk.keepsNames && /[^\w]$/.test(path)) return false;
+      try {
+        move(disk, from, path);
+      } catch {
+        return false;
+      }
+      disk.release();
+      pass.touched.add(split(from)[0]).add(split(path)[0]);
+    }
+    const base = index.get(from)!;
+    index.move(from, path);
+    const now = disk.find(path);
+    // The rename has changed the stamp. Reading a large file again for that would make renames slow.
+    if (now?.kind === "file" && now.size > BLOCK_BYTES && isOnlyRenamed(now, base.folder.stamp)) {
+      index.set(path, { ...base, folder: { ...base.folder, stamp: now.stamp } });
+    }
+    backlog.resolved(from);
+    for (const one of [from, path]) pass.is.mark(one, Look.ALL);
+    return true;
+  }
+  return false;
+}
+
+/** Whether the stamps differ only in their last part, the ctime. */
+function isOnlyRenamed({ stamp }: Entry, before: string): boolean {
+  return before.startsWith(stamp.slice(0, stamp.lastIndexOf(" ") + 1));
+}
+
+async function findInTree({ is: { tree } }: Pass, path: string): Promise<Entry | undefined> {
+  const [dir, name] = split(path);
+  try {
+    return (await tree.stat(dir, [name]))[0];
+  } catch (thrown) {
+    if ((thrown as { errno?: number }).errno !== Errno.ESTALE) throw thrown;
+  }
+}
+
+/** Copies a name that only the folder has. */
+async function create(pass: Pass, name: Name): Promise<Descent | undefined> {
+  const { path, folder, base } = name;
+  const { index } = pass.is;
+  if (!pass.maySend(path)) return;
+  const local = await seeLocal(pass, name, folder!.nlink > 1);
+  if (local === undefined) return;
+  // Old bases below a new directory would make its missing files look deleted.
+  if (base || folder!.kind === "directory") index.forget(path);
+  if (folder!.kind !== "directory") {
+    return void await sendFile(pass, { ...name, base: undefined }, local, undefined);
+  }
+  const { entry, xattrs } = local;
+  pass.send({ op: "mkdir", path, attributes: { mode: entry.mode, xattrs } }, (made) => {
+    index.set(path, {
+      kind: "directory",
+      size: 0,
+      hashes: "",
+      folder: recorded(entry, xattrs),
+      tree: recorded(made!, xattrs),
+    });
+  });
+  return { isDeep: true, madeIn: "tree", mtime: entry.mtime };
+}
+
+/** Copies a name that only the tree has. */
+async function fetch(pass: Pass, name: Name): Promise<Descent | undefined> {
+  const { path, tree, base } = name;
+  const { index, disk, direction } = pass.is;
+  if (direction === "send-only") return void await pass.mayReceive(path, "write");
+  const remote = await seeTree(pass, name);
+  if (base || tree!.kind === "directory") index.forget(path);
+  if (tree!.kind !== "directory") {
+    return void await receiveFile(pass, { ...name, base: undefined }, remote, undefined);
+  }
+  const { entry, xattrs } = remote;
+  if (!await pass.mayReceive(path, "mkdir", entry.stamp)) return;
+  pass.reserve(0);
+  named(pass, path, undefined, () => disk.mkdir(path));
+  disk.inheritOwner(path);
+  using made = disk.open(path);
+  made.setAttributes({ mode: entry.mode, xattrs });
+  pass.touched.add(split(path)[0]);
+  const folder = recorded(made.stat(), made.xattrs());
+  index.set(path, { kind: "directory", size: 0, hashes: "", folder, tree: recorded(entry, xattrs) });
+  return { isDeep: true, madeIn: "folder", mtime: entry.mtime };
+}

@@ -1,0 +1,148 @@
+import { type LocalFile, racyMs } from "../disk/local_file.ts";
+import { BLOCK_BYTES, blockCount, changedMeanwhile, hashAt, hashOf, parseTime, split } from "../entry.ts";
+import type { Entry, Loaded, Xattrs } from "../types.ts";
+import type { Base, Recorded } from "./base_index.ts";
+import { checked, type Pass } from "./pass.ts";
+import type { Failure } from "../tree/tree_side.ts";
+
+/** One name, as both sides and the index have it. */
+export interface Name {
+  readonly path: string;
+  readonly folder: Entry | undefined;
+  readonly tree: Entry | undefined;
+  readonly base: Base | undefined;
+  /** The tree's file, if it was read ahead. */
+  readonly ahead?: Loaded | Failure;
+}
+
+/** One side's file, as far as it has been read. */
+export interface Seen extends Loaded {
+  /** Absent for a large file that has not been read. */
+  readonly hashes?: string;
+  /** The blocks of a large file that differ from the base, if they are few. */
+  readonly changed?: ReadonlyMap<number, Uint8Array>;
+  /** A write may change the file without changing its stamp. */
+  readonly isRacy?: boolean;
+}
+
+/** The main isolate writes a patch in one piece. */
+const PATCH_BLOCKS_MAX = 8;
+/** A file that a program has open is read when it has rested, or after a longer time anyway. */
+const REST_MS = 2000;
+const PATIENCE_MS = 30_000;
+
+const encoder = new TextEncoder();
+let scratch: Uint8Array<ArrayBuffer> | undefined;
+
+/**
+ * Reads the folder's file. A large one is hashed only `withHashes`. Undefined, and postponed, while a program is writing
+ * it.
+ */
+export async function seeLocal(
+  pass: Pass,
+  { path, folder, base }: Name,
+  withHashes = true,
+): Promise<Seen | undefined> {
+  const { disk, backlog } = pass.is;
+  const entry = folder!;
+  if (entry.kind === "symlink") {
+    const bytes = encoder.encode(disk.readlink(path));
+    if (disk.stat(path)?.stamp !== entry.stamp) throw changedMeanwhile(path);
+    return { entry, xattrs: [], bytes, hashes: hashOf(bytes) };
+  }
+  using file = disk.open(path);
+  if (file.entry.id !== entry.id) throw changedMeanwhile(path);
+  if (entry.kind === "directory") return { entry: file.entry, xattrs: file.xattrs(), hashes: "" };
+  const { size } = file.entry;
+  const [isOpen, racy] = [file.isOpenForWriting(), racyMs(file.entry)];
+  const ageMs = Date.now() - parseTime(file.entry.mtime).sec * 1000;
+  if (isOpen && Math.abs(ageMs) < REST_MS && backlog.waitedMs(path) < PATIENCE_MS) {
+    return void backlog.postpone(
+      path,
+      500,
+      backlog.waitedMs(path) > REST_MS ? "A program is writing it" : undefined,
+    );
+  }
+  if (racy > 0 && size > BLOCK_BYTES && !isOpen) return void backlog.postpone(path, racy);
+  // The close of an open file has an event.
+  if (racy > 0 && !isOpen) backlog.postpone(path, racy);
+  // Writes through a mapping change the time only now and then.
+  const seen = { entry: file.entry, xattrs: file.xattrs(), isRacy: isOpen || racy > 0 };
+  if (size > BLOCK_BYTES && !withHashes) return seen;
+  const bytes = size > BLOCK_BYTES ? undefined : file.readBlock(0, file.entry.size);
+  const read = bytes ? { bytes, hashes: hashOf(bytes) } : await hashBlocks(pass, file, base?.hashes ?? "");
+  if (file.stat().stamp !== file.entry.stamp) throw changedMeanwhile(path);
+  return { ...seen, ...read };
+}
+
+async function hashBlocks(
+  pass: Pass,
+  file: LocalFile,
+  before: string,
+): Promise<Pick<Seen, "hashes" | "changed">> {
+  let hashes = "";
+  let changed: Map<number, Uint8Array> | undefined = new Map();
+  for (let block = 0; block < blockCount(file.entry.size); block++) {
+    const bytes = file.readBlock(block, file.entry.size, scratch ??= new Uint8Array(BLOCK_BYTES));
+    const hash = hashOf(bytes);
+    hashes += hash;
+    if (hash !== hashAt(before, block)) changed?.set(block, bytes.slice());
+    if (changed && changed.size > PATCH_BLOCKS_MAX) changed = undefined;
+    await pass.breathe();
+  }
+  return { hashes, changed };
+}
+
+/** Reads the tree's file, but not the contents of a large one. */
+export async function seeTree(pass: Pass, { path, tree, base, ahead }: Name): Promise<Seen> {
+  const [dir, name] = split(path);
+  const loaded = checked(ahead ?? (await pass.is.tree.load(dir, [name]))[0]);
+  const { entry, bytes } = loaded;
+  if (entry.id !== tree!.id || entry.kind !== tree!.kind) throw changedMeanwhile(path);
+  const isAsBefore = base?.tree.id === entry.id && base.tree.version === entry.version &&
+    base.size === entry.size;
+  const hashes = entry.kind === "directory"
+    ? ""
+    : bytes
+    ? hashOf(bytes)
+    : isAsBefore
+    ? base.hashes
+    : undefined;
+  return { ...loaded, hashes };
+}
+
+/** The hashes of the tree's file. Reads the blocks that the volume does not know to be those of the base. */
+export async function treeHashes(pass: Pass, { path, base }: Name, seen: Seen): Promise<string> {
+  if (seen.hashes !== undefined) return seen.hashes;
+  const { same } = await sameBlocks(pass, base, seen.entry);
+  let hashes = "";
+  for (let block = 0; block < blockCount(seen.entry.size); block++) {
+    hashes += same[block]
+      ? hashAt(base!.hashes, block)
+      : hashOf(await pass.is.tree.readBlock(path, seen.entry, block));
+    await pass.breathe();
+  }
+  return hashes;
+}
+
+/** The name of a large file's contents in the volume, and the blocks that it shares with the base. */
+export async function sameBlocks(
+  { is: { tree } }: Pass,
+  base: Base | undefined,
+  entry: Entry,
+): Promise<{ content: string | undefined; same: Uint8Array }> {
+  const content = await tree.contentOf(entry);
+  const same = content && base?.content
+    ? await tree.sameBlocks(Uint8Array.fromBase64(base.content), content)
+    : new Uint8Array();
+  return { content: content?.toBase64(), same };
+}
+
+export function recorded(
+  { id, stamp, version, mode, mtime }: Entry,
+  xattrs: Xattrs,
+  isRacy = false,
+): Recorded {
+  const all = xattrs.map(([name, value]) => `${name}\0${value.toBase64()}`).join("\0");
+  return { id, stamp: isRacy ? "" : stamp, version, mode, mtime, xattrs: all && hashOf(all) };
+}

@@ -1,0 +1,241 @@
+import { NineError } from "../../os/mod.ts";
+import { attempt } from "../disk/disk.ts";
+import { isTemporary } from "../disk/replacer.ts";
+import { BLOCK_BYTES, childOf } from "../entry.ts";
+import type { Entry } from "../types.ts";
+import type { Stamps } from "./base_index.ts";
+import { IGNORE_FILE, IgnoreRules } from "./ignore_rules.ts";
+import { Look, type Marks } from "./marks.ts";
+import type { Pass } from "./pass.ts";
+import { type Descent, reconcile } from "./reconcile.ts";
+import type { Name } from "./seen.ts";
+
+const BELOW = Look.FOLDER_BELOW | Look.TREE_BELOW;
+/** The names that are asked about, and the bytes that are read ahead, in one message. */
+const BATCH_NAMES = 256;
+const BATCH_BYTES = 4 << 20;
+const DEPTH_MAX = 512;
+
+interface Directory extends Partial<Descent> {
+  readonly path: string;
+  readonly depth: number;
+  readonly marks: Marks | undefined;
+  readonly look: number;
+  readonly rules: IgnoreRules | undefined;
+}
+
+/** Visits the marked paths from the top down, and reconciles each name whose stamps differ from its base. */
+export async function walk(pass: Pass, marks: Marks): Promise<void> {
+  const { disk } = pass.is;
+  const made: Directory[] = [];
+  const waiting: Directory[] = [{ path: "", depth: 0, marks, look: marks.look, rules: undefined }];
+  for (let dir = waiting.pop(); dir !== undefined; dir = waiting.pop()) {
+    try {
+      if (dir.depth > DEPTH_MAX) {
+        throw new NineError("ENAMETOOLONG", `It is more than ${DEPTH_MAX} directories deep`);
+      }
+      if (dir.madeIn) made.push(dir);
+      await new Visit(pass, dir, waiting).run();
+    } catch (thrown) {
+      if (dir.path === "") throw thrown;
+      pass.failed(dir.path, thrown);
+    }
+  }
+  await pass.drainStaged();
+  for (const { path, madeIn, mtime } of made) {
+    if (madeIn === "tree") pass.send({ op: "attributes", path, attributes: { mtime } }, () => {}, () => {});
+    else {
+      using directory = attempt(() => disk.open(path));
+      if (directory?.entry.kind === "directory") directory.setAttributes({ mtime });
+    }
+    await pass.pace();
+  }
+}
+
+/** The names of one directory. */
+class Visit {
+  readonly #pass: Pass;
+  readonly #dir: Directory;
+  readonly #waiting: Directory[];
+  #look: number;
+  #rules: IgnoreRules | undefined;
+  #local = new Set<string>();
+  /** Set if the tree was listed. Otherwise it is asked only about names that may have changed. */
+  #listed: Map<string, Entry> | undefined;
+  #stamps: Map<string, Stamps> | undefined;
+
+  constructor(pass: Pass, dir: Directory, waiting: Directory[]) {
+    this.#pass = pass;
+    this.#dir = dir;
+    this.#waiting = waiting;
+    this.#look = dir.look;
+    this.#rules = dir.rules;
+  }
+
+  async run(): Promise<void> {
+    const { disk, tree, index, only, watch, replacer } = this.#pass.is;
+    const { path, marks, madeIn } = this.#dir;
+    const single = path === "" ? only : undefined;
+    if (marks?.children.has(IGNORE_FILE) && single === undefined) this.#look |= BELOW;
+    disk.release();
+    // Before the listing, so that no change falls between the two.
+    watch(path);
+    this.#list();
+    if (this.#look & Look.TREE_BELOW && single === undefined) {
+      this.#listed = madeIn === "tree" ? new Map() : await tree.list(path);
+    }
+    if (this.#look & BELOW) this.#stamps = new Map(index.children(path).map((stamps) => [stamps[0], stamps]));
+    const names = new Set(marks?.children.keys());
+    if (this.#stamps) {
+      for (const all of [this.#local, this.#stamps.keys(), this.#listed?.keys() ?? []]) {
+        for (const name of all) {
+          names.add(name);
+        }
+      }
+    }
+    for (const name of names) {
+      if (!isTemporary(name)) continue;
+      names.delete(name);
+      if (this.#local.has(name)) attempt(() => replacer.recover(disk, childOf(path, name)));
+    }
+    if (single !== undefined) return await this.#batch([single]);
+    // The rules come first, so that a new folder does not send what they exclude.
+    if (names.delete(IGNORE_FILE)) {
+      await this.#batch([IGNORE_FILE]);
+      await this.#pass.drainStaged();
+    }
+    this.#readRules();
+    const all = [...names];
+    for (let at = 0; at < all.length; at += BATCH_NAMES) await this.#batch(all.slice(at, at + BATCH_NAMES));
+  }
+
+  #list(): void {
+    const { disk, backlog } = this.#pass.is;
+    const { path } = this.#dir;
+    const unnamed = () =>
+      backlog.note(childOf(path, "?"), "skipped", "A long name that is not UTF-8: rename it");
+    this.#local = disk.list(path, unnamed);
+  }
+
+  #readRules(): void {
+    const { disk } = this.#pass.is;
+    const path = childOf(this.#dir.path, IGNORE_FILE);
+    if (
+      !this.#local.has(IGNORE_FILE) && !this.#listed?.has(IGNORE_FILE) || disk.stat(path)?.kind !== "file"
+    ) return;
+    using file = disk.open(path);
+    if (file.entry.size > BLOCK_BYTES) {
+      throw new NineError("EFBIG", `${path} is larger than 1 MiB: shorten it`);
+    }
+    this.#rules = new IgnoreRules(
+      new TextDecoder().decode(file.readBlock(0, file.entry.size)),
+      this.#dir.path,
+      this.#rules,
+    );
+  }
+
+  async #batch(names: readonly string[]): Promise<void> {
+    const pass = this.#pass;
+    const { disk, tree, index, excluded, backlog } = pass.is;
+    const { path: dir, marks } = this.#dir;
+    let open: { name: string; path: string; folder?: Entry; stamps?: Stamps }[] = [];
+    for (const name of names) {
+      const path = childOf(dir, name);
+      try {
+        const folder = this.#local.has(name) ? disk.stat(path) : undefined;
+        const stamps = this.#stamps ? this.#stamps.get(name) : index.stamps(path);
+        const isDirectory = (folder ?? this.#listed?.get(name))?.kind === "directory";
+        if (excluded.includes(path) || (folder || this.#listed) && this.#ignores(path, isDirectory)) {
+          // Without a base, the name is not taken for deleted when the rule goes.
+          if (stamps) index.forget(path);
+          continue;
+        }
+        const isTreeAsBase = this.#listed
+          ? this.#listed.get(name)?.stamp === stamps?.[2]
+          : stamps?.[2] !== "" && !((marks?.children.get(name)?.look ?? 0) & Look.TREE) &&
+            !(this.#look & Look.TREE_BELOW);
+        if (!stamps || folder?.stamp !== stamps[1] || !isTreeAsBase) {
+          open.push({ name, path, folder, stamps });
+        } else if (isDirectory) {
+          backlog.resolved(path);
+          this.#descend(name, { isDeep: false });
+        }
+      } catch (thrown) {
+        pass.failed(path, thrown);
+      }
+    }
+    await pass.breathe();
+    if (open.length === 0) return;
+    const found = this.#listed ? [] : await tree.stat(dir, open.map(({ name }) => name));
+    const entries: ReadonlyMap<string, Entry | undefined> = this.#listed ??
+      new Map(open.map(({ name }, i) => [name, found[i]]));
+    open = open.filter(({ name, path, folder, stamps }) => {
+      const remote = entries.get(name);
+      if (folder || !remote || !this.#ignores(path, remote.kind === "directory")) {
+        return folder || remote || stamps;
+      }
+      if (stamps) index.forget(path);
+    });
+    const ahead = new Map<string, Name["ahead"]>();
+    for (const [i, { name, path, folder, stamps }] of open.entries()) {
+      if (this.#isWorthReading(entries.get(name), stamps) && !ahead.has(name)) {
+        await this.#readAhead(open.slice(i), entries, ahead);
+      }
+      try {
+        const base = stamps && index.get(path);
+        const remote = entries.get(name);
+        const isAsBase = base && base.kind !== "directory" && folder?.stamp === base.folder.stamp &&
+          remote?.stamp === base.tree.stamp;
+        const descent = isAsBase
+          ? undefined
+          : await reconcile(pass, { path, folder, tree: remote, base, ahead: ahead.get(name) });
+        if (descent) this.#descend(name, descent);
+      } catch (thrown) {
+        pass.failed(path, thrown);
+      }
+      ahead.delete(name);
+      await pass.pace();
+    }
+  }
+
+  #isWorthReading(remote: Entry | undefined, stamps: Stamps | undefined): boolean {
+    return remote !== undefined && remote.stamp !== stamps?.[2] && this.#pass.is.direction !== "send-only";
+  }
+
+  async #readAhead(
+    open: readonly { name: string; stamps?: Stamps }[],
+    entries: ReadonlyMap<string, Entry | undefined>,
+    into: Map<string, Name["ahead"]>,
+  ): Promise<void> {
+    const names: string[] = [];
+    let bytes = 0;
+    for (const { name, stamps } of open) {
+      const remote = entries.get(name);
+      if (!this.#isWorthReading(remote, stamps)) continue;
+      names.push(name);
+      if (remote!.size <= BLOCK_BYTES && (bytes += remote!.size) > BATCH_BYTES) break;
+    }
+    for (const [i, loaded] of (await this.#pass.is.tree.load(this.#dir.path, names)).entries()) {
+      into.set(names[i], loaded);
+    }
+  }
+
+  #ignores(path: string, isDirectory: boolean): boolean {
+    return this.#rules?.ignores(path, isDirectory) ?? false;
+  }
+
+  #descend(name: string, descent: Descent): void {
+    const { path, depth } = this.#dir;
+    const marks = this.#dir.marks?.children.get(name);
+    const look = descent.isDeep ? BELOW : (this.#look | (marks?.look ?? 0)) & BELOW;
+    if (look === 0 && !marks?.children.size) return;
+    this.#waiting.push({
+      ...descent,
+      path: childOf(path, name),
+      depth: depth + 1,
+      marks,
+      look,
+      rules: this.#rules,
+    });
+  }
+}

@@ -1,0 +1,212 @@
+import { type Attr, Errno, errnoOf, NineError, O, reasonOf, S } from "../../9p/mod.ts";
+import { Slice } from "../../lib/turns.ts";
+import type { Author } from "../../state/entries/mod.ts";
+import { BLOCK_BYTES, changedMeanwhile, childOf, hashOf, split } from "../entry.ts";
+import type { Entry, FolderSpec, IncomingChange, Loaded } from "../types.ts";
+import type { TreeAccess } from "./tree_access.ts";
+import { CONFIRMED_XATTR, entryOf, TreeFiles } from "./tree_files.ts";
+import { type TreeChange, TreeWriter } from "./tree_writer.ts";
+
+/** The error for one file of a batch. */
+export interface Failure {
+  readonly errno: number;
+  readonly message: string;
+}
+
+export interface TreeRoot {
+  /** Differs for another volume, and for another directory of the same name. */
+  readonly identity: string;
+  readonly author: Author;
+}
+
+/** The methods that the engine calls, from its Worker. */
+export type TreeCalls = Omit<TreeSide, "watch" | "close">;
+
+const LISTED_MAX = 256;
+
+/** A folder's path in the tree, in batches. It runs in the main isolate, in slices. Paths are relative to the folder. */
+export class TreeSide {
+  readonly #spec: FolderSpec;
+  readonly #files: TreeFiles;
+  readonly #writer: TreeWriter;
+
+  constructor(spec: FolderSpec, access: TreeAccess) {
+    this.#spec = spec;
+    this.#files = new TreeFiles(spec, access);
+    this.#writer = new TreeWriter(spec.name, this.#files);
+  }
+
+  /** Reports the changes that others make. Returns the function that ends it. */
+  watch(onChange: (path: string, isDeep: boolean) => void): () => void {
+    const { path: top, folder, isSingle } = this.#spec;
+    const name = isSingle ? split(folder)[1] : "";
+    return this.#files.access.watch(top, (path, isDeep) => {
+      if (this.#writer.isActing) return;
+      if (path.startsWith(`${top}/`)) onChange(childOf(name, path.slice(top.length + 1)), isDeep);
+      else if (path === top || isDeep && (path === "/" || top.startsWith(`${path}/`))) onChange(name, isDeep);
+    });
+  }
+
+  /** Finds the directory anew. Throws ENOENT if it is missing, unless it `mayCreate` it. */
+  async open(mayCreate: boolean): Promise<TreeRoot> {
+    await this.#writer.dropPart();
+    const id = await this.#files.openRoot(mayCreate);
+    const { volume } = this.#files;
+    return { identity: `${volume.id} ${id}`, author: volume.author };
+  }
+
+  /** Removes the temporary files of an interrupted run on its way. */
+  async list(dir: string): Promise<Map<string, Entry>> {
+    const { server, call } = this.#files;
+    const entries = new Map<string, Entry>();
+    const slice = new Slice();
+    using held = await this.#files.directory(dir);
+    const handle = await server.open!(held.node, O.RDONLY, call);
+    try {
+      let page = await server.list!(held.node, handle, 0, LISTED_MAX, true, call);
+      while (page.length > 0) {
+        for (const { name, attr } of page) {
+          const found = attr ?? (await this.#files.find(held.node, name))?.attr;
+          if (found) entries.set(name, entryOf(found));
+        }
+        await slice.breathe();
+        page = await server.list!(held.node, handle, page.at(-1)!.cookie, LISTED_MAX, true, call);
+      }
+    } finally {
+      await server.close!(held.node, handle, call);
+    }
+    for (const name of entries.keys()) {
+      if (this.#writer.isLeftPart(name)) await this.apply([{ op: "remove", path: childOf(dir, name) }]);
+    }
+    return entries;
+  }
+
+  async stat(dir: string, names: readonly string[]): Promise<(Entry | undefined)[]> {
+    const entries: (Entry | undefined)[] = [];
+    const slice = new Slice();
+    using held = await this.#files.directory(dir);
+    for (const name of names) {
+      const found = await this.#files.find(held.node, this.#files.nameOf(dir, name));
+      entries.push(found && entryOf(found.attr));
+      await slice.breathe();
+    }
+    return entries;
+  }
+
+  /** Reads attributes, and contents of at most one block. */
+  async load(dir: string, names: readonly string[]): Promise<(Loaded | Failure)[]> {
+    const all: (Loaded | Failure)[] = [];
+    const slice = new Slice();
+    using held = await this.#files.directory(dir);
+    for (const name of names) {
+      const path = childOf(dir, name);
+      all.push(
+        await this.#files.using(held.node, path, (node, attr) => this.#load(path, node, attr)).catch(
+          failureOf,
+        ),
+      );
+      await slice.breathe();
+    }
+    return all;
+  }
+
+  async #load(path: string, node: object, attr: Attr): Promise<Loaded> {
+    const { server, call } = this.#files;
+    const type = attr.mode & S.IFMT;
+    const xattrs = type === S.IFLNK ? [] : await this.#files.xattrs(node);
+    const bytes = type === S.IFLNK
+      ? new TextEncoder().encode(await server.readlink!(node, call))
+      : type === S.IFREG && attr.size <= BLOCK_BYTES
+      ? await this.#files.read(path, node, attr, 0)
+      : undefined;
+    return { entry: entryOf(attr), xattrs, bytes };
+  }
+
+  /** Throws ESTALE unless the file still has the contents of `entry`. */
+  readBlock(path: string, entry: Entry, block: number): Promise<Uint8Array> {
+    return this.#files.at(path, (node, attr) => {
+      const { id, version } = entryOf(attr);
+      if (id !== entry.id || version !== entry.version) throw changedMeanwhile(path);
+      return this.#files.read(path, node, attr, block * BLOCK_BYTES);
+    });
+  }
+
+  /** Names the contents of `entry`, for a later `sameBlocks`. */
+  contentOf(entry: Entry): Promise<Uint8Array | undefined> {
+    return this.#files.volume.contentOf(Number(entry.id), entry.version!);
+  }
+
+  sameBlocks(before: Uint8Array, after: Uint8Array): Promise<Uint8Array> {
+    return this.#files.volume.sameBlocks(before, after, BLOCK_BYTES);
+  }
+
+  /** Merges two edits of a version that history has. */
+  merge(
+    path: string,
+    base: { id: string; size: number; hashes: string },
+    sides: readonly Uint8Array[],
+  ): Promise<Uint8Array | undefined> {
+    const { volume } = this.#files;
+    return this.#files.at(path, async (node) => {
+      for (const bytes of await volume.pastVersions(Number(base.id), base.size)) {
+        if (hashOf(bytes) === base.hashes) return volume.merge(node, bytes, sides);
+      }
+    });
+  }
+
+  /** Makes the changes in order. Each result is the entry that is at the path afterwards. */
+  async apply(changes: readonly TreeChange[]): Promise<(Entry | undefined | Failure)[]> {
+    const results: (Entry | undefined | Failure)[] = [];
+    const slice = new Slice();
+    for (const change of changes) {
+      results.push(await this.#writer.apply(change).catch(failureOf));
+      await slice.breathe();
+    }
+    return results;
+  }
+
+  /** Begins a hidden file beside `path`, which the next `put` with `isPart` moves there. */
+  beginPart(path: string): Promise<void> {
+    return this.#writer.beginPart(path);
+  }
+
+  writePart(block: number, bytes: Uint8Array): Promise<void> {
+    return this.#writer.writePart(block * BLOCK_BYTES, bytes);
+  }
+
+  dropPart(): Promise<void> {
+    return this.#writer.dropPart();
+  }
+
+  /** Resolves when everything that the tree shows would survive a power loss. */
+  async sync(): Promise<void> {
+    const { server, call, root } = this.#files;
+    await server.fsync!(root, undefined, false, call);
+  }
+
+  /** The number of deletions that users have confirmed, on any node. */
+  async confirmed(): Promise<number> {
+    const { server, call, root } = this.#files;
+    if (!(await server.listxattr!(root, call)).includes(CONFIRMED_XATTR)) return 0;
+    const count = Number(new TextDecoder().decode(await server.getxattr!(root, CONFIRMED_XATTR, call)));
+    return Number.isSafeInteger(count) ? count : 0;
+  }
+
+  async setConfirmed(count: number): Promise<void> {
+    const { server, call, root } = this.#files;
+    await server.setxattr!(root, CONFIRMED_XATTR, new TextEncoder().encode(String(count)), 0, call);
+  }
+
+  async admit(change: IncomingChange): Promise<boolean> {
+    return await this.#spec.admit?.(change) ?? true;
+  }
+
+  async close(): Promise<void> {
+    await this.#writer.dropPart();
+    this.#files.close();
+  }
+}
+
+function failureOf(thrown: unknown): Failure {
+  return { errno: thrown instanceof NineError ? errnoOf(thrown) : Errno.EIO, message: reasonOf(thrown) };
+}

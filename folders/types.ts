@@ -1,0 +1,88 @@
+/** Which way changes go. */
+export type Direction = "both" | "receive-only" | "send-only";
+
+/** A folder of the machine and a path of the tree that follow each other. */
+export interface FolderSpec {
+  /** Names the index file. It must stay the same from one start to the next, and change with `folder` or `path`. */
+  readonly name: string;
+  /** The absolute path on the machine. */
+  readonly folder: string;
+  /** The absolute path in the tree. */
+  readonly path: string;
+  readonly direction?: Direction;
+  /**
+   * `folder` and `path` are single names in their directories, usually of a file, and either may be missing. The losing
+   * side of a conflict stays beside its name, and is not copied.
+   */
+  readonly isSingle?: boolean;
+  /** Asked before each change to the folder. After false the change waits, and `scan` asks again. */
+  admit?(change: IncomingChange): boolean | Promise<boolean>;
+}
+
+export interface IncomingChange {
+  /** Relative to the folder. With `isSingle` it begins with the single name. */
+  readonly path: string;
+  readonly change: "write" | "mkdir" | "attributes" | "rename" | "remove";
+  /** Differs for each state of the file in the tree. Only this state is written. Empty for `remove`. */
+  readonly stamp: string;
+}
+
+export interface FolderStatus {
+  /** `missing`: the folder or the path is not there. `held`: deletions wait for a confirmation. */
+  readonly state: "syncing" | "synced" | "incomplete" | "held" | "missing" | "failing" | "paused";
+  /** Why it is not `synced`, and what helps. */
+  readonly reason?: string;
+  /** The regular files and symlinks that are in sync, and their size. */
+  readonly files: number;
+  readonly bytes: number;
+  /** Files whose deletion waits, by the side that still has them. */
+  readonly deletions: { readonly folder: number; readonly tree: number };
+  /** Names that are skipped, or whose changes the direction or `admit` keeps back. The lists show the first 100. */
+  readonly problems: Notes;
+  readonly unsynced: Notes;
+  /** Set where inotify cannot see all changes. */
+  readonly scanSeconds?: number;
+}
+
+export interface Notes {
+  readonly count: number;
+  readonly first: readonly { readonly path: string; readonly reason: string }[];
+}
+
+export type Side = "folder" | "tree";
+export type Kind = "file" | "directory" | "symlink";
+
+/** A file as one side shows it. */
+export interface Entry {
+  /** `mount` is a directory of another file system. */
+  readonly kind: Kind | "special" | "mount";
+  /** Survives a rename. */
+  readonly id: string;
+  /** Changes with contents and attributes. Empty if it cannot be trusted to. */
+  readonly stamp: string;
+  readonly size: number;
+  /** Never has setuid or setgid. */
+  readonly mode: number;
+  /** `SECONDS.NANOSECONDS`, the second part without leading zeros. */
+  readonly mtime: string;
+  readonly nlink: number;
+  /** In the tree: changes with the contents. */
+  readonly version?: number;
+}
+
+/** The `user.*` attributes, sorted by name. */
+export type Xattrs = readonly (readonly [name: string, value: Uint8Array])[];
+
+/** What is absent stays. */
+export interface Attributes {
+  readonly mode?: number;
+  readonly mtime?: string;
+  readonly xattrs?: Xattrs;
+}
+
+/** An entry with its attributes. `bytes` has a symlink's target, or the contents of a file of at most one block. */
+export interface Loaded {
+  readonly entry: Entry;
+  readonly xattrs: Xattrs;
+  readonly bytes?: Uint8Array;
+}

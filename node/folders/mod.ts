@@ -1,0 +1,6 @@
+/**
+ * Connects plain folders to the node's namespace, volumes and `lux9.yaml`. Only a node that has any loads it.
+ *
+ * @module
+ */
+export { NodeFolders } from "./node_folders.ts";
