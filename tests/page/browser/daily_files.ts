@@ -113,6 +113,10 @@ export async function sharing(me: Person): Promise<void> {
   await me.find("combobox", "Valid for").selectOption("An hour");
   await me.press("Create link");
   const url = await page.getByText(/^http.*\/link\//).innerText();
+  // As over plain HTTP.
+  await page.evaluate(() => Object.defineProperty(navigator, "clipboard", { value: undefined }));
+  await me.press("Copy");
+  await me.sees(/^Copied$/);
   await me.check("link");
   await me.press("Close");
   assert.equal(await (await fetch(`${url}a10.txt`)).text(), "the heron waits");

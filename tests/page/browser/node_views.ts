@@ -10,6 +10,10 @@ export async function servers(me: Person): Promise<void> {
   const card = me.find("region", "kv");
   await me.sees("running", card);
   await me.check("servers");
+  const headers = { Authorization: `Bearer ${await me.lab.newToken("/kv:write")}` };
+  const refused = await fetch(`${me.lab.url}/api/v1/servers/kv/stop`, { method: "POST", headers });
+  assert.ok([403, 404].includes(refused.status), await refused.text());
+  assert.equal(await state(), "running");
   await me.press("Stop kv");
   await me.press("Stop");
   await me.sees("stopped", card);
@@ -46,6 +50,7 @@ export async function asking(me: Person): Promise<void> {
   await field.fill("delete /data/README.txt");
   await field.press("Enter");
   await me.sees(/^lux9 rm .*\/data\/README.txt/);
+  await me.sees("lux9 ask -- 'delete /data/README.txt'");
   await me.check("ask");
   assert.notEqual(await me.lab.read("/data/README.txt"), undefined);
   await field.fill("do not delete anything");

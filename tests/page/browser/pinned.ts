@@ -21,13 +21,14 @@ const FILES = {
 export async function pinning(me: Person): Promise<void> {
   const { page, lab } = me;
   for (const [name, text] of Object.entries(FILES)) await lab.put(`${TRIP}/${name}`, text);
+  await lab.put(`${TRIP}/screen.png`, new Uint8Array(await page.screenshot()));
   await me.open("files", TRIP);
   await me.press("Pin");
   await me.sees("You can now read and edit this folder offline");
   // The copies follow the node.
   await lab.put(`${TRIP}/late.txt`, "came after the pin");
   await me.goTo("Offline");
-  await me.sees(/^9 files/);
+  await me.sees(/^10 files/);
   await page.waitForFunction(() => navigator.serviceWorker.controller);
   await lab.stop();
   await page.reload();
@@ -39,7 +40,14 @@ export async function pinning(me: Person): Promise<void> {
 }
 
 export async function computingOffline(me: Person): Promise<void> {
-  await me.follow("trip", "costs.csv");
+  await me.follow("trip");
+  await me.press("Show thumbnails");
+  const longerSide = await me.find("link", "screen.png").locator("img").evaluate((
+    picture: HTMLImageElement,
+  ) => picture.decode().then(() => Math.max(picture.naturalWidth, picture.naturalHeight)));
+  assert.equal(longerSide, 320);
+  await me.press("Show a list");
+  await me.follow("costs.csv");
   await me.find("cell", "120").waitFor();
   await me.follow("Compute");
   await me.press("Add csv2json");

@@ -80,6 +80,7 @@ export function selection(
       ),
     update(listed) {
       entries = listed;
+      all.disabled = listed.length === 0;
       choose(marked());
     },
   };

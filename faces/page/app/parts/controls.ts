@@ -95,12 +95,17 @@ export function scroller(label: string, ...content: Child[]): HTMLElement {
 }
 
 export function copyable(text: string): HTMLElement {
-  return div(
-    "copyable",
-    h("code", { class: "grow" }, text),
-    button("Copy", async () => {
-      await navigator.clipboard.writeText(text);
-      toast("Copied");
-    }),
-  );
+  const code = h("code", { class: "grow" }, text);
+  async function copy(): Promise<void> {
+    // Over plain HTTP a page has no `clipboard`.
+    if (navigator.clipboard) await navigator.clipboard.writeText(text);
+    else {
+      getSelection()!.selectAllChildren(code);
+      if (!document.execCommand("copy")) {
+        throw new Error("The browser did not copy it: copy the selected text");
+      }
+    }
+    toast("Copied");
+  }
+  return div("copyable", code, button("Copy", copy));
 }

@@ -22,16 +22,16 @@ export const view: View = async ({ query }) => {
   const { question, plans } = await post<{ question?: string; plans: Plan[] }>("ask", { request });
   return [
     heading(request, "You asked"),
-    plans.map(card),
-    plans.length === 0 ? div("card", empty("ask", visible(question ?? "No command fits this"))) : div(
-      "stack",
+    plans.some(({ changes }) => changes) && [
       h(
         "p",
-        { class: "muted" },
-        "Nothing has run. A plan can be undone only if you confirm it in a terminal on the node, with:",
+        {},
+        "Nothing has run. To confirm a plan, so that lux9 undo can take it back, run this on the node:",
       ),
       copyable(`lux9 ask -- ${shellWord(visible(request))}`),
-    ),
+    ],
+    plans.map(card),
+    plans.length === 0 && div("card", empty("ask", visible(question ?? "No command fits this"))),
   ];
 };
 
@@ -45,7 +45,8 @@ function card({ command, summary, changes, undoable, undo, paths, missing, notes
     "section",
     { class: "card padded stack" },
     div("row", h("h2", { class: "grow" }, visible(summary)), span(classes, effect)),
-    copyable(command),
+    // Run by itself, a command that changes files would get no snapshot.
+    changes ? h("code", {}, command) : copyable(command),
     [missing.length > 0 && `Fill in ${missing.join(" and ")}.`, ...notes, changes && undo].map((text) =>
       text && h("p", { class: "muted" }, visible(text))
     ),
