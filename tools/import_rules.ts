@@ -681,6 +681,7 @@ export const IMPORT_RULES: readonly ImportRule[] = [
     mayImport: [
       "9p",
       "supervisor",
+      "faces/access",
       "faces/client/advice",
       "faces/client/control",
       "mesh/membership",
