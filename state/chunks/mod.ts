@@ -11,6 +11,7 @@ export { type Collected, copyLive, liveBytes, orphanPacks, unusedRanges } from "
 export { CHUNK_AVERAGE, CHUNK_MAX, CHUNK_MIN, cutPoint, type GearTable, gearTable } from "./cut.ts";
 export { Cutter, HOLE_MIN, type Pieces } from "./cutter.ts";
 export { decodeDescriptor, type Descriptor, EMPTY, encodeDescriptor, isDescriptorOf } from "./descriptor.ts";
+export { List } from "./list.ts";
 export { PACK_BYTES, type PackMark, packName, Packs, PackWriter } from "./packs.ts";
 export { ChunkReader, type ChunkReaderOptions, Content } from "./chunk_reader.ts";
 export { type Change, type ChangedContent, recut } from "./recut.ts";

@@ -1,7 +1,7 @@
-import type { DatabaseSync } from "node:sqlite";
+import { DatabaseSync } from "node:sqlite";
 import { ChunkReader, decodeDescriptor, Packs } from "../chunks/mod.ts";
-import type { Disk } from "../disk/mod.ts";
-import { PACKS } from "../guard/mod.ts";
+import { type Disk, readingDisk } from "../disk/mod.ts";
+import { DATABASE, PACKS } from "../guard/mod.ts";
 import {
   AbsentRows,
   ChunkRows,
@@ -39,6 +39,12 @@ export interface LackingFiles {
   readonly count: number;
   /** The volume paths of some of them. */
   readonly paths: readonly string[];
+}
+
+/** For a volume that is not open. */
+export function lackingIn(folder: string): LackingFiles {
+  using db = new DatabaseSync(`${folder}/${DATABASE}`, { readOnly: true });
+  return lackingFiles(db, readingDisk(folder));
 }
 
 export function lackingFiles(db: DatabaseSync, disk: Disk): LackingFiles {

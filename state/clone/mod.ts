@@ -13,4 +13,4 @@ export {
 } from "./clone.ts";
 export { restoreClone, type StoredState } from "./restore_clone.ts";
 export type { Holder } from "./swarm.ts";
-export type { LackingFiles } from "./lacking_contents.ts";
+export { type LackingFiles, lackingIn } from "./lacking_contents.ts";

@@ -1,0 +1,265 @@
+import { orAborted } from "../../lib/or_aborted.ts";
+import { pause, within } from "../../lib/pause.ts";
+import { Serial } from "../../lib/serial.ts";
+import { backOffMs, Errno, errnoOf, NineError, reasonOf, unless } from "../../os/mod.ts";
+import { secretInPem } from "../../signing/mod.ts";
+import type { VolumeStore } from "../../state/volume/mod.ts";
+import { paperName } from "../../vault/head/mod.ts";
+import { runJob, snapshotsDigest, type UpdateJob, volumeFacts } from "../../vault/job/mod.ts";
+import { folderName, type VaultStore } from "../../vault/store/mod.ts";
+import { type LinkFile, writeLink } from "./link_file.ts";
+import { connect, lockWhenFree, membersOf, nameOf, shareOf } from "./places.ts";
+import type { VaultsHost } from "./vaults_host.ts";
+
+/** How often a link looks for a new head, or for a disk that has come back. */
+const POLL_MS = { path: 10_000, node: 60_000 };
+/** Changes gather for this long. After an update, the next waits for a multiple of its time, which bounds their cost. */
+const GATHER_MS = 2000;
+const REST_FACTOR = 10;
+const REST_MS_MAX = 5 * 60_000;
+const RETRY = { firstMs: 2000, lastMs: 60_000 };
+/** An audit lists all objects, and reads a few. */
+const AUDIT_MS = 86_400_000;
+const AUDIT_OBJECTS = 8;
+/** A node that stops has this long to store its last changes. */
+const LAST_MS = 8000;
+
+/** A line of `lux9 vault ls`. */
+export interface VaultRow {
+  readonly volume: string;
+  /** A folder, or a node's name. */
+  readonly vault: string;
+  /** `current`: at the last contact the vault had all that the volume has now. */
+  readonly state: "current" | "behind" | "working" | "away" | "paused" | "failed";
+  readonly reason?: string;
+  /** Whether the volume has changes that the vault lacks. */
+  readonly hasChanges: boolean;
+  /** The date of the vault's state; absent before its first upload is complete. */
+  readonly time?: string;
+  /** The end of the paper key's recipient, which tells keys apart. */
+  readonly paperKey?: string;
+  /** Sent and received by the update that runs. */
+  readonly bytes?: number;
+  readonly incident?: { readonly time: string; readonly text: string };
+}
+
+export type Request = Pick<UpdateJob, "paper" | "replacesPaper" | "dropsReaders" | "paperKey" | "audit"> & {
+  readonly creates?: boolean;
+};
+
+/** Keeps one volume and one vault equal. */
+export class Link {
+  readonly #turn = new Serial();
+  readonly #stop = new AbortController();
+  #wake = new AbortController();
+  #store: { readonly store: VolumeStore; readonly forget: () => void } | undefined;
+  /** The heads and members at the end of the last update. */
+  #settled: string | undefined;
+  #auditMs = -Infinity;
+  #restMs = 0;
+  #bytes: number | undefined;
+  #trouble: { readonly state: "away" | "paused" | "failed"; readonly reason: string } | undefined;
+
+  /** `work` is its folder in the home, and `homeSecret` opens vaults without a mesh. */
+  constructor(
+    readonly host: VaultsHost,
+    readonly work: string,
+    public file: LinkFile,
+    readonly homeSecret: () => Promise<Uint8Array>,
+  ) {}
+
+  /** Updates the vault in the background from now on. */
+  start(): void {
+    if (this.host.isLasting) void this.#loop();
+  }
+
+  /** The volume, the members or the vault may have changed. */
+  stir(): void {
+    this.#wake.abort();
+  }
+
+  /** Updates the vault now. Returns the incidents that it met. */
+  sync(request: Request = {}): Promise<string[]> {
+    return this.#run({ audit: AUDIT_OBJECTS, ...request });
+  }
+
+  /** With `flushes`, first tries to store the last changes. */
+  async stop(flushes: boolean): Promise<void> {
+    if (flushes && this.host.isLasting && this.#trouble === undefined && this.#hasChanges()) {
+      await within(LAST_MS, this.#run().catch(() => {}));
+    }
+    this.#stop.abort(new NineError("ECANCELED", "The node has stopped using the vault"));
+    await this.#turn.idle;
+    this.#store?.forget();
+  }
+
+  async save(changes: Partial<LinkFile>): Promise<void> {
+    await writeLink(this.work, this.file = { ...this.file, ...changes });
+  }
+
+  row(): VaultRow {
+    const { volume, place, memory: { head }, incident } = this.file;
+    const hasChanges = this.#hasChanges();
+    const isAway = "node" in place && this.host.mesh()?.peer(place.node)?.way === "away";
+    const date = (sec: number) => new Date(sec * 1000).toISOString();
+    const lacks = head?.lacking.length ? "The vault lacks contents that this node does not have either" : undefined;
+    return {
+      ...{ volume, vault: nameOf(this.host, place), hasChanges },
+      ...this.#bytes !== undefined
+        ? { state: "working", bytes: this.#bytes }
+        : isAway
+        ? { state: "away" }
+        : this.#trouble ?? { state: hasChanges || this.#settled === undefined ? "behind" : "current", reason: lacks },
+      ...head?.checkpoint && { time: date(head.time) },
+      ...head && { paperKey: paperName(head.paper) },
+      ...incident && { incident: { time: date(incident.time), text: incident.text } },
+    };
+  }
+
+  async #loop(): Promise<void> {
+    const { signal } = this.#stop;
+    for (let failures = 0; !signal.aborted;) {
+      this.#wake = new AbortController();
+      failures = await this.#run().then(() => 0, () => this.#trouble?.state === "failed" ? failures + 1 : 0);
+      const pollMs = "path" in this.file.place ? POLL_MS.path : POLL_MS.node;
+      if (failures > 0) await pause(backOffMs(RETRY, failures), signal);
+      else await pause(pollMs, AbortSignal.any([signal, this.#wake.signal]));
+      await pause(Math.max(GATHER_MS, this.#restMs - performance.now()), signal);
+    }
+  }
+
+  /** Without a request, it runs a job only if something has changed. */
+  #run(request?: Request): Promise<string[]> {
+    return this.#turn.run(async () => {
+      const incidents: string[] = [];
+      try {
+        this.#stop.signal.throwIfAborted();
+        await this.#update(request, incidents);
+        this.#trouble = undefined;
+        return incidents;
+      } catch (thrown) {
+        if (!this.#stop.signal.aborted) this.#failed(thrown);
+        throw thrown;
+      } finally {
+        this.#bytes = undefined;
+      }
+    });
+  }
+
+  async #update(request: Request | undefined, incidents: string[]): Promise<void> {
+    const { host, work } = this;
+    const { volume, place, folder } = this.file;
+    const { signal } = this.#stop;
+    const store = await this.#volume();
+    const mesh = host.mesh();
+    const share = shareOf(mesh, volume);
+    if ("node" in place) this.#checkShare(share?.id);
+    const vault = await connect(host, place, signal);
+    try {
+      const members = () => share && membersOf(host, mesh!.kept.membership.volumes.get(share.id) ?? share, volume);
+      const heads = () => orAborted(this.#heads(vault), signal);
+      const isAudit = performance.now() > this.#auditMs + AUDIT_MS;
+      const isSame = !request?.creates && JSON.stringify([await heads(), members()]) === this.#settled;
+      if (request === undefined && isSame && !isAudit && !this.#hasChanges()) return;
+
+      this.#settled = undefined;
+      this.#bytes = 0;
+      const mayWrite = members()?.writers.includes(mesh!.kept.key) ?? true;
+      await orAborted(lockWhenFree(vault, folder, request?.creates && mayWrite ? "create" : mayWrite ? "write" : "read", signal), signal);
+      const beganMs = performance.now();
+      // Without room for the index, the volume still has older changes to store.
+      await orAborted(store.caughtUp().catch(() => {}), signal);
+      const [own, member] = [[await this.homeSecret()], mesh ? [secretInPem(mesh.kept.secret)] : []];
+      const { creates: _, ...wishes } = request ?? {};
+      const job: UpdateJob = {
+        ...{ volume: volumeFacts(store, volume), memory: this.file.memory, work, members: members() },
+        ...{ secrets: share ? [...member, ...own] : [...own, ...member], audit: isAudit ? AUDIT_OBJECTS : undefined },
+        ...wishes,
+      };
+      await runJob("update", job, {
+        ...{ store: vault, signal, exchange: () => store.exchange() },
+        remember: (memory) => this.save({ memory }),
+        notice: (text) => (incidents.push(text), this.#notice(text)),
+        onBytes: (bytes) => this.#bytes = (this.#bytes ?? 0) + bytes,
+      });
+      this.#settled = JSON.stringify([await heads(), job.members]);
+      const nowMs = performance.now();
+      if (job.audit !== undefined) this.#auditMs = nowMs;
+      if (request === undefined) this.#restMs = nowMs + Math.min(REST_MS_MAX, (nowMs - beganMs) * REST_FACTOR);
+    } finally {
+      vault.close();
+    }
+  }
+
+  #checkShare(share: string | undefined): void {
+    const { volume, place, folder } = this.file;
+    if (share === undefined || folderName(share) !== folder) {
+      throw new NineError("EACCES", `${volume} is no longer shared as it was stored: lux9 vault rm, and then add it again`);
+    }
+    if (this.host.mesh()!.settings.copies[share].isPaused) {
+      throw new NineError("ENOTCONN", `${volume} is paused here: lux9 mesh resume ${volume}`);
+    }
+    if (!this.host.volumes.maySync(nameOf(this.host, place), volume)) {
+      throw new NineError("EACCES", `A policy does not let this node exchange ${volume} with the vault`);
+    }
+  }
+
+  async #heads(vault: VaultStore): Promise<string[]> {
+    const { volume, place, folder } = this.file;
+    const heads = await unless(["ENOENT"], vault.heads(folder));
+    if (heads !== undefined) return heads;
+    const advice = "lux9 vault add stores it again";
+    throw "path" in place
+      ? new NineError("EHOSTUNREACH", `${place.path} has no copy of ${volume}: mount its disk. If the copy is lost, ${advice}`)
+      : new NineError("ENOENT", `The vault no longer has ${volume}: ${advice}, and lux9 vault rm forgets it`);
+  }
+
+  /** The open volume, whose changes stir this link from then on. */
+  async #volume(): Promise<VolumeStore> {
+    const { volume, id } = this.file;
+    const store = this.host.volumes.has(volume) ? await this.host.volumes.store(volume) : undefined;
+    if (store?.index.meta("volume") !== id) {
+      throw new NineError("ENOENT", `The volume ${volume} is gone: lux9 vault restore brings it back, and lux9 vault rm forgets it`);
+    }
+    if (this.#store?.store !== store) {
+      const ends = [
+        store.events.records.subscribe(() => this.stir()),
+        store.events.closing.subscribe(() => this.#store?.forget()),
+      ];
+      this.#store = { store, forget: () => (this.#store = undefined, ends.forEach((end) => end())) };
+    }
+    return store;
+  }
+
+  #hasChanges(): boolean {
+    const { volume, memory: { head, snapshots = "" } } = this.file;
+    const store = this.#store?.store;
+    if (head?.checkpoint === undefined) return true;
+    if (store === undefined) return false;
+    const mesh = this.host.mesh();
+    const share = shareOf(mesh, volume);
+    if (share && !membersOf(this.host, share, volume).writers.includes(mesh!.kept.key)) return false;
+    const stored = new Map(head.vector);
+    const { index } = store;
+    return index.applied < store.log.last || (store.unrecorded?.().files ?? 0) > 0 ||
+      index.authors().some(({ author, number }) => number > (stored.get(author)?.number ?? 0)) ||
+      index.meta("contents") !== "on-demand" && snapshotsDigest(store) !== snapshots;
+  }
+
+  #failed(thrown: unknown): void {
+    const errno = errnoOf(thrown);
+    const state = errno === Errno.EHOSTUNREACH ? "away" : errno === Errno.ENOTCONN ? "paused" : "failed";
+    const reason = reasonOf(thrown);
+    if (state === "failed" && reason !== this.#trouble?.reason) this.#report(errno, reason);
+    this.#trouble = { state, reason };
+  }
+
+  async #notice(text: string): Promise<void> {
+    if (text !== this.file.incident?.text || this.#trouble === undefined) this.#report(Errno.EIO, text);
+    await this.save({ incident: { time: Math.floor(Date.now() / 1000), text } });
+  }
+
+  #report(errno: Errno, text: string): void {
+    this.host.onTrouble(new NineError(errno, `${this.file.volume} in ${nameOf(this.host, this.file.place)}: ${text}`));
+  }
+}

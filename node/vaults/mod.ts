@@ -1,0 +1,9 @@
+/**
+ * A node's vaults: it keeps them up to date, restores from them, and is one itself if it has that role.
+ *
+ * @module
+ */
+export type { VaultRow } from "./link.ts";
+export { NodeVaults, type Plan } from "./node_vaults.ts";
+export type { RestoreRow } from "./restores.ts";
+export type { VaultsHost } from "./vaults_host.ts";

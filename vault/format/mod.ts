@@ -1,0 +1,9 @@
+/**
+ * The bytes of a vault: keys, the sealed head, sealed objects and the catalog of chunks. docs/vaults.md describes them.
+ *
+ * @module
+ */
+export { type Pack, packCatalog, unpackCatalog } from "./catalog.ts";
+export { identityOf, newPaperKey, paperKeyIn, paperRecipient } from "./keys.ts";
+export { seal, unseal } from "./seal.ts";
+export { checksumOf, type Opened, openHead, sealHead } from "./sealed_head.ts";

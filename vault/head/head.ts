@@ -1,0 +1,60 @@
+import { z } from "zod";
+
+export const FORMAT = 1;
+/** Bounds the work that a made-up head can cause: each recipient costs a key agreement. */
+export const RECIPIENTS_MAX = 2048;
+
+const hex = (bytes: number) => z.string().regex(new RegExp(`^[0-9a-f]{${bytes * 2}}$`));
+const count = z.int().min(0);
+const author = z.string().regex(/^[-\w]{11}$/);
+const KEY = hex(32);
+/** An object, with its key and its length before padding. */
+const REF = z.object({ name: hex(16), key: hex(32), bytes: count.max(16 * 1024 * 1024) });
+/** Lists and not records, as an author is any 11 characters. */
+const NUMBERS = z.array(z.tuple([author, count]));
+const VECTOR = z.array(z.tuple([author, z.object({ number: count.min(1), hash: hex(32) })]));
+
+export const HEAD_SCHEMA = z.object({
+  format: z.literal(FORMAT),
+  /** The volume's id, and its name on the node that first stored it. */
+  volume: z.string().min(1).max(64),
+  name: z.string().max(255),
+  /** Seconds since 1970, by the writer's clock. */
+  time: count.max(2 ** 40),
+  serial: count.max(10 ** 12 - 2),
+  /** The serial of each writer's last head. A head that follows another has no lower entry. */
+  lineage: z.array(z.tuple([KEY, count])),
+  /** The recipient of the paper key. */
+  paper: z.string().regex(/^age1[0-9a-z]{58}$/),
+  /** The keys of the nodes that can open this head. */
+  readers: z.array(KEY).max(RECIPIENTS_MAX),
+  /** The state of one replica, as it sends it to a clone. Absent until the first upload is complete. */
+  checkpoint: z.object({ time: count.max(2 ** 40), head: z.base64(), rows: z.array(REF) }).optional(),
+  /** Bundles of records in causal order. They lead from `floor` to `vector`, and `floor` is not after the checkpoint. */
+  log: z.array(z.object({ ref: REF, upTo: NUMBERS })),
+  floor: NUMBERS,
+  vector: VECTOR,
+  /** A measure of the additions since the checkpoint. */
+  addedBytes: count,
+  /** Objects that list the packs and their chunks. */
+  catalog: z.array(REF),
+  /** Contents that no writer could supply so far. */
+  lacking: z.array(z.object({ id: hex(32), depth: count.max(8), size: count })),
+  /** The replicas' signed statements of the records that they have. */
+  statements: z.array(z.base64()),
+  /** The keys of the replicas that are admitted to the volume. */
+  copies: z.array(KEY),
+  /** The keys of the replicas that have stored something. Each admits the others: one that came from a vault has met none. */
+  writers: z.array(KEY),
+});
+
+/** The root of a volume in a vault. It has the keys of all objects, and each change replaces it. */
+export type Head = z.infer<typeof HEAD_SCHEMA>;
+export type Ref = z.infer<typeof REF>;
+export type Numbers = z.infer<typeof NUMBERS>;
+export type Vector = z.infer<typeof VECTOR>;
+
+/** Tells paper keys apart for people: the checksum at the end of the recipient. */
+export function paperName(recipient: string): string {
+  return recipient.slice(-6);
+}

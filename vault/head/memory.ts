@@ -1,0 +1,34 @@
+import { z } from "zod";
+import { type Head, HEAD_SCHEMA } from "./head.ts";
+
+export const MEMORY = z.object({
+  /** The last head that this node trusted, and its name in the vault. */
+  head: HEAD_SCHEMA.optional(),
+  headName: z.string().optional(),
+  /** The keys from `writers` that this node has admitted. */
+  admitted: z.array(z.string()).default([]),
+  /** The readers that this node last wanted. Nodes with different policies must not undo each other's choice for ever. */
+  readers: z.string().optional(),
+  /** The names of the snapshots at this node's last checkpoint. */
+  snapshots: z.string().optional(),
+  /** Damage was found, and is not repaired yet. */
+  isDamaged: z.boolean().optional(),
+});
+
+/** What a node remembers of a volume in a vault. Without it, an old state would look like a current one. */
+export type Memory = z.infer<typeof MEMORY>;
+
+/** A sentence if `head` does not follow from the head that was seen before. */
+export function regression(head: Head, seen: Head | undefined): string | undefined {
+  const serials = new Map(head.lineage);
+  if (seen === undefined || seen.lineage.every(([writer, serial]) => serial <= (serials.get(writer) ?? 0))) {
+    return;
+  }
+  return `The vault serves an old state: that of ${dateOf(head)}, although this node has seen that of ${
+    dateOf(seen)
+  }`;
+}
+
+function dateOf({ time }: Pick<Head, "time">): string {
+  return `${new Date(time * 1000).toISOString().slice(0, 19).replace("T", " ")} UTC`;
+}

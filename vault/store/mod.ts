@@ -1,0 +1,18 @@
+/**
+ * Where a vault's sealed files lie: in a folder, or on a member of the mesh. It has no key and understands none of them.
+ *
+ * @module
+ */
+export { FolderStore } from "./folder_store.ts";
+export { RemoteStore } from "./remote_store.ts";
+export { serveStore } from "./serve_store.ts";
+export {
+  FOLDER,
+  folderName,
+  GROUPS,
+  HEAD,
+  HEADS,
+  type LockMode,
+  OBJECT,
+  type VaultStore,
+} from "./vault_store.ts";

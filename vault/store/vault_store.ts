@@ -1,0 +1,38 @@
+/**
+ * One connection to a vault. A vault has a folder for each volume. The calls after `lock` concern the locked folder, and
+ * one call runs at a time.
+ */
+export interface VaultStore {
+  folders(): Promise<string[]>;
+  /** The names of a folder's heads, without waiting for its lock. Throws ENOENT if the folder is missing. */
+  heads(folder: string): Promise<string[]>;
+  /** Keeps writers out until `close`. Throws EBUSY if somebody else does, and ENOENT if the folder is missing. */
+  lock(folder: string, mode: LockMode): Promise<void>;
+  /** The heads, or the objects whose names begin with one of `GROUPS`. */
+  list(group: string): Promise<string[]>;
+  /** Undefined if it is missing. */
+  get(name: string): Promise<Uint8Array | undefined>;
+  /** Atomic, and durable when it resolves. */
+  put(name: string, bytes: Uint8Array): Promise<void>;
+  remove(name: string): Promise<void>;
+  /** Deletes the locked folder. */
+  drop(): Promise<void>;
+  close(): void;
+}
+
+export const LOCK_MODES = ["read", "write", "create"] as const;
+export type LockMode = typeof LOCK_MODES[number];
+
+export const FOLDER = /^lux9-[0-9a-f]{32}$/;
+export const OBJECT = /^[0-9a-f]{32}$/;
+/** `SERIAL-CHECKSUM.head`, and the same bytes again as `.spare`. */
+export const HEAD = /^(\d{12})-([0-9a-f]{32})\.(?:head|spare)$/;
+export const HEADS = "heads";
+/** Objects are spread over subfolders, as FAT holds only some 16,000 such names in one. */
+export const GROUPS: readonly string[] = [..."0123456789abcdef"];
+export const OBJECT_BYTES_MAX = 16 * 1024 * 1024;
+
+/** The folder for a volume, from a hash that identifies it. */
+export function folderName(hex: string): string {
+  return `lux9-${hex.slice(0, 32)}`;
+}
