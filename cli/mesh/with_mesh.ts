@@ -15,10 +15,19 @@ const MEET_MS = 3000;
 const LOOK_MS = 50;
 
 /** Acts on the mesh of a node. If the home is in a mesh and no node runs, starts one for the duration. */
-export async function withMesh<T>(where: Where, act: (tree: Tree) => Promise<T>): Promise<T> {
+export function withMesh<T>(where: Where, act: (tree: Tree) => Promise<T>): Promise<T> {
+  return withNode(where, act, isInMesh);
+}
+
+/** Acts on a node. If none runs and `mayStart` the home, starts one for the duration. */
+export async function withNode<T>(
+  where: Where,
+  act: (tree: Tree) => Promise<T>,
+  mayStart: (home: string) => boolean = () => true,
+): Promise<T> {
   await using stack = new AsyncDisposableStack();
   const tree = await reach(where).then((tree) => stack.use(tree), async (thrown) => {
-    const isDown = thrown instanceof Exit && where.addr === undefined && isInMesh(homeOf(where.home));
+    const isDown = thrown instanceof Exit && where.addr === undefined && mayStart(homeOf(where.home));
     if (!isDown) throw thrown;
     return await startTemporary(homeOf(where.home), stack).catch((failure) => {
       // A node has taken the home meanwhile.
@@ -39,6 +48,7 @@ async function startTemporary(home: string, stack: AsyncDisposableStack): Promis
   const tree = stack.use(
     await Tree.dial({ net: "unix", path }, { ...processClaim(), principals: machinePrincipals() }),
   );
+  if (!isInMesh(home)) return tree;
   stack.defer(async () => {
     // A peer that answers has received the change. After `leave` there are no peers to ask.
     await pingAll(tree).catch(() => {});

@@ -24,7 +24,7 @@ export { type Heads, SealedHeads } from "./wire/sealed_heads.ts";
 export type { PeerIdentity } from "./connected_peers.ts";
 export type { PeerState } from "./holding/peer_states.ts";
 export type { Amount, Holding } from "./wire/peer_frames.ts";
-export type { Unconfirmed } from "./unconfirmed.ts";
+export { type Unconfirmed, writeUnconfirmed } from "./unconfirmed.ts";
 export { type AuthorHere, isAuthority, takenWork, volumeRights, workOf } from "./volume_rights.ts";
 export { chooseContents } from "./choose_contents.ts";
 export { firstCopy, type FirstCopyOptions } from "./first_copy/first_copy.ts";

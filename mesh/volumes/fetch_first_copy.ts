@@ -2,7 +2,7 @@ import { backOffMs } from "../../os/mod.ts";
 import { Errno, errnoOf, NineError, reasonOf } from "../../os/mod.ts";
 import { accessTo, type Member, type OperationId, type SharedVolume } from "../member/mod.ts";
 import type { CloneProgress, ContentsChoice } from "../../state/worker/mod.ts";
-import { firstCopy, isAuthority } from "../copies/mod.ts";
+import { firstCopy, isAuthority, writeUnconfirmed } from "../copies/mod.ts";
 import type { RunningMesh } from "../membership/mod.ts";
 import { pause, within } from "../../lib/pause.ts";
 import type { Transfers } from "./transfers.ts";
@@ -30,6 +30,8 @@ const LAST_MS = 15_000;
 /** An attempt without progress for this long is aborted. The limit doubles, as a step may be slow rather than stuck. */
 const STALL_MS = 30_000;
 const STALL_MS_MAX = 16 * 60_000;
+/** A vault is tried only while no holder is there. */
+const VAULT_RETRY = { firstMs: 2000, lastMs: 60_000 };
 /** Members that are asked for contents at once. */
 const HOLDERS_MAX = 4;
 
@@ -47,10 +49,24 @@ export async function fetchFirstCopy(
   // In every other round the source sends everything itself. That works even if no replica has some chunk undamaged.
   let isAlone = true;
   let [stalls, stallMs] = [0, STALL_MS];
+  const vault = { nextMs: 0, failures: 0, reason: undefined as string | undefined };
   for (let rounds = 1;; rounds++) {
     const waitMs = backOffMs({ firstMs: FIRST_MS, lastMs: LAST_MS }, rounds);
     const there = connectedHolders(mesh, id);
-    if (there.length === 0) onReason(whyNoSource(mesh, id));
+    if (there.length === 0 && options.contents === "whole" && performance.now() >= vault.nextMs) {
+      vault.reason = undefined;
+      const by = await host.copyFromVault?.(id, name, signal).catch((thrown) =>
+        void (vault.reason = reasonOf(thrown))
+      );
+      if (by !== undefined) {
+        const { membership } = mesh.kept;
+        const shared = membership.volumes.get(id);
+        if (shared && isAuthority(membership, shared, by)) return;
+        return writeUnconfirmed(folder, { from: mesh.nameOf(by), sinceMs: Date.now() });
+      }
+      vault.nextMs = performance.now() + backOffMs(VAULT_RETRY, vault.reason ? ++vault.failures : 1);
+    }
+    if (there.length === 0) onReason(vault.reason ?? whyNoSource(mesh, id));
     else isAlone = !isAlone;
     for (const source of there) {
       const { key, name: node } = source;

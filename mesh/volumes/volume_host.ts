@@ -1,6 +1,6 @@
 import type { Call } from "../../9p/mod.ts";
 import type { VolumeStore } from "../../state/volume/mod.ts";
-import type { Role } from "../member/mod.ts";
+import type { Key, OperationId, Role } from "../member/mod.ts";
 import type { SubscriptionSettings } from "./declared_subscriptions.ts";
 
 /** What shared volumes need of the node that stores and mounts them. Volumes go by their local names. */
@@ -29,6 +29,8 @@ export interface VolumeHost {
   drop(name: string, by: Call): Promise<void>;
   /** If lux9.yaml declares a subscription to that shared volume, changes these settings in it, or removes it for undefined. */
   redeclare(volume: string, settings: SubscriptionSettings | undefined): Promise<void>;
+  /** Makes the first copy from a vault, if one that has it is there. Returns the member that stored that state. */
+  copyFromVault?(id: OperationId, name: string, signal: AbortSignal): Promise<Key | undefined>;
   /** Whether the policies let this node exchange the volume with that node. */
   maySync(node: string, name: string): boolean;
   /** Tells the policies each member's role, and which volumes are shared. */

@@ -20,7 +20,7 @@ import {
   StoredMembership,
 } from "../../mesh/membership/mod.ts";
 import { MountedPeers, type PeerHost } from "../../mesh/peers/mod.ts";
-import { MeshVolumes } from "../../mesh/volumes/mod.ts";
+import { MeshVolumes, type VolumeHost } from "../../mesh/volumes/mod.ts";
 import { ctl } from "../../servers/ctl/mod.ts";
 import { Feed, type Log } from "../../servers/log/mod.ts";
 import {
@@ -49,7 +49,7 @@ export interface MeshHost extends AdminHost, PeerHost {
 }
 
 /** The services that the mesh needs. */
-export interface NodeMeshParts {
+export interface NodeMeshParts extends Pick<VolumeHost, "copyFromVault"> {
   readonly volumes: MountedVolumes;
   readonly log: Pick<Log, "error">;
   readonly exports: Exports;
@@ -204,8 +204,9 @@ export class NodeMesh {
     const onTrouble = (about: string, reason: string) => this.#trouble(about, new NineError("EIO", reason));
     const { servers, computed: { module } } = this.#parts;
     const attested = attestedMembers(this.#node, mesh, { exports, servers, module, onTrouble });
+    const host = { ...volumeHost(this.#node, this.#parts.volumes), copyFromVault: this.#parts.copyFromVault };
     const volumes = new MeshVolumes({
-      ...{ mesh, host: volumeHost(this.#node, this.#parts.volumes), onTrouble },
+      ...{ mesh, host, onTrouble },
       meets: (key, level) => attested.meets(key, level),
     });
     attested.judged.subscribe(() => volumes.changed());

@@ -1,4 +1,5 @@
 import type { RunningMesh } from "../../mesh/membership/mod.ts";
+import type { VolumeHost } from "../../mesh/volumes/mod.ts";
 import { Subscribers } from "../../os/mod.ts";
 import { type Change, type Config, KEYS } from "../config/mod.ts";
 import { isInMesh } from "../home/mod.ts";
@@ -22,12 +23,14 @@ export const mesh = declareService({
   keys: { mesh: KEYS.mesh, subscriptions: KEYS.subscriptions },
   async start(node, { volumes, log, exported: { exports }, agreed, servers, translators: { computed } }) {
     const entered = new Subscribers<[RunningMesh]>();
+    const vaults: { firstCopy?: VolumeHost["copyFromVault"] } = {};
     let nodeMesh: NodeMesh | undefined;
     let loaded: Promise<NodeMesh> | undefined;
     const load = () =>
       loaded ??= loadMesh().then(({ NodeMesh }) =>
         nodeMesh = new NodeMesh(node, {
           ...{ volumes, log, exports, agreed, computed, servers: servers.measure },
+          copyFromVault: async (...args) => await vaults.firstCopy?.(...args),
           onEntered: (mesh) => entered.emit(mesh),
         })
       );
@@ -36,6 +39,8 @@ export const mesh = declareService({
     return {
       /** The node has founded or joined a mesh. For one that it started in, read `running`. */
       entered,
+      /** Filled in by the service `vaults`, which starts later. */
+      vaults,
       get running(): RunningMesh | undefined {
         return nodeMesh?.running;
       },

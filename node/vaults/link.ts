@@ -88,7 +88,7 @@ export class Link {
     if (flushes && this.host.isLasting && this.#trouble === undefined && this.#hasChanges()) {
       await within(LAST_MS, this.#run().catch(() => {}));
     }
-    this.#stop.abort(new NineError("ECANCELED", "The node has stopped using the vault"));
+    this.#stop.abort(new NineError("EINTR", "The node has stopped using the vault"));
     await this.#turn.idle;
     this.#store?.forget();
   }
@@ -102,14 +102,17 @@ export class Link {
     const hasChanges = this.#hasChanges();
     const isAway = "node" in place && this.host.mesh()?.peer(place.node)?.way === "away";
     const date = (sec: number) => new Date(sec * 1000).toISOString();
-    const lacks = head?.lacking.length ? "The vault lacks contents that this node does not have either" : undefined;
+    const lacks = head?.lacking.length
+      ? "The vault lacks contents that this node does not have either"
+      : undefined;
     return {
       ...{ volume, vault: nameOf(this.host, place), hasChanges },
       ...this.#bytes !== undefined
         ? { state: "working", bytes: this.#bytes }
         : isAway
         ? { state: "away" }
-        : this.#trouble ?? { state: hasChanges || this.#settled === undefined ? "behind" : "current", reason: lacks },
+        : this.#trouble ??
+          { state: hasChanges || this.#settled === undefined ? "behind" : "current", reason: lacks },
       ...head?.checkpoint && { time: date(head.time) },
       ...head && { paperKey: paperName(head.paper) },
       ...incident && { incident: { time: date(incident.time), text: incident.text } },
@@ -156,7 +159,8 @@ export class Link {
     if ("node" in place) this.#checkShare(share?.id);
     const vault = await connect(host, place, signal);
     try {
-      const members = () => share && membersOf(host, mesh!.kept.membership.volumes.get(share.id) ?? share, volume);
+      const members = () =>
+        share && membersOf(host, mesh!.kept.membership.volumes.get(share.id) ?? share, volume);
       const heads = () => orAborted(this.#heads(vault), signal);
       const isAudit = performance.now() > this.#auditMs + AUDIT_MS;
       const isSame = !request?.creates && JSON.stringify([await heads(), members()]) === this.#settled;
@@ -165,7 +169,15 @@ export class Link {
       this.#settled = undefined;
       this.#bytes = 0;
       const mayWrite = members()?.writers.includes(mesh!.kept.key) ?? true;
-      await orAborted(lockWhenFree(vault, folder, request?.creates && mayWrite ? "create" : mayWrite ? "write" : "read", signal), signal);
+      await orAborted(
+        lockWhenFree(
+          vault,
+          folder,
+          request?.creates && mayWrite ? "create" : mayWrite ? "write" : "read",
+          signal,
+        ),
+        signal,
+      );
       const beganMs = performance.now();
       // Without room for the index, the volume still has older changes to store.
       await orAborted(store.caughtUp().catch(() => {}), signal);
@@ -173,7 +185,10 @@ export class Link {
       const { creates: _, ...wishes } = request ?? {};
       const job: UpdateJob = {
         ...{ volume: volumeFacts(store, volume), memory: this.file.memory, work, members: members() },
-        ...{ secrets: share ? [...member, ...own] : [...own, ...member], audit: isAudit ? AUDIT_OBJECTS : undefined },
+        ...{
+          secrets: share ? [...member, ...own] : [...own, ...member],
+          audit: isAudit ? AUDIT_OBJECTS : undefined,
+        },
         ...wishes,
       };
       await runJob("update", job, {
@@ -185,7 +200,9 @@ export class Link {
       this.#settled = JSON.stringify([await heads(), job.members]);
       const nowMs = performance.now();
       if (job.audit !== undefined) this.#auditMs = nowMs;
-      if (request === undefined) this.#restMs = nowMs + Math.min(REST_MS_MAX, (nowMs - beganMs) * REST_FACTOR);
+      if (request === undefined) {
+        this.#restMs = nowMs + Math.min(REST_MS_MAX, (nowMs - beganMs) * REST_FACTOR);
+      }
     } finally {
       vault.close();
     }
@@ -194,7 +211,10 @@ export class Link {
   #checkShare(share: string | undefined): void {
     const { volume, place, folder } = this.file;
     if (share === undefined || folderName(share) !== folder) {
-      throw new NineError("EACCES", `${volume} is no longer shared as it was stored: lux9 vault rm, and then add it again`);
+      throw new NineError(
+        "EACCES",
+        `${volume} is no longer shared as it was stored: lux9 vault rm, and then add it again`,
+      );
     }
     if (this.host.mesh()!.settings.copies[share].isPaused) {
       throw new NineError("ENOTCONN", `${volume} is paused here: lux9 mesh resume ${volume}`);
@@ -210,7 +230,10 @@ export class Link {
     if (heads !== undefined) return heads;
     const advice = "lux9 vault add stores it again";
     throw "path" in place
-      ? new NineError("EHOSTUNREACH", `${place.path} has no copy of ${volume}: mount its disk. If the copy is lost, ${advice}`)
+      ? new NineError(
+        "EHOSTUNREACH",
+        `${place.path} has no copy of ${volume}: mount its disk. If the copy is lost, ${advice}`,
+      )
       : new NineError("ENOENT", `The vault no longer has ${volume}: ${advice}, and lux9 vault rm forgets it`);
   }
 
@@ -219,7 +242,10 @@ export class Link {
     const { volume, id } = this.file;
     const store = this.host.volumes.has(volume) ? await this.host.volumes.store(volume) : undefined;
     if (store?.index.meta("volume") !== id) {
-      throw new NineError("ENOENT", `The volume ${volume} is gone: lux9 vault restore brings it back, and lux9 vault rm forgets it`);
+      throw new NineError(
+        "ENOENT",
+        `The volume ${volume} is gone: lux9 vault restore brings it back, and lux9 vault rm forgets it`,
+      );
     }
     if (this.#store?.store !== store) {
       const ends = [
@@ -259,7 +285,9 @@ export class Link {
     await this.save({ incident: { time: Math.floor(Date.now() / 1000), text } });
   }
 
-  #report(errno: Errno, text: string): void {
-    this.host.onTrouble(new NineError(errno, `${this.file.volume} in ${nameOf(this.host, this.file.place)}: ${text}`));
+  #report(errno: number, text: string): void {
+    this.host.onTrouble(
+      new NineError(errno, `${this.file.volume} in ${nameOf(this.host, this.file.place)}: ${text}`),
+    );
   }
 }

@@ -60,12 +60,17 @@ export class NodeVaults {
 
   private constructor(readonly host: VaultsHost) {
     this.#server = new VaultServer(`${host.folder}/stored`);
-    this.restores = new Restores(host, (place, folder) => this.#links.get(linkName({ place, folder }))?.file.memory.head);
+    this.restores = new Restores(
+      host,
+      (place, folder) => this.#links.get(linkName({ place, folder }))?.file.memory.head,
+    );
   }
 
   static async open(host: VaultsHost): Promise<NodeVaults> {
     const vaults = new NodeVaults(host);
-    for (const { name } of await unless(["ENOENT"], Array.fromAsync(Deno.readDir(`${host.folder}/links`))) ?? []) {
+    for (
+      const { name } of await unless(["ENOENT"], Array.fromAsync(Deno.readDir(`${host.folder}/links`))) ?? []
+    ) {
       await unless(["ENOENT"], readLink(`${host.folder}/links/${name}`))
         .then((file) => file && vaults.#enter(file), host.onTrouble);
     }
@@ -93,14 +98,17 @@ export class NodeVaults {
   /** A line for `/status` if a vault needs attention. */
   get summary(): string | undefined {
     const isRecent = (time: string) => Date.now() - Date.parse(time) < WEEK_MS;
-    const [first, ...others] = this.rows().flatMap(({ volume, vault, state, reason, hasChanges, time, incident }) => {
-      const text = state === "failed"
-        ? reason
-        : incident && isRecent(incident.time)
-        ? incident.text
-        : state === "away" && hasChanges && time && !isRecent(time) && `its state is of ${time.slice(0, 10)}`;
-      return text ? [`${volume} in ${vault}: ${text}`] : [];
-    });
+    const [first, ...others] = this.rows().flatMap(
+      ({ volume, vault, state, reason, hasChanges, time, incident }) => {
+        const text = state === "failed"
+          ? reason
+          : incident && isRecent(incident.time)
+          ? incident.text
+          : state === "away" && hasChanges && time && !isRecent(time) &&
+            `its state is of ${time.slice(0, 10)}`;
+        return text ? [`${volume} in ${vault}: ${text}`] : [];
+      },
+    );
     return first && `${first}${others.length > 0 ? `, and ${others.length} more` : ""} (see lux9 vault ls)`;
   }
 
@@ -120,13 +128,18 @@ export class NodeVaults {
       case "rm":
         return await this.#remove(command, signal);
       default:
-        return await this.restores.run({ ...command, place: this.#placeOf(command.vault), isCheck: command.do === "check", signal });
+        return await this.restores.run({
+          ...command,
+          place: this.#placeOf(command.vault),
+          isCheck: command.do === "check",
+          signal,
+        });
     }
   }
 
   async stop(): Promise<void> {
     clearInterval(this.#timer);
-    this.#stop.abort(new NineError("ECANCELED", "The node stops"));
+    this.#stop.abort(new NineError("EINTR", "The node stops"));
     await this.#turn.idle;
     await Promise.all([this.restores.idle, ...this.#active.map((link) => link.stop(true))]);
   }
@@ -149,19 +162,32 @@ export class NodeVaults {
   }
 
   /** `recipient` is that of a paper key that the user has seen. Without `paperKey` it is new. */
-  async #add({ volume, vault, recipient, paperKey }: Command<"add">): Promise<VaultRow & { incidents: string[] }> {
+  async #add(
+    { volume, vault, recipient, paperKey }: Command<"add">,
+  ): Promise<VaultRow & { incidents: string[] }> {
     const { link, isNew } = await this.#turn.run(async () => {
       const file = await this.#fileFor(volume, vault);
       const before = this.#links.get(linkName(file));
-      if (before && !before.file.isRemoved && before.file.volume === volume) return { link: before, isNew: false };
+      if (before && !before.file.isRemoved && before.file.volume === volume) {
+        return { link: before, isNew: false };
+      }
       await before?.stop(false);
-      return { link: this.#enter({ ...file, memory: before?.file.memory ?? file.memory }, false), isNew: true };
+      return {
+        link: this.#enter({ ...file, memory: before?.file.memory ?? file.memory }, false),
+        isNew: true,
+      };
     });
     const isNewKey = recipient !== undefined && paperKey === undefined;
     if (isNewKey) await replaceFile(`${this.host.folder}/paper`, `${recipient}\n`);
     const paper = recipient ?? await this.#paper();
     try {
-      const incidents = await link.sync({ creates: true, paper, paperKey, replacesPaper: recipient !== undefined, dropsReaders: isNewKey });
+      const incidents = await link.sync({
+        creates: true,
+        paper,
+        paperKey,
+        replacesPaper: recipient !== undefined,
+        dropsReaders: isNewKey,
+      });
       await link.save({});
       if (recipient !== undefined) await replaceFile(`${this.host.folder}/paper`, `${recipient}\n`);
       return { ...link.row(), incidents };
@@ -175,7 +201,10 @@ export class NodeVaults {
     await this.#turn.run(() => this.#discover());
     const links = this.#active.filter(({ file }) => volume === undefined || file.volume === volume);
     if (links.length === 0) {
-      throw new NineError("ENOENT", `${volume ?? "This node"} has no vault: lux9 vault add VOLUME DIR makes one`);
+      throw new NineError(
+        "ENOENT",
+        `${volume ?? "This node"} has no vault: lux9 vault add VOLUME DIR makes one`,
+      );
     }
     return await Promise.all(links.map(async (link) => {
       const incidents = await link.sync(heals ? { audit: Infinity } : {}).catch(() => []);
@@ -189,7 +218,9 @@ export class NodeVaults {
         file.volume === volume && (drops || !file.isRemoved) &&
         (nameOf(this.host, file.place) === vault.name || isSamePlace(file.place, { path: vault.path }))
       );
-      if (links.length === 0) throw new NineError("ENOENT", `${volume} has no vault ${vault.name}: see lux9 vault ls`);
+      if (links.length === 0) {
+        throw new NineError("ENOENT", `${volume} has no vault ${vault.name}: see lux9 vault ls`);
+      }
       for (const link of links) {
         const { place, folder } = link.file;
         await link.stop(false);
@@ -230,7 +261,7 @@ export class NodeVaults {
     if ("node" in place && share === undefined) {
       throw new NineError("EINVAL", `A node stores only shared volumes: run lux9 share ${volume} first`);
     }
-    // A folder's name must not show the volume's id, which every member of a mesh knows.
+    // A vault node finds a member's rights by the share.
     const hash = "node" in place ? share!.id : createHash("sha256").update(`lux9 vault ${id}`).digest("hex");
     return { volume, id, place, folder: folderName(hash), memory: { admitted: [] } };
   }
@@ -240,10 +271,18 @@ export class NodeVaults {
     const member = mesh?.kept.members.find((one) => one.name === name);
     if (member === undefined) {
       if (name.includes("/") || exists(path)) return { path };
-      throw new NineError("ENOENT", `${name} is neither a node nor a folder: write ./${name} for a new folder`);
+      throw new NineError(
+        "ENOENT",
+        `${name} is neither a node nor a folder: write ./${name} for a new folder`,
+      );
     }
-    if (member.isVault) return member.key === mesh!.kept.key ? { path: this.#server.root } : { node: member.key };
-    throw new NineError("EINVAL", `${name} is no vault: lux9 mesh role ${name} vault makes it one, and ./${name} is a folder`);
+    if (member.isVault) {
+      return member.key === mesh!.kept.key ? { path: this.#server.root } : { node: member.key };
+    }
+    throw new NineError(
+      "EINVAL",
+      `${name} is no vault: lux9 mesh role ${name} vault makes it one, and ./${name} is a folder`,
+    );
   }
 
   #discoverSoon(): void {
@@ -261,7 +300,13 @@ export class NodeVaults {
       const files = Object.values(mesh!.settings.copies).flatMap(({ name }): LinkFile[] => {
         const share = shareOf(mesh, name);
         if (!share?.holders.has(mesh!.kept.key)) return [];
-        return [{ volume: name, id: share.volume, place, folder: folderName(share.id), memory: { admitted: [] } }];
+        return [{
+          volume: name,
+          id: share.volume,
+          place,
+          folder: folderName(share.id),
+          memory: { admitted: [] },
+        }];
       }).filter((file) => !this.#links.has(linkName(file)));
       // A vault that cannot be reached is asked again later.
       const store = files.length > 0 && await connect(this.host, place, signal).catch(() => undefined);

@@ -13,7 +13,9 @@ const CONNECT_MS = 15_000;
 export type Place = { readonly path: string } | { readonly node: Key };
 
 export function isSamePlace(one: Place, other: Place): boolean {
-  return "path" in one ? "path" in other && one.path === other.path : "node" in other && one.node === other.node;
+  return "path" in one
+    ? "path" in other && one.path === other.path
+    : "node" in other && one.node === other.node;
 }
 
 export function nameOf(host: VaultsHost, place: Place): string {
@@ -23,7 +25,9 @@ export function nameOf(host: VaultsHost, place: Place): string {
 /** The other members with the role vault that are there. */
 export function vaultsThere(mesh: RunningMesh | undefined): Key[] {
   const members = mesh?.kept.self === undefined || mesh.kept.self.removed ? [] : mesh.kept.members;
-  return members.filter(({ key, isVault }) => isVault && (mesh!.peer(key)?.way ?? "away") !== "away").map(({ key }) => key);
+  return members.filter(({ key, isVault }) => isVault && (mesh!.peer(key)?.way ?? "away") !== "away").map((
+    { key },
+  ) => key);
 }
 
 /** Throws EHOSTUNREACH while a node is away. */
@@ -31,18 +35,30 @@ export async function connect(host: VaultsHost, place: Place, signal: AbortSigna
   if ("path" in place) return new FolderStore(place.path);
   const [mesh, name] = [host.mesh(), nameOf(host, place)];
   if (!mesh?.kept.members.some(({ key, isVault }) => key === place.node && isVault)) {
-    throw new NineError("EACCES", `${name} is no vault of this node's mesh any more: lux9 vault rm forgets it`);
+    throw new NineError(
+      "EACCES",
+      `${name} is no vault of this node's mesh any more: lux9 vault rm forgets it`,
+    );
   }
   if (!vaultsThere(mesh).includes(place.node)) throw new NineError("EHOSTUNREACH", `${name} is away`);
   if (mesh.about(place.node)?.abilities?.includes("vault") === false) {
     throw new NineError("EPROTO", `${name} runs a version without vaults: upgrade lux9 there`);
   }
-  const stream = await mesh.connect(place.node, "vault", AbortSignal.any([signal, AbortSignal.timeout(CONNECT_MS)]));
+  const stream = await mesh.connect(
+    place.node,
+    "vault",
+    AbortSignal.any([signal, AbortSignal.timeout(CONNECT_MS)]),
+  );
   return new RemoteStore(stream, () => mesh.bytesPerSecond);
 }
 
 /** Waits while another node or command has the lock. */
-export async function lockWhenFree(store: VaultStore, folder: string, mode: LockMode, signal: AbortSignal): Promise<void> {
+export async function lockWhenFree(
+  store: VaultStore,
+  folder: string,
+  mode: LockMode,
+  signal: AbortSignal,
+): Promise<void> {
   for (let tries = 1;; tries++) {
     try {
       return await store.lock(folder, mode);
@@ -65,7 +81,11 @@ export function shareOf(mesh: RunningMesh | undefined, volume: string): SharedVo
 }
 
 /** The members that this node would exchange the volume with, holders first, and those that may change it. */
-export function membersOf(host: VaultsHost, share: SharedVolume, volume: string): { readers: Key[]; writers: Key[] } {
+export function membersOf(
+  host: VaultsHost,
+  share: SharedVolume,
+  volume: string,
+): { readers: Key[]; writers: Key[] } {
   const { members } = host.mesh()!.kept;
   const readers = members.filter((member) =>
     accessTo(share, member) !== undefined && host.isAttested(share.id, member.key) &&

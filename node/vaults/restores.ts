@@ -55,18 +55,22 @@ export class Restores {
   async run(request: RestoreRequest): Promise<RestoreRow[]> {
     const { place, volume, paperKey, signal } = request;
     const vault = nameOf(this.host, place);
-    const folders = await this.#with(place, undefined, signal, (store) => unless(["ENOENT"], store.folders())) ?? [];
+    const folders =
+      await this.#with(place, undefined, signal, (store) => unless(["ENOENT"], store.folders())) ?? [];
     if (folders.length === 0) throw new NineError("ENOENT", `${vault} has no volume of a vault`);
     const rows: RestoreRow[] = [];
     const found = new Map<string, Described>();
     for (const folder of folders) {
-      await this.#with(place, folder, signal, (store) => runJob("describe", { paperKey }, { store, signal })).then(
-        (described) => described && found.set(folder, described),
-        (thrown) => rows.push({ volume: folder, vault, problems: [reasonOf(thrown)] }),
-      );
+      await this.#with(place, folder, signal, (store) => runJob("describe", { paperKey }, { store, signal }))
+        .then(
+          (described) => described && found.set(folder, described),
+          (thrown) => rows.push({ volume: folder, vault, problems: [reasonOf(thrown)] }),
+        );
     }
     signal.throwIfAborted();
-    const chosen = [...found].filter(([folder, { name }]) => volume === undefined || volume === name || volume === folder);
+    const chosen = [...found].filter(([folder, { name }]) =>
+      volume === undefined || volume === name || volume === folder
+    );
     if (chosen.length === 0 && rows.length === 0) {
       const names = [...found.values()].map(({ name }) => name).join(", ");
       throw found.size === 0
@@ -75,7 +79,9 @@ export class Restores {
     }
     const names = new Set(chosen.map(([, { name }]) => request.as ?? name));
     if (!request.isCheck && names.size < chosen.length) {
-      const choices = chosen.map(([folder, { name, time }]) => `${folder} (${name}, ${dateOf(time)})`).join(", ");
+      const choices = chosen.map(([folder, { name, time }]) => `${folder} (${name}, ${dateOf(time)})`).join(
+        ", ",
+      );
       throw new NineError("EINVAL", `Several volumes would get one name: name one of ${choices}`);
     }
     if (volume !== undefined && chosen.length > 0) rows.length = 0;
@@ -94,34 +100,61 @@ export class Restores {
     const mesh = this.host.mesh();
     const share = mesh?.kept.membership.volumes.get(id);
     if (mesh === undefined || share === undefined) return undefined;
-    const writers = mesh.kept.members.filter((member) => accessTo(share, member) === "write").map(({ key }) => key);
+    const writers = mesh.kept.members.filter((member) => accessTo(share, member) === "write").map(({ key }) =>
+      key
+    );
     const opener = { secret: secretInPem(mesh.kept.secret), writers };
     const folder = folderName(id);
     for (const node of vaultsThere(mesh)) {
       if (!this.host.volumes.maySync(mesh.nameOf(node), name)) continue;
-      if (!(await this.#with({ node }, undefined, signal, (store) => store.folders())).includes(folder)) continue;
+      if (!(await this.#with({ node }, undefined, signal, (store) => store.folders())).includes(folder)) {
+        continue;
+      }
       return await this.#inTurn(async () => {
-        const { volume, problems, by } = await this.#build({ node }, folder, opener, signal, false).catch((thrown) => {
-          throw new NineError(errnoOf(thrown), `No node with a copy is connected, and ${mesh.nameOf(node)} cannot give one: ${reasonOf(thrown)}`);
-        });
-        if (volume !== share.volume) throw new NineError("EINVAL", `${mesh.nameOf(node)} has another volume in this one's place`);
+        const { volume, problems, by } = await this.#build({ node }, folder, opener, signal, false).catch(
+          (thrown) => {
+            throw new NineError(
+              errnoOf(thrown),
+              `No node with a copy is connected, and ${mesh.nameOf(node)} cannot give one: ${
+                reasonOf(thrown)
+              }`,
+            );
+          },
+        );
+        if (volume !== share.volume) {
+          throw new NineError("EINVAL", `${mesh.nameOf(node)} has another volume in this one's place`);
+        }
         // The other copies bring what the vault lacks.
-        for (const problem of problems) this.host.onTrouble(new NineError("EIO", `${name} from ${mesh.nameOf(node)}: ${problem}`));
+        for (const problem of problems) {
+          this.host.onTrouble(new NineError("EIO", `${name} from ${mesh.nameOf(node)}: ${problem}`));
+        }
         await this.#install(name);
         return by;
       });
     }
   }
 
-  #one({ place, paperKey, isCheck, signal }: RestoreRequest, folder: string, name: string): Promise<Omit<RestoreRow, "volume" | "vault">> {
+  #one(
+    { place, paperKey, isCheck, signal }: RestoreRequest,
+    folder: string,
+    name: string,
+  ): Promise<Omit<RestoreRow, "volume" | "vault">> {
     const { volumes } = this.host;
     const checkFree = async () => {
       volumes.checkName(name);
-      if (await this.host.isUsed(name)) throw new NineError("EEXIST", `This node has a volume ${name}: choose another name with --as`);
+      if (await this.host.isUsed(name)) {
+        throw new NineError("EEXIST", `This node has a volume ${name}: choose another name with --as`);
+      }
     };
     return this.#inTurn(async () => {
       if (!isCheck) await checkFree();
-      const { time, files, bytes, problems } = await this.#build(place, folder, { paperKey }, signal, isCheck);
+      const { time, files, bytes, problems } = await this.#build(
+        place,
+        folder,
+        { paperKey },
+        signal,
+        isCheck,
+      );
       const row = { time: dateOf(time), files, bytes, problems };
       if (isCheck) return row;
       await checkFree();
@@ -130,12 +163,22 @@ export class Restores {
     });
   }
 
-  #build(place: Place, folder: string, opener: Opener, signal: AbortSignal, readsAll: boolean): Promise<Restored> {
+  #build(
+    place: Place,
+    folder: string,
+    opener: Opener,
+    signal: AbortSignal,
+    readsAll: boolean,
+  ): Promise<Restored> {
     this.bytes = 0;
     return this.#with(place, folder, signal, (store) => {
       // Only now, with the lock: an update that ran meanwhile has seen a newer head.
       const job = { opener, into: `${this.#scratch}/volume`, seen: this.seen(place, folder), readsAll };
-      return runJob("restore", job, { store, signal, onBytes: (bytes) => this.bytes = (this.bytes ?? 0) + bytes });
+      return runJob("restore", job, {
+        store,
+        signal,
+        onBytes: (bytes) => this.bytes = (this.bytes ?? 0) + bytes,
+      });
     });
   }
 
@@ -161,7 +204,12 @@ export class Restores {
   }
 
   /** Acts on a vault, with the folder locked for reading if one is given. */
-  async #with<T>(place: Place, folder: string | undefined, signal: AbortSignal, act: (store: VaultStore) => Promise<T>): Promise<T> {
+  async #with<T>(
+    place: Place,
+    folder: string | undefined,
+    signal: AbortSignal,
+    act: (store: VaultStore) => Promise<T>,
+  ): Promise<T> {
     const store = await connect(this.host, place, signal);
     try {
       if (folder === undefined) return await orAborted(act(store), signal);

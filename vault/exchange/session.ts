@@ -13,7 +13,7 @@ import {
   unpackMessage,
   unpackStatement,
 } from "../../state/sync/mod.ts";
-import { AUTHOR_BYTES, authorOf } from "../../state/tree/mod.ts";
+import { type Author, AUTHOR_BYTES, authorOf } from "../../state/tree/mod.ts";
 import type { Head, Numbers, Vector } from "../head/mod.ts";
 import { Conversation, type Replica } from "./conversation.ts";
 import type { OpenVault } from "./open_vault.ts";
@@ -105,7 +105,7 @@ class Session {
 
   async run(): Promise<Outcome> {
     const { head, hello, talk, options } = this;
-    const has = (author: string) => hello.vector.get(author)?.number ?? 0;
+    const has = (author: string) => hello.vector.get(author as Author)?.number ?? 0;
     const isLacking = head.vector.some(([author, { number }]) => number > has(author));
     if (head.floor.some(([author, number]) => number > has(author))) return { kind: "apart" };
     // Nobody waits for an unknown replica, so the log may delete the remains of a file that it has written to.
@@ -139,13 +139,15 @@ class Session {
   }
 
   #isAhead(author: string): boolean {
-    return (this.hello.vector.get(author)?.number ?? 0) > (this.#vector.get(author)?.number ?? 0);
+    return (this.hello.vector.get(author as Author)?.number ?? 0) > (this.#vector.get(author)?.number ?? 0);
   }
 
   async #greet(): Promise<void> {
     const { head, hello, options } = this;
-    const vector = new Map(
-      head.vector.map(([author, { number, hash }]) => [author, { number, hash: Uint8Array.fromHex(hash) }]),
+    const vector = new Map<Author, { number: number; hash: Uint8Array }>(
+      head.vector.map((
+        [author, { number, hash }],
+      ) => [author as Author, { number, hash: Uint8Array.fromHex(hash) }]),
     );
     // Claiming the replica's records keeps it from sending them.
     if (!options.stores) {

@@ -3,5 +3,14 @@
  *
  * @module
  */
-export { FORMAT, type Head, HEAD_SCHEMA, type Numbers, paperName, RECIPIENTS_MAX, type Ref, type Vector } from "./head.ts";
+export {
+  FORMAT,
+  type Head,
+  HEAD_SCHEMA,
+  type Numbers,
+  paperName,
+  RECIPIENTS_MAX,
+  type Ref,
+  type Vector,
+} from "./head.ts";
 export { MEMORY, type Memory, regression } from "./memory.ts";

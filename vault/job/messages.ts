@@ -1,4 +1,3 @@
-import type { Errno } from "../../os/mod.ts";
 import type { Frame } from "../../state/volume/mod.ts";
 import type {
   Described,
@@ -25,7 +24,7 @@ export interface Calls extends LockedStore, Pick<UpdateHost, "remember" | "notic
   closePort(port: number): Promise<void>;
 }
 
-export type Result = { readonly value: unknown } | { readonly errno: Errno; readonly reason: string };
+export type Result = { readonly value: unknown } | { readonly errno: number; readonly reason: string };
 
 export type ToWorker =
   | { readonly kind: keyof Jobs; readonly job: unknown }

@@ -1,5 +1,5 @@
 import type { Duplex } from "../../9p/mod.ts";
-import { type Errno, NineError } from "../../os/mod.ts";
+import { NineError } from "../../os/mod.ts";
 import { Channel, REPLY, type Request } from "./channel.ts";
 import { FOLDER, HEAD, HEADS, type LockMode, OBJECT, type VaultStore } from "./vault_store.ts";
 
@@ -54,7 +54,7 @@ export class RemoteStore implements VaultStore {
   async #ask(request: Request, sent?: Uint8Array): Promise<Uint8Array | undefined> {
     await this.#channel.send(request, sent);
     const { message: { failed, isMissing }, data } = await this.#channel.receive(REPLY);
-    if (failed) throw new NineError(failed.errno as Errno, failed.reason);
+    if (failed) throw new NineError(failed.errno, failed.reason);
     return isMissing ? undefined : data;
   }
 }

@@ -1,5 +1,5 @@
 import { type Command, Option } from "commander";
-import type { Plan } from "../../../node/vaults/mod.ts";
+import type { VaultPlan } from "../../../node/mod.ts";
 import { withNode } from "../../mesh/with_mesh.ts";
 import { print, printJson, visible } from "../../output.ts";
 import { type WhereAndJson, withWhere } from "../../reach.ts";
@@ -37,7 +37,7 @@ async function add(volume: string, name: string, { key, newKey, json, ...where }
   const given = key === undefined ? undefined : await readPaperKey(key);
   const vault = vaultArgument(name);
   await withNode(where, async (tree) => {
-    const { needsKey } = await askVaults<Plan>(tree, { do: "plan", volume, vault });
+    const { needsKey } = await askVaults<VaultPlan>(tree, { do: "plan", volume, vault });
     const { newPaperKey, paperRecipient } = await loadFormat();
     const made = newKey || needsKey && given === undefined ? await newPaperKey() : undefined;
     const recipient = (made ?? given) && await paperRecipient((made ?? given)!);
@@ -49,7 +49,8 @@ async function add(volume: string, name: string, { key, newKey, json, ...where }
     }
     const row = await askVaults<Synced>(tree, { do: "add", volume, vault, recipient, paperKey: given });
     reportSynced([row], { isQuiet: json });
-    if (!json && !made && !given) print(`It opens with the paper key ${visible(row.paperKey!)}, which was printed earlier`);
-    else if (!json && made) print(`lux9 vault ls calls this paper key ${visible(row.paperKey!)}`);
+    if (!json && !made && !given) {
+      print(`It opens with the paper key ${visible(row.paperKey!)}, which was printed earlier`);
+    } else if (!json && made) print(`lux9 vault ls calls this paper key ${visible(row.paperKey!)}`);
   });
 }

@@ -1,7 +1,7 @@
 import { resolve } from "node:path";
 import type { Tree } from "../../../9p/mod.ts";
-import { askLine } from "../../../faces/client/control/mod.ts";
-import type { VaultRow } from "../../../node/vaults/mod.ts";
+import { ask } from "../../../faces/client/control/mod.ts";
+import type { VaultRow } from "../../../node/mod.ts";
 import { Errno, errnoOf, NineError } from "../../../os/mod.ts";
 import { asUsage, Exit } from "../../exit.ts";
 import { progress } from "../../terminal/mod.ts";
@@ -37,7 +37,7 @@ export async function askVaults<Answer>(tree: Tree, command: object): Promise<An
     if (!isOver && bytes > 0) progress.tell(`${bytesText(bytes)} so far`);
   }, PROGRESS_MS);
   try {
-    return JSON.parse(await askLine(tree, JSON.stringify(command), "/vaults.ctl"));
+    return JSON.parse(await ask(tree, [JSON.stringify(command)], "/vaults.ctl"));
   } finally {
     isOver = true;
     if (timer) clearInterval(timer);
@@ -64,12 +64,17 @@ export function loadFormat(): Promise<typeof import("../../../vault/format/mod.t
 
 async function readSome(file: string): Promise<string> {
   if (/^AGE-SECRET-KEY-/i.test(file)) {
-    throw new Exit("usage", "--key takes a file, as other users can see a command line: --key - asks for the key");
+    throw new Exit(
+      "usage",
+      "--key takes a file, as other users can see a command line: --key - asks for the key",
+    );
   }
   let text = "";
   for await (const piece of file === "-" ? Deno.stdin.readable : (await Deno.open(file)).readable) {
     text += new TextDecoder().decode(piece);
-    if (text.length > KEY_FILE_BYTES_MAX) throw new Exit("usage", `The paper key is one line, and this has over ${KEY_FILE_BYTES_MAX} bytes`);
+    if (text.length > KEY_FILE_BYTES_MAX) {
+      throw new Exit("usage", `The paper key is one line, and this has over ${KEY_FILE_BYTES_MAX} bytes`);
+    }
   }
   return text;
 }

@@ -1,5 +1,5 @@
 import type { Command } from "commander";
-import type { VaultRow } from "../../../node/vaults/mod.ts";
+import type { VaultRow } from "../../../node/mod.ts";
 import { Exit } from "../../exit.ts";
 import { withNode } from "../../mesh/with_mesh.ts";
 import { print, printJson, printTable, visible, warn } from "../../output.ts";
@@ -32,11 +32,18 @@ Examples:
   lux9 vault sync && umount /media/usb
   lux9 vault sync data --heal`,
     )
-    .action(async (volume: string | undefined, { heal, json, ...where }: WhereAndJson & { heal?: boolean }) => {
-      const rows = await withNode(where, (tree) => askVaults<Synced[]>(tree, { do: "sync", volume, heals: heal }));
-      if (json) printJson(rows);
-      reportSynced(rows, { isQuiet: json });
-    });
+    .action(
+      async (volume: string | undefined, { heal, json, ...where }: WhereAndJson & { heal?: boolean }) => {
+        const rows = await withNode(
+          where,
+          (tree) => askVaults<Synced[]>(tree, { do: "sync", volume, heals: heal }),
+        );
+        if (json) {
+          printJson(rows);
+        }
+        reportSynced(rows, { isQuiet: json });
+      },
+    );
 }
 
 /** Exits with 1 unless every exchange was completed. */
@@ -62,7 +69,13 @@ async function list({ json, ...where }: WhereAndJson): Promise<void> {
   printTable([
     ["VOLUME", "VAULT", "STATE", "AS OF", "PAPER KEY"],
     ...vaults.map(({ volume, vault, state, hasChanges, time, paperKey }) =>
-      [volume, vault, state === "away" && hasChanges ? "away, behind" : state, time ? momentText(time) : "-", paperKey ?? "-"]
+      [
+        volume,
+        vault,
+        state === "away" && hasChanges ? "away, behind" : state,
+        time ? momentText(time) : "-",
+        paperKey ?? "-",
+      ]
         .map(visible)
     ),
   ]);

@@ -29,11 +29,27 @@ Examples:
     .action(remove);
 }
 
-async function remove(volume: string, name: string, { drop = false, yes, json, ...where }: Options): Promise<void> {
+async function remove(
+  volume: string,
+  name: string,
+  { drop = false, yes, json, ...where }: Options,
+): Promise<void> {
   if (drop && !yes) {
-    throw new Exit("usage", `--drop deletes the copy of ${volume} in ${name} permanently, which may be the last one: pass --yes`);
+    throw new Exit(
+      "usage",
+      `--drop deletes the copy of ${volume} in ${name} permanently, which may be the last one: pass --yes`,
+    );
   }
-  await withNode(where, (tree) => askVaults(tree, { do: "rm", volume, vault: vaultArgument(name), drops: drop }));
+  await withNode(
+    where,
+    (tree) => askVaults(tree, { do: "rm", volume, vault: vaultArgument(name), drops: drop }),
+  );
   if (json) return printJson({ volume, vault: name, isDropped: drop });
-  print(visible(drop ? `Deleted ${volume} from ${name}` : `This node no longer stores ${volume} in ${name}. The copy there stays`));
+  print(
+    visible(
+      drop
+        ? `Deleted ${volume} from ${name}`
+        : `This node no longer stores ${volume} in ${name}. The copy there stays`,
+    ),
+  );
 }

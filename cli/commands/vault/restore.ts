@@ -1,5 +1,5 @@
 import type { Command } from "commander";
-import type { RestoreRow } from "../../../node/vaults/mod.ts";
+import type { RestoreRow } from "../../../node/mod.ts";
 import { Exit } from "../../exit.ts";
 import { withNode } from "../../mesh/with_mesh.ts";
 import { plural, print, printJson, shellWord, visible, warn } from "../../output.ts";
@@ -57,21 +57,39 @@ Examples:
     .action(check);
 }
 
-async function restore(first: string, second: string | undefined, { key = "-", as, json, ...where }: Options): Promise<void> {
+async function restore(
+  first: string,
+  second: string | undefined,
+  { key = "-", as, json, ...where }: Options,
+): Promise<void> {
   const [volume, name] = second === undefined ? [undefined, first] : [first, second];
   const paperKey = await readPaperKey(key);
   const command = { do: "restore", volume, vault: vaultArgument(name), as, paperKey };
   const rows = await withNode(where, (tree) => askVaults<RestoreRow[]>(tree, command));
-  report(rows, json, ({ volume, at = [] }) =>
-    `restored at ${at.join(" ")}\nlux9 vault add ${shellWord(volume)} ${shellWord(name)} --key - goes on storing it there`);
+  report(
+    rows,
+    json,
+    ({ volume, at = [] }) =>
+      `restored at ${at.join(" ")}\nlux9 vault add ${shellWord(volume)} ${
+        shellWord(name)
+      } --key - goes on storing it there`,
+  );
 }
 
-async function check(first: string | undefined, second: string | undefined, { key = "-", json, ...where }: Options): Promise<void> {
+async function check(
+  first: string | undefined,
+  second: string | undefined,
+  { key = "-", json, ...where }: Options,
+): Promise<void> {
   const paperKey = await readPaperKey(key);
   const rows = await withNode(where, async (tree) => {
     const { vaults } = await vaultsOf(tree);
-    const own = vaults.filter(({ volume }) => second === undefined && (first === undefined || first === volume));
-    if (first === undefined && own.length === 0) throw new Exit("usage", "This node uses no vault: name the folder or node to check");
+    const own = vaults.filter(({ volume }) =>
+      second === undefined && (first === undefined || first === volume)
+    );
+    if (first === undefined && own.length === 0) {
+      throw new Exit("usage", "This node uses no vault: name the folder or node to check");
+    }
     const wanted = own.length > 0 ? own : [{ volume: second && first, vault: second ?? first! }];
     const rows: RestoreRow[] = [];
     for (const { volume, vault } of wanted) {
@@ -90,12 +108,19 @@ async function check(first: string | undefined, second: string | undefined, { ke
 }
 
 /** Exits with 1 if any volume has a problem. */
-function report(rows: readonly RestoreRow[], json: boolean | undefined, verdict: (row: RestoreRow) => string): void {
+function report(
+  rows: readonly RestoreRow[],
+  json: boolean | undefined,
+  verdict: (row: RestoreRow) => string,
+): void {
   if (json) printJson(rows);
   for (const row of json ? [] : rows) {
     const { volume, vault, time, files = 0, bytes = 0, problems } = row;
     const about = `${volume} in ${vault}`;
-    const text = time && `${about}: the state of ${momentText(time)}, ${plural(files, "file")}, ${bytesText(bytes)}, ${verdict(row)}`;
+    const text = time &&
+      `${about}: the state of ${momentText(time)}, ${plural(files, "file")}, ${bytesText(bytes)}, ${
+        verdict(row)
+      }`;
     for (const line of text?.split("\n") ?? []) print(visible(line));
     for (const problem of problems) warn(visible(`${about}: ${problem}`));
   }
