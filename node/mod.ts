@@ -13,3 +13,4 @@ export type { DeviceRow } from "./servers/mod.ts";
 export { SERVICE_KEYS } from "./services/list.ts";
 export { buildTree, type Tree, type TreeOptions } from "./tree.ts";
 export type { ProcStatus } from "./proc/mod.ts";
+export type { Plan as VaultPlan, RestoreRow, VaultRow } from "./vaults/mod.ts";
