@@ -57,6 +57,7 @@ const GROUPS: Readonly<Record<string, readonly (readonly [string, string, string
     ["snapshot", "make, compare and restore snapshots of volumes", "./commands/snapshot.ts"],
     ["folder", "keep an ordinary folder in sync with a volume", "./commands/files/folder.ts"],
     ["sync", "synchronize the copies of volumes", "./commands/sync.ts"],
+    ["vault", "keep encrypted copies of volumes, and restore them", "./commands/vault.ts"],
     ["conflicts", "list and resolve conflicts between copies", "./commands/conflicts.ts"],
   ],
   "Mesh": [
