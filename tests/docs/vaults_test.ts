@@ -1,12 +1,8 @@
 import { tempFolder } from "../policies/ruled_node.ts";
-import { TestNode } from "../scenarios/node.ts";
 import { checkPage, ROOT } from "./page.ts";
 
 Deno.test("docs/vaults.md: every command of its sessions prints what it shows", async (t) => {
   using folder = tempFolder();
-  const home = `${folder.path}/home/lux9`;
-  await Deno.mkdir(home, { recursive: true });
-  await using _node = await TestNode.start({ home, data: "volume" });
   const env = { XDG_DATA_HOME: `${folder.path}/home`, PATH: `${ROOT}:${Deno.env.get("PATH")}` };
-  await checkPage(t, { page: "docs/vaults.md", cwd: folder.path, env });
+  await checkPage(t, { page: "docs/vaults.md", cwd: folder.path, env, needs: [] });
 });

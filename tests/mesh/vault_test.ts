@@ -16,74 +16,93 @@ const isCurrent = (node: LabNode) =>
     return JSON.parse(await read(node, "vaults.json") ?? "{}").vaults?.[0]?.state === "current";
   }, WAIT_MS);
 
-interopTest("nodes that are never online together exchange through a vault node", await networkMissing(), async (t) => {
-  await using lab = await Lab.start(["alpha", "beta", "attic"]);
-  const [alpha, beta, attic] = lab.nodes;
-  const [key, scratch] = ["paper-key", "scratch"].map((name) => `${lab.network.folder}/${name}`);
-  const stored = `${attic.home}/vaults/stored`;
-  const put = async (node: LabNode, name: string, text: string) => {
-    await Deno.writeTextFile(scratch, text);
-    await node.run("put", scratch, `/data/${name}`);
-  };
-  await alpha.run("mesh", "init", "lab", "--name", "alpha");
-  await attic.run("join", (await alpha.run("invite", "--role", "vault")).trim(), "--name", "attic");
-  await beta.run("join", (await alpha.run("invite")).trim(), "--name", "beta");
-  await lab.allMeet(WAIT_MS);
-  await beta.stop();
-
-  await t.step("the vault gets a shared volume only encrypted", async () => {
-    assert.equal((await attic.status()).role, "vault");
-    await put(alpha, "MARKER-name", "MARKER-content");
-    assert.match((await alpha.try("vault", "add", "data", "attic")).err, /lux9 share data first/);
-    await alpha.run("share", "data");
-    await until("attic hears of the volume", async () => (await attic.status()).volumes.length > 0);
-    assert.match((await attic.try("subscribe", "data")).err, /not shared with this node/);
-    await Deno.writeTextFile(key, JSON.parse(await alpha.run("vault", "add", "data", "attic", "--json")).paperKey);
-    await run("cp", ["-a", stored, `${scratch}-old`]);
-    // The node stores this as it stops.
-    await put(alpha, "last", "MARKER-last");
-    await alpha.stop();
-  });
-
-  await t.step("a first copy comes from the vault, and changes go both ways", async () => {
-    await beta.start();
-    await lab.subscribe(beta);
-    await shows(beta, "MARKER-name", "MARKER-content");
-    await shows(beta, "last", "MARKER-last");
-    await put(beta, "answer", "MARKER-answer");
-    await isCurrent(beta);
-    await beta.stop();
-    await alpha.start();
-    await shows(alpha, "answer", "MARKER-answer");
-    assert.equal((await run("grep", ["-rl", "MARKER", attic.home])).stdout, "");
-    assert.equal((await run("find", [attic.home, "-name", "*MARKER*"])).stdout, "");
-  });
-
-  await t.step("an old state is noticed, reported and repaired", async () => {
-    await isCurrent(alpha);
-    await attic.stop();
-    await run("sh", ["-c", 'rm -r "$0" && mv "$1" "$0"', stored, `${scratch}-old`]);
-    await attic.start();
-    await until("alpha notices", async () => /old state/.test(await read(alpha, "status") ?? ""), WAIT_MS);
-    assert.match(await alpha.run("why", "/vaults"), /data in attic: The vault serves an old state/);
-    await isCurrent(alpha);
-    assert.match(await alpha.run("vault", "check", "--key", key), /data in attic: the state of .* can be restored/);
-  });
-
-  await t.step("after a revocation the head has one reader less; the vault's folder and the paper key restore all", async () => {
-    const readers = async () => {
-      const { stdout } = await run("sh", ["-c", 'grep -ac "^-> X25519" "$0"/*/*.head', stored]);
-      return Number(stdout);
+interopTest(
+  "nodes that are never online together exchange through a vault node",
+  await networkMissing(),
+  async (t) => {
+    await using lab = await Lab.start(["alpha", "beta", "attic"]);
+    const [alpha, beta, attic] = lab.nodes;
+    const [key, scratch] = ["paper-key", "scratch"].map((name) => `${lab.network.folder}/${name}`);
+    const stored = `${attic.home}/vaults/stored`;
+    const put = async (node: LabNode, name: string, text: string) => {
+      await Deno.writeTextFile(scratch, text);
+      await node.run("put", scratch, `/data/${name}`);
     };
-    const before = await readers();
-    await alpha.run("mesh", "revoke", "beta");
-    await until("the head is sealed anew", async () => await readers() === before - 1, WAIT_MS);
-    for (const node of [alpha, beta]) await lab.drop(node);
-    await lab.network.add("fresh");
-    const fresh = await lab.add("fresh");
-    assert.match(await fresh.run("vault", "restore", stored, "--key", key), /the state of 20.* restored at \/data/);
-    await shows(fresh, "answer", "MARKER-answer");
-    await shows(fresh, "MARKER-name", "MARKER-content");
-    assert.match((await fresh.try("vault", "restore", stored, "--key", key)).err, /choose another name with --as/);
-  });
-});
+    await alpha.run("mesh", "init", "lab", "--name", "alpha");
+    await attic.run("join", (await alpha.run("invite", "--role", "vault")).trim(), "--name", "attic");
+    await beta.run("join", (await alpha.run("invite")).trim(), "--name", "beta");
+    await lab.allMeet(WAIT_MS);
+    await beta.stop();
+
+    await t.step("the vault gets a shared volume only encrypted", async () => {
+      assert.equal((await attic.status()).role, "vault");
+      await put(alpha, "MARKER-name", "MARKER-content");
+      assert.match((await alpha.try("vault", "add", "data", "attic")).err, /lux9 share data first/);
+      await alpha.run("share", "data");
+      await until("attic hears of the volume", async () => (await attic.status()).volumes.length > 0);
+      assert.match((await attic.try("subscribe", "data")).err, /not shared with this node/);
+      await Deno.writeTextFile(
+        key,
+        JSON.parse(await alpha.run("vault", "add", "data", "attic", "--json")).paperKey,
+      );
+      await run("cp", ["-a", stored, `${scratch}-old`]);
+      // The node stores this as it stops.
+      await put(alpha, "last", "MARKER-last");
+      await alpha.stop();
+    });
+
+    await t.step("a first copy comes from the vault, and changes go both ways", async () => {
+      await beta.start();
+      await lab.subscribe(beta);
+      await shows(beta, "MARKER-name", "MARKER-content");
+      await shows(beta, "last", "MARKER-last");
+      await put(beta, "answer", "MARKER-answer");
+      await isCurrent(beta);
+      await beta.stop();
+      await alpha.start();
+      await shows(alpha, "answer", "MARKER-answer");
+      assert.equal((await run("grep", ["-rl", "MARKER", attic.home])).stdout, "");
+      assert.equal((await run("find", [attic.home, "-name", "*MARKER*"])).stdout, "");
+    });
+
+    await t.step("an old state is noticed, reported and repaired", async () => {
+      await isCurrent(alpha);
+      await attic.stop();
+      await run("sh", ["-c", 'rm -r "$0" && mv "$1" "$0"', stored, `${scratch}-old`]);
+      await attic.start();
+      await until("alpha notices", async () => /old state/.test(await read(alpha, "status") ?? ""), WAIT_MS);
+      assert.match(await alpha.run("why", "/vaults"), /data in attic: The vault serves an old state/);
+      await isCurrent(alpha);
+      assert.match(
+        await alpha.run("vault", "check", "--key", key),
+        /data in attic: the state of .* can be restored/,
+      );
+    });
+
+    await t.step(
+      "after a revocation the head has one reader less; the vault's folder and the paper key restore all",
+      async () => {
+        const readers = async () => {
+          const { stdout } = await run("sh", ["-c", 'grep -ac "^-> X25519" "$0"/*/*.head', stored]);
+          return Number(stdout);
+        };
+        const before = await readers();
+        await alpha.run("mesh", "revoke", "beta");
+        await until("the head is sealed anew", async () => await readers() === before - 1, WAIT_MS);
+        for (const node of [alpha, beta]) await lab.drop(node);
+        await lab.network.add("fresh");
+        const fresh = await lab.add("fresh");
+        assert.match(
+          await fresh.run("vault", "restore", stored, "--key", key),
+          /the state of 20.* restored at \/data/,
+        );
+        await shows(fresh, "answer", "MARKER-answer");
+        await shows(fresh, "MARKER-name", "MARKER-content");
+        assert.match(
+          (await fresh.try("vault", "restore", stored, "--key", key)).err,
+          /choose another name with --as/,
+        );
+      },
+    );
+  },
+);

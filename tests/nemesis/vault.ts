@@ -11,7 +11,11 @@ const UNMOUNT = 'umount -l "$1"; rm -rf --one-file-system "$1"';
 export class Vault implements AsyncDisposable {
   #isUnplugged = false;
 
-  private constructor(readonly disk: string, readonly machines: readonly Machine[], readonly guarded: AsyncDisposable) {}
+  private constructor(
+    readonly disk: string,
+    readonly machines: readonly Machine[],
+    readonly guarded: AsyncDisposable,
+  ) {}
 
   static async add(folder: string, machines: readonly Machine[]): Promise<Vault> {
     const disk = `${folder}/vault-disk`;
@@ -36,7 +40,9 @@ export class Vault implements AsyncDisposable {
       renameSync(this.#folder, `${this.#folder}-away`);
       this.#isUnplugged = true;
     } else {
-      const objects = readdirSync(this.#folder, { recursive: true, encoding: "utf8" }).filter((path) => /\/[0-9a-f]{32}$/.test(path));
+      const objects = readdirSync(this.#folder, { recursive: true, encoding: "utf8" }).filter((path) =>
+        /\/[0-9a-f]{32}$/.test(path)
+      );
       const path = `${this.#folder}/${objects[choice % objects.length]}`;
       try {
         const bytes = readFileSync(path);

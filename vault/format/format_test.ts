@@ -21,7 +21,9 @@ Deno.test("seal: any changed byte, length or key is refused, and lengths are pad
   const bytes = crypto.getRandomValues(new Uint8Array(100));
   const { ref, sealed } = seal(bytes);
   assert.deepEqual(unseal(ref, sealed), bytes);
-  for (const at of [0, 99, 100, 4079, 4095]) assert.equal(unseal(ref, sealed.with(at, sealed[at] ^ 1)), undefined);
+  for (const at of [0, 99, 100, 4079, 4095]) {
+    assert.equal(unseal(ref, sealed.with(at, sealed[at] ^ 1)), undefined);
+  }
   assert.equal(unseal(ref, sealed.subarray(1)), undefined);
   assert.equal(unseal(ref, seal(bytes).sealed), undefined);
   assert.deepEqual([0, 4096, 4097, 1_000_000].map(paddedLength), [4096, 4096, 4352, 1_015_808]);

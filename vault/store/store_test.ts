@@ -36,7 +36,9 @@ Deno.test("a vault node serves objects by each member's present rights, and only
     assert.equal(Buffer.compare((await writer.get(NAME))!, bytes), 0);
     assert.equal(await writer.get("d".repeat(32)), undefined);
     assert.deepEqual(await writer.list("c"), [NAME]);
-    for (const name of ["../lock", "lock", ""]) await assert.rejects(writer.get(name), { errno: Errno.EINVAL });
+    for (const name of ["../lock", "lock", ""]) {
+      await assert.rejects(writer.get(name), { errno: Errno.EINVAL });
+    }
     await assert.rejects(writer.list(".."), { errno: Errno.EINVAL });
     await assert.rejects(reader.lock(FOLDER, "read"), { errno: Errno.EBUSY });
 
@@ -55,7 +57,9 @@ Deno.test("a vault node serves objects by each member's present rights, and only
     // A message beyond the limit ends the stream.
     const flood = new FrameStream(dial(() => "write"), 1024);
     const part = new Uint8Array(128 * 1024);
-    for (let sent = 0; sent <= OBJECT_BYTES_MAX; sent += part.length) await flood.send(1, part).catch(() => {});
+    for (let sent = 0; sent <= OBJECT_BYTES_MAX; sent += part.length) {
+      await flood.send(1, part).catch(() => {});
+    }
     await served[2];
     flood.close();
   } finally {
