@@ -636,6 +636,26 @@ export const IMPORT_RULES: readonly ImportRule[] = [
     reason: "releases stand apart from the node, and reach it only as a client",
   },
   {
+    part: "vault/store",
+    mayImport: ["9p", "mesh/membership"],
+    reason: "a vault keeps sealed files, and must work without any code that could open them",
+  },
+  {
+    part: "vault/head",
+    mayImport: [],
+    reason: "the main isolate reads what it remembers of a vault without loading a cipher",
+  },
+  {
+    part: "vault/format",
+    mayImport: ["signing", "vault/head"],
+    reason: "sealing is a function of bytes and keys",
+  },
+  {
+    part: "vault/*",
+    mayImport: ["signing", "state/*", "vault/*"],
+    reason: "it exchanges with a replica and a store that are handed to it; node/vaults decides when",
+  },
+  {
     part: "machine",
     mayImport: ["supervisor", "releases/versions"],
     reason:
@@ -734,6 +754,10 @@ export const IMPORT_RULES: readonly ImportRule[] = [
       "machine",
       "node/*",
       "releases/*",
+      "signing",
+      "vault/head",
+      "vault/job",
+      "vault/store",
     ],
     reason: "node/ wires the parts together through their doors, and knows no command",
   },
@@ -759,6 +783,7 @@ export const IMPORT_RULES: readonly ImportRule[] = [
       "sdk/*",
       "signing",
       "supervisor/confine",
+      "vault/format",
     ],
     reason: "a command speaks to a node or starts one; node/ wires the parts together",
   },
