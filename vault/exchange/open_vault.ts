@@ -2,7 +2,7 @@ import { NineError } from "../../os/mod.ts";
 import { checksumOf, type Opened, openHead, type Pack, sealHead } from "../format/mod.ts";
 import type { Head, Ref } from "../head/mod.ts";
 import { GROUPS, HEAD, HEADS } from "../store/mod.ts";
-import { type LockedStore, Objects } from "./objects.ts";
+import type { LockedStore, Objects } from "./objects.ts";
 import { StoredChunks } from "./stored_chunks.ts";
 
 /** A long upload writes a head after this many bytes, so that it resumes there. */

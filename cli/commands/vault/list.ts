@@ -47,7 +47,7 @@ Examples:
 }
 
 /** Exits with 1 unless every exchange was completed. */
-export function reportSynced(rows: readonly Synced[], { isQuiet = false }): void {
+export function reportSynced(rows: readonly Synced[], { isQuiet }: { isQuiet?: boolean }): void {
   let hasFailed = false;
   for (const { volume, vault, state, reason, incidents } of rows) {
     const about = visible(`${volume} in ${vault}`);
