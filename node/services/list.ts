@@ -27,6 +27,7 @@ import { sync } from "./sync.ts";
 import { translators } from "./translators.ts";
 import { update } from "./fleet/update.ts";
 import { users } from "./access/users.ts";
+import { vaults } from "./fleet/vaults.ts";
 import { volumes } from "./volumes.ts";
 
 /** The services of a node. Each starts after those that it needs, and otherwise in this order. */
@@ -56,6 +57,7 @@ export const SERVICES = [
   cpu,
   folders,
   update,
+  vaults,
   advice,
   // These stay last: clients must find the whole tree.
   listeners,

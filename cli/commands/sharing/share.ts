@@ -139,7 +139,7 @@ async function shareInPlace(folder: string, options: Options): Promise<void> {
 async function checkTerms(tree: Tree, { with: nodes }: Options): Promise<void> {
   const { members } = await meshStatusOf(tree);
   const role = members.find(({ way }) => way === "self")?.role;
-  if (role === "reader" || role === "relay") {
+  if (role === "reader" || role === "relay" || role === "vault") {
     throw new Exit(
       "failed",
       `This node is a ${role} and cannot share: lux9 mesh role on an admin changes that`,
