@@ -85,6 +85,8 @@ export const vaults = declareService({
       text: async (call: Call) => text(await forOwner(call)),
     });
     return {
+      /** Empty while nothing of vaults is loaded. */
+      rows: () => loaded?.rows() ?? [],
       files: {
         vaults: file((vaults) =>
           vaults.rows().map((row) => statusText(JSON.parse(JSON.stringify(row)))).join("\n")
