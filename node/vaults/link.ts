@@ -13,9 +13,10 @@ import type { VaultsHost } from "./vaults_host.ts";
 
 /** How often a link looks for a new head, or for a disk that has come back. */
 const POLL_MS = { path: 10_000, node: 60_000 };
-/** Changes gather for this long. After an update, the next waits for a multiple of its time, which bounds their cost. */
+/** Changes gather for this long. Each update then costs a rest of a multiple of its time, of which some may be owed. */
 const GATHER_MS = 2000;
 const REST_FACTOR = 10;
+const REST_OWED_MS = 2 * 60_000;
 const REST_MS_MAX = 5 * 60_000;
 const RETRY = { firstMs: 2000, lastMs: 60_000 };
 /** An audit lists all objects, and reads a few. */
@@ -56,7 +57,7 @@ export class Link {
   /** The heads and members at the end of the last update. */
   #settled: string | undefined;
   #auditMs = -Infinity;
-  #restMs = 0;
+  #restMs = -Infinity;
   #bytes: number | undefined;
   #trouble: { readonly state: "away" | "paused" | "failed"; readonly reason: string } | undefined;
 
@@ -200,9 +201,9 @@ export class Link {
       this.#settled = JSON.stringify([await heads(), job.members]);
       const nowMs = performance.now();
       if (job.audit !== undefined) this.#auditMs = nowMs;
-      if (request === undefined) {
-        this.#restMs = nowMs + Math.min(REST_MS_MAX, (nowMs - beganMs) * REST_FACTOR);
-      }
+      if (request !== undefined) return;
+      const restedMs = Math.max(this.#restMs, beganMs - REST_OWED_MS) + (nowMs - beganMs) * REST_FACTOR;
+      this.#restMs = Math.min(restedMs, nowMs + REST_MS_MAX);
     } finally {
       vault.close();
     }
