@@ -49,7 +49,7 @@ export async function streamTree(
     // Closing the node's stream also ends a request that waits there.
     const remote = source.side === ends.machine ? to : from;
     stack.use(onAbort(options.signal, () => void remote[Symbol.asyncDispose]().then(undefined, () => {})));
-    const pages = from.list("", { contents: true })[Symbol.asyncIterator]();
+    const pages = from.list("")[Symbol.asyncIterator]();
     begun = { to, pages, first: await pages.next() };
   } catch {
     // `copyTree` meets the same obstacle, and explains it.
@@ -93,24 +93,24 @@ class StreamedCopy {
     for (const entry of page) {
       this.options.signal?.throwIfAborted();
       if (entry.failure) this.#left.set(entry.path, 0);
-      else if (entry.bytes || entry.target !== undefined || isDirectory(entry)) this.#put(entry);
+      else if (entry.bytes || entry.target !== undefined || isDirectory(entry)) this.#create(entry);
       else this.#left.set(entry.path, entry.size);
       await this.to.room();
     }
   }
 
-  #put(entry: BulkEntry): void {
+  #create(entry: BulkEntry): void {
     const { path, mode, atime, mtime, bytes, target } = entry;
     // A file does not get the owner of its source, so it must not stay setuid.
     const made = isDirectory(entry)
       ? { mode: mode | 0o700 }
       : { mode: mode & ~(S.ISUID | S.ISGID), atime, mtime, bytes, target };
-    const putting = this.to.put(this.#to(path), made, "absent").then(
+    const making = this.to.create(this.#to(path), made).then(
       () => isDirectory(entry) ? void this.#directories.push(entry) : this.#copied(entry),
       () => void this.#left.set(path, 0),
     );
     // A path that is too long fails ahead of earlier calls.
-    this.#last = this.#last?.then(() => putting) ?? putting;
+    this.#last = this.#last?.then(() => making) ?? making;
   }
 
   /** A directory gets its own permissions and times once it is full. */

@@ -1,89 +1,146 @@
 import assert from "node:assert/strict";
-import { Errno, errnoOf, S } from "../../9p/mod.ts";
+import { Errno, O, S, Tree } from "../../9p/mod.ts";
 import { liveNode } from "../../node/services/_live_node.ts";
+import { listeners } from "../../node/services/listeners.ts";
+import { delegatedUname } from "../../node/users/mod.ts";
+import { until } from "../../tests/slowness.ts";
 import { type Bulk, CONTENT_BYTES_MAX, type Listed, openBulk } from "./mod.ts";
+
+const CONFIG = `
+mounts: [{ at: /v, volume: v }]
+users: { eve: { uid: 7003 } }
+listen: ["tcp!127.0.0.1!0,users=trust"]
+quotas: { users: { eve: { bytes: 100kB } } }
+`;
+const DIRECTORY = { mode: S.IFDIR | 0o777 };
 
 const bytesOf = (text: string) => new TextEncoder().encode(text);
 const file = (text: string, mode = 0o644) => ({ mode: S.IFREG | mode, bytes: bytesOf(text) });
-const DIRECTORY = { mode: S.IFDIR | 0o755 };
+const refused = (call: Promise<unknown>, code: keyof typeof Errno) =>
+  assert.rejects(call, { errno: Errno[code] });
 
-function refused(promise: Promise<unknown>, code: keyof typeof Errno): Promise<void> {
-  return assert.rejects(promise, (thrown) => errnoOf(thrown) === Errno[code]);
-}
-
-async function listed(bulk: Bulk, path: string): Promise<Listed[]> {
-  return (await Array.fromAsync(bulk.list(path, { contents: true, xattrs: true }))).flat();
+async function listed(bulk: Bulk, path: string): Promise<Map<string, Listed>> {
+  return new Map((await Array.fromAsync(bulk.list(path))).flat().map((one) => [one.path, one]));
 }
 
 Deno.test("a bulk stream on a volume", async (t) => {
-  await using node = await liveNode("mounts:\n  - { at: /v, volume: v }\n");
+  await using node = await liveNode(CONFIG);
+  const [socket, trusting] = node.tree.services.get(listeners).addresses();
   await using dir = await node.client.walk("/v");
   await using bulk = (await openBulk(dir))!;
   assert(bulk.isImmediate);
 
-  await t.step("keeps contents, modes, times, links and attributes", async () => {
+  await t.step("keeps contents, modes, times and links", async () => {
     const mtime = { sec: -5, nsec: 123 };
-    const xattrs = new Map([["user.a", bytesOf("b")]]);
     await Promise.all([
-      bulk.put("d", DIRECTORY),
-      bulk.put("d/größe", { ...file("one", 0o400), mtime, xattrs }),
-      bulk.put("d/link", { mode: S.IFLNK | 0o777, target: "..", mtime }),
-      bulk.put("d/empty", file("")),
+      bulk.create("d", DIRECTORY),
+      bulk.create("d/größe", { ...file("one", 0o400), mtime }),
+      bulk.create("d/link", { mode: S.IFLNK | 0o777, target: "..", mtime }),
+      bulk.create("d/empty", file("")),
+      refused(bulk.create("d/größe", file("two")), "EEXIST"),
     ]);
     await node.client.writeFile("/v/d/large", new Uint8Array(CONTENT_BYTES_MAX + 1).fill(1));
-    const found = new Map((await listed(bulk, "d")).map((one) => [one.path, one.failure ? undefined : one]));
+    const found = await listed(bulk, "d");
     assert.deepEqual([...found.keys()], ["d", "d/größe", "d/link", "d/empty", "d/large"]);
-    assert.partialDeepStrictEqual(found.get("d/größe"), { ...file("one", 0o400), mtime, xattrs, size: 3 });
+    assert.partialDeepStrictEqual(found.get("d/größe"), { ...file("one", 0o400), mtime, size: 3 });
     assert.partialDeepStrictEqual(found.get("d/link"), { target: "..", mtime });
-    assert.equal(found.get("d/empty")!.bytes!.byteLength, 0);
-    assert.equal(found.get("d/large")!.bytes, undefined);
-  });
-
-  await t.step("changes a file only if it is as expected", async () => {
-    const first = await bulk.put("f", file("a longer text"), "absent");
-    await refused(bulk.put("f", file("two"), "absent"), "EEXIST");
-    const second = await bulk.put("f", file("two"), first);
-    assert.equal(second.id, first.id);
-    await refused(bulk.put("f", file("three"), first), "ESTALE");
-    await refused(bulk.remove("f", first), "ESTALE");
-    await refused(bulk.change("f", { mode: 0o600 }, first), "ESTALE");
-    await refused(bulk.rename("d/empty", "f", first), "ESTALE");
-    await refused(bulk.rename("d/empty", "f", "absent"), "EEXIST");
-    await refused(bulk.put("f", DIRECTORY), "EEXIST");
-    assert.equal(await node.read("/v/f"), "two");
-    await bulk.sync();
-    assert.equal((await bulk.rename("f", "d/g", "absent")).id, first.id);
-    await bulk.remove("d/g", second);
-    await refused(bulk.get("d/g"), "ENOENT");
+    assert.partialDeepStrictEqual(found.get("d/empty"), file(""));
+    assert.partialDeepStrictEqual(found.get("d/large"), { bytes: undefined, size: CONTENT_BYTES_MAX + 1 });
   });
 
   await t.step("never leaves its directory", async () => {
     for (const path of ["../x", "d/../../x", "/x", "d//x", "d/./x", "x\0"]) {
-      await refused(bulk.put(path, file("")), "EINVAL");
-      await refused(bulk.rename("d/empty", path), "EINVAL");
+      await refused(bulk.create(path, file("")), "EINVAL");
     }
-    await refused(bulk.put("d/link/x", file("")), "ENOTDIR");
+    await refused(bulk.create("d/link/x", file("")), "ENOTDIR");
     await refused(bulk.removeTree("d/link"), "ENOTDIR");
     await refused(bulk.removeTree(""), "EINVAL");
-    await refused(bulk.put("device", { mode: S.IFCHR | 0o666 }), "EINVAL");
-    await refused(bulk.put("x", { ...file(""), bytes: new Uint8Array(CONTENT_BYTES_MAX + 1) }), "EFBIG");
+    await refused(bulk.create("device", { mode: S.IFCHR | 0o666 }), "EINVAL");
+    await refused(bulk.create("x", { ...file(""), bytes: new Uint8Array(CONTENT_BYTES_MAX + 1) }), "EFBIG");
   });
 
-  await t.step("carries many frames each way, and removes a tree by one request", async () => {
-    const puts = [bulk.put("many", DIRECTORY), bulk.put("many/sub", DIRECTORY)];
-    const textOf = (path: string) => path.repeat(2000);
-    for (let i = 0; i < 100; i++) {
-      puts.push(bulk.put(`many/sub/${i}`, file(textOf(`many/sub/${i}`)), "absent"));
+  await t.step("carries many frames each way, with an event for each entry", async () => {
+    await using events = await node.client.open("/log/events", O.RDONLY);
+    const paths = Array.from({ length: 100 }, (_, i) => `many/sub/${i}`);
+    const made = [bulk.create("many", DIRECTORY), bulk.create("many/sub", DIRECTORY)];
+    for (const path of paths) {
+      made.push(bulk.create(path, file(path.repeat(2000))));
       await bulk.room();
     }
-    await Promise.all(puts);
-    const files = (await listed(bulk, "many")).slice(2);
-    assert.equal(files.length, 100);
-    for (const one of files) {
-      assert.equal(!one.failure && new TextDecoder().decode(one.bytes), textOf(one.path));
-    }
+    await Promise.all(made);
+    const found = await listed(bulk, "many");
+    assert.equal(found.size, 102);
+    for (const path of paths) assert.partialDeepStrictEqual(found.get(path), { size: path.length * 2000 });
+    assert.equal(await node.read("/v/many/sub/99"), "many/sub/99".repeat(2000));
     assert(await bulk.removeTree("many"));
     await refused(node.client.stat("/v/many"), "ENOENT");
+    let text = "";
+    while (!/remove.*\/v\/many\b(?!\/)/.test(text)) {
+      text += new TextDecoder().decode(await events.readBytes(0, 65536));
+    }
+    assert.deepEqual([text.match(/\bcreate\b/g)!.length, text.match(/\bremove\b/g)!.length], [102, 102]);
+  });
+
+  await t.step("policies, permission bits, quotas and the audit log hold for each entry", async () => {
+    await bulk.create("e", DIRECTORY);
+    await bulk.create("e/private", file("secret", 0o600));
+    const rules = [
+      { deny: "create", who: "eve", path: "/v/e/**/forbidden" },
+      { deny: "remove", who: "eve", path: "/v/e/**/kept" },
+    ];
+    await node.write("/policies/p.yaml", JSON.stringify({ rules }));
+    await using eve = await Tree.dial(trusting, { uname: "eve", aname: "/v/e" });
+    await using own = (await openBulk(eve.root))!;
+    await Promise.all([
+      own.create("a", DIRECTORY),
+      refused(own.create("a/forbidden", file("")), "EACCES"),
+      own.create("a/kept", file("")),
+      refused(own.create("a/large", file("x".repeat(120_000))), "EDQUOT"),
+      own.create("a/plain", file("text")),
+      refused(own.change("private", { mode: S.IFREG | 0o666 }), "EPERM"),
+    ]);
+    const found = await listed(own, "");
+    assert.deepEqual([...found.keys()], ["", "private", "a", "a/kept", "a/plain"]);
+    assert.partialDeepStrictEqual(found.get("private"), { bytes: undefined });
+    assert.equal((await eve.stat("/a/plain")).uid, (await eve.stat("/a")).uid);
+    assert.equal(await own.removeTree("a"), false);
+    assert.deepEqual([...(await listed(bulk, "e/a")).keys()], ["e/a", "e/a/kept"]);
+    const audit = (await node.read("/log/audit")).trim().split("\n").map((line) => JSON.parse(line))
+      .filter(({ user, path }) => user === "eve" && /forbidden|kept|plain/.test(path))
+      .filter(({ action }) => action !== "setattr")
+      .map(({ effect, action, path }) => `${effect} ${action} ${path.slice("/v/e/a/".length)}`);
+    assert.deepEqual(audit, [
+      "deny create forbidden",
+      "allow create kept",
+      "allow create plain",
+      "deny remove kept",
+      "allow remove plain",
+    ]);
+  });
+
+  await t.step("waits for the borrows of others, but not for its session's own", async () => {
+    await using holder = await Tree.dial(socket);
+    await using borrow = await holder.open("/borrows/ctl", O.RDWR);
+    const key = crypto.randomUUID();
+    await borrow.write(0, bytesOf(`exclusive /v/d key=${key}`));
+    assert.match(new TextDecoder().decode(await borrow.readBytes(0, 4096)), /^held /);
+    await holder.writeFile("/borrows/ctl", `join ${key}`);
+    await using cancelled = (await openBulk(dir))!;
+    const given = refused(cancelled.removeTree("d"), "EINTR");
+    const waiting = bulk.create("d/f", file("late"));
+    await until("both wait", async () => (await node.json("/borrows/status.json"))[0].waiters === 2);
+    await cancelled[Symbol.asyncDispose]();
+    await given;
+    await using borrowed = await holder.walk("/v/d");
+    await using own = (await openBulk(borrowed))!;
+    await own.create("f", file("first"));
+    await Promise.all([refused(waiting, "EEXIST"), borrow.close()]);
+    assert.equal(await node.read("/v/d/f"), "first");
+  });
+
+  await t.step("is not for tokens", async () => {
+    await using token = await Tree.dial(socket, { uname: delegatedUname({ user: "eve" }) });
+    assert.equal(await openBulk(token.root), undefined);
   });
 
   await t.step("ends at a malformed request, and the connection goes on", async () => {
@@ -92,6 +149,7 @@ Deno.test("a bulk stream on a volume", async (t) => {
       await other.stream.write(0, new Uint8Array(frame));
       assert.equal((await other.stream.readBytes(0, 100)).byteLength, 0);
     }
-    await refused(bulk.get("x"), "ENOENT");
+    await refused(node.client.stat("/v/x"), "ENOENT");
+    await bulk.create("x", file(""));
   });
 });

@@ -1,11 +1,9 @@
 import { O, Qt, S } from "../../9p/client_only.ts";
-import type { Attr, Call, Entry, FileServer, Later } from "../../9p/mod.ts";
-import { Errno, errnoOf, NineError } from "../../os/mod.ts";
-import { type BulkChange, type BulkEntry, CONTENT_BYTES_MAX, type Wanted } from "./bulk.ts";
+import type { Attr, Call, Change, Entry, FileServer, Later } from "../../9p/mod.ts";
+import { NineError } from "../../os/mod.ts";
+import { type Attributes, type BulkEntry, CONTENT_BYTES_MAX, type NewEntry } from "./bulk.ts";
+import { join, split } from "./paths.ts";
 
-export const PATH_CHARS_MAX = 4096;
-/** The extended attributes of one file, names and values together. */
-export const XATTR_BYTES_MAX = 256 * 1024;
 const NAMES_PER_CALL = 500;
 /** Contents are cut from buffers of this size, since allocating one costs more than reading a small file. */
 const SLAB_BYTES = 2 * CONTENT_BYTES_MAX;
@@ -55,10 +53,6 @@ export class HeldFiles {
   async at<T>(path: string, use: (node: object) => Later<T>): Promise<T> {
     const { dir, name } = split(path);
     const node = path === "" ? this.root : await this.server.walk(await this.directory(dir), name, this.call);
-    return await this.holding(node, use);
-  }
-
-  async holding<T>(node: object, use: (node: object) => Later<T>): Promise<T> {
     this.server.hold?.(node);
     try {
       return await use(node);
@@ -67,8 +61,8 @@ export class HeldFiles {
     }
   }
 
-  async opened<T>(node: object, flags: number, use: (handle: unknown) => Later<T>): Promise<T> {
-    const handle = await this.server.open?.(node, flags, this.call);
+  async #reading<T>(node: object, use: (handle: unknown) => Later<T>): Promise<T> {
+    const handle = await this.server.open?.(node, O.RDONLY, this.call);
     try {
       return await use(handle);
     } finally {
@@ -82,7 +76,7 @@ export class HeldFiles {
       if (!(this.server.qid(dir).type & Qt.DIR)) {
         throw new NineError("ENOTDIR", `${JSON.stringify(path)} is not a directory`);
       }
-      return this.opened(dir, O.RDONLY, async (handle) => {
+      return this.#reading(dir, async (handle) => {
         const names = new Map<string, Entry>();
         for (let cookie: Entry["cookie"] = 0;; await breathe()) {
           const page: Entry[] = await this.server.list!(
@@ -101,21 +95,19 @@ export class HeldFiles {
     });
   }
 
-  async describe(path: string, node: object, wanted: Wanted = {}): Promise<BulkEntry> {
-    const attr = await this.server.getattr(node, undefined, this.call);
-    const isLink = (attr.mode & S.IFMT) === S.IFLNK;
-    return {
-      path,
-      mode: attr.mode,
-      size: attr.size,
-      atime: { sec: attr.atimeSec, nsec: attr.atimeNsec },
-      mtime: { sec: attr.mtimeSec, nsec: attr.mtimeNsec },
-      id: attr.qid.path,
-      version: attr.qid.version,
-      target: isLink ? await this.server.readlink!(node, this.call) : undefined,
-      bytes: wanted.contents && isSmall(attr) ? await this.#contents(node, attr) : undefined,
-      xattrs: wanted.xattrs && !isLink ? await this.#xattrs(path, node) : undefined,
-    };
+  describe(path: string): Promise<BulkEntry> {
+    return this.at(path, async (node) => {
+      const attr = await this.server.getattr(node, undefined, this.call);
+      return {
+        path,
+        mode: attr.mode,
+        size: attr.size,
+        atime: { sec: attr.atimeSec, nsec: attr.atimeNsec },
+        mtime: { sec: attr.mtimeSec, nsec: attr.mtimeNsec },
+        target: (attr.mode & S.IFMT) === S.IFLNK ? await this.server.readlink!(node, this.call) : undefined,
+        bytes: isSmall(attr) ? await this.#contents(node, attr) : undefined,
+      };
+    });
   }
 
   /** Asks for one byte more than the size, to notice a file that has grown. */
@@ -124,9 +116,8 @@ export class HeldFiles {
     if (this.#slab.byteLength <= size) this.#slab = new Uint8Array(SLAB_BYTES);
     const into = this.#slab.subarray(0, size + 1);
     try {
-      const read = await this.opened<number | Uint8Array>(
+      const read = await this.#reading<number | Uint8Array>(
         node,
-        O.RDONLY,
         (handle) => this.#timed<number | Uint8Array>(this.server.read!(node, handle, 0, into, this.call)),
       );
       if (this.server.qid(node).version !== qid.version) return undefined;
@@ -146,73 +137,57 @@ export class HeldFiles {
     return read.finally(() => this.#skips = performance.now() - beganMs > SLOW_READ_MS ? SKIPPED_FILES : 0);
   }
 
-  async #xattrs(path: string, node: object): Promise<Map<string, Uint8Array>> {
-    const found = new Map<string, Uint8Array>();
-    let bytes = 0;
-    for (const name of await this.server.listxattr?.(node, this.call) ?? []) {
-      if (!name.startsWith("user.")) continue;
-      const value = await this.server.getxattr!(node, name, this.call);
-      bytes += name.length + value.byteLength;
-      if (bytes > XATTR_BYTES_MAX) {
-        throw new NineError(
-          "E2BIG",
-          `${JSON.stringify(path)} has over ${XATTR_BYTES_MAX} bytes of attributes`,
-        );
-      }
-      found.set(name, value);
-    }
-    return found;
-  }
-
-  async write(node: object, handle: unknown, bytes: Uint8Array): Promise<void> {
-    for (let done = 0; done < bytes.byteLength;) {
-      const count = await this.server.write!(node, handle, done, bytes.subarray(done), this.call);
-      if (count === 0) throw new NineError("EIO", "The file server wrote nothing and gave no reason");
-      done += count;
-    }
-  }
-
-  /** The mode comes last, as it may take away the right to set attributes. */
-  async change(node: object, handle: unknown, { mode, atime, mtime, xattrs }: BulkChange): Promise<void> {
+  async create(path: string, entry: NewEntry): Promise<void> {
     const { server, call } = this;
-    for (const [name, value] of xattrs ?? []) {
-      if (!server.setxattr) throw new NineError("EOPNOTSUPP", "The file server has no extended attributes");
-      try {
-        await server.setxattr(node, name, value && value.slice(), 0, call);
-      } catch (thrown) {
-        if (value !== null || errnoOf(thrown) !== Errno.ENODATA) throw thrown;
-      }
+    const { mode, target, bytes } = entry;
+    const type = mode & S.IFMT;
+    if (type !== S.IFREG && type !== S.IFDIR && type !== S.IFLNK) {
+      throw new NineError(
+        "EINVAL",
+        `The type 0o${type.toString(8)}; allowed: file, directory, symbolic link`,
+      );
     }
-    const change: { -readonly [K in "mode" | "atime" | "mtime"]?: BulkChange[K] } = {};
-    if (mode !== undefined && !(server.qid(node).type & Qt.SYMLINK)) change.mode = mode & 0o7777;
-    if (atime) change.atime = atime;
-    if (mtime) change.mtime = mtime;
-    if (change.mode !== undefined || atime || mtime) await server.setattr?.(node, change, handle, call);
+    const { dir: above, name } = split(path);
+    const [dir, uid] = [await this.directory(above), call.user.name];
+    if (type !== S.IFREG) {
+      await server.make!(dir, name, { mode, uid, target }, call);
+      if (entry.atime || entry.mtime) await this.change(path, entry);
+      return;
+    }
+    const { node, handle } = await server.create!(dir, name, { mode: mode | 0o200, uid }, O.WRONLY, call);
+    server.hold?.(node);
+    try {
+      try {
+        for (let done = 0; bytes && done < bytes.byteLength;) {
+          const count = await server.write!(node, handle, done, bytes.subarray(done), call);
+          if (count === 0) throw new NineError("EIO", "The file server wrote nothing and gave no reason");
+          done += count;
+        }
+        await server.setattr?.(node, changeOf(entry), handle, call);
+      } finally {
+        await server.close?.(node, handle, call);
+      }
+    } catch (thrown) {
+      await Promise.try(() => server.remove!(node, call)).catch(() => {});
+      throw thrown;
+    } finally {
+      server.drop?.(node);
+    }
   }
+
+  change(path: string, attributes: Attributes): Promise<void> {
+    return this.at(path, (node) => this.server.setattr?.(node, changeOf(attributes), undefined, this.call));
+  }
+}
+
+function changeOf({ mode, atime, mtime }: Attributes): Change {
+  const change: Change = (mode & S.IFMT) === S.IFLNK ? {} : { mode: mode & 0o7777 };
+  if (atime) change.atime = atime;
+  if (mtime) change.mtime = mtime;
+  return change;
 }
 
 function isSmall({ mode, size, qid, blocks }: Attr): boolean {
   return (mode & S.IFMT) === S.IFREG && size <= CONTENT_BYTES_MAX && qid.version !== 0 &&
     blocks * 512 >= size;
-}
-
-export function join(dir: string, name: string): string {
-  return dir === "" ? name : `${dir}/${name}`;
-}
-
-export function split(path: string): { dir: string; name: string } {
-  const cut = path.lastIndexOf("/");
-  return { dir: path.slice(0, Math.max(cut, 0)), name: path.slice(cut + 1) };
-}
-
-/** Throws for a path that could leave the directory. */
-export function checkPath(path: string): void {
-  if (path.length > PATH_CHARS_MAX) {
-    throw new NineError(
-      "ENAMETOOLONG",
-      `A path of ${path.length} characters; the limit is ${PATH_CHARS_MAX}`,
-    );
-  }
-  if (path === "" || !/(?:^|\/)\.{0,2}(?:\/|$)|\0/.test(path)) return;
-  throw new NineError("EINVAL", `The path ${JSON.stringify(path)} has an empty name, a NUL, . or ..`);
 }

@@ -4,16 +4,7 @@
  *
  * @module
  */
-export {
-  type Bulk,
-  type BulkChange,
-  type BulkEntry,
-  CONTENT_BYTES_MAX,
-  type Expected,
-  type Listed,
-  type NewEntry,
-  type Wanted,
-} from "./bulk.ts";
+export { type Bulk, type BulkEntry, CONTENT_BYTES_MAX, type Listed } from "./bulk.ts";
 export { BulkStreams } from "./bulk_streams.ts";
 export { openBulk, type RemoteBulk } from "./remote_bulk.ts";
 export { serverBulk } from "./server_bulk.ts";

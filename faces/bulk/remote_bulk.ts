@@ -1,16 +1,7 @@
 import { BULK_XATTR, type Reader, RemoteFile, Writer } from "../../9p/client_only.ts";
 import { NineError } from "../../os/mod.ts";
-import {
-  type Bulk,
-  type BulkChange,
-  type BulkEntry,
-  CONTENT_BYTES_MAX,
-  type Expected,
-  type Listed,
-  type NewEntry,
-  type Wanted,
-} from "./bulk.ts";
-import { checkPath, XATTR_BYTES_MAX } from "./held_files.ts";
+import type { Attributes, Bulk, Listed, NewEntry } from "./bulk.ts";
+import { checkPath } from "./paths.ts";
 import {
   beginMessage,
   checkRead,
@@ -18,13 +9,10 @@ import {
   frameReader,
   GREETING,
   Kind,
-  readEntry,
   readFailure,
   readPage,
   takeFrame,
-  writeExpected,
-  writeFields,
-  writeWanted,
+  writeEntry,
 } from "./wire.ts";
 
 /** Bytes not yet sent, and requests not yet answered, from which `room` makes the caller wait. */
@@ -74,41 +62,20 @@ export class RemoteBulk implements Bulk {
   /** `isImmediate` is false where each step waits, as for another machine: many 9P requests at once are faster there. */
   constructor(readonly stream: RemoteFile, readonly isImmediate: boolean) {}
 
-  put(path: string, entry: NewEntry, expected?: Expected): Promise<BulkEntry> {
-    return this.#ask(Kind.put, path, (from) => readEntry(from, path), (out) => {
-      writeExpected(out, expected);
-      writeFields(out, checked(entry));
-    });
+  create(path: string, entry: NewEntry): Promise<void> {
+    return this.#ask(Kind.create, path, nothing, entry);
   }
 
-  get(path: string, wanted?: Wanted): Promise<BulkEntry> {
-    return this.#ask(Kind.get, path, (from) => readEntry(from, path), (out) => writeWanted(out, wanted));
-  }
-
-  change(path: string, { mode, atime, mtime, xattrs }: BulkChange, expected?: Expected): Promise<BulkEntry> {
-    return this.#ask(Kind.change, path, (from) => readEntry(from, path), (out) => {
-      writeExpected(out, expected);
-      writeFields(out, checked({ mode, atime, mtime, xattrs }));
-    });
-  }
-
-  rename(path: string, target: string, expected?: Expected): Promise<BulkEntry> {
-    return this.#ask(Kind.rename, path, (from) => readEntry(from, target), (out) => {
-      out.string(target);
-      writeExpected(out, expected);
-    });
-  }
-
-  remove(path: string, expected?: Expected): Promise<void> {
-    return this.#ask(Kind.remove, path, () => {}, (out) => writeExpected(out, expected));
+  change(path: string, { mode, atime, mtime }: Attributes): Promise<void> {
+    return this.#ask(Kind.change, path, nothing, { mode, atime, mtime });
   }
 
   removeTree(path: string): Promise<boolean> {
     return this.#ask(Kind.removeTree, path, (from) => from.u8() === 1);
   }
 
-  async *list(path: string, wanted?: Wanted): AsyncGenerator<Listed[]> {
-    await this.#ask(Kind.list, path, () => {}, (out) => writeWanted(out, wanted));
+  async *list(path: string): AsyncGenerator<Listed[]> {
+    await this.#ask(Kind.list, path, nothing);
     const ahead: Promise<Listed[]>[] = [];
     for (;;) {
       while (ahead.length < PAGES_AHEAD) {
@@ -119,10 +86,6 @@ export class RemoteBulk implements Bulk {
       if (page.length === 0) return;
       yield page;
     }
-  }
-
-  sync(): Promise<void> {
-    return this.#ask(Kind.sync, "", () => {});
   }
 
   room(): Promise<void> | undefined {
@@ -140,7 +103,7 @@ export class RemoteBulk implements Bulk {
       this.#unsentBytes < UNSENT_BYTES_MAX && this.#asked.length - this.#answered < UNANSWERED_MAX;
   }
 
-  #ask<T>(kind: number, path: string, read: (from: Reader) => T, write?: (out: Writer) => void): Promise<T> {
+  #ask<T>(kind: number, path: string, read: (from: Reader) => T, entry?: NewEntry): Promise<T> {
     return new Promise<T>((resolve, reject) => {
       if (this.#failure) throw this.#failure.thrown;
       checkPath(path);
@@ -150,7 +113,7 @@ export class RemoteBulk implements Bulk {
         beginMessage(out);
         out.u8(kind);
         out.string(path);
-        write?.(out);
+        if (entry) writeEntry(out, entry);
       } catch (thrown) {
         out.cancel(start);
         throw thrown;
@@ -220,14 +183,4 @@ export class RemoteBulk implements Bulk {
   };
 }
 
-/** A frame beyond its limit would end the stream for all other requests too. */
-function checked<T extends BulkChange & Pick<NewEntry, "bytes">>(fields: T): T {
-  const bytes = fields.bytes?.byteLength ?? 0;
-  if (bytes > CONTENT_BYTES_MAX) {
-    throw new NineError("EFBIG", `Contents of ${bytes} bytes; the limit is ${CONTENT_BYTES_MAX}`);
-  }
-  let xattrBytes = 0;
-  for (const [name, value] of fields.xattrs ?? []) xattrBytes += name.length + (value?.byteLength ?? 0);
-  if (xattrBytes <= XATTR_BYTES_MAX) return fields;
-  throw new NineError("E2BIG", `Attributes of ${xattrBytes} bytes; the limit is ${XATTR_BYTES_MAX}`);
-}
+function nothing(): void {}

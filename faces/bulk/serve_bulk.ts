@@ -1,7 +1,7 @@
 import { phraseOf, type Reader, Writer } from "../../9p/client_only.ts";
 import type { Call, Duplex, FileServer } from "../../9p/mod.ts";
 import { errnoOf, NineError, reasonOf } from "../../os/mod.ts";
-import type { Bulk, BulkEntry, Listed } from "./bulk.ts";
+import type { Bulk, Listed } from "./bulk.ts";
 import { serverBulk } from "./server_bulk.ts";
 import {
   beginMessage,
@@ -10,18 +10,16 @@ import {
   frameReader,
   GREETING,
   Kind,
-  readExpected,
-  readFields,
-  readWanted,
+  readEntry,
   takeFrame,
   writeEntry,
 } from "./wire.ts";
 
 const REASON_CHARS_MAX = 1024;
-/** Requests that are begun together. Their answers may each have the contents of a file. */
-const WINDOW = 16;
+/** Requests that are begun together, and so share the walk to their directory. */
+const WINDOW = 64;
 
-type Result = void | boolean | BulkEntry | readonly Listed[];
+type Result = void | boolean | readonly Listed[];
 
 /** Answers the requests that come on `stream` until it ends. Throws EPROTO for a malformed one. */
 export async function serveBulk(
@@ -63,7 +61,7 @@ class Answers {
       const act = this.#read(kind, from.string(), from);
       checkRead(from);
       begun.push(act().catch((thrown) => this.#failure(thrown)));
-      isLarge = kind === Kind.get || kind === Kind.next;
+      isLarge = kind === Kind.next;
     }
     for (const result of begun) {
       beginMessage(this.out);
@@ -74,33 +72,18 @@ class Answers {
   #read(kind: number, path: string, from: Reader): () => Promise<Result> {
     const { bulk } = this;
     switch (kind) {
-      case Kind.put:
+      case Kind.create:
       case Kind.change: {
-        const [expected, fields] = [readExpected(from), readFields(from)];
-        if (kind === Kind.change) return () => bulk.change(path, fields, expected);
-        return () => bulk.put(path, { ...fields, mode: fields.mode ?? 0 }, expected);
-      }
-      case Kind.get: {
-        const wanted = readWanted(from);
-        return () => bulk.get(path, wanted);
-      }
-      case Kind.rename: {
-        const [target, expected] = [from.string(), readExpected(from)];
-        return () => bulk.rename(path, target, expected);
-      }
-      case Kind.remove: {
-        const expected = readExpected(from);
-        return () => bulk.remove(path, expected);
+        const entry = readEntry(from);
+        return () => kind === Kind.create ? bulk.create(path, entry) : bulk.change(path, entry);
       }
       case Kind.removeTree:
         return () => bulk.removeTree(path);
       case Kind.list:
-        this.#pages = bulk.list(path, readWanted(from))[Symbol.asyncIterator]();
+        this.#pages = bulk.list(path)[Symbol.asyncIterator]();
         return () => Promise.resolve();
       case Kind.next:
         return async () => (await this.#pages?.next())?.value ?? [];
-      case Kind.sync:
-        return () => bulk.sync();
       default:
         throw new NineError("EPROTO", `A request of the unknown kind ${kind} in a bulk stream`);
     }
@@ -122,11 +105,13 @@ class Answers {
     out.u32(0);
     if (typeof result === "boolean") return out.u8(Number(result));
     if (!result) return;
-    if ("path" in result) return writeEntry(out, result);
     out.u32(result.length);
     for (const listed of result) {
       out.string(listed.path);
-      this.#write(listed.failure ? this.#failure(listed.failure) : listed);
+      this.#write(listed.failure && this.#failure(listed.failure));
+      if (listed.failure) continue;
+      out.u64(listed.size);
+      writeEntry(out, listed);
     }
   }
 }

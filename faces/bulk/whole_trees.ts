@@ -2,8 +2,9 @@
 import { Qt } from "../../9p/client_only.ts";
 import type { Later, U64 } from "../../9p/mod.ts";
 import { Errno, errnoOf, NineError, reasonOf } from "../../os/mod.ts";
-import type { Listed, Wanted } from "./bulk.ts";
-import { type HeldFiles, join, PATH_CHARS_MAX } from "./held_files.ts";
+import type { Listed } from "./bulk.ts";
+import type { HeldFiles } from "./held_files.ts";
+import { join, PATH_CHARS_MAX } from "./paths.ts";
 
 /** A page ends after about this many bytes. */
 const PAGE_BYTES = 256 * 1024;
@@ -24,7 +25,6 @@ interface Directory {
 export async function* listTree(
   files: HeldFiles,
   top: string,
-  wanted: Wanted,
   breathe: Breathe,
 ): AsyncGenerator<Listed[], void> {
   let page: Listed[] = [];
@@ -35,10 +35,9 @@ export async function* listTree(
   };
   const add = async (path: string) => {
     try {
-      const entry = await files.at(path, (node) => files.describe(path, node, wanted));
+      const entry = await files.describe(path);
       page.push(entry);
       bytes += ENTRY_BYTES + path.length + (entry.bytes?.byteLength ?? 0) + (entry.target?.length ?? 0);
-      for (const [name, value] of entry.xattrs ?? []) bytes += name.length + value.byteLength;
     } catch (thrown) {
       // It was removed after it was listed.
       if (errnoOf(thrown) !== Errno.ENOENT) fail(path, thrown);
