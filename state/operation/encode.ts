@@ -64,12 +64,14 @@ export function encode(operation: Operation): Encoded {
 /** Decodes a record. Byte fields are views of the payload. Throws EIO if the record is not an operation. */
 export function decode(type: number, payload: Uint8Array): Operation {
   const from = new Unpacker(payload);
-  const common = { by: from.text(), time: from.time() };
+  const by = from.text();
+  const time = from.time();
   switch (type) {
     case RECORD_TYPES.create:
       return {
         kind: "create",
-        ...common,
+        by,
+        time,
         ino: from.integer(),
         parent: from.integer(),
         eid: from.integer(),
@@ -84,7 +86,8 @@ export function decode(type: number, payload: Uint8Array): Operation {
     case RECORD_TYPES.link:
       return {
         kind: "link",
-        ...common,
+        by,
+        time,
         ino: from.integer(),
         parent: from.integer(),
         eid: from.integer(),
@@ -93,7 +96,8 @@ export function decode(type: number, payload: Uint8Array): Operation {
     case RECORD_TYPES.unlink:
       return {
         kind: "unlink",
-        ...common,
+        by,
+        time,
         ino: from.integer(),
         parent: from.integer(),
         name: from.text(),
@@ -102,7 +106,8 @@ export function decode(type: number, payload: Uint8Array): Operation {
     case RECORD_TYPES.rename:
       return {
         kind: "rename",
-        ...common,
+        by,
+        time,
         ino: from.integer(),
         parent: from.integer(),
         name: from.text(),
@@ -114,7 +119,8 @@ export function decode(type: number, payload: Uint8Array): Operation {
     case RECORD_TYPES.attributes:
       return {
         kind: "attributes",
-        ...common,
+        by,
+        time,
         ino: from.integer(),
         mode: from.u32(),
         uid: from.text(),
@@ -125,21 +131,21 @@ export function decode(type: number, payload: Uint8Array): Operation {
         size: sizeOf(from),
       };
     case RECORD_TYPES.write:
-      return { kind: "write", ...common, ino: from.integer(), offset: from.integer(), bytes: from.rest() };
+      return { kind: "write", by, time, ino: from.integer(), offset: from.integer(), bytes: from.rest() };
     case RECORD_TYPES.settle:
-      return { kind: "settle", ...common, ino: from.integer() };
+      return { kind: "settle", by, time, ino: from.integer() };
     case RECORD_TYPES.forget:
-      return { kind: "forget", ...common, ino: from.integer() };
+      return { kind: "forget", by, time, ino: from.integer() };
     case RECORD_TYPES.xattr:
-      return { kind: "xattr", ...common, ino: from.integer(), name: from.text(), value: from.bytes() };
+      return { kind: "xattr", by, time, ino: from.integer(), name: from.text(), value: from.bytes() };
     case RECORD_TYPES.snapshot:
-      return { kind: "snapshot", ...common, name: from.text() };
+      return { kind: "snapshot", by, time, name: from.text() };
     case RECORD_TYPES.unsnapshot:
-      return { kind: "unsnapshot", ...common, name: from.text() };
+      return { kind: "unsnapshot", by, time, name: from.text() };
     case RECORD_TYPES.restore:
-      return { kind: "restore", ...common, snapshot: from.text(), path: from.text(), held: integersOf(from) };
+      return { kind: "restore", by, time, snapshot: from.text(), path: from.text(), held: integersOf(from) };
     case RECORD_TYPES.receive:
-      return { kind: "receive", ...common };
+      return { kind: "receive", by, time };
   }
   throw new NineError("EIO", `A record of type ${type}, which this version does not support`);
 }

@@ -6,6 +6,10 @@ const utf8 = new TextEncoder();
 const fromUtf8 = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
 const ABSENT = 0xffffffff;
 const SHORT_BYTES = 32;
+/** An array for each length of a short text. A string that grows by characters would be a chain of as many pieces. */
+const CODES = Array.from({ length: SHORT_BYTES }, (_, length) => new Array<number>(length).fill(0));
+/** Numbers are copied here to be read: a DataView of each record would cost more than all its fields. */
+const WORD = new DataView(new ArrayBuffer(8));
 
 /**
  * Writes values back to back, little-endian: integers as 64-bit floats, texts and bytes after their length.
@@ -96,12 +100,9 @@ export class Packer {
 
 /** Reads the output of a Packer. Throws EIO if the input ends early. */
 export class Unpacker {
-  readonly #view: DataView;
   #at = 0;
 
-  constructor(readonly source: Uint8Array) {
-    this.#view = new DataView(source.buffer, source.byteOffset, source.byteLength);
-  }
+  constructor(readonly source: Uint8Array) {}
 
   /** Bytes not read yet. */
   get left(): number {
@@ -109,15 +110,15 @@ export class Unpacker {
   }
 
   u8(): number {
-    return this.#view.getUint8(this.#take(1));
+    return this.source[this.#take(1)];
   }
 
   u32(): number {
-    return this.#view.getUint32(this.#take(4), true);
+    return this.#word(4).getUint32(0, true);
   }
 
   integer(): number {
-    return this.#view.getFloat64(this.#take(8), true);
+    return this.#word(8).getFloat64(0, true);
   }
 
   time(): Timestamp {
@@ -129,10 +130,10 @@ export class Unpacker {
     const at = this.#take(length);
     if (length < SHORT_BYTES) {
       // Short texts are mostly ASCII, and for those this loop is faster than a call of the decoder.
-      let text = "";
-      let i = at;
-      for (; i < at + length && this.source[i] < 0x80; i++) text += String.fromCharCode(this.source[i]);
-      if (i === at + length) return text;
+      const codes = CODES[length];
+      let i = 0;
+      for (; i < length && this.source[at + i] < 0x80; i++) codes[i] = this.source[at + i];
+      if (i === length) return String.fromCharCode.apply(null, codes);
     }
     return fromUtf8.decode(this.source.subarray(at, at + length));
   }
@@ -149,6 +150,12 @@ export class Unpacker {
   rest(): Uint8Array {
     const at = this.#take(this.left);
     return this.source.subarray(at);
+  }
+
+  #word(count: number): DataView {
+    const at = this.#take(count);
+    for (let i = 0; i < count; i++) WORD.setUint8(i, this.source[at + i]);
+    return WORD;
   }
 
   #take(count: number): number {

@@ -40,6 +40,10 @@ export class IndexWriter {
   readonly #inos = new Map<string, number | undefined>();
   /** The composite ids among them, which contain a `~`. */
   readonly #joined = new Set<string>();
+  /** A name of each file that this transaction has made or asked about: every new version needs its path. */
+  readonly #names = new Map<number, Pick<Named, "parent" | "name">>();
+  /** The name that was found last. A removal looks it up for the documents, and again for the index. */
+  #lastFound: EdgeFound & { readonly parent: number } | undefined;
   readonly #db: DatabaseSync;
   readonly #sql: Record<keyof typeof SQL, StatementSync>;
 
@@ -64,18 +68,22 @@ export class IndexWriter {
     this.setMeta("lastIno", this.#lastIno);
     this.setMeta("lastEid", this.#lastEid);
     this.#sql.commit.all();
-    this.#held.clear();
-    this.#inos.clear();
-    this.#joined.clear();
+    this.#forget();
   }
 
   /** Discards the transaction. On a full disk SQLite has already rolled it back. */
   rollback(): void {
+    this.#forget();
+    if (this.#db.isTransaction) this.#db.exec("ROLLBACK");
+    this.seq = Number(this.meta("seq") ?? 0);
+  }
+
+  #forget(): void {
     this.#held.clear();
     this.#inos.clear();
     this.#joined.clear();
-    if (this.#db.isTransaction) this.#db.exec("ROLLBACK");
-    this.seq = Number(this.meta("seq") ?? 0);
+    this.#names.clear();
+    this.#lastFound = undefined;
   }
 
   meta(key: string): unknown {
@@ -170,13 +178,17 @@ export class IndexWriter {
   }
 
   edge(parent: number, name: string): EdgeFound | undefined {
+    if (this.#lastFound?.parent === parent && this.#lastFound.name === name) return this.#lastFound;
     const row = this.#sql.edge.get(parent, name) as { eid: number; ino: number; since: number } | undefined;
-    return row && { name, ...row };
+    this.#lastFound = row && { parent, name, eid: row.eid, ino: row.ino, since: row.since };
+    return this.#lastFound;
   }
 
   /** A name of the file. */
   edgeTo(ino: number): { readonly parent: number; readonly name: string } | undefined {
-    return this.#sql.edgeTo.get(ino) as { parent: number; name: string } | undefined;
+    const found = this.#names.get(ino) ?? this.#sql.edgeTo.get(ino) as Named | undefined;
+    if (found && this.#db.isTransaction) this.#names.set(ino, found);
+    return found;
   }
 
   /** A file's path in the volume: "" for the root, `/a/b` for others. Undefined if it is unreachable. */
@@ -212,10 +224,14 @@ export class IndexWriter {
 
   addEdge(parent: number, { eid, name, ino }: EdgeRow): void {
     this.#lastEid = Math.max(this.#lastEid, eid);
+    const held = this.#held.get(ino);
+    if (held?.row?.nlink === 0 && held.before === undefined) this.#names.getOrInsert(ino, { parent, name });
     this.#sql.addEdge.run(eid, parent, name, ino, this.seq, edgeSum(eid, parent, name, ino));
   }
 
   removeEdge(parent: number, { eid, name, ino, since }: EdgeFound): void {
+    this.#names.delete(ino);
+    this.#lastFound = undefined;
     if (since < this.seq) {
       this.#sql.pastEdge.run(eid, parent, name, ino, since, this.seq, edgeSum(eid, parent, name, ino));
     }

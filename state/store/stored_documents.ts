@@ -67,6 +67,8 @@ export class StoredDocuments implements Documents {
   /** Loaded documents, least recently used first. */
   readonly #loaded = new Map<DocId, Loaded>();
   readonly #keys = new Map<DocId, number>();
+  /** The last entry of `#loaded`, which need not be moved to the end again. */
+  #newest: DocId | undefined;
   /** The large directory that was changed last. */
   #filling: string | undefined;
   readonly #sql: Record<keyof typeof SQL, StatementSync>;
@@ -80,14 +82,17 @@ export class StoredDocuments implements Documents {
     if (loaded === undefined) {
       loaded = this.#load(id);
       if (loaded === undefined) return undefined;
-    } else this.#loaded.delete(id);
+    } else if (id === this.#newest) return loaded.document;
+    else this.#loaded.delete(id);
     this.#loaded.set(id, loaded);
+    this.#newest = id;
     return loaded.document;
   }
 
   create(id: DocId): TreeDocument {
     const document = this.core.create(id, this.actor);
     this.#loaded.set(id, { document, changes: 0, bytes: 0, savedBytes: 0 });
+    this.#newest = id;
     return document;
   }
 

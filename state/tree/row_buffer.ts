@@ -2,7 +2,10 @@ import { compareBytes, compareStamps, compareTimes, isSameContent, type NodeId }
 import { edgeKeyOf, MemoryIndex, sameEdge } from "./memory_index.ts";
 import type { EdgeKey, EdgeRow, NodeRow, RowChanges, TreeIndex } from "./rows.ts";
 
-type Stored = Pick<TreeIndex, "node" | "edges" | "conflicts" | "aliases" | "named" | "inside" | "displaced">;
+export type Stored = Pick<
+  TreeIndex,
+  "node" | "edges" | "conflicts" | "aliases" | "named" | "inside" | "displaced"
+>;
 
 /** The limit of each read cache, since one update may touch every file of a volume. */
 const REMEMBERED_MAX = 16_384;
@@ -15,17 +18,8 @@ export class RowBuffer {
   readonly #before = new Map<NodeId, readonly EdgeRow[]>();
   readonly #nodes = new Set<NodeId>();
 
-  constructor(index: TreeIndex) {
-    // The index does not change during an update, and an update reads the same rows many times.
-    this.#index = {
-      node: remembering((id) => index.node(id)),
-      edges: remembering((node) => index.edges(node)),
-      conflicts: remembering((parent) => index.conflicts(parent)),
-      aliases: remembering((node) => index.aliases(node)),
-      named: (parent, name) => index.named(parent, name),
-      inside: (parent) => index.inside(parent),
-      displaced: () => index.displaced(),
-    };
+  constructor(index: Stored) {
+    this.#index = index;
   }
 
   node(id: NodeId): NodeRow | undefined {
@@ -106,8 +100,28 @@ export class RowBuffer {
   }
 }
 
-function remembering<T>(read: (id: NodeId) => T): (id: NodeId) => T {
-  const known = new Map<NodeId, T>();
+/** Reads each row once, for as long as the index does not change: an update asks for the same rows many times. */
+export function rememberedRows(index: TreeIndex): Stored {
+  const node = remembering((id: NodeId) => index.node(id));
+  // A new directory has no row yet, and one question tells that none of its names has.
+  const isBlank = remembering((parent: NodeId) => !node(parent) && [...index.inside(parent)].length === 0);
+  const named = remembering((key: string) => {
+    const cut = key.indexOf("/");
+    return [...index.named(key.slice(0, cut) as NodeId, key.slice(cut + 1))];
+  });
+  return {
+    node,
+    edges: remembering((node: NodeId) => index.edges(node)),
+    conflicts: remembering((parent: NodeId) => index.conflicts(parent)),
+    aliases: remembering((node: NodeId) => index.aliases(node)),
+    named: (parent, name) => isBlank(parent) ? [] : named(`${parent}/${name}`),
+    inside: (parent) => index.inside(parent),
+    displaced: () => index.displaced(),
+  };
+}
+
+function remembering<K, T>(read: (id: K) => T): (id: K) => T {
+  const known = new Map<K, T>();
   return (id) => {
     const before = known.get(id);
     if (before !== undefined || known.has(id)) return before as T;

@@ -18,7 +18,7 @@ import {
 } from "../entries/mod.ts";
 import { areIdentical, conflictNames, decideName } from "./name_conflicts.ts";
 import { breakCycles, edgeAt, type Position } from "./cycles.ts";
-import { RowBuffer, sameRow } from "./row_buffer.ts";
+import { rememberedRows, RowBuffer, sameRow, type Stored } from "./row_buffer.ts";
 import type { EdgeRow, NodeRow, RowChanges, TreeIndex } from "./rows.ts";
 import {
   afterMerge,
@@ -64,10 +64,14 @@ export class View {
 
   /**
    * Updates the index for keys whose values may have changed. The nodes in `refresh` are recomputed even if
-   * none of their keys changed.
+   * none of their keys changed. `stored` may have rows that were read since the last update.
    */
-  update(changed: ReadonlyMap<DocId, Iterable<Key>>, refresh: Iterable<NodeId> = []): Updated {
-    const update = new Update(this.#index, this.#document, this.#merge);
+  update(
+    changed: ReadonlyMap<DocId, Iterable<Key>>,
+    refresh: Iterable<NodeId> = [],
+    stored = rememberedRows(this.#index),
+  ): Updated {
+    const update = new Update(stored, this.#document, this.#merge);
     update.run(changed, [...refresh]);
     const rows = update.rows.changes();
     this.#index.write(rows);
@@ -92,7 +96,7 @@ class Update {
   /** Shown directories whose conflict names may have changed. */
   readonly #renamed = new Set<NodeId>();
 
-  constructor(index: TreeIndex, document: (id: DocId) => TreeDocument | undefined, merge: Merger) {
+  constructor(index: Stored, document: (id: DocId) => TreeDocument | undefined, merge: Merger) {
     this.rows = new RowBuffer(index);
     this.#document = document;
     this.#merge = merge;

@@ -1,3 +1,4 @@
+import process from "node:process";
 import { Errno, type NineError } from "../../9p/mod.ts";
 import type { Log } from "../log/mod.ts";
 import type { IndexReader } from "../store/mod.ts";
@@ -7,6 +8,13 @@ import type { IndexReader } from "../store/mod.ts";
  * 500 bytes of memory.
  */
 const BEHIND_MAX = 50_000;
+/**
+ * The bound while no peer waits for the changes, so that a large tree goes in or out at the speed of the log. It is also what a
+ * snapshot, a stop or the start after a crash may have to wait for.
+ */
+const BEHIND_ALONE_MAX = 200_000;
+/** The memory that a machine must have for that. */
+const ALONE_MEMORY_BYTES_MIN = 2 * 1000 ** 3;
 /**
  * Changes resume at this fraction of the limit, so that clients on a slow machine do not wait half a minute
  * for a reply.
@@ -20,8 +28,11 @@ export interface IndexProgressOptions {
   index(): IndexReader;
   /** Syncs the log, and has it applied at least up to this operation. */
   flush(number: number): Promise<void>;
-  /** Changes wait above this many unapplied operations. The default is 50,000. */
+  /** Changes wait above this many unapplied operations. The default depends on `isFollowed`. */
   readonly behindMax: number | undefined;
+  /** Whether peers wait for changes. */
+  isFollowed(): boolean;
+  readonly memoryBytes?: () => number;
   /** Called once for each problem. */
   onTrouble(message: string): void;
 }
@@ -33,6 +44,7 @@ export interface IndexProgressOptions {
 export class IndexProgress {
   readonly #options: IndexProgressOptions;
   #whenApplied: (() => void)[] = [];
+  #memoryBytes: number | undefined;
   #stuck: NineError | undefined;
   /** The error from the last attempt to start the Worker, until one succeeds. */
   #unstarted: NineError | undefined;
@@ -53,10 +65,12 @@ export class IndexProgress {
 
   /** A promise that changes must wait for if the index is too far behind. Throws if it cannot catch up. */
   behind(): Promise<void> | undefined {
-    const { log, behindMax = BEHIND_MAX } = this.#options;
+    const { log } = this.#options;
     // Files can be removed while the Worker waits for room.
     if (this.#unstarted?.errno !== Errno.ENOSPC) this.checkAlive();
     const { applied } = this.#options.index();
+    const behindMax = this.#options.behindMax ??
+      (log.last - applied > BEHIND_MAX && this.#mayRunAhead() ? BEHIND_ALONE_MAX : BEHIND_MAX);
     const isBehind = log.last - applied > behindMax;
     const isLong = log.bytes > BEHIND_BYTES_MAX && applied < log.last;
     if (!isBehind && !isLong) return undefined;
@@ -64,6 +78,11 @@ export class IndexProgress {
     if (this.#stuck !== undefined) throw this.#stuck;
     // A few operations may be large. Once all are applied, more waiting does not shorten the log.
     return this.caughtUp(isBehind ? log.last - Math.floor(behindMax * RESUME_PART) : log.last);
+  }
+
+  #mayRunAhead(): boolean {
+    this.#memoryBytes ??= (this.#options.memoryBytes ?? usableMemoryBytes)();
+    return this.#memoryBytes >= ALONE_MEMORY_BYTES_MIN && !this.#options.isFollowed();
   }
 
   /** Resolves when the index has every operation up to `number`. */
@@ -102,4 +121,9 @@ export class IndexProgress {
     this.#whenApplied = [];
     for (const wake of waiting) wake();
   }
+}
+
+/** The machine's memory, or the limit of the process's control group. Without a limit, that is 0 or huge. */
+function usableMemoryBytes(): number {
+  return Math.min(Deno.systemMemoryInfo().total, process.constrainedMemory() || Infinity);
 }

@@ -40,7 +40,7 @@ export interface VolumeStoreOptions {
   readonly keyFile?: string;
   /** The journal's size limits. The default is 8,192 records and 64 MiB of changes. */
   readonly journal?: JournalBounds;
-  /** Changes wait above this many unapplied operations. The default is 50,000. */
+  /** Changes wait above this many unapplied operations. The default is 50,000, or 200,000 without peers. */
   readonly behindMax?: number;
   /**
    * Idle time in milliseconds before the Worker exits; Infinity means never. The default is 30 s, and five minutes after a

@@ -129,6 +129,7 @@ export class VolumeStore {
         return this.#groupCommit.flush();
       },
       behindMax: options.behindMax,
+      isFollowed: () => this.#groupCommit.isHurried,
       onTrouble: (message) => options.onTrouble?.(message),
     });
     this.#groupCommit = new GroupCommit({

@@ -27,6 +27,7 @@ import {
 import { type Changes, OpenBatch } from "./open_batch.ts";
 import type { TreeIndex } from "../rows.ts";
 import type { Merger } from "../node_state.ts";
+import { rememberedRows, type Stored } from "../row_buffer.ts";
 import { type Updated, View } from "../view.ts";
 
 /** A node's state within the open batch. */
@@ -84,6 +85,7 @@ export class KeyWriter {
   readonly #known = new Map<NodeId, BatchNode>();
   /** Caches the last directory that `isPlainDirectory` accepted, until the index changes. */
   #plain: NodeId | undefined;
+  #rows: Stored | undefined;
 
   constructor({ documents, index, merge, author, clock, number }: KeyWriterOptions) {
     this.documents = documents;
@@ -97,6 +99,11 @@ export class KeyWriter {
   /** The Lamport clock: the highest time used or seen. */
   get clock(): number {
     return this.#clock;
+  }
+
+  /** The index, for rows that the next update will need too. They are kept until then. */
+  get rows(): Stored {
+    return this.#rows ??= rememberedRows(this.index);
   }
 
   /** Advances the clock and returns a fresh stamp. */
@@ -114,8 +121,10 @@ export class KeyWriter {
   updateIndex(): void {
     this.#known.clear();
     this.#plain = undefined;
+    const rows = this.#rows;
+    this.#rows = undefined;
     if (this.#dirty.size === 0) return;
-    const updated = this.#view.update(this.#dirty);
+    const updated = this.#view.update(this.#dirty, [], rows);
     this.#dirty = new Map();
     this.#dirtyNodes.clear();
     this.#removed.clear();
@@ -246,7 +255,7 @@ export class KeyWriter {
 
   /** Reads a node's entries from the documents that the index lists for it. */
   factsOf(node: NodeId): Facts {
-    const locations = unpackEntryLocations(this.index.node(node)?.records ?? "");
+    const locations = unpackEntryLocations((this.#rows ?? this.index).node(node)?.records ?? "");
     return readFacts(node, locations, (doc) => this.documents.get(doc));
   }
 }

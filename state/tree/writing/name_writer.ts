@@ -141,7 +141,7 @@ export class NameWriter {
    * directory.
    */
   #plainRow({ node, parent, name }: At): EdgeRow | undefined {
-    const { index } = this.#keys;
+    const { rows: index } = this.#keys;
     const [row, ...others] = index.edges(node);
     const isPlain = row !== undefined && others.length === 0 &&
       row.alive && !row.removed && !row.directory && !row.version && !row.conflict &&

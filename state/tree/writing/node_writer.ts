@@ -74,8 +74,17 @@ export class NodeWriter {
     for (const group of Object.keys(change) as (keyof typeof change)[]) {
       if (change[group] !== undefined) stamps[group] = stamp;
     }
-    const given = Object.fromEntries(Object.entries(change).filter(([, value]) => value !== undefined));
-    const record = { ...attributes, ...given, ctime: time, stamp, stamps };
+    const record = {
+      ...attributes,
+      mode: change.mode ?? attributes.mode,
+      uid: change.uid ?? attributes.uid,
+      gid: change.gid ?? attributes.gid,
+      atime: change.atime ?? attributes.atime,
+      mtime: change.mtime ?? attributes.mtime,
+      ctime: time,
+      stamp,
+      stamps,
+    };
     known.attributes = record;
     // No replica has seen the new node yet, so its attributes can stay in the creating edge and need no key.
     if (made) this.#keys.putEdge(home, node, "", { ...made.edge, attributes: record });
