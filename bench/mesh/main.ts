@@ -1,8 +1,9 @@
 /**
  * Nodes of a mesh next to syncthing and automerge-repo, on two hosts of their own:
  *
- *     deno task bench-mesh [--only change|rest|files|large|reads|nodes] [--rounds N] [--changes N] [--files N] [--megabytes N]
- *                          [--nodes 5,20,50] [--bulk MEGABYTES]
+ *     deno task bench-mesh [--only change|rest|files|large|folder-change|folder-files|folder-large|reads|nodes] [--rounds N]
+ *                          [--changes N] [--files N] [--folder-files N] [--megabytes N] [--nodes 5,20,50] [--bulk MEGABYTES]
+ *                          [--syncthing-fsync]
  *
  * All run at the same time and take turns in each round. A whole run writes its table into docs/benchmarks.md. It ends with 1
  * where a goal is missed, and with 2 where no hosts can be made.
@@ -14,6 +15,7 @@ import { Lab } from "../../tests/mesh/lab.ts";
 import { networkMissing } from "../../tests/mesh/network.ts";
 import { cpuName, median, publish, table } from "../report.ts";
 import { AutomergeRepo } from "./automerge_repo.ts";
+import { foldersInStep } from "./folders.ts";
 import { Lux9 } from "./lux9.ts";
 import { readsOfOthers } from "./reads.ts";
 import { costOfSizes } from "./sizes.ts";
@@ -26,6 +28,8 @@ const { values } = parseArgs({
     rounds: { type: "string", default: "5" },
     changes: { type: "string", default: "40" },
     files: { type: "string", default: "10000" },
+    "folder-files": { type: "string", default: "100000" },
+    "syncthing-fsync": { type: "boolean", default: false },
     megabytes: { type: "string", default: "1024" },
     nodes: { type: "string", default: "5,20,50" },
     bulk: { type: "string", default: "16" },
@@ -101,7 +105,7 @@ for (const isDelayed of [true, false]) {
   const subjects: Subject[] = [stack.use(await Lux9.of(lab))];
   for (
     const other of [
-      await Syncthing.start(lab.network),
+      await Syncthing.start(lab.network, values["syncthing-fsync"]),
       await AutomergeRepo.start(lab.network, `${work}/mesh-automerge-repo`),
     ]
   ) {
@@ -119,6 +123,19 @@ for (const isDelayed of [true, false]) {
     rows.push([row.what, ...figures, row.target, met ? "yes" : "**no**"]);
     console.error(rows.at(-1)!.join(" | "));
   }
+}
+const folderRows = await foldersInStep({
+  ...{ only: values.only, rounds, fileBytes: SMALL_FILE_BYTES, megabytes: Number(values.megabytes) },
+  files: Number(values["folder-files"]),
+  syncthingSyncs: values["syncthing-fsync"],
+});
+for (const { what, ratioMax, ms } of folderRows) {
+  const [own, other] = [ms.get("Lux9")!, ms.get("syncthing") ?? []];
+  const met = ratioMax === undefined || other.length === 0 || median(own) < ratioMax * median(other);
+  isMet &&= met;
+  const target = ratioMax === 1 ? "ahead of syncthing" : `within ${ratioMax} times`;
+  const verdict = ratioMax === undefined ? ["", ""] : [target, met ? "yes" : "**no**"];
+  rows.push([what, textOf(own), textOf(other), "", ...verdict]);
 }
 const alone: string[] = [];
 if ("reads".startsWith(values.only)) {

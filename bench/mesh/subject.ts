@@ -1,3 +1,5 @@
+import { dirname } from "node:path";
+
 /** Two hosts, and what is to keep files on them the same. */
 export const HOSTS = ["alpha", "beta"] as const;
 
@@ -12,6 +14,18 @@ export interface Subject extends AsyncDisposable {
   copy(files: FileSet): Promise<void>;
   /** Removes that copy again. */
   drop(files: FileSet): Promise<void>;
+}
+
+/** What keeps a plain folder of the first host and one of the second in step. */
+export interface FolderSubject {
+  readonly name: string;
+  readonly pids: readonly number[];
+  /** Resolves when it has read the `count` files of the first host's folder. */
+  share(name: string, folder: string, count: number): Promise<void>;
+  /** Orders a copy on the second host. */
+  subscribe(name: string, folder: string): Promise<void>;
+  /** Resolves when it has looked at every file on the first host again. */
+  rescan(name: string, folder: string): Promise<void>;
 }
 
 /** Files in a folder of the machine. */
@@ -31,15 +45,18 @@ export async function makeFiles(name: string, at: string, count: number, bytes: 
   const folder = `${at}/${name}`;
   const piece = new Uint8Array(PIECE_BYTES);
   for (let i = 0; i < count; i++) {
-    const inner = `${folder}/d${Math.floor(i / FILES_A_FOLDER)}`;
-    if (i % FILES_A_FOLDER === 0) await Deno.mkdir(inner, { recursive: true });
-    using file = await Deno.open(`${inner}/f${i}`, { write: true, create: true });
-    for (let left = bytes; left > 0; left -= PIECE_BYTES) {
-      crypto.getRandomValues(piece);
-      await file.write(piece.subarray(0, Math.min(left, PIECE_BYTES)));
+    const path = pathOfFile(folder, i);
+    if (i % FILES_A_FOLDER === 0) await Deno.mkdir(dirname(path), { recursive: true });
+    using file = Deno.openSync(path, { write: true, create: true });
+    for (let left = bytes; left > 0;) {
+      left -= file.writeSync(crypto.getRandomValues(piece.subarray(0, Math.min(left, PIECE_BYTES))));
     }
   }
   return { name, folder, count, bytes: count * bytes };
+}
+
+export function pathOfFile(folder: string, number: number): string {
+  return `${folder}/d${Math.floor(number / FILES_A_FOLDER)}/f${number}`;
 }
 
 export function pause(ms: number): Promise<void> {

@@ -1,9 +1,22 @@
 import { which } from "../../tests/interop/command.ts";
 import type { Network } from "../../tests/mesh/network.ts";
-import { type FileSet, HOSTS, type Subject, waitUntil } from "./subject.ts";
+import { type FileSet, type FolderSubject, HOSTS, type Subject, waitUntil } from "./subject.ts";
 
 /** Where changes are made. */
 const CHANGES = "changes";
+
+/** The options that syncthing's page "Configuration Tuning" names, set for speed. A delay of 1 s is the shortest in 1.19. */
+const TUNED_FOLDER = {
+  fsWatcherDelayS: 1,
+  scanProgressIntervalS: -1,
+  weakHashThresholdPct: 101,
+  caseSensitiveFS: true,
+  blockPullOrder: "inOrder",
+  copiers: 8,
+  hashers: navigator.hardwareConcurrency,
+  maxConcurrentWrites: 16,
+  pullerMaxPendingKiB: 128 * 1024,
+};
 
 interface Side {
   readonly home: string;
@@ -12,13 +25,18 @@ interface Side {
 }
 
 /** Debian's syncthing on both hosts. Each knows only the other one's address, and has no way out. */
-export class Syncthing implements Subject {
+export class Syncthing implements Subject, FolderSubject {
   readonly name = "syncthing";
   #changes = 0;
 
-  private constructor(readonly sides: readonly Side[], readonly children: readonly Deno.ChildProcess[]) {}
+  private constructor(
+    readonly sides: readonly Side[],
+    readonly children: readonly Deno.ChildProcess[],
+    readonly syncs: boolean,
+  ) {}
 
-  static async start(network: Network): Promise<Syncthing | string> {
+  /** Without `syncs`, its files are not durable when they appear. */
+  static async start(network: Network, syncs: boolean): Promise<Syncthing | string> {
     const program = which("syncthing");
     if (program === undefined) return "syncthing is not installed: apt-get install syncthing";
     const sides = await Promise.all(HOSTS.map(async (host): Promise<Side> => {
@@ -40,7 +58,7 @@ export class Syncthing implements Subject {
         new Deno.Command(command, { args, env: { HOME: home }, stdout: "null", stderr: "null" }).spawn(),
       );
     }
-    const subject = new Syncthing(sides, children);
+    const subject = new Syncthing(sides, children, syncs);
     for (const side of sides) {
       await waitUntil("syncthing is connected", async () => {
         const { connections } = await ask(side, "GET", "system/connections").catch(() => ({}));
@@ -61,17 +79,33 @@ export class Syncthing implements Subject {
     );
   }
 
-  async offer({ name, folder, bytes }: FileSet): Promise<boolean> {
+  get pids(): number[] {
+    return this.children.map(({ pid }) => pid);
+  }
+
+  async share(name: string, folder: string, count: number): Promise<void> {
     await ask(this.sides[0], "POST", "config/folders", this.#folder(name, folder));
     await waitUntil("syncthing has read the files", async () => {
-      const { state, localBytes } = await this.#state(0, name);
-      return state === "idle" && localBytes >= bytes;
+      const { state, localFiles = 0 } = await this.#state(0, name);
+      return state === "idle" && localFiles >= count;
     }, 100);
+  }
+
+  async subscribe(name: string, folder: string): Promise<void> {
+    await ask(this.sides[1], "POST", "config/folders", this.#folder(name, folder));
+  }
+
+  async rescan(name: string): Promise<void> {
+    await ask(this.sides[0], "POST", `db/scan?folder=${name}`);
+  }
+
+  async offer({ name, folder, count }: FileSet): Promise<boolean> {
+    await this.share(name, folder, count);
     return true;
   }
 
   async copy({ name, bytes }: FileSet): Promise<void> {
-    await ask(this.sides[1], "POST", "config/folders", this.#folder(name, this.#copyOf(name)));
+    await this.subscribe(name, this.#copyOf(name));
     await waitUntil("syncthing has the copy", async () => {
       const { localBytes, needBytes } = await this.#state(1, name);
       return localBytes >= bytes && needBytes === 0;
@@ -96,12 +130,13 @@ export class Syncthing implements Subject {
   async #state(
     side: number,
     name: string,
-  ): Promise<{ state?: string; localBytes: number; needBytes: number }> {
+  ): Promise<{ state?: string; localFiles?: number; localBytes: number; needBytes: number }> {
     return await ask(this.sides[side], "GET", `db/status?folder=${name}`).catch(() => ({ localBytes: -1 }));
   }
 
   #folder(id: string, path: string) {
-    return { id, path, devices: this.sides.map(({ id }) => ({ deviceID: id })), fsWatcherDelayS: 1 };
+    const devices = this.sides.map(({ id }) => ({ deviceID: id }));
+    return { id, path, devices, ...TUNED_FOLDER, disableFsync: !this.syncs };
   }
 }
 
@@ -124,7 +159,11 @@ function configOf(sides: readonly Side[], own: number): string {
   <folder id="${CHANGES}" path="${
     sides[own].home
   }/${CHANGES}" type="sendreceive" rescanIntervalS="3600" fsWatcherEnabled="true" fsWatcherDelayS="1">${devices}</folder>
-  ${sides.map(({ id, address }) => `<device id="${id}"><address>${address}</address></device>`).join("\n  ")}
+  ${
+    sides.map(({ id, address }) =>
+      `<device id="${id}" compression="never"><address>${address}</address></device>`
+    ).join("\n  ")
+  }
   <gui enabled="true" tls="false"><address>${sides[own].home}/gui</address><apikey>bench</apikey></gui>
   <options>
     <listenAddress>${sides[own].address}</listenAddress>
@@ -138,6 +177,8 @@ function configOf(sides: readonly Side[], own: number): string {
     <crashReportingEnabled>false</crashReportingEnabled>
     <autoUpgradeIntervalH>0</autoUpgradeIntervalH>
     <stunServer></stunServer>
+    <progressUpdateIntervalS>-1</progressUpdateIntervalS>
+    <databaseTuning>large</databaseTuning>
     <setLowPriority>false</setLowPriority>
   </options>
 </configuration>
