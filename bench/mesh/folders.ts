@@ -1,6 +1,7 @@
 /** Plain folders on two hosts, kept in step by Lux9 and by syncthing. Only the disk tells when a copy has arrived. */
 import { statSync } from "node:fs";
 import { Lab } from "../../tests/mesh/lab.ts";
+import { cpuMsOf } from "../../tools/test/surroundings.ts";
 import { untilIdle } from "../idle.ts";
 import { type FolderSubject, HOSTS, makeFiles, pathOfFile, pause, waitUntil } from "./subject.ts";
 import { Syncthing } from "./syncthing.ts";
@@ -47,11 +48,14 @@ export async function foldersInStep(options: FolderOptions): Promise<FolderRow[]
         const time: Turn["time"] = async (what, ratioMax, act) => {
           await new Deno.Command("sync", { args: ["-f", top] }).output();
           await Promise.all(subjects.flatMap(({ pids }) => pids).map(untilIdle));
-          const began = performance.now();
+          const cpuMs = () => cpuMsOf(subject.pids.map((pid) => ({ pid, command: "" })));
+          const [cpuMsBefore, began] = [await cpuMs(), performance.now()];
           await act();
           const ms = performance.now() - began;
           rows.getOrInsert(what, { what, ratioMax, ms: new Map() }).ms.getOrInsert(subject.name, []).push(ms);
-          console.error(`${what}, ${subject.name}: ${Math.round(ms)} ms`);
+          console.error(
+            `${what}, ${subject.name}: ${Math.round(ms)} ms, processor ${await cpuMs() - cpuMsBefore} ms`,
+          );
         };
         await part({ subject, name, source, target, options, time });
         await checkEqual(source, target);
@@ -127,14 +131,9 @@ function lux9Folders(lab: Lab): FolderSubject {
   return {
     name: "Lux9",
     pids: [from.node.pid, to.node.pid],
-    async share(name, folder, count) {
+    async share(name, folder) {
       await from.run("share", folder, "--sync");
-      await waitUntil("the folder is in its volume", async () => {
-        const all = JSON.parse(await from.run("folder", "ls", "--json")) as Record<string, unknown>[];
-        return all.some((one) =>
-          one.folder === folder && one.state === "synced" && Number(one.files) >= count
-        );
-      }, 500);
+      await from.run("folder", "scan", folder);
       await waitUntil(
         "the volume is known",
         async () => (await to.status()).volumes.some((one) => one.name === name),

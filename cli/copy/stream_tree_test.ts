@@ -20,7 +20,9 @@ async function sh(script: string, cwd: string): Promise<string> {
 }
 
 Deno.test("streamTree", async (t) => {
-  await using node = await liveNode("mounts: [{ at: /m, mem: {} }, { at: /small, mem: { bytesMax: 100000 } }]");
+  await using node = await liveNode(
+    "mounts: [{ at: /m, mem: {} }, { at: /small, mem: { bytesMax: 100000 } }]",
+  );
   const { client: tree } = node;
   const folder = `${node.home}/a`;
   await sh(FILL, folder);
