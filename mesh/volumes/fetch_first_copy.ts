@@ -18,6 +18,8 @@ export interface FetchOptions {
   readonly contents: ContentsChoice;
   readonly signal: AbortSignal;
   readonly transfers: Transfers;
+  /** Whether the replica exists by now. */
+  isHere(): Promise<boolean>;
   onProgress(progress: CloneProgress): void;
   /** Called with the reason for a delay. The attempts go on. */
   onReason(reason: string): void;
@@ -37,7 +39,7 @@ const HOLDERS_MAX = 4;
 
 /** Makes the first copy of a shared volume from any connected member that has a replica. Retries until it is complete. */
 export async function fetchFirstCopy(
-  { host, mesh, id, name, signal, transfers, onReason, onTrouble, ...options }: FetchOptions,
+  { host, mesh, id, name, signal, transfers, isHere, onReason, onTrouble, ...options }: FetchOptions,
 ): Promise<void> {
   const folder = host.folderOf(name);
   const connect = async ({ key, name }: Member) =>
@@ -51,6 +53,8 @@ export async function fetchFirstCopy(
   let [stalls, stallMs] = [0, STALL_MS];
   const vault = { nextMs: 0, failures: 0, reason: undefined as string | undefined };
   for (let rounds = 1;; rounds++) {
+    // An attempt that timed out or lost its link in the final check may have finished all the same.
+    if (await isHere()) return;
     const waitMs = backOffMs({ firstMs: FIRST_MS, lastMs: LAST_MS }, rounds);
     const there = connectedHolders(mesh, id);
     if (there.length === 0 && options.contents === "whole" && performance.now() >= vault.nextMs) {

@@ -71,6 +71,7 @@ export class PendingVolume {
       claim(secretIn(host.keyFile));
       await fetchFirstCopy({
         ...{ host, mesh, id, name, contents, signal, transfers, onTrouble },
+        isHere: () => isCopyHere(host, name, volume),
         onProgress: (progress) => {
           this.progress = progress;
           this.reason = undefined;

@@ -6,7 +6,6 @@ import type { FromCopyWorker, ToCopyWorker } from "./first_copy_messages.ts";
 import { type CopyHolder, HolderLink } from "./holder_link.ts";
 import { closeSchema, openSchema, parseHello, parseJson, PEER, PEER_PROTOCOL } from "../wire/peer_frames.ts";
 import { PeerLink } from "../wire/peer_link.ts";
-import { writeUnconfirmed } from "../unconfirmed.ts";
 
 export interface FirstCopyOptions {
   /** The new replica's folder, which is missing or empty. */
@@ -33,6 +32,8 @@ const ALIVE_MS = 10_000;
 const STALL_MS = 60_000;
 /** The final check reports no progress, so the stall limit grows by this much for each row. */
 const CHECK_MS_PER_ROW = 1;
+/** A slow processor may have most contents left to verify by then. */
+const CHECK_BYTES_PER_MS = 500;
 const CHANNEL = 1;
 
 /**
@@ -41,7 +42,7 @@ const CHANNEL = 1;
  */
 export async function firstCopy(stream: Duplex, options: FirstCopyOptions): Promise<Cloned> {
   const { volume, signal, onProgress, folder, contents = "whole", keyFile, holders = [] } = options;
-  const { stallMs = STALL_MS } = options;
+  const { stallMs = STALL_MS, unconfirmedFrom } = options;
   const link = new PeerLink(stream);
   const worker = startWorker(new URL("./first_copy_worker.ts", import.meta.url), "first copy");
   // In a Worker, Deno 2.9 takes a second to start another one.
@@ -60,7 +61,7 @@ export async function firstCopy(stream: Duplex, options: FirstCopyOptions): Prom
   const room = { ahead: 0, wake: () => {} };
   // The peer's keep-alives are no progress: it also sends them while its volume is stuck.
   let movedMs = performance.now();
-  let rows = 0;
+  let checkMs = 0;
   const stop = (reason: unknown) => {
     done.reject(reason);
     link.close();
@@ -69,7 +70,7 @@ export async function firstCopy(stream: Duplex, options: FirstCopyOptions): Prom
   const alive = setInterval(() => {
     link.send({ kind: PEER.alive, channel: CHANNEL, payload: new Uint8Array() }).catch(() => {});
     const stillMs = performance.now() - movedMs;
-    if (stillMs < stallMs + rows * CHECK_MS_PER_ROW) return;
+    if (stillMs < stallMs + checkMs) return;
     stop(new NineError("ETIMEDOUT", `The copy made no progress for ${Math.round(stillMs / 1000)} s`));
   }, Math.min(ALIVE_MS, stallMs));
   worker.onerror = check.onerror = (event) => {
@@ -78,7 +79,10 @@ export async function firstCopy(stream: Duplex, options: FirstCopyOptions): Prom
   };
   worker.onmessage = ({ data }: MessageEvent<FromCopyWorker>) => {
     movedMs = performance.now();
-    if (data.kind === "progress") rows = data.progress.rows;
+    if (data.kind === "progress") {
+      const { rows, bytes, isChecking } = data.progress;
+      checkMs = rows * CHECK_MS_PER_ROW + (isChecking ? bytes / CHECK_BYTES_PER_MS : 0);
+    }
     if (data.kind === "took") {
       room.ahead -= data.bytes;
       room.wake();
@@ -108,7 +112,15 @@ export async function firstCopy(stream: Duplex, options: FirstCopyOptions): Prom
             throw new NineError("EACCES", "The volume is paused there, until lux9 mesh resume on that node");
           }
           isGreeted = true;
-          say({ kind: "start", folder, contents, keyFile, checkPort, holders: holders.length }, [checkPort]);
+          say({
+            kind: "start",
+            folder,
+            contents,
+            keyFile,
+            unconfirmedFrom,
+            checkPort,
+            holders: holders.length,
+          }, [checkPort]);
         } else if (frame.kind === PEER.message && frame.channel === CHANNEL) {
           const { payload } = frame;
           room.ahead += payload.byteLength;
@@ -131,11 +143,7 @@ export async function firstCopy(stream: Duplex, options: FirstCopyOptions): Prom
       say({ kind: "end" });
     })();
     heard.catch((thrown) => done.reject(thrown));
-    const cloned = await done.promise;
-    if (options.unconfirmedFrom !== undefined) {
-      writeUnconfirmed(folder, { from: options.unconfirmedFrom, sinceMs: Date.now() });
-    }
-    return cloned;
+    return await done.promise;
   } finally {
     clearInterval(alive);
     room.wake();

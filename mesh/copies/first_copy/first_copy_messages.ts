@@ -8,6 +8,7 @@ export type ToCopyWorker =
     readonly folder: string;
     readonly contents: ContentsChoice;
     readonly keyFile: string | undefined;
+    readonly unconfirmedFrom: string | undefined;
     /** Leads to the Worker that verifies the rows. */
     readonly checkPort: MessagePort;
     /** The number of peers that can be asked for contents. Messages name them by index. */

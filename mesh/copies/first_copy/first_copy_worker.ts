@@ -1,6 +1,6 @@
 /** The Worker that makes a first copy. Filling a new database would block the main isolate for too long. */
 import { type ErrnoName, errnoName, NineError } from "../../../9p/mod.ts";
-import { FRAME, type Frame } from "../../../state/volume/mod.ts";
+import { cloningFolder, FRAME, type Frame } from "../../../state/volume/mod.ts";
 import {
   errorMessage,
   type Holder,
@@ -13,6 +13,7 @@ import {
 import { within } from "../../../lib/pause.ts";
 import type { WorkerScope } from "../../../os/mod.ts";
 import type { FromCopyWorker, ToCopyWorker } from "./first_copy_messages.ts";
+import { writeUnconfirmed } from "../unconfirmed.ts";
 import { freePayload } from "../wire/peer_frames.ts";
 
 /** Deno's types here are those of a window. */
@@ -85,13 +86,20 @@ scope.onmessage = ({ data }) => {
 };
 
 async function make(
-  { folder, contents, keyFile, checkPort, holders }: Extract<ToCopyWorker, { kind: "start" }>,
+  { folder, contents, keyFile, unconfirmedFrom, checkPort, holders }: Extract<
+    ToCopyWorker,
+    { kind: "start" }
+  >,
 ): Promise<void> {
   try {
     const cloned = await receiveClone(folder, source, {
       ...{ contents, keyFile, checkPort },
       holders: holders > 1 ? holdersOf(holders) : undefined,
       onProgress(progress) {
+        // Before the clone becomes a volume, so that no crash leaves one without the mark.
+        if (progress.isChecking && unconfirmedFrom !== undefined) {
+          writeUnconfirmed(cloningFolder(folder), { from: unconfirmedFrom, sinceMs: Date.now() });
+        }
         if (performance.now() < toldMs + PROGRESS_MS && !progress.isChecking) return;
         toldMs = performance.now();
         scope.postMessage({ kind: "progress", progress });
