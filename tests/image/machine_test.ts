@@ -14,6 +14,8 @@ import { LAUNCHER } from "../scenarios/lux9_command.ts";
 import { until } from "../slowness.ts";
 
 const STEP_MS = 400_000;
+/** The emulated machine receives, verifies, unpacks and compiles a whole release. */
+const UPDATE_MS = 30 * 60_000;
 const CONFIG = `update: {channel: manual, timeoutSeconds: 900, soakSeconds: 1}
 devices: {sys: {driver: sys}}
 `;
@@ -76,7 +78,7 @@ interopTest(
         const { code } = await alpha.try("update", "roll", "9.0.0", "--canary", "box");
         return code === 0 || await sleep(3000, false);
       }, STEP_MS);
-      await machine.says(/Trying 9\.0\.0[^]*9\.0\.0 has failed/);
+      await machine.says(/Trying 9\.0\.0[^]*9\.0\.0 has failed/, UPDATE_MS);
       assert.equal(JSON.parse(await onBox("cat", "/status.json")).version, VERSION);
       assert.equal(await onBox("cat", "/data/note"), "kept\n");
     });
@@ -131,11 +133,11 @@ function startMachine(beside: LabNode, image: string) {
   return {
     process,
     /** Waits for the console to show this, after all that was waited for before. */
-    async says(pattern: RegExp): Promise<void> {
+    async says(pattern: RegExp, ms = STEP_MS): Promise<void> {
       await until(`the console shows ${pattern}`, async () => {
         assert.doesNotMatch(unread, /Kernel panic/);
         return isOff || pattern.test(unread) || await sleep(500, false);
-      }, STEP_MS);
+      }, ms);
       const match = pattern.exec(unread) ?? assert.fail(`The machine is off, and has not shown ${pattern}`);
       unread = unread.slice(match.index + match[0].length);
     },
