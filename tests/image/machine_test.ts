@@ -68,7 +68,7 @@ interopTest(
     });
 
     await t.step("it survives a bad update", async () => {
-      await alpha.run("release", "init");
+      await alpha.run("release", "init", "--root-key", `${folder}/root.key`);
       await alpha.run(
         "release",
         "publish",
