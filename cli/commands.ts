@@ -67,6 +67,7 @@ const GROUPS: Readonly<Record<string, readonly (readonly [string, string, string
     ["unshare", "stop sharing a volume", "./commands/sharing/unshare.ts"],
     ["subscribe", "keep a copy of a shared volume", "./commands/sharing/subscribe.ts"],
     ["unsubscribe", "stop keeping a copy of a shared volume", "./commands/sharing/unsubscribe.ts"],
+    ["link", "keep dotfiles the same on your machines", "./commands/sharing/link.ts"],
     ["forward", "reach a port through another node", "./commands/sharing/forward.ts"],
     ["attest", "check what a node runs, by its word or its TPM", "./commands/mesh/attest.ts"],
     ["lock", "run a command on one node at a time", "./commands/agreed/lock.ts"],

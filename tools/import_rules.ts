@@ -27,6 +27,7 @@ export const SIDE_DOORS: readonly string[] = [
   "node/advice/disk_samples.ts",
   "node/folders/settings.ts",
   "node/home/folder.ts",
+  "node/links/settings.ts",
   "node/quotas/settings.ts",
   "node/update/settings.ts",
   "releases/versions/program.ts",
@@ -727,6 +728,11 @@ export const IMPORT_RULES: readonly ImportRule[] = [
       "supervisor",
     ],
     reason: "the index reads the tree as a client, and asks the namespace who may see a hit",
+  },
+  {
+    part: "node/links",
+    mayImport: ["9p", "folders", "namespace", "state/text", "node/config", "node/users"],
+    reason: "links are a client of the tree and of the engine of folders; a service hands them both",
   },
   {
     part: "node/local_folders",

@@ -6,6 +6,7 @@ import { delegatedUname, machinePrincipals, processUser } from "../../node/users
 import { type Bind, type Ending, type SandboxOptions, startSandbox } from "../../sandbox/mod.ts";
 import { remote } from "../../servers/remote/mod.ts";
 import { homePath } from "../home.ts";
+import { containerOf } from "../home_container.ts";
 import { visible, warn } from "../output.ts";
 import { addressOf, reach } from "../reach.ts";
 import { progress } from "../terminal/mod.ts";
@@ -69,7 +70,7 @@ async function runToEnd(run: Run): Promise<Ending> {
         { source: { server, root: namesOf(path), isNode: true, poller }, target, readOnly }
       )),
     ],
-    hidden: [homePath(home)],
+    hidden: [containerOf(homePath(home)) ?? homePath(home)],
     stdio: terminal
       ? [terminal.slave, terminal.slave, Deno.stderr.isTerminal() ? terminal.slave : 2]
       : [0, 1, 2],

@@ -35,7 +35,7 @@ export { deviceIn } from "./edit_devices.ts";
 export { allowedIn, deniedIn, type ExportRights } from "./edit_exports.ts";
 export { httpAddedIn } from "./edit_http.ts";
 export { folderIn } from "./edit_folders.ts";
-export { withSection } from "./edit_list.ts";
+export { EditedList, withSection } from "./edit_list.ts";
 export { localIn } from "./edit_local.ts";
 export { mountedIn, unmountedIn } from "./edit_mounts.ts";
 export { quotaIn } from "./edit_quotas.ts";

@@ -30,7 +30,7 @@ export async function answerWithoutNode(
   const warnings: string[] = [];
   function verify(next: Config): Change[] {
     const before = configuration.parse(configuration.text);
-    warnings.push(...missingFolders(home, before, next));
+    warnings.push(...missingFolders(home, before, next), ...filesOfNewLinks(before, next));
     return differences(before, next);
   }
   const configuration = new Configuration(home, { keys, isStopped: true, verify, apply() {} }, running);
@@ -68,6 +68,16 @@ function missingFolders(home: string, before: Config, next: Config): string[] {
     if (!before.mounts.some((old) => "host" in old && old.host === mount.host)) throw refused;
     return [`${refused.message}, so the node does not start: make the folder, or remove the mount`];
   });
+}
+
+/** Without a node the volume cannot tell whether they differ. */
+function filesOfNewLinks(before: Config, next: Config): string[] {
+  const [old, now] = [before, next].map((config) =>
+    (config as { links?: { file: string }[] }).links?.map(({ file }) => file) ?? []
+  );
+  return now.filter((file) => !old.includes(file) && statIfThere(withUserFolder(file))).map((file) =>
+    `${file} exists here: files that differ from the volume's will be replaced, and kept in /vol/link-history`
+  );
 }
 
 /** The items of a list, or the fields of a map, as JSON. */

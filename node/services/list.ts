@@ -8,6 +8,7 @@ import { exported } from "./exported.ts";
 import { folders } from "./os/folders.ts";
 import { machine } from "./fleet/machine.ts";
 import { http } from "./http.ts";
+import { links } from "./os/links.ts";
 import { listeners } from "./listeners.ts";
 import { log } from "./log.ts";
 import { mesh } from "./mesh.ts";
@@ -55,6 +56,7 @@ export const SERVICES = [
   mesh,
   remoteChanges,
   cpu,
+  links,
   folders,
   update,
   vaults,

@@ -3,4 +3,5 @@
  *
  * @module
  */
+export { changesOf, linesOf } from "./line_changes.ts";
 export { mergeText } from "./merge_text.ts";

@@ -62,6 +62,9 @@ export async function observe(home: string): Promise<Record<string, unknown>> {
     const { uid, gid } = await classic.stat("/memory/owned");
     seen[`names of ${id}`] = [uid, gid];
   }
+  seen.links = (await json("/links.json")).map(({ file, source, trusted }: Record<string, unknown>) =>
+    [file, source, trusted].join()
+  ).sort();
   seen.folders = await json("/folders.json");
   seen.isAudited = await isAudited(tree);
   return seen;

@@ -71,6 +71,13 @@ export function nextConfig(random: Random, before: Keys): Keys {
     audit: () => ({ owner: random.once(2) }),
     cpu: () => ({ jobs: 1 + random.below(2) }),
     // Paused, so that no Worker starts, and nothing is written beside the home.
+    // Their volume never comes, so that no Worker starts.
+    links: () =>
+      some(["l0", "l1"]).map((name) => ({
+        file: `HOME.${name}`,
+        from: `/vol/absent/${name}`,
+        trusted: random.once(2),
+      })),
     folders: () =>
       some(["p0", "p1"]).map((name) => ({
         ...{ folder: `HOME.${name}`, path: `/data/${random.pick(FOLDERS)}`, paused: true },

@@ -8,24 +8,29 @@ import { matches, sessionsOf } from "./session.ts";
 /** Nobody outside this machine is asked, and each node has a port of its own. */
 const MESH = 'listen: ["tcp!127.0.0.1!0"], discover: false';
 /** Commands that wait for what another node did. */
-const LOOKS = /^(sleep 1; )?lux9 (cat|ls|subscribe|mesh status)\b/;
+const LOOKS = /^(sleep 1; )?lux9 (cat|ls|subscribe|mesh status|link ls|link diff)\b/;
 const NEWS_MS = 15_000;
 const INVITATION = /lux9a[a-z2-7]{100,}/;
 
-/** Runs the sessions of a page that name a machine, on three nodes. `settings` adds to the key `mesh` of some. */
+/**
+ * Runs the sessions of a page that name a machine, on three nodes. `settings` adds to the key `mesh` of some.
+ * With `hasUserFolders`, each machine has its own `~`.
+ */
 export async function checkMeshPage(
   t: Deno.TestContext,
   page: string,
   settings: Readonly<Record<string, string>> = {},
+  { hasUserFolders = false } = {},
 ): Promise<void> {
   const folder = await Deno.makeTempDir({ prefix: "lux9-docs-" });
+  const userOf = (host: string): Record<string, string> => hasUserFolders ? { HOME: join(folder, host) } : {};
   await using nodes = new AsyncDisposableStack();
   nodes.defer(() => Deno.remove(folder, { recursive: true }));
   for (const host of ["alpha", "beta", "gamma"]) {
     const home = join(folder, host, "lux9");
     await Deno.mkdir(home, { recursive: true });
     const yaml = `mesh: {${[MESH, settings[host]].filter(Boolean).join(", ")}}\n`;
-    nodes.use(await TestNode.start({ home, yaml, data: "volume" }));
+    nodes.use(await TestNode.start({ home, yaml, data: "volume", env: userOf(host) }));
   }
   /** The last one that was printed is what people copy. */
   let invitation = "";
@@ -58,7 +63,7 @@ export async function checkMeshPage(
     const { stdout } = await new Deno.Command("sh", {
       args: ["-c", `exec 2>&1\n${command}`],
       cwd: folder,
-      env: { XDG_DATA_HOME: join(folder, host), PATH: `${ROOT}:${Deno.env.get("PATH")}` },
+      env: { ...userOf(host), XDG_DATA_HOME: join(folder, host), PATH: `${ROOT}:${Deno.env.get("PATH")}` },
       stdin: "null",
     }).output();
     return new TextDecoder().decode(stdout);

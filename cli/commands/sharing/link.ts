@@ -1,0 +1,225 @@
+import { type Command, Option } from "commander";
+import type { Tree } from "../../../9p/mod.ts";
+import { ask, order, volumesOf } from "../../../faces/client/control/mod.ts";
+import type { LinkStatus, Review } from "../../../node/links/mod.ts";
+import { DOTFILES } from "../../../node/links/settings.ts";
+import { withUserFolder } from "../../../node/users/mod.ts";
+import { isWithin, NineError, resolvePath, unless } from "../../../os/mod.ts";
+import { addSubcommands, subcommand } from "../../command_line/subcommands.ts";
+import { Exit } from "../../exit.ts";
+import { meshStatusOf, orderMesh } from "../../mesh/order_mesh.ts";
+import { note, plural, print, printJson, printLines, printTable, visible } from "../../output.ts";
+import { reach, type WhereAndJson, withWhere } from "../../reach.ts";
+import { progress } from "../../terminal/mod.ts";
+import { escapeText } from "../../../lib/escape.ts";
+
+interface Options extends WhereAndJson {
+  readonly from?: string;
+  readonly recipe?: string;
+  readonly trusted?: boolean;
+  readonly share?: boolean;
+  readonly yes?: boolean;
+}
+
+const EXAMPLES = `
+Examples:
+  lux9 link ~/.bashrc ~/.config/nvim
+  lux9 link --trusted ~/.vimrc
+  lux9 link ~/.gitconfig --recipe /vol/dotfiles/gitconfig.fn`;
+
+export function define(command: Command): void {
+  command.addHelpText(
+    "after",
+    `
+A linked file or folder stays a real one, and follows the volume dotfiles in both directions. Changes from the volume wait
+for lux9 link approve, unless the link is trusted. On another machine, lux9 join and lux9 apply bring all links.
+${EXAMPLES}
+  lux9 link approve`,
+  );
+  defineAdd(subcommand(command, "add", "link files and folders (the default)", { isDefault: true }));
+  addSubcommands(command, [
+    ["ls", "list the links and their states", (one) => common(one, "lux9 link ls").action(list)],
+    ["diff", "show the changes that wait", (one) => forLinks(one, "lux9 link diff").action(diff)],
+    ["approve", "show the changes that wait, and let them through", defineApprove],
+    ["rm", "end links; their files stay on both sides", defineRemove],
+  ]);
+}
+
+function common(command: Command, ...examples: string[]): Command {
+  withWhere(command).option("--json", "as JSON");
+  return examples.length > 0
+    ? command.addHelpText("after", `\nExamples:\n  ${examples.join("\n  ")}`)
+    : command;
+}
+
+function forLinks(command: Command, ...examples: string[]): Command {
+  return common(command.argument("[files...]", "linked files or folders (default: all)"), ...examples);
+}
+
+function defineAdd(command: Command): void {
+  common(command.argument("<files...>", "files or folders of this machine"))
+    .option("--from <path>", "its path in a volume (default: the path below ~, in /vol/dotfiles)")
+    .addOption(new Option("--recipe <path>", "follow the output of this recipe instead").conflicts("from"))
+    .option("--trusted", "take changes without approval")
+    .option("--no-trusted", "ask for approval again")
+    .option("--no-share", "do not share a new volume dotfiles with the mesh")
+    .addHelpText(
+      "after",
+      `
+If the volume has the file already, its version wins. A file that differs here is kept in /vol/link-history.
+${EXAMPLES}`,
+    )
+    .action(add);
+}
+
+async function add(files: string[], options: Options): Promise<void> {
+  const { from, recipe, trusted, json } = options;
+  if (files.length > 1 && (from ?? recipe) !== undefined) {
+    throw new Exit("usage", "--from and --recipe take one file");
+  }
+  await using tree = await reach(options);
+  const known = await statusesOf(tree);
+  const paths = files.map((file) => pathOf(file, options));
+  const isNew = paths.some((path) => !known.some(({ file }) => pathOf(file, options) === path));
+  if (isNew && recipe === undefined && (from === undefined || isWithin(from, `/vol/${DOTFILES}`))) {
+    await provideVolume(tree, paths, options);
+  }
+  const terms = Object.entries({
+    from,
+    recipe,
+    trusted: trusted === undefined ? undefined : trusted ? "on" : "off",
+  })
+    .flatMap(([key, value]) => value === undefined ? [] : [`${key}=${value}`]);
+  const linked: LinkStatus[] = [];
+  for (const path of paths) {
+    const link = await askLinks<LinkStatus>(tree, ["add", path, ...terms]);
+    linked.push(link);
+    if (json) continue;
+    print(visible(`Linked ${link.file} to ${link.source}${link.trusted ? ", trusted" : ""}`));
+    if (link.replaced) {
+      print(visible(`  replaced ${plural(link.replaced.files, "file")}, kept in ${link.replaced.at}`));
+    }
+    if (link.reason) print(visible(`  ${link.reason}`));
+  }
+  if (json) printJson(linked);
+}
+
+/** Makes the volume, unless this node or its mesh has one. The link's own subscription brings that of the mesh. */
+async function provideVolume(
+  tree: Tree,
+  paths: readonly string[],
+  { share, addr, json }: Options,
+): Promise<void> {
+  if ((await volumesOf(tree)).some(({ name }) => name === DOTFILES)) return;
+  const mesh = await unless(["ENOENT"], tree.stat("/mesh")) && await meshStatusOf(tree);
+  if (mesh?.volumes.some(({ name }) => name === DOTFILES)) return;
+  for (const path of addr === undefined ? paths : []) {
+    if (!await unless(["ENOENT"], Deno.lstat(path))) throw new NineError("ENOENT", `${path} does not exist`);
+  }
+  await order(tree, ["volume", "create", DOTFILES], "/ctl");
+  await tree.setattr(`/vol/${DOTFILES}`, { mode: 0o700 });
+  if (mesh && share) await orderMesh(tree, ["share", DOTFILES]);
+  (json ? note : print)(
+    mesh && share
+      ? `Made the volume ${DOTFILES}, and shared it with all nodes of the mesh`
+      : `Made the volume ${DOTFILES}. In a mesh, lux9 share ${DOTFILES} offers it to other nodes`,
+  );
+}
+
+async function list(options: Options): Promise<void> {
+  await using tree = await reach(options);
+  const links = await statusesOf(tree);
+  if (options.json) return printJson(links);
+  if (links.length === 0) return print("No files are linked: see lux9 link --help");
+  printTable(
+    links.map(({ file, source, trusted, state, reason }) =>
+      [file, source, trusted ? "trusted" : "", reason === undefined ? state : `${state}: ${reason}`].map(
+        visible,
+      )
+    ),
+  );
+}
+
+async function diff(files: string[], options: Options): Promise<void> {
+  await using tree = await reach(options);
+  const reviews = await reviewsOf(tree, files, options);
+  if (options.json) return printJson(reviews);
+  if (reviews.length === 0) print("No changes wait");
+  reviews.forEach(printReview);
+}
+
+function defineApprove(command: Command): void {
+  forLinks(command, "lux9 link approve", "lux9 link approve --yes ~/.bashrc")
+    .option("--yes", "do not ask on a terminal")
+    .action(approve);
+}
+
+async function approve(files: string[], options: Options): Promise<void> {
+  await using tree = await reach(options);
+  const reviews = await reviewsOf(tree, files, options);
+  const approved: LinkStatus[] = [];
+  if (reviews.length === 0 && !options.json) print("No changes wait");
+  for (const review of reviews) {
+    if (!options.json) {
+      printReview(review);
+      progress.end();
+      if (!options.yes && Deno.stdin.isTerminal() && !confirm(visible(`Approve ${review.file}?`))) continue;
+    }
+    const link = await askLinks<LinkStatus>(tree, ["approve", review.file, review.token]);
+    approved.push(link);
+    if (options.json) continue;
+    const rest = link.reason === undefined ? "" : `; ${link.reason}`;
+    print(visible(`Approved ${plural(review.changes.length, "change")} of ${review.file}${rest}`));
+  }
+  if (options.json) printJson(approved);
+}
+
+function defineRemove(command: Command): void {
+  common(command.argument("<files...>", "linked files or folders"), "lux9 link rm ~/.bashrc").action(remove);
+}
+
+async function remove(files: string[], options: Options): Promise<void> {
+  await using tree = await reach(options);
+  const removed: { file: string }[] = [];
+  for (const given of files) {
+    const { file } = await askLinks<{ file: string }>(tree, ["rm", pathOf(given, options)]);
+    removed.push({ file });
+    if (!options.json) print(visible(`Unlinked ${file}. It stays here, and in the volume`));
+  }
+  if (options.json) printJson(removed);
+}
+
+/** Only links that have changes. */
+async function reviewsOf(tree: Tree, files: readonly string[], options: Options): Promise<Review[]> {
+  const paths = files.length > 0
+    ? files.map((file) => pathOf(file, options))
+    : (await statusesOf(tree)).map(({ file }) => file);
+  const reviews: Review[] = [];
+  for (const path of paths) reviews.push(await askLinks(tree, ["review", path]));
+  return reviews.filter(({ changes }) => changes.length > 0);
+}
+
+/** Control characters are escaped, so that a line cannot hide another. */
+function printReview({ changes, more }: Review): void {
+  for (const { file, diff } of changes) {
+    printLines([visible(`=== ${file}`), ...diff.map((line) => line.split("\t").map(escapeText).join("\t"))]);
+  }
+  if (more > 0) print(`${plural(more, "more change")} will be shown after these`);
+}
+
+/** Another node expands `~` itself. */
+function pathOf(file: string, { addr }: Options): string {
+  return addr !== undefined && file.startsWith("~/") ? file : resolvePath(withUserFolder(file));
+}
+
+async function statusesOf(tree: Tree): Promise<LinkStatus[]> {
+  const text = await unless(["ENOENT"], tree.readText("/links.json"));
+  if (text === undefined) {
+    throw new Exit("failed", "This tree has no /links.json: the node is of an older version");
+  }
+  return JSON.parse(text);
+}
+
+async function askLinks<Answer>(tree: Tree, words: readonly string[]): Promise<Answer> {
+  return JSON.parse(await ask(tree, words, "/links.ctl"));
+}

@@ -1,0 +1,69 @@
+/** Files of the machine that differ from the tree's when a link begins. The tree's win, and these go into history. */
+import { dirname } from "node:path";
+import { O, type Tree } from "../../9p/mod.ts";
+import { unless } from "../../os/mod.ts";
+import { digestOf, MACHINE, makeParents, treeSide } from "./sides.ts";
+
+/** Their paths below the link: empty for the link's own name, else with a slash in front. */
+export async function filesInTheWay(tree: Tree, file: string, source: string, below = ""): Promise<string[]> {
+  const side = treeSide(tree);
+  const [ours, theirs] = [await MACHINE.find(file + below), await side.find(source + below)];
+  if (!ours || !theirs || ours.kind === "special") return [];
+  if (ours.kind !== theirs.kind) return [below];
+  if (ours.kind !== "directory") {
+    const isSame =
+      await digestOf(MACHINE, file + below, ours) === await digestOf(side, source + below, theirs);
+    return isSame ? [] : [below];
+  }
+  const found: string[] = [];
+  for (const name of (await MACHINE.list(file + below)).sort()) {
+    found.push(...await filesInTheWay(tree, file, source, `${below}/${name}`));
+  }
+  return found;
+}
+
+/** Moves a file, symlink or folder of the machine into a volume. An earlier one there becomes an older version. */
+export async function moveIntoHistory(tree: Tree, path: string, kept: string): Promise<void> {
+  const found = await MACHINE.find(path);
+  if (!found) return;
+  if (found.kind === "special") return await Deno.remove(path);
+  await makeParents(tree, kept);
+  const there = await treeSide(tree).find(kept);
+  if (there && (there.kind !== found.kind || there.kind === "symlink")) {
+    await tree.rename(kept, `${kept}.${Date.now()}`);
+  }
+  if (found.kind === "directory") {
+    await unless(["EEXIST"], tree.mkdir(kept, 0o700));
+    for (const name of await MACHINE.list(path)) {
+      await moveIntoHistory(tree, `${path}/${name}`, `${kept}/${name}`);
+    }
+    return await Deno.remove(path);
+  }
+  const store = async (from: string) => {
+    if (found.kind === "file") return await storeFile(tree, from, kept, found.mode);
+    await unless(["ENOENT"], tree.remove(kept));
+    await tree.symlink(await Deno.readLink(from), kept);
+    await using parent = await tree.open(dirname(kept));
+    await parent.fsync();
+  };
+  await store(path);
+  // An editor may have saved since. Under another name the file stays as it is while it is compared.
+  const aside = `${path}.lux9-replaced`;
+  await Deno.rename(path, aside);
+  try {
+    if (await digestOf(MACHINE, aside, found) !== await digestOf(treeSide(tree), kept, found)) {
+      await store(aside);
+    }
+  } catch (thrown) {
+    await Deno.rename(aside, path);
+    throw thrown;
+  }
+  await Deno.remove(aside);
+}
+
+async function storeFile(tree: Tree, from: string, kept: string, mode: number): Promise<void> {
+  using source = await Deno.open(from);
+  await tree.writeFile(kept, source, mode | 0o600);
+  await using file = await tree.open(kept, O.RDONLY);
+  await file.fsync();
+}

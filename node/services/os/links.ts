@@ -1,0 +1,94 @@
+import { errnoName, errnoOf, exists, NineError, reasonOf } from "../../../os/mod.ts";
+import type { Call } from "../../../9p/mod.ts";
+import type { Links } from "../../links/mod.ts";
+import { LINKS } from "../../links/settings.ts";
+import { jsonText, statusText } from "../../status_text.ts";
+import { log } from "../log.ts";
+import { mesh } from "../mesh.ts";
+import { declareService } from "../service.ts";
+import { volumes } from "../volumes.ts";
+import { folders } from "./folders.ts";
+
+const load = (): Promise<typeof import("../../links/mod.ts")> =>
+  import(import.meta.resolve("../../links/mod.ts"));
+
+/** The key `links`: dotfiles that follow a volume. `/links` shows them, and `/links.ctl` changes them. */
+export const links = declareService({
+  name: "links",
+  needs: { folders, volumes, log, mesh },
+  paths: { links: { kind: "control" }, "links.json": { kind: "control" }, "links.ctl": { kind: "control" } },
+  keys: { links: LINKS },
+  async start(node, { folders, volumes, log }) {
+    let running: Links | undefined;
+    async function loaded(): Promise<Links> {
+      const { Links } = await load();
+      return running ??= new Links({
+        ...{ home: node.home, started: node.services.started, events: node.namespace.events, folders },
+        report: (path, thrown) =>
+          log.error({
+            user: node.owned.uid,
+            request: "link",
+            path,
+            code: errnoName(errnoOf(thrown)),
+            reason: reasonOf(thrown),
+          }),
+        serveOwner: (duplex) =>
+          node.serve(duplex, { address: "links", strict: false, identify: () => node.users.owner }),
+        volumePlaces: () => volumes.volumes.served().flatMap((name) => volumes.placesOf(name)),
+        createVolume: async (name) => await volumes.commands!.volume(`volume create ${name}`, node.call),
+      });
+    }
+    async function apply({ links = [] }: typeof node.config): Promise<void> {
+      if (running || links.length > 0 || exists(`${node.home}/links.d`)) await (await loaded()).apply(links);
+    }
+    /** A link reads and writes files with the rights of the node's process. */
+    function requireOwner({ user }: Call): void {
+      if (user.standing !== "owner" || user.scopes || user.isDelegated) {
+        throw new NineError("EACCES", "Only the node's owner may see and change links");
+      }
+    }
+    function statuses(call: Call) {
+      requireOwner(call);
+      return Promise.all((running?.all ?? []).map((link) => link.status()));
+    }
+
+    await apply(node.config);
+    const hidden = { mode: 0o400, isListed: false };
+    return {
+      files: {
+        links: {
+          ...hidden,
+          text: async (call) => (await statuses(call)).map((one) => statusText({ ...one })).join("\n"),
+        },
+        "links.json": { ...hidden, text: async (call) => jsonText(await statuses(call)) },
+        "links.ctl": {
+          ...hidden,
+          mode: 0o600,
+          async answer(line, call) {
+            requireOwner(call);
+            const answer = await (await load()).answerLinks(await loaded(), node.configuration, line);
+            if (!line.startsWith("review")) {
+              node.audit.record({
+                user: call.user.name,
+                action: line,
+                path: "/links.ctl",
+                effect: "allow",
+                rule: "owner",
+              });
+            }
+            return jsonText(answer);
+          },
+        },
+      },
+      status() {
+        const troubles = (running?.all ?? []).flatMap(({ config, trouble }) =>
+          trouble ? [`${config.file}: ${trouble}`] : []
+        );
+        return troubles.length > 0 ? { linkTrouble: troubles.join("; ") } : {};
+      },
+      verify: async (next) => running || next.links?.length ? await (await loaded()).verify(next) : [],
+      apply,
+      stop: () => running?.stop(),
+    };
+  },
+});
