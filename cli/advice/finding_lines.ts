@@ -42,10 +42,12 @@ export function findingLines(finding: Finding, { level, columns, isMuted, isPlai
 /** Points the command at the node that was asked, if that is not the user's usual one. */
 export function withTarget(finding: Finding, { addr, home }: Where): Finding {
   const { argv, on } = finding.remedy;
-  const isForNode = argv[0] === "lux9" && on === undefined && !argv.includes("--home");
-  const target = !isForNode || argv[1] === "certificate"
-    ? []
-    : [...addr === undefined ? [] : ["--addr", addr], ...home === undefined ? [] : ["--home", home]];
+  const isForNode = argv[0] === "lux9" && on === undefined;
+  // These two work on a home's files, and `certificate` usually on another machine.
+  const target = !isForNode || argv[1] === "certificate" ? [] : [
+    ...addr === undefined || argv[1] === "token" ? [] : ["--addr", addr],
+    ...home === undefined ? [] : ["--home", home],
+  ];
   const end = argv.includes("--") ? argv.indexOf("--") : argv.length;
   const words = argv.toSpliced(end, 0, ...target);
   return { ...finding, remedy: { ...finding.remedy, argv: words, command: words.map(shellWord).join(" ") } };

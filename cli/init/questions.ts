@@ -4,6 +4,7 @@ import { isWithin, statIfThere } from "../../os/mod.ts";
 import { Exit } from "../exit.ts";
 import { usualNodeName } from "../mesh/node_name.ts";
 import { print, visible } from "../output.ts";
+import { shortPath } from "./short_path.ts";
 import type { Survey } from "./survey.ts";
 
 export interface Wishes {
@@ -49,13 +50,13 @@ export function agrees(ask: Ask, question: string, usual: boolean): boolean {
 function askFolders({ folders, knownFolders, home }: Survey, ask: Ask): Pick<Wishes, "serve" | "sync"> {
   const chosen = { serve: [] as string[], sync: [] as string[], skip: [] as string[] };
   const askUse = (folder: string) =>
-    chosen[choose(ask, `${visible(folder)}:`, ["serve", "sync", "skip"], "serve")].push(folder);
+    chosen[choose(ask, `${visible(shortPath(folder))}:`, ["serve", "sync", "skip"], "serve")].push(folder);
   const holdsHome = (folder: string) => isWithin(home, folder) || isWithin(folder, home);
   folders.filter((folder) => !holdsHome(folder)).forEach(askUse);
   for (let typed; (typed = ask("A folder to add (Enter for no more):")) !== "";) {
     const folder = resolve(withUserFolder(typed));
-    if (!statIfThere(folder)?.isDirectory) print(`There is no folder ${visible(folder)}`);
-    else if (holdsHome(folder)) print(`That overlaps the node's own files in ${visible(home)}`);
+    if (!statIfThere(folder)?.isDirectory) print(`There is no folder ${visible(shortPath(folder))}`);
+    else if (holdsHome(folder)) print(`That overlaps the node's own files in ${visible(shortPath(home))}`);
     else if ([...knownFolders, ...chosen.serve, ...chosen.sync].includes(folder)) {
       print("That is added already");
     } else askUse(folder);

@@ -10,6 +10,7 @@ import { writeOutput } from "../output.ts";
 import { reach } from "../reach.ts";
 import { printPhoneLink } from "./phone.ts";
 import type { Wishes } from "./questions.ts";
+import { shortPath } from "./short_path.ts";
 import type { Survey } from "./survey.ts";
 import { commandSystemd, installUnit } from "./unit.ts";
 
@@ -17,6 +18,8 @@ import { commandSystemd, installUnit } from "./unit.ts";
 export interface Step {
   readonly text: string;
   run(): Promise<void>;
+  /** At a terminal, the next step waits for Enter after this line. */
+  readonly pause?: string;
 }
 
 const [PAGE_PORT, PHONE_PORT] = [8090, 8443];
@@ -32,7 +35,7 @@ export function stepsFor(found: Survey, wishes: Wishes): Step[] {
 
   for (const folder of wishes.serve) {
     const at = freePath(`/files/${basename(folder)}`, paths);
-    add(`Serve ${folder} at ${at}`, () => lux9(home, ["serve", folder, at]));
+    add(`Serve ${shortPath(folder)} at ${at}`, () => lux9(home, ["serve", folder, at]));
   }
   if (wishes.page) {
     const listener = `127.0.0.1:${freePort("127.0.0.1", PAGE_PORT)}`;
@@ -44,14 +47,19 @@ export function stepsFor(found: Survey, wishes: Wishes): Step[] {
   if (wishes.phone && phonePort === undefined) {
     const listener = `0.0.0.0:${phonePort = freePort("0.0.0.0", PHONE_PORT)},mesh-ca`;
     add(
-      `Serve it by HTTPS on port ${phonePort} of every network of this machine; only a token gets in`,
+      `Serve the page by HTTPS on port ${phonePort} in all networks; it needs a token`,
       () => addListener(home, listener),
     );
   }
   const { mesh } = wishes;
   if (mesh && "found" in mesh) {
     const words = ["mesh", "init", mesh.found, "--name", mesh.node];
-    add(`Found the mesh ${mesh.found} as ${mesh.node}`, () => lux9(home, words, { isShown: true }));
+    steps.push({
+      text: `Found the mesh ${mesh.found} as ${mesh.node}`,
+      run: () => lux9(home, words, { isShown: true }),
+      // Later output would push the key off the screen.
+      pause: "Press Enter when you have written the key down.",
+    });
   } else if (mesh) {
     // Other users can read a program's arguments.
     const input = mesh.invitation;
@@ -59,7 +67,9 @@ export function stepsFor(found: Survey, wishes: Wishes): Step[] {
   }
   if (wishes.login && unit) {
     add(
-      unit.text === undefined ? `Enable ${unit.path} as it is` : `Write and enable ${unit.path}`,
+      unit.text === undefined
+        ? `Enable ${shortPath(unit.path)} as it is`
+        : `Write and enable ${shortPath(unit.path)}`,
       () => installUnit(unit),
     );
   }
@@ -69,10 +79,13 @@ export function stepsFor(found: Survey, wishes: Wishes): Step[] {
   for (const folder of wishes.sync) {
     const name = basename(folder);
     if (found.isInMesh || mesh) {
-      add(`Keep ${folder} in sync with the mesh's volume ${name}`, () => syncInMesh(home, folder, name));
+      add(
+        `Keep ${shortPath(folder)} in sync with the mesh's volume ${name}`,
+        () => syncInMesh(home, folder, name),
+      );
     } else {
       const at = freePath(`/data/${name}`, paths);
-      add(`Keep ${folder} in sync with ${at}`, () => lux9(home, ["folder", "add", folder, at]));
+      add(`Keep ${shortPath(folder)} in sync with ${at}`, () => lux9(home, ["folder", "add", folder, at]));
     }
   }
   if (wishes.phone) {

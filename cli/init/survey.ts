@@ -22,7 +22,7 @@ export interface Survey {
   readonly yaml: string;
   /** The usual folders of a user that the node does not have yet. */
   readonly folders: readonly string[];
-  /** The folders that it has, and the names at the top of its tree that `lux9.yaml` takes. */
+  /** The folders that it has, and the paths of its tree that `lux9.yaml` takes. */
   readonly knownFolders: readonly string[];
   readonly takenPaths: readonly string[];
   readonly listeners: readonly HttpListen[];
@@ -43,15 +43,18 @@ export async function survey(home: string): Promise<Survey> {
   const trouble = tree && JSON.parse(await tree.readText("/status.json")).configuration;
   // Applying the plan would bring those edits along, unseen.
   if (trouble) throw new Exit("failed", `${trouble}. Run lux9 init again after lux9 apply`);
-  const knownFolders = config.mounts.flatMap((mount) => "host" in mount ? [mount.host] : [])
-    .map((folder) => resolve(home, withUserFolder(folder)));
+  const synced = (config as { folders?: readonly { folder: string; path: string }[] }).folders ?? [];
+  const knownFolders = [
+    ...config.mounts.flatMap((mount) => "host" in mount ? [mount.host] : []),
+    ...synced.map(({ folder }) => folder),
+  ].map((folder) => resolve(home, withUserFolder(folder)));
   let above = home;
   while (!exists(above)) above = dirname(above);
   return {
     ...{ home, yaml, knownFolders, isRunning: tree !== undefined, isInMesh: isInMesh(home) },
     freeBytes: roomAt(above).available,
     folders: usualFolders().filter((folder) => !knownFolders.includes(folder)),
-    takenPaths: config.mounts.map(({ at }) => at),
+    takenPaths: [...config.mounts.map(({ at }) => at), ...synced.map(({ path }) => path)],
     listeners: (config.http ?? []).map(parseHttpListen),
     address: localAddress(),
     unit: await unitFor(home),

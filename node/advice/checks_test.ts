@@ -12,6 +12,7 @@ const HEALTHY: Health = {
     volumes: [],
     crashes: [],
     certificates: [],
+    tokens: [],
     hasUnappliedEdits: false,
     rulesChangedMs: 0,
   },

@@ -1,15 +1,18 @@
-/** `/health.json`: the facts that the checks need. Reading it opens no volume and dials no node. */
+import type { Scope } from "../../9p/mod.ts";
+
+/** `/health.json`: the facts that the checks need. Reading it creates no volume and dials no node. */
 export interface Health {
   readonly home: string;
   readonly disk: DiskHealth;
-  /** The volumes that are open. */
   readonly volumes: readonly VolumeHealth[];
   /** The Workers and servers that have crashed, and were not stopped since. */
   readonly crashes: readonly Crashes[];
   readonly certificates: readonly CertificateHealth[];
   readonly mesh?: MeshHealth;
+  /** The live tokens that have scopes. */
+  readonly tokens: readonly TokenHealth[];
   readonly hasUnappliedEdits: boolean;
-  /** When `lux9.yaml`, a quota or a policy last changed; 0 if there are none. */
+  /** When `lux9.yaml`, a quota, a policy or a token last changed; 0 if there are none. */
   readonly rulesChangedMs: number;
 }
 
@@ -31,7 +34,7 @@ export interface VolumeHealth {
   readonly contentBytes: number;
   /** Only while the disk is short of space, as counting it wakes the volume's Worker. */
   readonly historyBytes?: number;
-  /** For a shared volume the other holders; otherwise the copies that `lux9 sync` still waits for. */
+  /** Vaults, and the other holders of a shared volume, or else the copies that `lux9 sync` still waits for. */
   readonly otherCopies: number;
   /** Its name in the mesh, and the other members that may subscribe to it. */
   readonly shared?: { readonly name: string; readonly candidates: readonly string[] };
@@ -62,6 +65,13 @@ export interface CertificateHealth {
   readonly files?: { readonly cert: string; readonly key: string };
   /** Why an order by ACME fails. */
   readonly trouble?: string;
+}
+
+export interface TokenHealth {
+  readonly id: string;
+  readonly name?: string;
+  readonly user: string;
+  readonly scopes: readonly Scope[];
 }
 
 export interface MeshHealth {

@@ -1,21 +1,27 @@
 import { readdirSync, statSync } from "node:fs";
 import { join } from "node:path";
+import type { User } from "../../9p/mod.ts";
+import { isLive, Tokens } from "../../faces/access/mod.ts";
 import { within } from "../../lib/pause.ts";
 import type { RunningMesh } from "../../mesh/membership/mod.ts";
 import { roomAt } from "../../state/disk/mod.ts";
 import { children } from "../../supervisor/mod.ts";
+import { httpFolder } from "../home/mod.ts";
 import { certificatesOf } from "./certificates_of.ts";
 import { isShort } from "./checks/disk_filling.ts";
 import { type DiskSample, withSample } from "./disk_samples.ts";
 import { lossPerDay } from "./disk_trend.ts";
-import type { Crashes, DiskHealth, Health, MeshHealth } from "./health.ts";
+import type { Crashes, DiskHealth, Health, MeshHealth, TokenHealth } from "./health.ts";
 import type { GaugedStore, VolumeGauge } from "./volume_gauge.ts";
 
 /** The parts of a node that are measured. */
 export interface Gauged {
   readonly home: string;
+  readonly owner: User;
   diskSamples(): readonly DiskSample[];
-  openVolumes(): { readonly name: string; readonly at: string[]; readonly store: Promise<GaugedStore> }[];
+  volumes(): { readonly name: string; readonly at: string[]; readonly store: Promise<GaugedStore> }[];
+  /** How many vaults have a complete state of the volume. */
+  vaultsOf(volume: string): number;
   mesh(): RunningMesh | undefined;
   voters(): readonly string[] | undefined;
   isServer(child: object): boolean;
@@ -34,7 +40,7 @@ export function healthGauge(node: Gauged): () => Promise<Health> {
     const { home } = node;
     const [disk, mesh] = [diskOf(node), node.mesh()];
     const volumes = await Promise.all(
-      node.openVolumes().map(async ({ name, at, store: opening }) => {
+      node.volumes().map(async ({ name, at, store: opening }) => {
         // A volume that is being removed, or cannot be opened, has nothing to measure.
         const store = await opening.catch(() => undefined);
         if (store === undefined) return [];
@@ -45,13 +51,15 @@ export function healthGauge(node: Gauged): () => Promise<Health> {
           import.meta.resolve("./volume_gauge.ts")
         );
         const gauge = gauges.getOrInsertComputed(store, () => new VolumeGauge(store));
-        return [{ name, at, ...await gauge.measure(at[0], mesh?.kept, isShort(disk)) }];
+        const facts = await gauge.measure(at[0], mesh?.kept, isShort(disk));
+        return [{ name, at, ...facts, otherCopies: facts.otherCopies + node.vaultsOf(name) }];
       }),
     );
     return {
       ...{ home, disk, volumes: volumes.flat(), crashes: crashesOf(node) },
       certificates: await certificatesOf(home, node.httpListeners(), node.httpTrouble()),
       ...mesh?.kept.self && !mesh.kept.self.removed && { mesh: meshOf(mesh, node.voters()) },
+      tokens: tokensOf(node),
       hasUnappliedEdits: node.hasUnappliedEdits(),
       rulesChangedMs: rulesChangedMs(home),
     };
@@ -84,9 +92,22 @@ function meshOf({ kept }: RunningMesh, voters: readonly string[] | undefined): M
   };
 }
 
+function tokensOf({ home, owner }: Gauged): TokenHealth[] {
+  return new Tokens(httpFolder(home)).list().flatMap((token) => {
+    const { kind, id, name, user = owner.name, scopes } = token;
+    return kind === "token" && scopes && isLive(token, Date.now()) ? [{ id, name, user, scopes }] : [];
+  });
+}
+
 function rulesChangedMs(home: string): number {
   const changedMs = (name: string) => statSync(join(home, name), { throwIfNoEntry: false })?.mtimeMs ?? 0;
   const policies = changedMs("policies.d") > 0 ? readdirSync(join(home, "policies.d")) : [];
-  const names = ["lux9.yaml", "quotas.json", "policies.d", ...policies.map((name) => `policies.d/${name}`)];
+  const names = [
+    "lux9.yaml",
+    "quotas.json",
+    "http/tokens",
+    "policies.d",
+    ...policies.map((name) => `policies.d/${name}`),
+  ];
   return Math.max(...names.map(changedMs));
 }

@@ -231,7 +231,8 @@ export function log(options: LogOptions): Log {
       });
     },
     error(error, scopes) {
-      errors.add(errorKey(error.user, scopes), { time: new Date(now()).toISOString(), ...error });
+      const time = new Date(now()).toISOString();
+      errors.add(errorKey(error.user, scopes), { time, ...error, ...scopes && { scopes } });
     },
   };
 }

@@ -14,6 +14,7 @@ import { type LiveNode, liveNode } from "../../node/services/_live_node.ts";
 import { advice } from "../../node/services/observe/advice.ts";
 import { delegatedUname, loadUsers } from "../../node/users/mod.ts";
 import { inFolder, LAUNCHER, lux9, ok, run } from "../scenarios/lux9_command.ts";
+import { TestNode } from "../scenarios/node.ts";
 import { skipUnless } from "../scenarios/skip.ts";
 import { follow, found, gone, idsOf } from "./remedies.ts";
 
@@ -81,9 +82,28 @@ Deno.test("findings about a volume are counted, muted and cured", async () => {
 
   await on("advise", "--unmute", only.id);
   assert.deepEqual(await idsOf(client), [only.id]);
-  await inFolder(async (otherDisk) => void await follow(only, home, otherDisk));
-  await gone(client, only.id);
+  await inFolder(async (otherDisk) => {
+    await follow(only, home, otherDisk);
+    await gone(client, only.id);
+    await on("vault", "rm", "data", otherDisk);
+  });
 });
+
+Deno.test("a volume that was not used since the start is checked, and a clone counts as its copy", () =>
+  inFolder(async (folder) => {
+    const home = `${folder}/home`;
+    await Deno.mkdir(home);
+    {
+      await using first = await TestNode.start({ home, data: "volume" });
+      await using tree = await Tree.dial(first.socket);
+      await tree.writeFile("/data/plan", "one copy");
+    }
+    await using second = await TestNode.start({ home, data: "volume" });
+    await using tree = await Tree.dial(second.socket);
+    const { id } = await found(tree, "only-copy:data");
+    await ok("volume", "clone", home, "data", "--home", `${folder}/other`);
+    await gone(tree, id);
+  }));
 
 Deno.test("repeated refusals, a crash loop and unapplied edits", async () => {
   await using node = await startNode();
@@ -108,6 +128,15 @@ Deno.test("repeated refusals, a crash loop and unapplied edits", async () => {
   const why = (level: string) => ok("why", "/data/first", "--level", level, "--home", home);
   assert.match(await why("brief"), /^nobody needs r permission[^\n]*\n$/);
   assert.match(await why("expert"), /by nobody\n.*\nCOUNT .*\n +12 +EACCES +nobody/s);
+
+  await ok("token", "create", "--name", "reader", "--scope", "/data/0:read", "--home", home);
+  const scopes = [{ path: "/data/0", write: false }];
+  await using reader = await Tree.dial(`unix!${socketOf(home)}`, { uname: delegatedUname({ scopes }) });
+  for (let i = 0; i < 12; i++) await assert.rejects(reader.writeFile("/data/0", "y"), isRefusal);
+  const [token] = (await readAdvice(client)).findings.filter(({ check }) => check === refusal.check);
+  assert.equal(token.summary, "The token reader was refused 12 times on /data/0");
+  await follow(token, home);
+  await gone(client, token.id);
 
   await Deno.writeTextFile(`${home}/lux9.yaml`, "servers: {broken: {exec: [/bin/false]}}\n");
   await follow(await found(client, "unapplied-edits"), home);

@@ -38,5 +38,5 @@ export async function follow({ remedy: { argv } }: Finding, home: string, dir = 
   const [program, ...words] = argv.map((word) => word === "DIR" ? dir : word);
   if (program !== "lux9") return await run(program, ...words).then(() => "");
   const end = words.includes("--") ? words.indexOf("--") : words.length;
-  return await ok(...words.includes("--home") ? words : words.toSpliced(end, 0, "--home", home));
+  return await ok(...words.toSpliced(end, 0, "--home", home));
 }

@@ -39,7 +39,7 @@ export class Terminal implements AsyncDisposable {
   async shows(pattern: RegExp, ...flags: string[]): Promise<string> {
     let screen = "";
     await until(`the screen shows ${pattern}`, async () => {
-      await new Promise((done) => setTimeout(done, 90));
+      await new Promise((done) => setTimeout(done, 150));
       return pattern.test(screen = (await this.tmux("capture-pane", "-p", ...flags)).trimEnd());
     }, WAIT_MS).catch((thrown) => assert.fail(`${thrown.message}\n${screen}`));
     if (Deno.env.has("LUX9_SHOW_SCREENS")) console.log(`${screen}\n${"=".repeat(80)}`);

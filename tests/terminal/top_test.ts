@@ -35,7 +35,7 @@ Deno.test(
       assert.match(busy, /漢>$/m);
 
       await terminal.tmux("send-keys", "6");
-      await terminal.shows(/Run: lux9 volume clone/);
+      await terminal.shows(/Run: lux9 vault add data DIR/);
       await terminal.tmux("send-keys", "5", "Down", "Down");
       await terminal.shows(/5 Events: .* 3-23 of \d+$/m);
       await terminal.tmux("send-keys", "Escape", ";", "resize-window", "-x", "50", "-y", "12");

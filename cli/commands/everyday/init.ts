@@ -3,6 +3,7 @@ import { reasonOf } from "../../../os/mod.ts";
 import { Exit } from "../../exit.ts";
 import { homeOf, isHome, USUAL_HOME } from "../../home.ts";
 import { agrees, askAtTerminal, wishesOf } from "../../init/questions.ts";
+import { shortPath } from "../../init/short_path.ts";
 import { type Step, stepsFor } from "../../init/steps.ts";
 import { type Survey, survey } from "../../init/survey.ts";
 import { fuseMissing } from "../../mount/fuse_missing.ts";
@@ -52,6 +53,7 @@ async function init({ home: option, yes }: { home?: string; yes?: boolean }): Pr
   for (const [i, step] of steps.entries()) {
     if (wishes.phone && i === steps.length - 1) printNext(home, wishes.page || found.listeners.length > 0);
     await apply(step, i, steps.length);
+    if (isAsking && step.pause) prompt(step.pause);
   }
   if (!wishes.phone) printNext(home, wishes.page || found.listeners.length > 0);
 }
@@ -61,7 +63,7 @@ function printSurvey({ home, isRunning, isInMesh, freeBytes, address, unit }: Su
     ? "new"
     : `${isRunning ? "running" : "stopped"}${isInMesh ? ", in a mesh" : ""}`;
   printTable([
-    ["node", `${visible(home)} (${state})`],
+    ["node", `${visible(shortPath(home))} (${state})`],
     ["disk", `${bytesText(freeBytes)} free`],
     ["network", address ?? "no private address, so no phone can be linked"],
     [

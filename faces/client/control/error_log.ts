@@ -1,4 +1,4 @@
-import { errnoName, errnoOf, NineError, type Tree } from "../../../9p/mod.ts";
+import { errnoName, errnoOf, NineError, type Scope, type Tree } from "../../../9p/mod.ts";
 import { escapeLines } from "../../../lib/escape.ts";
 import { unless } from "../../../os/mod.ts";
 
@@ -10,6 +10,8 @@ export interface LoggedError {
   readonly path?: string;
   readonly code: string;
   readonly reason: string;
+  /** Of a token or a server that is confined to these. */
+  readonly scopes?: readonly Scope[];
 }
 
 /** Our own errors that the node has kept, oldest first; the owner sees everybody's. */
@@ -36,7 +38,7 @@ export async function reasonOnPath(tree: Tree, path: string, thrown: unknown): P
 function parseLine(line: string): LoggedError | undefined {
   if (line === "") return undefined;
   try {
-    const { time, user, request, path, code, reason } = JSON.parse(line);
+    const { time, user, request, path, code, reason, scopes } = JSON.parse(line);
     const texts = [time, user, request, code, reason].map((value) => String(value ?? ""));
     return {
       time: texts[0],
@@ -45,6 +47,7 @@ function parseLine(line: string): LoggedError | undefined {
       code: texts[3],
       reason: texts[4],
       ...(typeof path === "string" ? { path } : {}),
+      ...Array.isArray(scopes) && { scopes },
     };
   } catch {
     return undefined;

@@ -4,7 +4,7 @@ import { type Check, counted, type Problem } from "./check.ts";
 
 export const onlyCopy: Check = {
   name: "only-copy",
-  rule: "A volume has files, and no other node or home has a copy of it.",
+  rule: "A volume has files, and no other node, home or vault has a copy of it.",
   sources: ["/health.json"],
   find: ({ health }) =>
     health.volumes.filter(({ names, contentBytes, otherCopies }) =>
@@ -13,14 +13,16 @@ export const onlyCopy: Check = {
       subject: volume.name,
       summary: `The volume ${volume.name} has only one copy`,
       evidence: [
-        `${counted(volume.names, "name")} and ${bytesText(volume.contentBytes)} are only in ${health.home}`,
+        `It has ${bytesText(volume.contentBytes)} in ${
+          counted(volume.names, "name")
+        }, and is stored only in ${health.home}`,
         ...volume.shared ? ["It is shared, but no other node has subscribed to it"] : [],
       ],
       remedy: remedyFor(volume, health),
     })),
 };
 
-function remedyFor({ name, shared }: VolumeHealth, { home, mesh }: Health): Problem["remedy"] {
+function remedyFor({ name, shared }: VolumeHealth, { mesh }: Health): Problem["remedy"] {
   if (shared?.candidates.length) {
     const [on] = shared.candidates;
     return { argv: ["lux9", "subscribe", shared.name], on, effect: `Keeps a copy on ${on}.` };
@@ -32,7 +34,7 @@ function remedyFor({ name, shared }: VolumeHealth, { home, mesh }: Health): Prob
     };
   }
   return {
-    argv: ["lux9", "volume", "clone", home, name, "--home", "DIR"],
-    effect: "Copies it with its history to DIR, a folder on another disk. lux9 sync DIR renews the copy.",
+    argv: ["lux9", "vault", "add", name, "DIR"],
+    effect: "Keeps an encrypted copy in DIR, a folder on another disk, and prints its key.",
   };
 }

@@ -1,5 +1,6 @@
 import type { LoggedError } from "../../../faces/client/control/mod.ts";
 import { escapeText } from "../../../lib/escape.ts";
+import type { Health, TokenHealth } from "../health.ts";
 import { type Check, HOUR_MS, type Problem, spanText } from "./check.ts";
 
 const REFUSALS_MIN = 10;
@@ -14,7 +15,7 @@ const WRITING = /^T(l?create|write|mkdir|symlink|mknod|link|rename|renameat|remo
 export const repeatedRefusal: Check = {
   name: "repeated-refusal",
   rule: "One quota, or one user on one path, had ten refusals in the last hour, " +
-    "and since the last change of lux9.yaml, a quota or a policy.",
+    "and since the last change of lux9.yaml, a quota, a policy or a token.",
   sources: ["/log/errors", "/health.json"],
   find({ errors, health, nowMs }) {
     const sinceMs = Math.max(nowMs - HOUR_MS, Math.min(nowMs, health.rulesChangedMs));
@@ -24,19 +25,21 @@ export const repeatedRefusal: Check = {
       .sort(([, a], [, b]) => b.length - a.length).slice(0, FINDINGS_MAX)
       .map(([subject, same]) => {
         const last = same.at(-1)!;
-        const quota = quotaOf(last);
+        const [quota, token] = [quotaOf(last), tokenOf(last, health)];
         return {
           subject,
           summary: quota
             ? `The quota of ${quota.name} has refused ${same.length} requests`
-            : `${last.user} was refused ${same.length} times on ${last.path}`,
+            : `${
+              token ? `The token ${token.name ?? token.id}` : last.user
+            } was refused ${same.length} times on ${last.path}`,
           evidence: [
             `The first was ${spanText(nowMs - Date.parse(same[0].time))} ago, the last ${
               spanText(nowMs - Date.parse(last.time))
             } ago`,
             `${last.request} by ${last.user}: ${last.reason}`,
           ],
-          remedy: quota?.remedy ?? explanation(last),
+          remedy: quota?.remedy ?? (token ? revocation(token) : explanation(last)),
         };
       });
   },
@@ -61,6 +64,21 @@ function quotaOf({ code, reason }: LoggedError) {
     effect: `Raises the limit from ${limit} ${unit}. Or remove files.`,
   };
   return { name, file: escapeText(`/quota/${kind}/${name}/${unit}`), remedy };
+}
+
+/** The log does not name tokens, so two with the same user and scopes cannot be told apart. */
+function tokenOf({ user, scopes }: LoggedError, { tokens }: Health): TokenHealth | undefined {
+  const same = tokens.filter((one) =>
+    one.user === user && JSON.stringify(one.scopes) === JSON.stringify(scopes)
+  );
+  return same.length === 1 ? same[0] : undefined;
+}
+
+function revocation({ id }: TokenHealth): Problem["remedy"] {
+  return {
+    argv: ["lux9", "token", "revoke", id],
+    effect: "Ends the token. If its program needs this path, give it a new one by lux9 token create --scope.",
+  };
 }
 
 /** Anybody can cause refusals, so the observer never proposes to give access. */

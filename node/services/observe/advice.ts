@@ -3,6 +3,7 @@ import { type DiskSample, SAMPLE_MS, withSample } from "../../advice/disk_sample
 import type { adviceFiles } from "../../advice/mod.ts";
 import { jsonText } from "../../status_text.ts";
 import { agreed } from "../agreed.ts";
+import { vaults } from "../fleet/vaults.ts";
 import { mesh } from "../mesh.ts";
 import { servers } from "../servers.ts";
 import { declareService } from "../service.ts";
@@ -14,13 +15,13 @@ const load = (): Promise<typeof import("../../advice/mod.ts")> =>
 /** `/advice` and `/health.json`. Until somebody reads them, the service only notes the disk's free space once an hour. */
 export const advice = declareService({
   name: "advice",
-  needs: { volumes, mesh, agreed, servers },
+  needs: { volumes, mesh, agreed, servers, vaults },
   paths: {
     advice: { kind: "control" },
     "advice.json": { kind: "control" },
     "health.json": { kind: "control" },
   },
-  start(node, { volumes: { volumes, placesOf }, mesh, agreed, servers }) {
+  start(node, { volumes: { volumes, placesOf }, mesh, agreed, servers, vaults }) {
     let samples: readonly DiskSample[] = [];
     function sampleDisk(timeMs = Date.now()): void {
       try {
@@ -39,8 +40,12 @@ export const advice = declareService({
         adviceFiles({
           ...{ home: node.home, owner: node.call.user, serve: node.serve, isServer: servers.has },
           diskSamples: () => samples,
-          openVolumes: () =>
-            volumes.opened().map((name) => ({ name, at: placesOf(name), store: volumes.store(name) })),
+          // `data` is served before it exists, and opening it would create it.
+          volumes: () =>
+            volumes.served().filter((name) => volumes.names().includes(name)).map((name) => (
+              { name, at: placesOf(name), store: volumes.store(name) }
+            )),
+          vaultsOf: (name) => vaults.rows().filter(({ volume, time }) => volume === name && time).length,
           mesh: () => mesh.running,
           voters: () => agreed.loaded?.links && agreed.loaded.voters.voters.map(({ name }) => name),
           httpListeners: () => [...node.config.http ?? [], ...node.launch?.http ?? []],
