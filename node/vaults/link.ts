@@ -22,6 +22,8 @@ const RETRY = { firstMs: 2000, lastMs: 60_000 };
 /** An audit lists all objects, and reads a few. */
 const AUDIT_MS = 86_400_000;
 const AUDIT_OBJECTS = 8;
+const OPENING_MS = 15_000;
+const LOOK_MS = 100;
 /** A node that stops has this long to store its last changes. */
 const LAST_MS = 8000;
 
@@ -151,62 +153,69 @@ export class Link {
   }
 
   async #update(request: Request | undefined, incidents: string[]): Promise<void> {
-    const { host, work } = this;
     const { volume, place, folder } = this.file;
     const { signal } = this.#stop;
     const store = await this.#volume();
-    const mesh = host.mesh();
-    const share = shareOf(mesh, volume);
-    if ("node" in place) this.#checkShare(share?.id);
-    const vault = await connect(host, place, signal);
+    if ("node" in place) this.#checkShare(shareOf(this.host.mesh(), volume)?.id);
+    const vault = await connect(this.host, place, signal);
     try {
-      const members = () =>
-        share && membersOf(host, mesh!.kept.membership.volumes.get(share.id) ?? share, volume);
       const heads = () => orAborted(this.#heads(vault), signal);
       const isAudit = performance.now() > this.#auditMs + AUDIT_MS;
-      const isSame = !request?.creates && JSON.stringify([await heads(), members()]) === this.#settled;
+      const isSame = !request?.creates && JSON.stringify([await heads(), this.#members()]) === this.#settled;
       if (request === undefined && isSame && !isAudit && !this.#hasChanges()) return;
-
       this.#settled = undefined;
       this.#bytes = 0;
-      const mayWrite = members()?.writers.includes(mesh!.kept.key) ?? true;
-      await orAborted(
-        lockWhenFree(
-          vault,
-          folder,
-          request?.creates && mayWrite ? "create" : mayWrite ? "write" : "read",
-          signal,
-        ),
-        signal,
-      );
+      const mode = !this.#mayWrite() ? "read" : request?.creates ? "create" : "write";
+      await orAborted(lockWhenFree(vault, folder, mode, signal), signal);
       const beganMs = performance.now();
-      // Without room for the index, the volume still has older changes to store.
-      await orAborted(store.caughtUp().catch(() => {}), signal);
-      const [own, member] = [[await this.homeSecret()], mesh ? [secretInPem(mesh.kept.secret)] : []];
-      const { creates: _, ...wishes } = request ?? {};
-      const job: UpdateJob = {
-        ...{ volume: volumeFacts(store, volume), memory: this.file.memory, work, members: members() },
-        ...{
-          secrets: share ? [...member, ...own] : [...own, ...member],
-          audit: isAudit ? AUDIT_OBJECTS : undefined,
-        },
-        ...wishes,
-      };
+      const job = await this.#job(store, { ...isAudit && { audit: AUDIT_OBJECTS }, ...request });
       await runJob("update", job, {
         ...{ store: vault, signal, exchange: () => store.exchange() },
         remember: (memory) => this.save({ memory }),
         notice: (text) => (incidents.push(text), this.#notice(text)),
         onBytes: (bytes) => this.#bytes = (this.#bytes ?? 0) + bytes,
-      });
+      }).finally(() => request === undefined && this.#rest(beganMs));
       this.#settled = JSON.stringify([await heads(), job.members]);
-      const nowMs = performance.now();
-      if (job.audit !== undefined) this.#auditMs = nowMs;
-      if (request !== undefined) return;
-      const restedMs = Math.max(this.#restMs, beganMs - REST_OWED_MS) + (nowMs - beganMs) * REST_FACTOR;
-      this.#restMs = Math.min(restedMs, nowMs + REST_MS_MAX);
+      if (job.audit !== undefined) this.#auditMs = performance.now();
     } finally {
       vault.close();
     }
+  }
+
+  async #job(store: VolumeStore, { creates: _, ...wishes }: Request): Promise<UpdateJob> {
+    const { signal } = this.#stop;
+    // Without room for the index, the volume still has older changes to store.
+    await orAborted(store.caughtUp().catch(() => {}), signal);
+    // Just after a start, the replica does not know yet whose records it must refuse.
+    for (let ms = 0; this.#members() && !store.state.options.rights?.members.size; ms += LOOK_MS) {
+      if (ms > OPENING_MS) {
+        throw new NineError("EAGAIN", "The mesh has not opened the volume: see lux9 mesh status");
+      }
+      await pause(LOOK_MS, signal);
+    }
+    const own = [await this.homeSecret()];
+    const [mesh, members] = [this.host.mesh(), this.#members()];
+    const member = mesh ? [secretInPem(mesh.kept.secret)] : [];
+    return {
+      ...{ volume: volumeFacts(store, this.file.volume), memory: this.file.memory, work: this.work, members },
+      ...{ secrets: members ? [...member, ...own] : [...own, ...member], ...wishes },
+    };
+  }
+
+  #rest(beganMs: number): void {
+    const nowMs = performance.now();
+    const restedMs = Math.max(this.#restMs, beganMs - REST_OWED_MS) + (nowMs - beganMs) * REST_FACTOR;
+    this.#restMs = Math.min(restedMs, nowMs + REST_MS_MAX);
+  }
+
+  /** Undefined unless the volume is shared. */
+  #members(): UpdateJob["members"] {
+    const share = shareOf(this.host.mesh(), this.file.volume);
+    return share && membersOf(this.host, share, this.file.volume);
+  }
+
+  #mayWrite(): boolean {
+    return this.#members()?.writers.includes(this.host.mesh()!.kept.key) ?? true;
   }
 
   #checkShare(share: string | undefined): void {
@@ -259,13 +268,10 @@ export class Link {
   }
 
   #hasChanges(): boolean {
-    const { volume, memory: { head, snapshots = "" } } = this.file;
+    const { head, snapshots = "" } = this.file.memory;
     const store = this.#store?.store;
     if (head?.checkpoint === undefined) return true;
-    if (store === undefined) return false;
-    const mesh = this.host.mesh();
-    const share = shareOf(mesh, volume);
-    if (share && !membersOf(this.host, share, volume).writers.includes(mesh!.kept.key)) return false;
+    if (store === undefined || !this.#mayWrite()) return false;
     const stored = new Map(head.vector);
     const { index } = store;
     return index.applied < store.log.last || (store.unrecorded?.().files ?? 0) > 0 ||

@@ -104,16 +104,17 @@ export class OpenVault {
   }
 
   /**
-   * Notes the objects that are missing, and reads `count` random ones that were not read yet. Returns the names of objects
+   * Notes the objects that are missing, and reads the suspects and `count` random others. Returns the names of objects
    * that the head does not use, as an interrupted change leaves them.
    */
-  async audit(count: number): Promise<string[]> {
+  async audit(count: number, suspects: ReadonlySet<string> = new Set()): Promise<string[]> {
     await this.chunks();
     const unused = new Set<string>();
     for (const group of GROUPS) for (const name of await this.objects.store.list(group)) unused.add(name);
     const unread: Ref[] = [];
     for (const ref of this.#refs()) {
       if (!unused.delete(ref.name)) this.objects.damage.set(ref.name, "missing");
+      else if (suspects.has(ref.name)) await this.objects.read(ref);
       else if (!this.objects.sound.has(ref.name)) unread.push(ref);
     }
     for (let left = Math.min(count, unread.length); left > 0; left--) {

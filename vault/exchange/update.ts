@@ -104,8 +104,8 @@ class Update {
     });
     // A first upload that is interrupted goes on without the command that knew the paper key.
     if (head.serial === 0) await vault.commit({});
-    const audit = this.#memory.isDamaged ? Infinity : this.#isRebuilt ? job.audit ?? 0 : job.audit;
-    const unused = audit === undefined ? [] : await vault.audit(audit);
+    const audit = job.audit ?? (this.#memory.damaged || this.#isRebuilt ? 0 : undefined);
+    const unused = audit === undefined ? [] : await vault.audit(audit, new Set(this.#memory.damaged));
     // A rebuild may fail, and the objects of the head that is still in force are not known here.
     if (this.#mayWrite && !this.#isRebuilt && this.#objects.damage.size === 0) {
       for (const name of unused) await this.host.store.remove(name);
@@ -114,7 +114,7 @@ class Update {
     const isEven = !this.#isRebuilt && head.checkpoint !== undefined &&
       await this.#exchange(vault, by !== undefined && job.members?.writers.includes(by) ? by : undefined);
     await this.#finish(vault, isEven);
-    await this.#remember({ readers: digest, isDamaged: undefined });
+    await this.#remember({ readers: digest, damaged: undefined });
   }
 
   async removeUncommitted(): Promise<void> {
@@ -128,14 +128,16 @@ class Update {
     const damage = this.#isRebuilt ? undefined : this.#objects.damageText;
     if (damage !== undefined) {
       await this.host.notice(damage);
-      await this.#remember({ isDamaged: true });
+      await this.#remember({ damaged: [...this.#objects.damage.keys()] });
     }
     const isNeeded = !isEven || damage !== undefined;
     if (this.#mayWrite && volume.isWhole && (isNeeded || this.#isCheckpointDue(vault.head))) {
       await writeCheckpoint(vault, { ...volume, replica: this.host.replica });
       return await this.#remember({ snapshots: volume.snapshots });
     }
-    if (this.#mayWrite && this.#isHeadDue && !this.#isRebuilt) await vault.commit({});
+    // The date is that of the state, so it stays while the vault lacks changes.
+    const date = isEven ? {} : { time: vault.head.time };
+    if (this.#mayWrite && this.#isHeadDue && !this.#isRebuilt) await vault.commit(date);
     if (!isNeeded) return;
     throw new NineError(
       "EAGAIN",

@@ -6,6 +6,7 @@ import { NineError } from "../../os/mod.ts";
 import { call, mkdir, put } from "../../servers/volume/_fixture.ts";
 import { identityOf, newPaperKey, openHead, paperRecipient } from "../format/mod.ts";
 import { volumeFacts } from "../job/mod.ts";
+import type { FolderStore } from "../store/mod.ts";
 import { type Copy, World } from "./_vaults.ts";
 
 const bytesOf = (count: number) => new Uint8Array(randomBytes(count));
@@ -99,7 +100,11 @@ Deno.test("every flipped or dropped file is noticed, and the next update repairs
         );
         assert.match(found, /changed|damaged/, kind);
       }
-      await alpha.update({ audit: harm === flip ? Infinity : 0 });
+      // A repair that fails is taken up by the next update, without an audit.
+      const full = (store: FolderStore) =>
+        Object.assign(store, { put: () => Promise.reject(new NineError("ENOSPC", "full")) });
+      await assert.rejects(alpha.update({ audit: harm === flip ? Infinity : 0 }, full), /full/);
+      await alpha.update();
       assert.match(alpha.notices.splice(0).join(), harm === flip ? /changed|damaged/ : /missing/, kind);
       await alpha.update({ audit: Infinity });
       assert.deepEqual(alpha.notices, [], kind);

@@ -11,8 +11,8 @@ export const MEMORY = z.object({
   readers: z.string().optional(),
   /** The names of the snapshots at this node's last checkpoint. */
   snapshots: z.string().optional(),
-  /** Damage was found, and is not repaired yet. */
-  isDamaged: z.boolean().optional(),
+  /** Objects that were found damaged. Each update reads them first, until one has ended well. */
+  damaged: z.array(z.string()).optional(),
 });
 
 /** What a node remembers of a volume in a vault. Without it, an old state would look like a current one. */
