@@ -42,7 +42,7 @@ export class Drafter {
     return {
       plan: {
         argv,
-        command: commandOf(argv),
+        command: commandLine(argv),
         summary: this.#chosen(intent.says).replace(/[A-Z]{4,}/g, (slot) => this.#words(slot).join(" "))
           .replace(/ +(?= |$)/g, ""),
         intent: nameOf(intent),
@@ -51,7 +51,14 @@ export class Drafter {
         ...undoing,
         paths: [...new Set(fillings.flatMap(({ paths = [] }) => paths))],
         missing: open.map((slot) => SLOTS[slot].placeholder!),
-        notes: [...fillings.flatMap(({ notes = [] }) => notes), ...lacksPath ? notFound(this.situation) : []],
+        notes: [
+          ...fillings.flatMap(({ notes = [] }) => notes),
+          ...new Set(
+            fillings.flatMap(({ uses = [] }) => uses).filter(({ isGuess }) => isGuess)
+              .map(({ text }) => `Nothing is named "${text}", so this takes the nearest name.`),
+          ),
+          ...lacksPath ? notFound(this.situation) : [],
+        ],
       },
       unused: this.situation.mentions.filter((one) =>
         !one.isWeak && !fillings.some(({ uses }) => uses?.includes(one))
@@ -119,6 +126,6 @@ export class Drafter {
   }
 }
 
-function commandOf(argv: readonly string[]): string {
+function commandLine(argv: readonly string[]): string {
   return ["lux9", ...argv].map(shellWord).join(" ");
 }

@@ -28,7 +28,7 @@ export interface PlanOptions {
   readonly models?: readonly Model[];
 }
 
-/** Adds to the scores of intents, by their names. It has no say in operands, nor in what is asked back. */
+/** Adds to the scores of intents, by their names. It has no say in operands. */
 export type Model = (request: string, sentence: string) => Promise<ReadonlyMap<string, number>>;
 
 interface Candidate extends Draft {
@@ -44,12 +44,19 @@ const LIKENESS_WEIGHT = 2.5;
 const CHOICE_WEIGHT = 4.5;
 /** A choice counts for requests that are at least so alike. */
 const CHOICE_LIKENESS_MIN = 0.6;
+/** The commands of every day come first where the words leave a choice. */
+const COMMON =
+  /^(ls|cat PATHS|du|search|history|snapshot|status|doctor|advise|why|invite|share |mesh (status|peers)|conflicts ls|mv|cp \[|rm|get|put)/;
+const COMMON_BONUS = 0.25;
 const OPEN_SLOT_COST = 0.3;
 const UNUSED_NAME_COST = 0.5;
 /** A question is seldom an order. */
 const CHANGE_FOR_QUESTION_COST = 0.8;
 /** Less evidence than this for the best plan means that the request is about something else. */
-const EVIDENCE_MIN = 1.3;
+const EVIDENCE_MIN = { withName: -1, onTopic: 0.6, otherwise: 1.3, withForeignWords: 2 };
+/** The features of a request that is about a node at all. */
+const TOPIC =
+  /^(@path|@volume|file|folder|volume|snapshot|backup|history|node|mesh|others|sync|daemon|server|config|conflict|token|translator|space|damage|caughtup|vault|dotfile|mount|share|error|access|lost|search)$/;
 /** A plan that is so far behind the best one is not shown. */
 const LEAD_MAX = 4;
 
@@ -70,14 +77,18 @@ export async function planRequest(
   const situation = await situationOf(request, options);
   const traits = traitsOf(situation);
   if (traits.length === 0) return { answer: { request, question: NOT_UNDERSTOOD, plans: [] }, traits };
+  const drafter = new Drafter(situation, options.home);
+  const questionOf = ({ intent, plan }: Candidate) => questionFor(request, situation, intent, plan);
+  // The rules alone judge first, so that no model or earlier choice can talk a request past them.
+  const refusal = questionOf(rank(drafter, [])[0]);
+  if (refusal !== undefined) return { answer: { request, question: refusal, plans: [] }, traits };
+
   const extras = await Promise.all(
     (options.models ?? []).map((model) => model(request, sentenceOf(situation))),
   );
-  const ranked = rank(situation, [...extras, choiceScores(traits, options.choices ?? [])], options.home);
-
+  const ranked = rank(drafter, [...extras, choiceScores(traits, options.choices ?? [])]);
   const [best] = ranked;
-  const question = questionFor(request, situation, best.intent, best.plan) ??
-    (best.evidence < EVIDENCE_MIN ? NOT_UNDERSTOOD : undefined);
+  const question = questionOf(best) ?? (isUnderstood(situation, best) ? undefined : NOT_UNDERSTOOD);
   if (question !== undefined) return { answer: { request, question, plans: [] }, traits };
   const shown = ranked.filter((one) => one === best || isWorthShowing(situation, one, best))
     .filter((one, i, all) => all.findIndex(({ plan }) => plan.command === one.plan.command) === i);
@@ -113,12 +124,8 @@ async function situationOf(
   return { ...readingOf(words, mentions), around, now, findLocal };
 }
 
-function rank(
-  situation: Situation,
-  extras: readonly ReadonlyMap<string, number>[],
-  home?: string,
-): Candidate[] {
-  const drafter = new Drafter(situation, home);
+function rank(drafter: Drafter, extras: readonly ReadonlyMap<string, number>[]): Candidate[] {
+  const { situation } = drafter;
   const vector = vectorOf(traitsOf(situation));
   return INTENTS.flatMap((intent) => {
     const draft = drafter.draft(intent);
@@ -129,8 +136,24 @@ function rank(
     );
     const cost = OPEN_SLOT_COST * draft.plan.missing.length + UNUSED_NAME_COST * draft.unused.length +
       (draft.plan.changes && situation.features.has("asks") ? CHANGE_FOR_QUESTION_COST : 0);
-    return { ...draft, intent, evidence, score: evidence - cost };
+    return {
+      ...draft,
+      intent,
+      evidence,
+      score: evidence - cost + (COMMON.test(intent.run) ? COMMON_BONUS : 0),
+    };
   }).sort((a, b) => b.score - a.score);
+}
+
+function isUnderstood({ features, mentions }: Reading, { evidence }: Candidate): boolean {
+  const kind = mentions.some(({ isWeak, isGuess, time }) => !isWeak && !isGuess && !time)
+    ? "withName"
+    : [...features.keys()].some((feature) => TOPIC.test(feature))
+    ? "onTopic"
+    : features.has("@other")
+    ? "withForeignWords"
+    : "otherwise";
+  return evidence >= EVIDENCE_MIN[kind];
 }
 
 function choiceScores(traits: readonly string[], choices: readonly Choice[]): Map<string, number> {
@@ -145,7 +168,7 @@ function choiceScores(traits: readonly string[], choices: readonly Choice[]): Ma
 
 /** A plan that destroys something is never offered on likeness alone. */
 function isWorthShowing(reading: Reading, { intent, plan, score }: Candidate, best: Candidate): boolean {
-  return score > 0.3 && score > best.score - LEAD_MAX && !isSweeping(reading, intent, plan) &&
+  return score > 0 && score > best.score - LEAD_MAX && !isSweeping(reading, intent, plan) &&
     (!intent.destroys || cueScore(intent, reading) > 0);
 }
 

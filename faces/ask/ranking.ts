@@ -1,5 +1,5 @@
 import { INTENTS } from "./intents/catalogue.ts";
-import { examplesOf, type Intent } from "./intents/intent.ts";
+import { commandOf, examplesOf, type Intent } from "./intents/intent.ts";
 import { wordsOf } from "./language/words.ts";
 import type { Mention } from "./names/mentions.ts";
 import { featureOf, type Reading, readingOf, traitsOf } from "./reading.ts";
@@ -37,10 +37,12 @@ const EXAMPLE_VALUES: Readonly<Record<string, string>> = {
 
 /** The examples of each intent, read as a request is. */
 export const EXAMPLES: ReadonlyMap<Intent, readonly Reading[]> = new Map(
-  INTENTS.map((intent) => [intent, examplesOf(intent).map(readExample)]),
+  INTENTS.map((intent) => [intent, [...examplesOf(intent), commandOf(intent)].map(readExample)]),
 );
 
-const CUES = new Map(INTENTS.map((intent) => [intent, intent.cues.split(",").map(parseCue)]));
+const CUES = new Map(
+  INTENTS.map((intent) => [intent, [...intent.cues.split(","), ownWordsOf(intent)].map(parseCue)]),
+);
 const INTENTS_WITH = Map.groupBy(
   [...EXAMPLES.values()].flatMap((all) => [...new Set(all.flatMap(traitsOf))]),
   String,
@@ -56,7 +58,7 @@ export function cueScore(intent: Intent, { features }: Reading): number {
     let sum = bonus;
     for (const term of terms) {
       const weight = Math.max(...term.features.map((one) => (features.get(one) ?? 0) * weightOf(one)));
-      if (term.isAbsent ? term.features.some((one) => features.get(one) === 1) : weight === 0) return 0;
+      if (term.isAbsent ? term.features.some((one) => (features.get(one) ?? 0) >= 1) : weight === 0) return 0;
       if (!term.isAbsent) sum += weight;
     }
     return sum;
@@ -88,6 +90,12 @@ export function cosine(a: Vector, b: Vector): number {
 
 function weightOf(feature: string): number {
   return feature.startsWith("@") || feature === "asks" ? LIGHT_WEIGHT : 1;
+}
+
+/** The cue for somebody who types the command itself. */
+function ownWordsOf(intent: Intent): string {
+  const [first, ...rest] = commandOf(intent).split(" ");
+  return [`^${first}`, ...rest.map((word) => `=${word}`), ...rest.length > 0 ? ["+"] : []].join(" ");
 }
 
 function parseCue(cue: string): { terms: Term[]; bonus: number } {

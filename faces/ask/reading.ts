@@ -1,7 +1,7 @@
 import { type Phrase, phrasesIn } from "./language/concepts.ts";
 import { LEXICON } from "./language/lexicon.ts";
 import { spanIn } from "./language/times.ts";
-import { FILLERS, stemOf, type Word } from "./language/words.ts";
+import { FILLERS, stemOf, type Word, wordsOf } from "./language/words.ts";
 import { ADDRESS, type Mention } from "./names/mentions.ts";
 import { isKnown } from "./vocabulary.ts";
 
@@ -13,10 +13,12 @@ export interface Reading {
   readonly plain: readonly Word[];
   readonly mentions: readonly Mention[];
   readonly phrases: readonly Phrase[];
-  /** With weights up to 1: `concept`, `.stem`, `=spelling`, `@kind` and `asks`. */
+  /** With weights around 1: `concept`, `.stem`, `=spelling`, `^first` word, `@kind` and `asks`. */
   readonly features: ReadonlyMap<string, number>;
 }
 
+/** The first word of an order is its verb. */
+const LEADING_WEIGHT = 1.3;
 export const SIZE = /\b(\d+(?:\.\d+)?) ?([kmgt])(?:i?b|ig|eg|igabyte|egabyte|erabyte|ilobyte)?s?\b/i;
 export const INVITATION = /^lux9[a-z0-9]{20,}$/i;
 export const RELEASE = /^v?\d+\.\d+(\.\d+)?(-[\w.]+)?$/;
@@ -31,7 +33,13 @@ export function readingOf(words: readonly Word[], mentions: readonly Mention[]):
   const features = new Map<string, number>();
   const add = (feature: string, weight = 1) =>
     features.set(feature, Math.max(weight, features.get(feature) ?? 0));
-  for (const { concept } of phrases) add(concept);
+  const first = plain.findIndex(({ stem }) => !FILLERS.has(stem));
+  for (const { concept, places } of phrases) add(concept, places[0] <= first ? LEADING_WEIGHT : 1);
+  if (first >= 0) add(`^${plain[first].spelling}`);
+  // "garbage-collect"
+  for (const { spelling } of plain.filter(({ stem }) => stem.includes("-") && !isKnown(stem))) {
+    for (const { concept } of phrasesIn(wordsOf(spelling.replaceAll("-", " ")))) add(concept);
+  }
   for (const { stem, spelling } of plain.filter(({ stem }) => stem !== "")) {
     add(`.${stem}`);
     add(`=${spelling}`);
@@ -63,13 +71,13 @@ export function readingOf(words: readonly Word[], mentions: readonly Mention[]):
 
 /** The feature that a term of a cue stands for. */
 export function featureOf(term: string): string {
-  return /^[@=]|^asks$/.test(term) || Object.hasOwn(LEXICON, term) ? term : `.${stemOf(term)}`;
+  return /^[@=^]|^asks$/.test(term) || Object.hasOwn(LEXICON, term) ? term : `.${stemOf(term)}`;
 }
 
 /** The features by which two requests are alike. */
 export function traitsOf({ features }: Reading): string[] {
   return [...features.keys()].filter((one) =>
-    !one.startsWith("=") && !(one.startsWith(".") && FILLERS.has(one.slice(1)))
+    !/^[=^]/.test(one) && !(one.startsWith(".") && FILLERS.has(one.slice(1)))
   );
 }
 

@@ -27,7 +27,7 @@ export class Models {
     try {
       const advice = "For a proxy set HTTPS_PROXY, for mirrors HF_ENDPOINT and NPM_CONFIG_REGISTRY";
       if (!this.has(name)) {
-        const flags = ["--no-config", "--allow-net", "--allow-env", `--allow-write=${part}`];
+        const flags = ["--no-config", "--allow-net", "--allow-env", "--allow-read", `--allow-write=${part}`];
         await this.#deno(
           ["run", ...flags, beside("download.ts"), name, part],
           `The model was not fetched. ${advice}`,

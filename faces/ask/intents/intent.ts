@@ -12,8 +12,8 @@ export interface Intent {
   /** It removes or replaces something, so a sweeping request, or one without an object, is asked back. */
   readonly destroys?: true;
   /**
-   * Keywords, as alternatives with commas between. All terms of one must be there: a word, a concept of the lexicon, `@kind` for a
-   * name of that kind, `asks` for a question, `a|b` for either, `!a` for its absence. Each `+` or `-` changes the weight.
+   * Keywords, as alternatives with commas between. All terms of one must be there: a concept of the lexicon, a word in any form,
+   * `=word` in just this form, `^word` at the beginning, `@kind` for a name of that kind, `asks` for a question, `a|b` for either, `!a` for its absence. Each `+` or `-` changes the weight.
    */
   readonly cues: string;
   /** Requests, with `|` or a new line between. A word in capitals stands for a name of that kind. */
@@ -33,6 +33,11 @@ export type Undo =
 /** The command up to its first slot: `cat PAST`, `rollback --list`. No two intents have the same. */
 export function nameOf({ run }: Intent): string {
   return /^[^A-Z[]*[A-Z]*/.exec(run)![0].trim();
+}
+
+/** `snapshot restore` */
+export function commandOf({ run }: Intent): string {
+  return /^[a-z -]*?(?= [^a-z]|$)/.exec(run)![0];
 }
 
 export function examplesOf({ examples }: Intent): string[] {

@@ -12,49 +12,59 @@ export const MESH: readonly Intent[] = [{
   run: "mesh status",
   says: "Show the mesh, its nodes, and which copies are behind",
   cues:
-    `status mesh|sync|others|@node +, caughtup ++, caughtup @node|node|others|@volume, asks mesh +, asks sync +, asks shared|subscribed +, asks online @node|node|others,
-    why|not sync +, asks @node`,
-  examples:
-    `how is the mesh doing | is everything in sync | is NODE up to date | have my changes reached the other machines | mesh overview
-    which volumes are shared | is syncing finished | why is NODE not syncing | who has a copy of VOLUME | is NODE online`,
+    `status mesh|sync|others|@node +, caughtup ++, caughtup @node|node|others|@volume, asks mesh +, asks sync +,
+    asks shared|subscribed +, asks online @node|node|others, why|not sync +, asks @node, @node,
+    asks safe|safely stop|shutdown|wipe caughtup|sync +, asks copy|holder|where @volume, trouble|error sync|@node +`,
+  examples: `how is the mesh doing | is everything in sync | is NODE up to date
+    have my changes reached the other machines | mesh overview | which volumes are shared | is syncing finished
+    why is NODE not syncing | who has a copy of VOLUME | is NODE online | when did we last hear from NODE
+    has NODE got my latest changes | is it all copied to the others | sync seems stuck`,
 }, {
   run: "mesh peers",
   says: "List the other nodes, and how they are reached",
-  cues:
-    "asks =nodes|=machines|=devices|=computers|=members|others ++, asks who online|mesh +, asks online node|others|@node +, =peers +, asks online, asks direct|directly|relayed|address @node|node",
-  examples:
-    `which nodes are online | list my devices | who is connected | show the peers | what other machines are in the mesh
-    is NODE connected directly or by a relay | who else is there`,
+  cues: `asks =nodes|=machines|=devices|=computers|=members|others ++, asks who online|mesh +,
+    asks online node|others|@node +, =peers +, asks online, asks direct|directly|relayed|address @node|node, @node -,
+    asks who sync|status|up +, asks many node|others +`,
+  examples: `which nodes are online | list my devices | who is connected | show the peers
+    what other machines are in the mesh | is NODE connected directly or by a relay | who else is there
+    who am I syncing with | who is up`,
 }, {
   run: "mesh ping NODE",
   says: "Measure how long NODE takes to answer",
-  cues: "latency @node ++, =ping ++, latency, online|status @node +, check|fast|slow|speed online|link @node",
-  examples:
-    "ping NODE | what is the latency to NODE | can I reach NODE | is NODE alive | how fast is the connection to NODE | does NODE respond",
+  cues:
+    "latency @node ++, =ping ++, latency, online|status @node +, check|fast|slow|speed online|link @node, @node -",
+  examples: `ping NODE | what is the latency to NODE | can I reach NODE | is NODE alive
+    how fast is the connection to NODE | does NODE respond | can I talk to NODE | is NODE slow`,
 }, {
   run: "mesh netcheck",
   says: "Check whether other nodes can reach this one",
   cues:
-    "nat ++, others|node latency|connect self|me +, check|diagnose|trouble =network|connection +, error connect +",
+    `nat ++, others|node latency|connect self|me +, check|diagnose|trouble =network|connection +, error connect +,
+    error nat +, error node|others|@node connect|latency +, behind nat +`,
   examples:
-    "can other nodes reach me | am I behind a NAT | check my network | is the firewall blocking connections | why can nobody connect to this machine",
+    `can other nodes reach me | am I behind a NAT | check my network | is the firewall blocking connections
+    why can nobody connect to this machine | others can not get through to me`,
 }, {
   run: "invite [--role ROLE] [--expires SPAN]",
   says: "Make an invitation into the mesh",
   undo: { never: "an invitation holds until it is used or expires" },
-  cues:
-    "invite ++, =add|connect|link|hook|bring|=new node +, =add|connect|allow|get node|friend|colleague|someone mesh|join +, make code|link join",
+  cues: `invite ++, =add|connect|link|hook|bring|=new node +,
+    =add|connect|allow|get node|friend|colleague|someone mesh|join +, make code|link join, invite node +,
+    invite outsider, ^add node|desktop|laptop mesh ++,
+    join node|outsider|brother|sister|wife|husband !self !@invitation +, can|let|allow|may join +`,
   examples:
-    `invite a new machine | add my laptop to the mesh | create an invitation | I want to connect another computer | get my phone onto the network
-    let a friend join | pair a new device | give me a code so that another node can join`,
+    `invite a new machine | add my laptop to the mesh | create an invitation | I want to connect another computer
+    get my phone onto the network | let a friend join | pair a new device | give me a code so that another node can join
+    my other laptop should be part of this | hook up the computer that I bought | how do I get a second machine in`,
 }, {
   run: "join INVITATION",
   says: "Join a mesh",
   undo: { never: "lux9 mesh leave takes the node out of its mesh" },
   cues:
-    "@invitation +++, join +, join mesh +, join|accept|use|got|received|redeem|sent invite +, connect|=add self mesh",
-  examples:
-    "join the mesh with this invitation | I got an invite code | accept the invitation | connect this machine to an existing mesh",
+    `@invitation +++, join +, join mesh +, join|accept|use|got|received|redeem|sent invite +, connect|=add self mesh,
+    =have|=got|=received|=here|=with invite ++`,
+  examples: `join the mesh with this invitation | I got an invite code | accept the invitation
+    connect this machine to an existing mesh`,
 }, {
   run: "mesh leave --yes",
   says: "Take this node out of the mesh",
@@ -66,10 +76,11 @@ export const MESH: readonly Intent[] = [{
   says: "Remove NODE from the mesh",
   undo: { never: "the node needs a new invitation to come back" },
   destroys: true,
-  cues:
-    "revoke @node ++, revoke node +, remove|lost|unwanted|deny @node +, remove|lost node, remove|revoke @node|node mesh +, trust @node",
+  cues: `revoke @node ++, revoke node +, remove|lost|unwanted|deny @node +, remove|lost node,
+    remove|revoke @node|node mesh +, trust @node, stop|unwanted @node member|mesh +, @node -`,
   examples:
-    "remove NODE from the mesh | my laptop was stolen | kick NODE out | revoke NODE | I lost NODE, lock it out | NODE is not trusted any more",
+    `remove NODE from the mesh | my laptop was stolen | kick NODE out | revoke NODE | I lost NODE, lock it out
+    NODE is not trusted any more | NODE was sold | NODE should not be a member any more | NODE is dead`,
 }, {
   run: "mesh role NODE ROLE",
   says: "Give NODE the role ROLE",
@@ -82,10 +93,11 @@ export const MESH: readonly Intent[] = [{
   run: "mesh allow NODE [PATH] [--write ?write] [--cpu ?cpu] [--net ADDRESS]",
   says: "Let NODE use [PATH of] this node",
   undo: "configuration",
-  cues: "allow @node ++, allow @node @path|cpu +, access @node @path, allow node, share @node @path !@volume",
-  examples:
-    `let NODE read FOLDER | give NODE write access to FOLDER | allow NODE to run programs here | grant NODE access to FOLDER
-    NODE should be able to see FOLDER | permit NODE to use my processor`,
+  cues: `allow @node ++, allow @node @path|cpu +, access @node @path, allow node, share @node @path !@volume,
+    =can|=should @node @path !asks +, @node @path`,
+  examples: `let NODE read FOLDER | give NODE write access to FOLDER | allow NODE to run programs here
+    grant NODE access to FOLDER | NODE should be able to see FOLDER | permit NODE to use my processor
+    NODE may look into FOLDER`,
 }, {
   run: "mesh deny NODE [PATH] [--cpu ?cpu] [--net ADDRESS]",
   says: "Take back what NODE may use [of PATH]",
@@ -97,9 +109,11 @@ export const MESH: readonly Intent[] = [{
 }, {
   run: "mesh allowed",
   says: "List what other nodes may use of this one",
-  cues: "asks access|allow @node|others|node +, asks access +, asks what|who can @node|others|node",
+  cues: `asks access|allow @node|others|node +, asks access +, asks what|who can @node|others|node,
+    asks did|have|has give|gave|given|allow|granted @node ++`,
   examples:
-    "what may other nodes access | what is NODE allowed to do here | who has access to my files | list the grants | what can NODE see",
+    `what may other nodes access | what is NODE allowed to do here | who has access to my files | list the grants
+    what can NODE see`,
 }, {
   run: "mesh pause [NAMEDVOLUME]",
   says: "Stop exchanging changes [of NAMEDVOLUME] with other nodes",
@@ -129,11 +143,12 @@ export const MESH: readonly Intent[] = [{
   run: "share SHARED [--sync ?@local] [--with NODES] [--read-only ?readonly]",
   says: "Share SHARED with other nodes [(only NODES)]",
   undo: { never: "other nodes may copy it at once; lux9 unshare stops sharing" },
-  cues:
-    `share +, share @volume|@local|@path|volume|folder +, share @node|others +, allow|sync|upload others|@node @volume|@local +, sync @local|@volume|@folder across|between|others +`,
-  examples:
-    `share VOLUME with NODE | share the volume VOLUME with everyone read-only | make VOLUME available to my other machines | share LOCAL
-    let the others have VOLUME | offer VOLUME to the mesh | sync LOCAL across my computers | I want VOLUME on NODE too`,
+  cues: `share +, share @volume|@local|@path|volume|folder +, share @node|others +,
+    allow|sync|upload others|@node @volume|@local +, sync @local|@volume|@folder across|between|others +,
+    @node @volume +, give|need|send|get @node @volume, allow sync @volume +`,
+  examples: `share VOLUME with NODE | share the volume VOLUME with everyone read-only
+    make VOLUME available to my other machines | share LOCAL | let the others have VOLUME | offer VOLUME to the mesh
+    sync LOCAL across my computers | I want VOLUME on NODE too | NODE needs VOLUME | give NODE a copy of VOLUME`,
 }, {
   run: "unshare NAMEDVOLUME",
   says: "Stop sharing the volume NAMEDVOLUME",
@@ -155,17 +170,19 @@ export const MESH: readonly Intent[] = [{
   says: "Stop keeping the volume NAMEDVOLUME up to date here; its files stay",
   undo: { never: "lux9 subscribe starts it again" },
   cues:
-    "unsubscribe ++, unsubscribe @volume +, stop|remove|unwanted subscribe|subscription|copy @volume|volume +, stop sync @volume +, stop|unwanted @volume self +, stop subscription +",
+    `unsubscribe ++, unsubscribe @volume +, stop|remove|unwanted subscribe|subscription|copy @volume|volume +,
+    stop sync @volume +, stop|unwanted @volume self +, stop subscription +`,
   examples:
-    "unsubscribe from VOLUME | stop keeping a copy of VOLUME here | I no longer want VOLUME on this machine | stop syncing VOLUME to this laptop",
+    `unsubscribe from VOLUME | stop keeping a copy of VOLUME here | I no longer want VOLUME on this machine
+    stop syncing VOLUME to this laptop | drop my copy of VOLUME | VOLUME is too big for this laptop`,
 }, {
   run: "forward PORT --via NODE REMOTE",
   says: "Reach REMOTE of NODE at port PORT of this machine",
   undo: { never: "it runs until you stop it" },
-  cues:
-    "forward ++, port @node ++, port @number, latency|connect|access @node database|@address|ssh|postgres",
-  examples:
-    "forward port NUMBER from NODE | tunnel to the database on NODE | reach port NUMBER on NODE | proxy my traffic through NODE",
+  cues: `forward ++, port @node ++, port @number, latency|connect|access @node database|@address|ssh|postgres,
+    @node @number +, @node postgres|mysql|redis|database|vnc|rdp|grafana +`,
+  examples: `forward port NUMBER from NODE | tunnel to the database on NODE | reach port NUMBER on NODE
+    proxy my traffic through NODE | get at the database of NODE on NUMBER`,
 }, {
   run: "cpu NODE -- COMMAND",
   says: "Run COMMAND on NODE, with the files of this folder",
@@ -200,9 +217,9 @@ export const MESH: readonly Intent[] = [{
   run: "update roll RELEASE [--canary NODE]",
   says: "Update the nodes to RELEASE, one at a time",
   undo: { never: "lux9 update rollback takes the nodes back" },
-  cues: "update +, update node|daemon|mesh|release|@release +",
-  examples:
-    "update all nodes | upgrade lux9 to the newest version | roll out the release to the fleet | install the new version everywhere",
+  cues: "update +, update node|daemon|mesh|release|@release +, @release +, @release node|others +",
+  examples: `update all nodes | upgrade lux9 to the newest version | roll out the release to the fleet
+    install the new version everywhere | bring every machine to the new release`,
 }, {
   run: "update status",
   says: "Show the update, and the version of each node",

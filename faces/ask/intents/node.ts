@@ -3,18 +3,19 @@ import type { Intent } from "./intent.ts";
 export const NODE: readonly Intent[] = [{
   run: "status",
   says: "Show the state of the node",
-  cues:
-    "status +, status daemon +, asks daemon, asks everything|thing status|good, asks event, asks memory|connections|load",
-  examples:
-    `is the node running | status | how are things | is lux9 up | is everything all right | what state is the node in | give me a summary
-    how long has it been running | how much memory does the node use`,
+  cues: `status +, status daemon +, asks daemon, asks everything|thing status|good, asks event,
+    asks memory|connections|load`,
+  examples: `is the node running | status | how are things | is lux9 up | is everything all right
+    what state is the node in | give me a summary | how long has it been running | how much memory does the node use
+    all good | are you there | how is it going`,
 }, {
   run: "up --detach",
   says: "Start the node in the background",
   undo: { run: "down" },
-  cues: "start daemon|=node +, start -, start background",
+  cues: "start daemon|=node +, start background, =wake +, start !@other !@server !@path +",
   examples:
-    "start the node | launch lux9 in the background | bring the daemon up | turn it on | get the node running",
+    `start the node | launch lux9 in the background | bring the daemon up | turn it on | get the node running
+    wake up`,
 }, {
   run: "down",
   says: "Stop the node",
@@ -43,66 +44,77 @@ export const NODE: readonly Intent[] = [{
 }, {
   run: "doctor",
   says: "Check this machine and the node",
-  cues:
-    "diagnose ++, check daemon|self|setup|trouble|everything +, trouble +, healthy|health +, missing|installed fuse|anything|everything",
+  cues: `diagnose ++, check daemon|self|setup|trouble|everything +, trouble +, healthy|health +,
+    missing|installed fuse|anything|everything, trouble install|setup|machine +`,
   examples:
-    `run diagnostics | something is wrong, check my setup | is this machine set up correctly | health check | troubleshoot the node
-    nothing works | check whether everything that is needed is installed`,
+    `run diagnostics | something is wrong, check my setup | is this machine set up correctly | health check
+    troubleshoot the node | nothing works | check whether everything that is needed is installed
+    something is fishy with my install`,
 }, {
   run: "advise",
   says: "List what needs attention, each with a command",
-  cues: "advice ++, asks anything|any trouble|fix|do +, trouble, asks only|single one copy",
+  cues:
+    "advice ++, asks anything|any trouble|fix|do +, trouble, asks only|single one copy, asks safe file|data +",
   examples:
-    `any advice | what should I fix | is there anything I should worry about | do you have recommendations | what needs my attention
-    are there problems | is my data safe | how can I improve my setup`,
+    `any advice | what should I fix | is there anything I should worry about | do you have recommendations
+    what needs my attention | are there problems | is my data safe | how can I improve my setup
+    what would you change about my setup | am I doing anything wrong | could I lose data`,
 }, {
   run: "undo",
   says: "Take back the last plan that ran",
   undo: { never: "it is an undo itself" },
-  cues: "undo +, undo|restore last|that|just command|action|thing|change|step|did|operation !@path !config +",
-  examples:
-    "undo that | take back the last thing | undo what you just did | reverse the last command | that was a mistake, undo",
+  cues: `undo !config +, =oops|=whoops !@path +,
+    undo|restore last|that|just command|action|thing|step|did|operation|change !@path !config +,
+    ^undo !config !@path !agent +`,
+  examples: `undo that | take back the last thing | undo what you just did | reverse the last command
+    that was a mistake, undo | scratch that | oops`,
 }, {
   run: "serve LOCAL PLACE",
   says: "Show the folder LOCAL at PLACE in the tree",
   undo: "configuration",
   cues:
-    "serve ++, serve @local +, =add|share|mount|appear|visible|available @local|folder tree|at +, =add|expose @local",
-  examples:
-    "serve LOCAL at FOLDER | add my folder LOCAL to the tree | make LOCAL appear in the tree | expose a directory of this machine",
+    `serve ++, serve @local +, =add|share|mount|appear|visible|available @local|folder tree|at +, =add|expose @local,
+    appear|visible|available|show|accessible @local @path ++`,
+  examples: `serve LOCAL at FOLDER | add my folder LOCAL to the tree | make LOCAL appear in the tree
+    expose a directory of this machine`,
 }, {
   run: "mount LOCAL",
   says: "Mount the tree on the folder LOCAL",
   undo: { run: "umount LOCAL" },
   cues: "mount +, mount @local|tree +, =mount +",
   examples:
-    "mount the tree at LOCAL | I want to use the files in my file manager | make it appear as a normal folder | mount lux9 on LOCAL",
+    `mount the tree at LOCAL | I want to use the files in my file manager | make it appear as a normal folder
+    mount lux9 on LOCAL | use my files from my editor like ordinary ones`,
 }, {
   run: "umount LOCAL",
   says: "Unmount the tree from LOCAL",
   undo: { never: "lux9 mount mounts it again" },
-  cues: "unmount ++, unmount @local +, remove|stop|disconnect =mount +",
+  cues:
+    `unmount ++, unmount @local +, remove|stop|disconnect =mount +, remove|stop|disconnect|undo mount @local +,
+    remove|stop|disconnect|undo =mount ++`,
   examples: "unmount LOCAL | eject the mounted folder | detach the tree from LOCAL",
 }, {
   run: "plan",
   says: "Show what lux9.yaml would change",
-  cues: "preview config ++, preview apply +, check|compare config +, preview",
-  examples:
-    "what would my config change | preview the configuration | dry run of the new settings | check my edits to the config before applying",
+  cues:
+    "preview config ++, preview apply +, check|compare config +, preview, asks edited|tweaked|changed|new config +",
+  examples: `what would my config change | preview the configuration | dry run of the new settings
+    check my edits to the config before applying | I tweaked the config, what will it do`,
 }, {
   run: "apply",
   says: "Put lux9.yaml into force",
   undo: { never: "lux9 rollback goes back to the configuration before" },
   cues: "apply config ++, =apply +, edited|compare|update|use|live config",
-  examples:
-    "apply the configuration | reload the config | I edited the settings, make them take effect | activate my changes",
+  examples: `apply the configuration | reload the config | I edited the settings, make them take effect
+    activate my changes | make the new config live`,
 }, {
   run: "rollback",
   says: "Go back to the previous configuration",
   undo: "configuration",
-  cues: "restore|undo config ++, lost|previous config +, =rollback !@path !@time",
-  examples:
-    "go back to the previous configuration | undo my last config change | revert the settings | the new config broke things, roll it back",
+  cues: `restore|undo config ++, lost|previous config +, =rollback !@path !@time, config @time +,
+    trouble|error config after|since|new, restore|undo config change|last|edit ++`,
+  examples: `go back to the previous configuration | undo my last config change | revert the settings
+    the new config broke things, roll it back | my settings were better TIME`,
 }, {
   run: "rollback --list",
   says: "List the earlier configurations",
@@ -140,14 +152,17 @@ export const NODE: readonly Intent[] = [{
   run: "open",
   says: "Open the node's page in a browser",
   cues: "browser ++, =open|show|start browser +, =open dashboard|interface +",
-  examples: "open the web page | show it in my browser | is there a graphical interface | launch the web ui",
+  examples: `open the web page | show it in my browser | is there a graphical interface | launch the web ui
+    I would rather click than type`,
 }, {
   run: "token create [--user USER] [--scope SCOPE] [--expires SPAN]",
   says: "Make a token for HTTP",
   undo: { never: "lux9 token revoke ends a token" },
-  cues: "make|=get|give|need token +, token !asks +, access|allow http|api|webdav|script|app +",
-  examples:
-    "create a token | I need an api key for my script | generate a read-only token for FOLDER that expires in SPAN | credentials for webdav",
+  cues: `make|=get|give|need token +, token !asks +, access|allow http|api|webdav|script|app +,
+    token http|script|job|app|curl +`,
+  examples: `create a token | I need an api key for my script
+    generate a read-only token for FOLDER that expires in SPAN | credentials for webdav
+    my script has to authenticate over http`,
 }, {
   run: "token ls",
   says: "List the tokens and browser sessions",
@@ -164,9 +179,10 @@ export const NODE: readonly Intent[] = [{
   says: "Make a link by which anybody can read PATH",
   undo: { never: "lux9 share-link revoke ends a link" },
   cues:
-    "link|url @path +, share|make|public|send|download link|url @path|@span +, share link|url +, public link|url +",
-  examples:
-    "make a public link to FILE | share FILE by a link that expires in SPAN | give me a url for FOLDER that I can send to a friend",
+    `link|url @path +, share|make|public|send|download link|url @path|@span +, share link|url +, public link|url +,
+    share|upload|give|show outsider @path +`,
+  examples: `make a public link to FILE | share FILE by a link that expires in SPAN
+    give me a url for FOLDER that I can send to a friend | send FILE to someone without an account`,
 }, {
   run: "share-link ls",
   says: "List the share links",
@@ -220,9 +236,9 @@ export const NODE: readonly Intent[] = [{
   run: "quota LIMITED BOUND",
   says: "Set a limit: LIMITED BOUND",
   undo: "configuration",
-  cues: "limit @size ++, limit !asks +, give|allow @size +, bandwidth +",
-  examples:
-    "limit the user to SIZE | set a quota of SIZE on VOLUME | throttle the bandwidth of NODE | cap how much VOLUME may grow",
+  cues: "limit @size ++, limit !asks +, give|allow @size +, bandwidth +, @size @other|user|@volume|@node +",
+  examples: `limit the user to SIZE | set a quota of SIZE on VOLUME | throttle the bandwidth of NODE
+    cap how much VOLUME may grow`,
 }, {
   run: "audit verify",
   says: "Check the hash chain of the audit log",
@@ -233,7 +249,8 @@ export const NODE: readonly Intent[] = [{
   says: "Encrypt the node's home",
   undo: { never: "the plain files are removed" },
   cues: "encrypt ++, encrypt home|disk|daemon|everything +, protect theft|steal|stolen",
-  examples: "encrypt my data at rest | protect the home with a passphrase | turn on encryption",
+  examples: `encrypt my data at rest | protect the home with a passphrase | turn on encryption
+    nobody should be able to read my files if this laptop is stolen`,
 }, {
   run: "home unlock",
   says: "Unlock the encrypted home",
@@ -255,7 +272,9 @@ export const NODE: readonly Intent[] = [{
   run: "vault add VOLUME VAULT",
   says: "Keep an encrypted copy of the volume VOLUME in VAULT",
   undo: { never: "lux9 vault rm stops it" },
-  cues: "vault +, make|backup|copy|subscribe|upload vault +, encrypt|backup @volume @local +",
+  cues:
+    `vault +, make|backup|copy|subscribe|upload vault +, encrypt|backup @volume @local +, encrypt backup|copy ++,
+    vault @local ++, encrypt backup|copy @local ++, upload|make encrypt backup|copy @local ++`,
   examples:
     "keep an encrypted copy of VOLUME on my usb disk | add a vault at LOCAL | back up VOLUME to an external drive",
 }, {
@@ -266,7 +285,7 @@ export const NODE: readonly Intent[] = [{
 }, {
   run: "vault check [NAMEDVOLUME] VAULT",
   says: "Rehearse a restore from the vault VAULT",
-  cues: "check|damage vault ++",
+  cues: "check|damage vault ++, check backup restore +",
   examples: "check the vault | can my encrypted backup be restored",
 }, {
   run: "vault restore VAULT",
@@ -278,7 +297,7 @@ export const NODE: readonly Intent[] = [{
   run: "link LOCAL",
   says: "Keep LOCAL the same on your machines",
   undo: "configuration",
-  cues: "dotfile|@dotfile ++, dotfile|@dotfile sync|link|share|same|keep ++, link @local +",
+  cues: "dotfile|@dotfile ++, dotfile|@dotfile sync|link|share|same|keep ++, link @local +, sync @dotfile ++",
   examples: "sync my dotfiles | keep my bashrc the same on all machines | link LOCAL",
 }, {
   run: "link ls",
@@ -300,7 +319,7 @@ export const NODE: readonly Intent[] = [{
 }, {
   run: "version",
   says: "Print the versions of Lux9 and its parts",
-  cues: "asks release !@path +, release daemon !@path, =version !@path",
+  cues: "asks release !@path +, release daemon !@path, =version !@path, which|what =lux9|deno !status +",
   examples: "which version is this | what version of lux9 am I running | print the version number",
 }, {
   run: "help",

@@ -8,14 +8,16 @@ export const PROGRAMS: readonly Intent[] = [{
 }, {
   run: "server logs SERVER [--follow ?follow]",
   says: "Print the output, starts and exits of the server SERVER",
-  cues: "log @server|server ++, why|error|process|crash|trouble @server ++, why|crash server",
-  examples:
-    "show the logs of SERVER | why did SERVER crash | what has the server SERVER printed | SERVER keeps dying, what does it say",
+  cues: `log @server|server ++, why|error|process|crash|trouble @server ++, why|crash server, @server,
+    asks log @server +`,
+  examples: `show the logs of SERVER | why did SERVER crash | what has the server SERVER printed
+    SERVER keeps dying, what does it say | what is SERVER complaining about`,
 }, {
   run: "server restart SERVER",
   says: "Restart the server SERVER",
   undo: { never: "state that the server kept only in memory is lost" },
-  cues: "restart @server|server ++, restart, stuck|hang|hung|frozen|unresponsive|kick @server|server +",
+  cues: `restart @server|server ++, restart, stuck|hang|hung|frozen|unresponsive|kick @server|server +,
+    restart trouble @server +, @server -`,
   examples: "restart SERVER | bounce the SERVER server | SERVER is stuck | reboot the server",
 }, {
   run: "server stop SERVER",

@@ -1,13 +1,16 @@
 import type { Intent } from "./intent.ts";
 
 const RESTORING = {
-  cues:
-    `restore +, restore @path ++, restore @time|@snapshot|snapshot +, restore @path @time|@snapshot|snapshot|previous +, lost @path +, lost file|folder,
-    undo @path +, undo|download @path @time|@snapshot, @gone, release @path @time +, @path @time|@snapshot again|back|instead, @path from @time|@snapshot`,
+  cues: `restore +, restore @path ++, restore @time|@snapshot|snapshot +,
+    restore @path @time|@snapshot|snapshot|previous +, lost @path +, lost file|folder, undo @path +,
+    undo|download @path @time|@snapshot, @gone, release @path @time +, @path @time|@snapshot again|back|instead,
+    @path from @time|@snapshot, previous @file +, lost|previous @path @time|@snapshot +, @path @time|@snapshot, @path -`,
   examples:
-    `bring back FILE as it was TIME | restore FOLDER from the snapshot SNAPSHOT | I deleted FILE by mistake | undelete FILE
-    revert FILE to the version from TIME | roll VOLUME back to SNAPSHOT | recover FILE | I overwrote FILE and want the old one
-    put FOLDER back the way it was TIME | undo my changes to FILE | go back to the previous version of FILE | I need FILE from TIME`,
+    `bring back FILE as it was TIME | restore FOLDER from the snapshot SNAPSHOT | I deleted FILE by mistake
+    undelete FILE | revert FILE to the version from TIME | roll VOLUME back to SNAPSHOT | recover FILE
+    I overwrote FILE and want the old one | put FOLDER back the way it was TIME | undo my changes to FILE
+    go back to the previous version of FILE | I need FILE from TIME | make FOLDER look like it did TIME | FILE is ruined
+    I liked the earlier FILE better | FILE was fine TIME | return FILE to its state of TIME | FILE disappeared`,
 };
 
 export const VOLUMES: readonly Intent[] = [{
@@ -27,51 +30,61 @@ export const VOLUMES: readonly Intent[] = [{
   run: "history PATH",
   says: "List the versions of PATH",
   cues:
-    `history @path ++, history +, asks when|who compare|edit|edited|change|saved @path, release @path asks, compare @file +, lost @path,
-    restore @file, asks previous @file, asks @file @time, log|change of|to @file`,
+    `history @path ++, history +, asks when|who compare|edit|edited|change|saved @path, release @path asks,
+    compare @file +, lost @path, restore @file, asks previous @file, asks @file @time, log|change of|to @file, @file,
+    asks who @file +, previous @file, many|often @file history`,
   examples:
     `show the history of FILE | which versions of FILE are there | who changed FILE | list older versions of FILE
-    when was FILE edited | how has FILE changed over time | past revisions of FILE | is there an earlier version of FILE | what happened to FILE`,
+    when was FILE edited | how has FILE changed over time | past revisions of FILE | is there an earlier version of FILE
+    what happened to FILE | how many times was FILE saved | who has been editing FILE | older drafts of FILE
+    what did I do to FILE`,
 }, {
   run: "cat PAST",
   says: "Print an earlier version of the file",
-  cues: "read|show @file @time|@snapshot +, asks look|say @file @time|@snapshot",
-  examples:
-    "what did FILE say TIME | show me FILE as of TIME | print FILE from the snapshot SNAPSHOT | what did FILE look like TIME",
+  cues: `read|show @file @time|@snapshot +, asks look|say @file @time|@snapshot,
+    asks was|were|did @file @time|@snapshot +`,
+  examples: `what did FILE say TIME | show me FILE as of TIME | print FILE from the snapshot SNAPSHOT
+    what did FILE look like TIME | what was in FILE TIME`,
 }, {
   run: "snapshot create VOLUME NEWSNAPSHOT",
   says: "Make the snapshot NEWSNAPSHOT of the volume VOLUME",
   undo: { run: "snapshot rm VOLUME NEWSNAPSHOT" },
-  cues:
-    `make|save|download snapshot +, snapshot !asks !@snapshot +, backup +, backup @volume|volume|@folder, save|mark|remember|record|keep state|moment|now|current +,
-    snapshot called|named|now, before i mess|break|experiment|try|change|start`,
+  cues: `make|save|download snapshot +, snapshot !asks !@snapshot +, backup +, backup @volume|volume|@folder,
+    save|mark|remember|record|keep state|moment|now|current +, snapshot called|named|now,
+    before i mess|break|experiment|try|change|start, about to do|try|make|change +, go|come|return later +,
+    able restore|come|go|return ++`,
   examples:
-    `take a snapshot | snapshot VOLUME | make a snapshot of VOLUME called something | create a restore point | back up VOLUME
-    save the current state before I change things | freeze VOLUME as it is now | checkpoint my files so that I can go back later`,
+    `take a snapshot | snapshot VOLUME | make a snapshot of VOLUME called something | create a restore point
+    back up VOLUME | save the current state before I change things | freeze VOLUME as it is now
+    checkpoint my files so that I can go back later | I am about to do something risky | give me a fallback
+    mark this moment`,
 }, {
   run: "snapshot ls VOLUME",
   says: "List the snapshots of the volume VOLUME",
-  cues: "asks snapshot|backup ++, snapshot, =snapshots +",
+  cues: "asks snapshot|backup ++, snapshot, =snapshots +, asks restore point|state|far|available +",
   examples:
-    `list the snapshots | which snapshots does VOLUME have | show my restore points | what backups are there | when was the last snapshot taken
-    do I have any snapshots`,
+    `list the snapshots | which snapshots does VOLUME have | show my restore points | what backups are there
+    when was the last snapshot taken | do I have any snapshots | which points can I go back to`,
 }, {
   run: "snapshot rm VOLUME SNAPSHOTS",
   says: "Remove the snapshot SNAPSHOTS of the volume VOLUME",
   undo: { never: "versions that only this snapshot kept are deleted at the next collection" },
   destroys: true,
   cues:
-    "remove|unwanted snapshot|backup +, remove|unwanted @snapshot ++, remove|unwanted snapshot @snapshot +",
-  examples:
-    "delete the snapshot SNAPSHOT | remove SNAPSHOT | drop the old snapshot of VOLUME | I no longer need the snapshot SNAPSHOT",
+    `remove|unwanted snapshot|backup +, remove|unwanted @snapshot ++, remove|unwanted snapshot @snapshot +,
+    @snapshot -`,
+  examples: `delete the snapshot SNAPSHOT | remove SNAPSHOT | drop the old snapshot of VOLUME
+    I no longer need the snapshot SNAPSHOT`,
 }, {
   run: "snapshot diff VOLUME SINCE [UNTIL]",
   says: "List the changes in the volume VOLUME since SINCE [up to UNTIL]",
-  cues:
-    "compare +, compare @time|@snapshot|snapshot ++, since @time|@snapshot +, asks change|lost|modified|added|edited|new @time|@snapshot|since|recently +",
-  examples:
-    `what changed since TIME | compare SNAPSHOT with now | differences between SNAPSHOT and SNAPSHOT | what is new in VOLUME since the snapshot
-    which files were modified TIME | diff VOLUME against SNAPSHOT | what did I change TIME | show recent changes`,
+  cues: `compare +, compare @time|@snapshot|snapshot ++, since @time|@snapshot +,
+    asks change|lost|modified|added|edited|new @time|@snapshot|since|recently +, asks @time|@snapshot,
+    asks @time|@snapshot file|folder|work|@folder +, @snapshot -`,
+  examples: `what changed since TIME | compare SNAPSHOT with now | differences between SNAPSHOT and SNAPSHOT
+    what is new in VOLUME since the snapshot | which files were modified TIME | diff VOLUME against SNAPSHOT
+    what did I change TIME | show recent changes | what has been touched since TIME | anything different from SNAPSHOT
+    what did I work on TIME`,
 }, {
   run: "volume create NAME",
   says: "Make the volume NAME",
@@ -89,50 +102,58 @@ export const VOLUMES: readonly Intent[] = [{
   run: "volume info VOLUME",
   says: "Show the state of the volume VOLUME",
   cues:
-    "details|status volume|@volume +, details|status|asks volume @volume +, asks about @volume, many file @volume, many copy",
-  examples:
-    "details of the volume VOLUME | tell me about VOLUME | what state is VOLUME in | how many copies does VOLUME have | info on VOLUME",
+    `details|status volume|@volume +, details|status|asks volume @volume +, asks about @volume, many file @volume,
+    many copy, @volume -`,
+  examples: `details of the volume VOLUME | tell me about VOLUME | what state is VOLUME in
+    how many copies does VOLUME have | info on VOLUME`,
 }, {
   run: "volume verify VOLUME",
   says: "Check the volume VOLUME for damage",
-  cues: "damage ++, check damage +, check volume|@volume +, =verify +, =scrub @volume|volume",
+  cues: "damage ++, check damage +, check volume|@volume +, =verify +, =scrub @volume|volume, asks damage ++",
   examples:
-    `check VOLUME for damage | is my data corrupted | verify the integrity of VOLUME | run a checksum scan | are my files intact
-    the disk crashed, is VOLUME still fine`,
+    `check VOLUME for damage | is my data corrupted | verify the integrity of VOLUME | run a checksum scan
+    are my files intact | the disk crashed, is VOLUME still fine | did my data survive the power cut
+    is anything in VOLUME broken`,
 }, {
   run: "volume gc VOLUME",
   says: "Delete old history and unused contents of the volume VOLUME",
   undo: { never: "it deletes history that the retention rule no longer keeps" },
-  cues:
-    "free space|volume|@volume|history +, =gc|garbage|reclaim|compact|vacuum ++, remove|free|clear unused|unreferenced|expired +, remove|clear history !@path, restore|save|release space +",
-  examples:
-    `free up disk space | collect garbage in VOLUME | reclaim unused space | compact VOLUME | clear out old history to make room
-    I am running out of space, free some | prune expired versions`,
+  cues: `free space|volume|@volume|history +, =gc|garbage|reclaim|compact|vacuum ++,
+    remove|free|clear unused|unreferenced|expired +, remove|clear history !@path, restore|save|release space +,
+    free size|data|chunk|block +, free space !asks ++`,
+  examples: `free up disk space | collect garbage in VOLUME | reclaim unused space | compact VOLUME
+    clear out old history to make room | I am running out of space, free some | prune expired versions
+    squeeze some space out of VOLUME | get disk space back`,
 }, {
   run: "volume purge PATH --yes",
   says: "Erase the old versions of PATH from history",
   undo: { never: "it erases history, and a snapshot would keep what is to be erased" },
   destroys: true,
   cues:
-    "purge @path ++, remove purge @path, remove|clear|forget history|release @path +, purge history +, =purge +, remove purge",
-  examples:
-    `erase FILE from history | purge FILE | permanently delete the old versions of FILE | wipe every trace of FILE
-    FILE had a password in it, remove it for good | make FILE unrecoverable`,
+    `purge @path ++, remove purge @path, remove|clear|forget history|release @path +, purge history +, =purge +,
+    remove purge, purge history @path +, purge token|secret|key @path +`,
+  examples: `erase FILE from history | purge FILE | permanently delete the old versions of FILE
+    wipe every trace of FILE | FILE had a password in it, remove it for good | make FILE unrecoverable
+    get FILE out of the history | FILE must not survive in any old version`,
 }, {
-  run: "volume retention VOLUME [--daily DAYS] [--size SIZE]",
+  run: "volume retention VOLUME",
+  says: "Show how much history the volume VOLUME keeps",
+  cues: "retention ++, asks retention +, keep|limit history, less|longer|shorter history",
+  examples: "how long are old versions kept | what is the retention of VOLUME | how far back does history go",
+}, {
+  run: "volume retention RETENTION",
   says: "Set how much history the volume VOLUME keeps",
   undo: "configuration",
-  cues:
-    "retention ++, retention history +, keep|limit history|release @span|@size +, keep|limit history, less|longer|shorter history",
-  examples:
-    `keep history for SPAN | how long are old versions kept | limit the history of VOLUME to SIZE | change the retention of VOLUME
-    keep only SPAN of versions`,
+  cues: "keep|limit history|release @span|@size +, retention @span|@size ++, =set|change retention ++",
+  examples: `keep history for SPAN | limit the history of VOLUME to SIZE
+    change the retention of VOLUME | keep only SPAN of versions`,
 }, {
   run: "volume local VOLUME GLOB",
   says: "Keep folders named GLOB on this node",
   undo: "configuration",
   cues:
-    "ignore|exclude|skip sync|folder|@other +, node_modules ++, keep only|local self folder|@folder, ignore|exclude",
+    `ignore|exclude|skip sync|folder|@other +, node_modules ++, keep only|local self folder|@folder, ignore|exclude,
+    stop sync node_modules|cache|build|target|temp|tmp ++`,
   examples:
     "ignore node_modules | exclude the build folder from syncing | keep the cache folder only on this machine",
 }, {
@@ -173,8 +194,9 @@ export const VOLUMES: readonly Intent[] = [{
   run: "conflicts ls [--volume NAMEDVOLUME]",
   says: "List the conflict files",
   cues: "conflict ++, asks conflict ++",
-  examples:
-    "are there any conflicts | list conflicting files | did any edits clash | which files were changed on two machines at once",
+  examples: `are there any conflicts | list conflicting files | did any edits clash
+    which files were changed on two machines at once | did two of us edit the same file
+    there are duplicates with strange names`,
 }, {
   run: "conflicts show CONFLICT",
   says: "Compare CONFLICT with the version that won",
@@ -183,8 +205,14 @@ export const VOLUMES: readonly Intent[] = [{
   examples:
     "show the conflict in FILE | compare the two versions of the conflicted FILE | what is the conflict about",
 }, {
-  run: "conflicts resolve [--keep ?mine] CONFLICT",
-  says: "Resolve the conflict CONFLICT",
+  run: "conflicts resolve --keep CONFLICT",
+  says: "Replace the version that won with CONFLICT",
+  undo: { snapshot: "CONFLICTED" },
+  cues: "keep|resolve conflict +, keep loser ++, keep|resolve conflict my|mine|other|their +",
+  examples: "keep the conflict copy of FILE | take the other version in the conflict",
+}, {
+  run: "conflicts resolve CONFLICT",
+  says: "Remove CONFLICT, and keep the version that won",
   undo: { snapshot: "CONFLICTED" },
   cues: "resolve|remove|keep conflict ++, resolve|remove|keep conflict @path +, =resolve @path +",
   examples:
@@ -193,11 +221,10 @@ export const VOLUMES: readonly Intent[] = [{
   run: "folder add LOCAL DESTINATION",
   says: "Keep the folder LOCAL and DESTINATION the same",
   undo: "configuration",
-  cues:
-    "sync|subscribe @local +, sync|subscribe @local @path|@volume|folder +, sync folder, keep|track @local same|history",
-  examples:
-    `keep LOCAL in sync with FOLDER | sync my folder LOCAL | mirror a local folder into the volume | two-way sync of LOCAL and FOLDER
-    give the plain folder LOCAL a history`,
+  cues: `sync|subscribe @local +, sync|subscribe @local @path|@volume|folder +, sync folder,
+    keep|track @local same|history, =keep @local sync|caughtup ++, dropbox|syncthing +`,
+  examples: `keep LOCAL in sync with FOLDER | sync my folder LOCAL | mirror a local folder into the volume
+    two-way sync of LOCAL and FOLDER | give the plain folder LOCAL a history`,
 }, {
   run: "folder ls",
   says: "List the folders that are kept in sync",

@@ -9,14 +9,16 @@ export interface Phrase {
 
 const GAP = "..";
 const GAP_WORDS_MAX = 5;
+/** A word that the lexicon spells with such an ending needs it: `versions` does not match "version". */
+const ENDINGS = [/ings?$/, /[^sui]s$/];
 
-/** By their first word. A plural that the lexicon spells out, such as `versions`, does not match the singular. */
+/** By their first word. */
 const PHRASES = Map.groupBy(
   Object.entries(LEXICON).flatMap(([concept, phrases]) =>
     phrases.split(",").map((phrase) => phrase.trim().split(/\s+/)).map((words) => ({
       concept,
       stems: words.map(stemOf),
-      plural: words.length === 1 && /[^sui]s$|ing$/.test(words[0]) ? words[0].slice(-1) : undefined,
+      ending: words.length === 1 ? ENDINGS.find((ending) => ending.test(words[0])) : undefined,
     }))
   ),
   ({ stems }) => stems[0],
@@ -27,7 +29,7 @@ export function phrasesIn(words: readonly Word[]): Phrase[] {
   const stems = words.map(({ stem }) => stem);
   const found = stems.flatMap((stem, at) =>
     (PHRASES.get(stem) ?? []).flatMap((phrase) => {
-      if (phrase.plural !== undefined && !words[at].spelling.endsWith(phrase.plural)) return [];
+      if (phrase.ending?.test(words[at].spelling) === false) return [];
       const places = placesOf(phrase.stems, stems, at);
       return places ? [{ concept: phrase.concept, places }] : [];
     })

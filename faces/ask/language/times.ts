@@ -58,6 +58,10 @@ export function timesIn(words: readonly Word[], now: Date): TimePhrase[] {
     for (let end = Math.min(words.length, start + PHRASE_WORDS_MAX); end > start; end--) {
       const time = timeNamed(spelled(words.slice(start, end)), now);
       if (time === undefined) continue;
+      // "Since Monday" includes Monday.
+      if (words[start - 1]?.spelling === "since" && timeText(time).includes("T23:59:59")) {
+        time.setHours(0, 0, 0);
+      }
       found.push({ start, end, time });
       break;
     }
@@ -89,7 +93,8 @@ function spelled(words: readonly Word[]): string {
 
 function spanNamed(text: string): number | undefined {
   const [, count, unit] = SPAN.exec(text) ?? [];
-  if (count === undefined) return undefined;
+  // "as" and "am" are no lengths of time.
+  if (count === undefined || !/^\d| /.test(text)) return undefined;
   const number = /^\d/.test(count)
     ? Number(count)
     : count.startsWith("half")

@@ -22,7 +22,9 @@ const SHORT_FORMS: readonly (readonly [RegExp, string])[] = [
   [/^gimme$/i, "give me"],
   [/^(wat|wht)$/i, "what"],
   [/^anymore$/i, "any more"],
-  [/^(.+)'(s|d|ll|re|ve)$/i, "$1"],
+  [/^(where|what|who|how)'d$/i, "$1 did"],
+  [/^(.+)'ll$/i, "$1 will"],
+  [/^(.+)'(s|d|re|ve)$/i, "$1"],
 ];
 const OWN_STEMS = new Map([["using", "use"], ["setting", "setting"], ["settings", "setting"]]);
 
@@ -64,7 +66,7 @@ export function stemsOf(text: string): Set<string> {
 
 /** How many slips of the finger a word of this length may have, and still be recognized. */
 export function slipsMax(word: string): number {
-  return word.length >= 8 ? 2 : word.length >= 4 ? 1 : 0;
+  return word.length >= 9 ? 2 : word.length >= 4 ? 1 : 0;
 }
 
 /** The number of letters that were added, dropped, replaced or swapped. Any number above `bound` may be returned as `bound + 1`. */
@@ -97,7 +99,8 @@ export function mended(word: Word, spellings: Iterable<string>): Word {
     const allowed = isSwap ? Math.max(1, slipsMax(typed)) : slipsMax(typed);
     const slips = slipsBetween(typed, spelling, allowed);
     if (slips > allowed) continue;
-    // Replacing a letter of a short word mostly gives another real word.
+    // Replacing a letter of a short word, or adding one, mostly gives another real word.
+    if (spelling.length < typed.length && typed.length < 6 && !/(.)\1/.test(typed)) continue;
     if (!isSwap && spelling.length === typed.length && typed.length < 5) continue;
     const cost = slips + (isSwap ? 0 : spelling.length > typed.length ? 0.1 : 0.2);
     if (cost < best.cost) best = { cost, spelling };

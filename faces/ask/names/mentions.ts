@@ -13,6 +13,8 @@ export interface Mention {
   readonly text: string;
   /** The words may also be meant as plain words, as `data` or `plan`. */
   readonly isWeak?: boolean;
+  /** No name is spelled so, and this is the nearest. */
+  readonly isGuess?: boolean;
   /** The likeliest first. */
   readonly entries?: readonly Entry[];
   /** It looks like a file's name or path, and the tree has none such. */
@@ -87,7 +89,7 @@ export function mentionsIn(
         guesses++ < GUESSED_WORDS_MAX;
       // A typo of a plain word is likelier than one of a name.
       const guess = mayGuess && word.spelling === word.text.toLowerCase() ? names.near(word.text) : undefined;
-      if (guess) mentions.push({ ...single, ...guess });
+      if (guess) mentions.push({ ...single, ...guess, isGuess: true });
       else if (FILE_NAME.test(word.text)) mentions.push({ ...single, isUnknown: true, local });
     }
   }
@@ -113,10 +115,15 @@ function longestName(words: readonly Word[], start: number, names: Names): Menti
         ...kind === "volume" && { entries: names.rootOf(text) },
       };
     }
-    const isWeak = span.every(({ text }) => isKnown(stemOf(text))) && !found.snapshot && !found.node &&
+    const before = words[start - 1]?.spelling ?? "";
+    const isPlace = found.isWhole &&
+      (/^(in|into|from|under|inside)$/.test(before) || before === "to" && end === words.length);
+    const isWeak = !isPlace && span.every(({ text }) => isKnown(stemOf(text))) && !found.snapshot &&
+      !found.node &&
       !found.server;
     // "plan the change" does not name plan.md, and "my plan" does.
     const isNoun = BEFORE_NOUN.has(words[start - 1]?.stem) || start > 0 && found.isWhole;
+    if (isWeak && /^(mobile|cellular)$/.test(before)) continue;
     if (!isWeak || isNoun) return { start, end, text, isWeak, ...found };
   }
 }
@@ -182,7 +189,7 @@ class Names {
   /** For a misspelled name, or for one word of a longer name. */
   near(text: string): Named | undefined {
     const key = keyOf(text);
-    const bound = Math.min(slipsMax(key), key.length >= 9 ? 2 : 1);
+    const bound = slipsMax(key);
     if (bound === 0) return undefined;
     let best = { slips: bound + 1, key };
     for (const other of [...this.#others.keys(), ...this.#whole.keys(), ...this.#bare.keys()]) {
@@ -218,5 +225,5 @@ class Names {
 }
 
 function keyOf(name: string): string {
-  return name.normalize("NFC").toLowerCase().replace(/(?<=.)[\s_-]+/g, "");
+  return name.normalize("NFC").toLowerCase().replace(/(?<=.)[\s_.-]+/g, "");
 }

@@ -24,6 +24,8 @@ export const PATH_SLOTS: Readonly<Record<string, Slot>> = {
   PATH: { placeholder: "PATH", fill: (situation) => pathsOf(situation, objects(situation).slice(0, 1)) },
   PATHS: { placeholder: "PATH", fill: (situation) => pathsOf(situation, objects(situation)) },
   SOURCES: { placeholder: "PATH", fill: sources },
+  RECURSIVE: { fill: (situation) => recursiveFor(situation, pathsOf(situation, objects(situation))) },
+  DEEP: { fill: (situation) => recursiveFor(situation, sources(situation)) },
   TARGET: { placeholder: "TARGET", fill: target },
   DESTINATION: { placeholder: "PATH", fill: destination },
   SEARCHED: { fill: (situation) => pathsOf(situation, [searchedFolder(situation) ?? []].flat()) },
@@ -76,7 +78,11 @@ export const PATH_SLOTS: Readonly<Record<string, Slot>> = {
   HERE: {
     fill(situation: Situation): Filling {
       const [here] = mentioning(situation, ({ local, entries }) => local && !entries);
-      return { words: [here?.local?.path ?? situation.findLocal(".").path], uses: here && [here] };
+      const usual = ["Desktop", "Downloads"].filter((name) =>
+        situation.features.has(`=${name.toLowerCase()}`)
+      )
+        .map((name) => situation.findLocal(`~/${name}`)).find(({ type }) => type === "folder");
+      return { words: [(here?.local ?? usual ?? situation.findLocal(".")).path], uses: here && [here] };
     },
   },
   OTHER: {
@@ -148,6 +154,12 @@ function pathMentions(situation: Situation): Mention[] {
 function tellsWhere(situation: Situation, { start, entries }: Mention): boolean {
   return entries?.[0].isFolder === true &&
     /^(in|from|inside|under|of|on)$/.test(wordBefore(situation, start));
+}
+
+function recursiveFor({ around, features }: Situation, filling: Filling | undefined): Filling | undefined {
+  const isFolder = (path: string) =>
+    around.entries.find((one) => one.path === path)?.isFolder ?? features.has("folder");
+  return filling?.words.some(isFolder) ? { words: ["-r"] } : undefined;
 }
 
 function clean(path: string): string {
@@ -223,7 +235,7 @@ function replaced({ around }: Situation, paths: readonly string[]): string[] {
 function localMention(situation: Situation): Mention | undefined {
   const { mentions, features } = situation;
   return mentions.find(({ local, entries }) => local && !entries) ??
-    (features.has("upload")
+    (features.has("upload") && !features.has("copy")
       ? mentions.find(({ entries, isUnknown, text }) =>
         (isUnknown || entries?.[0].isFolder === false) && !text.startsWith("/")
       )

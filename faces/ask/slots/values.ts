@@ -7,6 +7,10 @@ import { isKnown } from "../vocabulary.ts";
 import { type Filling, type Situation, type Slot, wordSlot } from "./slot.ts";
 
 const NAME = /^[\p{L}\d_][\p{L}\d_.-]*$/u;
+const USUAL_PORTS = new Map([["ssh", "22"], ["postgres", "5432"], ["mysql", "3306"], ["redis", "6379"], [
+  "vnc",
+  "5900",
+]]);
 const DAY_MS = 86_400_000;
 
 export const VALUE_SLOTS: Readonly<Record<string, Slot>> = {
@@ -122,7 +126,8 @@ function textOf({ words }: Situation): string {
 }
 
 function ports({ words }: Situation): string[] {
-  return words.flatMap(({ text }) => /(?:^|:)(\d{2,5})$/.exec(text)?.[1] ?? []);
+  const usual = words.flatMap(({ spelling }) => USUAL_PORTS.get(spelling) ?? []);
+  return [...usual, ...words.flatMap(({ text }) => /(?:^|:)(\d{2,5})$/.exec(text)?.[1] ?? [])];
 }
 
 function size(situation: Situation): string | undefined {
@@ -157,7 +162,7 @@ function searchWords(situation: Situation): Filling | undefined {
     .flatMap(({ places }) => places);
   const isWanted = ({ stem }: Word, at: number) =>
     !FILLERS.has(stem) && !asking.includes(at) && !(folder && folder.start <= at && at < folder.end) &&
-    !/^(what|which|wher|all|every|anything|everything|anywher|somewher|word|writ|wrot|put|sav|saved|named|called|nam|insid|through|across|containing|not|stuff)$/
+    !/^(what|which|wher|go|when|all|every|anything|everything|anywher|somewher|word|writ|wrot|put|sav|saved|named|called|nam|insid|through|across|containing|not|stuff)$/
       .test(stem);
   const topic = words.findLastIndex(({ spelling }) =>
     /^(about|for|mentions?|mentioning|containing|contains?|word|phrase)$/.test(spelling)

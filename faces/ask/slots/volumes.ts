@@ -4,7 +4,7 @@ import type { Mention } from "../names/mentions.ts";
 import { placeOf } from "../names/surroundings.ts";
 import { objects, PATH_SLOTS, pathsOf } from "./paths.ts";
 import { type Filling, mentioning, type Situation, type Slot } from "./slot.ts";
-import { newName } from "./values.ts";
+import { newName, VALUE_SLOTS } from "./values.ts";
 
 export const VOLUME_SLOTS: Readonly<Record<string, Slot>> = {
   VOLUME: { placeholder: "VOLUME", fill: volume },
@@ -35,6 +35,17 @@ export const VOLUME_SLOTS: Readonly<Record<string, Slot>> = {
       const name = isNamed || /^[\w]+[-_\d]/.test(words.at(-1)!.text) ? newName(situation) : undefined;
       // A name that begins with a date would be taken for a time.
       return name ?? { words: [`saved-${timeText(situation.now).slice(0, 19).replaceAll(":", ".")}`] };
+    },
+  },
+  RETENTION: {
+    fill(situation: Situation): Filling | undefined {
+      const [name, days, size] = [
+        volume(situation),
+        VALUE_SLOTS.DAYS.fill(situation),
+        VALUE_SLOTS.SIZE.fill(situation),
+      ];
+      const bounds = [...days ? ["--daily", ...days.words] : [], ...size ? ["--size", ...size.words] : []];
+      return name && bounds.length > 0 ? { ...name, words: [...name.words, ...bounds] } : undefined;
     },
   },
   RESTORED: { placeholder: "PATH", fill: restored },
