@@ -1,7 +1,7 @@
 import type { Tree } from "../../9p/mod.ts";
 import type { Place, Plan, Safeguard } from "../../faces/ask/mod.ts";
 import { order } from "../../faces/client/control/mod.ts";
-import { joinPath, unless } from "../../os/mod.ts";
+import { exists, joinPath, unless } from "../../os/mod.ts";
 import { runAttached } from "../command_line/attached.ts";
 import { LAUNCHER } from "../launcher.ts";
 import { note } from "../output.ts";
@@ -33,7 +33,8 @@ export async function runPlan(plan: Plan, home: string): Promise<number> {
   } else if (safeguard) {
     run.steps = [safeguard.kind === "command" ? [...safeguard.argv] : ["rollback", String(before)]];
   }
-  await journal.write(run);
+  // A home may be locked, or not made yet, until the plan has run.
+  if (exists(home)) await journal.write(run);
 
   const code = await runAttached(LAUNCHER, plan.argv);
 
@@ -49,7 +50,7 @@ export async function runPlan(plan: Plan, home: string): Promise<number> {
     : before === undefined
     ? code === 0
     : run.generation !== before;
-  if (!hasChanged) await journal.remove(run, tree);
+  if (!hasChanged || !exists(home)) await journal.remove(run, tree);
   else {
     await journal.write(run);
     await journal.trim(tree);

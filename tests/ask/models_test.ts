@@ -16,7 +16,7 @@ Deno.test("a model whose bytes are not the pinned ones is not installed", () =>
     }).output();
     assert.equal(code, 1);
     assert.match(new TextDecoder().decode(stderr), /config.json: its SHA-256 is \w+, and must be \w+/);
-    assert.deepEqual(await Array.fromAsync(Deno.readDir(`${home}/ask/models`)), []);
+    assert.deepEqual(Array.from(Deno.readDirSync(`${home}/ask/models`), ({ name }) => name), ["runtime"]);
     assert.match(
       (await lux9("ask", "--voice", fileURLToPath(import.meta.url), "--home", home)).err,
       /--install voice/,

@@ -9,7 +9,7 @@ import {
   shownOf,
 } from "../../../faces/ask/mod.ts";
 import { withUserFolder } from "../../../node/users/mod.ts";
-import { reasonOf, resolvePath, statIfThere } from "../../../os/mod.ts";
+import { exists, reasonOf, resolvePath, statIfThere } from "../../../os/mod.ts";
 import { confirmPlan, pickedOf, printAnswer } from "../../ask/dialogue.ts";
 import { endpointModel } from "../../ask/endpoint.ts";
 import { embeddingModel } from "../../ask/models/embeddings.ts";
@@ -119,7 +119,9 @@ async function answer(request: string, home: string, options: Options): Promise<
   }
   if (picked.changes && !options.yes) confirmPlan(picked);
   const { intent, command } = picked;
-  await rememberChoice(home, { time: new Date().toISOString(), request, traits, intent, command });
+  if (exists(home)) {
+    await rememberChoice(home, { time: new Date().toISOString(), request, traits, intent, command });
+  }
   const code = await runPlan(picked, home);
   if (code !== 0) Deno.exit(code);
 }

@@ -283,6 +283,18 @@ export const NODE: readonly Intent[] = [{
   cues: "asks vault ++",
   examples: "list the vaults | where are my encrypted copies",
 }, {
+  run: "vault sync [NAMEDVOLUME]",
+  says: "Bring the vaults up to date now",
+  undo: { never: "a vault keeps what it was sent" },
+  cues: "sync|update|refresh vault ++",
+  examples: "update the vault now | sync my encrypted backup",
+}, {
+  run: "vault rm VOLUME VAULT",
+  says: "Stop keeping the volume VOLUME in VAULT; what is there stays",
+  undo: { never: "lux9 vault add starts it again" },
+  cues: "remove|stop|unwanted vault ++",
+  examples: "remove the vault LOCAL | stop the encrypted backup of VOLUME",
+}, {
   run: "vault check [NAMEDVOLUME] VAULT",
   says: "Rehearse a restore from the vault VAULT",
   cues: "check|damage vault ++, check backup restore +",

@@ -237,6 +237,18 @@ export const VOLUMES: readonly Intent[] = [{
   cues: "stop|remove sync @local|folder +, stop sync @local +",
   examples: "stop syncing the folder LOCAL | remove LOCAL from the synced folders",
 }, {
+  run: "folder confirm LOCAL",
+  says: "Let the large deletion in LOCAL go ahead",
+  undo: { never: "the files stay in the volume's history" },
+  cues: "=confirm|approve|allow deletion +, =confirm @local +",
+  examples: "confirm the deletion in LOCAL | yes, I meant to delete those files",
+}, {
+  run: "folder revert LOCAL",
+  says: "Bring back the files of a large deletion in LOCAL",
+  undo: { never: "it is an undo itself" },
+  cues: "restore|undo deletion +, restore|undo|lost @local +",
+  examples: "revert the mass deletion in LOCAL | the synced folder LOCAL was emptied by mistake",
+}, {
   run: "folder pause LOCAL",
   says: "Pause the folder LOCAL",
   undo: { run: "folder resume LOCAL" },
