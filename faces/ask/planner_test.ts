@@ -150,7 +150,8 @@ Deno.test("planRequest refuses long requests and control characters, and survive
     yesterday 9999-99-99 budget.ods /data/x/../.. docs beta kv run on 5GB 🦆 not all copy upload share`.split(
       /\s+/,
     );
-  for (let i = 0, seed = 1; i < 60; i++) {
+  let seed = 1;
+  for (let i = 0; i < 60; i++) {
     const request = Array.from(
       { length: 1 + i % 6 },
       () => words[(seed = seed * 48271 % 2147483647) % words.length],

@@ -16,7 +16,7 @@ const SYSTEM = [
 ];
 /** The folders of a home that are the node's. Others, such as `data`, are the user's. */
 const OF_NODE =
-  /^(cache|folders|generations|http|images|in-place|mcp|mesh|packages|refused|registry|release|run|search|secrets|servers|translators|vaults|versions|volumes|workspaces|.*\.d)$/;
+  /^(ask|cache|folders|generations|http|images|in-place|mcp|mesh|packages|refused|registry|release|run|search|secrets|servers|translators|vaults|versions|volumes|workspaces|.*\.d)$/;
 const PROGRAM = fileURLToPath(new URL("../..", import.meta.url));
 /** The kernel follows no more. */
 const SYMLINKS_MAX = 40;

@@ -295,8 +295,8 @@ export const NODE: readonly Intent[] = [{
   cues: "remove|stop|unwanted vault ++",
   examples: "remove the vault LOCAL | stop the encrypted backup of VOLUME",
 }, {
-  run: "vault check [NAMEDVOLUME] VAULT",
-  says: "Rehearse a restore from the vault VAULT",
+  run: "vault check [NAMEDVOLUME] [VAULT]",
+  says: "Rehearse a restore from the vault [VAULT]",
   cues: "check|damage vault ++, check backup restore +",
   examples: "check the vault | can my encrypted backup be restored",
 }, {
