@@ -1,9 +1,9 @@
 /** A vault on a small disk that the machines with whole copies share, as they might a NAS. */
-import { readdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
+import { readdirSync, readFileSync, renameSync, statSync, writeFileSync } from "node:fs";
 import type { Random } from "../fuzz/random.ts";
 import { mustRun, run } from "../interop/command.ts";
 import { guard } from "../interop/guard.ts";
-import type { Tree } from "./ledger.ts";
+import type { Ledger, Tree } from "./ledger.ts";
 import type { Machine } from "./machine.ts";
 
 const UNMOUNT = 'umount -l "$1"; rm -rf --one-file-system "$1"';
@@ -61,15 +61,27 @@ export class Vault implements AsyncDisposable {
     await run("rm", ["-f", `${this.disk}/ballast`]);
   }
 
-  /** Repairs the vault, and returns the files that it and the paper key give. */
-  async restored(): Promise<Tree> {
-    const [first] = this.machines;
+  /** Ends the faults and repairs the vault. Then it and the paper key must give every acknowledged write. */
+  async check(ledgers: readonly Ledger[]): Promise<void> {
+    await this.endFaults();
+    const [{ node: first }] = this.machines;
     for (const { node } of this.machines) await node.run("vault", "sync", "--heal");
-    await first.node.run("vault", "restore", this.#folder, "--key", this.#key, "--as", "restored");
-    const tree = await first.tree(["vol", "restored"]);
-    await first.node.run("unmount", "/vol/restored");
-    await first.node.run("volume", "rm", "restored", "--yes");
-    return tree;
+    await first.run("vault", "restore", this.#folder, "--key", this.#key, "--as", "restored");
+    const files = `${this.disk}-files`;
+    await first.run("get", "-r", "/vol/restored", files);
+    await first.run("unmount", "/vol/restored");
+    await first.run("volume", "rm", "restored", "--yes");
+    const tree: Tree = new Map(
+      readdirSync(files, { recursive: true, encoding: "utf8" }).filter((path) =>
+        statSync(`${files}/${path}`).isFile()
+      )
+        .map((path) => [path, Deno.readFileSync(`${files}/${path}`)]),
+    );
+    await Deno.remove(files, { recursive: true });
+    const problems = ledgers.flatMap((ledger) => [...ledger.damage(tree), ...ledger.lost(tree).values()]);
+    if (problems.length > 0) {
+      throw new Error(["The restored volume lacks writes:", ...problems.slice(0, 20)].join("\n  "));
+    }
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
