@@ -68,7 +68,7 @@ export async function checkConverged(
 }
 
 async function equalCopies({ node }: Machine): Promise<number> {
-  const copies = (await node.status()).volumes[0]?.here?.copies ?? [];
+  const copies = (await node.status()).volumes.find(({ name }) => name === "data")?.here?.copies ?? [];
   return copies.filter(({ state }) => state === "equal").length;
 }
 

@@ -21,10 +21,12 @@ const USER_PROCESS = fileURLToPath(new URL("./user_process.ts", import.meta.url)
 /** Longer than a mount waits for its node, and than a read waits for contents on demand. */
 const CALL_MS = 120_000;
 const STOP_MS = 60_000;
-const UNMOUNT = 'umount -l "$1"; umount -l "$2"; rm -rf --one-file-system "$1" "$2"';
+const UNMOUNT = 'for one; do umount -l "$one"; done; rm -rf --one-file-system "$@"';
 
 export class Machine implements AsyncDisposable {
   readonly name: string;
+  /** An ordinary folder on the node's disk, outside its home. */
+  readonly folder: string;
   isUp = true;
   /** Things that went wrong with no call to report them, such as a node that ended by itself. */
   readonly troubles: string[] = [];
@@ -35,6 +37,7 @@ export class Machine implements AsyncDisposable {
 
   private constructor(readonly node: LabNode, mountPoint: string, guarded: AsyncDisposable) {
     this.name = node.name;
+    this.folder = `${node.home}-folder`;
     this.#mountPoint = mountPoint;
     this.#guard = guarded;
     this.#watch();
@@ -43,9 +46,11 @@ export class Machine implements AsyncDisposable {
   static async start(lab: Lab, name: string, yaml: string): Promise<Machine> {
     const [home, mountPoint] = [name, `${name}-mount`].map((last) => `${lab.network.folder}/${last}`);
     await lab.network.add(name);
-    for (const folder of [home, mountPoint]) await Deno.mkdir(folder);
-    const guarded = guard(UNMOUNT, mountPoint, home);
+    for (const folder of [home, mountPoint, `${home}-folder`]) await Deno.mkdir(folder);
+    const guarded = guard(UNMOUNT, mountPoint, `${home}-folder`, home);
     await mustRun("mount", ["-t", "tmpfs", "-o", `size=${DISK_MIB}m,mode=700`, "tmpfs", home]);
+    await Deno.mkdir(`${home}/plain`);
+    await mustRun("mount", ["--bind", `${home}/plain`, `${home}-folder`]);
     // Not by the lab's option, which would write the file again at each start, also on a full disk.
     await Deno.writeTextFile(`${home}/lux9.yaml`, yaml);
     return new Machine(await lab.add(name), mountPoint, guarded);
@@ -145,7 +150,7 @@ export class Machine implements AsyncDisposable {
     this.#daemon?.kill("SIGKILL");
     this.#user?.process.kill("SIGKILL");
     await this.stop("SIGKILL").catch(() => {});
-    await run("sh", ["-c", UNMOUNT, "sh", this.#mountPoint, this.node.home]);
+    await run("sh", ["-c", UNMOUNT, "sh", this.#mountPoint, this.folder, this.node.home]);
     await this.#guard[Symbol.asyncDispose]();
   }
 

@@ -1,0 +1,135 @@
+/** Plain folders on real file systems that fill, go away, fold case and share blocks. */
+import assert from "node:assert/strict";
+import { randomBytes } from "node:crypto";
+import { statfsSync } from "node:fs";
+import { assertBytes } from "../assert_bytes.ts";
+import { mustRun, run, which } from "../interop/command.ts";
+import { guard } from "../interop/guard.ts";
+import { until } from "../slowness.ts";
+import { FolderNode } from "./synced_folder.ts";
+
+const MIB = 1 << 20;
+
+async function mounted(at: string, ...words: string[]): Promise<AsyncDisposable> {
+  const guarded = guard('umount -l "$1"', at);
+  await mustRun("mount", [...words, at]);
+  return {
+    async [Symbol.asyncDispose]() {
+      await run("umount", ["-l", at]);
+      await guarded[Symbol.asyncDispose]();
+    },
+  };
+}
+
+async function image(path: string, ...mkfs: string[]): Promise<string[]> {
+  await mustRun("truncate", ["-s", "320M", path]);
+  await mustRun(mkfs[0], [...mkfs.slice(1), path]);
+  return ["-o", "loop", path];
+}
+
+Deno.test({
+  name: "plain folders on disks of their own (needs root)",
+  ignore: Deno.uid() !== 0,
+  async fn(t) {
+    await using lab = await FolderNode.start();
+    const hasLoop = (await run("losetup", ["-f"]).catch(() => undefined))?.code === 0;
+
+    await t.step("a full disk keeps the old file, and the change comes when there is room", async () => {
+      const f = lab.folder();
+      await using _disk = await mounted(f.folder, "-t", "tmpfs", "-o", "size=2m", "tmpfs");
+      f.write("a", "old");
+      await f.add();
+      await run("sh", ["-c", 'echo ballast >"$0/.lux9ignore"; cat /dev/zero >"$0/ballast"', f.folder]);
+      await f.put("a", "new");
+      assert.match((await f.order("wait")).reason!, /^a: .*disk is full/);
+      assert.equal(Deno.readTextFileSync(f.at("a")), "old");
+      Deno.removeSync(f.at("ballast"));
+      await until("the change has come", () => Deno.readTextFileSync(f.at("a")) === "new", 20_000);
+      await f.has({ a: "new", ".lux9ignore": "ballast\n" });
+    });
+
+    await t.step("a file system that is mounted over a directory hides no file from the others", async () => {
+      const f = await lab.folder({ "sub/a": "1" }).add();
+      {
+        await using _disk = await mounted(f.at("sub"), "-t", "tmpfs", "tmpfs");
+        f.write("sub/other", "2");
+        assert.match((await f.order("scan")).reason!, /Another file system/);
+      }
+      await f.order("scan");
+      await f.has({ "sub/a": "1" });
+    });
+
+    await t.step({
+      name: "a disk can be unmounted, which deletes nothing, and syncs again when it is back",
+      ignore: !hasLoop || which("mkfs.ext4") === undefined,
+      async fn() {
+        const f = lab.folder();
+        const disk = await image(`${lab.scratch}/ext4`, "mkfs.ext4", "-q");
+        await using _disk = await mounted(f.folder, ...disk);
+        f.write("a", "1");
+        await f.add();
+        await until("the node lets go", async () => (await run("umount", [f.folder])).code === 0);
+        await f.put("b", "2");
+        assert.equal((await f.order("wait")).state, "missing");
+        assert.deepEqual([f.onDisk(), await f.inTree()], [{}, { a: "1", b: "2" }]);
+        await mustRun("mount", [...disk, f.folder]);
+        await until("the folder has caught up", () => f.onDisk().b === "2", 20_000);
+      },
+    });
+
+    await t.step({
+      name:
+        "on exFAT, names and modes that it cannot hold stay in the tree (needs exfat-fuse and exfatprogs)",
+      ignore: !hasLoop || ["mkfs.exfat", "mount.exfat-fuse"].some((program) => which(program) === undefined),
+      async fn() {
+        const f = lab.folder();
+        const disk = ["-t", "exfat-fuse", ...await image(`${lab.scratch}/exfat`, "mkfs.exfat")];
+        await using _disk = await mounted(f.folder, ...disk);
+        f.write("Readme", "1");
+        await f.add();
+        const refused = { README: "2", "a:b": "3" };
+        for (const [name, text] of Object.entries({ ...refused, script: "4", Readme: "5" })) {
+          await f.put(name, text);
+        }
+        await lab.node.client.setattr(`${f.path}/script`, { mode: 0o700 });
+        await lab.node.client.symlink("script", `${f.path}/link`);
+        await until("all are reported", async () => (await f.order("wait")).problems.count === 3, 20_000);
+        // Its inode numbers last only as long as the mount.
+        await f.whilePaused(async () => {
+          await mustRun("umount", [f.folder]);
+          await mustRun("mount", [...disk, f.folder]);
+        });
+        f.write("script", "6");
+        const { problems } = await f.order("scan");
+        assert.match(problems.first.find(({ path }) => path === "README")!.reason, /cannot hold the name/);
+        assert.deepEqual(f.onDisk(), { Readme: "5", script: "6" });
+        assert.deepEqual(await f.inTree(), { ...refused, Readme: "5", script: "6" });
+        assert.equal((await lab.node.client.stat(`${f.path}/script`)).mode & 0o777, 0o700);
+        assert.equal(await lab.node.client.readlink(`${f.path}/link`), "script");
+      },
+    });
+
+    await t.step({
+      name: "a changed large file shares its other blocks with the old one",
+      ignore: !hasLoop || which("mkfs.xfs") === undefined,
+      async fn() {
+        const bytes = new Uint8Array(randomBytes(12 * MIB));
+        const f = lab.folder();
+        f.write("big", bytes);
+        await f.add();
+        const g = lab.folder({}, f.path);
+        await using _disk = await mounted(g.folder, ...await image(`${lab.scratch}/xfs`, "mkfs.xfs", "-q"));
+        await g.add();
+        // It keeps the old file's blocks in use.
+        using _old = Deno.openSync(g.at("big"));
+        const free = () => statfsSync(g.folder).bfree * statfsSync(g.folder).bsize;
+        const before = free();
+        f.write("big", bytes.fill(7, 5.5 * MIB, 5.6 * MIB));
+        await f.order("wait");
+        await g.order("wait");
+        assertBytes(Deno.readFileSync(g.at("big")), bytes);
+        assert.ok(before - free() < 6 * MIB, `${before - free()} bytes were taken`);
+      },
+    });
+  },
+});
