@@ -1,6 +1,6 @@
 import { within } from "../lib/pause.ts";
 import { NineError, removeQuietly, Subscribers } from "../os/mod.ts";
-import { Child, type Instance, type Run, WorkerThread } from "../supervisor/mod.ts";
+import { Child, type Instance, type Run, STOP_MS, WorkerThread } from "../supervisor/mod.ts";
 import { type CallMessage, Calls, type Remote } from "./calls.ts";
 import type { FolderSync, SyncOptions } from "./engine/folder_sync.ts";
 import type { TreeAccess } from "./tree/tree_access.ts";
@@ -101,7 +101,7 @@ export class Folders {
     const stop = async () => {
       if (this.#started.get(name) !== started) return;
       unwatch();
-      await this.#calls?.remote<WorkerCalls>("").stop(name).catch(() => {});
+      await within(STOP_MS, Promise.resolve(this.#calls?.remote<WorkerCalls>("").stop(name).catch(() => {})));
       this.#started.delete(name);
       await started.tree.close();
       if (this.#started.size === 0) await this.close();

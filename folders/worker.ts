@@ -21,8 +21,9 @@ const worker = {
     syncs.set(name, new FolderSync(options, calls.remote<TreeCalls>(name), watches, onTrouble));
   },
   async stop(name: string): Promise<void> {
-    await syncs.get(name)?.stop();
+    const sync = syncs.get(name);
     syncs.delete(name);
+    await sync?.stop();
   },
   async close(): Promise<void> {
     await Promise.all([...syncs.keys()].map(worker.stop));

@@ -32,6 +32,9 @@ const LOCAL_MAGICS = [...DISK_MAGICS, ZFS_SUPER_MAGIC, TMPFS_MAGIC, OVERLAYFS_SU
 /** NFS, SMB, CIFS, SMB2, FUSE, 9P and Ceph: others may change files there without an inotify event. */
 const SHARED_MAGICS = [0x6969, 0x517b, 0xff534d42, 0xfe534d42, 0x65735546, 0x01021997, 0x00c36400];
 const RESERVE_BYTES_MAX = 64 << 20;
+/** A sync of the whole file system also waits for the writes of all other programs. */
+const FSYNCS_MAX = 64;
+const FSYNCS_AT_ONCE = 8;
 const DIRECTORY = OPEN.RDONLY | OPEN.DIRECTORY | OPEN.CLOEXEC;
 
 const statfs = new BigUint64Array(new ArrayBuffer(120));
@@ -228,20 +231,22 @@ export class Disk implements Disposable {
   /** Makes these files and directories durable. For many, one sync of the file system costs less. */
   async sync(paths: ReadonlySet<string>): Promise<void> {
     const root = this.#open[0].fd;
-    if (paths.size > 8 && !this.isShared) {
-      if (await c.syncfsInThread(root) !== 0) {
-        throw new NineError("EIO", `The disk of ${this.root} failed to write`);
-      }
+    const failed = () => new NineError("EIO", `The disk of ${this.root} failed to write`);
+    if (paths.size > FSYNCS_MAX && !this.isShared) {
+      if (await c.syncfsInThread(root) !== 0) throw failed();
       return;
     }
-    for (const path of paths) {
-      // A program has moved or removed it, or it is not readable.
-      using file = path === "" ? undefined : attempt(() => this.open(path));
-      const isSynced = await c.fsyncInThread(file?.fd ?? root) === 0;
-      // Some file systems cannot sync a directory.
-      if (!isSynced && file?.entry.kind === "file") {
-        throw new NineError("EIO", `The disk of ${this.root} failed to write`);
-      }
+    // Syncs that run together share the commits of the file system's journal.
+    for (let rest = [...paths]; rest.length > 0; rest = rest.slice(FSYNCS_AT_ONCE)) {
+      const areSynced = await Promise.all(
+        rest.slice(0, FSYNCS_AT_ONCE).map(async (path) => {
+          // A program has moved or removed it, or it is not readable.
+          using file = path === "" ? undefined : attempt(() => this.open(path));
+          // Some file systems cannot sync a directory.
+          return await c.fsyncInThread(file?.fd ?? root) === 0 || file?.entry.kind !== "file";
+        }),
+      );
+      if (areSynced.includes(false)) throw failed();
     }
   }
 

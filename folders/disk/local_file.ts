@@ -1,5 +1,5 @@
 import { S } from "../../9p/qid.ts";
-import { Errno } from "../../os/mod.ts";
+import { Errno, NineError } from "../../os/mod.ts";
 import { c, errno, failure, UTIME_OMIT, XATTR_LIST_MAX } from "../../os/libc/mod.ts";
 import { attribute, procfd, stat, statFd } from "../../servers/host/libc/mod.ts";
 import { fileClosed, fileOpened } from "../../supervisor/mod.ts";
@@ -132,6 +132,10 @@ export class LocalFile implements Disposable {
   [Symbol.dispose](): void {
     closeFd(this.fd);
   }
+}
+
+export function openForWriting(): NineError {
+  return new NineError("ETXTBSY", "A program has it open for writing: the change waits until it is closed");
 }
 
 /** The entry of the last stat. */

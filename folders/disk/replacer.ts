@@ -4,7 +4,7 @@ import { type Author, conflictName } from "../../state/entries/mod.ts";
 import { blockCount, changedMeanwhile, childOf, hashOf, split } from "../entry.ts";
 import type { Entry } from "../types.ts";
 import { attempt, Disk } from "./disk.ts";
-import type { LocalFile } from "./local_file.ts";
+import { type LocalFile, openForWriting } from "./local_file.ts";
 
 /** The temporary names of all folders, on both sides. They are never copied. */
 const TEMPORARY = /^\.lux9-(part-[0-9a-f]{24}|[0-9a-f]{8}|(new|old)-[\w-]{16}.*)$/s;
@@ -118,7 +118,7 @@ export class Replacer {
   #checkIdle(disk: Disk, path: string, old: Entry): void {
     using file = old.kind === "file" ? disk.open(path) : undefined;
     if (file?.isOpenForWriting()) {
-      throw new NineError("ETXTBSY", "A program has it open for writing: close it there");
+      throw openForWriting();
     }
     const now = disk.stat(path);
     if (now?.id !== old.id || now.mode !== old.mode || printOf(now) !== printOf(old)) {

@@ -12,6 +12,7 @@ export type Item =
     readonly tries: number;
     readonly sinceMs: number;
     readonly reason?: string;
+    readonly isHarmless?: boolean;
   }
   /** Looked at again when it changes. */
   | { readonly kind: "skipped" | "unsynced"; readonly reason: string }
@@ -61,7 +62,8 @@ export class Backlog {
 
   /** Looks at the path again after a time. */
   postpone(path: string, ms: number, reason?: string): void {
-    this.#items.set(path, { kind: "retry", dueMs: performance.now() + ms, ...this.#retried(path), reason });
+    const dueMs = performance.now() + ms;
+    this.#items.set(path, { kind: "retry", dueMs, ...this.#retried(path), reason, isHarmless: true });
   }
 
   /** For how long the path has been put off. */
@@ -117,11 +119,13 @@ export class Backlog {
     );
   }
 
-  notes(...kinds: Item["kind"][]): Notes {
+  notes(list: "problems" | "unsynced"): Notes {
     const first = [];
     let count = 0;
     for (const [path, item] of this.#all()) {
-      if (item.kind === "deletion" || !kinds.includes(item.kind) || item.reason === undefined) continue;
+      if (item.kind === "deletion" || item.reason === undefined) continue;
+      const isHarmless = item.kind === "retry" ? item.isHarmless : item.kind === "unsynced";
+      if (list !== (isHarmless ? "unsynced" : "problems")) continue;
       if (count++ < SHOWN_MAX) first.push({ path, reason: item.reason });
     }
     return { count, first };

@@ -39,7 +39,7 @@ const SCHEMA = `
     PRIMARY KEY (dir, name)
   ) WITHOUT ROWID;
   CREATE INDEX IF NOT EXISTS by_folder_id ON bases (folder_id);
-  CREATE INDEX IF NOT EXISTS by_tree_id ON bases (tree_id);`;
+  CREATE INDEX IF NOT EXISTS by_tree_id ON bases (tree_id)`;
 /** `0` follows `/`. */
 const BELOW = "(dir = ?1 OR dir >= ?1 || '/' AND dir < ?1 || '0')";
 const SQLITE_CORRUPT = 11;
@@ -57,7 +57,8 @@ export class BaseIndex implements Disposable {
   constructor(file: string) {
     this.#db = new DatabaseSync(file);
     try {
-      this.#db.exec(SCHEMA);
+      // Errors of `exec` have no `errcode`.
+      for (const sql of SCHEMA.split(";")) this.#db.prepare(sql).all();
     } catch (thrown) {
       this.#db.close();
       throw thrown;

@@ -157,7 +157,7 @@ export class FolderSync implements Watcher {
     } catch {
       // The next pass meets the same error, and reports it.
     }
-    const [problems, unsynced] = [this.#backlog.notes("retry", "skipped"), this.#backlog.notes("unsynced")];
+    const [problems, unsynced] = [this.#backlog.notes("problems"), this.#backlog.notes("unsynced")];
     const { state = this.#isSettled() ? "synced" : "syncing", reason } = this.#troubled() ?? {};
     return { state, reason, ...totals, deletions: { ...this.#held }, problems, unsynced, scanSeconds };
   }
@@ -179,7 +179,7 @@ export class FolderSync implements Watcher {
         } files were deleted ${where}: ${advice}, lux9 folder revert brings them back`,
       };
     }
-    const { count, first: [first] } = this.#backlog.notes("retry", "skipped");
+    const { count, first: [first] } = this.#backlog.notes("problems");
     if (count === 0) return undefined;
     return {
       state: "incomplete",

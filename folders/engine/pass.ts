@@ -59,7 +59,7 @@ export class Pass {
   #staged: Staged[] = [];
   #stagedBytes = 0;
   #room = 0;
-  #committedMs = performance.now();
+  #commitDueMs = performance.now() + COMMIT_MS;
   #breathedMs = performance.now();
 
   constructor(readonly is: PassOptions) {}
@@ -129,7 +129,7 @@ export class Pass {
     await this.breathe();
     if (this.#sends.length >= BATCH_FILES || this.#sendBytes >= BATCH_BYTES) await this.#startSends();
     if (this.#staged.length >= STAGED_FILES || this.#stagedBytes >= STAGED_BYTES) await this.drainStaged();
-    if (performance.now() > this.#committedMs + COMMIT_MS) await this.commit();
+    if (performance.now() > this.#commitDueMs) await this.commit();
   }
 
   async #startSends(): Promise<void> {
@@ -176,12 +176,14 @@ export class Pass {
   /** Finishes all batches, and makes both sides durable before the index. */
   async commit(): Promise<void> {
     const { disk, tree, index } = this.is;
+    const startMs = performance.now();
     await this.drainSends();
     await this.drainStaged();
     if (index.hasChanges) await Promise.all([tree.sync(), disk.sync(this.touched)].map(settledFirst));
     this.touched.clear();
     index.commit();
-    this.#committedMs = performance.now();
+    // On a slow disk, commits must not take most of a long pass.
+    this.#commitDueMs = performance.now() + Math.max(COMMIT_MS, 10 * (performance.now() - startMs));
   }
 
   /** After a failure: waits for what is under way, and removes the temporary files. */

@@ -10,7 +10,7 @@ import { attributesFor } from "./attributes.ts";
 import type { Base } from "./base_index.ts";
 import { Look } from "./marks.ts";
 import type { Pass } from "./pass.ts";
-import { type Name, recorded, sameBlocks, type Seen } from "./seen.ts";
+import { isSteady, type Name, recorded, sameBlocks, type Seen } from "./seen.ts";
 
 /** A file under its temporary name. */
 interface Written {
@@ -33,15 +33,7 @@ export async function receiveFile(
   const { path, base } = name;
   const { disk, index, replacer, backlog } = pass.is;
   if (!await pass.mayReceive(path, "write", remote.entry.stamp)) return;
-  if (local?.isRacy) {
-    const ms = racyMs(local.entry);
-    if (ms > 0) return backlog.postpone(path, ms);
-    using file = disk.open(path);
-    if (file.isOpenForWriting()) {
-      throw new NineError("ETXTBSY", "A program has it open for writing: close it there");
-    }
-    return backlog.postpone(path, 0);
-  }
+  if (local && !isSteady(pass, path, local)) return;
   const { attributes, record } = attributesFor(remote, "tree", local, base);
   const staged = replacer.stage(path);
   let written: Written;

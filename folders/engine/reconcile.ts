@@ -7,7 +7,7 @@ import { syncAttributes } from "./attributes.ts";
 import { Look } from "./marks.ts";
 import type { Pass } from "./pass.ts";
 import { named, receiveFile } from "./receive.ts";
-import { type Name, recorded, seeLocal, type Seen, seeTree, treeHashes } from "./seen.ts";
+import { isSteady, type Name, recorded, seeLocal, type Seen, seeTree, treeHashes } from "./seen.ts";
 import { sendFile } from "./send.ts";
 
 /** A directory that both sides have now. `madeIn`: that side has just got it, and it is empty there. */
@@ -28,11 +28,14 @@ export interface Descent {
 export async function reconcile(pass: Pass, name: Name): Promise<Descent | undefined> {
   const { path, folder, tree, base } = name;
   const { index, backlog } = pass.is;
-  if (folder?.kind === "special" || folder?.kind === "mount" || tree?.kind === "special") {
+  const kinds = [folder?.kind, tree?.kind];
+  if (kinds.includes("special") || kinds.includes("mount")) {
     // Without a base, the name is not taken for deleted once this is gone.
     if (base) index.forget(path);
     const reason = folder?.kind === "mount"
       ? "Another file system is mounted here: add it as a folder of its own"
+      : tree?.kind === "mount"
+      ? "In the tree this is a mount or a local folder, and no part of the volume"
       : "Devices, fifos and sockets are not copied";
     // Programs leave sockets and fifos in many folders.
     return void backlog.note(path, folder?.kind === "special" && !tree ? "unsynced" : "skipped", reason);
@@ -151,7 +154,7 @@ async function isUnchanged(pass: Pass, name: Name, side: Side): Promise<boolean 
   if (local === undefined) return undefined;
   if (local.entry.stamp !== entry.stamp) throw changedMeanwhile(name.path);
   if (local.hashes !== base.hashes) return false;
-  return local.isRacy ? void pass.is.backlog.postpone(name.path, 500) : true;
+  return isSteady(pass, name.path, local) || undefined;
 }
 
 /** The other side has deleted what `side` still has. That waits, for it may be half of a rename, or of a large deletion. */

@@ -1,4 +1,4 @@
-import { type LocalFile, racyMs } from "../disk/local_file.ts";
+import { type LocalFile, openForWriting, racyMs } from "../disk/local_file.ts";
 import { BLOCK_BYTES, blockCount, changedMeanwhile, hashAt, hashOf, parseTime, split } from "../entry.ts";
 import type { Entry, Loaded, Xattrs } from "../types.ts";
 import type { Base, Recorded } from "./base_index.ts";
@@ -23,6 +23,8 @@ export interface Seen extends Loaded {
   readonly changed?: ReadonlyMap<number, Uint8Array>;
   /** A write may change the file without changing its stamp. */
   readonly isRacy?: boolean;
+  /** A program has it open for writing. */
+  readonly isOpen?: boolean;
 }
 
 /** The main isolate writes a patch in one piece. */
@@ -67,7 +69,7 @@ export async function seeLocal(
   // The close of an open file has an event.
   if (racy > 0 && !isOpen) backlog.postpone(path, racy);
   // Writes through a mapping change the time only now and then.
-  const seen = { entry: file.entry, xattrs: file.xattrs(), isRacy: isOpen || racy > 0 };
+  const seen = { entry: file.entry, xattrs: file.xattrs(), isOpen, isRacy: isOpen || racy > 0 };
   if (size > BLOCK_BYTES && !withHashes) return seen;
   const bytes = size > BLOCK_BYTES ? undefined : file.readBlock(0, file.entry.size);
   const read = bytes ? { bytes, hashes: hashOf(bytes) } : await hashBlocks(pass, file, base?.hashes ?? "");
@@ -91,6 +93,13 @@ async function hashBlocks(
     await pass.breathe();
   }
   return { hashes, changed };
+}
+
+/** Whether the stamp of the folder's file would show any further write. If not, it must not be replaced or removed yet. */
+export function isSteady({ is: { backlog } }: Pass, path: string, { entry, isRacy, isOpen }: Seen): boolean {
+  if (isOpen) throw openForWriting();
+  if (isRacy) backlog.postpone(path, racyMs(entry));
+  return !isRacy;
 }
 
 /** Reads the tree's file, but not the contents of a large one. */

@@ -17,6 +17,9 @@ export interface VolumeAccess {
   readonly id: string;
   /** This copy, as conflict names have it. */
   readonly author: Author;
+  readonly isClosed: boolean;
+  /** False for a mount or a local folder. Their files have no history, and may vanish without being deleted. */
+  holds(node: object): boolean;
   /** Undefined if a change that is made in this turn of the event loop takes effect at once. */
   ready(): Promise<void> | undefined;
   /** Whether the file has writes that are in no version yet. */

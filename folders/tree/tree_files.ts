@@ -47,7 +47,9 @@ export class TreeFiles {
   }
 
   #opened(): Held & { readonly volume: VolumeAccess } {
-    if (this.#root === undefined) throw new NineError("EBADF", `${this.spec.path} is not open`);
+    if (this.#root === undefined || this.#root.volume.isClosed) {
+      throw new NineError("EBADF", `${this.spec.path} is not open`);
+    }
     return this.#root;
   }
 
@@ -88,10 +90,14 @@ export class TreeFiles {
     let dir = "";
     for (const name of path === "" ? [] : path.split("/")) {
       const found = await this.find(node, this.nameOf(dir, name));
-      if (found === undefined || !(found.attr.qid.type & Qt.DIR)) throw changedMeanwhile(path);
+      if (found === undefined || this.entryOf(found).kind !== "directory") throw changedMeanwhile(path);
       [node, dir] = [found.node, name];
     }
     return this.hold(node);
+  }
+
+  entryOf({ node, attr }: Found): Entry {
+    return this.volume.holds(node) ? entryOf(attr) : { ...entryOf(attr), kind: "mount", stamp: "mount" };
   }
 
   /** A single file may have another name in the tree. */

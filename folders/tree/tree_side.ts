@@ -1,10 +1,10 @@
-import { type Attr, Errno, errnoOf, NineError, O, reasonOf, S } from "../../9p/mod.ts";
+import { type Attr, Errno, errnoOf, NineError, O, Qt, reasonOf, S } from "../../9p/mod.ts";
 import { Slice } from "../../lib/turns.ts";
 import type { Author } from "../../state/entries/mod.ts";
 import { BLOCK_BYTES, changedMeanwhile, childOf, hashOf, split } from "../entry.ts";
 import type { Entry, FolderSpec, IncomingChange, Loaded } from "../types.ts";
 import type { TreeAccess } from "./tree_access.ts";
-import { CONFIRMED_XATTR, entryOf, TreeFiles } from "./tree_files.ts";
+import { CONFIRMED_XATTR, entryOf, type Held, TreeFiles } from "./tree_files.ts";
 import { type TreeChange, TreeWriter } from "./tree_writer.ts";
 
 /** The error for one file of a batch. */
@@ -23,6 +23,8 @@ export interface TreeRoot {
 export type TreeCalls = Omit<TreeSide, "watch" | "close">;
 
 const LISTED_MAX = 256;
+/** Each pause costs a switch of threads, which takes milliseconds where the cores are busy. */
+const SLICE_MS = 5;
 
 /** A folder's path in the tree, in batches. It runs in the main isolate, in slices. Paths are relative to the folder. */
 export class TreeSide {
@@ -59,15 +61,18 @@ export class TreeSide {
   async list(dir: string): Promise<Map<string, Entry>> {
     const { server, call } = this.#files;
     const entries = new Map<string, Entry>();
-    const slice = new Slice();
+    const slice = new Slice(SLICE_MS);
     using held = await this.#files.directory(dir);
     const handle = await server.open!(held.node, O.RDONLY, call);
     try {
       let page = await server.list!(held.node, handle, 0, LISTED_MAX, true, call);
       while (page.length > 0) {
         for (const { name, attr } of page) {
-          const found = attr ?? (await this.#files.find(held.node, name))?.attr;
-          if (found) entries.set(name, entryOf(found));
+          if (attr && !(attr.qid.type & Qt.DIR)) entries.set(name, entryOf(attr));
+          else {
+            const found = await this.#files.find(held.node, name);
+            if (found) entries.set(name, this.#files.entryOf(found));
+          }
         }
         await slice.breathe();
         page = await server.list!(held.node, handle, page.at(-1)!.cookie, LISTED_MAX, true, call);
@@ -83,11 +88,11 @@ export class TreeSide {
 
   async stat(dir: string, names: readonly string[]): Promise<(Entry | undefined)[]> {
     const entries: (Entry | undefined)[] = [];
-    const slice = new Slice();
+    const slice = new Slice(SLICE_MS);
     using held = await this.#files.directory(dir);
     for (const name of names) {
       const found = await this.#files.find(held.node, this.#files.nameOf(dir, name));
-      entries.push(found && entryOf(found.attr));
+      entries.push(found && this.#files.entryOf(found));
       await slice.breathe();
     }
     return entries;
@@ -96,7 +101,7 @@ export class TreeSide {
   /** Reads attributes, and contents of at most one block. */
   async load(dir: string, names: readonly string[]): Promise<(Loaded | Failure)[]> {
     const all: (Loaded | Failure)[] = [];
-    const slice = new Slice();
+    const slice = new Slice(SLICE_MS);
     using held = await this.#files.directory(dir);
     for (const name of names) {
       const path = childOf(dir, name);
@@ -157,10 +162,25 @@ export class TreeSide {
   /** Makes the changes in order. Each result is the entry that is at the path afterwards. */
   async apply(changes: readonly TreeChange[]): Promise<(Entry | undefined | Failure)[]> {
     const results: (Entry | undefined | Failure)[] = [];
-    const slice = new Slice();
-    for (const change of changes) {
-      results.push(await this.#writer.apply(change).catch(failureOf));
-      await slice.breathe();
+    const slice = new Slice(SLICE_MS);
+    let last: { path: string; held: Held } | undefined;
+    try {
+      for (const change of changes) {
+        const [path] = split(change.path);
+        try {
+          if (last?.path !== path) {
+            const held = await this.#files.directory(path);
+            last?.held[Symbol.dispose]();
+            last = { path, held };
+          }
+          results.push(await this.#writer.apply(last.held.node, change));
+        } catch (thrown) {
+          results.push(failureOf(thrown));
+        }
+        await slice.breathe();
+      }
+    } finally {
+      last?.held[Symbol.dispose]();
     }
     return results;
   }

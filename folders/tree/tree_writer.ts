@@ -48,40 +48,40 @@ export class TreeWriter {
     this.#files = files;
   }
 
-  async apply(change: TreeChange): Promise<Entry | undefined> {
+  /** `dir` is the directory of the change's path. */
+  async apply(dir: object, change: TreeChange): Promise<Entry | undefined> {
     const [dirPath, given] = split(change.path);
     const { server, call } = this.#files;
     const name = this.#files.nameOf(dirPath, given);
-    using dir = await this.#files.directory(dirPath);
     let node: object;
     switch (change.op) {
       case "remove":
-        await this.#ifUnchanged(dir.node, name, change, (found) => server.remove!(found.node, call));
+        await this.#ifUnchanged(dir, name, change, (found) => server.remove!(found.node, call));
         return undefined;
       case "mkdir":
         node = await this.#act(() =>
-          server.make!(dir.node, name, this.#creation(S.IFDIR, change.attributes), call)
+          server.make!(dir, name, this.#creation(S.IFDIR, change.attributes), call)
         );
         await this.#set(node, { xattrs: change.attributes.xattrs }, true);
         break;
       case "attributes": {
-        using held = await this.#ifUnchanged(dir.node, name, change, ({ node }) => this.#files.hold(node));
+        using held = await this.#ifUnchanged(dir, name, change, ({ node }) => this.#files.hold(node));
         const { version } = server.qid(held.node);
         await this.#set(held.node, change.attributes, false);
-        return await this.#result(dir.node, name, held.node, version);
+        return await this.#result(dir, name, held.node, version);
       }
       case "rename":
         node = await this.#files.at(change.from, async (node) => {
-          await this.#act(() => server.rename!(node, dir.node, name, true, call));
+          await this.#act(() => server.rename!(node, dir, name, true, call));
           return node;
         });
         break;
       case "patch":
-        return await this.#patch(dir.node, name, change);
+        return await this.#patch(dir, name, change);
       case "put":
-        return await this.#put(dir.node, name, change).finally(() => this.dropPart());
+        return await this.#put(dir, name, change).finally(() => this.dropPart());
     }
-    return await this.#result(dir.node, name, node, server.qid(node).version);
+    return await this.#result(dir, name, node, server.qid(node).version);
   }
 
   async #put(dir: object, name: string, change: Change<"put">): Promise<Entry | undefined> {

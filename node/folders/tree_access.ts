@@ -26,6 +26,8 @@ const ROWS_MAX = 500;
 /** A crafted list of chunks can have 2^53 entries. */
 const CHUNKS_MAX = 4_000_000;
 
+const closed = new WeakMap<VolumeStore, boolean>();
+
 /** The namespace as the owner sees it, so that borrows, quotas, events and the audit log hold for a folder's changes. */
 export function treeAccess(host: FolderHost): TreeAccess {
   const { namespace, call, volumes } = host;
@@ -79,10 +81,18 @@ function volumeAccess(host: FolderHost, store: VolumeStore, inoOf: (id: number) 
     const inner = backingOf(node as Node)?.inner;
     return inner instanceof Place ? inner : undefined;
   };
+  if (!closed.has(store)) {
+    closed.set(store, false);
+    store.events.closing.subscribe(() => void closed.set(store, true));
+  }
   const open = (content: Uint8Array) => store.contents.open(decodeDescriptor(content));
   return {
     id: String(store.index.meta("volume")),
     author: ownAuthor(store.index),
+    get isClosed() {
+      return closed.get(store)!;
+    },
+    holds: (node) => !(node as Node).point?.members.length && placeOf(node) !== undefined,
     ready: () => store.behind(),
     isBeingWritten: (node) => placeOf(node)?.inode.contents?.isBeingWritten ?? false,
     async contentOf(id, version) {

@@ -228,6 +228,17 @@ Deno.test("plain folders", async (t) => {
     await f.has({ a: "1", stray: "2" });
   });
 
+  await t.step("a mount in the tree is not copied, and neither it nor its end deletes anything", async () => {
+    const f = await lab.folder({ "sub/a": "1" }).add();
+    await lab.node.apply(
+      `${await lab.node.read("/configuration/running.yaml")}mounts: [{at: ${f.path}/sub, host: b}]`,
+    );
+    assert.match((await f.order("wait")).reason!, /^sub: .*mount/);
+    assert.deepEqual(f.onDisk(), { "sub/a": "1" });
+    await lab.node.apply(await lab.node.read("/configuration/running.yaml"));
+    await f.has({ "sub/a": "1" });
+  });
+
   await t.step("a damaged index costs no file", async () => {
     const f = await lab.folder({ a: "1", b: "2" }).add();
     const indexes = `${lab.node.home}/folders`;
