@@ -1,6 +1,7 @@
 /**
  * The first view of the page: a new browser profile signs in to a node that has served no request yet.
  * Then a folder of 2,000 photos scrolls from top to bottom, while the node makes their thumbnails.
+ * Arguments: rounds of the first view, and pixels a frame.
  */
 import { findProgram } from "../../cli/programs.ts";
 import { HttpRig } from "../../tests/http/rig.ts";
@@ -9,7 +10,7 @@ import { labOf } from "../../tests/page/lab_of.ts";
 const ROUNDS = Number(Deno.args[0] ?? 5);
 const MEDIAN_MS_MAX = 1000;
 /** 3,600 px a second, as a quick flick. */
-const PX_PER_FRAME = 60;
+const PX_PER_FRAME = Number(Deno.args[1] ?? 60);
 /** At 60 frames a second, a frame that comes later than this was dropped. */
 const LATE_MS = 25;
 
@@ -29,13 +30,18 @@ const median = times.sort((a, b) => a - b)[ROUNDS >> 1];
 console.log(`median ${median.toFixed(0)} ms; the limit is ${MEDIAN_MS_MAX}`);
 for (const size of ["desktop", "phone"]) {
   await using rig = await HttpRig.start({ demo: true });
-  const frames: number[] = await timeScrolling(labOf(chromium, rig), size, PX_PER_FRAME);
+  const { frames, processorMs }: { frames: number[]; processorMs: number } = await timeScrolling(
+    labOf(chromium, rig),
+    size,
+    PX_PER_FRAME,
+  );
   const at = (part: number) => frames.toSorted((a, b) => a - b)[Math.floor(frames.length * part)].toFixed(1);
   const late = frames.filter((ms) => ms > LATE_MS).length;
   console.log(
     `2,000 photos on a ${size}: median frame ${at(0.5)} ms, p99 ${
       at(0.99)
     } ms, ${late} of ${frames.length} late`,
+    `(${(processorMs / frames.length).toFixed(1)} ms of the page's thread for each)`,
   );
 }
 Deno.exit(median <= MEDIAN_MS_MAX ? 0 : 1);

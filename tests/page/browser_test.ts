@@ -1,48 +1,10 @@
-/** The page in Chromium. LUX9_SCREENSHOTS names a folder for a picture of each state that axe-core checks. */
 import assert from "node:assert/strict";
-import { existsSync } from "node:fs";
-import { findProgram } from "../../cli/programs.ts";
-import { HttpRig } from "../http/rig.ts";
-import { skipUnless, WASMTIME } from "../scenarios/skip.ts";
-import { TOUR_NAMES } from "./lab.ts";
-import { labOf } from "./lab_of.ts";
+import { browserTest, FOLDER, testTour } from "./tours.ts";
 
-const FOLDER = new URL("browser/", import.meta.url);
-const chromium = findProgram("chromium");
-const yaml = 'mesh: {listen: ["tcp!127.0.0.1!0"], discover: false}';
-const NEEDS = [
-  { reason: "chromium is not on PATH", isThere: () => chromium !== undefined },
-  {
-    reason: "playwright-core and axe-core are missing: npm install --prefix tests/page/browser",
-    isThere: () => existsSync(new URL("node_modules/axe-core", FOLDER)),
-  },
-  WASMTIME,
-];
+testTour("basics");
+testTour("sessions", ["phone"]);
 
-function test(name: string, fn: (t: Deno.TestContext) => Promise<void>): void {
-  // Playwright keeps timers and signal listeners.
-  Deno.test({
-    name,
-    fn,
-    ignore: !NEEDS.every((need) => skipUnless(name, need)),
-    sanitizeOps: false,
-    sanitizeResources: false,
-  });
-}
-
-for (const size of ["desktop", "phone"]) {
-  for (const tour of TOUR_NAMES) {
-    test(`the page on a ${size}: ${tour}`, async (t) => {
-      await using first = await HttpRig.start({ demo: true, yaml });
-      await using second = tour === "basics" ? await HttpRig.start({ yaml }) : undefined;
-      const { visit } = await import(new URL("visit.ts", FOLDER).href);
-      await visit(t, labOf(chromium!, first, second), size, tour);
-      assert.equal(first.node.stderr, "");
-    });
-  }
-}
-
-test("the page's tests are formatted and typed", async () => {
+browserTest("the page's tests are formatted and typed", async () => {
   for (const args of [["fmt", "--check"], ["lint"], ["check", "visit.ts"]]) {
     const { success, stderr } = await new Deno.Command(Deno.execPath(), { args, cwd: FOLDER }).output();
     assert.ok(success, new TextDecoder().decode(stderr));

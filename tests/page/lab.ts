@@ -17,12 +17,11 @@ export interface Lab {
   signal(name: "SIGSTOP" | "SIGCONT"): void;
 }
 
-/** Each has its own node and browser. */
-export const TOUR_NAMES = [
-  "basics",
-  "daily files",
-  "photos",
-  "servers, advice and ask",
-  "a pinned folder",
-] as const;
-export type Tour = typeof TOUR_NAMES[number];
+/** `browser/visit.ts` has their steps. */
+export type Tour =
+  | "basics"
+  | "sessions"
+  | "daily files"
+  | "photos"
+  | "servers, advice and ask"
+  | "a pinned folder";

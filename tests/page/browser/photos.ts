@@ -1,5 +1,6 @@
 /** A folder of 2,000 photos. */
 import assert from "node:assert/strict";
+import { Buffer } from "node:buffer";
 import type { Page } from "playwright-core";
 import type { Lab } from "../lab.ts";
 import type { Person } from "./person.ts";
@@ -85,14 +86,19 @@ export async function makeAlbum(page: Page, lab: Lab, width: number, isDistinct:
       disc(90 + i * 17 % 120, 28, 100 - i * 23 % 100, 125, 68);
       return canvas.toDataURL("image/jpeg", 0.8).split(",")[1];
     }), [MOTIFS, width]);
-  let next = 0;
-  await lab.put(`${ALBUM}/${nameOf(0)}`, "");
-  await Promise.all(Array.from({ length: 8 }, async () => {
-    for (let i; (i = next++) < PHOTOS;) {
-      const motif = Uint8Array.fromBase64(motifs[i % MOTIFS]);
-      await lab.put(`${ALBUM}/${nameOf(i)}`, await new Blob([motif, isDistinct ? String(i) : ""]).bytes());
+  const folder = await Deno.makeTempDir({ prefix: "lux9-" });
+  try {
+    for (let i = 0; i < PHOTOS; i++) {
+      const motif = Buffer.from(motifs[i % MOTIFS], "base64");
+      Deno.writeFileSync(
+        `${folder}/${nameOf(i)}`,
+        Buffer.concat([motif, Buffer.from(isDistinct ? String(i) : "")]),
+      );
     }
-  }));
+    await lab.lux9("put", "-r", folder, ALBUM);
+  } finally {
+    await Deno.remove(folder, { recursive: true });
+  }
 }
 
 /** Scrolls through the open folder, and returns the time from each frame to the next. */

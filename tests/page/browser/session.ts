@@ -4,6 +4,7 @@ import { until } from "../../slowness.ts";
 import type { Person } from "./person.ts";
 
 const SCRIPT_BYTES_MAX = 150_000;
+const KEEPING_MS = 10_000;
 
 export async function firstView(me: Person): Promise<void> {
   const { page, lab } = me;
@@ -37,6 +38,15 @@ export async function offline(me: Person): Promise<void> {
   const { page, lab } = me;
   await page.evaluate(() => navigator.serviceWorker.ready.then(() => {}));
   await me.open("files", "/data/notes/9p.md");
+  await me.find("heading", "9P in a page").waitFor();
+  await until(
+    "the preview is kept",
+    () =>
+      page.evaluate(async () =>
+        (await (await caches.open("lux9-seen")).keys()).some(({ url }) => url.includes("md2html"))
+      ),
+    KEEPING_MS,
+  );
   await lab.stop();
   await page.reload();
   await me.sees("Offline.");

@@ -17,7 +17,8 @@ const { chromium }: { chromium: BrowserType } = createRequire(import.meta.url)("
 
 const BASICS = [files, editing, time, compute, inviting, conflicts, revoking];
 const TOURS: Record<Tour, (isDesktop: boolean) => ((me: Person) => Promise<void>)[]> = {
-  basics: (isDesktop) => [...BASICS, ...isDesktop ? [hostileFiles, anotherSite] : [offline, scopedToken]],
+  basics: (isDesktop) => [...BASICS, ...isDesktop ? [hostileFiles, anotherSite] : []],
+  sessions: () => [offline, scopedToken],
   "daily files": () => [sorting, selecting, zipping, skippingUploads, sharing, searchingContents],
   photos: () => [photos],
   "servers, advice and ask": () => [servers, advice, asking],
@@ -69,12 +70,12 @@ export async function timeFirstView(path: string, url: string): Promise<{ ms: nu
   return await openFirstView((await launch(stack, path, "desktop")).pages()[0], url);
 }
 
-/** For `deno task bench-page`: the times between frames while a folder of new photos scrolls by. */
+/** For `deno task bench-page`: the times between frames while a folder of new photos scrolls by, and the work of the page's thread. */
 export async function timeScrolling(
   lab: Lab,
   size: keyof typeof SIZES,
   pxPerFrame: number,
-): Promise<number[]> {
+): Promise<{ frames: number[]; processorMs: number }> {
   await using stack = new AsyncDisposableStack();
   const [page] = (await launch(stack, lab.chromium, size)).pages();
   await openFirstView(page, await lab.signInUrl());
@@ -83,7 +84,11 @@ export async function timeScrolling(
   await person.open("files", ALBUM);
   await person.sees("2,000 items");
   await page.locator(".tiles img").first().waitFor();
-  return await scrollThrough(page, pxPerFrame);
+  const browser = await page.context().newCDPSession(page);
+  await browser.send("Performance.enable", { timeDomain: "threadTicks" });
+  const frames = await scrollThrough(page, pxPerFrame);
+  const { metrics } = await browser.send("Performance.getMetrics");
+  return { frames, processorMs: metrics.find(({ name }) => name === "TaskDuration")!.value * 1000 };
 }
 
 async function launch(

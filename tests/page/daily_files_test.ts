@@ -1,0 +1,4 @@
+import { testTour } from "./tours.ts";
+
+testTour("daily files");
+testTour("photos");
