@@ -1,5 +1,6 @@
 /** Plain folders on two hosts, kept in step by Lux9 and by syncthing. Only the disk tells when a copy has arrived. */
 import { statSync } from "node:fs";
+import { unless } from "../../os/mod.ts";
 import { Lab } from "../../tests/mesh/lab.ts";
 import { cpuMsOf } from "../../tools/test/surroundings.ts";
 import { untilIdle } from "../idle.ts";
@@ -162,8 +163,10 @@ async function firstCopy({ subject, name, target }: Turn, count: number, bytes: 
   await Promise.all([subject.subscribe(name, target), waitUntil("the copy is whole", isWhole, 20)]);
 }
 
-function holds(path: string, offset: number, bytes: Uint8Array): boolean {
-  using file = Deno.openSync(path);
+/** syncthing removes the old file before it renames the new one. */
+async function holds(path: string, offset: number, bytes: Uint8Array): Promise<boolean> {
+  using file = await unless(["ENOENT"], Deno.open(path));
+  if (!file) return false;
   file.seekSync(offset, Deno.SeekMode.Start);
   const found = new Uint8Array(bytes.byteLength);
   file.readSync(found);

@@ -54,9 +54,9 @@ export class Syncthing implements Subject, FolderSubject {
       await Deno.writeTextFile(`${home}/config.xml`, configOf(sides, i));
       const words = [program, "serve", `--home=${home}`, "--no-browser", "--no-restart", "--no-upgrade"];
       const [command, ...args] = [...network.on(HOSTS[i]), ...words];
-      children.push(
-        new Deno.Command(command, { args, env: { HOME: home }, stdout: "null", stderr: "null" }).spawn(),
-      );
+      // Otherwise the work is done by a child of this process.
+      const env = { HOME: home, STMONITORED: "yes" };
+      children.push(new Deno.Command(command, { args, env, stdout: "null", stderr: "null" }).spawn());
     }
     const subject = new Syncthing(sides, children, syncs);
     for (const side of sides) {
