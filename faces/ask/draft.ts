@@ -36,6 +36,8 @@ export class Drafter {
     const open = slots.filter((slot) => !this.#fill(slot));
     if (open.some((slot) => SLOTS[slot].placeholder === undefined)) return undefined;
     const fillings = slots.flatMap((slot) => this.#fill(slot) ?? []);
+    const paths = [...new Set(fillings.flatMap(({ paths = [] }) => paths))];
+    if (!this.#isPossible(intent, paths)) return undefined;
     const argv = this.#argv(intent.run);
     const undoing = this.#undoing(intent, open.length > 0);
     const lacksPath = open.some((slot) => SLOTS[slot].placeholder === "PATH");
@@ -49,7 +51,7 @@ export class Drafter {
         changes: intent.undo !== undefined,
         undoable: undoing.safeguard !== undefined,
         ...undoing,
-        paths: [...new Set(fillings.flatMap(({ paths = [] }) => paths))],
+        paths,
         missing: open.map((slot) => SLOTS[slot].placeholder!),
         notes: [
           ...fillings.flatMap(({ notes = [] }) => notes),
@@ -65,6 +67,16 @@ export class Drafter {
       ),
       expects: fillings.flatMap(({ expects }) => expects ?? []),
     };
+  }
+
+  #isPossible({ needs }: Intent, paths: readonly string[]): boolean {
+    const { around } = this.situation;
+    if (needs === "file") {
+      return !around.entries.some(({ path, isFolder }) => isFolder && paths.includes(path));
+    }
+    // An asker who may not read the mount table is given the benefit of the doubt.
+    if (needs === undefined || around.mounts.length === 0) return true;
+    return paths.every((path) => needs === "mount" ? around.mounts.includes(path) : placeOf(around, path));
   }
 
   #fill(slot: string): Filling | undefined {

@@ -166,10 +166,10 @@ function choiceScores(traits: readonly string[], choices: readonly Choice[]): Ma
   return scores;
 }
 
-/** A plan that destroys something is never offered on likeness alone. */
+/** Beside the best plan, none that changes something or is incomplete is offered on likeness alone. */
 function isWorthShowing(reading: Reading, { intent, plan, score }: Candidate, best: Candidate): boolean {
   return score > 0 && score > best.score - LEAD_MAX && !isSweeping(reading, intent, plan) &&
-    (!intent.destroys || cueScore(intent, reading) > 0);
+    (!plan.changes && plan.missing.length === 0 || cueScore(intent, reading) > 0);
 }
 
 async function checked({ plan, expects, unused }: Candidate, tree: Tree | undefined): Promise<Plan> {

@@ -95,6 +95,19 @@ Deno.test("planRequest says what is doubtful, what is missing, and what cannot b
   }
 });
 
+Deno.test("planRequest offers no plan that the tree rules out", async () => {
+  const impossible = {
+    "delete /data/todo.txt": "unmount",
+    "unmount todo.txt": "unmount",
+    "print the docs folder": "cat",
+    "versions of song.mp3": "history",
+  };
+  for (const [request, command] of Object.entries(impossible)) {
+    assert.ok((await ask(request)).plans.every(({ argv }) => argv[0] !== command), request);
+  }
+  assert.deepEqual((await ask("unmount /host")).plans[0].argv, ["unmount", "/host"]);
+});
+
 Deno.test("planRequest asks back negated, vague and sweeping requests, whatever a model says", async () => {
   const eager: Model = () => Promise.resolve(new Map([["status", 100]]));
   const questions = {

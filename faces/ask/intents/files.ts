@@ -15,6 +15,7 @@ export const FILES: readonly Intent[] = [{
 }, {
   run: "cat PATHS",
   says: "Print PATHS",
+  needs: "file",
   cues:
     "read @file +, show @file, asks in|inside|on @file, @file, cat +, read file, asks what @file contain +",
   examples: `print FILE | show me FILE | what does FILE say | read FILE to me | display the contents of FILE
@@ -93,6 +94,7 @@ export const FILES: readonly Intent[] = [{
 }, {
   run: "tail [-n NUMBER] PATH",
   says: "Print the end of PATH, and follow it",
+  needs: "file",
   cues: "follow @path ++, follow file|log, tail +, asks last|latest|new line|entry, watch @file +",
   examples:
     `follow FILE | show the last lines of FILE | watch FILE as it grows | tail the log | print the end of FILE | stream new lines from FILE`,
@@ -148,6 +150,7 @@ export const FILES: readonly Intent[] = [{
 }, {
   run: "cat COMPUTED",
   says: "Print the file through a translator",
+  needs: "file",
   cues: "convert @file ++, count|many word|line @file, hash|sha256|checksum @file",
   examples: "show FILE as json | convert FILE to html | count the lines of FILE | the sha256 hash of FILE",
 }, {

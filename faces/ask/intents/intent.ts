@@ -9,6 +9,8 @@ export interface Intent {
   readonly says: string;
   /** Absent if the command changes nothing. */
   readonly undo?: Undo;
+  /** What its paths must be. If the tree shows otherwise, the intent has no plan. */
+  readonly needs?: "file" | "mount" | "volume";
   /** It removes or replaces something, so a sweeping request, or one without an object, is asked back. */
   readonly destroys?: true;
   /**

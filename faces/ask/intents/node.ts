@@ -140,6 +140,7 @@ export const NODE: readonly Intent[] = [{
 }, {
   run: "unmount PATH",
   says: "Remove the bind or import at PATH",
+  needs: "mount",
   undo: { never: "lux9 bind or lux9 import makes it again" },
   cues: "unmount @path +, remove|undo =bind|import ++, unbind ++",
   examples: "remove the bind at FOLDER | unmount FOLDER from the tree | drop the import",

@@ -16,6 +16,7 @@ const RESTORING = {
 export const VOLUMES: readonly Intent[] = [{
   run: "snapshot restore VOLUME MOMENT RESTORED",
   says: "Bring back RESTORED as it was at MOMENT",
+  needs: "volume",
   undo: { snapshot: "RESTORED" },
   destroys: true,
   ...RESTORING,
@@ -29,6 +30,7 @@ export const VOLUMES: readonly Intent[] = [{
 }, {
   run: "history PATH",
   says: "List the versions of PATH",
+  needs: "volume",
   cues:
     `history @path ++, history +, asks when|who compare|edit|edited|change|saved @path, release @path asks,
     compare @file +, lost @path, restore @file, asks previous @file, asks @file @time, log|change of|to @file, @file,
@@ -41,6 +43,7 @@ export const VOLUMES: readonly Intent[] = [{
 }, {
   run: "cat PAST",
   says: "Print an earlier version of the file",
+  needs: "file",
   cues: `read|show @file @time|@snapshot +, asks look|say @file @time|@snapshot,
     asks was|were|did @file @time|@snapshot +`,
   examples: `what did FILE say TIME | show me FILE as of TIME | print FILE from the snapshot SNAPSHOT
@@ -127,6 +130,7 @@ export const VOLUMES: readonly Intent[] = [{
 }, {
   run: "volume purge PATH --yes",
   says: "Erase the old versions of PATH from history",
+  needs: "volume",
   undo: { never: "it erases history, and a snapshot would keep what is to be erased" },
   destroys: true,
   cues:

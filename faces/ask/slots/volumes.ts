@@ -68,7 +68,12 @@ export const VOLUME_SLOTS: Readonly<Record<string, Slot>> = {
     fill(situation: Situation): Filling | undefined {
       const [file, then] = [restored(situation), moment(situation)];
       return file && then?.expects &&
-        { ...then, words: [then.expects.path], uses: [...file.uses ?? [], ...then.uses ?? []] };
+        {
+          ...then,
+          words: [then.expects.path],
+          paths: file.paths,
+          uses: [...file.uses ?? [], ...then.uses ?? []],
+        };
     },
   },
 };
