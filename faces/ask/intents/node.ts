@@ -181,13 +181,13 @@ export const NODE: readonly Intent[] = [{
   undo: { never: "lux9 share-link revoke ends a link" },
   cues:
     `link|url @path +, share|make|public|send|download link|url @path|@span +, share link|url +, public link|url +,
-    share|upload|give|show outsider @path +`,
+    share|upload|give|show outsider @path +, send|mail|email @path !@local !@node +, let @path browser +`,
   examples: `make a public link to FILE | share FILE by a link that expires in SPAN
     give me a url for FOLDER that I can send to a friend | send FILE to someone without an account`,
 }, {
   run: "share-link ls",
   says: "List the share links",
-  cues: "asks =links|=urls +, asks share|shared|public =links +",
+  cues: "asks =links|=urls +, asks share|shared|public =links +, asks public +",
   examples: "list my share links | which public links are active",
 }, {
   run: "share-link revoke ID",
@@ -275,36 +275,37 @@ export const NODE: readonly Intent[] = [{
   undo: { never: "lux9 vault rm stops it" },
   cues:
     `vault +, make|backup|copy|subscribe|upload vault +, encrypt|backup @volume @local +, encrypt backup|copy ++,
-    vault @local ++, encrypt backup|copy @local ++, upload|make encrypt backup|copy @local ++`,
+    vault @local ++, encrypt backup|copy @local ++, upload|make encrypt backup|copy @local ++, backup !asks, backup @node +`,
   examples:
     "keep an encrypted copy of VOLUME on my usb disk | add a vault at LOCAL | back up VOLUME to an external drive",
 }, {
   run: "vault ls",
   says: "List the vaults",
-  cues: "asks vault ++",
-  examples: "list the vaults | where are my encrypted copies",
+  cues: "asks vault ++, asks backup +, =backups",
+  examples:
+    "list the vaults | where are my encrypted copies | how recent is my backup | are the backups current",
 }, {
   run: "vault sync [NAMEDVOLUME]",
   says: "Bring the vaults up to date now",
   undo: { never: "a vault keeps what it was sent" },
-  cues: "sync|update|refresh vault ++",
+  cues: "sync|update|refresh vault ++, sync|update|refresh|run|start|now backup +",
   examples: "update the vault now | sync my encrypted backup",
 }, {
   run: "vault rm VOLUME VAULT",
   says: "Stop keeping the volume VOLUME in VAULT; what is there stays",
   undo: { never: "lux9 vault add starts it again" },
-  cues: "remove|stop|unwanted vault ++",
+  cues: "remove|stop|unwanted vault ++, stop backup ++",
   examples: "remove the vault LOCAL | stop the encrypted backup of VOLUME",
 }, {
   run: "vault check [NAMEDVOLUME] [VAULT]",
   says: "Rehearse a restore from the vault [VAULT]",
-  cues: "check|damage vault ++, check backup restore +",
+  cues: "check|damage vault ++, check backup restore +, check|damage|test|work backup ++",
   examples: "check the vault | can my encrypted backup be restored",
 }, {
   run: "vault restore VAULT",
   says: "Bring a volume back from the vault VAULT",
   undo: { never: "lux9 volume rm deletes a volume" },
-  cues: "restore vault ++",
+  cues: "restore vault ++, restore backup @local|disk ++",
   examples: "restore from the vault | recover my volume with the paper key",
 }, {
   run: "link LOCAL",

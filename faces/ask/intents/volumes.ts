@@ -232,7 +232,7 @@ export const VOLUMES: readonly Intent[] = [{
 }, {
   run: "folder ls",
   says: "List the folders that are kept in sync",
-  cues: "asks =folders sync|caughtup ++, asks folder sync|caughtup",
+  cues: "asks =folders sync|caughtup ++, asks folder sync|caughtup, asks @local sync|caughtup +",
   examples: "which folders are being synced | list my synced folders | state of the plain folders",
 }, {
   run: "folder rm LOCAL",
@@ -240,6 +240,12 @@ export const VOLUMES: readonly Intent[] = [{
   undo: "configuration",
   cues: "stop|remove sync @local|folder +, stop sync @local +",
   examples: "stop syncing the folder LOCAL | remove LOCAL from the synced folders",
+}, {
+  run: "folder scan LOCAL",
+  says: "Look for changes in LOCAL now",
+  undo: { never: "the earlier contents stay in the volume's history" },
+  cues: "scan|rescan @local|folder ++, rescan +",
+  examples: "scan LOCAL for changes | a change in LOCAL was not noticed",
 }, {
   run: "folder confirm LOCAL",
   says: "Let the large deletion in LOCAL go ahead",
