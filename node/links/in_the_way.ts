@@ -1,25 +1,48 @@
 /** Files of the machine that differ from the tree's when a link begins. The tree's win, and these go into history. */
 import { dirname } from "node:path";
 import { O, type Tree } from "../../9p/mod.ts";
+import { IGNORE_FILE, IgnoreRules } from "../../folders/mod.ts";
 import { unless } from "../../os/mod.ts";
 import { digestOf, MACHINE, makeParents, treeSide } from "./sides.ts";
 
+const IGNORE_BYTES_MAX = 1024 * 1024;
+
 /** Their paths below the link: empty for the link's own name, else with a slash in front. */
-export async function filesInTheWay(tree: Tree, file: string, source: string, below = ""): Promise<string[]> {
+export function filesInTheWay(tree: Tree, file: string, source: string): Promise<string[]> {
   const side = treeSide(tree);
-  const [ours, theirs] = [await MACHINE.find(file + below), await side.find(source + below)];
-  if (!ours || !theirs || ours.kind === "special") return [];
-  if (ours.kind !== theirs.kind) return [below];
-  if (ours.kind !== "directory") {
-    const isSame =
-      await digestOf(MACHINE, file + below, ours) === await digestOf(side, source + below, theirs);
-    return isSame ? [] : [below];
+
+  async function search(below: string, above?: IgnoreRules): Promise<string[]> {
+    const [ours, theirs] = [await MACHINE.find(file + below), await side.find(source + below)];
+    if (!ours || !theirs || ours.kind === "special") return [];
+    // The engine would put nothing in an ignored file's place.
+    if (above?.ignores(below.slice(1), ours.kind === "directory")) return [];
+    if (ours.kind !== theirs.kind) return [below];
+    if (ours.kind !== "directory") {
+      const isSame =
+        await digestOf(MACHINE, file + below, ours) === await digestOf(side, source + below, theirs);
+      return isSame ? [] : [below];
+    }
+    const text = await ignoreText(`${below}/${IGNORE_FILE}`);
+    const rules = text === undefined ? above : new IgnoreRules(text, below.slice(1), above);
+    const found: string[] = [];
+    for (const name of (await MACHINE.list(file + below)).sort()) {
+      for (const one of await search(`${below}/${name}`, rules)) found.push(one);
+    }
+    return found;
   }
-  const found: string[] = [];
-  for (const name of (await MACHINE.list(file + below)).sort()) {
-    found.push(...await filesInTheWay(tree, file, source, `${below}/${name}`));
+
+  /** The ignore file that the folder will have. */
+  async function ignoreText(below: string): Promise<string | undefined> {
+    if ((await side.find(source + below))?.kind === "file") {
+      return await tree.readText(source + below, IGNORE_BYTES_MAX);
+    }
+    const ours = await MACHINE.find(file + below);
+    return ours?.kind === "file" && ours.size <= IGNORE_BYTES_MAX
+      ? await Deno.readTextFile(file + below)
+      : undefined;
   }
-  return found;
+
+  return search("");
 }
 
 /** Moves a file, symlink or folder of the machine into a volume. An earlier one there becomes an older version. */

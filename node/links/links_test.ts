@@ -99,11 +99,15 @@ Deno.test("links", async (t) => {
     save("conf/same", "theirs");
     save("conf/other", "mine");
     save("conf/own", "own");
+    await node.write("/vol/dotfiles/conf/.lux9ignore", "*.lock\n");
+    await node.write("/vol/dotfiles/conf/old.lock", "theirs");
+    save("conf/old.lock", "ignored");
     Deno.symlinkSync("../neighbour", `${user}/conf/stowed`);
     const plan = await node.plan(`links: [{file: ${user}/conf, from: /vol/dotfiles/conf}]`);
     assert.match(plan.at(-1)!.text, /in the way, .*: \S+conf\/other, \S+conf\/stowed$/);
     const { replaced } = await add("conf");
     assert.equal(replaced?.files, 2);
+    assert.equal(text("conf/old.lock"), "ignored");
     assert.equal(await node.read(`${replaced.at}/other`), "mine");
     assert.equal(await node.client.readlink(`${replaced.at}/stowed`), "../neighbour");
     assert.deepEqual(["conf/other", "conf/stowed", "neighbour"].map(text), ["theirs", "theirs", "private\n"]);
