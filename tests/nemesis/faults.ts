@@ -90,6 +90,7 @@ export class Faults {
       // Without --yes, so it has to refuse where it would remove the last contents.
       ["subscribe", "data", "--contents", machine === this.machines.at(-1) ? "on-demand" : "whole"],
       ["conflicts", "ls"],
+      ["folder", "scan", machine.folder],
       ["mesh", "status"],
       ["lock", "--wait", "1s", "door", "--", "true"],
     ]);

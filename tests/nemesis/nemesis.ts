@@ -1,6 +1,7 @@
 /** Three machines whose users work through rounds of faults. See README.md. */
 import { setTimeout as sleep } from "node:timers/promises";
 import { fuseMissing } from "../../cli/mount/fuse_missing.ts";
+import { SharedFolders } from "../folders/shared_folders.ts";
 import { Random } from "../fuzz/random.ts";
 import { run, which } from "../interop/command.ts";
 import { Lab } from "../mesh/lab.ts";
@@ -44,7 +45,8 @@ export async function runNemesis(options: NemesisOptions): Promise<Record<string
   const machines: Machine[] = [];
   for (const name of Object.keys(COPIES)) machines.push(cleanUp.use(await Machine.start(lab, name, YAML)));
   await formMesh(machines);
-  const nemesis = new Nemesis(lab, machines, await Server.add(machines[1]), options.seed);
+  const folders = await SharedFolders.start(machines, options.seed);
+  const nemesis = new Nemesis(lab, machines, await Server.add(machines[1]), folders, options.seed);
   try {
     do await nemesis.playRound(); while (performance.now() < endMs);
     for (const { node } of machines) await node.run("volume", "verify", "data");
@@ -79,6 +81,7 @@ class Nemesis {
     readonly lab: Lab,
     readonly machines: readonly Machine[],
     readonly server: Server,
+    readonly folders: SharedFolders,
     seed: number,
   ) {
     // One generator each, so that a seed gives each the same steps however they interleave.
@@ -105,6 +108,7 @@ class Nemesis {
     // With logs and databases still open. The round before is checked again, now that its files are closed.
     const ms = await checkConverged(this.machines, this.#rounds.map(({ ledger }) => ledger));
     await this.server.check();
+    await this.folders.check();
     this.#mustHaveNoTrouble();
     console.log(`${round.folder}: equal ${(ms / 1000).toFixed(1)} s after the faults, nothing lost`);
     for (const machine of this.machines) await machine.call({ do: "close" });
@@ -152,9 +156,10 @@ class Nemesis {
   /** Ends with all nodes running and all users at rest; partitions and full disks stay. */
   async #burst(round: Round): Promise<void> {
     let isOver = false;
-    const working = Promise.allSettled(this.#users.map(async (user) => {
+    const working = Promise.allSettled(this.#users.map(async (user, i) => {
       while (!isOver) {
         await sleep(user.random.below(WORK_GAP_MS_MAX));
+        this.#tell(`folder of ${this.folders.users[i].work()}`);
         await Promise.all([user.work(round), user.machine === this.server.machine && this.server.work()]);
       }
     }));
