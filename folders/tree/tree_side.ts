@@ -14,7 +14,10 @@ export interface Failure {
 }
 
 export interface TreeRoot {
-  /** Differs for another volume, and for another directory of the same name. */
+  /**
+   * Differs for another directory of the same name, for another volume, and for another copy of it, as from a backup. An
+   * older copy would otherwise look like newer changes, and its history would not have the folder's files.
+   */
   readonly identity: string;
   readonly author: Author;
 }
@@ -54,7 +57,7 @@ export class TreeSide {
     await this.#writer.dropPart();
     const id = await this.#files.openRoot(mayCreate);
     const { volume } = this.#files;
-    return { identity: `${volume.id} ${id}`, author: volume.author };
+    return { identity: `${volume.id} ${volume.author} ${id}`, author: volume.author };
   }
 
   /** Removes the temporary files of an interrupted run on its way. */

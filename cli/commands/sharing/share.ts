@@ -97,11 +97,16 @@ async function shareSynced(tree: Tree, folder: string, options: Options): Promis
   const name = own?.name ?? options.as ?? volumeNameOf(folder);
   if (!own) {
     if (!statIfThere(folder)?.isDirectory) throw new Exit("failed", `${visible(folder)} is not a folder`);
-    if (volumes.some((one) => one.name === name)) {
+    // An attempt that failed has left its volume empty.
+    const left = volumes.find((one) => one.name === name);
+    if (
+      left &&
+      (!left.at.includes(`/vol/${name}`) || (await Array.fromAsync(tree.list(`/vol/${name}`))).length > 0)
+    ) {
       throw new Exit("failed", `This node already has a volume ${name}: choose another name with --as`);
     }
     await checkName(tree, name, folder, "--sync");
-    await order(tree, ["volume", "create", name], "/ctl");
+    if (!left) await order(tree, ["volume", "create", name], "/ctl");
   }
   const direction = options.sendOnly ? "send-only" : synced?.direction ?? "both";
   await syncFolder(tree, folder, synced?.path ?? `/vol/${name}`, direction);

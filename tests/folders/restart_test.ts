@@ -1,0 +1,44 @@
+import assert from "node:assert/strict";
+import { tempFolder } from "../policies/ruled_node.ts";
+import { lux9, ok, run } from "../scenarios/lux9_command.ts";
+import { TestNode } from "../scenarios/node.ts";
+import { filesIn, plain } from "./synced_folder.ts";
+
+Deno.test("a folder catches up after a restart, and a volume from a backup does not take it back in time", async () => {
+  using scratch = tempFolder();
+  const [home, folder, backup] = ["home", "folder", "backup"].map((name) => `${scratch.path}/${name}`);
+  const start = () => TestNode.start({ home, data: "volume" });
+  for (const path of [home, folder]) Deno.mkdirSync(path);
+  for (const name of ["edited", "removed"]) Deno.writeTextFileSync(`${folder}/${name}`, "old");
+  {
+    await using node = await start();
+    await ok("folder", "add", folder, "/data/f", "--home", home);
+    await node.stop();
+  }
+  await run("cp", "-a", `${home}/volumes/data`, backup);
+  Deno.removeSync(`${folder}/removed`);
+  for (const name of ["edited", "added"]) Deno.writeTextFileSync(`${folder}/${name}`, "new");
+  {
+    await using node = await start();
+    await ok("folder", "scan", folder, "--home", home);
+    assert.deepEqual((await ok("ls", "/data/f", "--home", home)).split(/\s+/).filter(Boolean), [
+      "added",
+      "edited",
+    ]);
+    Deno.renameSync(folder, `${folder}.away`);
+    assert.match((await lux9("folder", "scan", folder, "--home", home)).err, /is its disk mounted/);
+    assert.match(await ok("why", "/data/f", "--home", home), /is its disk mounted/);
+    await node.stop();
+    Deno.renameSync(`${folder}.away`, folder);
+  }
+  Deno.removeSync(`${home}/volumes/data`, { recursive: true });
+  Deno.renameSync(backup, `${home}/volumes/data`);
+  await using _node = await start();
+  await ok("folder", "scan", folder, "--home", home);
+  assert.deepEqual(plain(filesIn(folder)), {
+    added: "new",
+    edited: "old",
+    "edited.conflict": "new",
+    removed: "old",
+  });
+});
