@@ -298,6 +298,7 @@ const CPU_SEC: Readonly<Record<string, number>> = {
   "tests/folders/disks_test.ts": 5,
   "tests/folders/folder_test.ts": 10,
   "tests/folders/random_test.ts": 9,
+  "tests/folders/restart_test.ts": 9,
   "tests/folders/three_nodes_test.ts": 48,
   "tests/nemesis/": 1,
   "tests/nemesis/ledger_test.ts": 1,
