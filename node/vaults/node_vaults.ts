@@ -221,23 +221,28 @@ export class NodeVaults {
       if (links.length === 0) {
         throw new NineError("ENOENT", `${volume} has no vault ${vault.name}: see lux9 vault ls`);
       }
-      for (const link of links) {
-        const { place, folder } = link.file;
-        await link.stop(false);
-        // The memory stays, so that an old state is still noticed if the vault is added again.
-        await link.save({ isRemoved: true });
-        if (!drops) continue;
-        const store = await connect(this.host, place, signal);
-        try {
-          await lockWhenFree(store, folder, "write", signal);
-          await store.drop();
-        } finally {
-          store.close();
-        }
-        await this.#forget(link);
-      }
+      for (const link of links) await (drops ? this.#drop(link, signal) : this.#leave(link));
       return {};
     });
+  }
+
+  /** The memory stays, so that an old state is still noticed if the vault is added again. */
+  async #leave(link: Link): Promise<void> {
+    await link.stop(false);
+    await link.save({ isRemoved: true });
+  }
+
+  /** Changes nothing if the vault is away, or refuses. */
+  async #drop(link: Link, signal: AbortSignal): Promise<void> {
+    const store = await connect(this.host, link.file.place, signal);
+    try {
+      await lockWhenFree(store, link.file.folder, "write", signal);
+      await this.#leave(link);
+      await store.drop();
+    } finally {
+      store.close();
+    }
+    await this.#forget(link);
   }
 
   async #forget(link: Link): Promise<void> {

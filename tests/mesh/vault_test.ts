@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { run } from "../interop/command.ts";
 import { interopTest } from "../interop/interop_test_case.ts";
+import { MESH_RELEASE, releaseMissing, unpackRelease } from "../released/program.ts";
 import { until } from "../slowness.ts";
 import { Lab, type LabNode } from "./lab.ts";
 import { networkMissing } from "./network.ts";
@@ -104,5 +105,44 @@ interopTest(
         );
       },
     );
+  },
+);
+
+interopTest(
+  "to the last release a vault is a relay, and a reader only fetches from it",
+  await networkMissing() ?? await releaseMissing(MESH_RELEASE),
+  async () => {
+    await using lab = await Lab.start(["alpha", "attic", "guest"]);
+    const [alpha, attic, guest] = lab.nodes;
+    await lab.network.add("old");
+    const old = await lab.add("old", { launcher: await unpackRelease(MESH_RELEASE, lab.network.folder) });
+    await alpha.run("mesh", "init", "lab", "--name", "alpha");
+    for (const [node, role] of [[old, "member"], [attic, "vault"], [guest, "reader"]] as const) {
+      await node.run("join", (await alpha.run("invite", "--role", role)).trim(), "--name", node.name);
+    }
+    await alpha.run("mkdir", "/data/folder");
+    await alpha.run("share", "data");
+    await until("the old node accepts the operations after the vault's", async () => {
+      const { members, volumes } = await old.status();
+      return volumes.length > 0 && members.some(({ name, role }) => name === "attic" && role === "relay");
+    }, WAIT_MS);
+    await until("attic hears of the volume", async () => (await attic.status()).volumes.length > 0, WAIT_MS);
+    await alpha.run("vault", "add", "data", "attic");
+    await alpha.stop();
+    const files = async () => (await run("ls", ["-R", `${attic.home}/vaults/stored`])).stdout;
+    const before = await files();
+    await lab.subscribe(guest);
+    await isCurrent(guest);
+    assert.equal(await guest.run("ls", "/data"), "folder/\n");
+    assert.match(
+      (await guest.try("vault", "rm", "data", "attic", "--drop", "--yes")).err,
+      /does not let this node write/,
+    );
+    assert.equal(await files(), before);
+    await isCurrent(guest);
+    await alpha.start();
+    await until("alpha meets attic", async () => await alpha.wayTo("attic") !== "away", WAIT_MS);
+    await alpha.run("vault", "rm", "data", "attic", "--drop", "--yes");
+    assert.doesNotMatch(await files(), /lux9-/);
   },
 );
