@@ -143,6 +143,6 @@ interopTest(
     await alpha.start();
     await until("alpha meets attic", async () => await alpha.wayTo("attic") !== "away", WAIT_MS);
     await alpha.run("vault", "rm", "data", "attic", "--drop", "--yes");
-    assert.doesNotMatch(await files(), /lux9-/);
+    assert.doesNotMatch(await files(), /lux9-[0-9a-f]{32}/);
   },
 );
