@@ -235,7 +235,7 @@ function swap(disk: Disk, aside: string, path: string, spare: string): void {
 }
 
 /** The part of a stamp that survives a rename and a restart. */
-export function printOf({ size, mtime }: Entry): string {
+function printOf({ size, mtime }: Entry): string {
   return hashOf(`${size} ${mtime}`).slice(0, PRINT_LENGTH);
 }
 

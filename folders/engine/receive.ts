@@ -3,7 +3,6 @@ import { EMPTY } from "../../servers/host/libc/mod.ts";
 import { Errno, errnoOf, NineError } from "../../os/mod.ts";
 import { attempt } from "../disk/disk.ts";
 import { type LocalFile, racyMs } from "../disk/local_file.ts";
-import { printOf } from "../disk/replacer.ts";
 import { BLOCK_BYTES, blockCount, changedMeanwhile, hashAt, hashOf, isHashOfZeros, split } from "../entry.ts";
 import type { Attributes, Entry, Xattrs } from "../types.ts";
 import { attributesFor } from "./attributes.ts";
@@ -49,7 +48,8 @@ export async function receiveFile(
     named(pass, path, entry.id, () => replacer.place(disk, staged, entry, path, local?.entry));
     pass.touched.add(split(path)[0]);
     const now = attempt(() => disk.stat(path));
-    const isOurs = now?.id === entry.id && now.mode === entry.mode && printOf(now) === printOf(entry);
+    const isOurs = now?.id === entry.id && now.mode === entry.mode && now.size === entry.size &&
+      now.mtime === entry.mtime;
     const folder = record(recorded(isOurs ? now : entry, xattrs, !isOurs || racyMs(entry) > 0));
     const kind = entry.kind as Base["kind"];
     index.set(path, {
