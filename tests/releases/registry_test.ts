@@ -82,7 +82,7 @@ Deno.test("packages of a web server are pinned, updated, rolled back and restore
     assert.equal(await tree.readText("/zero/v"), "1");
     assert.match(await registry("ls"), /zero +1\.0\.0/);
     await publishDriver("1.3.0", 'import { files } from "lux9";\nexport default files({ v: () => "2" });\n');
-    await registry("update");
+    assert.match(await registry("update"), /Rights: +use the device \/dev\/zero\n/);
     assert.equal(await tree.readText("/zero/v"), "2");
     assert.match(await tree.readText("/proc/zero/history"), /swapped/);
     assert.match(Deno.readTextFileSync(`${home}/lux9.yaml`), /devices: \[ ?\/dev\/zero/);

@@ -217,6 +217,7 @@ async function activate(
     );
     print(`  Publisher: ${visible(publisher)}, in the registry ${registry} (${verified.root})`);
     print(`  Hash:      ${hash}`);
+    if (old?.server) wanted = updatedRights(granted, before?.grants ?? {}, wanted);
     const lines = rightLines(wanted).map((line) =>
       visible(line) + (old && added.includes(line) ? " (new)" : "")
     );
@@ -239,11 +240,7 @@ async function activate(
     await node.order("translator", name, pinned);
     if (wanted.tree?.length) await order(tree, ["allow", name, moduleHash], TRANSLATORS_CTL);
   } else if (old) {
-    await node.order(
-      "server",
-      name,
-      JSON.stringify({ module, grants: updatedRights(granted, before?.grants ?? {}, wanted) }),
-    );
+    await node.order("server", name, JSON.stringify({ module, grants: wanted }));
   } else {
     const entry = { module, at, grants: wanted, ...device && { options: { device } } };
     await askServers(tree, ["add", name, JSON.stringify(entry)]);
