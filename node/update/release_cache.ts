@@ -1,3 +1,4 @@
+import { orAborted } from "../../lib/or_aborted.ts";
 import { Serial } from "../../lib/serial.ts";
 import { backOffMs, Errno, errnoOf, reasonOf } from "../../os/mod.ts";
 import type { Releases } from "../../releases/client/mod.ts";
@@ -42,6 +43,20 @@ export class ReleaseCache {
   /** Has the next step look again. */
   expire(): void {
     this.dueMs = this.#misses = 0;
+  }
+
+  /** Why a version for this machine was withdrawn, as of the last look. */
+  withdrawal(version: string | undefined): string | undefined {
+    return this.all.find((one) => one.version === version && one.arch === Deno.build.arch)?.withdrawn;
+  }
+
+  /** Looks again, and says if a version was withdrawn or is no longer signed. A repository that cannot be verified says nothing. */
+  async refusal(version: string, signal: AbortSignal): Promise<string | undefined> {
+    const all = await orAborted(this.use(signal, ({ all }) => all), signal).catch(() => undefined);
+    if (all === undefined) return undefined;
+    if (!all.some((one) => one.version === version)) return "it is no longer signed";
+    const withdrawal = this.withdrawal(version);
+    return withdrawal === undefined ? undefined : `it was withdrawn (${withdrawal})`;
   }
 
   /** Unpacks a release beside the running version, or verifies the one that is there. */

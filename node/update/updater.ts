@@ -112,6 +112,9 @@ export class Updater {
     if (trial) return `${trial.version} is on trial`;
     const { trouble } = this;
     if (trouble !== undefined) return `delayed (${trouble})`;
+    const { version } = this.#host;
+    const withdrawal = this.#releases.withdrawal(version);
+    if (withdrawal !== undefined) return `${version} runs here, and was withdrawn (${withdrawal})`;
     return last?.kind === "failed" ? `${last.version} has failed here` : undefined;
   }
 
@@ -290,12 +293,15 @@ export class Updater {
     const unsubscribe = agreed.progressed.subscribe(() => {
       if (!trial.isRollback && new RollFiles(agreed).order.skipped.includes(trial.version)) aborted.abort();
     });
-    const failure = await healthGate({
+    const signal = AbortSignal.any([this.#stop.signal, aborted.signal, AbortSignal.timeout(trial.timeoutMs)]);
+    let failure = await healthGate({
       conditions: conditionsOf(this.#host, trial.hadPeers),
       soakMs: Math.min(this.#setting("soakSeconds") * 1000, trial.timeoutMs * 0.9),
-      signal: AbortSignal.any([this.#stop.signal, aborted.signal, AbortSignal.timeout(trial.timeoutMs)]),
+      signal,
       onWaiting: (reason) => this.#waiting = reason,
     }).finally(unsubscribe);
+    // After the confirmation, a migration may leave no way back.
+    if (!trial.isRollback) failure ??= await this.#releases.refusal(trial.version, signal);
     if (this.#stop.signal.aborted) return;
     const reason = aborted.signal.aborted ? "an admin called it off" : failure;
     const answered = new Promise<void>((resolve) => keeper.changed.once(resolve));
@@ -311,7 +317,9 @@ export class Updater {
     const { agreed, version } = this.#host;
     const settings = this.#host.settings();
     const state = this.#keeper?.state ?? {};
-    const noWayBack = rollbackRefusal(state);
+    const withdrawal = this.#releases.withdrawal(state.previous?.version);
+    const noWayBack = rollbackRefusal(state) ??
+      (withdrawal === undefined ? undefined : `${state.previous?.version} was withdrawn (${withdrawal})`);
     const holder = files.turn.holder?.id ?? "";
     if (this.#seen.holder !== holder) Object.assign(this.#seen, { holder, sinceMs: performance.now() });
     return {
@@ -322,6 +330,7 @@ export class Updater {
         ...{ channel: settings?.channel, lagHours: settings?.lagHours },
         ...{ previous: noWayBack ? undefined : state.previous?.version, noWayBack, last: state.last },
         ...{ fetched: this.#fetched, trouble: this.#ownTrouble(files.order.goal?.kind === "rollback") },
+        withdrawn: this.#releases.withdrawal(version),
         turnMsMax: 3 * this.#trialMs + TURN_SLACK_MS,
       },
       releases: this.#releases.all,

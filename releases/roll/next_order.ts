@@ -82,8 +82,8 @@ function canaryFor(version: string, named: string | undefined, view: OrderView):
       `${
         named === undefined ? "No node takes" : `${named} takes no`
       } updates: put update: {channel: stable} into ` +
-        `its lux9.yaml, and run lux9 apply there${
-          reports.size > 0 ? `. These do: ${[...reports.keys()].join(", ")}` : ""
+        `its lux9.yaml, and run lux9 apply there. A release without lux9 update is upgraded by hand${
+          reports.size > 0 ? `. These take updates: ${[...reports.keys()].join(", ")}` : ""
         }`,
     );
   }

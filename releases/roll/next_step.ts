@@ -36,6 +36,8 @@ export interface Self {
   readonly fetched?: string;
   /** Why it cannot update now. */
   readonly trouble?: string;
+  /** Why the version that it runs was withdrawn. */
+  readonly withdrawn?: string;
   /** The longest that its turn can take. */
   readonly turnMsMax: number;
 }
@@ -177,7 +179,7 @@ function targetOf(view: View): Target | Step {
 }
 
 function ownReport(self: Self, before: Report | undefined): Report | undefined {
-  const { version, channel, arch, noWayBack, last, trouble } = self;
+  const { version, channel, arch, noWayBack, last, trouble, withdrawn } = self;
   if (channel === undefined) return undefined;
   let failures = before?.failures ?? [];
   if (last && last.id !== before?.lastTrial && last.kind !== "postponed") {
@@ -188,7 +190,7 @@ function ownReport(self: Self, before: Report | undefined): Report | undefined {
   }
   return {
     ...{ version, channel, arch, noWayBack: cut(noWayBack), failures: failures.slice(-LIST_MAX) },
-    ...{ lastTrial: last?.id, trouble: cut(trouble) },
+    ...{ lastTrial: last?.id, trouble: cut(trouble), withdrawn: cut(withdrawn) },
   };
 }
 

@@ -39,6 +39,8 @@ export const REPORT = z.object({
   lastTrial: NAME.optional(),
   /** Why its update is delayed. */
   trouble: TEXT.optional(),
+  /** Why the version that it runs was withdrawn. */
+  withdrawn: TEXT.optional(),
 });
 
 const HOLDER = z.object({

@@ -78,11 +78,12 @@ function rollLine(roll: Progress): string {
 }
 
 function nodeState(node: NodeStatus, roll: Progress | undefined): string {
-  const { name, version, isAway, trying, trouble, failures, noWayBack } = node;
+  const { name, version, isAway, trying, trouble, failures, noWayBack, withdrawn } = node;
   const failure = failures.findLast((one) => compareVersions(one.version, version) > 0);
   return [
     trying && `tries ${trying}`,
     isAway && !trying && "away",
+    withdrawn !== undefined && `${version} was withdrawn (${withdrawn}): roll a newer release, or roll back`,
     trouble && `delayed: ${trouble}`,
     !trying && failure && `${failure.version} failed: ${failure.reason}`,
     roll?.kind === "rollback" && roll.version === version && noWayBack && `cannot go back: ${noWayBack}`,

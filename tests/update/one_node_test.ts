@@ -64,6 +64,16 @@ Deno.test("a node ends on a version that works, and says what happened", (t) =>
       },
     );
 
+    await t.step("a release that is withdrawn during its trial is not confirmed", async () => {
+      await roll("0.1.3");
+      await onTrial();
+      await run("release", "withdraw", "0.1.3", "--reason", "loses locks");
+      setHealthy(true);
+      const { last } = await when("the trial ends", ({ last, trial }) => last?.version === "0.1.3" && !trial);
+      assert.deepEqual([last?.kind, last?.reason], ["failed", "it was withdrawn (loses locks)"]);
+      setHealthy(false);
+    });
+
     await t.step("after a power loss during a trial the old version starts, and tries again", async () => {
       await roll("0.2.0");
       await onTrial();
@@ -95,11 +105,24 @@ Deno.test("a node ends on a version that works, and says what happened", (t) =>
       assert.match(err, new RegExp(`0\\.1\\.2 has migrated its volumes to storage format ${FORMAT + 1}`));
     });
 
+    await t.step("a withdrawn version shows in the status, and no rollback leads to it", async () => {
+      await run("release", "withdraw", "0.1.2", "--reason", "loses locks");
+      // A new order has the node look at the releases at once.
+      await run("release", "publish", writeTestRelease(`${folder}/0.3.0`, "0.3.0", MIGRATION));
+      setHealthy(false);
+      await run("update", "roll", "0.3.0");
+      await onTrial();
+      assert.match(await run("update", "status"), /0\.1\.2 was withdrawn \(loses locks\)/);
+      setHealthy(true);
+      await when("it is updated", ({ roll }) => roll?.state === "done");
+      assert.match((await lux9("update", "rollback", "--home", home)).err, /0\.1\.2 was withdrawn/);
+    });
+
     await t.step("down stops keeper and node, and the next start runs the confirmed version", async () => {
       await run("down");
       assert.equal((await node.ended).code, 0);
       try {
-        assert.match(await run("up", "--detach"), /^lux9 0\.1\.2 serves/);
+        assert.match(await run("up", "--detach"), /^lux9 0\.3\.0 serves/);
         assert.equal(await run("cat", "/data/file"), "on trial");
       } finally {
         await run("down");
