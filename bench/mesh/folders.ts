@@ -1,7 +1,8 @@
 /** Plain folders on two hosts, kept in step by Lux9 and by syncthing. Only the disk tells when a copy has arrived. */
 import { statSync } from "node:fs";
 import { unless } from "../../os/mod.ts";
-import { Lab } from "../../tests/mesh/lab.ts";
+import { run } from "../../tests/interop/command.ts";
+import { Lab, type LabNode } from "../../tests/mesh/lab.ts";
 import { cpuMsOf } from "../../tools/test/surroundings.ts";
 import { untilIdle } from "../idle.ts";
 import { type FolderSubject, HOSTS, makeFiles, pathOfFile, pause, waitUntil } from "./subject.ts";
@@ -27,6 +28,7 @@ export interface FolderRow {
 
 const MIB = 2 ** 20;
 const CHANGES_A_ROUND = 5;
+const COMMAND_MS_MAX = 600_000;
 const AHEAD = 1;
 const LEVEL = 1.1;
 
@@ -133,17 +135,23 @@ function lux9Folders(lab: Lab): FolderSubject {
     name: "Lux9",
     pids: [from.node.pid, to.node.pid],
     async share(name, folder) {
-      await from.run("share", folder, "--sync");
-      await from.run("folder", "scan", folder);
+      await command(from, "share", folder, "--sync");
+      await command(from, "folder", "scan", folder);
       await waitUntil(
         "the volume is known",
         async () => (await to.status()).volumes.some((one) => one.name === name),
         100,
       );
     },
-    subscribe: async (name, folder) => void await to.run("subscribe", name, "--sync", folder),
-    rescan: async (_, folder) => void await from.run("folder", "scan", folder),
+    subscribe: (name, folder) => command(to, "subscribe", name, "--sync", folder),
+    rescan: (_, folder) => command(from, "folder", "scan", folder),
   };
+}
+
+/** A command waits for the whole folder, which may take longer than a lab allows. */
+async function command({ launcher, home }: LabNode, ...words: string[]): Promise<void> {
+  const { code, stderr } = await run(launcher, ["--home", home, ...words], { timeoutMs: COMMAND_MS_MAX });
+  if (code !== 0) throw new Error(`lux9 ${words.join(" ")}: ${stderr}`);
 }
 
 async function fill({ name, source }: Turn, count: number, bytes: number): Promise<void> {

@@ -41,6 +41,8 @@ const CPU_SEC: Readonly<Record<string, number>> = {
   "cli/cli_test.ts": 19,
   "cli/commands/run_test.ts": 31,
   "cli/commands/server/server_test.ts": 8,
+  "cli/copy/stream_tree_test.ts": 2,
+  "faces/bulk/bulk_test.ts": 3,
   "vault/exchange/update_test.ts": 25,
   "tests/mesh/vault_test.ts": 45,
   "mesh/member/simulation_test.ts": 2,
