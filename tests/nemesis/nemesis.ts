@@ -13,6 +13,7 @@ import { Ledger } from "./ledger.ts";
 import { Machine } from "./machine.ts";
 import { Server } from "./server.ts";
 import { type Round, User } from "./user.ts";
+import { Vault } from "./vault.ts";
 
 const COPIES = { alpha: "shares", beta: "whole", gamma: "on-demand" };
 /** History is bounded, or an hour of it would fill the disks. */
@@ -46,7 +47,8 @@ export async function runNemesis(options: NemesisOptions): Promise<Record<string
   for (const name of Object.keys(COPIES)) machines.push(cleanUp.use(await Machine.start(lab, name, YAML)));
   await formMesh(machines);
   const folders = await SharedFolders.start(machines, options.seed);
-  const nemesis = new Nemesis(lab, machines, await Server.add(machines[1]), folders, options.seed);
+  const vault = cleanUp.use(await Vault.add(lab.network.folder, machines.slice(0, 2)));
+  const nemesis = new Nemesis(lab, machines, await Server.add(machines[1]), folders, vault, options.seed);
   try {
     do await nemesis.playRound(); while (performance.now() < endMs);
     for (const { node } of machines) await node.run("volume", "verify", "data");
@@ -82,6 +84,7 @@ class Nemesis {
     readonly machines: readonly Machine[],
     readonly server: Server,
     readonly folders: SharedFolders,
+    readonly vault: Vault,
     seed: number,
   ) {
     // One generator each, so that a seed gives each the same steps however they interleave.
@@ -109,6 +112,7 @@ class Nemesis {
     const ms = await checkConverged(this.machines, this.#rounds.map(({ ledger }) => ledger));
     await this.server.check();
     await this.folders.check();
+    await this.vault.check(this.#rounds.map(({ ledger }) => ledger));
     this.#mustHaveNoTrouble();
     console.log(`${round.folder}: equal ${(ms / 1000).toFixed(1)} s after the faults, nothing lost`);
     for (const machine of this.machines) await machine.call({ do: "close" });
@@ -171,6 +175,7 @@ class Nemesis {
         this.#tell(`FAULT ${line}`);
         this.#mustHaveNoTrouble();
       }
+      this.#tell(`FAULT vault ${await this.vault.strike(this.#random)}`);
       await this.#faults.startAll();
     } finally {
       isOver = true;
