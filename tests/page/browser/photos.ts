@@ -106,12 +106,15 @@ export function scrollThrough(page: Page, pxPerFrame: number): Promise<number[]>
   return page.evaluate(async (px) => {
     const times: number[] = [];
     let last = await new Promise(requestAnimationFrame);
-    while (scrollY + innerHeight < document.documentElement.scrollHeight - 1) {
+    for (let top = -1; scrollY > top;) {
+      top = scrollY;
       scrollBy(0, px);
       const now = await new Promise(requestAnimationFrame);
       times.push(now - last);
       last = now;
     }
+    const { bottom } = document.querySelector(".entries")!.getBoundingClientRect();
+    if (bottom > innerHeight) throw new Error(`Scrolling stopped at ${scrollY}, ${bottom} px before the end`);
     return times;
   }, pxPerFrame);
 }
