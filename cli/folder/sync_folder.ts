@@ -53,7 +53,7 @@ export async function orderAndReport(
   if (row.state !== "synced" && row.state !== "syncing") {
     const isListed = row.state === "incomplete";
     const what = isListed
-      ? `All but ${plural(row.problems.count, "name")} is in sync. The node goes on trying`
+      ? `Everything but ${plural(row.problems.count, "name")} is in sync. The node goes on trying`
       : row.reason;
     if (!isListed) throw new Exit("failed", visible(what ?? row.state));
     warn(what!);

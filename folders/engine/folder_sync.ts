@@ -294,6 +294,13 @@ export class FolderSync implements Watcher {
       );
     });
     this.#replacer.author = tree.author;
+    const position = index.meta("position");
+    if (position && await this.#tree.isBehind(position)) {
+      // Stored at once: the folder may be missing until the volume has passed that position again.
+      index.setMeta("tree", "");
+      index.setMeta("position", "");
+      index.commit();
+    }
     using stack = new DisposableStack();
     const disk = stack.use(this.#openDisk(isNew));
     const isOther = !isNew && index.meta("folder") !== disk.identity;

@@ -1,6 +1,12 @@
 import { type GlobToken, matchesGlob, parseGlob, STAR } from "../../lib/glob.ts";
+import { lostName } from "../../state/entries/mod.ts";
 
 export const IGNORE_FILE = ".lux9ignore";
+
+/** Rules that lose a conflict hold until it is resolved, since the files that they leave out may be private. */
+export function holdsRules(name: string): boolean {
+  return name.startsWith(IGNORE_FILE) && (lostName(name) ?? name) === IGNORE_FILE;
+}
 
 interface Rule {
   /** Matches the names from the rule's directory on. */

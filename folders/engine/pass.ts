@@ -179,7 +179,10 @@ export class Pass {
     const startMs = performance.now();
     await this.drainSends();
     await this.drainStaged();
-    if (index.hasChanges) await Promise.all([tree.sync(), disk.sync(this.touched)].map(settledFirst));
+    if (index.hasChanges) {
+      const synced = tree.sync().then((position) => index.setMeta("position", position));
+      await Promise.all([synced, disk.sync(this.touched)].map(settledFirst));
+    }
     this.touched.clear();
     index.commit();
     // On a slow disk, commits must not take most of a long pass.

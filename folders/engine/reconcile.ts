@@ -1,9 +1,11 @@
 import { Errno } from "../../os/mod.ts";
 import { lostName } from "../../state/entries/mod.ts";
+import { openForWriting } from "../disk/local_file.ts";
 import { move } from "../disk/replacer.ts";
 import { BLOCK_BYTES, blockCount, changedMeanwhile, childOf, hashAt, split } from "../entry.ts";
 import type { Entry, Side } from "../types.ts";
 import { syncAttributes } from "./attributes.ts";
+import { holdsRules } from "./ignore_rules.ts";
 import { Look } from "./marks.ts";
 import type { Pass } from "./pass.ts";
 import { named, receiveFile } from "./receive.ts";
@@ -129,7 +131,7 @@ async function merge(pass: Pass, { path, base }: Name, local: Seen, remote: Seen
 }
 
 /** Frees the name on the side that gives way. The next pass copies both files. */
-async function conflict(pass: Pass, { path, tree }: Name): Promise<void> {
+async function conflict(pass: Pass, { path, folder, tree }: Name): Promise<void> {
   const { direction, replacer, disk, index } = pass.is;
   let aside: string;
   if (direction === "send-only") {
@@ -137,6 +139,9 @@ async function conflict(pass: Pass, { path, tree }: Name): Promise<void> {
     await pass.sendNow({ op: "rename", from: path, path: aside });
   } else {
     if (!await pass.mayReceive(path, tree!.kind === "directory" ? "mkdir" : "write", tree!.stamp)) return;
+    // A program may open its file again by name. SQLite would apply its log to the other side's database.
+    using file = folder!.kind === "file" ? disk.open(path) : undefined;
+    if (file?.isOpenForWriting()) throw openForWriting();
     aside = replacer.setAside(disk, path);
     pass.touched.add(split(path)[0]);
   }
@@ -177,7 +182,10 @@ async function remove(pass: Pass, name: Name, side: Side): Promise<void> {
   const entry = name[side]!;
   if (entry.kind === "directory") {
     const listed = side === "tree" ? await tree.list(path) : undefined;
-    for (const [childName] of index.children(path)) {
+    const names = index.children(path).map(([name]) => name);
+    for (const childName of [...names.filter((name) => !holdsRules(name)), ...names.filter(holdsRules)]) {
+      // Without their rules, the ignored files that are left would be sent.
+      if (side === "folder" && holdsRules(childName) && ![...disk.list(path)].every(holdsRules)) break;
       const below = childOf(path, childName);
       const found = listed ? listed.get(childName) : disk.stat(below);
       const child: Name = {

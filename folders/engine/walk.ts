@@ -4,7 +4,7 @@ import { isTemporary } from "../disk/replacer.ts";
 import { BLOCK_BYTES, childOf } from "../entry.ts";
 import type { Entry } from "../types.ts";
 import type { Stamps } from "./base_index.ts";
-import { IGNORE_FILE, IgnoreRules } from "./ignore_rules.ts";
+import { holdsRules, IGNORE_FILE, IgnoreRules } from "./ignore_rules.ts";
 import { Look, type Marks } from "./marks.ts";
 import type { Pass } from "./pass.ts";
 import { type Descent, reconcile } from "./reconcile.ts";
@@ -76,7 +76,7 @@ class Visit {
     const { disk, tree, index, only, watch, replacer } = this.#pass.is;
     const { path, marks, madeIn } = this.#dir;
     const single = path === "" ? only : undefined;
-    if (marks?.children.has(IGNORE_FILE) && single === undefined) this.#look |= BELOW;
+    if (marks?.children.keys().some(holdsRules) && single === undefined) this.#look |= BELOW;
     disk.release();
     // Before the listing, so that no change falls between the two.
     watch(path);
@@ -100,12 +100,8 @@ class Visit {
     }
     if (single !== undefined) return await this.#batch([single]);
     // The rules come first, so that a new folder does not send what they exclude.
-    if (names.delete(IGNORE_FILE)) {
-      await this.#batch([IGNORE_FILE]);
-      await this.#pass.drainStaged();
-    }
-    this.#readRules();
-    const all = [...names];
+    this.#readRules(await this.#syncRules([...names].filter(holdsRules)));
+    const all = [...names].filter((name) => !holdsRules(name));
     for (let at = 0; at < all.length; at += BATCH_NAMES) await this.#batch(all.slice(at, at + BATCH_NAMES));
   }
 
@@ -117,21 +113,33 @@ class Visit {
     this.#local = disk.list(path, unnamed);
   }
 
-  #readRules(): void {
+  /** Reconciles these ignore files, and returns all that the folder's directory has then. */
+  async #syncRules(names: readonly string[]): Promise<string[]> {
+    if (names.length === 0) return [...this.#local].filter(holdsRules);
     const { disk } = this.#pass.is;
+    await this.#batch(names);
+    // A conflict has freed the name, and the tree's rules are needed in this pass.
     const path = childOf(this.#dir.path, IGNORE_FILE);
-    if (
-      !this.#local.has(IGNORE_FILE) && !this.#listed?.has(IGNORE_FILE) || disk.stat(path)?.kind !== "file"
-    ) return;
-    using file = disk.open(path);
-    if (file.entry.size > BLOCK_BYTES) {
-      throw new NineError("EFBIG", `${path} is larger than 1 MiB: shorten it`);
+    if (this.#listed?.has(IGNORE_FILE) && !disk.stat(path) && this.#local.delete(IGNORE_FILE)) {
+      await this.#batch([IGNORE_FILE]);
     }
-    this.#rules = new IgnoreRules(
-      new TextDecoder().decode(file.readBlock(0, file.entry.size)),
-      this.#dir.path,
-      this.#rules,
-    );
+    await this.#pass.drainStaged();
+    return [...disk.list(this.#dir.path)].filter(holdsRules);
+  }
+
+  #readRules(names: readonly string[]): void {
+    const { disk } = this.#pass.is;
+    // The file that kept the name comes last, and so decides first.
+    for (const name of names.toSorted().reverse()) {
+      const path = childOf(this.#dir.path, name);
+      if (disk.stat(path)?.kind !== "file") continue;
+      using file = disk.open(path);
+      if (file.entry.size > BLOCK_BYTES) {
+        throw new NineError("EFBIG", `${path} is larger than 1 MiB: shorten it`);
+      }
+      const text = new TextDecoder().decode(file.readBlock(0, file.entry.size));
+      this.#rules = new IgnoreRules(text, this.#dir.path, this.#rules);
+    }
   }
 
   async #batch(names: readonly string[]): Promise<void> {

@@ -18,6 +18,9 @@ export interface VolumeAccess {
   /** This copy, as conflict names have it. */
   readonly author: Author;
   readonly isClosed: boolean;
+  /** A random name for the time since the volume was opened, and the number of the last operation before it. */
+  readonly opening: { readonly id: string; readonly after: number };
+  readonly lastOperation: number;
   /** False for a mount or a local folder. Their files have no history, and may vanish without being deleted. */
   holds(node: object): boolean;
   /** Undefined if a change that is made in this turn of the event loop takes effect at once. */

@@ -201,10 +201,19 @@ export class TreeSide {
     return this.#writer.dropPart();
   }
 
-  /** Resolves when everything that the tree shows would survive a power loss. */
-  async sync(): Promise<void> {
-    const { server, call, root } = this.#files;
+  /** Resolves when everything that the tree shows would survive a power loss, with that position in the volume's log. */
+  async sync(): Promise<string> {
+    const { server, call, root, volume } = this.#files;
+    const position = `${volume.opening.id} ${volume.lastOperation}`;
     await server.fsync!(root, undefined, false, call);
+    return position;
+  }
+
+  /** Whether the volume was opened without operations that `sync` had made durable, as after a backup was copied over it. */
+  isBehind(position: string): Promise<boolean> {
+    const { opening } = this.#files.volume;
+    const [id, operation] = position.split(" ");
+    return Promise.resolve(id !== opening.id && opening.after < Number(operation));
   }
 
   /** The number of deletions that users have confirmed, on any node. */

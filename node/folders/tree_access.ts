@@ -26,7 +26,7 @@ const ROWS_MAX = 500;
 /** A crafted list of chunks can have 2^53 entries. */
 const CHUNKS_MAX = 4_000_000;
 
-const closed = new WeakMap<VolumeStore, boolean>();
+const openings = new WeakMap<VolumeStore, { readonly id: string; isClosed: boolean }>();
 
 /** The namespace as the owner sees it, so that borrows, quotas, events and the audit log hold for a folder's changes. */
 export function treeAccess(host: FolderHost): TreeAccess {
@@ -81,16 +81,21 @@ function volumeAccess(host: FolderHost, store: VolumeStore, inoOf: (id: number) 
     const inner = backingOf(node as Node)?.inner;
     return inner instanceof Place ? inner : undefined;
   };
-  if (!closed.has(store)) {
-    closed.set(store, false);
-    store.events.closing.subscribe(() => void closed.set(store, true));
+  const opening = openings.get(store) ?? { id: crypto.randomUUID(), isClosed: false };
+  if (!openings.has(store)) {
+    openings.set(store, opening);
+    store.events.closing.subscribe(() => void (opening.isClosed = true));
   }
   const open = (content: Uint8Array) => store.contents.open(decodeDescriptor(content));
   return {
     id: String(store.index.meta("volume")),
     author: ownAuthor(store.index),
     get isClosed() {
-      return closed.get(store)!;
+      return opening.isClosed;
+    },
+    opening: { id: opening.id, after: store.openedAfter },
+    get lastOperation() {
+      return store.log.last;
     },
     holds: (node) => !(node as Node).point?.members.length && placeOf(node) !== undefined,
     ready: () => store.behind(),

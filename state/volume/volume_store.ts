@@ -64,6 +64,8 @@ export class VolumeStore {
   unrecorded: (() => { files: number; bytes: number }) | undefined;
   readonly contents: ChunkReader;
   readonly log: Log;
+  /** The number of the last operation before this opening. */
+  readonly openedAfter: number;
   readonly left: readonly LeftFile[];
   readonly lock: Deno.FsFile;
   readonly state: StateWorker;
@@ -109,6 +111,7 @@ export class VolumeStore {
     closing.subscribe(() => this.onClosing?.());
     damaged.subscribe(() => this.onDamaged?.());
     this.log = log;
+    this.openedAfter = log.last;
     this.left = left;
     this.lock = lock;
     this.state = state;

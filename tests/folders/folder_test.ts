@@ -266,6 +266,47 @@ Deno.test("plain folders", async (t) => {
     await f.has({ ".lux9ignore": "", "a.o": "o", "b.o": "tree", "build/x": "x", "a.c": "c" });
   });
 
+  await t.step("a conflict does not take a file from a program that is writing it", async () => {
+    const f = await lab.folder({ db: "old" }).add();
+    const { ino } = Deno.statSync(f.at("db"));
+    {
+      using open = Deno.openSync(f.at("db"), { write: true });
+      await f.whilePaused(async () => {
+        open.writeSync(utf8.encode("mine"));
+        open.utimeSync(1e9, 1e9);
+        await f.put("db", "incoming");
+      });
+      assert.equal(Deno.statSync(f.at("db")).ino, ino);
+      assert.match((await f.status()).reason!, /open for writing/);
+    }
+    await f.has({ db: "incoming", "db.conflict": "mine" });
+  });
+
+  await t.step(
+    "ignored files stay here when their rules lose a conflict, or their directory goes",
+    async () => {
+      const f = await lab.folder({ ".lux9ignore": "*.o" }).add();
+      const g = await lab.folder({ ".lux9ignore": "secret", secret: "s", "a.o": "o" }, f.path).add();
+      const rules = { ".lux9ignore": "*.o", ".lux9ignore.conflict": "secret" };
+      assert.deepEqual(plain(await g.inTree()), rules);
+
+      for (const name of ["p/.lux9ignore", "q/.lux9ignore"]) g.write(name, ".env");
+      for (const name of ["p/code", "p/sub/.env"]) g.write(name, "x");
+      await g.order("wait");
+      await f.order("wait");
+      await g.whilePaused(async () => {
+        for (const name of ["p", "q"]) Deno.removeSync(f.at(name), { recursive: true });
+        await f.order("wait");
+      });
+      assert.deepEqual(plain(await g.inTree()), { ...rules, "p/.lux9ignore": ".env" });
+      assert.deepEqual([exists(g.at("p/sub/.env")), exists(g.at("q"))], [true, false]);
+
+      Deno.removeSync(g.at(Object.keys(g.onDisk()).find((name) => name.includes(".conflict"))!));
+      await g.order("wait");
+      assert.equal((await g.inTree()).secret, "s");
+    },
+  );
+
   await t.step("receive-only and send-only keep changes back until a revert", async () => {
     const sender = await lab.folder({ a: "1", b: "2" }).add("send-only");
     const receiver = await lab.folder({}, sender.path).add("receive-only");

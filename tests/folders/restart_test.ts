@@ -31,8 +31,9 @@ Deno.test("a folder catches up after a restart, and a volume from a backup does 
     await node.stop();
     Deno.renameSync(`${folder}.away`, folder);
   }
-  Deno.removeSync(`${home}/volumes/data`, { recursive: true });
-  Deno.renameSync(backup, `${home}/volumes/data`);
+  // The files keep their inodes, so the volume cannot tell that it is a copy.
+  for (const name of ["log", "packs"]) Deno.removeSync(`${home}/volumes/data/${name}`, { recursive: true });
+  await run("cp", "-a", `${backup}/.`, `${home}/volumes/data`);
   await using _node = await start();
   await ok("folder", "scan", folder, "--home", home);
   assert.deepEqual(plain(filesIn(folder)), {
