@@ -134,8 +134,10 @@ async function writeBlocks(
   file.truncate(size);
   let hashes = "";
   let ahead: { block: number; bytes: Promise<Uint8Array> } | undefined;
+  let spare: Uint8Array | undefined;
   const fetch = (block: number) => {
-    const bytes = pass.is.tree.readBlock(path, entry, block);
+    const bytes = pass.is.tree.readBlock(path, entry, block, spare);
+    spare = undefined;
     bytes.catch(() => {});
     return { block, bytes };
   };
@@ -154,6 +156,7 @@ async function writeBlocks(
       const bytes = await wanted.bytes;
       hash = hashOf(bytes);
       if (!isHashOfZeros(hash)) file.writeBlock(block, bytes);
+      spare = bytes;
     }
     hashes += hash;
     if ((block + 1) % WRITEBACK_BLOCKS === 0) {

@@ -53,14 +53,15 @@ async function streamPart(pass: Pass, path: string, entry: Entry): Promise<strin
   using file = disk.open(path);
   await tree.beginPart(path);
   let hashes = "";
-  let writing: Promise<void> | undefined;
+  let writing: Promise<Uint8Array<ArrayBuffer>> | undefined;
+  let spare: Uint8Array<ArrayBuffer> | undefined;
   try {
     for (let block = 0; block < blockCount(entry.size); block++) {
-      const bytes = file.readBlock(block, entry.size);
+      const bytes = file.readBlock(block, entry.size, spare);
       if (file.stat().stamp !== entry.stamp) throw changedMeanwhile(path);
       const hash = hashOf(bytes);
       hashes += hash;
-      await writing;
+      spare = await writing;
       writing = bytes.length === BLOCK_BYTES && isHashOfZeros(hash)
         ? undefined
         : tree.writePart(block, bytes);

@@ -138,12 +138,13 @@ export class TreeFiles {
   }
 
   /** One block of the version `attr`. A file that a client is still writing has to wait, so that it arrives whole. */
-  async read(path: string, node: object, attr: Attr, offset: number): Promise<Uint8Array> {
+  async read(path: string, node: object, attr: Attr, offset: number, into?: Uint8Array): Promise<Uint8Array> {
     const { server, call } = this;
     if (this.volume.isBeingWritten(node)) {
       throw new NineError("EAGAIN", `${path} is being written in the tree`);
     }
-    const bytes = new Uint8Array(Math.max(0, Math.min(BLOCK_BYTES, attr.size - offset)));
+    const length = Math.max(0, Math.min(BLOCK_BYTES, attr.size - offset));
+    const bytes = into?.length === length ? into : new Uint8Array(length);
     const handle = await server.open!(node, O.RDONLY, call);
     try {
       for (let done = 0; done < bytes.length;) {

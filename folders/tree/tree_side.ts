@@ -130,12 +130,12 @@ export class TreeSide {
     return { entry: entryOf(attr), xattrs, bytes };
   }
 
-  /** Throws ESTALE unless the file still has the contents of `entry`. */
-  readBlock(path: string, entry: Entry, block: number): Promise<Uint8Array> {
+  /** Throws ESTALE unless the file still has the contents of `entry`. It reads `into` an earlier block of that length. */
+  readBlock(path: string, entry: Entry, block: number, into?: Uint8Array): Promise<Uint8Array> {
     return this.#files.at(path, (node, attr) => {
       const { id, version } = entryOf(attr);
       if (id !== entry.id || version !== entry.version) throw changedMeanwhile(path);
-      return this.#files.read(path, node, attr, block * BLOCK_BYTES);
+      return this.#files.read(path, node, attr, block * BLOCK_BYTES, into);
     });
   }
 
@@ -193,8 +193,10 @@ export class TreeSide {
     return this.#writer.beginPart(path);
   }
 
-  writePart(block: number, bytes: Uint8Array): Promise<void> {
-    return this.#writer.writePart(block * BLOCK_BYTES, bytes);
+  /** Hands the buffer back, since the page faults of a new one cost more than the copy. */
+  async writePart(block: number, bytes: Uint8Array<ArrayBuffer>): Promise<Uint8Array<ArrayBuffer>> {
+    await this.#writer.writePart(block * BLOCK_BYTES, bytes);
+    return bytes;
   }
 
   dropPart(): Promise<void> {
