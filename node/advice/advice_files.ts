@@ -8,10 +8,12 @@ import { Mutes } from "./mutes.ts";
 import { CHECKS, observe } from "./observe.ts";
 import { asObserver } from "./observer_session.ts";
 
-/** The contents and commands of `/advice`, `/advice.json` and `/health.json`. */
+/** The contents and commands of `/advice`, `/advice.json`, `/advice.count` and `/health.json`. */
 export interface AdviceFiles {
   health(call: Call): Promise<Health>;
   advice(call: Call): Promise<Advice>;
+  /** The number of findings by the facts that are at hand: it opens no volume, and waits for nothing. */
+  count(call: Call): Promise<number>;
   text(call: Call): Promise<string>;
   command(line: string, call: Call): Promise<void>;
 }
@@ -30,7 +32,12 @@ export function adviceFiles(node: Gauged & Parameters<typeof asObserver>[0]): Ad
     advice,
     health(call) {
       if (!call.user.isObserver) checkOwner(call);
-      return measure();
+      return measure("thorough");
+    },
+    async count(call) {
+      checkOwner(call);
+      const [muted, health] = [await mutes.read(), await measure("quick")];
+      return (await asObserver(node, (tree) => observe(tree, muted, health))).findings.length;
     },
     text: async (call) =>
       (await advice(call)).findings.flatMap((

@@ -46,15 +46,13 @@ Deno.test("diskFilling gives up history only where that is enough", () => {
     return diskFilling.find({ health, errors: [], nowMs: 0 })[0].remedy.argv.join(" ");
   };
   assert.equal(commandFor(9e9, 8e9), "lux9 volume retention v --size 4000MB");
-  assert.equal(commandFor(9e9, 1e8), "lux9 du /v");
-  assert.equal(commandFor(2e8, 1e8), "df -h /home");
+  assert.equal(commandFor(9e9, 1e8), "mv PATH DIR");
 });
 
 Deno.test("crashLoop sees a slow loop until the child has recovered", () => {
   const isFound = (minutes: number[], nowMinute: number) => {
     const crashes = [{
       name: "s",
-      isServer: true,
       inARow: 1,
       timesMs: minutes.map((m) => m * 6e4),
       reason: "",

@@ -5,7 +5,7 @@ export interface Health {
   readonly home: string;
   readonly disk: DiskHealth;
   readonly volumes: readonly VolumeHealth[];
-  /** The Workers and servers that have crashed, and were not stopped since. */
+  /** The servers that have crashed, and were not stopped since. */
   readonly crashes: readonly Crashes[];
   readonly certificates: readonly CertificateHealth[];
   readonly mesh?: MeshHealth;
@@ -45,7 +45,6 @@ export interface VolumeHealth {
 
 export interface Crashes {
   readonly name: string;
-  readonly isServer: boolean;
   /** Without a healthy run between them. */
   readonly inARow: number;
   /** The latest ones, oldest first. */
@@ -53,7 +52,7 @@ export interface Crashes {
   readonly reason: string;
 }
 
-/** The certificate of a listener with `cert=` or `acme=`. The node's own authority renews the others. */
+/** The certificate of a listener with `cert=`. The node renews the others itself. */
 export interface CertificateHealth {
   readonly listener: string;
   readonly names: readonly string[];
@@ -61,10 +60,7 @@ export interface CertificateHealth {
   readonly isSelfSigned: boolean;
   readonly fromMs: number;
   readonly untilMs: number;
-  /** Absent for ACME. */
-  readonly files?: { readonly cert: string; readonly key: string };
-  /** Why an order by ACME fails. */
-  readonly trouble?: string;
+  readonly files: { readonly cert: string; readonly key: string };
 }
 
 export interface TokenHealth {

@@ -19,45 +19,51 @@ export interface Gauged {
   readonly home: string;
   readonly owner: User;
   diskSamples(): readonly DiskSample[];
-  volumes(): { readonly name: string; readonly at: string[]; readonly store: Promise<GaugedStore> }[];
+  /** `store` opens the volume if it is not open. */
+  volumes(): { name: string; at: string[]; isOpen: boolean; store(): Promise<GaugedStore> }[];
   /** How many vaults have a complete state of the volume. */
   vaultsOf(volume: string): number;
   mesh(): RunningMesh | undefined;
   voters(): readonly string[] | undefined;
   isServer(child: object): boolean;
   httpListeners(): readonly string[];
-  httpTrouble(): string | undefined;
   hasUnappliedEdits(): boolean;
 }
 
 /** How long a measurement waits for a volume's index to catch up with its log. */
 const LAG_MS = 1000;
 
-/** Returns the function that measures a node. */
-export function healthGauge(node: Gauged): () => Promise<Health> {
+/** Returns the function that measures a node. A quick measurement leaves out the volumes that would take time. */
+export function healthGauge(node: Gauged): (effort: "thorough" | "quick") => Promise<Health> {
   const gauges = new WeakMap<GaugedStore, VolumeGauge>();
-  return async () => {
+  return async (effort) => {
+    const isQuick = effort === "quick";
     const { home } = node;
     const [disk, mesh] = [diskOf(node), node.mesh()];
     const volumes = await Promise.all(
-      node.volumes().map(async ({ name, at, store: opening }) => {
+      node.volumes().map(async ({ name, at, isOpen, store: open }) => {
+        if (isQuick && !isOpen) return [];
         // A volume that is being removed, or cannot be opened, has nothing to measure.
-        const store = await opening.catch(() => undefined);
+        const opening = open().catch(() => undefined);
+        const store = await (isQuick ? within(0, opening) : opening);
         if (store === undefined) return [];
-        const lag = store.lag();
+        const lag = !isQuick && store.lag();
         if (lag) await within(LAG_MS, lag);
         // It brings the modules of volumes, which a node without any has not loaded.
         const { VolumeGauge }: typeof import("./volume_gauge.ts") = await import(
           import.meta.resolve("./volume_gauge.ts")
         );
         const gauge = gauges.getOrInsertComputed(store, () => new VolumeGauge(store));
-        const facts = await gauge.measure(at[0], mesh?.kept, isShort(disk));
+        const facts = isQuick
+          ? gauge.measureQuickly(at[0], mesh?.kept)
+          : await gauge.measure(at[0], mesh?.kept, isShort(disk));
+        if (facts === undefined) return [];
         return [{ name, at, ...facts, otherCopies: facts.otherCopies + node.vaultsOf(name) }];
       }),
     );
     return {
       ...{ home, disk, volumes: volumes.flat(), crashes: crashesOf(node) },
-      certificates: await certificatesOf(home, node.httpListeners(), node.httpTrouble()),
+      certificates: await certificatesOf(node.httpListeners()),
       ...mesh?.kept.self && !mesh.kept.self.removed && { mesh: meshOf(mesh, node.voters()) },
       tokens: tokensOf(node),
       hasUnappliedEdits: node.hasUnappliedEdits(),
@@ -77,8 +83,8 @@ function diskOf({ home, diskSamples }: Gauged): DiskHealth {
 function crashesOf({ isServer }: Gauged): Crashes[] {
   return [...children].flatMap(([name, child]) => {
     const { crashTimesMs: timesMs, state: { failures: inARow, death } } = child;
-    return timesMs.length > 0 && death
-      ? [{ name, isServer: isServer(child), inARow, timesMs, reason: death.reason }]
+    return timesMs.length > 0 && death && isServer(child)
+      ? [{ name, inARow, timesMs, reason: death.reason }]
       : [];
   });
 }

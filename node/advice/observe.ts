@@ -12,6 +12,7 @@ import { oldConflicts } from "./checks/old_conflicts.ts";
 import { onlyCopy } from "./checks/only_copy.ts";
 import { repeatedRefusal } from "./checks/repeated_refusal.ts";
 import { unappliedEdits } from "./checks/unapplied_edits.ts";
+import type { Health } from "./health.ts";
 
 /** Findings of one severity are shown in this order. */
 export const CHECKS: readonly Check[] = [
@@ -25,17 +26,17 @@ export const CHECKS: readonly Check[] = [
   unappliedEdits,
 ];
 
-/** Runs all checks. `muted` has ids of findings and names of checks. */
+/** Runs all checks. `muted` has ids of findings and names of checks. Without `measured`, it reads `/health.json`. */
 export async function observe(
   tree: Tree,
   muted: ReadonlySet<string>,
-  nowMs: () => number = Date.now,
+  measured?: Health,
 ): Promise<Advice> {
   const all: Finding[] = [];
   const unchecked: Advice["unchecked"][number][] = [];
-  const health = tree.readText("/health.json").then(JSON.parse);
+  const health = measured ?? tree.readText("/health.json").then(JSON.parse);
   const read = Promise.all([health, readErrors(tree)]).then(([health, errors]): Sources => (
-    { health, errors, nowMs: nowMs() }
+    { health, errors, nowMs: Date.now() }
   ));
   for (const check of CHECKS) {
     try {

@@ -13,6 +13,8 @@ const DATED_MAX = 1000;
 const NAMED_MAX = 20;
 /** Up to this many names, a volume is counted at each look. A larger one takes at most 1 % of the time. */
 const COUNTED_NAMES_MAX = 100_000;
+/** Scanning this many names takes a few milliseconds. */
+const QUICK_NAMES_MAX = 10_000;
 const PAUSE_FACTOR = 100;
 const HISTORY_MS = 2000;
 /** A bound for a damaged index. */
@@ -21,6 +23,7 @@ const DEPTH_MAX = 1000;
 /** Measures one volume by its index. */
 export class VolumeGauge {
   #counts: Pick<VolumeHealth, "names" | "contentBytes"> | undefined;
+  #conflicts: Pick<VolumeHealth, "conflicts" | "oldestConflicts"> | undefined;
   #countedUntilMs = 0;
   #history: { contentBytes: number; untilMs: number; bytes: Promise<number | undefined> } | undefined;
 
@@ -33,9 +36,22 @@ export class VolumeGauge {
     withHistory: boolean,
   ): Promise<Omit<VolumeHealth, "name" | "at">> {
     const counts = this.#count();
-    const facts = { ...counts, ...this.#copies(mesh), ...conflictsOf(this.store.index, place) };
+    this.#conflicts = conflictsOf(this.store.index, place);
+    const facts = { ...counts, ...this.#copies(mesh), ...this.#conflicts };
     const historyBytes = withHistory ? await this.#historyBytes(counts.contentBytes) : undefined;
     return { ...facts, ...historyBytes !== undefined && { historyBytes } };
+  }
+
+  /** A large volume is not scanned: it has the figures of the last `measure`, or none. */
+  measureQuickly(
+    place: string | undefined,
+    mesh: Membership | undefined,
+  ): Omit<VolumeHealth, "name" | "at"> | undefined {
+    if (this.store.index.lastEid() <= QUICK_NAMES_MAX) {
+      this.#count();
+      this.#conflicts = conflictsOf(this.store.index, place);
+    }
+    return this.#counts && this.#conflicts && { ...this.#counts, ...this.#copies(mesh), ...this.#conflicts };
   }
 
   #count(): Pick<VolumeHealth, "names" | "contentBytes"> {

@@ -105,15 +105,6 @@ export function fromAcme(
   };
 }
 
-/** The certificate that the last order brought, in PEM. */
-export async function orderedCertificate(
-  tls: Acme,
-  names: readonly string[],
-  folder: string,
-): Promise<string | undefined> {
-  return (await read(`${pathOf(tls, names, folder)}.json`, certificateSchema))?.cert;
-}
-
 function pathOf({ directory }: Acme, names: readonly string[], folder: string): string {
   return `${folder}/acme/${createHash("sha256").update(`${directory} ${names}`).digest("hex").slice(0, 16)}`;
 }

@@ -4,7 +4,6 @@
  * @module
  */
 export { describeCertificate } from "./describe_certificate.ts";
-export { orderedCertificate } from "./from_acme.ts";
 export { authorityIn, ensureAuthority } from "./kept.ts";
 export { type CertificateSource, certificateSource } from "./source.ts";
 export { trustPage } from "./trust_page.ts";

@@ -31,8 +31,10 @@ async function startNode(yaml?: string): Promise<LiveNode> {
 Deno.test("a healthy node gives no advice, and the observer can change nothing", async () => {
   await using node = await startNode();
   const { home, client } = node;
+  assert.equal(await node.read("/advice.count"), "", "a count does not load the observer");
   assert.deepEqual(await lux9("advise", "--home", home), { code: 0, out: "", err: "" });
   assert.equal(await node.read("/advice"), "");
+  assert.equal(await node.read("/advice.count"), "0\n");
   assert.ok(!existsSync(`${home}/volumes/data`), "looking makes no volume");
 
   const { owner } = loadUsers(node.parse(""));
@@ -45,7 +47,7 @@ Deno.test("a healthy node gives no advice, and the observer can change nothing",
   });
   for (const grant of [{ user: "nobody" }, { scopes: [{ path: "/", write: true }] }]) {
     await using other = await Tree.dial(`unix!${socketOf(home)}`, { uname: delegatedUname(grant) });
-    for (const path of ["/advice", "/advice.json", "/health.json"]) {
+    for (const path of ["/advice", "/advice.json", "/advice.count", "/health.json"]) {
       await assert.rejects(other.readFile(path), isRefusal);
     }
     await assert.rejects(other.writeFile("/advice", "mute only-copy\n"), isRefusal);
@@ -100,7 +102,10 @@ Deno.test("a volume that was not used since the start is checked, and a clone co
     }
     await using second = await TestNode.start({ home, data: "volume" });
     await using tree = await Tree.dial(second.socket);
+    await tree.writeFile("/advice", "mute lone-voter\n");
+    assert.equal(await tree.readText("/advice.count"), "0\n", "a count opens no volume");
     const { id } = await found(tree, "only-copy:data");
+    assert.equal(await tree.readText("/advice.count"), "1\n");
     await ok("volume", "clone", home, "data", "--home", `${folder}/other`);
     await gone(tree, id);
   }));
@@ -120,11 +125,8 @@ Deno.test("repeated refusals, a crash loop and unapplied edits", async () => {
     uname: delegatedUname({ user: "nobody" }),
   });
   await client.setattr("/data/first", { mode: 0o600 });
-  for (let i = 0; i < 9; i++) await assert.rejects(guest.readFile("/data/first"), isRefusal);
-  assert.deepEqual(await idsOf(client), ["only-copy:data"]);
-  for (let i = 0; i < 3; i++) await assert.rejects(guest.readFile("/data/first"), isRefusal);
-  const refusal = await found(client, "repeated-refusal:nobody:/data/first");
-  assert.match(await follow(refusal, home), /permission bits/);
+  for (let i = 0; i < 12; i++) await assert.rejects(guest.readFile("/data/first"), isRefusal);
+  assert.deepEqual(await idsOf(client), ["only-copy:data"], "a user cannot ask for access by being refused");
   const why = (level: string) => ok("why", "/data/first", "--level", level, "--home", home);
   assert.match(await why("brief"), /^nobody needs r permission[^\n]*\n$/);
   assert.match(await why("expert"), /by nobody\n.*\nCOUNT .*\n +12 +EACCES +nobody/s);
@@ -132,8 +134,10 @@ Deno.test("repeated refusals, a crash loop and unapplied edits", async () => {
   await ok("token", "create", "--name", "reader", "--scope", "/data/0:read", "--home", home);
   const scopes = [{ path: "/data/0", write: false }];
   await using reader = await Tree.dial(`unix!${socketOf(home)}`, { uname: delegatedUname({ scopes }) });
-  for (let i = 0; i < 12; i++) await assert.rejects(reader.writeFile("/data/0", "y"), isRefusal);
-  const [token] = (await readAdvice(client)).findings.filter(({ check }) => check === refusal.check);
+  for (let i = 0; i < 9; i++) await assert.rejects(reader.writeFile("/data/0", "y"), isRefusal);
+  assert.deepEqual(await idsOf(client), ["only-copy:data"]);
+  for (let i = 0; i < 3; i++) await assert.rejects(reader.writeFile("/data/0", "y"), isRefusal);
+  const [token] = (await readAdvice(client)).findings.filter(({ check }) => check === quota.check);
   assert.equal(token.summary, "The token reader was refused 12 times on /data/0");
   await follow(token, home);
   await gone(client, token.id);
@@ -172,8 +176,41 @@ Deno.test(
       const authority = newAuthority([]);
       const good = issue(authority, ["beta.local"]);
       await Deno.writeTextFile(signed, good.cert + good.key);
+      const [bought, request] = [`${folder}/bought.pem`, `${folder}/request.pem`];
+      const ofCertbot = `${folder}/live/b.test/fullchain.pem`;
+      const signing = [
+        "openssl",
+        "x509",
+        "-req",
+        "-copy_extensions",
+        "copy",
+        "-CA",
+        cert,
+        "-CAkey",
+        key,
+      ] as const;
+      await run(
+        "openssl",
+        "req",
+        "-new",
+        "-key",
+        key,
+        "-subj",
+        "/CN=b.test",
+        "-addext",
+        "subjectAltName=DNS:b.test",
+        "-out",
+        request,
+      );
+      await Deno.mkdir(`${folder}/live/b.test`, { recursive: true });
+      for (const path of [bought, ofCertbot]) {
+        await run(...signing, "-in", request, "-days", "0", "-out", path);
+      }
+      const listeners = [[cert, key], [signed, signed], [bought, key], [ofCertbot, key]];
       await using node = await startNode(
-        `http: ["127.0.0.1:0,cert=${cert},key=${key}", "127.0.0.2:0,cert=${signed},key=${signed}"]`,
+        `http: ${
+          JSON.stringify(listeners.map(([cert, key], i) => `127.0.0.${i + 1}:0,cert=${cert},key=${key}`))
+        }`,
       );
       const { home, client } = node;
       const own = await found(client, "certificate-expiring:127.0.0.1:0");
@@ -181,6 +218,17 @@ Deno.test(
       await follow(own, home);
       assert.ok(!(await idsOf(client)).includes(own.id));
       assert.deepEqual((await node.json("/health.json")).certificates[0].names, ["a.test", "10.0.0.1"]);
+
+      const foreign = await found(client, "certificate-expiring:127.0.0.3:0");
+      await run("sh", "-c", `${foreign.remedy.command} | ${signing.join(" ")} -days 90 -out ${bought}`);
+      await gone(client, foreign.id);
+
+      // A stand-in for certbot, which would need an authority on the network.
+      const certbot =
+        `certbot() { [ "$1 $2" = "renew --config-dir" ] && cp ${bought} "$3/live/\${4#--cert-name=}/fullchain.pem"; }`;
+      const due = await found(client, "certificate-expiring:127.0.0.4:0");
+      await run("sh", "-c", `${certbot}; ${due.remedy.command}`);
+      await gone(client, due.id);
 
       const oldKey = newKey();
       await Deno.writeTextFile(signed, serverCertificate(oldKey, ["beta.local"], authority, 0) + oldKey);
@@ -227,5 +275,13 @@ Deno.test(
       assert.match(filling.summary, /will be full in about \d days/);
       await follow(filling, home);
       await gone(client, filling.id);
+
+      const left = (await node.json("/health.json")).disk.freeBytes;
+      await Deno.writeFile(`${disk}/film`, new Uint8Array(left));
+      const full = await found(client, "disk-filling", ({ remedy }) => remedy.argv[0] === "mv");
+      await inFolder(async (otherDisk) => {
+        await follow(full, home, otherDisk, `${disk}/film`);
+        await gone(client, full.id);
+      });
     }),
 );

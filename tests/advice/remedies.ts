@@ -34,8 +34,13 @@ export async function gone(tree: Tree, id: string): Promise<void> {
 }
 
 /** Runs a finding's command for the node with that home, and returns its output. */
-export async function follow({ remedy: { argv } }: Finding, home: string, dir = ""): Promise<string> {
-  const [program, ...words] = argv.map((word) => word === "DIR" ? dir : word);
+export async function follow(
+  { remedy: { argv } }: Finding,
+  home: string,
+  dir = "",
+  path = "",
+): Promise<string> {
+  const [program, ...words] = argv.map((word) => word === "DIR" ? dir : word === "PATH" ? path : word);
   if (program !== "lux9") return await run(program, ...words).then(() => "");
   const end = words.includes("--") ? words.indexOf("--") : words.length;
   return await ok(...words.toSpliced(end, 0, "--home", home));

@@ -27,9 +27,7 @@ async function status({ json, ...where }: WhereAndJson): Promise<void> {
   printTable(rows);
 }
 
-/** Undefined for an older node, and for others than the owner. */
+/** Undefined for an older or idle node, and for others than the owner. */
 function countFindings(tree: Tree): Promise<number | undefined> {
-  return tree.readText("/advice.json").then((text) => JSON.parse(text).findings.length).catch(() =>
-    undefined
-  );
+  return tree.readText("/advice.count").then((text) => text ? Number(text) : undefined, () => undefined);
 }

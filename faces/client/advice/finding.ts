@@ -27,7 +27,7 @@ export interface Finding {
 
 /** The one command of a finding. The observer never runs it. */
 export interface Remedy {
-  /** With the program's name. The word `DIR` is the user's to fill in. */
+  /** With the program's name. The words `DIR` and `PATH` are the user's to fill in. */
   readonly argv: readonly string[];
   /** `argv` as a line for a shell. */
   readonly command: string;

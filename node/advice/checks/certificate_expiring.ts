@@ -5,6 +5,8 @@ import { type Check, DAY_MS, type Problem, spanText } from "./check.ts";
 const SOON_MS = 14 * DAY_MS;
 /** Certificates of a few days are renewed when a third of their life is left. */
 const LIFE_PART = 1 / 4;
+/** certbot keeps certificates in `CONFIG-DIR/live/NAME`. */
+const OF_CERTBOT = /^(.+)\/live\/([^/]+)\/(?:fullchain|cert)\.pem$/;
 
 export const certificateExpiring: Check = {
   name: "certificate-expiring",
@@ -13,7 +15,7 @@ export const certificateExpiring: Check = {
   sources: ["/health.json"],
   find: ({ health, nowMs }) =>
     health.certificates.flatMap((certificate) => {
-      const { listener, names, issuer, isSelfSigned, fromMs, untilMs, files, trouble } = certificate;
+      const { listener, names, issuer, isSelfSigned, fromMs, untilMs, files } = certificate;
       const leftMs = untilMs - nowMs;
       if (leftMs > Math.min(SOON_MS, isSelfSigned ? Infinity : (untilMs - fromMs) * LIFE_PART)) return [];
       const when = leftMs > 0 ? `expires in ${spanText(leftMs)}` : `expired ${spanText(-leftMs)} ago`;
@@ -22,9 +24,8 @@ export const certificateExpiring: Check = {
         isUrgent: leftMs < DAY_MS,
         summary: `The certificate for ${names[0] ?? listener} ${when}`,
         evidence: [
-          `${files?.cert ?? "It"} is valid until ${new Date(untilMs).toISOString()}`,
+          `${files.cert} is valid until ${new Date(untilMs).toISOString()}`,
           `${isSelfSigned ? "It is self-signed" : `${issuer} issued it`}, and ${listener} serves it`,
-          ...trouble ? [trouble] : [],
         ],
         remedy: remedyFor(certificate),
       }];
@@ -32,12 +33,6 @@ export const certificateExpiring: Check = {
 };
 
 function remedyFor({ names, issuer, isSelfSigned, files }: CertificateHealth): Problem["remedy"] {
-  if (files === undefined) {
-    return {
-      argv: ["lux9", "status"],
-      effect: "Shows why the renewal fails, and when the node tries again.",
-    };
-  }
   const { cert, key } = files;
   if (issuer.startsWith("Lux9 authority")) {
     return {
@@ -45,9 +40,10 @@ function remedyFor({ names, issuer, isSelfSigned, files }: CertificateHealth): P
       effect: `On the node with the authority, writes ${names[0]}.pem. Move that file to ${cert}.`,
     };
   }
-  if (cert.startsWith("/etc/letsencrypt/")) {
+  const [, configuration, name] = OF_CERTBOT.exec(cert) ?? [];
+  if (name !== undefined && !isSelfSigned) {
     return {
-      argv: ["certbot", "renew"],
+      argv: ["certbot", "renew", "--config-dir", configuration, `--cert-name=${name}`],
       effect: "As root, renews it. The node takes it up within a minute.",
     };
   }

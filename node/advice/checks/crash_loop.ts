@@ -9,29 +9,23 @@ const HEALTHY_MS = 5000;
 
 export const crashLoop: Check = {
   name: "crash-loop",
-  rule:
-    "A server or Worker has crashed three times in a row, or five times in ten minutes, and has not recovered.",
+  rule: "A server has crashed three times in a row, or five times in ten minutes, and has not recovered.",
   sources: ["/health.json"],
   find: ({ health, nowMs }) =>
     health.crashes.filter((crashes) => isLooping(crashes, nowMs)).map((
-      { name, isServer, timesMs, reason },
+      { name, timesMs, reason },
     ) => ({
       subject: name,
       isUrgent: true,
-      summary: `The ${isServer ? "server" : "Worker"} ${name} keeps crashing`,
+      summary: `The server ${name} keeps crashing`,
       evidence: [
         `Its last ${counted(timesMs.length, "death")} came within ${spanText(nowMs - timesMs[0])}`,
         `The last reason: ${reason}`,
       ],
-      remedy: isServer
-        ? {
-          argv: ["lux9", "server", "stop", name],
-          effect: `Stops it until lux9 server start. lux9 server logs ${name} has its output.`,
-        }
-        : {
-          argv: ["lux9", "cat", `/proc/${name}/log`],
-          effect: "Shows its deaths. The node needs this Worker, and restarts it until the cause is gone.",
-        },
+      remedy: {
+        argv: ["lux9", "server", "stop", name],
+        effect: `Stops it until lux9 server start. lux9 server logs ${name} has its output.`,
+      },
     })),
 };
 

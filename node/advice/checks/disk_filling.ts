@@ -59,13 +59,14 @@ function remedyFor(health: Health): Problem["remedy"] {
       effect: `Deletes the oldest versions in ${name} for good. Current files and snapshots stay.`,
     };
   }
-  const [largest] = largestFirst(health, "contentBytes");
-  return largest?.at.length && largest.contentBytes >= missing
-    ? { argv: ["lux9", "du", largest.at[0]], effect: "Shows which files and snapshots take the space." }
-    : {
-      argv: ["df", "-h", health.home],
-      effect: "Names the disk. Lux9 cannot free enough on it: remove other files there.",
-    };
+  return {
+    argv: ["mv", "PATH", "DIR"],
+    effect:
+      `Moves PATH, something large outside the home, to DIR on another disk; ${
+        bytesText(missing)
+      } are needed. ` +
+      "Less history would not free that much: lux9 du shows what else the volumes take.",
+  };
 }
 
 function largestFirst({ volumes }: Health, by: "contentBytes" | "historyBytes"): Health["volumes"] {

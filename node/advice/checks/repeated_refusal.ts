@@ -10,17 +10,16 @@ const PATH_LENGTH_MAX = 500;
 /** The beginning of the reason that `node/quotas` gives. */
 const QUOTA =
   /^\/quota\/(volumes|users)\/([^/]+)\/(bytes|files) allows (\d+), (\d+) are used, and this needs (\d+)/;
-const WRITING = /^T(l?create|write|mkdir|symlink|mknod|link|rename|renameat|remove|unlinkat|setattr|wstat)$/;
 
 export const repeatedRefusal: Check = {
   name: "repeated-refusal",
-  rule: "One quota, or one user on one path, had ten refusals in the last hour, " +
+  rule: "One quota, or one token with scopes on one path, had ten refusals in the last hour, " +
     "and since the last change of lux9.yaml, a quota, a policy or a token.",
   sources: ["/log/errors", "/health.json"],
   find({ errors, health, nowMs }) {
     const sinceMs = Math.max(nowMs - HOUR_MS, Math.min(nowMs, health.rulesChangedMs));
     const refusals = errors.filter(({ time }) => Date.parse(time) > sinceMs);
-    return [...Map.groupBy(refusals, subjectOf)]
+    return [...Map.groupBy(refusals, (error) => subjectOf(error, health))]
       .filter(([subject, same]) => subject !== undefined && same.length >= REFUSALS_MIN)
       .sort(([, a], [, b]) => b.length - a.length).slice(0, FINDINGS_MAX)
       .map(([subject, same]) => {
@@ -30,27 +29,26 @@ export const repeatedRefusal: Check = {
           subject,
           summary: quota
             ? `The quota of ${quota.name} has refused ${same.length} requests`
-            : `${
-              token ? `The token ${token.name ?? token.id}` : last.user
-            } was refused ${same.length} times on ${last.path}`,
+            : `The token ${token!.name ?? token!.id} was refused ${same.length} times on ${last.path}`,
           evidence: [
             `The first was ${spanText(nowMs - Date.parse(same[0].time))} ago, the last ${
               spanText(nowMs - Date.parse(last.time))
             } ago`,
             `${last.request} by ${last.user}: ${last.reason}`,
           ],
-          remedy: quota?.remedy ?? (token ? revocation(token) : explanation(last)),
+          remedy: quota?.remedy ?? revocation(token!),
         };
       });
   },
 };
 
-function subjectOf(error: LoggedError): string | undefined {
+/** Other refusals have no subject: only giving access would end them, and anybody can cause them. */
+function subjectOf(error: LoggedError, health: Health): string | undefined {
   const { code, user, path } = error;
   if (code === "EDQUOT") return quotaOf(error)?.file;
   if (code !== "EACCES" && code !== "EPERM" || !path?.startsWith("/")) return undefined;
-  // `lux9 status` and the page ask for it on behalf of any user.
-  if (path === "/advice.json") return undefined;
+  // The page asks for it on behalf of any user.
+  if (path === "/advice.json" || !tokenOf(error, health)) return undefined;
   return escapeText(`${user}:${path.slice(0, PATH_LENGTH_MAX)}`);
 }
 
@@ -78,13 +76,5 @@ function revocation({ id }: TokenHealth): Problem["remedy"] {
   return {
     argv: ["lux9", "token", "revoke", id],
     effect: "Ends the token. If its program needs this path, give it a new one by lux9 token create --scope.",
-  };
-}
-
-/** Anybody can cause refusals, so the observer never proposes to give access. */
-function explanation({ user, request, path }: LoggedError): Problem["remedy"] {
-  return {
-    argv: ["lux9", "policy", "explain", "--", user, WRITING.test(request) ? "write" : "read", path!],
-    effect: "Shows the rule that decides. Change the rule, or stop the program that asks.",
   };
 }

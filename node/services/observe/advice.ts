@@ -1,4 +1,5 @@
 import { roomAt } from "../../../state/disk/mod.ts";
+import { children } from "../../../supervisor/mod.ts";
 import { type DiskSample, SAMPLE_MS, withSample } from "../../advice/disk_samples.ts";
 import type { adviceFiles } from "../../advice/mod.ts";
 import { jsonText } from "../../status_text.ts";
@@ -12,6 +13,9 @@ import { volumes } from "../volumes.ts";
 const load = (): Promise<typeof import("../../advice/mod.ts")> =>
   import(import.meta.resolve("../../advice/mod.ts"));
 
+/** A disk with more room is reported only for its trend. */
+const ROOMY_BYTES = 1e9;
+
 /** `/advice` and `/health.json`. Until somebody reads them, the service only notes the disk's free space once an hour. */
 export const advice = declareService({
   name: "advice",
@@ -19,6 +23,7 @@ export const advice = declareService({
   paths: {
     advice: { kind: "control" },
     "advice.json": { kind: "control" },
+    "advice.count": { kind: "control" },
     "health.json": { kind: "control" },
   },
   start(node, { volumes: { volumes, placesOf }, mesh, agreed, servers, vaults }) {
@@ -34,6 +39,14 @@ export const advice = declareService({
     const timer = setInterval(() => sampleDisk(), SAMPLE_MS);
     Deno.unrefTimer(Number(timer));
 
+    const httpListeners = () => [...node.config.http ?? [], ...node.launch?.http ?? []];
+    const hasUnappliedEdits = () => node.configuration.status().isEdited;
+    /** The observer takes some megabytes, so a mere count does not load it into a node where nothing has happened. */
+    const isIdle = () =>
+      volumes.opened().length === 0 && !hasUnappliedEdits() && roomAt(node.home).free >= ROOMY_BYTES &&
+      !httpListeners().some((listener) => listener.includes(",cert=")) &&
+      [...children.values()].every(({ crashTimesMs }) => crashTimesMs.length === 0);
+
     let loaded: Promise<ReturnType<typeof adviceFiles>> | undefined;
     const files = () =>
       loaded ??= load().then(({ adviceFiles }) =>
@@ -43,14 +56,17 @@ export const advice = declareService({
           // `data` is served before it exists, and opening it would create it.
           volumes: () =>
             volumes.served().filter((name) => volumes.names().includes(name)).map((name) => (
-              { name, at: placesOf(name), store: volumes.store(name) }
+              {
+                name,
+                at: placesOf(name),
+                isOpen: volumes.opened().includes(name),
+                store: () => volumes.store(name),
+              }
             )),
           vaultsOf: (name) => vaults.rows().filter(({ volume, time }) => volume === name && time).length,
           mesh: () => mesh.running,
           voters: () => agreed.loaded?.links && agreed.loaded.voters.voters.map(({ name }) => name),
-          httpListeners: () => [...node.config.http ?? [], ...node.launch?.http ?? []],
-          httpTrouble: () => node.status().httpTrouble as string | undefined,
-          hasUnappliedEdits: () => node.configuration.status().isEdited,
+          ...{ httpListeners, hasUnappliedEdits },
         })
       );
     // They are not listed, so that a copy or a search of the tree does not start the observer.
@@ -64,6 +80,10 @@ export const advice = declareService({
           command: async (line, call) => await (await files()).command(line, call),
         },
         "advice.json": { ...hidden, text: async (call) => jsonText(await (await files()).advice(call)) },
+        "advice.count": {
+          ...hidden,
+          text: async (call) => !loaded && isIdle() ? "" : `${await (await files()).count(call)}\n`,
+        },
         "health.json": { ...hidden, text: async (call) => jsonText(await (await files()).health(call)) },
       },
       stop: () => clearInterval(timer),
