@@ -17,6 +17,8 @@ const Run = z.object({
   /** Whether the state after it was noted: in the snapshots `ID-after`, or as `generation`. */
   isFinished: z.boolean(),
   generation: z.number().optional(),
+  /** It stays in the journal only for the snapshots that its undoing made. */
+  isUndone: z.boolean().optional(),
 });
 
 /** A plan that ran and may have changed something. */
@@ -33,8 +35,12 @@ export class Journal {
     this.#folder = joinPath(home, "ask", "undo");
   }
 
-  /** The latest first. */
+  /** The runs that were not undone, the latest first. */
   async list(): Promise<Run[]> {
+    return (await this.all()).filter(({ isUndone }) => !isUndone);
+  }
+
+  async all(): Promise<Run[]> {
     const entries = await unless(["ENOENT"], Array.fromAsync(Deno.readDir(this.#folder))) ?? [];
     const names = entries.map(({ name }) => name).filter((name) => /^ask-.*\.json$/.test(name)).sort()
       .reverse();
@@ -56,16 +62,39 @@ export class Journal {
   /** Also removes its snapshots. A run that has some stays while there is no `tree`. */
   async remove(run: Run, tree: Tree | undefined): Promise<void> {
     if (run.places.length > 0 && tree === undefined) return;
-    for (const volume of volumesIn(run)) {
-      for (const name of [run.id, afterOf(run)]) {
-        await unless(["ENOENT"], order(tree!, ["snapshot", "rm", volume, name], "/ctl"));
-      }
-    }
+    await removeSnapshots(run, tree, (name) => isOwn(run, name) || name.startsWith(`before-${run.id}-`));
     await unless(["ENOENT"], Deno.remove(joinPath(this.#folder, `${run.id}.json`)));
   }
 
+  /** Each restore has saved the state before it. Those snapshots stay, since they take an undo back. */
+  async markUndone(run: Run, tree: Tree | undefined): Promise<void> {
+    if (run.places.length === 0) return await this.remove(run, tree);
+    await this.write({ ...run, isUndone: true });
+    await removeSnapshots(run, tree, (name) => isOwn(run, name));
+    await this.trim(tree);
+  }
+
   async trim(tree: Tree | undefined): Promise<void> {
-    for (const run of (await this.list()).slice(RUNS_MAX)) await this.remove(run, tree);
+    for (const runs of Map.groupBy(await this.all(), ({ isUndone }) => isUndone).values()) {
+      for (const run of runs.slice(RUNS_MAX)) await this.remove(run, tree);
+    }
+  }
+}
+
+function isOwn(run: Run, snapshot: string): boolean {
+  return snapshot === run.id || snapshot === afterOf(run);
+}
+
+async function removeSnapshots(
+  run: Run,
+  tree: Tree | undefined,
+  isMeant: (name: string) => boolean,
+): Promise<void> {
+  for (const volume of volumesIn(run)) {
+    const snapshots = await unless(["ENOENT"], Array.fromAsync(tree!.list(`/snap/${volume}`))) ?? [];
+    for (const { name } of snapshots.filter(({ name }) => isMeant(name))) {
+      await unless(["ENOENT"], order(tree!, ["snapshot", "rm", volume, name], "/ctl"));
+    }
   }
 }
 

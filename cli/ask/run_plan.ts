@@ -34,7 +34,7 @@ export async function runPlan(plan: Plan, home: string): Promise<number> {
     run.steps = [safeguard.kind === "command" ? [...safeguard.argv] : ["rollback", String(before)]];
   }
   // A home may be locked, or not made yet, until the plan has run.
-  if (exists(home)) await journal.write(run);
+  if (exists(home)) await record(journal, run, tree);
 
   const code = await runAttached(LAUNCHER, plan.argv);
 
@@ -52,11 +52,20 @@ export async function runPlan(plan: Plan, home: string): Promise<number> {
     : run.generation !== before;
   if (!hasChanged || !exists(home)) await journal.remove(run, tree);
   else {
-    await journal.write(run);
+    await (safeguard ? journal.write(run) : record(journal, run, tree));
     await journal.trim(tree);
     if (safeguard) note("lux9 undo takes this back.");
   }
   return code;
+}
+
+/** A plan without a way back also runs on a full disk: `volume gc` and `volume purge` are such plans. */
+async function record(journal: Journal, run: Run, tree: Tree | undefined): Promise<void> {
+  if (run.steps.length === 0) return await unless(["ENOSPC", "EDQUOT"], journal.write(run));
+  await journal.write(run).catch(async (thrown) => {
+    await journal.remove(run, tree).catch(() => {});
+    throw thrown;
+  });
 }
 
 /** The paths at or below a run's places that differ between two states of their volumes. */

@@ -111,9 +111,10 @@ async function checkShareable(tree: Tree, path: string): Promise<void> {
   if (top === undefined || top === "x") {
     throw new NineError("EINVAL", `A link cannot lead to ${path}: choose a stored file or folder`);
   }
-  const { mode } = await tree.stat(path);
+  const found = await unless(["ENOENT"], tree.stat(path));
+  if (!found) throw new NineError("ENOENT", `${path} does not exist in the tree`);
   await using plain = await unless(["ENOTDIR", "ENOENT"], tree.root.walk(namesOf(path)));
-  if (!plain || !isFileOrFolder(mode)) {
+  if (!plain || !isFileOrFolder(found.mode)) {
     throw new NineError("EINVAL", `${path} is a special file, or passes a symbolic link: give the real path`);
   }
   await plain.open(O.RDONLY);

@@ -3,7 +3,7 @@ import type { Answer } from "../../faces/ask/mod.ts";
 import { ALICE, expect } from "../http/requests.ts";
 import { HttpRig } from "../http/rig.ts";
 import { Tree } from "../../9p/mod.ts";
-import { inFolder, LAUNCHER, lux9, ok } from "../scenarios/lux9_command.ts";
+import { inFolder, LAUNCHER, lux9, ok, run as runProgram } from "../scenarios/lux9_command.ts";
 import { skipUnless } from "../scenarios/skip.ts";
 import { Terminal, TMUX } from "../terminal/tmux.ts";
 
@@ -55,6 +55,9 @@ Deno.test("lux9 ask and lux9 undo on a node", async (t) => {
     assert.deepEqual(await names("/data/docs"), ["later", "todo.txt"]);
     assert.equal(await tree.readText("/data/docs/todo.txt"), "docs/todo.txt");
     assert.deepEqual(await snapshots(), []);
+    assert.notDeepEqual(await names("/snap/data"), [], "the undo can be taken back");
+    await ok("undo", "--forget", ...home);
+    assert.deepEqual(await names("/snap/data"), []);
   });
 
   await t.step("undo refuses to take back a later edit, unless it is forced", async () => {
@@ -136,3 +139,20 @@ Deno.test("lux9 ask and lux9 undo on a node", async (t) => {
       }),
   });
 });
+
+const ROOT = { reason: "mounting a small disk needs root", isThere: () => Deno.uid() === 0 };
+
+Deno.test(
+  "a plan runs on a full disk",
+  { ignore: !skipUnless("ask on a full disk", ROOT) },
+  () =>
+    inFolder(async (home) => {
+      await using stack = new AsyncDisposableStack();
+      await runProgram("mount", "-t", "tmpfs", "-o", "size=4k", "lux9-full", home);
+      stack.defer(() => runProgram("umount", "-l", home));
+      await Deno.writeFile(`${home}/lux9.log`, new Uint8Array(4096));
+      const { code, err } = await lux9("ask", "show the version", "--pick", "1", "--home", home);
+      assert.match(err, /The choice is not remembered/);
+      assert.equal(code, 0);
+    }),
+);

@@ -120,7 +120,8 @@ async function answer(request: string, home: string, options: Options): Promise<
   if (picked.changes && !options.yes) confirmPlan(picked);
   const { intent, command } = picked;
   if (exists(home)) {
-    await rememberChoice(home, { time: new Date().toISOString(), request, traits, intent, command });
+    await rememberChoice(home, { time: new Date().toISOString(), request, traits, intent, command })
+      .catch((thrown) => warn(`The choice is not remembered: ${reasonOf(thrown)}`));
   }
   const code = await runPlan(picked, home);
   if (code !== 0) Deno.exit(code);

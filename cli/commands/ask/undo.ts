@@ -55,11 +55,11 @@ async function undo(number: string | undefined, options: Options): Promise<void>
   const journal = new Journal(home);
   const runs = await journal.list();
   if (isListing) return list(runs, options.json);
-  const chosen = options.forget ? runs : runs.slice(Number(number ?? 1) - 1).slice(0, 1);
+  const chosen = options.forget ? await journal.all() : runs.slice(Number(number ?? 1) - 1).slice(0, 1);
   const needsNode = chosen.some(({ places, generation }) => places.length > 0 || generation !== undefined);
   await using tree = needsNode ? await reach({ home }) : undefined;
   if (options.forget) {
-    for (const run of runs) await journal.remove(run, tree);
+    for (const run of chosen) await journal.remove(run, tree);
     return print(`Forgot ${plural(runs.length, "plan")}`);
   }
 
@@ -84,7 +84,7 @@ async function undo(number: string | undefined, options: Options): Promise<void>
       throw new Exit("failed", `lux9 ${argv.map(shellWord).join(" ")} failed: lux9 undo tries again`);
     }
   }
-  await journal.remove(run, tree);
+  await journal.markUndone(run, tree);
 }
 
 async function refuseIfChanged(run: Run, tree: Tree | undefined): Promise<void> {

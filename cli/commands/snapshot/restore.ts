@@ -43,7 +43,9 @@ async function restore(volume: string, name: string, path: string | undefined, w
     ? `the snapshot ${visible(name)}`
     : `the history of ${momentText(moment)}`;
   print(`${what} is restored from ${source}`);
-  print(
-    `To undo this: lux9 snapshot restore ${volume} ${shellWord(before)}`,
-  );
+  // Without the path, it would also take back later work in the rest of the volume.
+  const wasThere = inside !== "" &&
+    await tree.stat(`/snap/${volume}/${before}/${inside}`).then(() => true, () => false);
+  const words = [before, ...wasThere ? [path!.replace(/^-/, "./-")] : []];
+  print(`To undo this: lux9 snapshot restore ${volume} ${visible(words.map(shellWord).join(" "))}`);
 }
