@@ -27,14 +27,21 @@ export async function runPlan(plan: Plan, home: string): Promise<number> {
     places: [],
     isFinished: false,
   };
-  if (safeguard?.kind === "snapshot") {
-    await snapshot(tree!, volumesIn({ places: [...safeguard.places] }), id);
-    run = { ...run, ...await wayBack(tree!, safeguard, id) };
-  } else if (safeguard) {
-    run.steps = [safeguard.kind === "command" ? [...safeguard.argv] : ["rollback", String(before)]];
+  try {
+    if (safeguard?.kind === "snapshot") {
+      run.places = [...safeguard.places];
+      await snapshot(tree!, volumesIn(run), id);
+      run = { ...run, ...await wayBack(tree!, safeguard, id) };
+    } else if (safeguard) {
+      run.steps = [safeguard.kind === "command" ? [...safeguard.argv] : ["rollback", String(before)]];
+    }
+    // A home may be locked, or not made yet, until the plan has run.
+    if (exists(home)) await record(journal, run);
+  } catch (thrown) {
+    // On a full disk, a snapshot may exist although making it failed.
+    await journal.remove(run, tree).catch(() => {});
+    throw thrown;
   }
-  // A home may be locked, or not made yet, until the plan has run.
-  if (exists(home)) await record(journal, run, tree);
 
   const code = await runAttached(LAUNCHER, plan.argv);
 
@@ -52,7 +59,7 @@ export async function runPlan(plan: Plan, home: string): Promise<number> {
     : run.generation !== before;
   if (!hasChanged || !exists(home)) await journal.remove(run, tree);
   else {
-    await (safeguard ? journal.write(run) : record(journal, run, tree));
+    await record(journal, run);
     await journal.trim(tree);
     if (safeguard) note("lux9 undo takes this back.");
   }
@@ -60,12 +67,8 @@ export async function runPlan(plan: Plan, home: string): Promise<number> {
 }
 
 /** A plan without a way back also runs on a full disk: `volume gc` and `volume purge` are such plans. */
-async function record(journal: Journal, run: Run, tree: Tree | undefined): Promise<void> {
-  if (run.steps.length === 0) return await unless(["ENOSPC", "EDQUOT"], journal.write(run));
-  await journal.write(run).catch(async (thrown) => {
-    await journal.remove(run, tree).catch(() => {});
-    throw thrown;
-  });
+async function record(journal: Journal, run: Run): Promise<void> {
+  await unless(run.steps.length === 0 ? ["ENOSPC", "EDQUOT"] : [], journal.write(run));
 }
 
 /** The paths at or below a run's places that differ between two states of their volumes. */
