@@ -100,7 +100,7 @@ class Visit {
     }
     if (single !== undefined) return await this.#batch([single]);
     // The rules come first, so that a new folder does not send what they exclude.
-    this.#readRules(await this.#syncRules([...names].filter(holdsRules)));
+    await this.#readRules(await this.#syncRules([...names].filter(holdsRules)));
     const all = [...names].filter((name) => !holdsRules(name));
     for (let at = 0; at < all.length; at += BATCH_NAMES) await this.#batch(all.slice(at, at + BATCH_NAMES));
   }
@@ -127,19 +127,35 @@ class Visit {
     return [...disk.list(this.#dir.path)].filter(holdsRules);
   }
 
-  #readRules(names: readonly string[]): void {
+  async #readRules(names: readonly string[]): Promise<void> {
     const { disk } = this.#pass.is;
-    // The file that kept the name comes last, and so decides first.
-    for (const name of names.toSorted().reverse()) {
+    const all: (Uint8Array | undefined)[] = [];
+    let isAtRest = false;
+    for (const name of names.toSorted()) {
       const path = childOf(this.#dir.path, name);
       if (disk.stat(path)?.kind !== "file") continue;
       using file = disk.open(path);
       if (file.entry.size > BLOCK_BYTES) {
         throw new NineError("EFBIG", `${path} is larger than 1 MiB: shorten it`);
       }
-      const text = new TextDecoder().decode(file.readBlock(0, file.entry.size));
-      this.#rules = new IgnoreRules(text, this.#dir.path, this.#rules);
+      if (name === IGNORE_FILE) isAtRest = !file.isOpenForWriting();
+      all.push(file.readBlock(0, file.entry.size));
     }
+    // An editor that saves the rules moves them away, or empties them, for a moment.
+    if (!isAtRest) all.push(await this.#syncedRules());
+    // Later rules decide first.
+    for (const bytes of all.reverse()) {
+      if (bytes) this.#rules = new IgnoreRules(new TextDecoder().decode(bytes), this.#dir.path, this.#rules);
+    }
+  }
+
+  /** The tree's ignore file, if the folder has had it and its deletion has not been made. */
+  async #syncedRules(): Promise<Uint8Array | undefined> {
+    const { index, tree } = this.#pass.is;
+    if (!index.stamps(childOf(this.#dir.path, IGNORE_FILE))) return undefined;
+    await this.#pass.drainSends();
+    const [loaded] = await tree.load(this.#dir.path, [IGNORE_FILE]);
+    return "entry" in loaded && loaded.entry.kind === "file" ? loaded.bytes : undefined;
   }
 
   async #batch(names: readonly string[]): Promise<void> {

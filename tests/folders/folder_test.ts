@@ -307,6 +307,15 @@ Deno.test("plain folders", async (t) => {
     },
   );
 
+  await t.step("rules hold until their deletion is made", async () => {
+    const files = { ...numbered(10), ".lux9ignore": "secret" };
+    const f = await lab.folder({ ...files, secret: "s" }).add();
+    await f.whilePaused(() => Object.keys(files).forEach((name) => Deno.removeSync(f.at(name))));
+    assert.deepEqual(await f.inTree(), files);
+    await f.order("confirm");
+    await f.has({ secret: "s" });
+  });
+
   await t.step("receive-only and send-only keep changes back until a revert", async () => {
     const sender = await lab.folder({ a: "1", b: "2" }).add("send-only");
     const receiver = await lab.folder({}, sender.path).add("receive-only");
