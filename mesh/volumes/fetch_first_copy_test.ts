@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { NineError } from "../../os/mod.ts";
-import { fetchFirstCopy } from "./fetch_first_copy.ts";
+import { fetchFirstCopy, type FetchOptions } from "./fetch_first_copy.ts";
 
 Deno.test("a first copy ends when an attempt that was given up has finished all the same", async () => {
   const [self, source] = ["self", "source"].map((key) => ({ key, name: key, role: "admin" }));
@@ -22,11 +22,11 @@ Deno.test("a first copy ends when an attempt that was given up has finished all 
         throw new NineError("ETIMEDOUT", "The copy made no progress");
       },
     },
-    transfers: { counted: (_, stream) => stream },
+    transfers: { counted: () => {} },
     signal: AbortSignal.timeout(20_000),
     isHere: () => Promise.resolve(attempts > 0),
     onReason() {},
     onTrouble() {},
-  });
+  } as unknown as FetchOptions);
   assert.equal(attempts, 1);
 });

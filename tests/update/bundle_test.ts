@@ -30,7 +30,7 @@ await testShort([{
         await until(`beta has ${version}`, async () => {
           if (!(await beta.try("release", "list")).out.includes(version)) return false;
           const { here } = (await beta.status()).volumes.find(({ name }) => name === "releases")!;
-          bytes = here.transfers[0].received.bytes;
+          bytes = here!.transfers![0].received.bytes;
           return true;
         }, STEP_MS);
         return bytes;
