@@ -3,7 +3,7 @@ import { cpSync, existsSync, readdirSync } from "node:fs";
 import { NineError } from "../../os/mod.ts";
 import { type Config, KEYS } from "./config.ts";
 import { Configuration, startingConfig } from "./configuration.ts";
-import { mountedIn } from "./edit_mounts.ts";
+import { mountedIn } from "./edits/mounts.ts";
 import { GENERATIONS_MAX } from "./generations.ts";
 import { parseRequest } from "./requests.ts";
 import { answerWithoutNode } from "./stopped_node.ts";

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { parseConfig } from "./config.ts";
 import type { DeviceEntry } from "./devices.ts";
-import { deviceIn } from "./edit_devices.ts";
+import { deviceIn } from "./edits/devices.ts";
 
 Deno.test("deviceIn adds and removes a device, with one line for each register", () => {
   const meter: DeviceEntry = {

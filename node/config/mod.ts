@@ -30,18 +30,18 @@ export {
   pathOfDevice,
   REGISTER_MAP,
 } from "./devices.ts";
-export { grantedIn, withdrawnIn } from "./edit_allow.ts";
-export { deviceIn } from "./edit_devices.ts";
-export { allowedIn, deniedIn, type ExportRights } from "./edit_exports.ts";
-export { httpAddedIn } from "./edit_http.ts";
-export { folderIn } from "./edit_folders.ts";
-export { EditedList, withSection } from "./edit_list.ts";
-export { localIn } from "./edit_local.ts";
-export { mountedIn, unmountedIn } from "./edit_mounts.ts";
-export { quotaIn } from "./edit_quotas.ts";
-export { retentionIn, retentionOf, undeclaredIn } from "./edit_retention.ts";
-export { serverIn, serverRemovedIn } from "./edit_servers.ts";
-export { subscriptionSetIn, unsubscribedIn } from "./edit_subscriptions.ts";
+export { grantedIn, withdrawnIn } from "./edits/allow.ts";
+export { deviceIn } from "./edits/devices.ts";
+export { allowedIn, deniedIn, type ExportRights } from "./edits/exports.ts";
+export { httpAddedIn } from "./edits/http.ts";
+export { folderIn } from "./edits/folders.ts";
+export { EditedList, withSection } from "./edits/list.ts";
+export { localIn } from "./edits/local.ts";
+export { mountedIn, unmountedIn } from "./edits/mounts.ts";
+export { quotaIn } from "./edits/quotas.ts";
+export { retentionIn, retentionOf, undeclaredIn } from "./edits/retention.ts";
+export { serverIn, serverRemovedIn } from "./edits/servers.ts";
+export { subscriptionSetIn, unsubscribedIn } from "./edits/subscriptions.ts";
 export { Generations } from "./generations.ts";
 export { type HttpListen, type HttpTls, parseHttpListen } from "./http_listen.ts";
 export { formatListen, type Listen, parseListen } from "./listen.ts";

@@ -3,7 +3,7 @@ import { NineError } from "../../os/mod.ts";
 import { withUserFolder } from "../users/mod.ts";
 import { CONFIG_BYTES_MAX } from "./config_file.ts";
 import type { Configuration } from "./configuration.ts";
-import { withMount } from "./edit_mounts.ts";
+import { withMount } from "./edits/mounts.ts";
 import type { ConfigurationStatus, Outcome } from "./types.ts";
 
 const USAGE = "plan [name=FILE bytes=COUNT], apply [try=SECONDS] [name=FILE bytes=COUNT], confirm, " +

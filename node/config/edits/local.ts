@@ -1,4 +1,4 @@
-import { EditedList } from "./edit_list.ts";
+import { EditedList } from "./list.ts";
 
 /** The text of a `lux9.yaml` in which exactly these globs name the local folders of a volume. */
 export function localIn(text: string, volume: string, folders: readonly string[]): string {

@@ -1,5 +1,5 @@
-import { EditedList } from "./edit_list.ts";
-import { without } from "./edit_mounts.ts";
+import { EditedList } from "./list.ts";
+import { without } from "./mounts.ts";
 
 /** The text of a `lux9.yaml` without the subscription to a shared volume; undefined if it declares none. */
 export function unsubscribedIn(text: string, volume: string): string | undefined {

@@ -1,6 +1,6 @@
 import { isSeq } from "yaml";
-import type { ExportConfig } from "./config.ts";
-import { EditedList } from "./edit_list.ts";
+import type { ExportConfig } from "../config.ts";
+import { EditedList } from "./list.ts";
 
 export type ExportRights = Pick<ExportConfig, "write" | "compute" | "require">;
 

@@ -11,8 +11,8 @@ import {
   type YAMLMap,
   YAMLSeq,
 } from "yaml";
-import { NineError } from "../../os/mod.ts";
-import { requireOthersKept, unshare } from "./edit_aliases.ts";
+import { NineError } from "../../../os/mod.ts";
+import { requireOthersKept, unshare } from "./aliases.ts";
 
 const STYLE = { flowCollectionPadding: false, lineWidth: 0, verifyAliasOrder: false };
 

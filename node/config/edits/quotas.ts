@@ -1,6 +1,6 @@
 import { isMap, parseDocument } from "yaml";
-import { unshare } from "./edit_aliases.ts";
-import { withSection } from "./edit_list.ts";
+import { unshare } from "./aliases.ts";
+import { withSection } from "./list.ts";
 
 /** The text of a `lux9.yaml` with another limit at `path`, as `["users", "ann", "bytes"]`; undefined if it declares none there. */
 export function quotaIn(

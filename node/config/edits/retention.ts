@@ -1,6 +1,6 @@
-import type { Config, RetentionConfig } from "./config.ts";
-import { EditedList } from "./edit_list.ts";
-import { without } from "./edit_mounts.ts";
+import type { Config, RetentionConfig } from "../config.ts";
+import { EditedList } from "./list.ts";
+import { without } from "./mounts.ts";
 
 /** The bounds that `lux9.yaml` gives a volume's history: its own, and the node's for the rest. */
 export function retentionOf(

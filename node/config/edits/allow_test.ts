@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
-import { parseAddressRange } from "./address_range.ts";
-import { parseConfig } from "./config.ts";
-import { grantedIn, withdrawnIn } from "./edit_allow.ts";
+import { parseAddressRange } from "../address_range.ts";
+import { parseConfig } from "../config.ts";
+import { grantedIn, withdrawnIn } from "./allow.ts";
 
 Deno.test("grantedIn adds rights, and withdrawnIn takes exactly the named ones", () => {
   let text = grantedIn("# mine\n", "alpha", { net: ["*:443", "[::1]:22"], cpu: true });

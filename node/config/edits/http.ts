@@ -1,4 +1,4 @@
-import { EditedList } from "./edit_list.ts";
+import { EditedList } from "./list.ts";
 
 /** The text of a `lux9.yaml` with one more HTTP listener. */
 export function httpAddedIn(text: string, listener: string): string {

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
-import { parseConfig } from "./config.ts";
-import { allowedIn, deniedIn } from "./edit_exports.ts";
-import { mountedIn, unmountedIn } from "./edit_mounts.ts";
+import { parseConfig } from "../config.ts";
+import { allowedIn, deniedIn } from "./exports.ts";
+import { mountedIn, unmountedIn } from "./mounts.ts";
 
 const READ = { write: false, compute: false };
 const TEXT = `# My node

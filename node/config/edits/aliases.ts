@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from "node:util";
 import { type Document, type Node, parseDocument, visit } from "yaml";
-import { NineError } from "../../os/mod.ts";
+import { NineError } from "../../../os/mod.ts";
 
 /**
  * Makes `parts` of a section safe to edit: aliases in them, and the section's aliases of them, are replaced by their values.

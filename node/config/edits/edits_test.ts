@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
 import { parse } from "yaml";
-import { allowedIn, deniedIn } from "./edit_exports.ts";
-import { localIn } from "./edit_local.ts";
-import { mountedIn, unmountedIn } from "./edit_mounts.ts";
-import { quotaIn } from "./edit_quotas.ts";
-import { retentionIn, undeclaredIn } from "./edit_retention.ts";
-import { subscriptionSetIn, unsubscribedIn } from "./edit_subscriptions.ts";
+import { allowedIn, deniedIn } from "./exports.ts";
+import { localIn } from "./local.ts";
+import { mountedIn, unmountedIn } from "./mounts.ts";
+import { quotaIn } from "./quotas.ts";
+import { retentionIn, undeclaredIn } from "./retention.ts";
+import { subscriptionSetIn, unsubscribedIn } from "./subscriptions.ts";
 
 const TEXT = `# 1
 mounts: # 2

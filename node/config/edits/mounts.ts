@@ -1,4 +1,4 @@
-import { EditedList } from "./edit_list.ts";
+import { EditedList } from "./list.ts";
 
 /** The text of a `lux9.yaml` that mounts a volume at a path; undefined if it mounts anything there already. */
 export function mountedIn(text: string, volume: string, at: string): string | undefined {

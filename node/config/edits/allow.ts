@@ -1,8 +1,8 @@
 import { isAlias, isMap, parseDocument, YAMLMap } from "yaml";
-import { NineError } from "../../os/mod.ts";
-import type { Allowance } from "./allow.ts";
-import { unshare } from "./edit_aliases.ts";
-import { withSection } from "./edit_list.ts";
+import { NineError } from "../../../os/mod.ts";
+import type { Allowance } from "../allow.ts";
+import { unshare } from "./aliases.ts";
+import { withSection } from "./list.ts";
 
 /** Rights to take away. An empty list stands for all of its kind. */
 export interface Withdrawal {
