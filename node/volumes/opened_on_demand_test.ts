@@ -5,7 +5,9 @@ import { openedOnDemand } from "./opened_on_demand.ts";
 
 Deno.test("a server that is opened on demand refuses the requests that it has no method for", async () => {
   const files = ctl({ status: { text: () => "" } }, { uid: "none", gid: "none" });
-  const server = openedOnDemand(() => Promise.resolve(files as FileServer<object>), { path: 1 }) as Required<FileServer<object>>;
+  const server = openedOnDemand(() => Promise.resolve(files as FileServer<object>), { path: 1 }) as Required<
+    FileServer<object>
+  >;
   const user = { name: "none", groups: new Set<string>(), standing: "none" } as const;
   const call = { user, signal: new AbortController().signal };
   const root = await server.attach("", call);
