@@ -1,3 +1,4 @@
+import { textOf } from "../../lib/text/saved_text.ts";
 import { NineError } from "../../os/mod.ts";
 import { attempt } from "../disk/disk.ts";
 import { isTemporary } from "../disk/replacer.ts";
@@ -145,7 +146,10 @@ class Visit {
     if (!isAtRest) all.push(await this.#syncedRules());
     // Later rules decide first.
     for (const bytes of all.reverse()) {
-      if (bytes) this.#rules = new IgnoreRules(new TextDecoder().decode(bytes), this.#dir.path, this.#rules);
+      if (!bytes) continue;
+      // Read as UTF-8, a file from PowerShell would match nothing, and private files would be sent.
+      const text = textOf(bytes)?.text ?? new TextDecoder().decode(bytes);
+      this.#rules = new IgnoreRules(text, this.#dir.path, this.#rules);
     }
   }
 

@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { Buffer } from "node:buffer";
 import { randomBytes } from "node:crypto";
 import { O, S } from "../../9p/mod.ts";
 import { order } from "../../faces/client/control/mod.ts";
@@ -264,6 +265,13 @@ Deno.test("plain folders", async (t) => {
     await f.order("wait");
     f.write(".lux9ignore", "");
     await f.has({ ".lux9ignore": "", "a.o": "o", "b.o": "tree", "build/x": "x", "a.c": "c" });
+  });
+
+  await t.step("rules count as Windows saves them", async () => {
+    const f = lab.folder({ secret: "s", "a.c": "c" });
+    Deno.writeFileSync(f.at(".lux9ignore"), Buffer.from("\ufeffsecret\r\n", "utf16le"));
+    await f.add();
+    assert.deepEqual(Object.keys(await f.inTree()).sort(), [".lux9ignore", "a.c"]);
   });
 
   await t.step("a conflict does not take a file from a program that is writing it", async () => {
