@@ -108,17 +108,29 @@ export class Link {
     const lacks = head?.lacking.length
       ? "The vault lacks contents that this node does not have either"
       : undefined;
+    const failure = this.#trouble?.state === "failed" ? this.#trouble : this.#unreadable();
     return {
       ...{ volume, vault: nameOf(this.host, place), hasChanges },
+      // A retry does not end a failure before it has succeeded.
       ...this.#bytes !== undefined
-        ? { state: "working", bytes: this.#bytes }
+        ? { ...failure ?? { state: "working" }, bytes: this.#bytes }
         : isAway
         ? { state: "away" }
-        : this.#trouble ??
+        : this.#trouble ?? failure ??
           { state: hasChanges || this.#settled === undefined ? "behind" : "current", reason: lacks },
       ...head?.checkpoint && { time: date(head.time) },
       ...head && { paperKey: paperName(head.paper) },
       ...incident && { incident: { time: date(incident.time), text: incident.text } },
+    };
+  }
+
+  #unreadable(): { state: "failed"; reason: string } | undefined {
+    const { volume, memory: { head, hasUnreadable } } = this.file;
+    if (!hasUnreadable || !head?.lacking.length) return;
+    return {
+      state: "failed",
+      reason:
+        `The vault lacks contents that are damaged on this node, and has the rest: lux9 volume verify ${volume} names them`,
     };
   }
 
@@ -140,11 +152,15 @@ export class Link {
       const incidents: string[] = [];
       try {
         this.#stop.signal.throwIfAborted();
+        const before = this.#unreadable();
         await this.#update(request, incidents);
         this.#trouble = undefined;
+        const unreadable = this.#unreadable();
+        if (unreadable && !before) this.#report(Errno.EIO, unreadable.reason);
         return incidents;
       } catch (thrown) {
         if (!this.#stop.signal.aborted) this.#failed(thrown);
+        else this.#trouble = { state: "failed", reason: reasonOf(this.#stop.signal.reason) };
         throw thrown;
       } finally {
         this.#bytes = undefined;

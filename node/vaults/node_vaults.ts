@@ -127,13 +127,19 @@ export class NodeVaults {
         return await orAborted(this.#sync(command), signal);
       case "rm":
         return await this.#remove(command, signal);
-      default:
+      default: {
+        const [place, isCheck] = [this.#placeOf(command.vault), command.do === "check"];
+        const own = this.#active.find(({ file }) =>
+          file.volume === command.volume && isSamePlace(file.place, place)
+        );
         return await this.restores.run({
           ...command,
-          place: this.#placeOf(command.vault),
-          isCheck: command.do === "check",
+          place,
+          isCheck,
           signal,
+          ...isCheck && { own: own?.file.folder },
         });
+      }
     }
   }
 
@@ -268,7 +274,26 @@ export class NodeVaults {
     }
     // A vault node finds a member's rights by the share.
     const hash = "node" in place ? share!.id : createHash("sha256").update(`lux9 vault ${id}`).digest("hex");
-    return { volume, id, place, folder: folderName(hash), memory: { admitted: [] } };
+    const file = { volume, id, place, folder: folderName(hash), memory: { admitted: [] } };
+    await this.#checkNoTwin(file, vault.name);
+    return file;
+  }
+
+  /** A restored volume has the id of its original, and so the same folder in a vault. */
+  async #checkNoTwin(file: LinkFile, vault: string): Promise<void> {
+    const { volumes } = this.host;
+    const twin = this.#links.get(linkName(file))?.file;
+    if (twin === undefined || twin.isRemoved || twin.volume === file.volume || !volumes.has(twin.volume)) {
+      return;
+    }
+    // An original that cannot be opened is the usual reason for a restore.
+    const original = await volumes.store(twin.volume).catch(() => undefined);
+    if (original?.index.meta("volume") !== file.id) return;
+    throw new NineError(
+      "EEXIST",
+      `${file.volume} is a copy of ${twin.volume}, and ${vault} can store only one of them: ` +
+        `lux9 vault rm ${twin.volume} ${vault} stops storing ${twin.volume} there`,
+    );
   }
 
   #placeOf({ name, path }: z.infer<typeof VAULT>): Place {

@@ -1,4 +1,4 @@
-import { dirname } from "node:path";
+import { basename, dirname } from "node:path";
 import { orAborted } from "../../lib/or_aborted.ts";
 import { Serial } from "../../lib/serial.ts";
 import { accessTo, type Key } from "../../mesh/member/mod.ts";
@@ -6,7 +6,7 @@ import { errnoOf, NineError, reasonOf, syncFile, unless } from "../../os/mod.ts"
 import { secretInPem } from "../../signing/mod.ts";
 import type { Memory } from "../../vault/head/mod.ts";
 import { type Described, type Opener, type Restored, runJob } from "../../vault/job/mod.ts";
-import { folderName, type VaultStore } from "../../vault/store/mod.ts";
+import { FOLDER, folderName, type VaultStore } from "../../vault/store/mod.ts";
 import { connect, lockWhenFree, nameOf, type Place, vaultsThere } from "./places.ts";
 import type { VaultsHost } from "./vaults_host.ts";
 
@@ -29,6 +29,8 @@ export interface RestoreRequest {
   readonly paperKey: string;
   /** A name or a folder of the vault. Without it, all volumes that the key opens. */
   readonly volume?: string;
+  /** The folder in which this node stores `volume`. Other machines may store volumes of the same name beside it. */
+  readonly own?: string;
   readonly as?: string;
   /** Deletes the replica again. */
   readonly isCheck: boolean;
@@ -53,11 +55,20 @@ export class Restores {
   }
 
   async run(request: RestoreRequest): Promise<RestoreRow[]> {
-    const { place, volume, paperKey, signal } = request;
+    const { place, volume, own, paperKey, signal } = request;
     const vault = nameOf(this.host, place);
     const folders =
       await this.#with(place, undefined, signal, (store) => unless(["ENOENT"], store.folders())) ?? [];
-    if (folders.length === 0) throw new NineError("ENOENT", `${vault} has no volume of a vault`);
+    if (own !== undefined) {
+      if (!folders.includes(own)) {
+        throw new NineError("ENOENT", `${vault} has no copy of this node's ${volume}: see lux9 vault ls`);
+      }
+      return [await this.#row(request, own, volume!)];
+    }
+    if (folders.length === 0) {
+      const advice = FOLDER.test(basename(vault)) ? ": name the folder above it" : "";
+      throw new NineError("ENOENT", `${vault} has no volume of a vault${advice}`);
+    }
     const rows: RestoreRow[] = [];
     const found = new Map<string, Described>();
     for (const folder of folders) {
@@ -85,13 +96,7 @@ export class Restores {
       throw new NineError("EINVAL", `Several volumes would get one name: name one of ${choices}`);
     }
     if (volume !== undefined && chosen.length > 0) rows.length = 0;
-    for (const [folder, { name }] of chosen) {
-      const row = await this.#one(request, folder, request.as ?? name).catch((thrown) => {
-        signal.throwIfAborted();
-        return { problems: [reasonOf(thrown)] };
-      });
-      rows.push({ volume: request.as ?? name, vault, ...row });
-    }
+    for (const [folder, { name }] of chosen) rows.push(await this.#row(request, folder, request.as ?? name));
     return rows;
   }
 
@@ -132,6 +137,14 @@ export class Restores {
         return by;
       });
     }
+  }
+
+  async #row(request: RestoreRequest, folder: string, name: string): Promise<RestoreRow> {
+    const row = await this.#one(request, folder, name).catch((thrown) => {
+      request.signal.throwIfAborted();
+      return { problems: [reasonOf(thrown)] };
+    });
+    return { volume: name, vault: nameOf(this.host, request.place), ...row };
   }
 
   #one(

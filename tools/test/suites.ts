@@ -44,6 +44,7 @@ const CPU_SEC: Readonly<Record<string, number>> = {
   "cli/copy/stream_tree_test.ts": 2,
   "faces/bulk/bulk_test.ts": 3,
   "vault/exchange/update_test.ts": 25,
+  "tests/vaults/vaults_test.ts": 30,
   "tests/mesh/vault_test.ts": 45,
   "mesh/member/simulation_test.ts": 2,
   "mesh/net/discovery_test.ts": 3,

@@ -29,9 +29,10 @@ export interface Source {
 /**
  * Replaces the vault's state with the replica's, history and snapshots included. It uploads the chunks that the vault
  * lacks, and frees those that the replica no longer needs. The replica's journal becomes the log, so the vault keeps
- * records for other replicas exactly as long as the replica does.
+ * records for other replicas exactly as long as the replica does. `hasUnreadable`: a chunk is damaged in the replica, and
+ * the vault does not have it.
  */
-export async function writeCheckpoint(vault: OpenVault, source: Source): Promise<void> {
+export async function writeCheckpoint(vault: OpenVault, source: Source): Promise<{ hasUnreadable: boolean }> {
   const rows = new CheckpointRows();
   const pieces: Ref[] = [];
   let first: Uint8Array;
@@ -82,6 +83,7 @@ export async function writeCheckpoint(vault: OpenVault, source: Source): Promise
     statements,
     addedBytes: 0,
   });
+  return { hasUnreadable: rows.hasUnreadable };
 }
 
 /** Returns which packs the new checkpoint needs. */
@@ -117,7 +119,10 @@ async function uploadChunks(
     // A chunk that is damaged here may be intact in the pack that is about to be removed.
     const bytes = isRead && keyOf(idOf(local)) === key ? local : (await chunks.read(key))?.slice();
     if (bytes) chunks.add(key, bytes);
-    else rows.noteLacking({ id: Buffer.from(key, "latin1").toString("hex"), depth: 0, size: length });
+    else {
+      rows.hasUnreadable = true;
+      rows.noteLacking({ id: Buffer.from(key, "latin1").toString("hex"), depth: 0, size: length });
+    }
     await vault.flush();
   }
   return isKept;
@@ -140,6 +145,7 @@ class CheckpointRows {
   readonly copies: string[] = [];
   readonly lacking: Head["lacking"] = [];
   chunkKey: Uint8Array = new Uint8Array();
+  hasUnreadable = false;
   #trimmed = 0;
   /** Each author's head before its first record that the journal can still hand out. */
   readonly #before = new Map<string, Vector[number][1]>();

@@ -50,6 +50,9 @@ export async function describe(store: LockedStore, opener: Opener): Promise<Desc
 export async function restore(job: RestoreJob, store: LockedStore): Promise<Restored> {
   const { opened, isDamaged } = await headFor(store, job.opener);
   if (opened === undefined) throw new NineError("EACCES", "The key does not open the vault");
+  if (job.seen !== undefined && job.seen.volume !== opened.head.volume) {
+    throw new NineError("EINVAL", "The vault has another volume in this one's place");
+  }
   const vault = new OpenVault(new Objects(store), opened.head);
   try {
     const { store: replica, problem } = await materialize(vault, job.into, false);

@@ -15,6 +15,8 @@ const ADDED_BYTES_MIN = 1024 * 1024;
 const CHECKPOINT_SEC = 7 * 86_400;
 const SESSIONS_MAX = 6;
 const SERIALS_UNSEEN_MAX = 10_000_000;
+/** Equals no digest of snapshots, so a checkpoint is due. */
+const SNAPSHOTS_UNKNOWN = "unknown";
 
 export interface UpdateJob {
   readonly volume: {
@@ -104,7 +106,9 @@ class Update {
     });
     // A first upload that is interrupted goes on without the command that knew the paper key.
     if (head.serial === 0) await vault.commit({});
-    const audit = job.audit ?? (this.#memory.damaged || this.#isRebuilt ? 0 : undefined);
+    // A long rebuild writes heads that name lost objects. If it is interrupted, the next update must not rely on them.
+    if (this.#isRebuilt) await this.#remember({ damaged: this.#memory.damaged ?? [] });
+    const audit = job.audit ?? (this.#memory.damaged ? 0 : undefined);
     const unused = audit === undefined ? [] : await vault.audit(audit, new Set(this.#memory.damaged));
     // A rebuild may fail, and the objects of the head that is still in force are not known here.
     if (this.#mayWrite && !this.#isRebuilt && this.#objects.damage.size === 0) {
@@ -132,8 +136,8 @@ class Update {
     }
     const isNeeded = !isEven || damage !== undefined;
     if (this.#mayWrite && volume.isWhole && (isNeeded || this.#isCheckpointDue(vault.head))) {
-      await writeCheckpoint(vault, { ...volume, replica: this.host.replica });
-      return await this.#remember({ snapshots: volume.snapshots });
+      const { hasUnreadable } = await writeCheckpoint(vault, { ...volume, replica: this.host.replica });
+      return await this.#remember({ snapshots: volume.snapshots, hasUnreadable });
     }
     // The date is that of the state, so it stays while the vault lacks changes.
     const date = isEven ? {} : { time: vault.head.time };
@@ -181,6 +185,8 @@ class Update {
     if (name !== this.#memory.headName && !this.#trusts(head, by)) return await this.#withoutTrust(head, by);
     // An old head may be sealed for a paper key, or a reader, that has been replaced since.
     if (old !== undefined) {
+      // The log brings the later changes again, but only a checkpoint brings the snapshots.
+      await this.#remember({ snapshots: SNAPSHOTS_UNKNOWN });
       return { ...head, ...continued(head, seen!), paper: seen!.paper, readers: seen!.readers };
     }
     if (seen !== undefined && seen.paper !== head.paper) {
@@ -264,11 +270,14 @@ class Update {
   }
 
   #isCheckpointDue({ checkpoint, addedBytes, lacking }: Head): boolean {
-    const { volume } = this.job;
+    const { volume, audit } = this.job;
     const rowBytes = checkpoint!.rows.reduce((sum, { bytes }) => sum + bytes, 0);
     return addedBytes > Math.max(ADDED_BYTES_MIN, rowBytes) ||
       addedBytes > 0 && Math.abs(Date.now() / 1000 - checkpoint!.time) > CHECKPOINT_SEC ||
       lacking.length >= LACKING_MAX && volume.lacking === 0 ||
+      // Only a checkpoint tells damaged contents from those that were purged or have expired.
+      lacking.length > 0 && audit !== undefined &&
+        (volume.lacking === 0 || this.#memory.hasUnreadable === true) ||
       volume.snapshots !== (this.#memory.snapshots ?? "");
   }
 

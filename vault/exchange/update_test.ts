@@ -8,6 +8,8 @@ import { identityOf, newPaperKey, openHead, paperRecipient } from "../format/mod
 import { volumeFacts } from "../job/mod.ts";
 import type { FolderStore } from "../store/mod.ts";
 import { type Copy, World } from "./_vaults.ts";
+import { Objects } from "./objects.ts";
+import { OpenVault } from "./open_vault.ts";
 
 const bytesOf = (count: number) => new Uint8Array(randomBytes(count));
 const sizeOf = (world: World) => world.files().reduce((sum, path) => sum + Deno.statSync(path).size, 0);
@@ -265,4 +267,23 @@ Deno.test("an update that fails at any write leaves a whole state, and a checkpo
   const { folder, problems } = await world.restore();
   assert.deepEqual(problems, []);
   assert.deepEqual((await world.copy(folder)).dump(), alpha.dump());
+});
+
+Deno.test("a rebuild that is interrupted after one of its heads is taken up by the next update", async () => {
+  await using world = new World();
+  const alpha = await world.copy();
+  await alpha.write("kept", "kept");
+  await alpha.update();
+  rmSync(world.folder, { recursive: true });
+  await assert.rejects(alpha.update({}, (store) => {
+    store.put = () => Promise.reject(new NineError("ENOSPC", "full"));
+    return store;
+  }));
+  // The head from which a long upload resumes.
+  await world.locked("write", (store) => {
+    const writer = { secret: alpha.secret, key: alpha.key, onCommit: () => Promise.resolve() };
+    return new OpenVault(new Objects(store), alpha.memory.head!, writer).commit({});
+  });
+  await alpha.update();
+  assert.deepEqual((await world.restore()).problems, []);
 });

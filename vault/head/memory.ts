@@ -13,6 +13,8 @@ export const MEMORY = z.object({
   snapshots: z.string().optional(),
   /** Objects that were found damaged. Each update reads them first, until one has ended well. */
   damaged: z.array(z.string()).optional(),
+  /** This node's last checkpoint lacks chunks that are damaged here. */
+  hasUnreadable: z.boolean().optional(),
 });
 
 /** What a node remembers of a volume in a vault. Without it, an old state would look like a current one. */

@@ -1,0 +1,100 @@
+/** The commands of folder vaults never call a backup good that is not. */
+import assert from "node:assert/strict";
+import { randomBytes } from "node:crypto";
+import { cpSync, readdirSync, renameSync, rmSync } from "node:fs";
+import { lockHome } from "../../node/home/lock.ts";
+import { liveNode } from "../../node/services/_live_node.ts";
+import { newPaperKey } from "../../vault/format/mod.ts";
+import { lux9, ok } from "../scenarios/lux9_command.ts";
+
+/** A node in this process, and the folder `usb` and a paper key for its vault. */
+async function startNode() {
+  const node = await liveNode();
+  const { home } = node;
+  // Commands know by the home's lock that a node runs.
+  const lock = lockHome(home, "")!;
+  const key = `${home}/a/key`;
+  Deno.writeTextFileSync(key, await newPaperKey());
+  return {
+    ...{ ...node, usb: `${home}/a/usb`, key: ["--key", key] },
+    on: (...words: string[]) => ok(...words, "--home", home),
+    async fails(reason: RegExp, ...words: string[]): Promise<void> {
+      const { code, out, err } = await lux9(...words, "--home", home);
+      assert.equal(code, 1, out);
+      assert.match(err, reason);
+      assert.doesNotMatch(out, /up to date|can be restored/);
+    },
+    [Symbol.asyncDispose]: () => (lock.release(), node[Symbol.asyncDispose]()),
+  };
+}
+
+Deno.test("damaged contents fail a vault, and purged ones do not", async () => {
+  await using node = await startNode();
+  const { on, fails, usb, key } = node;
+  await node.client.writeFile("/data/photo", randomBytes(300_000));
+  // Moves the contents from the log into a pack.
+  await on("snapshot", "create", "data", "stored");
+  await on("snapshot", "rm", "data", "stored");
+  using pack = Deno.openSync(`${node.home}/volumes/data/packs/000001`, { write: true });
+  pack.seekSync(200_000, Deno.SeekMode.Start);
+  pack.writeSync(randomBytes(16));
+  await fails(/damaged on this node.*lux9 volume verify data/, "vault", "add", "data", usb, ...key);
+  assert.match(await node.read("/status"), /damaged on this node/);
+
+  await on("vault", "rm", "data", usb);
+  await node.write("/data/secret", "never stored");
+  for (const path of ["/data/photo", "/data/secret"]) {
+    await node.client.remove(path);
+    await on("volume", "purge", path, "--yes");
+  }
+  const { code, err } = await lux9("vault", "add", "data", usb, "--home", node.home);
+  assert.deepEqual({ code, err }, { code: 0, err: "" });
+});
+
+Deno.test("a vault's volumes are told apart by more than their names", async (t) => {
+  await using node = await startNode();
+  const { on, fails, usb, key } = node;
+  await node.write("/data/note", "mine");
+  await on("vault", "add", "data", usb, ...key);
+  const own = `${usb}/${readdirSync(usb)[0]}`;
+
+  await t.step("a restored copy does not take the place of its original", async () => {
+    await fails(/name the folder above it/, "vault", "restore", own, ...key);
+    await on("vault", "restore", usb, "--as", "again", ...key);
+    await fails(/again is a copy of data.*lux9 vault rm data/, "vault", "add", "again", usb, ...key);
+    assert.match(await on("vault", "ls"), /^data /m);
+    await on("vault", "rm", "data", usb);
+    await on("vault", "add", "again", usb, ...key);
+    assert.match(await on("vault", "check", ...key), /^again in .* can be restored/);
+    await on("vault", "rm", "again", usb);
+    await on("vault", "add", "data", usb);
+  });
+
+  await t.step("the data of another machine does not pass for this one's", async () => {
+    await using other = await startNode();
+    await other.write("/data/note", "theirs");
+    await other.on("vault", "add", "data", usb, ...key);
+    await other.on("vault", "rm", "data", usb);
+    renameSync(own, `${usb}/lost`);
+    await fails(/has no copy of this node's data/, "vault", "check", ...key);
+    cpSync(`${usb}/${readdirSync(usb).find((name) => name !== "lost")}`, own, { recursive: true });
+    await fails(/another volume in this one's place/, "vault", "check", ...key);
+  });
+});
+
+Deno.test("a disk with an older state gets the later snapshots too", async () => {
+  await using node = await startNode();
+  const { on, usb, key } = node;
+  await node.write("/data/note", "first");
+  await on("vault", "add", "data", usb, ...key);
+  await on("vault", "rm", "data", usb);
+  cpSync(usb, `${usb}-old`, { recursive: true });
+  await on("snapshot", "create", "data", "monday");
+  await on("vault", "add", "data", usb);
+  await on("vault", "rm", "data", usb);
+  rmSync(usb, { recursive: true });
+  renameSync(`${usb}-old`, usb);
+  await lux9("vault", "add", "data", usb, "--home", node.home);
+  await on("vault", "restore", usb, "--as", "again", ...key);
+  assert.match(await on("snapshot", "ls", "again"), /monday/);
+});
