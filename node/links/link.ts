@@ -118,7 +118,7 @@ export class Link {
       ...this.config,
       source: this.paths.source,
       state,
-      reason: this.trouble ?? folder?.reason,
+      reason: this.trouble ?? folder?.reason ?? await this.#conflict(),
       pending,
       ...this.#replaced > 0 && { replaced: { files: this.#replaced, at: this.paths.kept } },
     };
@@ -175,6 +175,14 @@ export class Link {
     clearTimeout(this.#recheck);
     await this.#folder?.stop();
     this.#folder = undefined;
+  }
+
+  /** The losing side of a conflict lies beside the link and so in no volume, where `lux9 conflicts` would list it. */
+  async #conflict(): Promise<string | undefined> {
+    const { file } = this.paths;
+    const entries = await Array.fromAsync(Deno.readDir(dirname(file))).catch(() => []);
+    const aside = entries.find(({ name }) => name.startsWith(`${basename(file)}.conflict-`));
+    return aside && `your edit was set aside as ${aside.name}: take what you need from it, and remove it`;
   }
 
   get #marker(): string {

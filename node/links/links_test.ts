@@ -92,6 +92,19 @@ Deno.test("links", async (t) => {
     assert.match(all, /theirs/);
   });
 
+  await t.step("a link names an edit that was set aside, until that file is removed", async () => {
+    save("profile", "base\n");
+    await add("profile");
+    await node.write("/vol/dotfiles/profile", "theirs\n");
+    await review("profile");
+    save("profile", "mine\n");
+    const { reason } = await approve(await review("profile"));
+    const aside = /profile\.conflict-[-\w]+/.exec(reason ?? "")?.[0];
+    assert.equal(aside && text(aside), "mine\n");
+    Deno.removeSync(`${user}/${aside}`);
+    assert.equal((await add("profile")).reason, undefined);
+  });
+
   await t.step("files in the way are in the plan and in history, and others join the folder", async () => {
     await node.client.mkdir("/vol/dotfiles/conf");
     for (const name of ["same", "other", "stowed"]) await node.write(`/vol/dotfiles/conf/${name}`, "theirs");
