@@ -187,6 +187,11 @@ export async function inviting(me: Person): Promise<void> {
   await lab.lux9("share", "data");
   await me.follow("Mesh");
   await me.press("Invite a node");
+  await me.find("combobox", "Role").selectOption("vault");
+  await me.press("Create invitation");
+  await me.sees("lux9 vault add");
+  await me.press("Close");
+  await me.press("Invite a node");
   await me.press("Create invitation");
   await me.find("img", /QR code/).evaluate((picture: HTMLImageElement) => picture.decode());
   await me.check("invitation");

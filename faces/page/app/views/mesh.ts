@@ -181,6 +181,7 @@ async function invite({ forward }: Mesh): Promise<void> {
     reader: "Reader: only reads",
     admin: "Admin: also invites and revokes",
     relay: "Relay: gets no files",
+    vault: "Vault: stores volumes that it cannot read",
   });
   const seconds = select({ 3600: "An hour", 86400: "A day", 604800: "A week" });
   let made: { invitation: string; expires: string; qrSvg: string } | undefined;
@@ -201,6 +202,8 @@ async function invite({ forward }: Mesh): Promise<void> {
       { class: "muted" },
       `Whoever has it can add one node until ${timeText(made.expires)}.`,
       forward !== undefined && ` From another network, forward TCP port ${forward} to this machine first.`,
+      role.value === "vault" &&
+        [" When it has joined, ", h("code", {}, "lux9 vault add VOLUME NODE"), " stores a volume there."],
     ),
   ]);
 }
