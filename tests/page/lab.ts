@@ -4,7 +4,7 @@ export interface Lab {
   readonly url: string;
   readonly chromium: string;
   signInUrl(): Promise<string>;
-  newToken(scope: string): Promise<string>;
+  newToken(scope: string, user?: string): Promise<string>;
   revokeScopedTokens(): Promise<void>;
   put(path: string, body: string | Uint8Array<ArrayBuffer>, on?: "second", modified?: Date): Promise<void>;
   /** Undefined where there is no such file. */

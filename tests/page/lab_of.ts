@@ -10,7 +10,7 @@ export function labOf(chromium: string, first: HttpRig, second: HttpRig = first)
     url: `http://localhost:${first.port}`,
     chromium,
     signInUrl: () => first.signInUrl(),
-    newToken: (scope) => first.newToken({ scopes: [scope] }),
+    newToken: (scope, user) => first.newToken({ user, scopes: [scope] }),
     async revokeScopedTokens() {
       for (const { id, kind, scopes } of first.tokens.list()) {
         if (scopes && kind === "token") await first.tokens.revoke(id);

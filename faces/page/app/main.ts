@@ -1,6 +1,6 @@
 /** Signs in, draws the frame, and shows the view that the address names: `#/VIEW/PATH?QUERY`. */
 import { adviceRead, readAdvice } from "./base/advice.ts";
-import { connection, get, hasStatus, startWatchdog } from "./base/api.ts";
+import { connection, get, hasStatus, SESSION_ENDED, startWatchdog } from "./base/api.ts";
 import { followChanges, poll } from "./base/changes.ts";
 import { div, fill, h, span } from "./base/dom.ts";
 import { arrive, enter } from "./base/history.ts";
@@ -69,7 +69,8 @@ let awaitsNode = false;
 
 document.documentElement.style.colorScheme = localStorage.getItem(THEME) ?? "";
 addEventListener("unhandledrejection", (event) => {
-  if (event.reason?.name === "AbortError") event.preventDefault();
+  // An ended session has its own message.
+  if (event.reason?.name === "AbortError" || hasStatus(event.reason, 401)) event.preventDefault();
   else lastingToast(messageOf(event.reason));
 });
 addEventListener("beforeunload", (event) => {
@@ -97,7 +98,7 @@ async function start(): Promise<void> {
   connection.addEventListener("signedout", async () => {
     await forgetSession();
     if (!document.querySelector("[data-unsaved]")) return location.reload();
-    lastingToast("Your session has ended. Sign in again in another tab, then save here.");
+    lastingToast(SESSION_ENDED);
   });
   await forgetCopies(session.user);
   if (pinningUsers().includes(session.user)) (await import("./offline/pinned.ts")).pinnedOf(session.user);
@@ -110,6 +111,7 @@ async function start(): Promise<void> {
   );
   await route();
   registerServiceWorker();
+  if (!navigator.serviceWorker) files.preload().catch(() => {});
   if (session.isOwner) followAdvice();
 }
 
@@ -167,7 +169,7 @@ function frame(): HTMLElement {
       span("grow muted", visible(session.user)),
       iconButton("theme", "Switch between dark and light", switchTheme),
       iconButton("leave", "Sign out", async () => {
-        if (!mayLeave() || !await forgetPinned()) return;
+        if (!mayLeave() || !await forgetPinned(session.user)) return;
         fill(document.body);
         return signOut();
       }),

@@ -14,12 +14,21 @@ export interface Session {
 /** Only the node can remove its cookie. A sign-out while offline is noted here and finished later. */
 const SIGNING_OUT = `lux9-signing-out${BASE}`;
 const tabs = new BroadcastChannel(`lux9-session${BASE}`);
-tabs.onmessage = () => location.reload();
+/** The user that this tab shows. All tabs have one cookie. */
+let user: string | undefined;
+tabs.onmessage = async ({ data }) => {
+  // The same user again: an editor may be waiting to save.
+  if (data !== "signed in" || user !== (await get<Session>("session")).user) location.reload();
+};
 
 /** Undefined where nobody is signed in. */
 export async function currentSession(): Promise<Session | undefined> {
   try {
-    if (!localStorage.getItem(SIGNING_OUT)) return await get<Session>("session");
+    if (!localStorage.getItem(SIGNING_OUT)) {
+      const session = await get<Session>("session");
+      ({ user } = session);
+      return session;
+    }
     await request(apiUrl("session"), { method: "DELETE" });
   } catch (thrown) {
     if (!hasStatus(thrown, 401)) throw thrown;
@@ -41,6 +50,7 @@ export async function signIn(token: string): Promise<void> {
   // What is kept may be another user's.
   await forgetAll();
   startKeeping();
+  tabs.postMessage("signed in");
 }
 
 export async function signOut(): Promise<void> {

@@ -182,6 +182,50 @@ export async function silentNode(me: Person): Promise<void> {
   await arrives("second");
 }
 
+export async function anotherUser(me: Person): Promise<void> {
+  const { page, lab } = me;
+  const context = page.context();
+  const other = await context.newPage();
+  async function signInBeside(url: string): Promise<void> {
+    await other.goto(url);
+    await other.getByRole("button", { name: "Sign out" }).waitFor();
+    await other.goto("about:blank");
+  }
+  await me.find("textbox", "Text").fill("third");
+  await context.clearCookies();
+  await me.press("Save");
+  await me.sees("Your session has ended");
+  await signInBeside(await lab.signInUrl());
+  await me.press("Save");
+  await me.sees(/^Saved$/);
+
+  // An edit that the node refuses waits, whoever is signed in.
+  await page.reload();
+  await me.goTo("Offline");
+  await me.sees(/ files, .* as of /);
+  await context.setOffline(true);
+  await me.open("files", `${TRIP}/tickets`);
+  await me.press("New file");
+  await me.names("mine.txt");
+  await me.goTo("Offline");
+  await lab.lux9("mv", `${TRIP}/tickets`, `${TRIP}/away`);
+  await lab.put(`${TRIP}/tickets`, "a file now");
+  await context.setOffline(false);
+  await page.locator(".trouble").waitFor();
+  await signInBeside(`${lab.url}/#ticket=${await lab.newToken(`${TRIP}:read`, "nobody")}`);
+  await other.close();
+  await me.sees("No pinned folders");
+  await me.press("Sign out");
+  await me.sees("Sign in to Lux9");
+
+  await lab.lux9("rm", `${TRIP}/tickets`);
+  await page.goto(await lab.signInUrl());
+  await until("the edit arrives", async () => await lab.read(`${TRIP}/tickets/mine.txt`) === "", SYNC_MS);
+  await me.goTo("Offline");
+  await me.sees(/ files, .* as of /);
+  await me.open("files", `${TRIP}/late.txt`);
+}
+
 export async function refusedEdit(me: Person): Promise<void> {
   const { page, lab } = me;
   await page.context().setOffline(true);
@@ -209,8 +253,11 @@ function rowsIn({ page }: Person, table: string): Promise<number> {
   return page.evaluate(async (table) => {
     const result = <T>(request: IDBRequest<T>) =>
       new Promise<T>((done) => request.onsuccess = () => done(request.result));
-    const [{ name }] = await indexedDB.databases();
-    const database = await result(indexedDB.open(name!));
-    return await result(database.transaction(table).objectStore(table).count());
+    let count = 0;
+    for (const { name } of await indexedDB.databases()) {
+      const database = await result(indexedDB.open(name!));
+      count += await result(database.transaction(table).objectStore(table).count());
+    }
+    return count;
   }, table);
 }

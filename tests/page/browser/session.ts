@@ -3,7 +3,7 @@ import type { Page } from "playwright-core";
 import { until } from "../../slowness.ts";
 import type { Person } from "./person.ts";
 
-const SCRIPT_BYTES_MAX = 150_000;
+const SCRIPT_BYTES_MAX = 80_000;
 const KEEPING_MS = 10_000;
 
 export async function firstView(me: Person): Promise<void> {

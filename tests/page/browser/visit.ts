@@ -9,7 +9,15 @@ import { searchingContents, selecting, sharing, skippingUploads, sorting, zippin
 import { advice, asking, servers } from "./node_views.ts";
 import { Person } from "./person.ts";
 import { ALBUM, makeAlbum, photos, scrollThrough } from "./photos.ts";
-import { comingBack, computingOffline, editingOffline, pinning, refusedEdit, silentNode } from "./pinned.ts";
+import {
+  anotherUser,
+  comingBack,
+  computingOffline,
+  editingOffline,
+  pinning,
+  refusedEdit,
+  silentNode,
+} from "./pinned.ts";
 import { firstView, offline, openFirstView, scopedToken } from "./session.ts";
 
 // The suite runs with the product's import map, which has no packages for tests.
@@ -22,7 +30,8 @@ const TOURS: Record<Tour, (isDesktop: boolean) => ((me: Person) => Promise<void>
   "daily files": () => [sorting, selecting, zipping, skippingUploads, sharing, searchingContents],
   photos: () => [photos],
   "servers, advice and ask": () => [servers, advice, asking],
-  "a pinned folder": () => [pinning, computingOffline, editingOffline, comingBack, silentNode, refusedEdit],
+  "a pinned folder":
+    () => [pinning, computingOffline, editingOffline, comingBack, silentNode, anotherUser, refusedEdit],
 };
 const SIZES = {
   desktop: { viewport: { width: 1280, height: 900 }, colorScheme: "light" },

@@ -34,6 +34,7 @@ export const hasStatus = (thrown: unknown, status: number): boolean =>
 /** Sends `offline`, `online` when the node is back, and `signedout`. */
 export const connection = new EventTarget();
 export const TEXT_BYTES_MAX = 1024 * 1024;
+export const SESSION_ENDED = "Your session has ended. Sign in again in another tab, then save here.";
 const DOUBT_MS = 2000;
 const PROBE_MS = 6000;
 
@@ -93,7 +94,11 @@ export async function requestNode(url: string, init: RequestInit = {}): Promise<
   const wasOffline = isOffline();
   reach = "there";
   if (wasOffline) connection.dispatchEvent(new Event("online"));
-  if (response.status === 401) connection.dispatchEvent(new Event("signedout"));
+  if (response.status === 401) {
+    connection.dispatchEvent(new Event("signedout"));
+    // The node's own text is for those who send a token.
+    if (!new Headers(init.headers).has("Authorization")) throw new ApiError(401, SESSION_ENDED);
+  }
   if (!response.ok) {
     throw new ApiError(response.status, said?.message ?? `The node answered ${response.status}`);
   }

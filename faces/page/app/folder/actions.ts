@@ -1,15 +1,29 @@
-/** Renaming, moving, copying, deleting and packing the entries that the person chose. */
-import { type FileInfo, fileUrl, hasStatus, post, request } from "../base/api.ts";
+/** The actions of a listing, which loads them on first use. */
+import { type FileInfo, fileUrl, hasStatus, post, request, write } from "../base/api.ts";
 import { h } from "../base/dom.ts";
-import { join, parentOf } from "../base/paths.ts";
+import { join, link, parentOf } from "../base/paths.ts";
 import { plural, visible } from "../base/words.ts";
 import { askName, dialog } from "../parts/dialog.ts";
 import { chooseFolder } from "./choose_folder.ts";
 import { freePath, targetChooser } from "./clashes.ts";
 import { withProgress } from "./progress.ts";
 
+export { share } from "./share.ts";
+export { upload } from "./upload.ts";
+
 const nameOfAll = (entries: readonly FileInfo[]): string =>
   entries.length === 1 ? visible(entries[0].name) : plural(entries.length, "item");
+
+export function newFolder(folder: string): Promise<boolean> {
+  return askName("New folder", "Create", "", (name) => post("mkdir", { path: join(folder, name) }));
+}
+
+export function newFile(folder: string): Promise<boolean> {
+  return askName("New file", "Create", "", async (name) => {
+    await write(join(folder, name), "");
+    location.hash = link("files", join(folder, name));
+  });
+}
 
 export function rename({ path, name }: FileInfo): Promise<boolean> {
   return askName(

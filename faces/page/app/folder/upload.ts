@@ -1,38 +1,8 @@
 import { ApiError, fileUrl, isOffline, post, request } from "../base/api.ts";
 import { join } from "../base/paths.ts";
 import { type Target, targetChooser } from "./clashes.ts";
+import type { Item } from "./dropped_items.ts";
 import { withProgress } from "./progress.ts";
-
-/** A file, or a folder, by its path below the target. */
-interface Item {
-  readonly name: string;
-  readonly file?: File;
-}
-
-/** To be called during the drop event, after which the browser empties `transfer`. */
-export async function droppedItems(transfer: DataTransfer): Promise<Item[]> {
-  const entries = [...transfer.items].flatMap((item) => item.webkitGetAsEntry() ?? []);
-  if (entries.length === 0) return [...transfer.files].map((file) => ({ name: file.name, file }));
-  const items: Item[] = [];
-  for (const entry of entries) {
-    const name = entry.fullPath.slice(1);
-    if (entry.isFile) {
-      items.push({
-        name,
-        file: await new Promise((done, fail) => (entry as FileSystemFileEntry).file(done, fail)),
-      });
-      continue;
-    }
-    items.push({ name });
-    const reader = (entry as FileSystemDirectoryEntry).createReader();
-    for (;;) {
-      const some = await new Promise<FileSystemEntry[]>((done, fail) => reader.readEntries(done, fail));
-      if (some.length === 0) break;
-      entries.push(...some);
-    }
-  }
-  return items;
-}
 
 /** Asks before it replaces a file. A folder that exists gets the new files beside its own. */
 export function upload(folder: string, items: readonly Item[]): Promise<boolean> {

@@ -26,16 +26,11 @@ export async function write(tables: Tables, path: string, { blob, etag, modified
   };
   // Saves that follow each other are one edit, and so make one conflict at most. It gets a new key, since the old one may be on its way.
   const edits: Edit[] = await resultOf(tables.edits.getAll());
-  const earlier = edits.findLast((edit) => edit.path === path || edit.kind === "move");
-  if (earlier?.kind === "write") tables.edits.delete(earlier.key!);
-  note(tables, {
-    kind: "write",
-    path,
-    blob,
-    modified,
-    id,
-    base: earlier?.kind === "write" ? earlier.base : old,
-  });
+  const last = edits.findLast((edit) => edit.path === path || edit.kind === "move");
+  // An edit outlasts its copy when the session ends. A new file of that name must not replace it.
+  const earlier = old && last?.kind === "write" ? last : undefined;
+  if (earlier) tables.edits.delete(earlier.key!);
+  note(tables, { kind: "write", path, blob, modified, id, base: earlier ? earlier.base : old });
   tables.copies.put(copy);
   return copy;
 }

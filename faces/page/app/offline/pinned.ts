@@ -26,7 +26,6 @@ class Pinned extends EventTarget {
   readonly #tabs: BroadcastChannel;
   #following = new AbortController();
   #translators: Pin["translators"];
-  #isSignedOut = false;
 
   constructor(user: string) {
     super();
@@ -37,7 +36,6 @@ class Pinned extends EventTarget {
       this.#changed(paths);
       this.sync();
     }));
-    connection.addEventListener("signedout", () => this.#isSignedOut = true);
     connection.addEventListener("online", () => this.sync());
     addEventListener("click", saveFromCopy);
     // The cause of a refusal, such as a full disk, may end without an event.
@@ -77,8 +75,10 @@ class Pinned extends EventTarget {
 
   /** Sends the edits, and then copies one pinned folder or all. Tabs take turns. Never throws. */
   async sync(only?: string): Promise<void> {
-    if (isOffline() || this.#isSignedOut) return;
+    if (isOffline()) return;
     await navigator.locks.request(this.store.name, async () => {
+      // Another user may have signed in from another tab.
+      if ((await getFromNode<{ user: string }>("session")).user !== this.store.user) return;
       // A refused write may itself cause events in its folder, so events do not bring it up again.
       const notices = await sendEdits(this.store, only === undefined, () => this.#changed());
       if (notices.length > 0) {

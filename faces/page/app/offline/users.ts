@@ -27,18 +27,15 @@ export async function forgetCopies(user?: string): Promise<void> {
   }
 }
 
-/** Deletes all that is kept offline. False if edits wait and the person wants to keep them. */
-export async function forgetPinned(): Promise<boolean> {
-  if (pinningUsers().length === 0) return true;
-  const { Store } = await import("./store.ts");
-  const stores = pinningUsers().map((user) => new Store(user));
-  const count = (await Promise.all(stores.map((store) => store.edits()))).flat().length;
+/** Deletes the user's pins, copies and edits. False if edits wait and the person wants to keep them. */
+export async function forgetPinned(user: string): Promise<boolean> {
+  if (!pinningUsers().includes(user)) return true;
+  const store = new (await import("./store.ts")).Store(user);
+  const count = (await store.edits()).length;
   const question =
     `Signing out discards the offline edits that the node does not have yet (${count}). Sign out?`;
   if (count > 0 && !confirm(question)) return false;
-  for (const store of stores) {
-    await store.change((tables) => Object.values(tables).forEach((table) => table.clear()));
-    setPinning(store.user, false);
-  }
+  await store.change((tables) => Object.values(tables).forEach((table) => table.clear()));
+  setPinning(user, false);
   return true;
 }
