@@ -25,6 +25,8 @@ export interface VolumeAccess {
   holds(node: object): boolean;
   /** Undefined if a change that is made in this turn of the event loop takes effect at once. */
   ready(): Promise<void> | undefined;
+  /** Resolves when history has the changes so far, or the volume is stuck. */
+  recorded(): Promise<void> | undefined;
   /** Whether the file has writes that are in no version yet. */
   isBeingWritten(node: object): boolean;
   /** Names the stored contents of this version, if it is still the current one. */

@@ -164,6 +164,10 @@ export class TreeSide {
 
   /** Makes the changes in order. Each result is the entry that is at the path afterwards. */
   async apply(changes: readonly TreeChange[]): Promise<(Entry | undefined | Failure)[]> {
+    // History has no trace of a file that is made and removed within one record.
+    const dropsFile = ({ op, expected }: TreeChange) =>
+      expected !== undefined && (op === "put" || op === "remove");
+    if (changes.some(dropsFile)) await this.#files.volume.recorded();
     const results: (Entry | undefined | Failure)[] = [];
     const slice = new Slice(SLICE_MS);
     let last: { path: string; held: Held } | undefined;

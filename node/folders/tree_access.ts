@@ -99,6 +99,7 @@ function volumeAccess(host: FolderHost, store: VolumeStore, inoOf: (id: number) 
     },
     holds: (node) => !(node as Node).point?.members.length && placeOf(node) !== undefined,
     ready: () => store.behind(),
+    recorded: () => store.lag(),
     isBeingWritten: (node) => placeOf(node)?.inode.contents?.isBeingWritten ?? false,
     async contentOf(id, version) {
       await store.caughtUp();

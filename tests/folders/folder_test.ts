@@ -267,6 +267,18 @@ Deno.test("plain folders", async (t) => {
     await f.has({ ".lux9ignore": "", "a.o": "o", "b.o": "tree", "build/x": "x", "a.c": "c" });
   });
 
+  await t.step("every synced content is in history, however soon it is replaced", async () => {
+    const f = await lab.folder().add();
+    const texts = Array.from({ length: 10 }, (_, i) => `save ${i}`);
+    for (const text of texts) {
+      f.write("draft", text);
+      // An old time spares the wait for the clock's next tick.
+      Deno.utimeSync(f.at("draft"), 1e9, 1e9 + texts.indexOf(text));
+      await f.order("wait");
+    }
+    assert.deepEqual((await f.history("draft")).sort(), texts);
+  });
+
   await t.step("rules count as Windows saves them", async () => {
     const f = lab.folder({ secret: "s", "a.c": "c" });
     Deno.writeFileSync(f.at(".lux9ignore"), Buffer.from("\ufeffsecret\r\n", "utf16le"));
