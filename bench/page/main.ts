@@ -30,18 +30,15 @@ const median = times.sort((a, b) => a - b)[ROUNDS >> 1];
 console.log(`median ${median.toFixed(0)} ms; the limit is ${MEDIAN_MS_MAX}`);
 for (const size of ["desktop", "phone"]) {
   await using rig = await HttpRig.start({ demo: true });
-  const { frames, processorMs }: { frames: number[]; processorMs: number } = await timeScrolling(
-    labOf(chromium, rig),
-    size,
-    PX_PER_FRAME,
-  );
-  const at = (part: number) => frames.toSorted((a, b) => a - b)[Math.floor(frames.length * part)].toFixed(1);
-  const late = frames.filter((ms) => ms > LATE_MS).length;
-  console.log(
-    `2,000 photos on a ${size}: median frame ${at(0.5)} ms, p99 ${
-      at(0.99)
-    } ms, ${late} of ${frames.length} late`,
-    `(${(processorMs / frames.length).toFixed(1)} ms of the page's thread for each)`,
-  );
+  const speeds: Record<string, number[]> = await timeScrolling(labOf(chromium, rig), size, PX_PER_FRAME);
+  for (const [speed, frames] of Object.entries(speeds)) {
+    const at = (part: number) =>
+      frames.toSorted((a, b) => a - b)[Math.floor(frames.length * part)].toFixed(1);
+    const late = frames.filter((ms) => ms > LATE_MS).length;
+    console.log(
+      `2,000 photos on a ${size}, ${speed}: median frame ${at(0.5)} ms, p99 ${at(0.99)} ms,`,
+      `${late} of ${frames.length} late`,
+    );
+  }
 }
 Deno.exit(median <= MEDIAN_MS_MAX ? 0 : 1);

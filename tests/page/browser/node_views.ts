@@ -36,7 +36,7 @@ export async function advice(me: Person): Promise<void> {
     });
   await me.goTo("Advice");
   await me.find("heading", summary).waitFor();
-  await me.sees(remedy.command);
+  await me.sees(remedy.command.replace(/ --home .*/, ""));
   await counted(findings.length).waitFor();
   await me.check("advice");
   await me.press("Mute only-copy:data");

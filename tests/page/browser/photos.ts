@@ -102,8 +102,8 @@ export async function makeAlbum(page: Page, lab: Lab, width: number, isDistinct:
 }
 
 /** Scrolls through the open folder, and returns the time from each frame to the next. */
-export function scrollThrough(page: Page, pxPerFrame: number): Promise<number[]> {
-  return page.evaluate(async (px) => {
+export function scrollThrough(page: Page, pxPerFrame: number, framesMax = 1e6): Promise<number[]> {
+  return page.evaluate(async ([px, framesMax]) => {
     const times: number[] = [];
     let last = await new Promise(requestAnimationFrame);
     for (let top = -1; scrollY > top;) {
@@ -112,9 +112,10 @@ export function scrollThrough(page: Page, pxPerFrame: number): Promise<number[]>
       const now = await new Promise(requestAnimationFrame);
       times.push(now - last);
       last = now;
+      if (times.length === framesMax) return times;
     }
     const { bottom } = document.querySelector(".entries")!.getBoundingClientRect();
     if (bottom > innerHeight) throw new Error(`Scrolling stopped at ${scrollY}, ${bottom} px before the end`);
     return times;
-  }, pxPerFrame);
+  }, [pxPerFrame, framesMax]);
 }

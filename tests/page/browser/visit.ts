@@ -84,7 +84,7 @@ export async function timeScrolling(
   lab: Lab,
   size: keyof typeof SIZES,
   pxPerFrame: number,
-): Promise<{ frames: number[]; processorMs: number }> {
+): Promise<{ browsing: number[]; flick: number[] }> {
   await using stack = new AsyncDisposableStack();
   const [page] = (await launch(stack, lab.chromium, size)).pages();
   await openFirstView(page, await lab.signInUrl());
@@ -93,11 +93,8 @@ export async function timeScrolling(
   await person.open("files", ALBUM);
   await person.sees("2,000 items");
   await page.locator(".tiles img").first().waitFor();
-  const browser = await page.context().newCDPSession(page);
-  await browser.send("Performance.enable", { timeDomain: "threadTicks" });
-  const frames = await scrollThrough(page, pxPerFrame);
-  const { metrics } = await browser.send("Performance.getMetrics");
-  return { frames, processorMs: metrics.find(({ name }) => name === "TaskDuration")!.value * 1000 };
+  // Ten seconds that are slow enough for thumbnails to load, then the rest.
+  return { browsing: await scrollThrough(page, 10, 600), flick: await scrollThrough(page, pxPerFrame) };
 }
 
 async function launch(

@@ -12,11 +12,27 @@ const WHOLE_BYTES_MAX = 2_000_000;
 /** A browser has six connections to a node, and clicks must not wait behind pictures. */
 const AT_ONCE = 3;
 const KEPT_MAX = 2000;
+/** In a faster scroll, a tile has left the screen before its picture comes. Loads wait until it slows down. */
+const FLICK_PX_PER_MS = 1;
+const CALM_MS = 100;
 
 /** Addresses of blobs, by version. An empty one marks a file that has no thumbnail. */
 const kept = new Map<string, string>();
 const waiting = new Map<HTMLElement, FileInfo>();
 let running = 0;
+let scrolled = { y: 0, ms: 0 };
+let flick: ReturnType<typeof setTimeout> | undefined;
+
+addEventListener("scroll", ({ timeStamp }) => {
+  const isFast = Math.abs(scrollY - scrolled.y) > FLICK_PX_PER_MS * (timeStamp - scrolled.ms);
+  scrolled = { y: scrollY, ms: timeStamp };
+  if (!isFast) return;
+  clearTimeout(flick);
+  flick = setTimeout(() => {
+    flick = undefined;
+    startLoads();
+  }, CALM_MS);
+});
 
 export const isPhoto = ({ type, path }: FileInfo): boolean =>
   type === "file" && PHOTOS.test(extensionOf(path));
@@ -33,7 +49,7 @@ const versionOf = ({ path, etag }: FileInfo): string => `${etag} ${path}`;
 
 function startLoads(): void {
   for (const frame of waiting.keys()) if (!frame.isConnected) waiting.delete(frame);
-  while (running < AT_ONCE && waiting.size > 0) {
+  while (flick === undefined && running < AT_ONCE && waiting.size > 0) {
     const all = [...waiting];
     const [frame, file] = all.find(([frame]) => isOnScreen(frame)) ?? all[0];
     waiting.delete(frame);
