@@ -39,7 +39,7 @@ export async function removeTree(
   return await removeAtOnce(tree, path) || await removeEach(tree, path, onError);
 }
 
-/** Asks a node to remove a directory by one request. Whatever stays is left to `removeEach`, which reports the reasons. */
+/** Asks a node to remove a directory by one request. Remaining entries are left to `removeEach`, which reports the reasons. */
 async function removeAtOnce(tree: Tree, path: string): Promise<boolean> {
   const names = namesOf(path);
   const name = names.pop();

@@ -73,7 +73,7 @@ export interface Entry {
 /** The `user.*` attributes, sorted by name. */
 export type Xattrs = readonly (readonly [name: string, value: Uint8Array])[];
 
-/** What is absent stays. */
+/** Absent attributes stay as they are. */
 export interface Attributes {
   readonly mode?: number;
   readonly mtime?: string;

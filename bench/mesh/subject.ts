@@ -16,7 +16,7 @@ export interface Subject extends AsyncDisposable {
   drop(files: FileSet): Promise<void>;
 }
 
-/** What keeps a plain folder of the first host and one of the second in step. */
+/** A program that syncs a plain folder of the first host with one of the second. */
 export interface FolderSubject {
   readonly name: string;
   readonly pids: readonly number[];

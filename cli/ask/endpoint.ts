@@ -3,7 +3,7 @@ import { describeIntents, type Model } from "../../faces/ask/mod.ts";
 import { NineError, reasonOf } from "../../os/mod.ts";
 import { Exit } from "../exit.ts";
 
-/** What the model's first, second and third choice add. A verb with its object still outweighs a small model's guess. */
+/** The score for the model's first, second and third choice. A verb with its object still outweighs a small model's guess. */
 const BONUSES = [2, 1, 0.5];
 const ANSWER_MS_MAX = 120_000;
 const ANSWER_BYTES_MAX = 100_000;

@@ -105,7 +105,7 @@ async function snapshot(tree: Tree, volumes: readonly string[], name: string): P
   for (const volume of volumes) await order(tree, ["snapshot", "create", volume, name], "/ctl");
 }
 
-/** What the snapshot has is restored. What it has not is removed afterwards, with the folders that were made for it. */
+/** Paths in the snapshot are restored. The others are removed afterwards, with the folders that were made for them. */
 async function wayBack(
   tree: Tree,
   { places }: Safeguard & { kind: "snapshot" },

@@ -76,7 +76,7 @@ async function isInside(target: Place, source: Place): Promise<boolean> {
   return false;
 }
 
-/** Whatever does not fit into the stream, or fails there, is left to `copyTree`, which also reports failures. */
+/** Entries that do not fit into the stream, or fail there, are left to `copyTree`, which also reports failures. */
 class StreamedCopy {
   readonly #result: CopyResult = { files: 0, directories: 0, others: 0, bytes: 0, failed: 0, lacking: 0 };
   readonly #directories: BulkEntry[] = [];

@@ -1,5 +1,5 @@
 /**
- * What `lux9 release` and `lux9 registry` share: a repository's keys and place, and the commands `init`, `refresh` and `rekey`.
+ * Shared by `lux9 release` and `lux9 registry`: a repository's keys and place, and the commands `init`, `refresh` and `rekey`.
  *
  * @module
  */

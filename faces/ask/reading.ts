@@ -5,7 +5,7 @@ import { FILLERS, stemOf, type Word, wordsOf } from "./language/words.ts";
 import { ADDRESS, type Mention } from "./names/mentions.ts";
 import { isKnown } from "./vocabulary.ts";
 
-/** What is understood of a request, before any command is chosen. */
+/** The parsed request, before any command is chosen. */
 export interface Reading {
   /** As typed, names included. */
   readonly words: readonly Word[];

@@ -1,4 +1,4 @@
-/** What to look at, beside a name in the folder. */
+/** The parts to compare, beside a name in the folder. */
 export const Look = {
   /** The name in the tree. */
   TREE: 1,

@@ -16,7 +16,7 @@ export interface MeshFilesOptions {
   /** Measures the round-trip time to a member, ms. */
   ping(node: string, call: Call): Promise<number>;
   voters(): Promise<object>;
-  /** What each other node may use of this one. */
+  /** The grants of each other node. */
   allowed(): readonly object[];
   dag(): readonly object[];
   netcheck(): Promise<object>;

@@ -8,7 +8,7 @@ type Meets = (node: string, level: Level) => boolean;
 /** The paths that `allow:` opens, by the node's name. */
 type Granted = ReadonlyMap<string, readonly Export[]>;
 
-/** What `export:` and `allow:` in lux9.yaml allow other nodes now. */
+/** The current rights of other nodes, from `export:` and `allow:` in lux9.yaml. */
 export class Exports {
   #all: readonly ExportConfig[];
   #granted: Granted;

@@ -24,7 +24,7 @@ export interface AttestedMembersOptions {
   onTrouble(node: string, reason: string): void;
 }
 
-/** What is known of a member since it last came, restarted or was pinned. */
+/** A member's attestation since it last connected, restarted or was pinned. */
 interface Standing {
   readonly pinnedKey: string | undefined;
   /** Why it does not meet each level; undefined before the first result. */

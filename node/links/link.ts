@@ -18,7 +18,7 @@ const WAITING_MAX = 10_000;
 /** Changes beyond so many lines of diff wait for the next approval, so that none is approved unseen. */
 const DIFF_LINES_MAX = 20_000;
 
-/** What a link needs of its node. */
+/** The parts of the node that a link needs. */
 export interface LinkHost {
   /** A client of the node's owner. */
   tree(): Promise<Tree>;

@@ -1,2 +1,2 @@
-/** What a module is called, in paths and recipes. */
+/** A module's name in paths and recipes. */
 export const NAME = /^[a-z][a-z0-9-]{0,31}$/;

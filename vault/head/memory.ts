@@ -17,7 +17,7 @@ export const MEMORY = z.object({
   hasUnreadable: z.boolean().optional(),
 });
 
-/** What a node remembers of a volume in a vault. Without it, an old state would look like a current one. */
+/** A node's record of a volume in a vault. Without it, an old state would look like a current one. */
 export type Memory = z.infer<typeof MEMORY>;
 
 /** A sentence if `head` does not follow from the head that was seen before. */

@@ -5,11 +5,11 @@ export interface Intent {
    * the request has each concept that is written as `?concept`.
    */
   readonly run: string;
-  /** What the command does, with the same slots. */
+  /** The command's effect in words, with the same slots. */
   readonly says: string;
   /** Absent if the command changes nothing. */
   readonly undo?: Undo;
-  /** What its paths must be. If the tree shows otherwise, the intent has no plan. */
+  /** The required kind of its paths. If the tree shows otherwise, the intent has no plan. */
   readonly needs?: "file" | "mount" | "volume";
   /** It removes or replaces something, so a sweeping request, or one without an object, is asked back. */
   readonly destroys?: true;
