@@ -5,7 +5,10 @@ import type { Difference, Span } from "../../state/store/mod.ts";
 import type { VolumeStore } from "../../state/volume/mod.ts";
 
 /** The changes that other replicas made between two records, in path order. Yields now and then, so that clients are served. */
-export async function receivedChanges({ index }: VolumeStore, span: Span): Promise<Difference[]> {
+export async function receivedChanges(
+  { index }: VolumeStore,
+  span: Span & { readonly isLocal?: true },
+): Promise<Difference[]> {
   // Loaded late: a node without replicas does not need it.
   const { differences }: typeof import("../../state/store/mod.ts") = await import(
     import.meta.resolve("../../state/store/mod.ts")
@@ -15,7 +18,8 @@ export async function receivedChanges({ index }: VolumeStore, span: Span): Promi
   const steps = differences(index.past, index.changes, span, true);
   for (;;) {
     const { done, value } = steps.next();
-    if (done) return value;
+    // Local changes had their events when they were made. The conflict files that followed them had none.
+    if (done) return span.isLocal ? value.filter(({ path }) => /\.conflict-[^/]*$/.test(path)) : value;
     await slice.breathe();
   }
 }

@@ -202,9 +202,9 @@ export type FromWorker =
   | { readonly kind: "holds" }
   /**
    * The Worker is done, and local changes may resume. `changed` lists the files and directories that it
-   * changed.
+   * changed, all after the record `from`.
    */
-  | { readonly kind: "received"; readonly changed: readonly number[] }
+  | { readonly kind: "received"; readonly changed: readonly number[]; readonly from?: number }
   /** The oldest `receive` is merged. `refused` has the reason for each record that was refused. */
   | { readonly kind: "taken"; readonly refused: readonly string[] }
   | { readonly kind: "untaken"; readonly errno: number; readonly message: string }

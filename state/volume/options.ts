@@ -10,8 +10,13 @@ export interface VolumeStoreOptions {
   readonly onTrouble?: (message: string) => void;
   /** Called when a conflict file appears or is resolved. Paths start at the volume's root. */
   readonly onConflict?: (what: "conflict" | "resolved", path: string, of: string) => void;
-  /** Called after merging other replicas' changes, with the range of journal records that holds them. */
-  readonly onReceived?: (span: { readonly from: number; readonly to: number }) => void;
+  /**
+   * Called after merging other replicas' changes, with the range of journal records that holds them. `isLocal` marks
+   * records of local changes for which the Worker has changed other names, as when conflict files follow a renamed file.
+   */
+  readonly onReceived?: (
+    span: { readonly from: number; readonly to: number; readonly isLocal?: true },
+  ) => void;
   /** Asked before each merge of other replicas' changes. If it returns a reason, the merge fails with EBUSY. */
   readonly mergeRefusal?: () => string | undefined;
   /** The owner and group of a new volume's root directory. */

@@ -609,6 +609,9 @@ export class VolumeStore {
       this.#gate.open();
       if (changed.size > 0) {
         this.#idleWatch.changed();
+        if (message.from !== undefined && message.from < from) {
+          this.options.onReceived?.({ from: message.from, to: from, isLocal: true });
+        }
         this.options.onReceived?.({ from, to: this.index.seq });
       }
     } else if (message.kind === "taken") {

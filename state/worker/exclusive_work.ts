@@ -36,6 +36,8 @@ export class ExclusiveWork {
   readonly #waiting: Incoming[] = [];
   /** Changed files that the main isolate does not know about yet. */
   #changed = new Set<number>();
+  /** The record before the first of those changes. */
+  #changedFrom: number | undefined;
   /** Whether the main isolate was asked to block changes, and its confirmation. */
   #isHoldAsked = false;
   #held: Held | undefined;
@@ -107,8 +109,8 @@ export class ExclusiveWork {
       const done = batch?.act(keeper, last, Object.assign(new Set(files), { uses }));
       this.noteChanged(keeper);
       if (done === undefined) keeper.makeDurable();
-      post({ kind: "received", changed: [...this.#changed] });
-      this.#changed = new Set();
+      post({ kind: "received", changed: [...this.#changed], from: this.#changedFrom });
+      [this.#changed, this.#changedFrom] = [new Set(), undefined];
       done?.();
     } catch (thrown) {
       post({ kind: "received", changed: [] });
@@ -121,6 +123,7 @@ export class ExclusiveWork {
   /** Collects the files that the Worker itself changed, and reports new and resolved conflicts. */
   noteChanged(keeper: Keeper): void {
     for (const ino of keeper.takeChanged()) this.#changed.add(ino);
+    if (this.#changed.size > 0) this.#changedFrom ??= keeper.seq - 1;
     const { came, went } = keeper.conflicts.changes();
     if (came.length + went.length > 0) this.#options.post({ kind: "conflicts", came, went });
   }

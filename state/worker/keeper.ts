@@ -189,6 +189,11 @@ export class Keeper implements Disposable {
     undone.move();
   }
 
+  /** The number of the last record of history. */
+  get seq(): number {
+    return this.#index.seq;
+  }
+
   /** The number of the last applied operation. */
   get applied(): number {
     return Number(this.#index.meta("applied") ?? 0);

@@ -301,6 +301,7 @@ const CPU_SEC: Readonly<Record<string, number>> = {
   "tests/folders/disks_test.ts": 5,
   "tests/folders/folder_test.ts": 10,
   "tests/folders/random_test.ts": 9,
+  "tests/folders/moved_conflict_test.ts": 7,
   "tests/folders/restart_test.ts": 9,
   "tests/folders/three_nodes_test.ts": 48,
   "tests/nemesis/": 1,
