@@ -1,5 +1,6 @@
 import { z } from "zod";
 import { describeIntents, type Model } from "../../faces/ask/mod.ts";
+import { webFetch } from "../../lib/http_client.ts";
 import { NineError, reasonOf } from "../../os/mod.ts";
 import { Exit } from "../exit.ts";
 
@@ -32,7 +33,7 @@ export function endpointModel(endpoint: string, model: string): Model {
     }`;
   return async (request) => {
     try {
-      const response = await fetch(url, {
+      const response = await webFetch(url, {
         method: "POST",
         redirect: "error",
         signal: AbortSignal.timeout(ANSWER_MS_MAX),

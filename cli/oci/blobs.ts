@@ -1,6 +1,7 @@
 /** Reads the blobs of an image by their digests. Nothing here is verified. */
 import { resolve } from "node:path";
 import type { Source } from "../../9p/mod.ts";
+import { webFetch } from "../../lib/http_client.ts";
 import { joinPath, NineError, reasonOf } from "../../os/mod.ts";
 import { decompressed, TarReader } from "../tar/mod.ts";
 import type { Reference } from "./reference.ts";
@@ -53,12 +54,12 @@ function inRegistry(place: string): Blobs {
     const timer = setTimeout(() => silence.abort(new Error("it is silent")), SILENT_MS_MAX);
     const { signal } = silence;
     try {
-      let response = await fetch(url, { headers, signal });
+      let response = await webFetch(url, { headers, signal });
       const challenge = response.headers.get("www-authenticate") ?? "";
       if (response.status === 401 && /^Bearer /i.test(challenge)) {
         await response.body?.cancel();
         headers.set("authorization", `Bearer ${await anonymousToken(challenge, scheme, signal)}`);
-        response = await fetch(url, { headers, signal });
+        response = await webFetch(url, { headers, signal });
       }
       if (!response.ok) {
         await response.body?.cancel();
@@ -85,7 +86,9 @@ async function anonymousToken(challenge: string, scheme: string, signal: AbortSi
   if (!["https:", `${scheme}:`].includes(url.protocol)) throw new Error("its tokens do not come by HTTPS");
   for (const name of ["service", "scope"]) if (query[name]) url.searchParams.set(name, query[name]);
   let text = "";
-  for await (const piece of (await fetch(url, { signal })).body?.pipeThrough(new TextDecoderStream()) ?? []) {
+  for await (
+    const piece of (await webFetch(url, { signal })).body?.pipeThrough(new TextDecoderStream()) ?? []
+  ) {
     if ((text += piece).length > TOKEN_BYTES_MAX) {
       throw new Error(`its token has more than ${TOKEN_BYTES_MAX} bytes`);
     }

@@ -1,5 +1,6 @@
 import http from "node:http";
 import https from "node:https";
+import { httpClient } from "../../lib/http_client.ts";
 
 const REPLY_BYTES_MAX = 256 * 1024;
 const REPLY_MS = 5000;
@@ -33,7 +34,14 @@ export function boundHttp(isAllowed: (host: string) => boolean): void {
   const { fetch } = globalThis;
   globalThis.fetch = async (url, init) => {
     check(new URL(String(url)));
-    const reply = await fetch(url, { ...init, redirect: "error", signal: AbortSignal.timeout(REPLY_MS) });
+    // A proxy cannot reach the router, or would map a port for itself.
+    using client = httpClient({}, new URL(String(url)).hostname);
+    const reply = await fetch(url, {
+      ...init,
+      client,
+      redirect: "error",
+      signal: AbortSignal.timeout(REPLY_MS),
+    });
     let bytes = 0;
     const bounded = new TransformStream<Uint8Array, Uint8Array>({
       transform(chunk, controller) {

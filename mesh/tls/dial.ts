@@ -5,6 +5,7 @@ import { certificate, SERVER_NAME } from "./certificate.ts";
 import type { Identity } from "./identity.ts";
 import { readAnswer } from "./kind_request.ts";
 import { GREETING_BYTES, proof, readGreeting, VERSION } from "./proof.ts";
+import { serverKey } from "./server_key.ts";
 import { tuneSocket } from "./sockets.ts";
 import { trustNoAuthority } from "./tls_roots.ts";
 import { readExactly, TlsStream, writeAll } from "./tls_stream.ts";
@@ -17,6 +18,7 @@ export type TcpAddress = Address & { net: "tcp" };
  * sooner.
  */
 const CONNECT_MS = 3500;
+const OTHER_KEY = "what answers there does not hold the member's key";
 
 /**
  * Opens a direct stream to the holder of `key` at this address.
@@ -38,6 +40,7 @@ export async function dialDirect(
     stream = await startTls(address, text, key, signal);
     signal.throwIfAborted();
     await stream.handshake();
+    if (serverKey(stream.conn) !== key) throw new NineError("EACCES", OTHER_KEY);
     await proveTo(stream, identity, key, kind);
     signal.throwIfAborted();
     return stream;
@@ -88,7 +91,7 @@ async function proveTo(stream: TlsStream, identity: Identity, key: Key, kind: st
 function dialError(address: string, thrown: unknown): NineError {
   if (thrown instanceof NineError) return new NineError(thrown.errno, `${address}: ${thrown.message}`);
   if (thrown instanceof Deno.errors.InvalidData) {
-    return new NineError("EACCES", `${address}: what answers there does not hold the member's key`);
+    return new NineError("EACCES", `${address}: ${OTHER_KEY}`);
   }
   return new NineError("EHOSTUNREACH", `${address}: ${reasonOf(thrown)}`);
 }

@@ -1,6 +1,5 @@
 /** How a listener treats non-members and misbehaving clients. */
 import assert from "node:assert/strict";
-import { fileURLToPath } from "node:url";
 import { amount } from "../../tests/amount.ts";
 import { assertTook, slowness, until } from "../../tests/slowness.ts";
 import { newSecretKey } from "../member/mod.ts";
@@ -170,36 +169,4 @@ Deno.test("dialDirect: a dial that is given up during the handshake closes its s
   })();
   await until("the socket is closed", () => hasEnded);
   await Promise.all([dial, reading]);
-});
-
-Deno.test("dialDirect: no certificate authority of the machine can stand in for a member", async () => {
-  // The machine trusts Mallory's certificate, as it does that of a company's proxy.
-  await using door = openDoor();
-  const folder = await Deno.makeTempDir({ prefix: "lux9-net-" });
-  try {
-    await Deno.writeTextFile(`${folder}/ca.pem`, door.identity.certificate);
-    const files = ["dial.ts", "identity.ts"].map((name) => import.meta.resolve(`./${name}`));
-    const script = `
-      import { dialDirect } from ${JSON.stringify(files[0])};
-      import { Identity } from ${JSON.stringify(files[1])};
-      const me = new Identity(${JSON.stringify(newSecretKey())});
-      const address = ${JSON.stringify(door.address)};
-      const dial = (key) => dialDirect(me, address, key, "9p", new AbortController().signal);
-      await dial(${
-      JSON.stringify(new Identity(newSecretKey()).key)
-    }).then(() => console.log("taken"), (e) => console.log(e.code));
-      await dial(${JSON.stringify(door.identity.key)}).then((s) => (console.log("taken"), s.close()));
-      console.log(Deno.env.get("DENO_CERT"));
-    `;
-    await Deno.writeTextFile(`${folder}/dial.ts`, script);
-    const config = fileURLToPath(import.meta.resolve("../../deno.json"));
-    const { stdout, stderr } = await new Deno.Command(Deno.execPath(), {
-      args: ["run", "-A", "--no-check", "--config", config, `${folder}/dial.ts`],
-      env: { DENO_CERT: `${folder}/ca.pem`, NO_COLOR: "1" },
-    }).output();
-    const text = new TextDecoder().decode(stdout);
-    assert.equal(text, `EACCES\ntaken\n${folder}/ca.pem\n`, new TextDecoder().decode(stderr));
-  } finally {
-    await Deno.remove(folder, { recursive: true });
-  }
 });

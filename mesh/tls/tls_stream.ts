@@ -21,7 +21,7 @@ export class TlsStream implements MemberStream {
     this.#path = new PathWatch(this.#ends, () => this.close());
   }
 
-  /** Must be called first. Throws if the other end does not hold the expected key. */
+  /** Must be called first. */
   async handshake(): Promise<void> {
     await this.conn.handshake();
     this.#isEstablished = true;

@@ -8,6 +8,7 @@ import {
   orderCertificate,
   renewalMs,
 } from "../../faces/certificates/mod.ts";
+import { httpClient } from "../../lib/http_client.ts";
 import { backOffMs, Errno, errnoOf, NineError, reasonOf } from "../../os/mod.ts";
 import type { HttpTls } from "../config/mod.ts";
 import { keep, kept } from "./kept.ts";
@@ -118,7 +119,7 @@ async function order(tls: Acme, names: readonly string[], accountFile: string): 
   const accountKey = await kept<string>(accountFile) ?? await keep(accountFile, newKey());
   const answers = new Map<string, string>();
   await using _server = serveChallenges(tls.challenge, answers);
-  using client = Deno.createHttpClient({ caCerts: await trustedRoots() });
+  using client = httpClient({ caCerts: await trustedRoots() });
   return await orderCertificate({ ...tls, accountKey, names, answers, client });
 }
 
@@ -126,10 +127,13 @@ async function order(tls: Acme, names: readonly string[], accountFile: string): 
 async function trustedRoots(): Promise<string[]> {
   const stores = (Deno.env.get("DENO_TLS_CA_STORE") ?? "mozilla").split(",").map((store) => store.trim());
   const own = Deno.env.get("DENO_CERT");
+  const extra = Deno.env.get("NODE_EXTRA_CA_CERTS");
   return [
     ...stores.includes("mozilla") ? getCACertificates("bundled") : [],
     ...stores.includes("system") ? getCACertificates("system") : [],
     ...own ? [await Deno.readTextFile(own)] : [],
+    // Deno goes on without this file if it cannot be read.
+    ...extra ? await Deno.readTextFile(extra).then((pem) => [pem], () => []) : [],
   ];
 }
 

@@ -1,3 +1,4 @@
+import { webFetch } from "../../lib/http_client.ts";
 import { NineError, reasonOf } from "../../os/mod.ts";
 import type { RepositorySource } from "./source.ts";
 
@@ -16,7 +17,7 @@ export function webSource(base: string, stepMs = STEP_MS): RepositorySource {
       const watch = () => setTimeout(() => stalled.abort(), stepMs);
       let timer = watch();
       try {
-        const response = await fetch(url, {
+        const response = await webFetch(url, {
           signal: AbortSignal.any([stalled.signal, ...signal ? [signal] : []]),
         });
         if (!response.ok) {

@@ -1,6 +1,7 @@
 /** The process that fetches a model: its arguments are the model's name and a new folder. Only a new process can choose its certificates. */
 import { createHash } from "node:crypto";
 import { dirname, join } from "node:path";
+import { webFetch } from "../../../lib/http_client.ts";
 import { type ModelName, PINS } from "./pins.ts";
 
 const FILE_BYTES_MAX = 100_000_000;
@@ -21,7 +22,7 @@ for (const [file, wanted] of Object.entries(files)) {
 }
 
 async function download(url: string, path: string, wanted: string): Promise<void> {
-  const response = await fetch(url, { signal: AbortSignal.timeout(FILE_MS_MAX) });
+  const response = await webFetch(url, { signal: AbortSignal.timeout(FILE_MS_MAX) });
   if (!response.ok) throw new Error(`the answer is ${response.status}`);
   await Deno.mkdir(dirname(path), { recursive: true });
   await using file = await Deno.create(path);

@@ -1,0 +1,32 @@
+const LOOPBACK = "localhost,127.0.0.0/8,::1";
+let shared: Deno.HttpClient | undefined;
+
+/** `fetch` by the proxy of the environment, except for loopback: Deno would hand those requests to the proxy too. */
+export function webFetch(url: string | URL, init: RequestInit = {}): Promise<Response> {
+  return fetch(url, { ...init, client: shared ??= httpClient() });
+}
+
+/** A client that uses no proxy for the hosts in `direct`, a list as in NO_PROXY, also after a redirect. */
+export function httpClient(options: Deno.CreateHttpClientOptions = {}, direct = LOOPBACK): Deno.HttpClient {
+  const own = Deno.env.get("NO_PROXY") ?? Deno.env.get("no_proxy");
+  return clientWithSettings(
+    { NO_PROXY: own?.trim() === "*" ? own : own ? `${own},${direct}` : direct },
+    options,
+  );
+}
+
+/** Deno takes some settings only from the environment. It is put back for the programs that this process starts. */
+export function clientWithSettings(
+  settings: Readonly<Record<string, string | undefined>>,
+  options: Deno.CreateHttpClientOptions = {},
+): Deno.HttpClient {
+  const set = (name: string, value?: string) =>
+    value === undefined ? Deno.env.delete(name) : Deno.env.set(name, value);
+  const before = Object.keys(settings).map((name) => [name, Deno.env.get(name)] as const);
+  for (const [name, value] of Object.entries(settings)) set(name, value);
+  try {
+    return Deno.createHttpClient(options);
+  } finally {
+    for (const [name, value] of before) set(name, value);
+  }
+}
