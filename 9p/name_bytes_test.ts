@@ -3,6 +3,8 @@ import fc from "fast-check";
 import { bytesOfName, bytesOfPath, nameOfBytes, pathOfBytes } from "./name_bytes.ts";
 import { assertTook } from "../tests/slowness.ts";
 
+fc.configureGlobal({ seed: 1 });
+
 /** Bytes of a string whose characters are bytes. */
 const bytes = (latin1: string) => Uint8Array.from(latin1, (char) => char.charCodeAt(0));
 

@@ -2,6 +2,8 @@ import assert from "node:assert/strict";
 import fc from "fast-check";
 import { escapeJson, escapeLines, escapeText } from "./escape.ts";
 
+fc.configureGlobal({ seed: 1 });
+
 /** C0 and C1, what turns the direction of text, what has no width, separators, and a tag beyond the BMP. */
 const OBEYED = [
   ..."\x00\x07\x1b\x7f\x85\x9b\xad\u061c\u200b\u200d\u200e\u200f\u2028\u2029\u202a\u202b\u202c\u202d\u202e",

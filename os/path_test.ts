@@ -3,6 +3,8 @@ import { join, resolve } from "node:path";
 import fc from "fast-check";
 import { joinPath, resolvePath } from "./path.ts";
 
+fc.configureGlobal({ seed: 1 });
+
 const PATH = fc.string({ unit: fc.constantFrom("/", ".", "..", "a", "b") });
 
 Deno.test("joinPath and resolvePath agree with node:path", () => {

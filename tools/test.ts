@@ -1,5 +1,6 @@
 /**
- * Runs tests: `./lux9 test [PATH…] [--checks | --all] [--filter TEXT] [--list] [--verbose]`. docs/testing.md describes the tiers.
+ * Runs tests: `./lux9 test [PATH…] [--checks | --all [--part K/N] [--again] [--summary]] [--filter TEXT] [--list] [--verbose]`.
+ * docs/testing.md describes the tiers.
  *
  * Each file of tests/ runs in a process of its own, and unit tests, which stand beside the code, some files together. The last line is
  * `N passed, N failed, N skipped`, and the code is 1 where anything failed.
@@ -14,8 +15,17 @@ import { parseArgs } from "node:util";
 import { sourceFiles } from "./source_files.ts";
 import { readHistory } from "./test/history.ts";
 import { idleCores, runInLanes } from "./test/lanes.ts";
-import { plan } from "./test/plan.ts";
-import { type Outcome, runJob } from "./test/run_job.ts";
+import { partOf, plan } from "./test/plan.ts";
+import {
+  printJobs,
+  printLeftOut,
+  printOutcome,
+  printStanding,
+  printTimes,
+  printTotals,
+} from "./test/report.ts";
+import { hasPassed, readResults, saveResult, standingOf } from "./test/results.ts";
+import { runJob } from "./test/run_job.ts";
 import { Surroundings } from "./test/surroundings.ts";
 import { ALL, NAMED, QUICK, SHORT } from "./test/tiers.ts";
 
@@ -26,6 +36,9 @@ const { values, positionals } = parseArgs({
   options: {
     checks: { type: "boolean", default: false },
     all: { type: "boolean", default: false },
+    part: { type: "string", default: "1/1" },
+    again: { type: "boolean", default: false },
+    summary: { type: "boolean", default: false },
     filter: { type: "string" },
     list: { type: "boolean", default: false },
     verbose: { type: "boolean", default: false },
@@ -35,26 +48,46 @@ const { values, positionals } = parseArgs({
   },
 });
 
+const [part, parts] = /^(\d{1,4})\/(\d{1,4})$/.exec(values.part)?.slice(1).map(Number) ?? [];
+if (!(part >= 1 && part <= parts)) {
+  console.error(`--part takes K/N with K from 1 to N, such as 2/4, not ${values.part}`);
+  Deno.exit(2);
+}
 const started = Date.now() - Number(values.spent) * 1000;
-const tier = values.all ? ALL : values.checks ? SHORT : positionals.length > 0 ? NAMED : QUICK;
-const { jobs, leftOut } = plan(await sourceFiles(root), {
-  tier,
-  paths: positionals.map((path) => relative(root, resolve(path))),
-  filter: values.filter,
-  history: tier === SHORT ? await readHistory(root) : { commit: "", changed: [] },
-});
+const tier = values.all || values.summary
+  ? ALL
+  : values.checks
+  ? SHORT
+  : positionals.length > 0
+  ? NAMED
+  : QUICK;
+const sources = await sourceFiles(root);
+const history = tier.checks ? await readHistory(root) : { commit: "", changed: [], version: "" };
+const paths = positionals.map((path) => relative(root, resolve(path)));
+const planned = plan(sources, { tier, paths, filter: values.filter, history });
+const jobs = partOf(planned.jobs, part, parts);
 if (values.list) {
-  for (const { name, cpuSec, isRequired } of jobs) {
-    console.log(
-      `${String(Math.round(cpuSec)).padStart(4)} s  ${name}${isRequired ? "" : " (if time allows)"}`,
-    );
-  }
-  printLeftOut();
+  printJobs(jobs);
+  printLeftOut(planned.leftOut);
   Deno.exit(0);
 }
 
+const { version } = history;
+const resultsFile = `${root}/.lux9/test-results.jsonl`;
+const keepsResults = tier === ALL && values.filter === undefined && version !== "";
+const standing = (of = plan(sources, { tier, paths: [], history }).jobs) =>
+  standingOf(of.map(({ name }) => name), readResults(resultsFile), version);
+if (values.summary) {
+  const all = standing();
+  for (const line of all.notRun) console.log(`NOT RUN ${line}`);
+  printStanding(all, version);
+  Deno.exit(printTotals(all.results) && all.notRun.length === 0 ? 0 : 1);
+}
+const earlier = keepsResults && !values.again ? standing(jobs).results.filter(hasPassed) : [];
+if (earlier.length > 0) console.log(`${earlier.length} jobs have passed at ${version}; --again repeats them`);
+
 const surroundings = await Surroundings.before();
-const outcomes = await runInLanes(jobs, {
+const outcomes = await runInLanes(jobs.filter((job) => !earlier.some(({ name }) => name === job.name)), {
   tier,
   started,
   cores: navigator.hardwareConcurrency,
@@ -62,9 +95,10 @@ const outcomes = await runInLanes(jobs, {
   isInstalling: () => values.installing !== undefined && existsSync(values.installing),
   print: console.log,
   async run(job, signal) {
-    console.log(`start ${job.name}`);
+    console.log(`start ${job.name}${job.seed ? `, seed of this commit ${job.seed}` : ""}`);
     const outcome = await runJob(job, { root, many: tier === ALL, signal, ...surroundings.forJob() });
-    report(outcome);
+    printOutcome(outcome, values.verbose);
+    if (keepsResults) saveResult(resultsFile, { ...outcome, version });
     return outcome;
   },
 });
@@ -72,42 +106,7 @@ const problems = await surroundings.after();
 // A job that was stopped had no chance to clean up.
 if (outcomes.some(({ wasStopped }) => wasStopped)) problems.forEach((problem) => console.log(problem));
 else outcomes.push({ name: "left behind", passed: 0, skips: [], failures: problems, output: "" });
-summarize(outcomes);
-
-function report({ name, passed, failures, skips, output, elapsedMs = 0, cpuMs = 0 }: Outcome): void {
-  const counts = [`${passed} passed`];
-  if (failures.length > 0) counts.push(`${failures.length} failed`);
-  if (skips.length > 0) counts.push(`${skips.length} skipped`);
-  if (failures.length > 0 || values.verbose) console.log(output.trimEnd());
-  console.log(
-    `${failures.length > 0 ? "FAIL " : "ok   "} ${name}: ${counts.join(", ")} (${
-      seconds(elapsedMs)
-    }, processor ${seconds(cpuMs)})`,
-  );
-}
-
-function summarize(outcomes: readonly Outcome[]): never {
-  const skips = outcomes.flatMap((outcome) => outcome.skips);
-  const failures = outcomes.flatMap(({ name, failures }) => failures.map((failure) => `${name}: ${failure}`));
-  const passed = outcomes.reduce((sum, outcome) => sum + outcome.passed, 0);
-  printLeftOut();
-  console.log("");
-  for (const skip of skips) console.log(`SKIP ${skip}`);
-  for (const failure of failures) console.log(`FAIL ${failure}`);
-  const cpuMs = outcomes.reduce((sum, outcome) => sum + (outcome.cpuMs ?? 0), 0);
-  console.log(`${seconds(Date.now() - started)} in all, ${seconds(cpuMs)} of processor time`);
-  console.log(`${passed} passed, ${failures.length} failed, ${skips.length} skipped`);
-  Deno.exit(failures.length > 0 || passed === 0 ? 1 : 0);
-}
-
-function printLeftOut(): void {
-  if (leftOut.length === 0) return;
-  console.log(`\nThis tier leaves out ${leftOut.length} files. Name them, or run everything with --all:`);
-  for (const [folder, files] of Map.groupBy(leftOut, dirname)) {
-    console.log(`  ${folder}/: ${files.map((file) => relative(folder, file)).join(" ")}`);
-  }
-}
-
-function seconds(ms: number): string {
-  return `${(ms / 1000).toFixed(1)} s`;
-}
+printLeftOut(planned.leftOut);
+printTimes(outcomes, Date.now() - started);
+if (keepsResults) printStanding(standing(), version);
+Deno.exit(printTotals([...earlier, ...outcomes]) ? 0 : 1);

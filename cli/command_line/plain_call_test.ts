@@ -5,6 +5,8 @@ import { usualArguments } from "./arguments.ts";
 import { COMMANDS } from "../commands.ts";
 import { PLAIN_COMMANDS, plainCall } from "./plain_call.ts";
 
+fc.configureGlobal({ seed: 1 });
+
 const WORDS = ["/a", "b", "", "help", "5", "-", "--", "-5", "-V", "-h", "-la", "-rf", "--home=x", "tcp!h!1"];
 
 function programWith(name: string, define: (command: Command) => void): Command {

@@ -3,6 +3,9 @@ import { join } from "node:path";
 import { decodeHeader, encodeHeader } from "./header.ts";
 import { encodePax } from "./pax.ts";
 import { type Refused, type TarEntry, TarReader, TarWriter } from "./mod.ts";
+import { Random } from "../../tests/fuzz/random.ts";
+
+const random = new Random(1);
 
 const utf8 = new TextEncoder();
 
@@ -224,9 +227,9 @@ Deno.test("tar: what is no archive, or a broken one, is an error that says what 
 Deno.test("tar: any byte that is changed is found, or is one of the contents, and nothing hangs", async () => {
   const good = await written(members.slice(0, 12));
   for (let round = 0; round < 3000; round++) {
-    const bytes = good.slice(0, 1 + Math.floor(Math.random() * good.length));
-    const at = Math.floor(Math.random() * bytes.length);
-    bytes[at] = Math.floor(Math.random() * 256);
+    const bytes = good.slice(0, 1 + random.below(good.length));
+    const at = random.below(bytes.length);
+    bytes[at] = random.below(256);
     const reader = new TarReader(sourceOf(bytes, 4096));
     try {
       let count = 0;

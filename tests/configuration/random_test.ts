@@ -5,7 +5,6 @@ import { O, type RemoteFile, type Tree } from "../../9p/mod.ts";
 import { request } from "../../cli/configuration/request.ts";
 import { volumesIn } from "../../node/home/mod.ts";
 import { startNode } from "../../node/mod.ts";
-import { amount } from "../amount.ts";
 import { Random } from "../fuzz/random.ts";
 import { tempFolder } from "../policies/ruled_node.ts";
 import { TestNode } from "../scenarios/node.ts";
@@ -16,7 +15,7 @@ import { FOLDERS, type Keys, nextConfig, textOf } from "./random_config.ts";
 const STEPS = 12;
 
 Deno.test("random configurations, trials, rollbacks and crashes leave a node as a fresh start would", async () => {
-  for (const seed of seeds(2, 200, amount(8000, 120_000))) {
+  for (const seed of seeds(2, 200, 120_000)) {
     const log: string[] = [];
     await run(new Random(seed), log).catch((cause) => {
       throw new Error(`LUX9_SEED=${seed} LUX9_SCHEDULES=1, after:\n${log.slice(-3).join("\n")}`, { cause });

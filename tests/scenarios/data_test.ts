@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { verify } from "../../state/worker/mod.ts";
-import { anySeed, Random } from "../fuzz/random.ts";
+import { Random } from "../fuzz/random.ts";
 import { makeHome, TestNode } from "./node.ts";
 import { anonymousBytes, MIB, sleep } from "./process.ts";
 import { ok as command } from "./lux9_command.ts";
@@ -201,7 +201,7 @@ Deno.test("a node whose /data is a volume starts and rests within the limits, al
 
 Deno.test("nothing that was answered is lost by kills while the Worker of /data starts, works, rests or ends", async () => {
   await withHome(async (home) => {
-    const random = new Random(anySeed());
+    const random = new Random(1);
     const { seed } = random;
     const answered: string[] = [];
     for (let kills = 0; kills < KILLS; kills++) {

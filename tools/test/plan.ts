@@ -1,8 +1,8 @@
 /** Turns the repository's files into the jobs of a tier. Pure. */
 import type { History } from "./history.ts";
 import { chooseHeavy, lot } from "./rotation.ts";
-import { ALWAYS, cpuSecOf, isHeavy, needsPrograms } from "./suites.ts";
-import { SHORT_CPU_SEC, type Tier } from "./tiers.ts";
+import { ALWAYS, cpuSecOf, isHeavy, needsPrograms, SEEDED } from "./suites.ts";
+import { ALL, SHORT_CPU_SEC, type Tier } from "./tiers.ts";
 
 /** One process of the suite. */
 export interface Job {
@@ -15,6 +15,8 @@ export interface Job {
   readonly filtered?: boolean;
   /** That text. The other tests are not asked for, and so are no skips. */
   readonly filter?: string;
+  /** Its `LUX9_SEED`, unless the caller has set one. */
+  readonly seed?: number;
   /** The processor time that it is expected to take. */
   readonly cpuSec: number;
   /** It never gives way to the tier's time budget. */
@@ -48,16 +50,42 @@ const TEST_ARGS = ["test", "-A", "--no-check", "--cached-only", "--no-prompt"];
 const COPIES_SEEDS = 19_000;
 const COPIES_SEC = 30;
 
-export function plan(sources: readonly string[], { tier, paths, filter, history }: PlanOptions): Plan {
-  const tests = sources.filter((file) => file.endsWith("_test.ts") && isWanted(file, paths));
+export function plan(sources: readonly string[], options: PlanOptions): Plan {
+  const { jobs, leftOut } = choose(sources, options);
+  const { commit } = options.history;
+  const seeded = (job: Job) =>
+    commit !== "" && SEEDED.includes(job.name) ? { ...job, seed: 1 + lot(commit, job.name) % 1e9 } : job;
+  return { jobs: jobs.map(seeded), leftOut };
+}
+
+/** The jobs of part `part`, from 1, of `parts` with about the same processor time. */
+export function partOf(jobs: readonly Job[], part: number, parts: number): readonly Job[] {
+  const cpuSecs: number[] = Array(parts).fill(0);
+  const own = new Set<Job>();
+  for (const job of longestFirst(jobs)) {
+    const least = cpuSecs.indexOf(Math.min(...cpuSecs));
+    cpuSecs[least] += job.cpuSec;
+    if (least === part - 1) own.add(job);
+  }
+  return jobs.filter((job) => own.has(job));
+}
+
+function choose(sources: readonly string[], { tier, paths, filter, history }: PlanOptions): Plan {
+  const tests = sources.filter((file) => file.endsWith("_test.ts"));
   const checks = tier.checks ? checksOf(sources, tier, history) : [];
-  if (tier.heavy === "all" || paths.length > 0) {
-    return { jobs: [...checks, ...longestFirst(jobsOf(tests, true, filter))], leftOut: [] };
+  const isNamed = (file: string) => isWanted(file, paths);
+  if (tier === ALL) {
+    // Paths choose among the jobs of the whole run, so that their results add up.
+    const all = [...checks, ...longestFirst(jobsOf(tests, filter))];
+    return { jobs: paths.length === 0 ? all : all.filter(({ files }) => files.some(isNamed)), leftOut: [] };
+  }
+  if (paths.length > 0) {
+    return { jobs: [...checks, ...longestFirst(jobsOf(tests.filter(isNamed), filter))], leftOut: [] };
   }
   const always = tier.heavy === "some" ? jobsOfAlways(tests, filter) : [];
   const whole = new Set(always.filter(({ name, files }) => name === files[0]).map(({ name }) => name));
   const others = tests.filter((file) => !whole.has(file));
-  const light = jobsOf(others.filter((file) => !isHeavy(file)), false, filter);
+  const light = jobsOf(others.filter((file) => !isHeavy(file)), filter);
   const jobs = [...longestFirst(always), ...checks, ...longestFirst(light)];
   const heavy = others.filter(isHeavy);
   const spareSec = SHORT_CPU_SEC - jobs.reduce((sum, { cpuSec }) => sum + cpuSec, 0);
@@ -109,7 +137,7 @@ function jobsOfAlways(tests: readonly string[], filter: string | undefined): Job
   );
 }
 
-function jobsOf(files: readonly string[], isRequired: boolean, filter: string | undefined): Job[] {
+function jobsOf(files: readonly string[], filter: string | undefined): Job[] {
   const runsAlone = (file: string) => file.startsWith("tests/") || isHeavy(file);
   const groups = files.filter(runsAlone).map((file) => [file]);
   const units = files.filter((file) => !runsAlone(file));
@@ -121,7 +149,7 @@ function jobsOf(files: readonly string[], isRequired: boolean, filter: string | 
       group.push(file);
     }
   }
-  return groups.map((group) => jobOf(group, isRequired, filter));
+  return groups.map((group) => jobOf(group, true, filter));
 }
 
 function jobOf(files: readonly string[], isRequired: boolean, filter: string | undefined): Job {

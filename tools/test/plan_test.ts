@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { existsSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 import { sourceFiles } from "../source_files.ts";
-import { type Job, plan } from "./plan.ts";
+import { type Job, partOf, plan } from "./plan.ts";
 import { chooseHeavy, ROTATED_CPU_SEC_MAX } from "./rotation.ts";
 import { ALWAYS, cpuSecOf, isHeavy, PLACES } from "./suites.ts";
 import { ALL, QUICK, SHORT, SHORT_CPU_SEC, type Tier } from "./tiers.ts";
@@ -36,8 +36,31 @@ Deno.test("plan: the short tier keeps its size however many suites there are, an
   const required = filesOf(jobs.filter(({ isRequired }) => isRequired));
   assert.deepEqual(
     required.toSorted(),
-    TESTS.filter((file) => ALWAYS.some(({ place }) => file.startsWith(place))),
+    TESTS.filter((file) => !isHeavy(file) || ALWAYS.some(({ place }) => file.startsWith(place))),
   );
+});
+
+Deno.test("plan: the quick tier skips nothing for lack of time", () => {
+  assert.deepEqual(planOf(QUICK).jobs.filter(({ isRequired }) => !isRequired), []);
+});
+
+Deno.test("plan: the seed of the nemesis follows from the commit", () => {
+  const seed = (commit: string) =>
+    planOf(SHORT, commit).jobs.find(({ name }) => name.endsWith("nemesis_test.ts"))!.seed;
+  assert.equal(seed("a"), seed("a"));
+  assert.notEqual(seed("a"), seed("b"));
+});
+
+Deno.test("plan: parts and paths of --all are jobs of the whole run, and the parts have each job once", () => {
+  const { jobs } = planOf(ALL);
+  const names = (some: readonly Job[]) => some.map(({ name }) => name).sort();
+  assert.deepEqual(names([1, 2, 3].flatMap((part) => partOf(jobs, part, 3))), [...new Set(names(jobs))]);
+  const named = plan(SOURCES, {
+    tier: ALL,
+    paths: ["lib/glob_test.ts"],
+    history: { commit: "a", changed: [] },
+  });
+  assert.deepEqual(named.jobs, jobs.filter(({ files }) => files.includes("lib/glob_test.ts")));
 });
 
 Deno.test("plan: a new unit test is in the quick tier, and a new file of tests/ is not", () => {

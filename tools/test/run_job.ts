@@ -3,7 +3,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { type Case, casesOf } from "./junit.ts";
 import type { Job } from "./plan.ts";
 import { StuckWatch } from "./stuck_watch.ts";
-import { cpuMsOf, processesWith } from "./surroundings.ts";
+import { cpuMsOf, endLeftovers, kill, processesWith } from "./surroundings.ts";
 
 /** What came of a job. */
 export interface Outcome {
@@ -74,6 +74,7 @@ export async function runJob(
       NO_COLOR: "1",
       TMPDIR: temporary,
       [mark.name]: mark.value,
+      ...(job.seed === undefined ? {} : { LUX9_SEED: Deno.env.get("LUX9_SEED") ?? String(job.seed) }),
       ...(many ? { LUX9_TEST_MANY: "1" } : {}),
     },
     stdin: "null",
@@ -119,6 +120,7 @@ export async function runJob(
   const outcome = job.files.length > 0 ? judge(cases, job.files, text, job.filtered) : noTests(code);
   const failures = [...outcome.failures];
   if (code !== 0 && failures.length === 0) failures.push(`ended with code ${code}, outside of a test`);
+  failures.push(...await endLeftovers(mark.name, mark.value));
   const cpuMs = childrenMs(await Deno.readTextFile(times).catch(() => ""));
   return { ...outcome, failures, name: job.name, output: text, elapsedMs: Date.now() - started, cpuMs };
 }
@@ -217,12 +219,4 @@ function skipReason(lines: readonly string[], name: string): string | undefined 
 
 async function gather(stream: ReadableStream<Uint8Array>, output: string[]): Promise<void> {
   for await (const text of stream.pipeThrough(new TextDecoderStream())) output.push(text);
-}
-
-function kill(pid: number, signal: Deno.Signal): void {
-  try {
-    Deno.kill(pid, signal);
-  } catch {
-    // It has ended meanwhile.
-  }
 }

@@ -1,5 +1,29 @@
 /** What the tiers know of test files. A `place` is the beginning of their paths: a file, or a folder with its slash. */
 
+/** An end-to-end test of each feature. Most run the feature's page of the manual, which takes one node for all of its examples. */
+const FEATURES: readonly string[] = [
+  ...`advice agreed ask attestation borrow copies cpu devices dotfiles encryption exec hosting http kv_and_queue mcp mesh net
+  plain_folders policies readme releases search servers supervisor swapping trees typescript vaults views volumes`
+    .split(/\s+/).map((page) => `tests/docs/${page}_test.ts`),
+  "tests/configuration/commands_test.ts",
+  "tests/exec/enter_test.ts",
+  "tests/http/share_test.ts",
+  "tests/image/remote_admin_test.ts",
+  "tests/page/node_views_test.ts",
+  "tests/scenarios/translator_commands_test.ts",
+  "tests/terminal/",
+  "tests/update/one_node_test.ts",
+  "tests/webdav/webdav_test.ts",
+];
+
+/** These take their seed from the commit. The other random tests have fixed seeds. */
+export const SEEDED: readonly string[] = [
+  "tests/crash/crash_test.ts",
+  "tests/crash/power_loss_test.ts",
+  "tests/nemesis/nemesis_test.ts",
+  "tests/swaps/soak_test.ts",
+];
+
 /** The short tier runs these at every commit; with `only`, the tests of a file whose names have that text. */
 export const ALWAYS: readonly (
   | { readonly place: string; readonly only?: undefined; readonly cpuSec?: undefined }
@@ -23,6 +47,7 @@ export const ALWAYS: readonly (
   { place: "tests/install/install_test.ts" },
   { place: "tests/isolation/isolation_test.ts" },
   { place: "tests/docs/grid_test.ts" },
+  ...FEATURES.map((place) => ({ place })),
 ];
 
 /** A file that takes more processor time is heavy: `./lux9 test` leaves it out, and the short tier rotates it. */
@@ -461,4 +486,5 @@ export const PLACES: readonly string[] = [
   ...Object.keys(CPU_SEC),
   ...Object.entries(WATCHED).flat(2),
   ...SELF_CONTAINED,
+  ...SEEDED,
 ];

@@ -2,7 +2,7 @@
 
 const MARK = "LUX9_TEST_RUN";
 /** How long what is ending anyway may take. */
-const GRACE_MS = 3000;
+const GRACE_MS = 20_000;
 
 export class Surroundings {
   readonly #run = crypto.randomUUID().slice(0, 8);
@@ -28,15 +28,7 @@ export class Surroundings {
 
   /** What was left behind, a sentence each. Processes are ended, and mounts in the temporary folder let go. */
   async after(): Promise<string[]> {
-    const problems: string[] = [];
-    for (const { pid, command } of await this.#lastingProcesses()) {
-      problems.push(`process ${pid} still runs: ${command}`);
-      try {
-        Deno.kill(pid, "SIGKILL");
-      } catch {
-        // It has ended meanwhile.
-      }
-    }
+    const problems = await endLeftovers(MARK, this.#run);
     for (const mount of added(this.mounts, await mountPoints()).reverse()) {
       // Other programs mount things elsewhere at the same time.
       if (!mount.startsWith(this.temporary + "/")) continue;
@@ -53,14 +45,25 @@ export class Surroundings {
     if (!stillMounted) await Deno.remove(this.temporary, { recursive: true });
     return problems;
   }
+}
 
-  async #lastingProcesses(): Promise<Process[]> {
-    const until = Date.now() + GRACE_MS;
-    for (;;) {
-      const found = await processesWith(MARK, this.#run);
-      if (found.length === 0 || Date.now() > until) return found;
-      await new Promise((done) => setTimeout(done, 100));
-    }
+/** Ends the processes with this mark that outlast the grace time, and returns a sentence for each. */
+export async function endLeftovers(name: string, value: string): Promise<string[]> {
+  const until = Date.now() + GRACE_MS;
+  let found = await processesWith(name, value);
+  while (found.length > 0 && Date.now() < until) {
+    await new Promise((done) => setTimeout(done, 100));
+    found = await processesWith(name, value);
+  }
+  for (const { pid } of found) kill(pid, "SIGKILL");
+  return found.map(({ pid, command }) => `process ${pid} still runs: ${command}`);
+}
+
+export function kill(pid: number, signal: Deno.Signal): void {
+  try {
+    Deno.kill(pid, signal);
+  } catch {
+    // It has ended meanwhile.
   }
 }
 

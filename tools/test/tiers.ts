@@ -14,12 +14,12 @@ export interface Tier {
 
 const MINUTE = 60_000;
 
-/** `./lux9 test`, which people wait for. Its jobs are short, so that only one that hangs outlasts the budget. */
+/** `./lux9 test`, which people wait for. A fixed set: a slow machine takes longer, and skips nothing. */
 export const QUICK: Tier = {
   checks: false,
   heavy: "none",
-  budgetMs: 3.75 * MINUTE,
-  deadlineMs: 10 * MINUTE,
+  budgetMs: Infinity,
+  deadlineMs: Infinity,
   jobMsMax: 5 * MINUTE,
 };
 
@@ -33,7 +33,7 @@ export const SHORT: Tier = {
 };
 
 /** The processor time that the short tier plans for, in the seconds of suites.ts. */
-export const SHORT_CPU_SEC = 1200;
+export const SHORT_CPU_SEC = 1700;
 
 /** `./lux9 test --all`. */
 export const ALL: Tier = {

@@ -3,6 +3,8 @@ import fc from "fast-check";
 import { parseManifest } from "../manifest/mod.ts";
 import { argvOf, formatPipeline, parsePipeline } from "./mod.ts";
 
+fc.configureGlobal({ seed: 1 });
+
 Deno.test("parsePipeline reads names, arguments and stages", () => {
   deepStrictEqual(parsePipeline("gunzip,csv2json,jq:.[0]"), [
     { name: "gunzip", args: [] },

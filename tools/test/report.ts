@@ -1,0 +1,60 @@
+/** The lines that a run prints. */
+import { dirname, relative } from "node:path";
+import type { Job } from "./plan.ts";
+import { hasPassed, type Standing } from "./results.ts";
+import type { Judgement, Outcome } from "./run_job.ts";
+
+export function printJobs(jobs: readonly Job[]): void {
+  for (const { name, cpuSec, isRequired } of jobs) {
+    console.log(
+      `${String(Math.round(cpuSec)).padStart(4)} s  ${name}${isRequired ? "" : " (if time allows)"}`,
+    );
+  }
+}
+
+export function printLeftOut(leftOut: readonly string[]): void {
+  if (leftOut.length === 0) return;
+  console.log(`\nThis tier leaves out ${leftOut.length} files. Name them, or run everything with --all:`);
+  for (const [folder, files] of Map.groupBy(leftOut, dirname)) {
+    console.log(`  ${folder}/: ${files.map((file) => relative(folder, file)).join(" ")}`);
+  }
+}
+
+export function printOutcome(outcome: Outcome, isVerbose: boolean): void {
+  const { name, passed, failures, skips, output, elapsedMs = 0, cpuMs = 0 } = outcome;
+  const counts = [`${passed} passed`];
+  if (failures.length > 0) counts.push(`${failures.length} failed`);
+  if (skips.length > 0) counts.push(`${skips.length} skipped`);
+  if (failures.length > 0 || isVerbose) console.log(output.trimEnd());
+  const times = `${seconds(elapsedMs)}, processor ${seconds(cpuMs)}`;
+  console.log(`${failures.length > 0 ? "FAIL " : "ok   "} ${name}: ${counts.join(", ")} (${times})`);
+}
+
+export function printTimes(outcomes: readonly Outcome[], elapsedMs: number): void {
+  const cpuMs = outcomes.reduce((sum, outcome) => sum + (outcome.cpuMs ?? 0), 0);
+  console.log(`\n${seconds(elapsedMs)} in all, ${seconds(cpuMs)} of processor time`);
+}
+
+export function printStanding({ results, notRun }: Standing, version: string): void {
+  const passed = results.filter(hasPassed).length;
+  console.log(
+    `Jobs of --all at ${version}: ${passed} have passed, ${
+      results.length - passed
+    } have failed, ${notRun.length} have not run`,
+  );
+}
+
+/** Prints the skips, the failures and the closing line. Returns whether tests ran and none failed. */
+export function printTotals(results: readonly (Judgement & { readonly name: string })[]): boolean {
+  const skips = results.flatMap((result) => result.skips);
+  const failures = results.flatMap(({ name, failures }) => failures.map((failure) => `${name}: ${failure}`));
+  const passed = results.reduce((sum, result) => sum + result.passed, 0);
+  for (const skip of skips) console.log(`SKIP ${skip}`);
+  for (const failure of failures) console.log(`FAIL ${failure}`);
+  console.log(`${passed} passed, ${failures.length} failed, ${skips.length} skipped`);
+  return failures.length === 0 && passed > 0;
+}
+
+function seconds(ms: number): string {
+  return `${(ms / 1000).toFixed(1)} s`;
+}
