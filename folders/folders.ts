@@ -5,7 +5,7 @@ import { type CallMessage, Calls, type Remote } from "./calls.ts";
 import type { FolderSync, SyncOptions } from "./engine/folder_sync.ts";
 import type { TreeAccess } from "./tree/tree_access.ts";
 import { TreeSide } from "./tree/tree_side.ts";
-import type { FolderSpec, FolderStatus } from "./types.ts";
+import type { FolderProgress, FolderSpec, FolderStatus } from "./types.ts";
 import type { WorkerCalls } from "./worker.ts";
 
 /** A folder that is being synced. The promises resolve when nothing is left that can be done now. */
@@ -13,6 +13,8 @@ export interface RunningFolder {
   /** Why it is not in sync, if that needs attention. */
   readonly trouble: string | undefined;
   status(): Promise<FolderStatus>;
+  /** Cheaper than `status`. It does not answer while the Worker waits for a disk. */
+  progress(): Promise<FolderProgress>;
   /** Waits for the changes that have been noticed. */
   settled(): Promise<void>;
   /** Compares the folder with the index, and unless `withTree` is false, the tree too. */
@@ -51,6 +53,7 @@ export function idleStatus(state: FolderStatus["state"], reason?: string): Folde
     deletions: { folder: 0, tree: 0 },
     problems: NONE,
     unsynced: NONE,
+    failures: 0,
   };
 }
 
@@ -116,6 +119,7 @@ export class Folders {
         return await within(STATUS_MS, Promise.try(() => sync().status()).catch(() => undefined)) ??
           idleStatus("failing", troubleOf() ?? "A folder's disk does not answer");
       },
+      progress: async () => (tell(), await sync().progress()),
       settled: async () => (tell(), await sync().settled()),
       scan: async (withTree = true) => (tell(), await sync().scan(withTree)),
       confirm: async () => await sync().confirm(),

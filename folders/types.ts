@@ -40,8 +40,21 @@ export interface FolderStatus {
   /** Names that are skipped, or whose changes the direction or `admit` keeps back. The lists show the first 100. */
   readonly problems: Notes;
   readonly unsynced: Notes;
+  /** How many of `problems` are failures. The others are skipped by a rule, such as a mount in the folder. */
+  readonly failures: number;
   /** Set where inotify cannot see all changes. */
   readonly scanSeconds?: number;
+}
+
+/** How far the engine has come. The times are by a clock that never goes back. */
+export interface FolderProgress extends Pick<FolderStatus, "state" | "reason" | "failures"> {
+  readonly nowMs: number;
+  /** A pass has looked at each change that was noticed before this time. */
+  readonly lookedMs: number;
+  /** Each change that was noticed or put off before this time is copied, held, or listed as a problem. */
+  readonly copiedMs: number;
+  /** Grows while the engine works. */
+  readonly steps: number;
 }
 
 export interface Notes {

@@ -1,4 +1,4 @@
-import { type BackOff, backOffMs, Errno, type NineError } from "../../os/mod.ts";
+import { type BackOff, backOffMs, Errno, NineError } from "../../os/mod.ts";
 import { split } from "../entry.ts";
 import type { Notes, Side } from "../types.ts";
 import { Look, type Marks } from "./marks.ts";
@@ -13,9 +13,10 @@ export type Item =
     readonly sinceMs: number;
     readonly reason?: string;
     readonly isHarmless?: boolean;
+    readonly isFailure?: boolean;
   }
   /** Looked at again when it changes. */
-  | { readonly kind: "skipped" | "unsynced"; readonly reason: string }
+  | { readonly kind: "skipped" | "unsynced"; readonly reason: string; readonly isFailure?: boolean }
   /** `side` still has the files. */
   | { readonly kind: "deletion"; readonly side: Side; readonly files: number; readonly sinceMs: number };
 
@@ -31,6 +32,13 @@ const RACES: readonly number[] = [
 ];
 const QUIET_TRIES = 6;
 const SHOWN_MAX = 100;
+
+/** The folder's file system cannot hold a name. It is skipped, which is no failure. */
+export class UnfitName extends NineError {
+  constructor(why: string) {
+    super("EINVAL", `This file system cannot hold the name: ${why}`);
+  }
+}
 
 /** The paths of a folder that are not in sync. It is not stored: the scan at a start finds them again. */
 export class Backlog {
@@ -52,12 +60,14 @@ export class Backlog {
     this.#reviewed.clear();
   }
 
-  failed(path: string, { errno, message }: NineError): void {
+  failed(path: string, error: NineError): void {
+    const { errno, message } = error;
     const { tries, sinceMs } = this.#retried(path);
     const isRace = RACES.includes(errno);
     const dueMs = performance.now() + Math.max(isRace ? 0 : 1000, backOffMs(RETRY, tries));
     const reason = isRace && tries <= QUIET_TRIES ? undefined : message;
-    this.#items.set(path, { kind: "retry", dueMs, tries, sinceMs, reason });
+    const isFailure = reason !== undefined && !(error instanceof UnfitName);
+    this.#items.set(path, { kind: "retry", dueMs, tries, sinceMs, reason, isFailure });
   }
 
   /** Looks at the path again after a time. */
@@ -78,8 +88,8 @@ export class Backlog {
       : { tries: 1, sinceMs: performance.now() };
   }
 
-  note(path: string, kind: "skipped" | "unsynced", reason: string): void {
-    this.#items.set(path, { kind, reason });
+  note(path: string, kind: "skipped" | "unsynced", reason: string, { isFailure = false } = {}): void {
+    this.#items.set(path, { kind, reason, isFailure });
   }
 
   deleted(path: string, side: Side, files: number): void {
@@ -117,6 +127,17 @@ export class Backlog {
         item.kind === "retry" && !(isQuiet && item.reason) ? Math.min(first, item.dueMs) : first,
       Infinity,
     );
+  }
+
+  /** The number of failed paths, and since when the oldest change waits that is not listed as a problem. */
+  tally(): { failures: number; sinceMs: number } {
+    let [failures, sinceMs] = [0, Infinity];
+    for (const item of this.#all().values()) {
+      if (item.kind === "deletion" || item.kind === "retry" && (item.isHarmless || !item.reason)) {
+        sinceMs = Math.min(sinceMs, item.sinceMs);
+      } else if (item.isFailure) failures++;
+    }
+    return { failures, sinceMs };
   }
 
   notes(list: "problems" | "unsynced"): Notes {

@@ -4,7 +4,7 @@ import { Replacer } from "../disk/replacer.ts";
 import type { Watcher, Watches } from "../disk/watches.ts";
 import { split } from "../entry.ts";
 import type { TreeCalls } from "../tree/tree_side.ts";
-import type { FolderSpec, FolderStatus } from "../types.ts";
+import type { FolderProgress, FolderSpec, FolderStatus } from "../types.ts";
 import { Backlog } from "./backlog.ts";
 import { BaseIndex } from "./base_index.ts";
 import { DeletionGuard } from "./deletion_guard.ts";
@@ -74,6 +74,9 @@ export class FolderSync implements Watcher {
   #acceptsOther = false;
   #isUnwatched = false;
   #trouble: string | undefined;
+  /** When the oldest change was noticed that waits for the next round, and the oldest of the running round. */
+  readonly #noticedMs = { next: Infinity, running: Infinity };
+  #steps = 0;
 
   constructor(
     options: SyncOptions,
@@ -158,8 +161,31 @@ export class FolderSync implements Watcher {
       // The next pass meets the same error, and reports it.
     }
     const [problems, unsynced] = [this.#backlog.notes("problems"), this.#backlog.notes("unsynced")];
-    const { state = this.#isSettled() ? "synced" : "syncing", reason } = this.#troubled() ?? {};
-    return { state, reason, ...totals, deletions: { ...this.#held }, problems, unsynced, scanSeconds };
+    const { state, reason, failures } = this.progress();
+    return {
+      state,
+      reason,
+      ...totals,
+      deletions: { ...this.#held },
+      problems,
+      unsynced,
+      failures,
+      scanSeconds,
+    };
+  }
+
+  progress(): FolderProgress {
+    this.#watches.read();
+    const { failures, sinceMs } = this.#backlog.tally();
+    const isSynced = this.#isSettled() && sinceMs === Infinity;
+    const { state = isSynced ? "synced" : "syncing", reason } = this.#troubled() ?? {};
+    const { next, running } = this.#noticedMs;
+    const [nowMs, lookedMs, copiedMs] = [
+      performance.now(),
+      Math.min(next, running),
+      Math.min(next, running, state === "held" ? Infinity : sinceMs),
+    ].map((ms, _, [now]) => performance.timeOrigin + Math.min(ms, now));
+    return { state, reason, failures, nowMs, lookedMs, copiedMs, steps: this.#steps };
   }
 
   #troubled(): { state?: FolderStatus["state"]; reason: string } | undefined {
@@ -209,6 +235,7 @@ export class FolderSync implements Watcher {
 
   #mark(path: string, look: number, afterMs: number): void {
     this.#marks.add(path, look);
+    if (this.#noticedMs.next === Infinity) this.#noticedMs.next = performance.now();
     if (!this.#failure) this.#schedule(afterMs);
     else if (this.#dueMs === Infinity) this.#schedule(AFTER_FAILURE.firstMs);
   }
@@ -231,6 +258,7 @@ export class FolderSync implements Watcher {
   async #run(): Promise<void> {
     const startMs = performance.now();
     for (const waiter of this.#waiters) waiter.rounds++;
+    [this.#noticedMs.running, this.#noticedMs.next] = [this.#noticedMs.next, Infinity];
     try {
       await this.#round().catch((thrown) => {
         if (!BaseIndex.isDamage(thrown)) throw thrown;
@@ -246,6 +274,8 @@ export class FolderSync implements Watcher {
       this.#marks.add("", Look.ALL);
     }
     this.#running = undefined;
+    this.#noticedMs.running = Infinity;
+    if (this.#marks.isEmpty) this.#noticedMs.next = Infinity;
     if (this.#stopping.signal.aborted) return;
     const nowMs = performance.now();
     this.#restedMs = nowMs + Math.min(3 * (nowMs - startMs), 60_000);
@@ -359,6 +389,7 @@ export class FolderSync implements Watcher {
       ...{ tree: this.#tree, backlog: this.#backlog, replacer: this.#replacer, only: this.#only },
       signal: this.#stopping.signal,
       mark: (path, look) => this.#mark(path, look, 0),
+      onStep: () => void this.#steps++,
       watch: (dir) =>
         void (this.#isUnwatched = !this.#watches.add(this, disk.directory(dir), dir) || this.#isUnwatched),
     });

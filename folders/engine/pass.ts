@@ -27,6 +27,8 @@ export interface PassOptions {
   /** Has a later pass look at a path. */
   mark(path: string, look: number): void;
   watch(dir: string): void;
+  /** Called for each block of work. */
+  onStep(): void;
 }
 
 /** A file that waits under a temporary name until its contents are durable. */
@@ -119,6 +121,7 @@ export class Pass {
   /** Call between blocks of work. Other folders and inotify have their turn here. */
   breathe(): Promise<void> | undefined {
     this.is.signal.throwIfAborted();
+    this.is.onStep();
     if (performance.now() < this.#breathedMs + SLICE_MS) return undefined;
     killPoint();
     return setImmediate().then(() => void (this.#breathedMs = performance.now()));

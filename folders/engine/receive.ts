@@ -1,6 +1,6 @@
 import { AT, c } from "../../os/libc/mod.ts";
 import { EMPTY } from "../../servers/host/libc/mod.ts";
-import { Errno, errnoOf, NineError } from "../../os/mod.ts";
+import { Errno, errnoOf } from "../../os/mod.ts";
 import { attempt } from "../disk/disk.ts";
 import { type LocalFile, racyMs } from "../disk/local_file.ts";
 import { BLOCK_BYTES, blockCount, changedMeanwhile, hashAt, hashOf, isHashOfZeros, split } from "../entry.ts";
@@ -9,6 +9,7 @@ import { attributesFor } from "./attributes.ts";
 import type { Base } from "./base_index.ts";
 import { Look } from "./marks.ts";
 import type { Pass } from "./pass.ts";
+import { UnfitName } from "./backlog.ts";
 import { isSteady, type Name, recorded, sameBlocks, type Seen } from "./seen.ts";
 
 /** A file under its temporary name. */
@@ -69,7 +70,7 @@ export async function receiveFile(
 export function named(pass: Pass, path: string, id: string | undefined, give: () => void): void {
   const { disk } = pass.is;
   const [dir, name] = split(path);
-  const refusal = (why: string) => new NineError("EINVAL", `This file system cannot hold the name: ${why}`);
+  const refusal = (why: string) => new UnfitName(why);
   try {
     give();
   } catch (thrown) {

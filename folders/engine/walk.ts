@@ -110,7 +110,9 @@ class Visit {
     const { disk, backlog } = this.#pass.is;
     const { path } = this.#dir;
     const unnamed = () =>
-      backlog.note(childOf(path, "?"), "skipped", "A long name that is not UTF-8: rename it");
+      backlog.note(childOf(path, "?"), "skipped", "A long name that is not UTF-8: rename it", {
+        isFailure: true,
+      });
     this.#local = disk.list(path, unnamed);
   }
 
