@@ -8,3 +8,4 @@ export { Folders, idleStatus, type RunningFolder } from "./folders.ts";
 export type { TreeAccess, VolumeAccess } from "./tree/tree_access.ts";
 export type { Direction, FolderProgress, FolderSpec, FolderStatus, IncomingChange, Notes } from "./types.ts";
 export { IGNORE_FILE, IgnoreRules } from "./engine/ignore_rules.ts";
+export { COMPANIONS, splitCompanion } from "../state/store/sqlite_files.ts";

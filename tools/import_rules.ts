@@ -35,6 +35,7 @@ export const SIDE_DOORS: readonly string[] = [
   "servers/host/libc/mod.ts",
   "servers/host/mounts/mount_table.ts",
   "servers/remote/handover/mod.ts",
+  "state/store/sqlite_files.ts",
   "state/volume/for_worker.ts",
   "supervisor/confine/for_sandbox.ts",
   "supervisor/confine/schema.ts",
@@ -444,7 +445,7 @@ export const IMPORT_RULES: readonly ImportRule[] = [
   },
   {
     part: "folders",
-    mayImport: ["9p", "supervisor", "servers/host", "state/entries"],
+    mayImport: ["9p", "supervisor", "servers/host", "state/entries", "state/store"],
     reason: "it syncs with a tree that is handed to it; node/folders knows the volumes",
   },
   {

@@ -149,6 +149,17 @@ export class Disk implements Disposable {
     );
   }
 
+  isOpenForWriting(path: string): boolean {
+    using file = this.open(path);
+    return file.isOpenForWriting();
+  }
+
+  /** The start of a regular file, at most one block. */
+  head(path: string, bytesMax: number): Uint8Array {
+    using file = this.open(path);
+    return file.readBlock(0, Math.min(file.entry.size, bytesMax));
+  }
+
   /** Creates a regular file that only its owner can read. */
   create(path: string): LocalFile {
     const flags = OPEN.RDWR | OPEN.CREAT | OPEN.EXCL | OPEN.CLOEXEC;

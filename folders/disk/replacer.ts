@@ -1,6 +1,7 @@
 import { Errno, errnoOf, NineError } from "../../os/mod.ts";
 import { RENAME_EXCHANGE, RENAME_NOREPLACE } from "../../os/libc/mod.ts";
 import { type Author, conflictName } from "../../state/entries/mod.ts";
+import { COMPANION_BYTES_MAX } from "../../state/store/sqlite_files.ts";
 import { blockCount, changedMeanwhile, childOf, hashOf, split } from "../entry.ts";
 import type { Entry } from "../types.ts";
 import { attempt, Disk } from "./disk.ts";
@@ -67,6 +68,11 @@ export class Replacer {
       disk.rename(staged, aside, 0);
       try {
         swap(disk, aside, path, this.#asideOf(path, old, entry));
+        // A program that has just opened a database would write its journal beside the new one.
+        if (old.kind === "file" && attempt(() => disk.isOpenForWriting(aside))) {
+          swap(disk, aside, path, this.#asideOf(path, old, entry));
+          throw openForWriting();
+        }
       } catch (thrown) {
         attempt(() => this.#settle(disk, aside, path));
         throw thrown;
@@ -103,7 +109,7 @@ export class Replacer {
 
   conflictPath(path: string): string {
     const [dir, name] = split(path);
-    return childOf(dir, conflictName(name, this.author, random()));
+    return childOf(dir, conflictName(name, this.author, random(), COMPANION_BYTES_MAX));
   }
 
   /** Finishes what an interrupted run left under a temporary name. */
@@ -116,10 +122,7 @@ export class Replacer {
   }
 
   #checkIdle(disk: Disk, path: string, old: Entry): void {
-    using file = old.kind === "file" ? disk.open(path) : undefined;
-    if (file?.isOpenForWriting()) {
-      throw openForWriting();
-    }
+    if (old.kind === "file" && disk.isOpenForWriting(path)) throw openForWriting();
     const now = disk.stat(path);
     if (now?.id !== old.id || now.mode !== old.mode || printOf(now) !== printOf(old)) {
       throw changedMeanwhile(path);

@@ -17,8 +17,17 @@ export type Item =
   }
   /** Looked at again when it changes. */
   | { readonly kind: "skipped" | "unsynced"; readonly reason: string; readonly isFailure?: boolean }
-  /** `side` still has the files. */
-  | { readonly kind: "deletion"; readonly side: Side; readonly files: number; readonly sinceMs: number };
+  | Deletion;
+
+export interface Deletion {
+  readonly kind: "deletion";
+  /** The side that still has the files. */
+  readonly side: Side;
+  readonly files: number;
+  readonly sinceMs: number;
+  /** A program has cleaned up after itself. Such a deletion is neither counted nor held. */
+  readonly isRoutine: boolean;
+}
 
 const RETRY: BackOff = { firstMs: 25, lastMs: 15_000 };
 /** Usually the trace of a program that is working in the folder. */
@@ -42,6 +51,8 @@ export class UnfitName extends NineError {
 
 /** The paths of a folder that are not in sync. It is not stored: the scan at a start finds them again. */
 export class Backlog {
+  /** The paths whose item stands for a database with its journals. */
+  readonly databases = new Set<string>();
   readonly #items = new Map<string, Item>();
   /** The items that the running pass is looking at again. */
   readonly #reviewed = new Map<string, Item>();
@@ -57,6 +68,7 @@ export class Backlog {
   }
 
   end(): void {
+    for (const path of this.databases) if (!this.#items.has(path)) this.databases.delete(path);
     this.#reviewed.clear();
   }
 
@@ -92,10 +104,10 @@ export class Backlog {
     this.#items.set(path, { kind, reason, isFailure });
   }
 
-  deleted(path: string, side: Side, files: number): void {
+  deleted(path: string, side: Side, files: number, isRoutine: boolean): void {
     const before = this.#reviewed.get(path) ?? this.#items.get(path);
     const sinceMs = before?.kind === "deletion" ? before.sinceMs : performance.now();
-    this.#items.set(path, { kind: "deletion", side, files, sinceMs });
+    this.#items.set(path, { kind: "deletion", side, files, sinceMs, isRoutine });
   }
 
   /** Drops the item of a path that has been renamed, or is decided in passing. */
@@ -104,8 +116,8 @@ export class Backlog {
   }
 
   /** The deletions that wait, without those below a directory that is among them. */
-  deletions(side: Side): Map<string, Item & { kind: "deletion" }> {
-    const found = new Map<string, Item & { kind: "deletion" }>();
+  deletions(side: Side): Map<string, Deletion> {
+    const found = new Map<string, Deletion>();
     const all = this.#all();
     for (const [path, item] of all) {
       if (item.kind !== "deletion" || item.side !== side) continue;
@@ -114,6 +126,12 @@ export class Backlog {
       if (above === "") found.set(path, item);
     }
     return found;
+  }
+
+  retries(): { readonly path: string; readonly reason?: string }[] {
+    return [...this.#items].flatMap(([path, item]) =>
+      item.kind === "retry" ? [{ path, reason: item.reason }] : []
+    );
   }
 
   pathsOf(kind: Item["kind"]): string[] {

@@ -6,6 +6,20 @@ export function isLarge(deleted: number, total: number): boolean {
   return deleted >= 10 && deleted > total / 4 || deleted >= 3 && deleted >= total;
 }
 
+/** The usual endings, and the locks of LibreOffice, Microsoft Office, Emacs, Firefox and Chromium. */
+const LOCK = /(^|[._-])(lock|lck|lockfile|pid)$|^\.~lock\..*#$|^~\$|^\.#|^\.parentlock$|^SingletonLock$/is;
+/** A lock names at most its owner. */
+const LOCK_BYTES_MAX = 1024;
+/** These list the versions of a project's packages. */
+const PACKAGE_LIST =
+  /^(bun|cargo|composer|deno|flake|gemfile|mix|pdm|pipfile|podfile|poetry|pubspec|uv|yarn)\.lock$/i;
+const VIM_SWAP = /^\..+\.sw[m-p]$/s;
+
+/** Whether a file only says that a program is at work. Left behind on another node, it would lock that program out. */
+export function isLockFile(name: string, size: number): boolean {
+  return VIM_SWAP.test(name) || size <= LOCK_BYTES_MAX && LOCK.test(name) && !PACKAGE_LIST.test(name);
+}
+
 /** Decides whether the deletions on one side may be copied to the other. */
 export class DeletionGuard {
   /** Deletions that a user has confirmed, and that have not been made yet. */

@@ -1,15 +1,17 @@
 import { backOffMs, Errno, errnoOf, NineError, reasonOf } from "../../os/mod.ts";
+import { splitCompanion } from "../../state/store/sqlite_files.ts";
 import { attempt, Disk } from "../disk/disk.ts";
 import { Replacer } from "../disk/replacer.ts";
 import type { Watcher, Watches } from "../disk/watches.ts";
 import { split } from "../entry.ts";
 import type { TreeCalls } from "../tree/tree_side.ts";
 import type { FolderProgress, FolderSpec, FolderStatus } from "../types.ts";
-import { Backlog } from "./backlog.ts";
+import { Backlog, type Deletion } from "./backlog.ts";
 import { BaseIndex } from "./base_index.ts";
 import { DeletionGuard } from "./deletion_guard.ts";
 import { Look, Marks } from "./marks.ts";
 import { Pass } from "./pass.ts";
+import { noteJournalsSeen } from "./stale_journal.ts";
 import { walk } from "./walk.ts";
 
 export interface SyncOptions extends Omit<FolderSpec, "admit"> {
@@ -95,7 +97,11 @@ export class FolderSync implements Watcher {
   }
 
   noticed(path: string, { isDeep, isOngoing }: { isDeep: boolean; isOngoing: boolean }): void {
-    if (this.#only !== undefined && path !== "" && path.split("/", 1)[0] !== this.#only) return;
+    const only = this.#only;
+    if (
+      only !== undefined && path !== "" && path.split("/", 1)[0] !== only &&
+      splitCompanion(path).database !== only
+    ) return;
     if (path.includes(".lux9-new-") || path.includes(".lux9-old-")) return;
     this.#mark(path, isDeep ? Look.FOLDER_BELOW : 0, isOngoing ? WRITING_MS : GATHER_MS);
   }
@@ -140,7 +146,9 @@ export class FolderSync implements Watcher {
   /** Undoes the held deletions, and the changes that the direction keeps back. Without a base, both sides keep all they have. */
   revert(): Promise<void> {
     const paths = SIDES.flatMap((side) =>
-      this.#held[side] > 0 ? [...this.#backlog.deletions(side).keys()] : []
+      this.#held[side] > 0
+        ? [...this.#backlog.deletions(side)].flatMap(([path, { isRoutine }]) => isRoutine ? [] : [path])
+        : []
     );
     if ((this.#options.direction ?? "both") !== "both") paths.push(...this.#backlog.pathsOf("unsynced"));
     this.#orders.push((index) => {
@@ -303,7 +311,8 @@ export class FolderSync implements Watcher {
     if (isScan) this.#isUnwatched = disk.isShared;
     const isFull = isScan && (this.#marks.look & Look.TREE_BELOW) !== 0;
     const wasUnwatched = this.#isUnwatched;
-    await this.#pass(disk, index, new Set());
+    await this.#pass(disk, index, new Map());
+    if (isFull) noteJournalsSeen(index);
     if (isFull || this.#isUnwatched && !wasUnwatched) {
       this.#scanDueMs = performance.now() + (this.#isUnwatched ? UNWATCHED_SCAN_MS : SCAN_MS);
     }
@@ -371,7 +380,7 @@ export class FolderSync implements Watcher {
     }
   }
 
-  async #pass(disk: Disk, index: BaseIndex, deleting: ReadonlySet<string>): Promise<void> {
+  async #pass(disk: Disk, index: BaseIndex, deleting: ReadonlyMap<string, Deletion>): Promise<void> {
     const { direction = "both", hasAdmit } = this.#options;
     const root = realPath(this.#root);
     const excluded = this.#options.excluded.flatMap((one) =>
@@ -390,6 +399,7 @@ export class FolderSync implements Watcher {
       signal: this.#stopping.signal,
       mark: (path, look) => this.#mark(path, look, 0),
       onStep: () => void this.#steps++,
+      laterMarks: () => (this.#watches.read(), this.#marks),
       watch: (dir) =>
         void (this.#isUnwatched = !this.#watches.add(this, disk.directory(dir), dir) || this.#isUnwatched),
     });
@@ -409,8 +419,8 @@ export class FolderSync implements Watcher {
   }
 
   /** The deletions that may be made now. Notes those that are held, and when the others are due. */
-  async #dueDeletions(index: BaseIndex): Promise<Set<string>> {
-    const due = new Set<string>();
+  async #dueDeletions(index: BaseIndex): Promise<Map<string, Deletion>> {
+    const due = new Map<string, Deletion>();
     this.#deletionsDueMs = Infinity;
     for (const side of SIDES) {
       const waiting = this.#backlog.deletions(side);
@@ -419,21 +429,18 @@ export class FolderSync implements Watcher {
         continue;
       }
       if (side === "folder") await this.#learnConfirmed(index);
-      let [files, firstMs, lastMs] = [0, Infinity, 0];
-      for (const item of waiting.values()) {
-        files += item.files;
-        [firstMs, lastMs] = [Math.min(firstMs, item.sinceMs), Math.max(lastMs, item.sinceMs)];
-      }
-      const nowMs = performance.now();
-      const dueMs = Math.min(lastMs + DELETION_MS, firstMs + DELETION_MS_MAX);
-      const total = index.totals().files;
-      const isHeld = this.#guards[side].holds(files, total, nowMs);
-      this.#held[side] = isHeld && (dueMs <= nowMs || this.#held[side] > 0) ? files : 0;
-      if (this.#held[side] > 0) continue;
+      const all = [...waiting];
+      const files = all.reduce((sum, [, item]) => sum + (item.isRoutine ? 0 : item.files), 0);
+      const [nowMs, total] = [performance.now(), index.totals().files];
+      const isHeld = this.#guards[side].holds(files, total, nowMs) &&
+        (this.#held[side] > 0 || dueMsOf(all) <= nowMs);
+      this.#held[side] = isHeld ? files : 0;
+      const passing = isHeld ? all.filter(([, item]) => item.isRoutine) : all;
+      const dueMs = dueMsOf(passing);
       if (dueMs > nowMs) this.#deletionsDueMs = Math.min(this.#deletionsDueMs, dueMs);
       else {
-        this.#guards[side].passed(files, total, nowMs);
-        for (const path of waiting.keys()) due.add(path);
+        if (!isHeld) this.#guards[side].passed(files, total, nowMs);
+        for (const [path, item] of passing) due.set(path, item);
       }
     }
     return due;
@@ -453,6 +460,14 @@ export class FolderSync implements Watcher {
       this.#index = undefined;
     }
   }
+}
+
+function dueMsOf(deletions: readonly (readonly [string, Deletion])[]): number {
+  let [firstMs, lastMs] = [Infinity, -Infinity];
+  for (const [, { sinceMs }] of deletions) {
+    [firstMs, lastMs] = [Math.min(firstMs, sinceMs), Math.max(lastMs, sinceMs)];
+  }
+  return Math.min(lastMs + DELETION_MS, firstMs + DELETION_MS_MAX);
 }
 
 /** Whether a directory with another identity is the folder all the same, as after a restore from a backup. */

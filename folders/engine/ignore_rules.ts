@@ -1,5 +1,7 @@
+import { Buffer } from "node:buffer";
 import { type GlobToken, matchesGlob, parseGlob, STAR } from "../../lib/glob.ts";
 import { lostName } from "../../state/entries/mod.ts";
+import { splitCompanion } from "../../state/store/sqlite_files.ts";
 
 export const IGNORE_FILE = ".lux9ignore";
 
@@ -15,37 +17,43 @@ interface Rule {
   readonly isForDirectories: boolean;
 }
 
-const CLASSES: Readonly<Record<string, string>> = {
-  alnum: "a-zA-Z0-9",
-  alpha: "a-zA-Z",
-  blank: " \t",
-  digit: "0-9",
-  lower: "a-z",
-  space: " \t-\r",
-  upper: "A-Z",
-  xdigit: "0-9a-fA-F",
-};
+/** A longer conflict name may have lost the end of the original name. */
+const WHOLE_NAME_BYTES_MAX = 243;
 
 /** The ignore file of one directory, as gitignore(5) describes it, before those of the directories above. */
 export class IgnoreRules {
   readonly #rules: readonly Rule[];
-  readonly #dir: string;
+  readonly #depth: number;
   readonly #above: IgnoreRules | undefined;
 
   constructor(text: string, dir: string, above?: IgnoreRules) {
     this.#rules = text.split(/\r?\n/).flatMap(parseRule).reverse();
-    this.#dir = dir;
+    this.#depth = dir === "" ? 0 : dir.split("/").length;
     this.#above = above;
   }
 
-  /** The caller has checked the directories that lead to the path. */
+  /** The caller has checked the directories that lead to the path. A conflict file is ignored only with its original. */
   ignores(path: string, isDirectory: boolean): boolean {
-    const names = (this.#dir === "" ? path : path.slice(this.#dir.length + 1)).split("/");
+    const names = path.split("/");
+    if (!this.#matches(names, isDirectory)) return false;
+    if (!path.includes(".conflict-")) return true;
+    const last = names.at(-1)!;
+    if (lostName(last) !== undefined && Buffer.byteLength(last) > WHOLE_NAME_BYTES_MAX) return false;
+    return this.#matches(names.map(originalName), isDirectory);
+  }
+
+  #matches(path: readonly string[], isDirectory: boolean): boolean {
+    const names = path.slice(this.#depth);
     const rule = this.#rules.find(({ tokens, isForDirectories }) =>
       (isDirectory || !isForDirectories) && matchesGlob(tokens, names)
     );
-    return rule ? !rule.isNegated : this.#above?.ignores(path, isDirectory) ?? false;
+    return rule ? !rule.isNegated : this.#above !== undefined && this.#above.#matches(path, isDirectory);
   }
+}
+
+/** The journal of a database in conflict counts as that database. */
+function originalName(name: string): string {
+  return lostName(splitCompanion(name).database) ?? name;
 }
 
 function parseRule(line: string): Rule[] {
@@ -59,11 +67,7 @@ function parseRule(line: string): Rule[] {
   const tokens = parts.flatMap((part, i): GlobToken[] => {
     // At the end, `**` needs at least one name.
     if (part === "**") return i === parts.length - 1 ? [() => true, STAR] : [STAR];
-    const spelled = part.replace(
-      /\[:(\w+):\]/g,
-      (whole, name) => Object.hasOwn(CLASSES, name) ? CLASSES[name] : whole,
-    );
-    const glob = parseGlob(spelled, { escape: { atEnd: "\0" }, sets: true });
+    const glob = parseGlob(part, { escape: { atEnd: "\0" }, sets: "git" });
     return [
       glob.every((token) => typeof token === "string")
         ? glob.join("")

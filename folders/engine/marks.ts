@@ -1,3 +1,6 @@
+import { splitCompanion } from "../../state/store/sqlite_files.ts";
+import { childOf, split } from "../entry.ts";
+
 /** The parts to compare, beside a name in the folder. */
 export const Look = {
   /** The name in the tree. */
@@ -33,6 +36,16 @@ export class Marks {
     );
     node.look |= look;
     node.isMarked = true;
+    // The backlog has one item for a database and its journals.
+    const [dir, name] = split(path);
+    const { database, suffix } = splitCompanion(name);
+    if (suffix !== "" && database !== "." && database !== "..") this.add(childOf(dir, database), 0);
+  }
+
+  /** Whether the path or one below it is marked. */
+  reaches(path: string): boolean {
+    return path.split("/").reduce<Marks | undefined>((above, name) => above?.children.get(name), this) !==
+      undefined;
   }
 
   covers(path: string): boolean {

@@ -6,8 +6,9 @@ import type { Replacer } from "../disk/replacer.ts";
 import type { Failure, TreeCalls } from "../tree/tree_side.ts";
 import type { TreeChange } from "../tree/tree_writer.ts";
 import type { Direction, Entry, IncomingChange } from "../types.ts";
-import type { Backlog } from "./backlog.ts";
+import type { Backlog, Deletion } from "./backlog.ts";
 import type { BaseIndex } from "./base_index.ts";
+import type { Marks } from "./marks.ts";
 
 export interface PassOptions {
   readonly disk: Disk;
@@ -22,10 +23,12 @@ export interface PassOptions {
   /** Relative paths that are never synced, such as the node's home. */
   readonly excluded: readonly string[];
   /** The deletions that may be made now. */
-  readonly deleting: ReadonlySet<string>;
+  readonly deleting: ReadonlyMap<string, Deletion>;
   readonly signal: AbortSignal;
   /** Has a later pass look at a path. */
   mark(path: string, look: number): void;
+  /** The paths that have changed since this pass began. */
+  laterMarks(): Marks;
   watch(dir: string): void;
   /** Called for each block of work. */
   onStep(): void;
@@ -50,6 +53,8 @@ const SLICE_MS = 10;
 export class Pass {
   /** Directories of the folder whose changes are not durable yet. */
   readonly touched = new Set<string>();
+  /** The time of the newest pack of each git repository that was looked at, by side and directory. */
+  readonly lastPacks = new Map<string, Promise<number | undefined>>();
   #sends: {
     readonly change: TreeChange;
     done(entry: Entry | undefined): void;

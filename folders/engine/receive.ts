@@ -8,7 +8,7 @@ import type { Attributes, Entry, Xattrs } from "../types.ts";
 import { attributesFor } from "./attributes.ts";
 import type { Base } from "./base_index.ts";
 import { Look } from "./marks.ts";
-import type { Pass } from "./pass.ts";
+import type { Pass, Staged } from "./pass.ts";
 import { UnfitName } from "./backlog.ts";
 import { isSteady, type Name, recorded, sameBlocks, type Seen } from "./seen.ts";
 
@@ -30,10 +30,20 @@ export async function receiveFile(
   remote: Seen,
   local: Seen | undefined,
 ): Promise<void> {
+  if (!await pass.mayReceive(name.path, "write", remote.entry.stamp)) return;
+  if (local && !isSteady(pass, name.path, local)) return;
+  pass.stage(await stageFile(pass, name, remote, local), remote.entry.size);
+}
+
+/** Writes the tree's file under a temporary name. */
+export async function stageFile(
+  pass: Pass,
+  name: Name,
+  remote: Seen,
+  local: Seen | undefined,
+): Promise<Staged> {
   const { path, base } = name;
   const { disk, index, replacer, backlog } = pass.is;
-  if (!await pass.mayReceive(path, "write", remote.entry.stamp)) return;
-  if (local && !isSteady(pass, path, local)) return;
   const { attributes, record } = attributesFor(remote, "tree", local, base);
   const staged = replacer.stage(path);
   let written: Written;
@@ -63,7 +73,7 @@ export async function receiveFile(
     });
     if (folder.stamp === "") backlog.postpone(path, racyMs(entry));
   }
-  pass.stage({ path, staged, place }, entry.size);
+  return { path, staged, place };
 }
 
 /** Runs `give`, which gives the file `id` its name, and explains why a file system may refuse that. */

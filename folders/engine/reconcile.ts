@@ -1,15 +1,13 @@
-import { Errno } from "../../os/mod.ts";
-import { lostName } from "../../state/entries/mod.ts";
 import { openForWriting } from "../disk/local_file.ts";
-import { move } from "../disk/replacer.ts";
-import { BLOCK_BYTES, blockCount, changedMeanwhile, childOf, hashAt, split } from "../entry.ts";
-import type { Entry, Side } from "../types.ts";
+import { BLOCK_BYTES, blockCount, changedMeanwhile, hashAt, split } from "../entry.ts";
+import type { Side } from "../types.ts";
 import { syncAttributes } from "./attributes.ts";
-import { holdsRules } from "./ignore_rules.ts";
+import { deleted, isUnchanged } from "./deletion.ts";
+import { followRename } from "./follow_rename.ts";
 import { Look } from "./marks.ts";
 import type { Pass } from "./pass.ts";
 import { named, receiveFile } from "./receive.ts";
-import { isSteady, type Name, recorded, seeLocal, type Seen, seeTree, treeHashes } from "./seen.ts";
+import { type Name, recorded, seeLocal, type Seen, seeTree, treeHashes } from "./seen.ts";
 import { sendFile } from "./send.ts";
 
 /** A directory that both sides have now. `madeIn`: that side has just got it, and it is empty there. */
@@ -92,7 +90,7 @@ async function inBothFiles(pass: Pass, name: Name): Promise<void> {
 }
 
 /** Whether each block of the tree's file is the base's or the folder's. An interrupted patch leaves such a file. */
-function addsNothing(remote: Seen, local: Seen, base: string): boolean {
+export function addsNothing(remote: Seen, local: Seen, base: string): boolean {
   const { hashes } = remote;
   if (hashes === base) return true;
   if (hashes === undefined || hashes.length < Math.min(base.length, local.hashes!.length)) return false;
@@ -101,7 +99,7 @@ function addsNothing(remote: Seen, local: Seen, base: string): boolean {
 }
 
 /** A write by one name of a file has no event for the others. */
-function markOtherNames(pass: Pass, { path, base, ...sides }: Name): void {
+export function markOtherNames(pass: Pass, { path, base, ...sides }: Name): void {
   for (const side of ["folder", "tree"] as const) {
     const { nlink, id, stamp } = sides[side]!;
     if (nlink < 2 || !base?.[side].stamp || stamp === base[side].stamp) continue;
@@ -139,144 +137,13 @@ async function conflict(pass: Pass, { path, folder, tree }: Name): Promise<void>
     await pass.sendNow({ op: "rename", from: path, path: aside });
   } else {
     if (!await pass.mayReceive(path, tree!.kind === "directory" ? "mkdir" : "write", tree!.stamp)) return;
-    // A program may open its file again by name. SQLite would apply its log to the other side's database.
-    using file = folder!.kind === "file" ? disk.open(path) : undefined;
-    if (file?.isOpenForWriting()) throw openForWriting();
+    // A program may open its file again by name.
+    if (folder!.kind === "file" && disk.isOpenForWriting(path)) throw openForWriting();
     aside = replacer.setAside(disk, path);
     pass.touched.add(split(path)[0]);
   }
   index.forget(path);
   for (const one of [path, aside]) pass.is.mark(one, Look.ALL);
-}
-
-/** Whether a side has the base's contents. Undefined if that cannot be told yet. */
-async function isUnchanged(pass: Pass, name: Name, side: Side): Promise<boolean | undefined> {
-  const [entry, base] = [name[side]!, name.base!];
-  if (base.kind === "directory" || entry.stamp === base[side].stamp) return true;
-  if (base.kind === "file" && entry.size !== base.size) return false;
-  if (side === "tree") return await treeHashes(pass, name, await seeTree(pass, name)) === base.hashes;
-  const local = await seeLocal(pass, name);
-  if (local === undefined) return undefined;
-  if (local.entry.stamp !== entry.stamp) throw changedMeanwhile(name.path);
-  if (local.hashes !== base.hashes) return false;
-  return isSteady(pass, name.path, local) || undefined;
-}
-
-/** The other side has deleted what `side` still has. That waits, for it may be half of a rename, or of a large deletion. */
-async function deleted(pass: Pass, name: Name, side: Side): Promise<void> {
-  const { path, base } = name;
-  const { backlog, index, deleting } = pass.is;
-  if (!(side === "tree" ? pass.maySend(path) : await pass.mayReceive(path, "remove"))) return;
-  if (!deleting.has(path)) {
-    return backlog.deleted(path, side, base!.kind === "directory" ? index.filesBelow(path) : 1);
-  }
-  await remove(pass, name, side);
-  // Something of another kind may be waiting for the name.
-  if (name.folder && name.tree) pass.is.mark(path, Look.ALL);
-}
-
-/** Removes a name, and below it all that is as its base. A directory that keeps something comes back on the other side. */
-async function remove(pass: Pass, name: Name, side: Side): Promise<void> {
-  const { path } = name;
-  const { index, disk, tree, replacer } = pass.is;
-  const entry = name[side]!;
-  if (entry.kind === "directory") {
-    const listed = side === "tree" ? await tree.list(path) : undefined;
-    const names = index.children(path).map(([name]) => name);
-    for (const childName of [...names.filter((name) => !holdsRules(name)), ...names.filter(holdsRules)]) {
-      // Without their rules, the ignored files that are left would be sent.
-      if (side === "folder" && holdsRules(childName) && ![...disk.list(path)].every(holdsRules)) break;
-      const below = childOf(path, childName);
-      const found = listed ? listed.get(childName) : disk.stat(below);
-      const child: Name = {
-        path: below,
-        base: index.get(below),
-        folder: undefined,
-        tree: undefined,
-        [side]: found,
-      };
-      try {
-        if (found?.kind === child.base!.kind && await isUnchanged(pass, child, side)) {
-          await remove(pass, child, side);
-        }
-      } catch (thrown) {
-        pass.failed(below, thrown);
-      }
-      await pass.pace();
-    }
-  }
-  const stays = (error: { errno?: number }) => {
-    if (error.errno !== Errno.ENOTEMPTY) return pass.failed(path, error);
-    index.forget(path);
-    pass.is.mark(path, Look.ALL);
-  };
-  if (side === "tree") {
-    const expected = entry.kind === "directory" ? undefined : entry.stamp;
-    return pass.send({ op: "remove", path, expected }, () => index.forget(path), stays);
-  }
-  try {
-    if (entry.kind === "directory") disk.remove(path, true);
-    else replacer.remove(disk, path, entry);
-  } catch (thrown) {
-    return stays(thrown as { errno?: number });
-  }
-  pass.touched.add(split(path)[0]);
-  index.forget(path);
-}
-
-/** If a new name on one side has a file that has left its old name there, renames it on the other side too. */
-async function followRename(pass: Pass, name: Name, side: Side): Promise<boolean> {
-  const { path } = name;
-  const { index, disk, backlog, direction } = pass.is;
-  const entry = name[side]!;
-  if (direction === (side === "folder" ? "receive-only" : "send-only")) return false;
-  // A conflict file has left its name to the other version.
-  if (lostName(split(path)[1]) !== undefined) return false;
-  for (const from of index.pathsOf(side, entry.id)) {
-    if (index.get(from)?.kind !== entry.kind || path.startsWith(`${from}/`)) continue;
-    await pass.drainSends();
-    const sides = { folder: disk.find(from), tree: await findInTree(pass, from) };
-    if (sides[side] || sides[side === "tree" ? "folder" : "tree"]?.kind !== entry.kind) continue;
-    if (side === "folder") await pass.sendNow({ op: "rename", from, path });
-    else {
-      if (!await pass.mayReceive(path, "rename", entry.stamp)) return true;
-      await pass.drainStaged();
-      // On other file systems the name may be refused only after the move, so the file is copied instead.
-      if (!disk.keepsNames && /[^\w]$/.test(path)) return false;
-      try {
-        move(disk, from, path);
-      } catch {
-        return false;
-      }
-      disk.release();
-      pass.touched.add(split(from)[0]).add(split(path)[0]);
-    }
-    const base = index.get(from)!;
-    index.move(from, path);
-    const now = disk.find(path);
-    // The rename has changed the stamp. Reading a large file again for that would make renames slow.
-    if (now?.kind === "file" && now.size > BLOCK_BYTES && isOnlyRenamed(now, base.folder.stamp)) {
-      index.set(path, { ...base, folder: { ...base.folder, stamp: now.stamp } });
-    }
-    backlog.resolved(from);
-    for (const one of [from, path]) pass.is.mark(one, Look.ALL);
-    return true;
-  }
-  return false;
-}
-
-/** Whether the stamps differ only in their last part, the ctime. */
-function isOnlyRenamed({ stamp }: Entry, before: string): boolean {
-  return before.startsWith(stamp.slice(0, stamp.lastIndexOf(" ") + 1));
-}
-
-async function findInTree({ is: { tree } }: Pass, path: string): Promise<Entry | undefined> {
-  const [dir, name] = split(path);
-  try {
-    return (await tree.stat(dir, [name]))[0];
-  } catch (thrown) {
-    if ((thrown as { errno?: number }).errno !== Errno.ESTALE) throw thrown;
-  }
 }
 
 /** Copies a name that only the folder has. */

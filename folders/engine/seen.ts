@@ -30,7 +30,7 @@ export interface Seen extends Loaded {
 /** The main isolate writes a patch in one piece. */
 const PATCH_BLOCKS_MAX = 8;
 /** A file that a program has open is read when it has rested, or after a longer time anyway. */
-const REST_MS = 2000;
+export const REST_MS = 2000;
 const PATIENCE_MS = 30_000;
 
 const encoder = new TextEncoder();
@@ -57,24 +57,38 @@ export async function seeLocal(
   if (entry.kind === "directory") return { entry: file.entry, xattrs: file.xattrs(), hashes: "" };
   const { size } = file.entry;
   const [isOpen, racy] = [file.isOpenForWriting(), racyMs(file.entry)];
-  const ageMs = Date.now() - parseTime(file.entry.mtime).sec * 1000;
-  if (isOpen && Math.abs(ageMs) < REST_MS && backlog.waitedMs(path) < PATIENCE_MS) {
-    return void backlog.postpone(
-      path,
-      500,
-      backlog.waitedMs(path) > REST_MS ? "A program is writing it" : undefined,
-    );
-  }
+  if (isOpen && waitsForRest(pass, path, file.entry)) return undefined;
   if (racy > 0 && size > BLOCK_BYTES && !isOpen) return void backlog.postpone(path, racy);
   // The close of an open file has an event.
   if (racy > 0 && !isOpen) backlog.postpone(path, racy);
   // Writes through a mapping change the time only now and then.
   const seen = { entry: file.entry, xattrs: file.xattrs(), isOpen, isRacy: isOpen || racy > 0 };
   if (size > BLOCK_BYTES && !withHashes) return seen;
-  const bytes = size > BLOCK_BYTES ? undefined : file.readBlock(0, file.entry.size);
+  return { ...seen, ...await readLocal(pass, file, base) };
+}
+
+/** Postpones `path` if a program has written this open file lately. */
+export function waitsForRest(pass: Pass, path: string, { mtime }: Entry): boolean {
+  const ageMs = Date.now() - parseTime(mtime).sec * 1000;
+  const waits = Math.abs(ageMs) < REST_MS && pass.is.backlog.waitedMs(path) < PATIENCE_MS;
+  if (waits) waitForWriter(pass, path);
+  return waits;
+}
+
+export function waitForWriter({ is: { backlog } }: Pass, path: string, ms = 500): void {
+  backlog.postpone(path, ms, backlog.waitedMs(path) > REST_MS ? "A program is writing it" : undefined);
+}
+
+export async function readLocal(
+  pass: Pass,
+  file: LocalFile,
+  base: Base | undefined,
+): Promise<Pick<Seen, "bytes" | "hashes" | "changed">> {
+  const { size, stamp } = file.entry;
+  const bytes = size > BLOCK_BYTES ? undefined : file.readBlock(0, size);
   const read = bytes ? { bytes, hashes: hashOf(bytes) } : await hashBlocks(pass, file, base?.hashes ?? "");
-  if (file.stat().stamp !== file.entry.stamp) throw changedMeanwhile(path);
-  return { ...seen, ...read };
+  if (file.stat().stamp !== stamp) throw changedMeanwhile(file.path);
+  return read;
 }
 
 async function hashBlocks(

@@ -9,11 +9,27 @@ import { type Name, recorded, type Seen } from "./seen.ts";
 
 const decoder = new TextDecoder();
 
+/** A change that needs no further read of the folder. `done` records its result. */
+export interface Outgoing {
+  readonly change: TreeChange;
+  done(entry: Entry | undefined): void | Promise<void>;
+}
+
 /** Copies the folder's file or symlink into the tree, in place of `remote` if there is one. */
 export async function sendFile(pass: Pass, name: Name, local: Seen, remote: Seen | undefined): Promise<void> {
-  const { path, base } = name;
+  if (!pass.maySend(name.path)) return;
+  const { change, done } = await prepareSend(pass, name, local, remote);
+  if (local.bytes && change.op === "put" && !("link" in change.source)) return pass.send(change, done);
+  await done(await pass.sendNow(change));
+}
+
+export async function prepareSend(
+  pass: Pass,
+  { path, base }: Name,
+  local: Seen,
+  remote: Seen | undefined,
+): Promise<Outgoing> {
   const { index, tree } = pass.is;
-  if (!pass.maySend(path)) return;
   const { attributes, record } = attributesFor(local, "folder", remote, base);
   const common = { path, expected: remote?.entry.stamp, attributes };
   const { kind, size } = local.entry;
@@ -25,10 +41,10 @@ export async function sendFile(pass: Pass, name: Name, local: Seen, remote: Seen
     if (now.stamp === "") pass.is.mark(path, Look.TREE);
   };
   const link = local.entry.nlink > 1 ? await otherName(pass, path, local) : undefined;
-  if (link) return done(await pass.sendNow({ ...common, op: "put", source: link }));
+  if (link) return { change: { ...common, op: "put", source: link }, done };
   if (local.bytes) {
     const source = kind === "symlink" ? { target: decoder.decode(local.bytes) } : { bytes: local.bytes };
-    return pass.send({ ...common, op: "put", source }, done);
+    return { change: { ...common, op: "put", source }, done };
   }
   let change: TreeChange;
   // In place, the patch would also change the file's other names.
@@ -38,12 +54,10 @@ export async function sendFile(pass: Pass, name: Name, local: Seen, remote: Seen
     hashes = await streamPart(pass, path, local.entry);
     change = { ...common, op: "put", source: { isPart: true, size } };
   }
-  const entry = (await pass.sendNow(change))!;
   // A volume that is stuck, as on a full disk, cannot name the contents. The file is in its log all the same.
-  done(
-    entry,
-    entry.stamp === "" ? undefined : (await tree.contentOf(entry).catch(() => undefined))?.toBase64(),
-  );
+  const contentOf = async (entry: Entry) =>
+    entry.stamp === "" ? undefined : (await tree.contentOf(entry).catch(() => undefined))?.toBase64();
+  return { change, done: async (entry) => done(entry, await contentOf(entry!)) };
 }
 
 /** Fills a temporary file in the tree, and returns the hashes. Blocks of zeros become holes. */
@@ -69,10 +83,11 @@ async function streamPart(pass: Pass, path: string, entry: Entry): Promise<strin
       await pass.breathe();
     }
     await writing;
+    await tree.endPart(path);
     return hashes;
   } catch (thrown) {
     await writing?.catch(() => {});
-    await tree.dropPart();
+    await tree.dropParts();
     throw thrown;
   }
 }

@@ -1,21 +1,26 @@
 import { textOf } from "../../lib/text/saved_text.ts";
 import { NineError } from "../../os/mod.ts";
+import { COMPANIONS, HEAD_BYTES, journalModeOf, splitCompanion } from "../../state/store/sqlite_files.ts";
 import { attempt } from "../disk/disk.ts";
 import { isTemporary } from "../disk/replacer.ts";
 import { BLOCK_BYTES, childOf } from "../entry.ts";
 import type { Entry } from "../types.ts";
 import type { Stamps } from "./base_index.ts";
+import { isGitScratch } from "./git.ts";
 import { holdsRules, IGNORE_FILE, IgnoreRules } from "./ignore_rules.ts";
 import { Look, type Marks } from "./marks.ts";
+import { ObjectsFirst } from "./objects_first.ts";
 import type { Pass } from "./pass.ts";
 import { type Descent, reconcile } from "./reconcile.ts";
-import type { Name } from "./seen.ts";
+import { reconcileDatabase } from "./reconcile_database.ts";
+import { type Name, REST_MS } from "./seen.ts";
 
 const BELOW = Look.FOLDER_BELOW | Look.TREE_BELOW;
 /** The names that are asked about, and the bytes that are read ahead, in one message. */
 const BATCH_NAMES = 256;
 const BATCH_BYTES = 4 << 20;
 const DEPTH_MAX = 512;
+const SQLITE_PAGE_BYTES_MIN = 512;
 
 interface Directory extends Partial<Descent> {
   readonly path: string;
@@ -28,6 +33,7 @@ interface Directory extends Partial<Descent> {
 /** Visits the marked paths from the top down, and reconciles each name whose stamps differ from its base. */
 export async function walk(pass: Pass, marks: Marks): Promise<void> {
   const { disk } = pass.is;
+  const objectsFirst = new ObjectsFirst(pass);
   const made: Directory[] = [];
   const waiting: Directory[] = [{ path: "", depth: 0, marks, look: marks.look, rules: undefined }];
   for (let dir = waiting.pop(); dir !== undefined; dir = waiting.pop()) {
@@ -36,12 +42,13 @@ export async function walk(pass: Pass, marks: Marks): Promise<void> {
         throw new NineError("ENAMETOOLONG", `It is more than ${DEPTH_MAX} directories deep`);
       }
       if (dir.madeIn) made.push(dir);
-      await new Visit(pass, dir, waiting).run();
+      await new Visit(pass, dir, waiting, objectsFirst).run();
     } catch (thrown) {
       if (dir.path === "") throw thrown;
       pass.failed(dir.path, thrown);
     }
   }
+  await objectsFirst.finish();
   await pass.drainStaged();
   for (const { path, madeIn, mtime } of made) {
     if (madeIn === "tree") pass.send({ op: "attributes", path, attributes: { mtime } }, () => {}, () => {});
@@ -58,6 +65,9 @@ class Visit {
   readonly #pass: Pass;
   readonly #dir: Directory;
   readonly #waiting: Directory[];
+  readonly #objectsFirst: ObjectsFirst;
+  /** The names that were tried as databases, and whether they were reconciled as such. */
+  readonly #databases = new Map<string, boolean>();
   #look: number;
   #rules: IgnoreRules | undefined;
   #local = new Set<string>();
@@ -65,7 +75,8 @@ class Visit {
   #listed: Map<string, Entry> | undefined;
   #stamps: Map<string, Stamps> | undefined;
 
-  constructor(pass: Pass, dir: Directory, waiting: Directory[]) {
+  constructor(pass: Pass, dir: Directory, waiting: Directory[], objectsFirst: ObjectsFirst) {
+    this.#objectsFirst = objectsFirst;
     this.#pass = pass;
     this.#dir = dir;
     this.#waiting = waiting;
@@ -99,10 +110,22 @@ class Visit {
       names.delete(name);
       if (this.#local.has(name)) attempt(() => replacer.recover(disk, childOf(path, name)));
     }
-    if (single !== undefined) return await this.#batch([single]);
+    if (single !== undefined) {
+      try {
+        if (await reconcileDatabase(this.#pass, single, () => false)) return;
+      } catch (thrown) {
+        return this.#pass.failed(single, thrown);
+      }
+      this.#databases.set(splitCompanion(single).database, false);
+      return await this.#batch([single]);
+    }
     // The rules come first, so that a new folder does not send what they exclude.
     await this.#readRules(await this.#syncRules([...names].filter(holdsRules)));
-    const all = [...names].filter((name) => !holdsRules(name));
+    // A journal comes before its database, which could otherwise be copied alone.
+    const all = [
+      ...names.values().filter(isCompanion),
+      ...names.values().filter((name) => !holdsRules(name) && !isCompanion(name)),
+    ];
     for (let at = 0; at < all.length; at += BATCH_NAMES) await this.#batch(all.slice(at, at + BATCH_NAMES));
   }
 
@@ -175,7 +198,10 @@ class Visit {
         const folder = this.#local.has(name) ? disk.stat(path) : undefined;
         const stamps = this.#stamps ? this.#stamps.get(name) : index.stamps(path);
         const isDirectory = (folder ?? this.#listed?.get(name))?.kind === "directory";
-        if (excluded.includes(path) || (folder || this.#listed) && this.#ignores(path, isDirectory)) {
+        // A lock that an earlier release has copied is followed until it is deleted.
+        if (!stamps && isGitScratch(pass, path)) continue;
+        const isJudged = (folder || this.#listed) && (isDirectory || !isCompanion(name));
+        if (excluded.includes(path) || isJudged && this.#ignores(path, isDirectory)) {
           // Without a base, the name is not taken for deleted when the rule goes.
           if (stamps) index.forget(path);
           continue;
@@ -201,7 +227,7 @@ class Visit {
       new Map(open.map(({ name }, i) => [name, found[i]]));
     open = open.filter(({ name, path, folder, stamps }) => {
       const remote = entries.get(name);
-      if (folder || !remote || !this.#ignores(path, remote.kind === "directory")) {
+      if (folder || !remote || isCompanion(name) || !this.#ignores(path, remote.kind === "directory")) {
         return folder || remote || stamps;
       }
       if (stamps) index.forget(path);
@@ -213,19 +239,50 @@ class Visit {
       }
       try {
         const base = stamps && index.get(path);
-        const remote = entries.get(name);
-        const isAsBase = base && base.kind !== "directory" && folder?.stamp === base.folder.stamp &&
-          remote?.stamp === base.tree.stamp;
-        const descent = isAsBase
-          ? undefined
-          : await reconcile(pass, { path, folder, tree: remote, base, ahead: ahead.get(name) });
-        if (descent) this.#descend(name, descent);
+        await this.#reconcile(name, { path, folder, tree: entries.get(name), base, ahead: ahead.get(name) });
       } catch (thrown) {
         pass.failed(path, thrown);
       }
       ahead.delete(name);
       await pass.pace();
     }
+  }
+
+  async #reconcile(name: string, found: Name): Promise<void> {
+    const pass = this.#pass;
+    const { path, folder, tree, base } = found;
+    const { database, suffix } = splitCompanion(name);
+    if (!this.#databases.has(database) && (suffix !== "" || this.#mayBeDatabase(name, found))) {
+      const at = childOf(this.#dir.path, database);
+      try {
+        this.#databases.set(database, await reconcileDatabase(pass, at, (one) => this.#ignores(one, false)));
+      } catch (thrown) {
+        // The retry must not copy one file alone.
+        pass.is.backlog.databases.add(at);
+        throw thrown;
+      }
+    }
+    if (this.#databases.get(database)) return;
+    if (suffix !== "" && this.#ignores(path, (folder ?? tree)?.kind === "directory")) {
+      if (base) pass.is.index.forget(path);
+      return;
+    }
+    const isAsBase = base && base.kind !== "directory" && folder?.stamp === base.folder.stamp &&
+      tree?.stamp === base.tree.stamp;
+    if (isAsBase || this.#objectsFirst.defers(found)) return;
+    const descent = await reconcile(pass, found);
+    if (descent) this.#descend(name, descent);
+  }
+
+  #mayBeDatabase(name: string, { path, folder, tree, base }: Name): boolean {
+    const { backlog, disk } = this.#pass.is;
+    if (backlog.databases.has(path) || COMPANIONS.some((suffix) => this.#local.has(name + suffix))) {
+      return true;
+    }
+    if (folder?.kind !== "file" || folder.size % SQLITE_PAGE_BYTES_MIN !== 0) return false;
+    // A journal may appear on either side at any moment. Only a new file at rest is spared the look.
+    if (!tree && !base && backlog.waitedMs(path) < REST_MS) return false;
+    return journalModeOf(disk.head(path, HEAD_BYTES)) !== undefined;
   }
 
   #isWorthReading(remote: Entry | undefined, stamps: Stamps | undefined): boolean {
@@ -268,4 +325,8 @@ class Visit {
       rules: this.#rules,
     });
   }
+}
+
+function isCompanion(name: string): boolean {
+  return splitCompanion(name).suffix !== "";
 }

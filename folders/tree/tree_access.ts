@@ -7,7 +7,7 @@ export interface TreeAccess {
   readonly call: Call;
   /** The volume that holds a directory. Throws ENOENT if it is in none. */
   volumeOf(directory: object): Promise<VolumeAccess>;
-  /** Reports the absolute paths that change. `isDeep`: so may everything below. Returns the function that ends it. */
+  /** Reports changes of the absolute paths that begin with `path`. `isDeep`: everything below may have changed. Returns the function that ends it. */
   watch(path: string, onChange: (path: string, isDeep: boolean) => void): () => void;
 }
 

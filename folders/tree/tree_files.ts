@@ -11,6 +11,7 @@ import {
   S,
   then,
 } from "../../9p/mod.ts";
+import { splitCompanion } from "../../state/store/sqlite_files.ts";
 import { BLOCK_BYTES, changedMeanwhile, copiedBits, kindOf, split } from "../entry.ts";
 import type { Entry, FolderSpec, Xattrs } from "../types.ts";
 import type { TreeAccess, VolumeAccess } from "./tree_access.ts";
@@ -100,10 +101,13 @@ export class TreeFiles {
     return this.volume.holds(node) ? entryOf(attr) : { ...entryOf(attr), kind: "mount", stamp: "mount" };
   }
 
-  /** A single file may have another name in the tree. */
+  /** A single file may have another name in the tree, and so may its journals. */
   nameOf(dir: string, name: string): string {
     const { isSingle, folder, path } = this.spec;
-    return isSingle && dir === "" && name === split(folder)[1] ? split(path)[1] : name;
+    if (!isSingle || dir !== "") return name;
+    const single = split(folder)[1];
+    const isOwn = name === single || splitCompanion(name).database === single;
+    return isOwn ? split(path)[1] + name.slice(single.length) : name;
   }
 
   /** Answers at once where the server does. */

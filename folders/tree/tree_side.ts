@@ -1,6 +1,7 @@
 import { type Attr, Errno, errnoOf, NineError, O, Qt, reasonOf, S } from "../../9p/mod.ts";
 import { Slice } from "../../lib/turns.ts";
 import type { Author } from "../../state/entries/mod.ts";
+import { splitCompanion } from "../../state/store/sqlite_files.ts";
 import { BLOCK_BYTES, changedMeanwhile, childOf, hashOf, split } from "../entry.ts";
 import type { Entry, FolderSpec, IncomingChange, Loaded } from "../types.ts";
 import type { TreeAccess } from "./tree_access.ts";
@@ -49,12 +50,15 @@ export class TreeSide {
       if (this.#writer.isActing) return;
       if (path.startsWith(`${top}/`)) onChange(childOf(name, path.slice(top.length + 1)), isDeep);
       else if (path === top || isDeep && (path === "/" || top.startsWith(`${path}/`))) onChange(name, isDeep);
+      else if (isSingle && splitCompanion(path).database === top) {
+        onChange(name + path.slice(top.length), false);
+      }
     });
   }
 
   /** Finds the directory anew. Throws ENOENT if it is missing, unless it `mayCreate` it. */
   async open(mayCreate: boolean): Promise<TreeRoot> {
-    await this.#writer.dropPart();
+    await this.#writer.dropParts();
     const id = await this.#files.openRoot(mayCreate);
     const { volume } = this.#files;
     return { identity: `${volume.id} ${volume.author} ${id}`, author: volume.author };
@@ -192,7 +196,29 @@ export class TreeSide {
     return results;
   }
 
-  /** Begins a hidden file beside `path`, which the next `put` with `isPart` moves there. */
+  /**
+   * Makes changes in one directory without a pause, if its names still have the `expected` stamps. The first failure
+   * ends them.
+   */
+  async applyTogether(
+    dir: string,
+    expected: ReadonlyMap<string, string | undefined>,
+    changes: readonly TreeChange[],
+  ): Promise<(Entry | undefined)[]> {
+    const { volume } = this.#files;
+    await volume.recorded();
+    using held = await this.#files.directory(dir);
+    await volume.ready();
+    for (const [name, stamp] of expected) {
+      const found = await this.#files.find(held.node, this.#files.nameOf(dir, name));
+      if ((found && entryOf(found.attr).stamp) !== stamp) throw changedMeanwhile(childOf(dir, name));
+    }
+    const results: (Entry | undefined)[] = [];
+    for (const change of changes) results.push(await this.#writer.apply(held.node, change));
+    return results;
+  }
+
+  /** Begins a hidden file beside `path`, which a `put` with `isPart` moves there. */
   beginPart(path: string): Promise<void> {
     return this.#writer.beginPart(path);
   }
@@ -203,8 +229,13 @@ export class TreeSide {
     return bytes;
   }
 
-  dropPart(): Promise<void> {
-    return this.#writer.dropPart();
+  /** Keeps the filled file for the `put` of `path`. */
+  endPart(path: string): Promise<void> {
+    return Promise.resolve(this.#writer.endPart(path));
+  }
+
+  dropParts(): Promise<void> {
+    return this.#writer.dropParts();
   }
 
   /** Resolves when everything that the tree shows would survive a power loss, with that position in the volume's log. */
@@ -240,7 +271,7 @@ export class TreeSide {
   }
 
   async close(): Promise<void> {
-    await this.#writer.dropPart();
+    await this.#writer.dropParts();
     this.#files.close();
   }
 }

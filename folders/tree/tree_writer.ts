@@ -42,6 +42,8 @@ export class TreeWriter {
   readonly #name: string;
   readonly #files: TreeFiles;
   #part: Part | undefined;
+  /** Filled parts that wait for their `put`, by its path. */
+  readonly #filled = new Map<string, Part>();
 
   constructor(name: string, files: TreeFiles) {
     this.#name = name;
@@ -79,7 +81,7 @@ export class TreeWriter {
       case "patch":
         return await this.#patch(dir, name, change);
       case "put":
-        return await this.#put(dir, name, change).finally(() => this.dropPart());
+        return await this.#put(dir, name, change).finally(() => this.#dropPart());
     }
     return await this.#result(dir, name, node, server.qid(node).version);
   }
@@ -104,6 +106,8 @@ export class TreeWriter {
       });
       this.#adopt(await server.walk(dir, partName, call));
     } else {
+      this.#part = this.#filled.get(path);
+      this.#filled.delete(path);
       const { node, handle } = this.#currentPart();
       await this.#act(() => server.setattr!(node, { size: source.size }, handle, call));
     }
@@ -194,7 +198,7 @@ export class TreeWriter {
   }
 
   async beginPart(path: string): Promise<void> {
-    await this.dropPart();
+    await this.#dropPart();
     using dir = await this.#files.directory(split(path)[0]);
     await this.#create(dir.node, this.#partName(), { mode: 0o600 });
   }
@@ -204,8 +208,22 @@ export class TreeWriter {
     await this.#write(node, handle, offset, bytes);
   }
 
+  endPart(path: string): void {
+    this.#filled.set(path, this.#currentPart());
+    this.#part = undefined;
+  }
+
+  async dropParts(): Promise<void> {
+    await this.#dropPart();
+    for (const [path, part] of this.#filled) {
+      this.#filled.delete(path);
+      this.#part = part;
+      await this.#dropPart();
+    }
+  }
+
   /** Removes an unfinished file. If that fails, a later listing does it. */
-  async dropPart(): Promise<void> {
+  async #dropPart(): Promise<void> {
     const { server, call } = this.#files;
     using part = this.#part;
     this.#part = undefined;
@@ -220,7 +238,8 @@ export class TreeWriter {
 
   /** Whether this folder on this node made the temporary file, and does not use it now. */
   isLeftPart(name: string): boolean {
-    return name.startsWith(".lux9-part-") && this.#part === undefined && name.startsWith(this.#partPrefix());
+    return name.startsWith(".lux9-part-") && this.#part === undefined && this.#filled.size === 0 &&
+      name.startsWith(this.#partPrefix());
   }
 
   #partPrefix(): string {

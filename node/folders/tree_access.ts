@@ -60,7 +60,7 @@ export function treeAccess(host: FolderHost): TreeAccess {
         const isDeep = event !== "write" && event !== "setattr";
         for (const one of from === undefined ? [changed] : [changed, from]) {
           for (const alias of aliases.paths) {
-            if (one.startsWith(`${alias}/`)) onChange(path + one.slice(alias.length), isDeep);
+            if (one.startsWith(alias) && one !== alias) onChange(path + one.slice(alias.length), isDeep);
             else if (one === alias || isDeep && (one === "/" || alias.startsWith(`${one}/`))) {
               onChange(path, isDeep);
             }

@@ -1,7 +1,7 @@
 /** Files of the machine that differ from the tree's when a link begins. The tree's win, and these go into history. */
 import { dirname } from "node:path";
 import { O, type Tree } from "../../9p/mod.ts";
-import { IGNORE_FILE, IgnoreRules } from "../../folders/mod.ts";
+import { COMPANIONS, IGNORE_FILE, IgnoreRules, splitCompanion } from "../../folders/mod.ts";
 import { unless } from "../../os/mod.ts";
 import { digestOf, MACHINE, makeParents, treeSide } from "./sides.ts";
 
@@ -20,7 +20,7 @@ export function filesInTheWay(tree: Tree, file: string, source: string): Promise
     if (ours.kind !== "directory") {
       const isSame =
         await digestOf(MACHINE, file + below, ours) === await digestOf(side, source + below, theirs);
-      return isSame ? [] : [below];
+      return isSame || await hasJournal(below) ? [] : [below];
     }
     const text = await ignoreText(`${below}/${IGNORE_FILE}`);
     const rules = text === undefined ? above : new IgnoreRules(text, below.slice(1), above);
@@ -29,6 +29,15 @@ export function filesInTheWay(tree: Tree, file: string, source: string): Promise
       for (const one of await search(`${below}/${name}`, rules)) found.push(one);
     }
     return found;
+  }
+
+  /** A database and its journals stay together, so the engine makes conflict files of them. */
+  async function hasJournal(below: string): Promise<boolean> {
+    const { database } = splitCompanion(file + below);
+    const found = await Promise.all(
+      COMPANIONS.map((suffix) => MACHINE.find(database + suffix).catch(() => undefined)),
+    );
+    return found.some(Boolean);
   }
 
   /** The ignore file that the folder will have. */

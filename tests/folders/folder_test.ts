@@ -327,6 +327,15 @@ Deno.test("plain folders", async (t) => {
     },
   );
 
+  await t.step("no rule hides a conflict of a file that is synced", async () => {
+    for (const rules of ["*\n!*.md\n", "*.conflict-*\n"]) {
+      const f = await lab.folder({ ".lux9ignore": rules, "a.md": "base" }).add();
+      const g = await lab.folder({}, f.path).add();
+      await f.whilePaused(() => (f.write("a.md", "mine"), f.put("a.md", "theirs")));
+      await g.has({ ".lux9ignore": rules, "a.md": "theirs", "a.md.conflict": "mine" });
+    }
+  });
+
   await t.step("rules hold until their deletion is made", async () => {
     const files = { ...numbered(10), ".lux9ignore": "secret" };
     const f = await lab.folder({ ...files, secret: "s" }).add();

@@ -5,6 +5,7 @@ import { type LiveNode, liveNode } from "../../node/services/_live_node.ts";
 import { order } from "../../faces/client/control/mod.ts";
 import { versionsOf } from "../../faces/client/history/mod.ts";
 import { O, S } from "../../9p/mod.ts";
+import { until } from "../slowness.ts";
 
 export type Files = Record<string, string>;
 
@@ -110,6 +111,15 @@ export class SyncedFolder {
     assert.deepEqual(plain(await this.inTree()), files, reason);
     assert.ok(state === "synced" || state === "syncing", reason);
   }
+}
+
+/** Waits until folders on one path have nothing left to give each other. */
+export async function settle(...folders: readonly SyncedFolder[]): Promise<void> {
+  await until("the folders are at rest", async () => {
+    for (const one of folders) await one.order("wait");
+    const rows = await Promise.all(folders.map((one) => one.status()));
+    return rows.every(({ state }) => state === "synced" || state === "held");
+  }, 20_000);
 }
 
 export function filesIn(folder: string, dir = ""): Files {

@@ -1,0 +1,87 @@
+/** The parts of a git repository that need care, as gitrepository-layout(5) describes them. */
+import { childOf, parseTime } from "../entry.ts";
+import type { Entry, Side } from "../types.ts";
+import type { Pass } from "./pass.ts";
+
+/** A path in a repository's own directory. */
+export interface GitPath {
+  /** That directory, such as `src/.git`. */
+  readonly dir: string;
+  readonly rest: string;
+}
+
+/** In a bare repository or a submodule, only names that git uses count. */
+const OWN = String
+  .raw`(?:objects|refs|logs|reftable|worktrees)/.*|(?:HEAD|packed-refs|config|shallow|index)(?:\.[^/]*)?|gc\.pid`;
+const LAYOUTS = [
+  String.raw`/\.git/modules/.+?/(${OWN})$`,
+  String.raw`/\.git/(.+)$`,
+  String.raw`\.git/(${OWN})$`,
+]
+  .map((pattern) => new RegExp(pattern, "s"));
+const SCRATCH = /\.lock$|^gc\.pid$|^packed-refs\.new$|^objects\/(.*\/)?(tmp_|\.tmp-)/s;
+/** Refs, their logs, and the state of a command such as a merge or a rebase. */
+const STATE =
+  /^(refs\/[^/]+\/|(logs|reftable|rr-cache|objects\/info)\/|(rebase-merge|rebase-apply|sequencer|worktrees)(\/|$)|[A-Z_]+$|shallow$|sharedindex\.|gc\.log$|refs\/(stash|bisect|rewritten)$|objects\/pack\/multi-pack-index)/;
+const PACKABLE = /^objects\/([0-9a-f]{2}(\/|$)|pack\/)/;
+
+export function gitPathOf({ is: { disk } }: Pass, path: string): GitPath | undefined {
+  const whole = `${disk.root.endsWith(".git") ? disk.root : ""}/${path}`;
+  if (!whole.includes(".git/")) return undefined;
+  for (const layout of LAYOUTS) {
+    const rest = layout.exec(whole)?.[1];
+    if (rest !== undefined && rest.length <= path.length) {
+      return { dir: path.slice(0, -rest.length - 1), rest };
+    }
+  }
+}
+
+/** A lock or temporary file of a running git. On another node, a lock would stop git for as long as this node is away. */
+export function isGitScratch(pass: Pass, path: string): boolean {
+  const git = gitPathOf(pass, path);
+  return git !== undefined && SCRATCH.test(git.rest);
+}
+
+/**
+ * Whether a deletion on this side looks like git's own: the repository is still there, and a deleted object is no newer
+ * than a pack. A held ref would hide its packed successor, and a held `MERGE_HEAD` would leave a merge unfinished.
+ */
+export async function isGitCleanup(pass: Pass, path: string, side: Side): Promise<boolean> {
+  const git = gitPathOf(pass, path);
+  if (git === undefined) return false;
+  if (SCRATCH.test(git.rest)) return true;
+  const isState = STATE.test(git.rest);
+  if (!isState && !PACKABLE.test(git.rest)) return false;
+  const packedSec = await pass.lastPacks.getOrInsertComputed(
+    `${side} ${git.dir}`,
+    () => lastPackSec(pass, git.dir, side),
+  );
+  if (packedSec === undefined) return false;
+  const { index } = pass.is;
+  return isState || [path, ...index.children(path).map(([name]) => childOf(path, name))].every((one) => {
+    const base = index.get(one)!;
+    return base.kind === "directory" || parseTime(base[side].mtime).sec <= packedSec;
+  });
+}
+
+/** The time of the newest pack. Undefined if git would not take the directory for a repository. */
+async function lastPackSec(pass: Pass, dir: string, side: Side): Promise<number | undefined> {
+  const top = await list(pass, dir, side);
+  if (!["HEAD", "objects", "refs"].every((name) => top.has(name))) return undefined;
+  const hasPacks = (await list(pass, childOf(dir, "objects"), side)).has("pack");
+  const packs = hasPacks ? [...await list(pass, childOf(dir, "objects/pack"), side)] : [];
+  return packs.reduce(
+    (last, [name, entry]) =>
+      entry && name.endsWith(".pack") ? Math.max(last, parseTime(entry.mtime).sec) : last,
+    -Infinity,
+  );
+}
+
+async function list(
+  { is: { disk, tree } }: Pass,
+  dir: string,
+  side: Side,
+): Promise<ReadonlyMap<string, Entry | undefined>> {
+  if (side === "tree") return await tree.list(dir);
+  return new Map([...disk.list(dir)].map((name) => [name, disk.stat(childOf(dir, name))]));
+}

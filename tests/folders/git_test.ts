@@ -1,0 +1,106 @@
+/** git repositories in plain folders. Two folders on one path stand for two nodes. */
+import assert from "node:assert/strict";
+import { O } from "../../9p/mod.ts";
+import { exists } from "../../os/mod.ts";
+import { mustRun, which } from "../interop/command.ts";
+import { interopTest } from "../interop/interop_test_case.ts";
+import { FolderNode, numbered, settle, type SyncedFolder } from "./synced_folder.ts";
+
+const PRELUDE = `export GIT_CONFIG_GLOBAL=/dev/null GIT_OPTIONAL_LOCKS=0 GIT_EDITOR=true
+export GIT_AUTHOR_NAME=a GIT_COMMITTER_NAME=a EMAIL=a@example.org
+commit() { echo "$1" >"\${2:-$1}"; git add .; git commit -qm "$1"; }
+`;
+
+async function sh(f: SyncedFolder, script: string): Promise<string> {
+  return (await mustRun("sh", ["-ec", PRELUDE + script], { cwd: f.at("repo") })).trim();
+}
+
+interopTest(
+  "git repositories in plain folders",
+  which("git") ? undefined : "needs the package git",
+  async (t) => {
+    await using lab = await FolderNode.start();
+    async function pair(files = {}): Promise<[SyncedFolder, SyncedFolder]> {
+      const f = lab.folder({ ...numbered(12, "repo/"), ...files });
+      await sh(f, "git init -q -b main --template=; commit first");
+      return [await f.add(), await lab.folder({}, f.path).add()];
+    }
+    async function agree(f: SyncedFolder, g: SyncedFolder): Promise<void> {
+      await settle(f, g);
+      const look = "git fsck --no-dangling 2>&1; git log --oneline; git show-ref; git status -uno";
+      assert.equal(await sh(g, look), await sh(f, look));
+    }
+
+    await t.step("gc is no large deletion, and the loss of objects or of the repository is", async () => {
+      const [f, g] = await pair();
+      for (const loss of ["rm -r .git/objects/??", "find .git -type f -delete"]) {
+        assert.equal((await f.whilePaused(() => sh(f, loss))).state, "held");
+        await f.order("revert");
+        await agree(f, g);
+      }
+      await sh(f, "commit second; git gc -q");
+      await agree(f, g);
+      assert.deepEqual([(await f.status()).state, (await g.status()).state], ["synced", "synced"]);
+    });
+
+    await t.step("checkout, rebase, merge, stash and gc pass a held deletion", async () => {
+      const [f, g] = await pair(numbered(60, "old/"));
+      Deno.removeSync(f.at("old"), { recursive: true });
+      for (
+        const script of [
+          "git branch topic; commit ours first; git checkout -q topic; commit theirs first; ! git rebase main",
+          "git rebase --abort; ! git merge main",
+          "commit merged first; echo more >first; git stash",
+          "git stash pop; commit last; git branch -D main; git gc -q --prune=now",
+        ]
+      ) {
+        await sh(f, script);
+        await agree(f, g);
+      }
+      assert.equal((await f.status()).state, "held");
+    });
+
+    await t.step("locks stay on their node", async () => {
+      const [f, g] = await pair();
+      await sh(
+        f,
+        "git clone -q --bare --no-local --template= . ../bare.git; touch .git/index.lock ../bare.git/refs/heads/main.lock yarn.lock",
+      );
+      await f.put("repo/.git/HEAD.lock", "");
+      await settle(f, g);
+      await sh(g, "commit second; git push -q ../bare.git main");
+      assert.ok(exists(g.at("repo/yarn.lock")));
+    });
+
+    await t.step("branches and deletions wait for a pack that cannot be copied yet", async () => {
+      const [f, g] = await pair();
+      await g.order("pause");
+      const pack = await sh(f, "commit second; git gc -q; ls .git/objects/pack/*.pack");
+      await f.order("wait");
+      {
+        await lab.node.client.setattr(`${f.path}/repo/${pack}`, { mode: 0o644 });
+        await using unfinished = await lab.node.client.open(`${f.path}/repo/${pack}`, O.WRONLY);
+        await unfinished.write(0, new TextEncoder().encode("PACK"));
+        await g.order("resume");
+        assert.equal((await g.order("wait")).state, "incomplete");
+        assert.equal(await sh(g, "git fsck --no-dangling; git log --format=%s"), "first");
+      }
+      await agree(f, g);
+    });
+
+    await t.step("commits that were made apart all stay on a branch", async () => {
+      for (const [here, there] of [["commit a", "commit b"]]) {
+        const [f, g] = await pair();
+        await g.whilePaused(async () => {
+          await sh(f, here);
+          await sh(g, there);
+          await f.order("wait");
+        });
+        await agree(f, g);
+        await sh(g, "git gc -q --prune=now; commit c");
+        await agree(g, f);
+        assert.equal(await sh(f, "git log --branches --format=%s | sort | xargs"), "a b c first");
+      }
+    });
+  },
+);
