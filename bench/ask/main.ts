@@ -15,7 +15,9 @@ const { values, positionals } = parseArgs({
 });
 
 for (
-  const file of positionals.length > 0 ? positionals : [new URL("requests.tsv", import.meta.url).pathname]
+  const file of positionals.length > 0
+    ? positionals
+    : ["requests", "near_misses"].map((name) => `${import.meta.dirname}/${name}.tsv`)
 ) {
   const requests = parseRequests(await Deno.readTextFile(file));
   await report(`${file}, rules`, requests, []);
@@ -24,13 +26,13 @@ for (
 
 async function report(title: string, requests: readonly Labelled[], models: readonly Model[]): Promise<void> {
   const outcomes = await measure(requests, models);
-  for (const { request, commands, answer, rank } of values.misses ? outcomes : []) {
+  for (const { request, commands, answer, rank, isHarmful } of values.misses ? outcomes : []) {
     if (commands.length === 0 ? answer.plans.length === 0 : rank === 1) continue;
-    const got = answer.question?.slice(0, 30) ?? answer.plans.map(({ intent }) => intent).join(", ");
-    console.log(`${rank || "-"} ${request} [${commands.join("|")}] ${got}`);
+    const got = answer.question?.slice(0, 70) ?? answer.plans.map(({ argv }) => argv.join(" ")).join(", ");
+    console.log(`${isHarmful ? "HARMFUL" : rank || "-"} ${request} [${commands.join("|")}] ${got}`);
   }
   const shares = Object.entries(sharesOf(outcomes))
-    .map(([name, [count, all]]) => `${name} ${count}/${all} (${Math.round(100 * count / all)} %)`);
+    .map(([name, [count, all]]) => `${name} ${count}/${all} (${Math.round(100 * count / (all || 1))} %)`);
   console.log(`${title}: ${shares.join(", ")}`);
 }
 

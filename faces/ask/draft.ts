@@ -13,6 +13,8 @@ import { VOLUME_SLOTS } from "./slots/volumes.ts";
 /** An intent with its slots filled. */
 export interface Draft {
   readonly plan: Plan;
+  /** By their slots. */
+  readonly fillings: ReadonlyMap<string, Filling>;
   /** The names of the request that the plan has no place for. */
   readonly unused: readonly Mention[];
   readonly expects: readonly NonNullable<Filling["expects"]>[];
@@ -62,6 +64,7 @@ export class Drafter {
           ...lacksPath ? notFound(this.situation) : [],
         ],
       },
+      fillings: new Map(slots.flatMap((slot) => open.includes(slot) ? [] : [[slot, this.#fill(slot)!]])),
       unused: this.situation.mentions.filter((one) =>
         !one.isWeak && !fillings.some(({ uses }) => uses?.includes(one))
       ),

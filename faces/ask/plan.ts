@@ -18,7 +18,7 @@ export interface Plan {
   readonly paths: readonly string[];
   /** Words of `argv`, such as NODE, that the request left open. Such a plan cannot run. */
   readonly missing: readonly string[];
-  /** Warnings. */
+  /** Warnings, and the count and size of the files that it touches. */
   readonly notes: readonly string[];
 }
 

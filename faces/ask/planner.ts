@@ -1,6 +1,9 @@
 import { NineError, type Tree } from "../../9p/mod.ts";
 import type { Choice } from "./choices.ts";
 import { type Draft, Drafter } from "./draft.ts";
+import { doubtAbout } from "./harm/doubt.ts";
+import { extentOf } from "./harm/extent.ts";
+import { canHarm } from "./harm/wordings.ts";
 import { INTENTS } from "./intents/catalogue.ts";
 import { type Intent, nameOf } from "./intents/intent.ts";
 import { wordsOf } from "./language/words.ts";
@@ -90,9 +93,20 @@ export async function planRequest(
   const [best] = ranked;
   const question = questionOf(best) ?? (isUnderstood(situation, best) ? undefined : NOT_UNDERSTOOD);
   if (question !== undefined) return { answer: { request, question, plans: [] }, traits };
-  const shown = ranked.filter((one) => one === best || isWorthShowing(situation, one, best))
+  const doubtOf = (one: Candidate) => doubtAbout(situation, one.intent, one);
+  let shown = ranked.filter((one) => (one === best || isWorthShowing(situation, one, best)) && !doubtOf(one))
     .filter((one, i, all) => all.findIndex(({ plan }) => plan.command === one.plan.command) === i);
-  const plans = await Promise.all(shown.slice(0, PLANS_MAX).map((one) => checked(one, options.tree)));
+  if (shown[0] !== best) {
+    // A weaker guess is no answer. Only a plan that accounts for every word takes the best one's place, or a report for a question.
+    shown = shown.filter((one) =>
+      one.plan.missing.length === 0 && !questionOf(one) &&
+      (situation.features.has("^?") ? !one.plan.changes : canHarm(one.intent))
+    );
+    if (shown.length === 0) return { answer: { request, question: doubtOf(best), plans: [] }, traits };
+  }
+  const plans = await Promise.all(
+    shown.slice(0, PLANS_MAX).map((one) => checked(one, situation, options.tree)),
+  );
   return { answer: { request, plans }, traits };
 }
 
@@ -172,8 +186,10 @@ function isWorthShowing(reading: Reading, { intent, plan, score }: Candidate, be
     (!plan.changes && plan.missing.length === 0 || cueScore(intent, reading) > 0);
 }
 
-async function checked({ plan, expects, unused }: Candidate, tree: Tree | undefined): Promise<Plan> {
+async function checked(candidate: Candidate, situation: Situation, tree: Tree | undefined): Promise<Plan> {
+  const { intent, plan, expects, unused } = candidate;
   const notes = [...plan.notes];
+  if (canHarm(intent) && plan.missing.length === 0) notes.push(...await extentOf(candidate, situation, tree));
   for (const { path, otherwise } of expects) if (tree && !await isThere(tree, path)) notes.push(otherwise);
   if (plan.changes && plan.missing.length === 0 && unused.length > 0) {
     notes.push(`This leaves out ${unused.map(({ text }) => `"${text}"`).join(" and ")}.`);

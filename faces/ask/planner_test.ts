@@ -1,5 +1,8 @@
 import assert from "node:assert/strict";
 import type { Choice } from "./choices.ts";
+import { canHarm, WORDINGS } from "./harm/wordings.ts";
+import { INTENTS } from "./intents/catalogue.ts";
+import { nameOf } from "./intents/intent.ts";
 import { timeText } from "./language/times.ts";
 import type { Surroundings } from "./names/surroundings.ts";
 import { type Model, type PlanOptions, planRequest } from "./planner.ts";
@@ -32,7 +35,7 @@ async function ask(request: string, options: PlanOptions = {}) {
 Deno.test("planRequest fills the operands from the request and the tree", async () => {
   const commands: Readonly<Record<string, string>> = {
     "bring back budget.ods as it was yesterday": `snapshot restore data ${YESTERDAY} /data/budget.ods`,
-    "restroe budgt.ods from friday": "snapshot restore data friday /data/budget.ods",
+    "restroe budget.ods from friday": "snapshot restore data friday /data/budget.ods",
     "roll the photos volume back to yesterday": `snapshot restore photos ${YESTERDAY} /vol/photos`,
     "delete plan.md in docs": "rm /data/docs/plan.md",
     "delete budget.ods and todo.txt": "rm /data/budget.ods /data/todo.txt",
@@ -49,6 +52,8 @@ Deno.test("planRequest fills the operands from the request and the tree", async 
     "keep 30 days of history in photos": "volume retention photos --daily 30",
     "share photos with beta and gamma, read-only": "share photos --with beta,gamma --read-only",
     "I don't want to share photos anymore": "unshare photos",
+    "copy my photos to /media/usb": "get -r /vol/photos /media/usb",
+    "keep ~/notes in sync like dropbox": "folder add ~/notes /data/notes",
     "subscribe to music": "subscribe music",
     "pause syncing, I'm on mobile data": "mesh pause",
     'run "make -j4 test" on beta': "cpu beta -- make -j4 test",
@@ -73,10 +78,10 @@ Deno.test("planRequest keeps a name as one word, and puts --home before a progra
 
 Deno.test("planRequest says what is doubtful, what is missing, and what cannot be undone", async () => {
   const first = async (request: string) => (await ask(request)).plans[0];
-  assert.match((await first("delete plan.md")).notes.join(), /could also be \/data\/docs\/plan.md/);
-  assert.match((await first("delete budgte.ods")).notes.join(), /Nothing is named "budgte.ods"/);
+  assert.match((await first("print plan.md")).notes.join(), /could also be \/data\/docs\/plan.md/);
+  assert.match((await first("print budgte.ods")).notes.join(), /Nothing is named "budgte.ods"/);
   assert.match(
-    (await first("move plan.md to docs")).notes.join(),
+    (await first("move /data/plan.md to docs")).notes.join(),
     /\/data\/docs\/plan.md exists, and is replaced/,
   );
   for (const request of ["delete nowhere.txt", "delete budget.ods in docs", "delete todo2.txt"]) {
@@ -178,4 +183,22 @@ Deno.test("planRequest refuses long requests and control characters, and survive
       );
     }
   }
+});
+
+Deno.test("planRequest offers no removal of a guessed or ambiguous name, or of the folder around the object", async () => {
+  const eager: Model = () => Promise.resolve(new Map([["rm", 100]]));
+  const questions = {
+    "delete plan.md": /could be \/data\/plan.md or \/data\/docs\/plan.md/,
+    "delete budgte.ods": /the nearest is \/data\/budget.ods/,
+    "delete the screenshots in my docs folder": /no place for "screenshots"/,
+  };
+  for (const [request, question] of Object.entries(questions)) {
+    for (const models of [[], [eager]]) {
+      assert.match((await ask(request, { models })).question ?? "", question);
+    }
+  }
+});
+
+Deno.test("every intent that can harm has a wording", () => {
+  assert.deepEqual(Object.keys(WORDINGS).sort(), INTENTS.filter(canHarm).map(nameOf).sort());
 });

@@ -13,7 +13,7 @@ export interface Reading {
   readonly plain: readonly Word[];
   readonly mentions: readonly Mention[];
   readonly phrases: readonly Phrase[];
-  /** With weights around 1: `concept`, `.stem`, `=spelling`, `^first` word, `@kind` and `asks`. */
+  /** With weights around 1: `concept`, `.stem`, `=spelling`, `^first` word, `^?` for the form of a question, `@kind` and `asks`. */
   readonly features: ReadonlyMap<string, number>;
 }
 
@@ -63,6 +63,7 @@ export function readingOf(words: readonly Word[], mentions: readonly Mention[]):
     "@size": SIZE.test(text),
     "@span": spanIn(plain.filter(({ stem }) => stem !== "")) !== undefined,
     "conflict": has(/\.conflict-/),
+    "^?": QUESTION.test(text) || /^(should|shall) /.test(text),
     "asks": QUESTION.test(text) || features.has("show"),
   };
   for (const [feature, isSet] of Object.entries(marks)) if (isSet) add(feature);

@@ -44,6 +44,13 @@ Deno.test("lux9 ask and lux9 undo on a node", async (t) => {
     assert.deepEqual(await snapshots(), []);
   });
 
+  await t.step("a plan shows the count and size of its files", async () => {
+    assert.deepEqual((await plansOf("delete the docs folder"))[0].notes, [
+      "Touches /data/docs: 1 file, 13 B.",
+    ]);
+    assert.match((await plansOf("delete the volume data"))[0].notes[0], /^Touches \/data: 4 files, 49 B/);
+  });
+
   await t.step("undo takes plans back in turn, and leaves other work alone", async () => {
     await run("move /data/todo.txt into docs");
     await run("create the folder /data/new/deep");
@@ -135,6 +142,11 @@ Deno.test("lux9 ask and lux9 undo on a node", async (t) => {
         await answer("purge budget.ods", /Type yes to run it:$/, "y", /Nothing was run\n\$$/);
         assert.ok((await names("/data")).includes("budget.ods"));
         await answer("delete budget.ods", /Run it\? \[y\/N\]$/, "y", /lux9 undo takes this back.\n\$$/);
+        assert.ok(!(await names("/data")).includes("budget.ods"));
+        await terminal.type(`clear; ${LAUNCHER} undo ${home.join(" ")}`);
+        await terminal.shows(/Take it back\? \[y\/N\]$/);
+        await terminal.type("");
+        await terminal.shows(/Nothing was undone/);
         assert.ok(!(await names("/data")).includes("budget.ods"));
       }),
   });

@@ -11,6 +11,7 @@ import { homeOf, USUAL_HOME } from "../../home.ts";
 import { LAUNCHER } from "../../launcher.ts";
 import { plural, print, printJson, printLines, printTable } from "../../output.ts";
 import { reach } from "../../reach.ts";
+import { progress } from "../../terminal/mod.ts";
 import { momentText } from "../../text/field_text.ts";
 
 interface Options {
@@ -34,7 +35,7 @@ export function define(command: Command): void {
       `
 Takes back the last plan that lux9 ask ran. Repeating it goes further back, up
 to ten plans. It refuses if the same files or the configuration have changed
-since.
+since. At a terminal it asks first, unless you give the number.
 
 Examples:
   lux9 undo
@@ -76,6 +77,7 @@ async function undo(number: string | undefined, options: Options): Promise<void>
     throw new Exit("failed", `${run.command}\n${run.undo} lux9 undo --list shows the other plans`);
   }
   if (!options.force) await refuseIfChanged(run, tree);
+  if (number === undefined && !options.force && await mayMeanAnother(run, tree)) confirmUndo(run);
   print(escapeText(`Taking back: ${run.command}`));
   for (const step of run.steps) {
     // A plan's own way back already names the home, if its command takes one.
@@ -85,6 +87,26 @@ async function undo(number: string | undefined, options: Options): Promise<void>
     }
   }
   await journal.markUndone(run, tree);
+}
+
+/** At a terminal, a bare `undo` may mean a command that was typed since. A script is not asked while the plan's volumes are unchanged. */
+async function mayMeanAnother(run: Run, tree: Tree | undefined): Promise<boolean> {
+  if (!Deno.stdin.isTerminal()) return false;
+  // Only an interactive shell gives each command a process group of its own.
+  const [, , group] = (await Deno.readTextFile("/proc/self/stat")).split(") ").at(-1)!.split(" ");
+  if (Number(group) === Deno.pid) return true;
+  const places = run.places.map(({ volume }) => ({ volume, path: "", inside: "/" }));
+  return tree !== undefined && (await changesIn(tree, { ...run, places }, afterOf(run), "@now")).length > 0;
+}
+
+function confirmUndo({ command, time }: Run): void {
+  print(escapeText(`The last plan of lux9 ask ran at ${momentText(time)}: ${command}`));
+  progress.end();
+  if (/^y(es)?$/i.test(prompt("Take it back? [y/N]")?.trim() ?? "")) return;
+  throw new Exit(
+    "failed",
+    "Nothing was undone. For a command that you typed, lux9 history PATH lists the earlier versions",
+  );
 }
 
 async function refuseIfChanged(run: Run, tree: Tree | undefined): Promise<void> {

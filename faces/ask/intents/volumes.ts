@@ -222,8 +222,8 @@ export const VOLUMES: readonly Intent[] = [{
   examples:
     "resolve the conflict in FILE | fix the conflicts | keep my version of FILE | settle the clash and discard the other copy",
 }, {
-  run: "folder add LOCAL DESTINATION",
-  says: "Keep the folder LOCAL and DESTINATION the same",
+  run: "folder add LOCAL SYNCED",
+  says: "Keep the folder LOCAL and SYNCED the same",
   undo: "configuration",
   cues: `sync|subscribe @local +, sync|subscribe @local @path|@volume|folder +, sync folder,
     keep|track @local same|history, =keep @local sync|caughtup ++, dropbox|syncthing +`,

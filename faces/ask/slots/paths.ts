@@ -1,13 +1,16 @@
 /** Slots for paths of the tree and of the asker's machine. */
 import { namesOf, pathOf } from "../../../9p/mod.ts";
-import { FILLERS } from "../language/words.ts";
+import { FILLERS, stemOf } from "../language/words.ts";
 import { ENTRIES_MAX, folderOf, nameIn } from "../names/entries.ts";
 import { ADDRESS, type Mention } from "../names/mentions.ts";
+import { isKnown } from "../vocabulary.ts";
 import { type Filling, mentioning, type Situation, type Slot, wordBefore } from "./slot.ts";
 import { newName, searchedFolder } from "./values.ts";
 
 const FILE_NAME = /^(?!\.\.?$)[^/\p{Cc}]+$/u;
 const TOWARDS = /^(to|into|in|under|inside|as|onto|at|called|named)$/;
+/** Places of the machine for which the working directory cannot stand. */
+const ELSEWHERE = /^(desktop|downloads|home|usb|external|stick)$/;
 /** By the file's ending, and a word for the result. */
 const TRANSLATORS: readonly (readonly [file: RegExp, result: RegExp, name: string])[] = [
   [/\.csv$/, /json/, "csv2json"],
@@ -27,7 +30,8 @@ export const PATH_SLOTS: Readonly<Record<string, Slot>> = {
   RECURSIVE: { fill: (situation) => recursiveFor(situation, pathsOf(situation, objects(situation))) },
   DEEP: { fill: (situation) => recursiveFor(situation, sources(situation)) },
   TARGET: { placeholder: "TARGET", fill: target },
-  DESTINATION: { placeholder: "PATH", fill: destination },
+  DESTINATION: { placeholder: "PATH", fill: (situation) => destination(situation, false) },
+  SYNCED: { placeholder: "PATH", fill: (situation) => destination(situation, true) },
   SEARCHED: { fill: (situation) => pathsOf(situation, [searchedFolder(situation) ?? []].flat()) },
   NEWFOLDER: { placeholder: "PATH", fill: newFolder },
   PLACE: {
@@ -76,13 +80,21 @@ export const PATH_SLOTS: Readonly<Record<string, Slot>> = {
   },
   LOCAL: { placeholder: "LOCAL-PATH", fill: localOf },
   HERE: {
-    fill(situation: Situation): Filling {
+    placeholder: "LOCAL-PATH",
+    fill(situation: Situation): Filling | undefined {
       const [here] = mentioning(situation, ({ local, entries }) => local && !entries);
       const usual = ["Desktop", "Downloads"].filter((name) =>
         situation.features.has(`=${name.toLowerCase()}`)
       )
         .map((name) => situation.findLocal(`~/${name}`)).find(({ type }) => type === "folder");
-      return { words: [(here?.local ?? usual ?? situation.findLocal(".")).path], uses: here && [here] };
+      if (!here && !usual && situation.plain.some(({ spelling }) => ELSEWHERE.test(spelling))) {
+        return undefined;
+      }
+      const { path, type } = here?.local ?? usual ?? situation.findLocal(".");
+      const [source] = PATH_SLOTS.PATH.fill(situation)?.words ?? [];
+      const copy = situation.findLocal(type === "folder" ? `${path}/${nameIn(source ?? "")}` : path);
+      const notes = source && copy.type ? [`${copy.path} exists on this machine, and is overwritten.`] : [];
+      return { words: [path], uses: here && [here], notes };
     },
   },
   OTHER: {
@@ -130,6 +142,7 @@ export function pathsOf({ around, mentions }: Situation, named: readonly Mention
     words: paths,
     paths,
     notes,
+    rivals: named.flatMap(({ entries = [] }) => entries.slice(1).map(({ path }) => path)),
     uses: mentions.filter(({ start }) => named.some((one) => one.start <= start && start < one.end)),
     expects: unseen < 0 || around.mounts.length === 0
       ? undefined
@@ -220,6 +233,9 @@ function target(situation: Situation): Filling | undefined {
     first === "" ? typed : above ? [above.path, ...rest].join("/") : `${folderOf(from.words[0])}/${typed}`,
   );
   const isRenaming = situation.words.some(({ stem }) => /^(renam|nam|called|named|call|as)$/.test(stem));
+  // "Move it to the archive" or "to beta" means a place, and none was found.
+  const meansPlace = isKnown(stemOf(typed)) || uses.length > 0 || nameIn(from.words[0]).includes(".");
+  if (!isRenaming && !named && meansPlace) return undefined;
   const notes = isRenaming || named
     ? replaced(situation, [path])
     : [`There is no folder "${typed}", so this is the new name.`];
@@ -256,17 +272,17 @@ function localOf(situation: Situation): Filling | undefined {
 }
 
 /** Where a file or folder of the machine goes in the tree. */
-function destination(situation: Situation): Filling | undefined {
+function destination(situation: Situation, isSynced: boolean): Filling | undefined {
   const source = localMention(situation);
   const name = nameIn(localOf(situation)?.words[0] ?? "");
   const named = pathMentions(situation).find((one) => one !== source);
   const [path] = (named ? pathsOf(situation, [named])?.words : [defaultFolder(situation)]) ?? [];
   if (path === undefined || name === "") return undefined;
   const isFolder = named === undefined || named.entries?.[0].isFolder === true;
-  const isSame = situation.features.has("sync") && named !== undefined;
+  const isSame = isSynced && named !== undefined;
   const whole = isFolder && !isSame ? `${path}/${name}` : path;
   // Given a folder that exists, `put` copies into it. Naming the copy itself would nest it at the second time.
-  const word = isFolder && !situation.features.has("sync") ? path : whole;
+  const word = isFolder && !isSynced ? path : whole;
   return {
     words: [word],
     paths: [whole],

@@ -16,6 +16,8 @@ export interface Filling {
   readonly uses?: readonly Mention[];
   /** The paths of the tree that it stands for. */
   readonly paths?: readonly string[];
+  /** Other paths that its names could mean. */
+  readonly rivals?: readonly string[];
   readonly notes?: readonly string[];
   /** A path that should exist, and the warning if it does not. */
   readonly expects?: { readonly path: string; readonly otherwise: string };
