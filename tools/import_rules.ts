@@ -90,6 +90,11 @@ export const IMPORT_RULES: readonly ImportRule[] = [
     reason: "the decision is a pure function; who asks is somebody else",
   },
   {
+    part: "stages",
+    mayImport: [],
+    reason: "it judges the facts of folders, copies and vaults; the facts and the clock are arguments",
+  },
+  {
     part: "yaml",
     mayImport: [],
     reason: "reading a text by a schema knows no particular text",
@@ -151,7 +156,7 @@ export const IMPORT_RULES: readonly ImportRule[] = [
   },
   {
     part: "mesh/copies",
-    mayImport: ["9p", "mesh/member", "signing", "state/volume", "state/worker"],
+    mayImport: ["9p", "mesh/member", "signing", "stages", "state/volume", "state/worker"],
     reason:
       "it keeps copies equal over any stream to a peer; who connects, and who is a member, is told to it",
   },
@@ -190,6 +195,7 @@ export const IMPORT_RULES: readonly ImportRule[] = [
       "mesh/membership",
       "mesh/net",
       "mesh/presence",
+      "stages",
       "state/*",
     ],
     reason: "it decides which volumes are replicated with whom; node/mesh stores and mounts them",
@@ -707,6 +713,7 @@ export const IMPORT_RULES: readonly ImportRule[] = [
       "faces/client/advice",
       "faces/client/control",
       "mesh/membership",
+      "stages",
       "state/disk",
       "state/store",
       "state/volume",
@@ -762,6 +769,7 @@ export const IMPORT_RULES: readonly ImportRule[] = [
       "node/*",
       "releases/*",
       "signing",
+      "stages",
       "vault/head",
       "vault/job",
       "vault/store",
@@ -789,6 +797,7 @@ export const IMPORT_RULES: readonly ImportRule[] = [
       "sandbox/cpu",
       "sdk/*",
       "signing",
+      "stages",
       "supervisor/confine",
       "vault/format",
     ],

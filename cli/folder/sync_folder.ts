@@ -1,6 +1,7 @@
 import type { Tree } from "../../9p/mod.ts";
 import { pause } from "../../lib/pause.ts";
 import { orAborted } from "../../lib/or_aborted.ts";
+import { folderGap } from "../../stages/mod.ts";
 import { Exit } from "../exit.ts";
 import { interruptible } from "../interrupt.ts";
 import { plural, print, shellWord, visible, warn } from "../output.ts";
@@ -11,15 +12,17 @@ import { type FolderRow, foldersOf, orderFolder } from "./folder_files.ts";
 const LOOK_MS = 500;
 const SHOWN_MAX = 10;
 
-/** Adds a folder, or changes its direction, and waits until it is in sync. */
+/** Adds a folder, or changes its direction, and waits until it is in sync. `next` also runs if some names have failed. */
 export async function syncFolder(
   tree: Tree,
   folder: string,
   path: string,
   direction: FolderRow["direction"],
+  next?: () => Promise<void>,
 ): Promise<void> {
   await orderFolder(tree, ["add", folder, path, direction]);
-  const { bytes } = await orderAndReport(tree, "wait", folder) ?? { bytes: 0 };
+  const row = await orderAndReport(tree, "wait", folder);
+  const bytes = row?.bytes ?? 0;
   if (bytes > 0) {
     print(
       `The volume keeps its own copy of up to ${bytesText(bytes)}, and the history: lux9 du ${
@@ -27,6 +30,13 @@ export async function syncFolder(
       }`,
     );
   }
+  await next?.();
+  checkComplete(row);
+}
+
+/** Exits with 1 if names have failed. `orderAndReport` has listed them. */
+export function checkComplete(row: FolderRow | undefined): void {
+  if (row && folderGap(row)) throw new Exit("failed", "");
 }
 
 /** Gives an order that ends when the folder is in sync, shows the progress, and prints the outcome. */

@@ -1,4 +1,5 @@
 import type { VolumeStatus } from "../../node/mod.ts";
+import { gapText, needsAttention } from "../../stages/mod.ts";
 import { plural, visible } from "../output.ts";
 import { bytesText } from "../text/file_size.ts";
 
@@ -38,6 +39,9 @@ function hereText(here: Here): string {
     ...isEqual ? copies.filter(({ isPaused }) => isPaused).map(({ node }) => `paused on ${node}`) : [],
     ...isEqual && [here, ...copies].some(({ missing }) => missing?.files) ? [completeText(here)] : [],
     ...isEqual ? copies.filter(({ isOutdated }) => isOutdated).map(outdatedText) : [],
+    ...copies.filter(({ hasUnknownFolders }) => hasUnknownFolders).map(({ node }) =>
+      `synced folders on ${node} are unknown (older version)`
+    ),
     ...hasLocalFiles ? ["local folders are on this node only"] : [],
     ...conflicts > 0 ? [`${plural(conflicts, "conflict")}: lux9 conflicts ls`] : [],
   ];
@@ -46,16 +50,19 @@ function hereText(here: Here): string {
 
 /** The reasons why a copy is not equal to the others. */
 export function shortfalls(here: Here): string[] {
-  const { copies, unsent, missing, complete = [], isPaused } = here;
+  const { copies, unsent, missing, complete = [], gaps = [], isPaused } = here;
   const connected = copies.filter(({ state }) => state !== "away");
   const unchecked = copies.filter(({ state }) => state === "unchecked");
   const absent = copies.filter(({ state, lacks, isPaused }) => state === "away" && lacks?.files && !isPaused);
   const counted = absent.length > NAMED_MAX ? absent : [];
   const isKept = connected.some(({ node }) => complete.includes(node));
   // A peer counts as complete if it has the files that this node knows of.
-  const isBehind = connected.some(({ behind = 0, unsent }) => behind < 0 || unsent?.files);
+  const isBehind = gaps.length > 0 || connected.some(({ behind = 0, unsent }) => behind < 0 || unsent?.files);
   return [
     ...isPaused ? ["paused"] : [],
+    ...gaps.map((gap) =>
+      gapText(gap) + (needsAttention(gap) ? ` (see lux9 folder ls${gap.node ? " there" : ""})` : "")
+    ),
     ...copies.length === 0 ? ["no other node has a copy"] : [],
     ...!isPaused && copies.length > 0 && connected.length === 0 ? ["no other copy is connected"] : [],
     ...unsent?.files ? [`${amountText(unsent)} not sent yet`] : [],

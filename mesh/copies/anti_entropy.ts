@@ -1,4 +1,5 @@
 import { type Duplex, Errno, errnoOf, reasonOf } from "../../9p/mod.ts";
+import type { FolderFacts } from "../../stages/mod.ts";
 import type { Rights, VolumeStore } from "../../state/volume/mod.ts";
 import type { Wish } from "../../state/worker/mod.ts";
 import { type Hint, StreamSchedule } from "./schedule/stream_schedule.ts";
@@ -33,6 +34,8 @@ export interface AntiEntropyOptions {
   mayAdmit?(peer: PeerIdentity, volumeKey: string): boolean;
   /** Whether the peer is an authority, whose tree can confirm a state transfer. Default: every peer is. */
   isAuthority?(peer: PeerIdentity): boolean;
+  /** The plain folders that are synced with the volume. */
+  readonly folders?: () => Promise<FolderFacts[]>;
   /** The current limit for sending to each peer, if there is one. */
   readonly bytesPerSecond?: () => number | undefined;
   /** An exchange without progress for this long is restarted over a new connection; 60 s by default. */
@@ -104,7 +107,13 @@ export class AntiEntropy implements Disposable {
     });
     this.volume = String(store.index.meta("volume"));
     this.survey = new Survey({
-      ...{ store, met: this.#met, holders, isDamaged: () => this.#healing.isWanted },
+      ...{
+        store,
+        met: this.#met,
+        holders,
+        folders: options.folders,
+        isDamaged: () => this.#healing.isWanted,
+      },
       isDenied: () => this.unconfirmed?.deniedBy !== undefined,
     });
     this.#stalls = new Stalls({
@@ -197,7 +206,9 @@ export class AntiEntropy implements Disposable {
       ...{ link, store: this.#options.store, volume: this.volume, isFirst: leads },
       has: () => this.#heads(),
       holding: () => this.survey.answer(),
-      onHas: (has) => {
+      contents: () => this.#isOnDemand ? "on-demand" : "whole",
+      onHas: (has, contents) => {
+        if (contents) this.survey.choices.note(peer.key, contents);
         this.#schedule.used(peer.key, performance.now());
         // Hints leave out what a third peer promised to tell, so this may be the first news.
         if (met.has !== has) this.#heard(met, { has, told: [], lacks: false, isQuiet: true });
@@ -268,6 +279,7 @@ export class AntiEntropy implements Disposable {
     const nowMs = performance.now();
     const isHeld = origin.isHeld === true || overlay === undefined || hello.has === undefined;
     this.#holders.dials.greeted(peer.key);
+    if (hello.has !== undefined) this.survey.choices.note(peer.key, hello.isOnDemand ? "on-demand" : "whole");
     if (!isHeld) {
       const isAtOnce = connections.some(({ isGone }) => !isGone) && opening?.isDialled === !isDialled &&
         nowMs < opening.atMs + AT_ONCE_MS;

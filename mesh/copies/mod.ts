@@ -22,6 +22,7 @@ export { AntiEntropy, type AntiEntropyOptions } from "./anti_entropy.ts";
 export { refuseAsPaused } from "./wire/refuse_as_paused.ts";
 export { type Heads, SealedHeads } from "./wire/sealed_heads.ts";
 export type { PeerIdentity } from "./connected_peers.ts";
+export { OwnHolding } from "./holding/own_holding.ts";
 export type { PeerState } from "./holding/peer_states.ts";
 export type { Amount, Holding } from "./wire/peer_frames.ts";
 export { type Unconfirmed, writeUnconfirmed } from "./unconfirmed.ts";

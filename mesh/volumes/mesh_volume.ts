@@ -1,6 +1,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { type Duplex, NineError } from "../../9p/mod.ts";
 import { accessTo, type Key, type Member, type Membership, type OperationId } from "../member/mod.ts";
+import { type FolderFacts, type Gap, summaryGaps } from "../../stages/mod.ts";
 import type { VolumeStore } from "../../state/volume/mod.ts";
 import type { ContentsChoice } from "../../state/worker/mod.ts";
 import {
@@ -37,6 +38,7 @@ export interface MeshVolumeOptions {
   isPaused(): boolean;
   /** Whether the policies and the share's requirement let this node exchange the volume with that one. */
   maySync(member: Member): boolean;
+  folders(): Promise<FolderFacts[]>;
   /** Called with the heads after a change that was made here. */
   onLocalChange(has: string): void;
   /** Called when something fails with a member's replica. */
@@ -61,6 +63,7 @@ export class MeshVolume {
     const { key, name } = mesh.kept.self!;
     this.#antiEntropy = new AntiEntropy({
       ...{ store, self: { key, name }, bytesPerSecond: () => mesh.bytesPerSecond },
+      folders: options.folders,
       overlay: {
         overlayOf: (keys) => overlayOf(keys, degree()),
         connect: (peer, signal) => this.#connect(peer.key, signal),
@@ -158,7 +161,7 @@ export class MeshVolume {
     if (this.#antiEntropy.isClosed) return { copies: [] };
     // Nothing is awaited from here on, so the status is consistent.
     const peers = this.#antiEntropy.peers();
-    const { contents, unsent, missing, hasAll } = this.#antiEntropy.survey.holding;
+    const { contents, unsent, missing, hasAll, folders } = this.#antiEntropy.survey.holding;
     const copies = others.map(({ key, name }): CopyStatus => {
       const met = peers.find(({ peer }) => peer.key === key);
       const behind = met === undefined ? this.#behindWhenSeen(key) : undefined;
@@ -174,12 +177,26 @@ export class MeshVolume {
     return {
       ...{ copies, contents, unsent, conflicts: this.store.index.conflicts() },
       ...missing && { missing },
+      gaps: [
+        ...summaryGaps(folders?.gaps ?? []),
+        ...peers.flatMap(({ peer, holding }) => summaryGaps(holding?.folders?.gaps ?? [], peer.name)),
+      ],
       isEqual: connected.length > 0 && connected.every(({ state }) => state === "equal"),
       complete: [
         ...hasAll ? [mesh.kept.self!.name] : [],
         ...peers.flatMap(({ peer, isComplete }) => isComplete && unsent.files === 0 ? [peer.name] : []),
       ],
     };
+  }
+
+  /** Waits for the changes that the connected holders and their folders have now. */
+  catchUp(signal: AbortSignal): Promise<Gap[]> {
+    return this.#antiEntropy.survey.catchUp(signal);
+  }
+
+  /** Whether a member keeps all contents, by its last news. */
+  contentsOn(member: Key): ContentsChoice | undefined {
+    return this.#antiEntropy.survey.choices.of(member);
   }
 
   /**
@@ -199,6 +216,8 @@ export class MeshVolume {
   async choose(contents: ContentsChoice, evicts = false): Promise<void> {
     await chooseContents(this.store, contents, evicts ? this.store.index.seq : undefined);
     this.#antiEntropy.wantContents();
+    // The questions tell the other holders, which may count on this copy.
+    await this.#antiEntropy.survey.run();
   }
 
   /** A warning while this replica's state transfer is unconfirmed, or was contradicted. */
@@ -289,6 +308,7 @@ function connectedStatus(
     ...holding && { contents: holding.contents, unsent: holding.unsent },
     ...holding?.missing && { missing: holding.missing },
     ...holding?.isReceiveOnly && { isReceiveOnly: true },
+    ...holding && !holding.folders && { hasUnknownFolders: true },
     ...isOutdated && { isOutdated },
   };
 }

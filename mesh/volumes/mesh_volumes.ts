@@ -264,6 +264,11 @@ export class MeshVolumes implements MeshPart {
     );
   }
 
+  /** The open replica with that local name. */
+  copyOf(name: string): MeshVolume | undefined {
+    return this.#volumesHere.flatMap(([id, own]) => own.name === name && this.#open.get(id) || [])[0];
+  }
+
   /** Whether a member meets the share's requirement. The sharer has the data anyway, and need not. */
   isAttested(id: OperationId, member: Key): boolean {
     const { require, sharer } = this.#mesh.kept.membership.volumes.get(id) ?? {};
@@ -417,6 +422,7 @@ export class MeshVolumes implements MeshPart {
         const isPaused = () => this.#mesh.settings.copies[id]?.isPaused === true;
         const copy = new MeshVolume({
           ...{ id, mesh: this.#mesh, store, transfers, isPaused, maySync, onTrouble },
+          folders: async () => await this.#host.foldersOf?.(wanted.name) ?? [],
           onLocalChange: (has) => this.#heads.publish({ share: id, has }),
         });
         this.#open.set(id, copy);

@@ -1,3 +1,4 @@
+import type { Gap } from "../../stages/mod.ts";
 import type { Amount, Holding } from "../copies/mod.ts";
 import type { AttestationLevel } from "../member/mod.ts";
 import type { Transfer } from "./transfers.ts";
@@ -6,7 +7,7 @@ import type { Transfer } from "./transfers.ts";
 export interface CopyStatus {
   readonly node: string;
   /**
-   * `equal`: both have the same records, neither has unsent writes, and a connected node other than this one has all contents.
+   * `equal`: both have the same records, neither has unsent writes or a folder with a gap, and a connected node other than this one has all contents.
    * `unchecked`: the node is there, and has not taken a stream in the time that a status waits.
    */
   readonly state: "equal" | "differs" | "exchanging" | "failed" | "unchecked" | "away";
@@ -23,6 +24,8 @@ export interface CopyStatus {
   readonly missing?: Amount;
   /** Its version reports none of the three, and may mix the writes of two nodes in a file that stays open. */
   readonly isOutdated?: boolean;
+  /** Its version does not report its synced folders. */
+  readonly hasUnknownFolders?: boolean;
   /** That node has paused the volume, so its state is `away`. */
   readonly isPaused?: boolean;
   /** That node refuses local changes. */
@@ -66,6 +69,8 @@ export interface VolumeStatus {
     readonly missing?: Amount;
     /** Those of this node and its connected peers that have the contents of all current files. */
     readonly complete?: readonly string[];
+    /** The synced folders, here and on connected nodes, that are not known to be in sync. */
+    readonly gaps?: readonly Gap[];
     /** There are files in local folders, which no other node gets. */
     readonly hasLocalFiles?: boolean;
     /** Nothing is sent or received until the volume is resumed. */

@@ -1,4 +1,5 @@
 import type { Call } from "../../9p/mod.ts";
+import type { FolderFacts } from "../../stages/mod.ts";
 import type { VolumeStore } from "../../state/volume/mod.ts";
 import type { Key, OperationId, Role } from "../member/mod.ts";
 import type { SubscriptionSettings } from "./declared_subscriptions.ts";
@@ -16,6 +17,8 @@ export interface VolumeHost {
   store(name: string): Promise<VolumeStore>;
   /** Whether it has files in local folders, which are not replicated. */
   hasLocalFiles(name: string): Promise<boolean>;
+  /** The plain folders that are synced with it. */
+  foldersOf?(name: string): Promise<FolderFacts[]>;
   /** Its mount points. */
   placesOf(name: string): string[];
   /**

@@ -37,7 +37,15 @@ Deno.test("withSample is bounded, and survives a clock that is set back", () => 
 
 Deno.test("diskFilling gives up history only where that is enough", () => {
   const commandFor = (contentBytes: number, historyBytes: number) => {
-    const volume = { name: "v", at: ["/v"], names: 1, otherCopies: 1, conflicts: 0, oldestConflicts: [] };
+    const volume = {
+      name: "v",
+      at: ["/v"],
+      names: 1,
+      otherCopies: 1,
+      gaps: [],
+      conflicts: 0,
+      oldestConflicts: [],
+    };
     const health = {
       ...HEALTHY,
       disk: { ...HEALTHY.disk, freeBytes: 0 },

@@ -1,4 +1,5 @@
 import type { Scope } from "../../9p/mod.ts";
+import type { Gap } from "../../stages/mod.ts";
 
 /** `/health.json`: the facts that the checks need. Reading it creates no volume and dials no node. */
 export interface Health {
@@ -34,8 +35,10 @@ export interface VolumeHealth {
   readonly contentBytes: number;
   /** Only while the disk is short of space, as counting it wakes the volume's Worker. */
   readonly historyBytes?: number;
-  /** Vaults, and the other holders of a shared volume, or else the copies that `lux9 sync` still waits for. */
+  /** Vaults, and the other holders of a shared volume, or else the copies that `lux9 sync` still waits for. Those with a lasting gap do not count. */
   readonly otherCopies: number;
+  /** The folders, copies and vaults that do not have all changes, and this volume if it is on demand. */
+  readonly gaps: readonly Gap[];
   /** Its name in the mesh, and the other members that may subscribe to it. */
   readonly shared?: { readonly name: string; readonly candidates: readonly string[] };
   readonly conflicts: number;

@@ -4,6 +4,14 @@ import type { User } from "../../9p/mod.ts";
 import { isLive, Tokens } from "../../faces/access/mod.ts";
 import { within } from "../../lib/pause.ts";
 import type { RunningMesh } from "../../mesh/membership/mod.ts";
+import {
+  type CopyFacts,
+  type FolderFacts,
+  folderGap,
+  needsAttention,
+  type VaultFacts,
+  vaultGap,
+} from "../../stages/mod.ts";
 import { roomAt } from "../../state/disk/mod.ts";
 import { children } from "../../supervisor/mod.ts";
 import { httpFolder } from "../home/mod.ts";
@@ -21,8 +29,10 @@ export interface Gauged {
   diskSamples(): readonly DiskSample[];
   /** `store` opens the volume if it is not open. */
   volumes(): { name: string; at: string[]; isOpen: boolean; store(): Promise<GaugedStore> }[];
-  /** How many vaults have a complete state of the volume. */
-  vaultsOf(volume: string): number;
+  /** `time` is absent before a vault's first upload is complete. A quick list looks at no disk. */
+  vaults(isQuick: boolean): Promise<(VaultFacts & { volume: string; time?: string })[]>;
+  foldersOf(volume: string): Promise<FolderFacts[]>;
+  contentsOn(volume: string, member: string): CopyFacts["contents"];
   mesh(): RunningMesh | undefined;
   voters(): readonly string[] | undefined;
   isServer(child: object): boolean;
@@ -32,6 +42,8 @@ export interface Gauged {
 
 /** How long a measurement waits for a volume's index to catch up with its log. */
 const LAG_MS = 1000;
+/** How long a quick one waits for the folders. */
+const QUICK_MS = 100;
 
 /** Returns the function that measures a node. A quick measurement leaves out the volumes that would take time. */
 export function healthGauge(node: Gauged): (effort: "thorough" | "quick") => Promise<Health> {
@@ -40,6 +52,7 @@ export function healthGauge(node: Gauged): (effort: "thorough" | "quick") => Pro
     const isQuick = effort === "quick";
     const { home } = node;
     const [disk, mesh] = [diskOf(node), node.mesh()];
+    const allVaults = await node.vaults(isQuick);
     const volumes = await Promise.all(
       node.volumes().map(async ({ name, at, isOpen, store: open }) => {
         if (isQuick && !isOpen) return [];
@@ -53,12 +66,25 @@ export function healthGauge(node: Gauged): (effort: "thorough" | "quick") => Pro
         const { VolumeGauge }: typeof import("./volume_gauge.ts") = await import(
           import.meta.resolve("./volume_gauge.ts")
         );
-        const gauge = gauges.getOrInsertComputed(store, () => new VolumeGauge(store));
+        const gauge = gauges.getOrInsertComputed(store, () =>
+          new VolumeGauge(store, (member) => ({
+            contents: node.contentsOn(name, member),
+            isAway: (node.mesh()?.peer(member)?.way ?? "away") === "away",
+          })));
         const facts = isQuick
           ? gauge.measureQuickly(at[0], mesh?.kept)
           : await gauge.measure(at[0], mesh?.kept, isShort(disk));
         if (facts === undefined) return [];
-        return [{ name, at, ...facts, otherCopies: facts.otherCopies + node.vaultsOf(name) }];
+        const folders = await (isQuick ? within(QUICK_MS, node.foldersOf(name)) : node.foldersOf(name)) ?? [];
+        const vaults = allVaults.filter(({ volume }) => volume === name).map((one) => ({
+          ...one,
+          gap: vaultGap(one),
+        }));
+        const good = vaults.filter(({ time, gap }) => time && !(gap && needsAttention(gap)));
+        const gaps = [...folders.map(folderGap), ...facts.gaps, ...vaults.map(({ gap }) => gap)].flatMap((
+          gap,
+        ) => gap ?? []);
+        return [{ name, at, ...facts, gaps, otherCopies: facts.otherCopies + good.length }];
       }),
     );
     return {

@@ -8,6 +8,7 @@ import type { Check, Problem, Sources } from "./checks/check.ts";
 import { crashLoop } from "./checks/crash_loop.ts";
 import { diskFilling } from "./checks/disk_filling.ts";
 import { loneVoter } from "./checks/lone_voter.ts";
+import { notSynced } from "./checks/not_synced.ts";
 import { oldConflicts } from "./checks/old_conflicts.ts";
 import { onlyCopy } from "./checks/only_copy.ts";
 import { repeatedRefusal } from "./checks/repeated_refusal.ts";
@@ -19,6 +20,7 @@ export const CHECKS: readonly Check[] = [
   diskFilling,
   crashLoop,
   certificateExpiring,
+  notSynced,
   onlyCopy,
   loneVoter,
   oldConflicts,

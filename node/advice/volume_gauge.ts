@@ -1,5 +1,6 @@
 import { within } from "../../lib/pause.ts";
 import type { RunningMesh } from "../../mesh/membership/mod.ts";
+import { type CopyFacts, copyGap, type Gap } from "../../stages/mod.ts";
 import { type IndexReader, ROOT_INO } from "../../state/store/mod.ts";
 import { COPY_DAYS, type VolumeStore } from "../../state/volume/mod.ts";
 import { DAY_MS } from "./checks/check.ts";
@@ -27,7 +28,11 @@ export class VolumeGauge {
   #countedUntilMs = 0;
   #history: { contentBytes: number; untilMs: number; bytes: Promise<number | undefined> } | undefined;
 
-  constructor(readonly store: GaugedStore) {}
+  /** `holder` has the facts of the mesh about a member's copy. */
+  constructor(
+    readonly store: GaugedStore,
+    readonly holder: (member: string) => Pick<CopyFacts, "contents"> & { isAway: boolean },
+  ) {}
 
   /** `place` is where the volume is mounted. */
   async measure(
@@ -64,7 +69,7 @@ export class VolumeGauge {
     return this.#counts = { names, contentBytes };
   }
 
-  #copies(mesh: Membership | undefined): Pick<VolumeHealth, "otherCopies" | "shared"> {
+  #copies(mesh: Membership | undefined): Pick<VolumeHealth, "otherCopies" | "gaps" | "shared"> {
     const id = this.store.index.meta("volume");
     const shared = mesh?.membership.volumes.values().find(({ volume, holders }) =>
       volume === id && holders.has(mesh.key)
@@ -74,15 +79,40 @@ export class VolumeGauge {
       (this.store.state.options.copyDays ?? COPY_DAYS) * DAY_MS / 1000,
     );
     const others = copies.filter(({ key, isLeftOut }) => key !== own?.key && !isLeftOut);
-    if (!mesh || !shared) return { otherCopies: new Set(others.map(({ key }) => key)).size };
+    const behindMs = (news: typeof copies) =>
+      Math.min(...news.map(({ behind, seen }) => behind === 0 ? 0 : Date.now() - Date.parse(seen)));
+    if (!mesh || !shared) {
+      return this.#judge([...Map.groupBy(others, ({ key }) => key)].map(([key, news]) => (
+        {
+          name: news[0].name || key,
+          contents: news[0].isOnDemand ? "on-demand" : "whole",
+          behindMs: behindMs(news),
+        }
+      )));
+    }
+    const signers = [...mesh.membership.volumeKeys];
+    const newsOf = Map.groupBy(copies, ({ key }) => signers.find(([signer]) => signer.startsWith(key))?.[1]);
     const members = mesh.members.filter(({ key }) => key !== mesh.key);
     const candidates = members.filter(({ key, role }) =>
       role !== "relay" && !shared.holders.has(key) && shared.with?.has(key) !== false
     );
     return {
-      otherCopies: members.filter(({ key }) => shared.holders.has(key)).length,
+      ...this.#judge(
+        members.filter(({ key }) => shared.holders.has(key)).map(({ key, name }) => {
+          const [{ contents, isAway }, news] = [this.holder(key), newsOf.get(key)];
+          return { node: name, contents, behindMs: isAway && news ? behindMs(news) : 0 };
+        }),
+      ),
       shared: { name: shared.name, candidates: candidates.map(({ name }) => name) },
     };
+  }
+
+  #judge(copies: readonly CopyFacts[]): Pick<VolumeHealth, "otherCopies" | "gaps"> {
+    const gaps = copies.flatMap((copy) => copyGap(copy) ?? []);
+    const own: Gap[] = this.store.index.meta("contents") === "on-demand"
+      ? [{ stage: "volume", state: "on-demand" }]
+      : [];
+    return { otherCopies: copies.length - gaps.length, gaps: [...own, ...gaps] };
   }
 
   /** The Worker reads the whole index for this, so the answer is kept until contents go, or a minute after they grew. */

@@ -12,13 +12,17 @@ import { Serial } from "../../lib/serial.ts";
 import { splitWords } from "../../lib/words.ts";
 import { isWithin, reasonOf, statIfThere, unless } from "../../os/mod.ts";
 import { readMounts } from "../../servers/host/mounts/mount_table.ts";
+import { type FolderFacts, type Gap, gapText } from "../../stages/mod.ts";
 import { type Configuration, folderIn } from "../config/mod.ts";
+import { factsOf, flushFolder, type KnownFolder } from "./folder_stage.ts";
 import type { FolderEntry, FolderRow } from "./settings.ts";
-import { type FolderHost, treeAccess } from "./tree_access.ts";
+import { type FolderHost, treeAccess, volumeAt } from "./tree_access.ts";
 
 export interface NodeFoldersOptions extends FolderHost {
   readonly home: string;
   readonly configuration: Configuration;
+  /** Waits for the changes that the connected copies of a volume have. */
+  catchUp(volume: string, signal: AbortSignal): Promise<Gap[]>;
   onTrouble(folder: string, path: string, trouble: string): void;
 }
 
@@ -34,7 +38,7 @@ export class NodeFolders {
   readonly #engine: Folders;
   readonly #serial = new Serial();
   /** All that run, by the path of the folder. */
-  readonly #running = new Map<string, RunningFolder>();
+  readonly #running = new Map<string, RunningFolder & { readonly spec: FolderSpec }>();
   #declared = new Map<
     string,
     { readonly entry: FolderEntry; readonly running?: RunningFolder; readonly failure?: string }
@@ -53,7 +57,7 @@ export class NodeFolders {
   start(spec: FolderSpec): RunningFolder {
     const { folder } = spec;
     this.checkPlace(folder, [...this.#running.keys()], spec.isSingle);
-    const running = this.#engine.start(spec, this.#access);
+    const running = Object.assign(this.#engine.start(spec, this.#access), { spec });
     this.#running.set(folder, running);
     const ending = (end: () => Promise<void>) => async () => {
       await end();
@@ -128,6 +132,44 @@ export class NodeFolders {
     );
   }
 
+  /** The facts of a volume's folders and links. */
+  async facts(volume: string): Promise<FolderFacts[]> {
+    return await Promise.all((await this.#foldersOf(volume)).map(factsOf));
+  }
+
+  /** Waits until the volume has the present files of all folders that send to it. Returns those that failed. */
+  async flush(volume: string, signal: AbortSignal): Promise<Gap[]> {
+    const sending = (await this.#foldersOf(volume)).filter(({ direction }) => direction !== "receive-only");
+    return (await Promise.all(sending.map((one) => flushFolder(one, signal)))).flatMap((gap) => gap ?? []);
+  }
+
+  async #foldersOf(volume: string): Promise<KnownFolder[]> {
+    // A folder that is being paused is in neither list.
+    await this.#serial.idle;
+    const all = [
+      ...this.#running.values().map((running) => ({ ...running.spec, running })),
+      ...this.#declared.values().flatMap(({ entry, running, failure }) =>
+        running ? [] : [{ ...entry, failure }]
+      ),
+    ];
+    const volumes = await Promise.all(all.map(({ path }) => volumeAt(this.#options, path)));
+    return all.filter((_, i) => volumes[i] === volume);
+  }
+
+  /** Throws if changes on their way to or from the folder have stalled. The folder's row has its own problems. */
+  async #scan(known: KnownFolder, signal: AbortSignal): Promise<void> {
+    const volume = known.direction === "send-only" ? undefined : await volumeAt(this.#options, known.path);
+    const before = volume === undefined ? [] : await this.#options.catchUp(volume, signal);
+    const own = await flushFolder(known, signal);
+    const gaps = [...before, ...own ? [own] : []].filter(({ state }) => state === "behind");
+    if (gaps.length > 0) throw new NineError("EIO", `Not in sync, as ${gaps.map(gapText).join("; ")}`);
+    // A link has no row, and neither has a folder that was removed meanwhile.
+    const hasRow = this.#declared.values().some(({ running }) =>
+      running === known.running && running?.trouble
+    );
+    if (own && !hasRow) throw new NineError("EIO", `Not in sync, as ${gapText(own)}`);
+  }
+
   /** For `/status`, which other users may read too, so it names no file. */
   troubleCount(): number {
     return [...this.#declared.values()].filter(({ running, failure }) => failure ?? running?.trouble).length;
@@ -149,7 +191,7 @@ export class NodeFolders {
     };
     const orders = {
       wait: () => running!.settled(),
-      scan: () => running!.scan(false),
+      scan: () => this.#scan({ ...running!.spec, running }, call.signal),
       confirm: () => running!.confirm(),
       revert: () => running!.revert(),
     };

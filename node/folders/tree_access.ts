@@ -36,10 +36,7 @@ export function treeAccess(host: FolderHost): TreeAccess {
     call,
     async volumeOf(directory) {
       const { mount } = backingOf(directory as Node) ?? {};
-      const origin = mount?.source.origin;
-      const name = volumes.served().find((name) =>
-        origin?.kind === "store" && origin.store === volumeStore(name)
-      );
+      const name = volumeNameOf(volumes, directory as Node);
       if (name === undefined) {
         const path = namespace.path(directory as Node);
         throw new NineError("ENOENT", `${path} is not in a volume, such as /data or /vol/NAME`);
@@ -69,6 +66,25 @@ export function treeAccess(host: FolderHost): TreeAccess {
       });
     },
   };
+}
+
+/** The volume that has the path, or would get it. */
+export async function volumeAt(
+  { namespace, call, volumes }: FolderHost,
+  path: string,
+): Promise<string | undefined> {
+  for (let at = path; at !== ""; at = at.slice(0, at.lastIndexOf("/"))) {
+    const node = await namespace.walkPath(at, call).catch(() => undefined);
+    const name = node && volumeNameOf(volumes, node);
+    if (name !== undefined) return name;
+  }
+  // A volume that is not mounted still has its folders, which are missing.
+  return /^\/(?:vol\/([^/]+)|(data))(?:\/|$)/.exec(path)?.slice(1).find(Boolean);
+}
+
+function volumeNameOf(volumes: Volumes, node: Node): string | undefined {
+  const origin = backingOf(node)?.mount?.source.origin;
+  return volumes.served().find((name) => origin?.kind === "store" && origin.store === volumeStore(name));
 }
 
 function backingOf(node: Node) {

@@ -49,7 +49,7 @@ export interface MeshHost extends AdminHost, PeerHost {
 }
 
 /** The services that the mesh needs. */
-export interface NodeMeshParts extends Pick<VolumeHost, "copyFromVault"> {
+export interface NodeMeshParts extends Pick<VolumeHost, "copyFromVault" | "foldersOf"> {
   readonly volumes: MountedVolumes;
   readonly log: Pick<Log, "error">;
   readonly exports: Exports;
@@ -89,6 +89,10 @@ export class NodeMesh {
   /** Whether a member meets the level of attestation that a share requires. */
   isAttested(share: string, member: string): boolean {
     return this.#volumes?.isAttested(share, member) ?? false;
+  }
+
+  get volumes(): MeshVolumes | undefined {
+    return this.#volumes;
   }
 
   /** Serves `/mesh` at once, and dials the other members in the background. */
@@ -204,7 +208,8 @@ export class NodeMesh {
     const onTrouble = (about: string, reason: string) => this.#trouble(about, new NineError("EIO", reason));
     const { servers, computed: { module } } = this.#parts;
     const attested = attestedMembers(this.#node, mesh, { exports, servers, module, onTrouble });
-    const host = { ...volumeHost(this.#node, this.#parts.volumes), copyFromVault: this.#parts.copyFromVault };
+    const { copyFromVault, foldersOf } = this.#parts;
+    const host = { ...volumeHost(this.#node, this.#parts.volumes), copyFromVault, foldersOf };
     const volumes = new MeshVolumes({
       ...{ mesh, host, onTrouble },
       meets: (key, level) => attested.meets(key, level),

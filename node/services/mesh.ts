@@ -24,6 +24,7 @@ export const mesh = declareService({
   async start(node, { volumes, log, exported: { exports }, agreed, servers, translators: { computed } }) {
     const entered = new Subscribers<[RunningMesh]>();
     const vaults: { firstCopy?: VolumeHost["copyFromVault"] } = {};
+    const folders: { facts?: VolumeHost["foldersOf"] } = {};
     let nodeMesh: NodeMesh | undefined;
     let loaded: Promise<NodeMesh> | undefined;
     const load = () =>
@@ -31,6 +32,7 @@ export const mesh = declareService({
         nodeMesh = new NodeMesh(node, {
           ...{ volumes, log, exports, agreed, computed, servers: servers.measure },
           copyFromVault: async (...args) => await vaults.firstCopy?.(...args),
+          foldersOf: (volume) => node.services.started.then(() => folders.facts?.(volume) ?? []),
           onEntered: (mesh) => entered.emit(mesh),
         })
       );
@@ -41,6 +43,12 @@ export const mesh = declareService({
       entered,
       /** Filled in by the service `vaults`, which starts later. */
       vaults,
+      /** Filled in by the service `folders`. */
+      folders,
+      catchUp: async (volume: string, signal: AbortSignal) =>
+        await nodeMesh?.volumes?.copyOf(volume)?.catchUp(signal) ?? [],
+      /** Whether a member keeps all contents of a volume, by its last news. */
+      contentsOn: (volume: string, member: string) => nodeMesh?.volumes?.copyOf(volume)?.contentsOn(member),
       get running(): RunningMesh | undefined {
         return nodeMesh?.running;
       },

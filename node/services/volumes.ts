@@ -13,6 +13,8 @@ import { declareService, DESCRIPTION, type Server, type Service } from "./servic
 import { jsonText, statusText } from "../status_text.ts";
 
 export interface VolumeService extends Service, VolumeMounts {
+  /** Resolves when the changes that other copies have sent so far are events of the tree. */
+  announced(): Promise<void>;
   /** Removes a volume with its history, wherever it is mounted. */
   drop(name: string, by: Call): Promise<void>;
   /**
@@ -209,6 +211,7 @@ export const volumes = declareService({
       showPast,
       drop,
       makeRoom,
+      announced: () => telling,
       files: {
         volumes: { text: async () => (await status()).map((one) => statusText(one)).join("\n") },
         "volumes.json": { text: async () => jsonText(await status()) },

@@ -3,12 +3,14 @@ import { pause, within } from "../../lib/pause.ts";
 import { Serial } from "../../lib/serial.ts";
 import { backOffMs, Errno, errnoOf, NineError, reasonOf, unless } from "../../os/mod.ts";
 import { secretInPem } from "../../signing/mod.ts";
+import type { Gap } from "../../stages/mod.ts";
 import type { VolumeStore } from "../../state/volume/mod.ts";
-import { paperName } from "../../vault/head/mod.ts";
+import { LACKING_MAX, paperName } from "../../vault/head/mod.ts";
 import { runJob, snapshotsDigest, type UpdateJob, volumeFacts } from "../../vault/job/mod.ts";
 import { folderName, type VaultStore } from "../../vault/store/mod.ts";
 import { type LinkFile, writeLink } from "./link_file.ts";
 import { connect, lockWhenFree, membersOf, nameOf, shareOf } from "./places.ts";
+import type { VaultRow } from "./vault_row.ts";
 import type { VaultsHost } from "./vaults_host.ts";
 
 /** How often a link looks for a new head, or for a disk that has come back. */
@@ -27,25 +29,6 @@ const LOOK_MS = 100;
 /** A node that stops has this long to store its last changes. */
 const LAST_MS = 8000;
 
-/** A line of `lux9 vault ls`. */
-export interface VaultRow {
-  readonly volume: string;
-  /** A folder, or a node's name. */
-  readonly vault: string;
-  /** `current`: at the last contact the vault had all that the volume has now. */
-  readonly state: "current" | "behind" | "working" | "away" | "paused" | "failed";
-  readonly reason?: string;
-  /** Whether the volume has changes that the vault lacks. */
-  readonly hasChanges: boolean;
-  /** The date of the vault's state; absent before its first upload is complete. */
-  readonly time?: string;
-  /** The end of the paper key's recipient, which tells keys apart. */
-  readonly paperKey?: string;
-  /** Sent and received by the update that runs. */
-  readonly bytes?: number;
-  readonly incident?: { readonly time: string; readonly text: string };
-}
-
 export type Request = Pick<UpdateJob, "paper" | "replacesPaper" | "dropsReaders" | "paperKey" | "audit"> & {
   readonly creates?: boolean;
 };
@@ -58,6 +41,11 @@ export class Link {
   #store: { readonly store: VolumeStore; readonly forget: () => void } | undefined;
   /** The heads and members at the end of the last update. */
   #settled: string | undefined;
+  /** The index's last operation and transaction when the last update began. */
+  #applied = 0;
+  #seq = 0;
+  /** The last update could give the vault the contents of all current files. */
+  #hasOfferedAll = true;
   #auditMs = -Infinity;
   #restMs = -Infinity;
   #bytes: number | undefined;
@@ -81,14 +69,42 @@ export class Link {
     this.#wake.abort();
   }
 
-  /** Updates the vault now. Returns the incidents that it met. */
-  sync(request: Request = {}): Promise<string[]> {
-    return this.#run({ audit: AUDIT_OBJECTS, ...request });
+  /** Updates the vault now. Returns the incidents that it met, and a gap if changes from before the call are not stored. */
+  async sync(request: Request = {}): Promise<{ incidents: string[]; gaps: Gap[] }> {
+    // The run reports a volume that does not open.
+    const last = await this.#volume().then(({ log }) => log.last, () => 0);
+    const incidents = await this.#run({ audit: AUDIT_OBJECTS, ...request });
+    if (!this.#hasChanges()) return { incidents, gaps: [] };
+    if (!this.#mayWrite()) {
+      const reason = "this node only reads the volume, so a node that may change it must store the changes";
+      return { incidents, gaps: [{ stage: "vault", state: "behind", reason }] };
+    }
+    if (this.#applied >= last && !this.#store?.store.isFull) return { incidents, gaps: [] };
+    const reason = "it cannot record its latest writes, as on a full disk: see lux9 status";
+    return { incidents, gaps: [{ stage: "volume", name: this.file.volume, state: "behind", reason }] };
+  }
+
+  /** Notices a disk that was unplugged or exchanged since the last update. */
+  async look(): Promise<void> {
+    const [{ place }, settled] = [this.file, this.#settled];
+    if (!("path" in place) || settled === undefined || this.#trouble) return;
+    const vault = await connect(this.host, place, this.#stop.signal);
+    try {
+      if (JSON.stringify([await this.#heads(vault), this.#members()]) === settled) return;
+      if (this.#settled === settled) this.#settled = undefined;
+    } catch (thrown) {
+      this.#failed(thrown);
+    } finally {
+      vault.close();
+    }
+    this.stir();
   }
 
   /** With `flushes`, first tries to store the last changes. */
   async stop(flushes: boolean): Promise<void> {
-    if (flushes && this.host.isLasting && this.#trouble === undefined && this.#hasChanges()) {
+    if (
+      flushes && this.host.isLasting && this.#trouble === undefined && this.#mayWrite() && this.#hasChanges()
+    ) {
       await within(LAST_MS, this.#run().catch(() => {}));
     }
     this.#stop.abort(new NineError("EINTR", "The node has stopped using the vault"));
@@ -106,9 +122,9 @@ export class Link {
     const isAway = "node" in place && this.host.mesh()?.peer(place.node)?.way === "away";
     const date = (sec: number) => new Date(sec * 1000).toISOString();
     const lacks = head?.lacking.length
-      ? "The vault lacks contents that this node does not have either"
+      ? "The vault lacks contents of earlier versions, which this node does not have either"
       : undefined;
-    const failure = this.#trouble?.state === "failed" ? this.#trouble : this.#unreadable();
+    const failure = this.#trouble?.state === "failed" ? this.#trouble : this.#incomplete();
     return {
       ...{ volume, vault: nameOf(this.host, place), hasChanges },
       // A retry does not end a failure before it has succeeded.
@@ -124,14 +140,25 @@ export class Link {
     };
   }
 
-  #unreadable(): { state: "failed"; reason: string } | undefined {
+  /** The failure of a vault that lacks the contents of files. */
+  #incomplete(): { state: "failed"; reason: string } | undefined {
     const { volume, memory: { head, hasUnreadable } } = this.file;
-    if (!hasUnreadable || !head?.lacking.length) return;
-    return {
-      state: "failed",
-      reason:
-        `The vault lacks contents that are damaged on this node, and has the rest: lux9 volume verify ${volume} names them`,
-    };
+    if (!head?.lacking.length || !hasUnreadable && this.#hasOfferedAll) return;
+    const reason = hasUnreadable
+      ? `The vault lacks contents that are damaged on this node, and has the rest: lux9 volume verify ${volume} names them`
+      : "The vault lacks contents that this node cannot give it: run lux9 vault sync on a node with all contents, or fetch them";
+    return { state: "failed", reason };
+  }
+
+  /** Whether the volume has the contents of all current files. Then a vault that lacks some lacks only history. */
+  async #hasAll(store: VolumeStore): Promise<boolean> {
+    if (!store.hasAbsent) return true;
+    const { OwnHolding }: typeof import("../../mesh/copies/mod.ts") = await import(
+      import.meta.resolve("../../mesh/copies/mod.ts")
+    );
+    const own = new OwnHolding(store);
+    await own.count();
+    return own.now().hasAll;
   }
 
   async #loop(): Promise<void> {
@@ -152,11 +179,11 @@ export class Link {
       const incidents: string[] = [];
       try {
         this.#stop.signal.throwIfAborted();
-        const before = this.#unreadable();
+        const before = this.#incomplete();
         await this.#update(request, incidents);
         this.#trouble = undefined;
-        const unreadable = this.#unreadable();
-        if (unreadable && !before) this.#report(Errno.EIO, unreadable.reason);
+        const incomplete = this.#incomplete();
+        if (incomplete && !before) this.#report(Errno.EIO, incomplete.reason);
         return incidents;
       } catch (thrown) {
         if (!this.#stop.signal.aborted) this.#failed(thrown);
@@ -178,19 +205,28 @@ export class Link {
       const heads = () => orAborted(this.#heads(vault), signal);
       const isAudit = performance.now() > this.#auditMs + AUDIT_MS;
       const isSame = !request?.creates && JSON.stringify([await heads(), this.#members()]) === this.#settled;
-      if (request === undefined && isSame && !isAudit && !this.#hasChanges()) return;
+      // Contents may have arrived without a change.
+      const isDue = this.#mayWrite() &&
+        (this.#hasChanges() || !this.#hasOfferedAll && this.#seq !== store.index.seq);
+      if (request === undefined && isSame && !isAudit && !isDue) return;
       this.#settled = undefined;
       this.#bytes = 0;
       const mode = !this.#mayWrite() ? "read" : request?.creates ? "create" : "write";
       await orAborted(lockWhenFree(vault, folder, mode, signal), signal);
       const beganMs = performance.now();
       const job = await this.#job(store, { ...isAudit && { audit: AUDIT_OBJECTS }, ...request });
+      [this.#applied, this.#seq] = [store.index.applied, store.index.seq];
       await runJob("update", job, {
         ...{ store: vault, signal, exchange: () => store.exchange() },
         remember: (memory) => this.save({ memory }),
         notice: (text) => (incidents.push(text), this.#notice(text)),
         onBytes: (bytes) => this.#bytes = (this.#bytes ?? 0) + bytes,
       }).finally(() => request === undefined && this.#rest(beganMs));
+      const lacking = this.file.memory.head?.lacking.length ?? 0;
+      // A full list stands for more contents, which only a checkpoint finds.
+      const isListed = lacking < LACKING_MAX ||
+        job.volume.isWhole && (job.audit !== undefined || this.#hasOfferedAll);
+      this.#hasOfferedAll = lacking === 0 || isListed && mode !== "read" && await this.#hasAll(store);
       this.#settled = JSON.stringify([await heads(), job.members]);
       if (job.audit !== undefined) this.#auditMs = performance.now();
     } finally {
@@ -287,12 +323,12 @@ export class Link {
     const { head, snapshots = "" } = this.file.memory;
     const store = this.#store?.store;
     if (head?.checkpoint === undefined) return true;
-    if (store === undefined || !this.#mayWrite()) return false;
+    if (store === undefined) return false;
     const stored = new Map(head.vector);
     const { index } = store;
     return index.applied < store.log.last || (store.unrecorded?.().files ?? 0) > 0 ||
       index.authors().some(({ author, number }) => number > (stored.get(author)?.number ?? 0)) ||
-      index.meta("contents") !== "on-demand" && snapshotsDigest(store) !== snapshots;
+      this.#mayWrite() && index.meta("contents") !== "on-demand" && snapshotsDigest(store) !== snapshots;
   }
 
   #failed(thrown: unknown): void {

@@ -3,7 +3,7 @@
  *
  * @module
  */
-export type { VaultRow } from "./link.ts";
+export type { VaultRow } from "./vault_row.ts";
 export { NodeVaults, type Plan } from "./node_vaults.ts";
 export type { RestoreRow } from "./restores.ts";
 export type { VaultsHost } from "./vaults_host.ts";

@@ -2,23 +2,28 @@ import { createHash } from "node:crypto";
 import { z } from "zod";
 import type { Duplex } from "../../9p/mod.ts";
 import { orAborted } from "../../lib/or_aborted.ts";
+import { within } from "../../lib/pause.ts";
 import { Serial } from "../../lib/serial.ts";
 import type { Key } from "../../mesh/member/mod.ts";
 import { exists, NineError, replaceFile, unless } from "../../os/mod.ts";
 import { newSecret, pemOf, secretInPem } from "../../signing/mod.ts";
+import { folderGap, type Gap } from "../../stages/mod.ts";
 import { HEAD_SCHEMA } from "../../vault/head/mod.ts";
 import { folderName } from "../../vault/store/mod.ts";
-import { Link, type VaultRow } from "./link.ts";
+import { Link } from "./link.ts";
 import { type LinkFile, linkName, readLink } from "./link_file.ts";
 import { connect, isSamePlace, lockWhenFree, nameOf, type Place, shareOf, vaultsThere } from "./places.ts";
 import { Restores } from "./restores.ts";
 import { VaultServer } from "./serve_vault.ts";
+import { type VaultRow, withGaps } from "./vault_row.ts";
 import type { VaultsHost } from "./vaults_host.ts";
 
 /** How often the node asks the vaults of its mesh whether they have one of its volumes. */
 const DISCOVER_MS = 60_000;
 /** `/status` mentions an incident for this long, and a vault that has lacked changes for longer. */
 const WEEK_MS = 7 * 86_400_000;
+/** How long a report waits for a vault's disk. */
+const LOOK_MS = 1000;
 
 /** As typed, and as an absolute path in case it is a folder. */
 const VAULT = z.object({ name: z.string(), path: z.string().startsWith("/") });
@@ -95,6 +100,18 @@ export class NodeVaults {
     return this.#active.map((link) => link.row());
   }
 
+  /** The rows after a look at the vaults' disks, and at the folders that send to the volumes. */
+  report(): Promise<VaultRow[]> {
+    return Promise.all(this.#active.map(async (link) => {
+      const [folders] = await Promise.all([
+        this.host.foldersOf(link.file.volume),
+        within(LOOK_MS, link.look()),
+      ]);
+      const sending = folders.filter(({ direction }) => direction !== "receive-only");
+      return withGaps(link.row(), sending.flatMap((one) => folderGap(one) ?? []));
+    }));
+  }
+
   /** A line for `/status` if a vault needs attention. */
   get summary(): string | undefined {
     const isRecent = (time: string) => Date.now() - Date.parse(time) < WEEK_MS;
@@ -124,7 +141,7 @@ export class NodeVaults {
       case "add":
         return await orAborted(this.#add(command), signal);
       case "sync":
-        return await orAborted(this.#sync(command), signal);
+        return await orAborted(this.#sync(command, signal), signal);
       case "rm":
         return await this.#remove(command, signal);
       default: {
@@ -187,7 +204,8 @@ export class NodeVaults {
     if (isNewKey) await replaceFile(`${this.host.folder}/paper`, `${recipient}\n`);
     const paper = recipient ?? await this.#paper();
     try {
-      const incidents = await link.sync({
+      const before = await this.host.flush(volume, this.#stop.signal);
+      const { incidents, gaps } = await link.sync({
         creates: true,
         paper,
         paperKey,
@@ -196,14 +214,17 @@ export class NodeVaults {
       });
       await link.save({});
       if (recipient !== undefined) await replaceFile(`${this.host.folder}/paper`, `${recipient}\n`);
-      return { ...link.row(), incidents };
+      return withGaps({ ...link.row(), incidents }, [...before, ...gaps]);
     } finally {
       if (link.file.memory.head === undefined) await this.#forget(link);
       else if (isNew) link.start();
     }
   }
 
-  async #sync({ volume, heals }: Command<"sync">): Promise<(VaultRow & { incidents: string[] })[]> {
+  async #sync(
+    { volume, heals }: Command<"sync">,
+    signal: AbortSignal,
+  ): Promise<(VaultRow & { incidents: string[] })[]> {
     await this.#turn.run(() => this.#discover());
     const links = this.#active.filter(({ file }) => volume === undefined || file.volume === volume);
     if (links.length === 0) {
@@ -212,9 +233,16 @@ export class NodeVaults {
         `${volume ?? "This node"} has no vault: lux9 vault add VOLUME DIR makes one`,
       );
     }
+    const flushes = new Map<string, Promise<Gap[]>>();
     return await Promise.all(links.map(async (link) => {
-      const incidents = await link.sync(heals ? { audit: Infinity } : {}).catch(() => []);
-      return { ...link.row(), incidents };
+      const before = await flushes.getOrInsertComputed(
+        link.file.volume,
+        (name) => this.host.flush(name, signal),
+      );
+      const { incidents, gaps } = await link.sync(heals ? { audit: Infinity } : {})
+        // The row has the failure.
+        .catch(() => ({ incidents: [], gaps: [] }));
+      return withGaps({ ...link.row(), incidents }, [...before, ...gaps]);
     }));
   }
 

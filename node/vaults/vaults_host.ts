@@ -1,5 +1,6 @@
 import type { RunningMesh } from "../../mesh/membership/mod.ts";
 import type { VolumeHost } from "../../mesh/volumes/mod.ts";
+import type { FolderFacts, Gap } from "../../stages/mod.ts";
 
 /** The parts of the node that vaults need. */
 export interface VaultsHost {
@@ -9,6 +10,9 @@ export interface VaultsHost {
   /** False for a node that runs for one command, which does nothing unasked. */
   readonly isLasting: boolean;
   mesh(): RunningMesh | undefined;
+  foldersOf(volume: string): Promise<FolderFacts[]>;
+  /** Waits for the stages before the volume. Returns those that failed, or are unknown. */
+  flush(volume: string, signal: AbortSignal): Promise<Gap[]>;
   /** Whether the volume exists and has ever had a file. */
   isUsed(volume: string): Promise<boolean>;
   isAttested(share: string, member: string): boolean;

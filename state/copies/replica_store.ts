@@ -1,6 +1,12 @@
 import { decodeDescriptor } from "../chunks/mod.ts";
 import { type Authors, packRecord, packSeen, type SignedRecord } from "../record/mod.ts";
-import type { AbsentRows, IndexWriter, ReplicaRows, StatementRow } from "../store/mod.ts";
+import {
+  type AbsentRows,
+  type IndexWriter,
+  onDemandName,
+  type ReplicaRows,
+  type StatementRow,
+} from "../store/mod.ts";
 import {
   isNewer,
   type Numbers,
@@ -77,13 +83,13 @@ export class ReplicaStore implements SyncStore, Disposable {
 
   constructor(options: ReplicaStoreOptions) {
     this.#options = options;
-    const { index, documents, name } = options;
+    const { index, documents, name, isOnDemand, peer } = options;
     this.self = {
       volume: new TextEncoder().encode(String(index.meta("volume"))),
       format: EXCHANGE_FORMAT,
       author: documents.author,
       key: documents.key.publicKey,
-      name,
+      name: isOnDemand && peer === undefined ? onDemandName(name) : name,
     };
   }
 

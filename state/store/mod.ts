@@ -86,3 +86,4 @@ export {
   splitCompanion,
 } from "./sqlite_files.ts";
 export { isPartName } from "./part_names.ts";
+export { onDemandName } from "./copies/copy_name.ts";

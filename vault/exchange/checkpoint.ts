@@ -8,11 +8,11 @@ import { PURGED, RowsReader, type Value } from "../../state/store/mod.ts";
 import { authorOf } from "../../state/tree/mod.ts";
 import { PACKS } from "../../state/volume/mod.ts";
 import type { Pack } from "../format/mod.ts";
-import type { Head, Ref, Vector } from "../head/mod.ts";
+import { type Head, LACKING_MAX, type Ref, type Vector } from "../head/mod.ts";
 import { Conversation, type Replica } from "./conversation.ts";
 import { FULL_BYTES } from "./objects.ts";
 import type { OpenVault } from "./open_vault.ts";
-import { LACKING_MAX, numbersOf, runSession } from "./session.ts";
+import { numbersOf, runSession } from "./session.ts";
 import { keyOf } from "./stored_chunks.ts";
 
 /** Smaller packs are stored again together, and so are packs that are less than half in use. */

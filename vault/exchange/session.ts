@@ -14,15 +14,13 @@ import {
   unpackStatement,
 } from "../../state/sync/mod.ts";
 import { type Author, AUTHOR_BYTES, authorOf } from "../../state/tree/mod.ts";
-import type { Head, Numbers, Vector } from "../head/mod.ts";
+import { type Head, LACKING_MAX, type Numbers, type Vector } from "../head/mod.ts";
 import { Conversation, type Replica } from "./conversation.ts";
 import type { OpenVault } from "./open_vault.ts";
 import { LogWriter, recordsBeyond } from "./record_log.ts";
 import { keyOf } from "./stored_chunks.ts";
 import { rootsOf, uploadOf } from "./uploads.ts";
 
-/** A head lists this many lacking contents. If there are more, it takes a checkpoint to find them. */
-export const LACKING_MAX = 512;
 const STATEMENTS_MAX = 256;
 const REPLY_BYTES = 1024 * 1024;
 /** No digest of statements equals this, so the replica always sends its own. */

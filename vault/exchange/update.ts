@@ -2,13 +2,13 @@ import { createHash } from "node:crypto";
 import { NineError } from "../../os/mod.ts";
 import { signingKey } from "../../signing/mod.ts";
 import { identityOf } from "../format/mod.ts";
-import { FORMAT, type Head, type Memory, regression } from "../head/mod.ts";
+import { FORMAT, type Head, LACKING_MAX, type Memory, regression } from "../head/mod.ts";
 import { writeCheckpoint } from "./checkpoint.ts";
 import { admit, type Replica } from "./conversation.ts";
 import { mergeState } from "./merge_state.ts";
 import { Damaged, type LockedStore, Objects } from "./objects.ts";
 import { findHead, type FoundHead, OpenVault } from "./open_vault.ts";
-import { LACKING_MAX, type Outcome, runSession } from "./session.ts";
+import { type Outcome, runSession } from "./session.ts";
 
 /** A checkpoint is due when more was added than it has itself, and at least this much; or after this time. */
 const ADDED_BYTES_MIN = 1024 * 1024;
@@ -274,7 +274,7 @@ class Update {
     const rowBytes = checkpoint!.rows.reduce((sum, { bytes }) => sum + bytes, 0);
     return addedBytes > Math.max(ADDED_BYTES_MIN, rowBytes) ||
       addedBytes > 0 && Math.abs(Date.now() / 1000 - checkpoint!.time) > CHECKPOINT_SEC ||
-      lacking.length >= LACKING_MAX && volume.lacking === 0 ||
+      lacking.length >= LACKING_MAX && (volume.lacking === 0 || audit !== undefined) ||
       // Only a checkpoint tells damaged contents from those that were purged or have expired.
       lacking.length > 0 && audit !== undefined &&
         (volume.lacking === 0 || this.#memory.hasUnreadable === true) ||

@@ -58,3 +58,6 @@ export type Vector = z.infer<typeof VECTOR>;
 export function paperName(recipient: string): string {
   return recipient.slice(-6);
 }
+
+/** A head lists this many lacking contents. If there are more, it takes a checkpoint to find them. */
+export const LACKING_MAX = 512;

@@ -7,6 +7,7 @@ export {
   FORMAT,
   type Head,
   HEAD_SCHEMA,
+  LACKING_MAX,
   type Numbers,
   paperName,
   RECIPIENTS_MAX,

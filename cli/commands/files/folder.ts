@@ -3,7 +3,7 @@ import { resolvePath } from "../../../os/mod.ts";
 import { addSubcommands, type SubcommandRow } from "../../command_line/subcommands.ts";
 import { Exit } from "../../exit.ts";
 import { type FolderRow, foldersOf, orderFolder } from "../../folder/folder_files.ts";
-import { amountOf, noteLines, orderAndReport, syncFolder } from "../../folder/sync_folder.ts";
+import { amountOf, checkComplete, noteLines, orderAndReport, syncFolder } from "../../folder/sync_folder.ts";
 import { realFolder } from "../../mount/mounts.ts";
 import { print, printJson, printTable, shellWord, visible } from "../../output.ts";
 import { reach, type Where, type WhereAndJson, withWhere } from "../../reach.ts";
@@ -29,7 +29,15 @@ const COMMANDS: readonly SubcommandRow[] = [
     edit("pause", (folder) => `is paused: lux9 folder resume ${shellWord(folder)} continues`),
   ],
   ["resume", "go on syncing a paused folder", edit("resume", () => "is resumed")],
-  ["scan", "look for changes now, and wait until they are synced", orderOf("scan", "")],
+  [
+    "scan",
+    "look for changes now, and wait until they are synced",
+    orderOf(
+      "scan",
+      `It first waits for the changes of connected nodes. The exit code is 1 if a name
+could not be copied; ignored and skipped names are no failure.`,
+    ),
+  ],
   [
     "confirm",
     "let a large deletion go ahead",
@@ -149,7 +157,11 @@ function edit(verb: string, outcome: (folder: string) => string): (command: Comm
 }
 
 function orderOf(verb: string, help: string): (command: Command) => void {
-  return onFolder(verb, help, (tree, folder) => orderAndReport(tree, verb, folder));
+  return onFolder(
+    verb,
+    help,
+    async (tree, folder) => checkComplete(await orderAndReport(tree, verb, folder)),
+  );
 }
 
 function onFolder(verb: string, help: string, act: (tree: Tree, folder: string) => Promise<unknown>) {

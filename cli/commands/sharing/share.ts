@@ -109,8 +109,13 @@ async function shareSynced(tree: Tree, folder: string, options: Options): Promis
     if (!left) await order(tree, ["volume", "create", name], "/ctl");
   }
   const direction = options.sendOnly ? "send-only" : synced?.direction ?? "both";
-  await syncFolder(tree, folder, synced?.path ?? `/vol/${name}`, direction);
-  await shareVolume(tree, name, options);
+  await syncFolder(
+    tree,
+    folder,
+    synced?.path ?? `/vol/${name}`,
+    direction,
+    () => shareVolume(tree, name, options),
+  );
 }
 
 async function shareInPlace(folder: string, options: Options): Promise<void> {

@@ -1,5 +1,6 @@
 import type { Command } from "commander";
 import type { VaultRow } from "../../../node/mod.ts";
+import { gapText } from "../../../stages/mod.ts";
 import { Exit } from "../../exit.ts";
 import { withNode } from "../../mesh/with_mesh.ts";
 import { print, printJson, printTable, visible, warn } from "../../output.ts";
@@ -26,7 +27,7 @@ export function defineSync(command: Command): void {
       "after",
       `
 A running node does this by itself. The command waits until it is done, as before you unplug a disk, and also works while
-no node runs.
+no node runs. It first waits for the volume's synced folders and connected copies, and exits with 1 if one of them failed.
 
 Examples:
   lux9 vault sync && umount /media/usb
@@ -46,17 +47,20 @@ Examples:
     );
 }
 
-/** Exits with 1 unless every exchange was completed. */
+/** Exits with 1 unless every exchange was completed, and each stage before it. */
 export function reportSynced(rows: readonly Synced[], { isQuiet }: { isQuiet?: boolean }): void {
   let hasFailed = false;
-  for (const { volume, vault, state, reason, incidents } of rows) {
+  for (const { volume, vault, state, reason, incidents, gaps = [] } of rows) {
     const about = visible(`${volume} in ${vault}`);
     for (const text of incidents) warn(`${about}: ${visible(text)}`);
     // Changes that were made after the exchange began are no failure.
     const isDone = ["current", "behind", "working"].includes(state);
     if (!isDone || reason !== undefined) warn(`${about}: ${visible(reason ?? state)}`);
-    if (isDone && !isQuiet) print(`${about} is up to date`);
-    hasFailed ||= !isDone;
+    for (const gap of gaps) warn(`${about}: ${visible(gapText(gap))}`);
+    const isComplete = isDone && gaps.every(({ state }) => state === "unknown");
+    if (isComplete && !isQuiet) print(`${about} is up to date${gaps.length > 0 ? " with this node" : ""}`);
+    else if (isDone && !isQuiet) print(`${about} may lack changes, and has the rest`);
+    hasFailed ||= !isComplete;
   }
   if (hasFailed) throw new Exit("failed", "");
 }
@@ -79,7 +83,8 @@ async function list({ json, ...where }: WhereAndJson): Promise<void> {
         .map(visible)
     ),
   ]);
-  for (const { volume, vault, reason, incident } of vaults) {
+  for (const { volume, vault, reason, incident, gaps = [] } of vaults) {
+    for (const gap of gaps) print(visible(`${volume} in ${vault}: ${gapText(gap)}`));
     if (reason) print(visible(`${volume} in ${vault}: ${reason}`));
     if (incident) print(visible(`${volume} in ${vault}, ${momentText(incident.time)}: ${incident.text}`));
   }

@@ -1,5 +1,6 @@
 import type { Command } from "commander";
 import type { RestoreRow } from "../../../node/mod.ts";
+import { gapText, vaultGap } from "../../../stages/mod.ts";
 import { Exit } from "../../exit.ts";
 import { withNode } from "../../mesh/with_mesh.ts";
 import { plural, print, printJson, shellWord, visible, warn } from "../../output.ts";
@@ -101,6 +102,13 @@ async function check(
           return [{ volume: volume!, vault, problems: [thrown.message] }];
         }),
       );
+    }
+    // A state that can be restored need not be the present one.
+    for (const row of vaults) {
+      if (!rows.some(({ volume, vault }) => volume === row.volume && vault === row.vault)) continue;
+      for (const gap of [...row.gaps ?? [], vaultGap(row)]) {
+        if (gap) warn(visible(`${row.volume} in ${row.vault}: ${gapText(gap)}`));
+      }
     }
     return rows;
   });

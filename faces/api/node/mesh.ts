@@ -51,6 +51,9 @@ const SharedVolume = z.looseObject({
     ),
     unsent: Amount.optional().describe("Writes that no other node can have yet"),
     complete: z.array(text).optional().describe("Nodes that have the contents of all current files"),
+    gaps: z.array(z.looseObject({ stage: text, state: text, node: text.optional() })).optional().describe(
+      "Synced folders, here or on that node, that are not in sync",
+    ),
     isPaused: z.boolean().optional().describe("Nothing is sent or received"),
     isReceiveOnly: z.boolean().optional().describe("Local changes are refused"),
     transfers: z.array(z.object({ node: text, received: Flow, sent: Flow })).optional(),

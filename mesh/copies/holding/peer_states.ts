@@ -35,6 +35,7 @@ export interface PeerState extends Omit<PeerFacts, "has" | "isExchanging"> {
  * 1. The peer has the same records as this replica.
  * 2. Neither side has writes that are in no record yet.
  * 3. A connected peer, this one or another, has said that it has these records and all their current contents.
+ * 4. Neither side has a synced folder with a gap. A peer that can say so must have answered.
  */
 export function peerStates(own: Holding, peers: readonly PeerFacts[]): PeerState[] {
   const isComplete = ({ has, holding }: PeerFacts) =>
@@ -43,7 +44,9 @@ export function peerStates(own: Holding, peers: readonly PeerFacts[]): PeerState
   return peers.map((facts) => {
     const { has, isExchanging, ...rest } = facts;
     const hasSameRecords = has === own.has;
-    const isEqual = hasSameRecords && isSafe && !facts.holding?.unsent.files;
+    const hasGap = !facts.holding && !facts.isOutdated ||
+      [own, facts.holding].some((side) => side?.folders?.gaps.length);
+    const isEqual = hasSameRecords && isSafe && !hasGap && !facts.holding?.unsent.files;
     return {
       ...{ ...rest, hasSameRecords, isComplete: isComplete(facts) },
       behind: has === undefined ? 0 : recordsIn(own.has) - recordsIn(has),

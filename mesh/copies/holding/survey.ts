@@ -2,9 +2,13 @@ import type { VolumeStore } from "../../../state/volume/mod.ts";
 import { NineError } from "../../../os/mod.ts";
 import type { ConnectedPeers } from "../connected_peers.ts";
 import type { Holders } from "./holders.ts";
-import type { Holding } from "../wire/peer_frames.ts";
+import { type Holding, VECTOR_MAX } from "../wire/peer_frames.ts";
 import type { HoldingQuestions } from "../wire/holding_questions.ts";
 import { within } from "../../../lib/pause.ts";
+import { realClock } from "../../../lib/time/real_clock.ts";
+import { type FolderFacts, type FolderSummary, type Gap, summarize } from "../../../stages/mod.ts";
+import { catchUp } from "./catch_up.ts";
+import { PeerChoices } from "./peer_choices.ts";
 import { OwnHolding } from "./own_holding.ts";
 import { type PeerState, peerStates } from "./peer_states.ts";
 
@@ -19,6 +23,7 @@ export interface SurveyOptions {
   readonly store: VolumeStore;
   readonly met: ConnectedPeers;
   readonly holders: Holders;
+  readonly folders?: () => Promise<FolderFacts[]>;
   /** Contents here were found to be damaged, and are not healed yet. */
   isDamaged(): boolean;
   /** An authority has another tree for the same records. */
@@ -28,19 +33,27 @@ export interface SurveyOptions {
 /** Finds out which contents this replica and the other holders have. */
 export class Survey {
   readonly own: OwnHolding;
+  readonly choices: PeerChoices;
   readonly #options: SurveyOptions;
   /** The number of commands that are about to evict or delete the contents here. */
   #leaving = 0;
+  /** The last look at the folders here, and the heads before it. */
+  #folders: { readonly summary: FolderSummary; readonly has: string } | undefined;
 
   constructor(options: SurveyOptions) {
     this.#options = options;
     this.own = new OwnHolding(options.store);
+    this.choices = new PeerChoices(options.store.folder);
   }
 
   /** This replica's holding, as of the last `run`. */
   get holding(): Holding {
     const { isDamaged, isDenied } = this.#options;
-    return { ...this.own.now(), ...(isDamaged() || isDenied()) && { hasAll: false } };
+    const own = this.own.now();
+    const folders = this.#folders?.has === own.has
+      ? this.#folders.summary
+      : outdated(this.#folders?.summary, "behind");
+    return { ...own, ...folders && { folders }, ...(isDamaged() || isDenied()) && { hasAll: false } };
   }
 
   /** The state of each connected peer, by its answer to the last `run`. */
@@ -50,7 +63,16 @@ export class Survey {
     // If this tree is wrong, a peer's holding says nothing about its files.
     return peerStates(
       this.holding,
-      met.facts().map((one) => isDenied() ? { ...one, holding: undefined } : one),
+      met.facts().map((one) => {
+        const { peer, has, holding } = one;
+        if (isDenied() || !holding) return { ...one, holding: undefined };
+        const isLate = (met.find(peer.key)?.connections.at(-1)?.questions?.waitedMs ?? 0) > SURVEY_MS / 2;
+        if (!isLate && holding.has === has) return one;
+        return {
+          ...one,
+          holding: { ...holding, folders: outdated(holding.folders, isLate ? "unknown" : "behind") },
+        };
+      }),
     );
   }
 
@@ -60,6 +82,7 @@ export class Survey {
     const keys = holders.sources().filter((key) => holders.dials.waitedMs(key) < SURVEY_MS);
     await Promise.all([
       within(SURVEY_MS, this.own.count()),
+      this.#lookAtFolders(),
       this.#askUntil(keys, SURVEY_MS, async (questions) => {
         if (questions.waitedMs < SURVEY_MS) await questions.ask();
         return false;
@@ -69,9 +92,34 @@ export class Survey {
 
   /** Answers a peer's question. */
   async answer(): Promise<Holding> {
+    await this.#lookAtFolders();
     await this.own.count();
     if (this.own.isClosed) throw new NineError("EBADF", "The copy was closed");
-    return { ...this.holding, ...this.#leaving > 0 && { hasAll: false } };
+    const { index, log } = this.#options.store;
+    const vector = index.authors().map(({ author, number }): [string, number] => [author, number]);
+    return {
+      ...{ ...this.holding, log: { taken: log.last, passed: index.applied } },
+      ...vector.length <= VECTOR_MAX && { vector },
+      ...this.#leaving > 0 && { hasAll: false },
+    };
+  }
+
+  /** Waits for the changes that the holders that are there have now. Returns the stages that failed, or are unknown. */
+  async catchUp(signal: AbortSignal): Promise<Gap[]> {
+    const { met, holders } = this.#options;
+    const peers = holders.sources().flatMap((key) => holders.get(key) ?? met.find(key)?.peer ?? []).values();
+    const gaps: Gap[] = [];
+    await Promise.all(Array.from({ length: DIALS_MAX }, async () => {
+      for (const peer of peers) gaps.push(...await catchUp(this.#options, peer, realClock(signal)));
+    }));
+    return gaps;
+  }
+
+  async #lookAtFolders(): Promise<void> {
+    if (this.own.isClosed) return;
+    const { store, folders } = this.#options;
+    const has = store.index.heads();
+    this.#folders = { has, summary: summarize(await folders?.() ?? []) };
   }
 
   /**
@@ -123,4 +171,9 @@ export class Survey {
     await within(ms, Promise.race([enough.promise, Promise.all(lanes).then(() => Promise.all(answers))]));
     closed.length = 0;
   }
+}
+
+/** A summary from before the last change cannot say that the folders are in sync. */
+function outdated(summary: FolderSummary | undefined, state: Gap["state"]): FolderSummary | undefined {
+  return summary?.count && summary.gaps.length === 0 ? { ...summary, gaps: [state] } : summary;
 }

@@ -83,11 +83,12 @@ export interface PeerConnectionOptions {
   readonly hello?: Pick<PeerHello, "has" | "isOnDemand">;
   /** This replica's current heads. */
   has(): string;
+  contents(): Holding["contents"];
   /** Answers a peer's `question`. */
   holding(): Promise<Holding>;
   onHello(hello: PeerHello): void;
-  /** Called with the heads in a peer's question or answer. */
-  onHas(has: string): void;
+  /** Called with the heads and the choice of contents in a peer's question or answer. */
+  onHas(has: string, contents: Holding["contents"] | undefined): void;
   /** Called for a hint. */
   onKnown(known: PeerKnown): void;
   /** Called when the peer asks for the digest of this tree, or sends its own. */
@@ -113,6 +114,8 @@ export class PeerConnection {
   /** Channels that the peer has closed must end here too before its next `open` is handled. */
   #ending: Promise<unknown> = Promise.resolve();
   #questions: HoldingQuestions | undefined;
+  /** The number of messages of exchanges that have arrived. */
+  messages = 0;
 
   constructor(options: PeerConnectionOptions) {
     this.#options = options;
@@ -182,9 +185,9 @@ export class PeerConnection {
   }
 
   #newQuestions(): HoldingQuestions {
-    const { link, has, holding } = this.#options;
+    const { link, has, holding, contents } = this.#options;
     return new HoldingQuestions({
-      ask: (number) => this.#post(PEER.question, 0, { number, has: has() }),
+      ask: (number) => this.#post(PEER.question, 0, { number, has: has(), contents: contents() }),
       answer: (answer) => link.sendJson(PEER.answer, 0, answer),
       own: holding,
     });
@@ -192,7 +195,10 @@ export class PeerConnection {
 
   async #take(frame: PeerFrame): Promise<void> {
     const found = frame.kind === PEER.message && this.#channels.get(frame.channel);
-    if (found) return await found.take(frame.payload);
+    if (found) {
+      this.messages++;
+      return await found.take(frame.payload);
+    }
     if (frame.kind === PEER.open) await this.#ending;
     if (!this.isGone) await this.#budget.spend(() => this.#takeControl(frame));
   }
@@ -204,13 +210,13 @@ export class PeerConnection {
     if (kind === PEER.open) return this.#opened(channel, parseJson(openSchema, frame));
     if (kind === PEER.question && this.#questions !== undefined) {
       const question = parseJson(questionSchema, frame);
-      this.#options.onHas(question.has);
+      this.#options.onHas(question.has, question.contents);
       return void this.#questions.heardQuestion(question).catch(() => this.close());
     }
     if (kind === PEER.answer && this.#questions !== undefined) {
       const answer = parseJson(answerSchema, frame);
       this.#questions.heardAnswer(answer);
-      return this.#options.onHas(answer.has);
+      return this.#options.onHas(answer.has, answer.contents);
     }
     // A channel that has ended here may still have messages in flight.
     if (kind === PEER.message) return;

@@ -1,6 +1,7 @@
 import { z } from "zod";
 import type { FrameFormat } from "../../../lib/frame_reader.ts";
 import { NineError } from "../../../os/mod.ts";
+import { GAP_STATES } from "../../../stages/mod.ts";
 import { concatenate } from "../../../lib/concatenate.ts";
 
 /**
@@ -110,6 +111,10 @@ export const treeSchema = z.object({
 
 const count = z.number().min(0);
 const amount = z.object({ files: count, bytes: count });
+/** A later version may have more states. */
+const gapStates = z.array(z.enum(GAP_STATES).catch("unknown")).max(32).readonly();
+/** The most authors that an answer names. */
+export const VECTOR_MAX = 256;
 const holding = z.object({
   has,
   contents: z.enum(["whole", "on-demand"]),
@@ -121,8 +126,17 @@ const holding = z.object({
   hasAll: z.boolean(),
   /** It refuses local changes. */
   isReceiveOnly: z.boolean().optional(),
+  /** A `FolderSummary`. Older versions send none of these three. */
+  folders: z.object({
+    ...{ count, gaps: gapStates, sendingGaps: gapStates },
+    progress: z.object({ nowMs: count, lookedMs: count, copiedMs: count, steps: count }).optional(),
+  }).optional(),
+  /** The last operation in its log, and the last one that is in a record. */
+  log: z.object({ taken: count, passed: count }).optional(),
+  /** The number of records of each author. Absent if there are too many authors. */
+  vector: z.array(z.tuple([z.string().max(64), count])).max(VECTOR_MAX).optional(),
 });
-export const questionSchema = z.object({ number: count, has });
+export const questionSchema = z.object({ number: count, has, contents: holding.shape.contents.optional() });
 export const answerSchema = holding.extend({ number: count });
 
 /** A number of files, and their bytes. */

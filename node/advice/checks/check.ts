@@ -37,3 +37,7 @@ export function spanText(ms: number): string {
   const [unitMs, unit] = units.find(([unitMs]) => ms >= 2 * unitMs) ?? [1000, "second"];
   return counted(Math.round(ms / unitMs), unit);
 }
+
+export function capitalized(text: string): string {
+  return text[0].toUpperCase() + text.slice(1);
+}

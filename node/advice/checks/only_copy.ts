@@ -1,26 +1,53 @@
 import { bytesText } from "../../../lib/bytes_text.ts";
+import { gapText } from "../../../stages/mod.ts";
 import type { Health, VolumeHealth } from "../health.ts";
-import { type Check, counted, type Problem } from "./check.ts";
+import { capitalized, type Check, counted, type Problem } from "./check.ts";
 
 export const onlyCopy: Check = {
   name: "only-copy",
-  rule: "A volume has files, and no other node, home or vault has a copy of it.",
+  rule: "A volume has files, and fewer than two nodes, homes or vaults are known to keep all of them.",
   sources: ["/health.json"],
   find: ({ health }) =>
-    health.volumes.filter(({ names, contentBytes, otherCopies }) =>
-      names > 0 && contentBytes > 0 && otherCopies === 0
-    ).map((volume) => ({
-      subject: volume.name,
-      summary: `The volume ${volume.name} has only one copy`,
-      evidence: [
-        `It has ${bytesText(volume.contentBytes)} in ${
-          counted(volume.names, "name")
-        }, and is stored only in ${health.home}`,
-        ...volume.shared ? ["It is shared, but no other node has subscribed to it"] : [],
-      ],
-      remedy: remedyFor(volume, health),
-    })),
+    health.volumes.flatMap((volume) => {
+      const { name, names, contentBytes, otherCopies, shared } = volume;
+      const gaps = volume.gaps.filter(({ stage }) => stage !== "folder");
+      const isWhole = !gaps.some(({ stage }) => stage === "volume");
+      if (names === 0 || isWhole && contentBytes === 0 || otherCopies + Number(isWhole) >= 2) return [];
+      const size = `It has ${bytesText(contentBytes)} in ${counted(names, "name")}`;
+      const count = isWhole || otherCopies > 0 ? "only one copy" : "no copy";
+      return [{
+        subject: name,
+        summary: `The volume ${name} has ${count}${gaps.length > 0 ? " that is known to be complete" : ""}`,
+        evidence: gaps.length > 0
+          ? [`${size} in ${health.home}`, ...gaps.map((gap) => capitalized(gapText(gap)))]
+          : [
+            `${size}, and is stored only in ${health.home}`,
+            ...shared ? ["It is shared, but no other node has subscribed to it"] : [],
+          ],
+        remedy: repairFor(volume) ?? remedyFor(volume, health),
+      }];
+    }),
 };
+
+/** Completes a copy that exists. */
+function repairFor({ name, shared, gaps }: VolumeHealth): Problem["remedy"] | undefined {
+  const partial = gaps.find(({ state }) => state === "on-demand");
+  const effect = "Fetches all contents, and keeps them from then on.";
+  if (partial?.stage !== "volume" && gaps.some(({ stage }) => stage === "vault")) {
+    return {
+      argv: ["lux9", "vault", "sync", name],
+      effect: "Updates the vault, once its disk or node is there.",
+    };
+  }
+  if (partial && shared) {
+    return { argv: ["lux9", "subscribe", shared.name, "--contents", "whole"], on: partial.node, effect };
+  }
+  if (partial?.stage !== "volume") return undefined;
+  return {
+    argv: ["lux9", "sync", "DIR", "--contents", "whole", "--volume", name],
+    effect: `${effect} DIR is a home that has them.`,
+  };
+}
 
 function remedyFor({ name, shared }: VolumeHealth, { mesh }: Health): Problem["remedy"] {
   if (shared?.candidates.length) {

@@ -6,6 +6,8 @@ import { jsonText, statusText } from "../../status_text.ts";
 import type { NodeVaults } from "../../vaults/mod.ts";
 import { log } from "../log.ts";
 import { mesh } from "../mesh.ts";
+import { folders } from "../os/folders.ts";
+import { links } from "../os/links.ts";
 import { declareService } from "../service.ts";
 import { volumes } from "../volumes.ts";
 
@@ -15,7 +17,7 @@ const loadVaults = (): Promise<typeof import("../../vaults/mod.ts")> =>
 /** `/vaults` and `/vaults.ctl`: encrypted copies of volumes. Nothing is loaded until the node or its mesh has a vault. */
 export const vaults = declareService({
   name: "vaults",
-  needs: { log, volumes, mesh },
+  needs: { log, volumes, mesh, folders, links },
   paths: {
     vaults: { kind: "control" },
     "vaults.json": { kind: "control" },
@@ -45,6 +47,8 @@ export const vaults = declareService({
           },
           isLasting: node.launch?.onlySocket === undefined,
           mesh: () => needs.mesh.running,
+          foldersOf: needs.folders.facts,
+          flush: (volume, signal) => needs.links.advance().then(() => needs.folders.flush(volume, signal)),
           isUsed: async (name) => volumes.names().includes(name) && !await volumes.isUnused(name),
         });
       }).catch((thrown) => (loading = undefined, Promise.reject(thrown)));
@@ -77,7 +81,7 @@ export const vaults = declareService({
     if (needs.mesh.running) attach(needs.mesh.running);
     if (exists(`${folder}/links`) || exists(`${folder}/restoring`)) await load().catch(onTrouble);
 
-    const file = (text: (vaults: NodeVaults) => string) => ({
+    const file = (text: (vaults: NodeVaults) => Promise<string>) => ({
       mode: 0o400,
       get isListed() {
         return (loaded?.rows().length ?? 0) > 0;
@@ -87,12 +91,14 @@ export const vaults = declareService({
     return {
       /** Empty while nothing of vaults is loaded. */
       rows: () => loaded?.rows() ?? [],
+      /** The rows after a look at the disks. */
+      report: async () => await loaded?.report() ?? [],
       files: {
-        vaults: file((vaults) =>
-          vaults.rows().map((row) => statusText(JSON.parse(JSON.stringify(row)))).join("\n")
+        vaults: file(async (vaults) =>
+          (await vaults.report()).map((row) => statusText(JSON.parse(JSON.stringify(row)))).join("\n")
         ),
-        "vaults.json": file((vaults) =>
-          jsonText({ vaults: vaults.rows(), restoredBytes: vaults.restores.bytes })
+        "vaults.json": file(async (vaults) =>
+          jsonText({ vaults: await vaults.report(), restoredBytes: vaults.restores.bytes })
         ),
         "vaults.ctl": {
           mode: 0o600,

@@ -6,6 +6,7 @@ import { jsonText } from "../../status_text.ts";
 import { agreed } from "../agreed.ts";
 import { vaults } from "../fleet/vaults.ts";
 import { mesh } from "../mesh.ts";
+import { folders } from "../os/folders.ts";
 import { servers } from "../servers.ts";
 import { declareService } from "../service.ts";
 import { volumes } from "../volumes.ts";
@@ -19,14 +20,14 @@ const ROOMY_BYTES = 1e9;
 /** `/advice` and `/health.json`. Until somebody reads them, the service only notes the disk's free space once an hour. */
 export const advice = declareService({
   name: "advice",
-  needs: { volumes, mesh, agreed, servers, vaults },
+  needs: { volumes, mesh, agreed, servers, vaults, folders },
   paths: {
     advice: { kind: "control" },
     "advice.json": { kind: "control" },
     "advice.count": { kind: "control" },
     "health.json": { kind: "control" },
   },
-  start(node, { volumes: { volumes, placesOf }, mesh, agreed, servers, vaults }) {
+  start(node, { volumes: { volumes, placesOf }, mesh, agreed, servers, vaults, folders }) {
     let samples: readonly DiskSample[] = [];
     function sampleDisk(timeMs = Date.now()): void {
       try {
@@ -63,7 +64,8 @@ export const advice = declareService({
                 store: () => volumes.store(name),
               }
             )),
-          vaultsOf: (name) => vaults.rows().filter(({ volume, time }) => volume === name && time).length,
+          vaults: async (isQuick) => isQuick ? vaults.rows() : await vaults.report(),
+          ...{ foldersOf: folders.facts, contentsOn: mesh.contentsOn },
           mesh: () => mesh.running,
           voters: () => agreed.loaded?.links && agreed.loaded.voters.voters.map(({ name }) => name),
           ...{ httpListeners, hasUnappliedEdits },

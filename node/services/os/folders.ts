@@ -1,12 +1,14 @@
 import type { Call } from "../../../9p/mod.ts";
 import type { FolderSpec, RunningFolder } from "../../../folders/mod.ts";
 import { exists, NineError } from "../../../os/mod.ts";
+import type { FolderFacts, Gap } from "../../../stages/mod.ts";
 import { refusal } from "../../config/mod.ts";
 import type { NodeFolders } from "../../folders/mod.ts";
 import { type FolderEntry, FOLDERS } from "../../folders/settings.ts";
 import { jsonText, statusText } from "../../status_text.ts";
 import { listChanges } from "../changes.ts";
 import { log } from "../log.ts";
+import { mesh } from "../mesh.ts";
 import { mounts } from "../mounts.ts";
 import { declareService } from "../service.ts";
 import { volumes } from "../volumes.ts";
@@ -17,7 +19,7 @@ const load = (): Promise<typeof import("../../folders/mod.ts")> =>
 /** Plain folders: `folders` of lux9.yaml, their status in `/folders`, and the lines of `/folders.ctl`. */
 export const folders = declareService({
   name: "folders",
-  needs: { log, volumes, mounts },
+  needs: { log, volumes, mounts, mesh },
   paths: {
     folders: { kind: "control" },
     "folders.json": { kind: "control" },
@@ -33,12 +35,25 @@ export const folders = declareService({
     const all = () =>
       loading ??= load().then(({ NodeFolders }) =>
         loaded = new NodeFolders({
-          ...{ home, namespace, call, configuration, volumes: needs.volumes.volumes },
+          ...{ home, namespace, call, configuration, catchUp, volumes: needs.volumes.volumes },
           mergeGlobs: () => node.config.merge,
           onTrouble: (folder, path, reason) =>
             needs.log.error({ user: owned.uid, request: `folder ${folder}`, path, code: "EIO", reason }),
         })
       );
+
+    async function catchUp(volume: string, signal: AbortSignal): Promise<Gap[]> {
+      const gaps = await needs.mesh.catchUp(volume, signal);
+      await needs.volumes.announced();
+      return gaps;
+    }
+
+    async function facts(volume: string): Promise<FolderFacts[]> {
+      await starting;
+      if (loaded === undefined) return [];
+      await needs.volumes.announced();
+      return await loaded.facts(volume);
+    }
 
     async function apply({ folders = [] }: { folders?: readonly FolderEntry[] }): Promise<void> {
       declared = folders;
@@ -63,7 +78,14 @@ export const folders = declareService({
     // Not before quotas, policies and the mesh's rights are in force.
     const starting = node.services.started.then(() => apply({ folders: declared }));
     starting.catch(() => {});
+    needs.mesh.folders.facts = facts;
     return {
+      facts,
+      /** Waits until a volume has the changes of its connected copies and of its folders. Returns the stages that failed. */
+      async flush(volume: string, signal: AbortSignal): Promise<Gap[]> {
+        await starting;
+        return [...await catchUp(volume, signal), ...await loaded?.flush(volume, signal) ?? []];
+      },
       /** Syncs a folder that is not in `folders`, until the caller stops it. */
       start: async (spec: FolderSpec): Promise<RunningFolder> => (await all()).start(spec),
       /** Deletes the index of such a folder, while it is not running. */

@@ -55,6 +55,8 @@ export const links = declareService({
     await apply(node.config);
     const hidden = { mode: 0o400, isListed: false };
     return {
+      /** Starts the links that have not started yet, as on a node that runs for one command. */
+      advance: (): Promise<unknown> => Promise.all((running?.all ?? []).map((link) => link.advance())),
       files: {
         links: {
           ...hidden,

@@ -2,6 +2,7 @@ import type { DatabaseSync } from "node:sqlite";
 import { copyKey, unpackSeen } from "../../record/mod.ts";
 import { authorOf } from "../../tree/mod.ts";
 import { metaOf } from "../queries.ts";
+import { parseCopyName } from "./copy_name.ts";
 import { believedSec } from "./wrong_clock.ts";
 import type { CopyRow, StatementRow } from "./replica_rows.ts";
 
@@ -11,6 +12,8 @@ export interface CopySeen {
   readonly key: string;
   /** The name that it last gave itself, if this replica has met it. */
   readonly name?: string;
+  /** It fetched contents on demand when `lux9 sync` last met it. */
+  readonly isOnDemand?: boolean;
   /** Whether it is this replica. */
   readonly isThis?: boolean;
   /** The time of its last statement or, without one, of its admission. */
@@ -50,7 +53,7 @@ export function copiesSeen(db: DatabaseSync, nowSec: number, retentionSec?: numb
   return copies.sort((a, b) => Number(isOwn(b)) - Number(isOwn(a))).flatMap(
     ({ key, since, name }): CopySeen[] => {
       const digits = hex(key);
-      const about = { key: digits.slice(0, KEY_DIGITS), ...name === null ? {} : { name } };
+      const about = { key: digits.slice(0, KEY_DIGITS), ...parseCopyName(name) };
       const said = statements.filter((each) => hex(each.key) === digits).map(
         ({ time, heard, numbers }): CopySeen => {
           const has = unpackSeen(numbers);

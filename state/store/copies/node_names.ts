@@ -1,4 +1,5 @@
 import { Buffer } from "node:buffer";
+import { parseCopyName } from "./copy_name.ts";
 import type { DatabaseSync } from "node:sqlite";
 import { authorOf } from "../../tree/mod.ts";
 
@@ -32,6 +33,9 @@ export function nodeNames(db: DatabaseSync, mesh: MeshNames | undefined): Map<st
     const digits = Buffer.from(key).toString("hex");
     const isOwn = ownKey !== undefined && Buffer.compare(key, ownKey) === 0;
     const inMesh = mesh?.names?.get(mesh.members.get(digits) ?? "");
-    return [authorOf(author), inMesh ?? (isOwn ? "here" : name ?? digits.slice(0, KEY_DIGITS))];
+    return [
+      authorOf(author),
+      inMesh ?? (isOwn ? "here" : parseCopyName(name).name ?? digits.slice(0, KEY_DIGITS)),
+    ];
   }));
 }

@@ -1,0 +1,30 @@
+import type { Gap } from "../../stages/mod.ts";
+
+/** A line of `lux9 vault ls`. */
+export interface VaultRow {
+  readonly volume: string;
+  /** A folder, or a node's name. */
+  readonly vault: string;
+  /** `current`: at the last contact the vault had all that the volume and its folders have now. */
+  readonly state: "current" | "behind" | "working" | "away" | "paused" | "failed";
+  readonly reason?: string;
+  /** Whether the volume has changes that the vault lacks. */
+  readonly hasChanges: boolean;
+  /** The stages that keep changes from the vault; absent if there are none. */
+  readonly gaps?: readonly Gap[];
+  /** The date of the vault's state; absent before its first upload is complete. */
+  readonly time?: string;
+  /** The end of the paper key's recipient, which tells keys apart. */
+  readonly paperKey?: string;
+  /** Sent and received by the update that runs. */
+  readonly bytes?: number;
+  readonly incident?: { readonly time: string; readonly text: string };
+}
+
+/** A vault is not current while changes wait in an earlier stage. A copy that cannot be asked is like one that is away. */
+export function withGaps<Row extends VaultRow>(row: Row, gaps: readonly Gap[]): Row {
+  if (gaps.length === 0) return row;
+  const isBehind = row.state === "current" &&
+    gaps.some(({ stage, state }) => stage !== "copy" || state !== "unknown");
+  return { ...row, gaps, ...isBehind && { state: "behind" } };
+}

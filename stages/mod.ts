@@ -1,0 +1,12 @@
+/**
+ * One answer to "is it done?". A change passes stages: a synced folder, its volume, the copies on other nodes with their
+ * folders, and vaults. The rules here turn the facts of a stage into a `Gap`, and a job is done if its stages have none.
+ * All of it is pure.
+ *
+ * @module
+ */
+export { awaitStage, type Clock, type Position, STALL_MS } from "./await_stage.ts";
+export { type CopyFacts, copyGap } from "./copy_gap.ts";
+export { type FolderFacts, folderGap, type FolderSummary, summarize, summaryGaps } from "./folder_gap.ts";
+export { type Gap, GAP_STATES, gapText, needsAttention } from "./gap.ts";
+export { type VaultFacts, vaultGap } from "./vault_gap.ts";
