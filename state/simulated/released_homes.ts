@@ -52,6 +52,14 @@ export function withKilledMeshHome(act: (home: string) => Promise<void>): Promis
   return withUnpacked("mesh_home_of_c273337", (folder) => act(`${folder}/alpha`));
 }
 
+/**
+ * A folder as the released commit 16372cea left it at /srv/used: the `home` of a paused node with kv, a queue and a registry's server,
+ * the synced folder `plans`, the vault `usb` with its `paper-key`, and `user` with a linked dotfile. The servers' caches are left out.
+ */
+export function withUsedHome(act: (folder: string) => Promise<void>): Promise<void> {
+  return withUnpacked("used_home_of_16372cea", act);
+}
+
 async function withUnpacked(name: string, act: (folder: string) => Promise<void>): Promise<void> {
   const archive = fileURLToPath(new URL(`testdata/${name}.tar.br`, import.meta.url));
   const folder = await Deno.makeTempDir({ prefix: "lux9-homes-" });

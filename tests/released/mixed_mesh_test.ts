@@ -1,4 +1,4 @@
-/** A node of today and one of the first release with a mesh, each with its own commands. */
+/** A node of today and one of each release with a mesh, each with its own commands. */
 import assert from "node:assert/strict";
 import { interopTest } from "../interop/interop_test_case.ts";
 import { Files } from "../mesh/files.ts";
@@ -6,29 +6,35 @@ import { Lab, type LabNode } from "../mesh/lab.ts";
 import { networkMissing } from "../mesh/network.ts";
 import { LAUNCHER } from "../scenarios/lux9_command.ts";
 import { until } from "../slowness.ts";
-import { MESH_RELEASE, releaseMissing, unpackRelease } from "./program.ts";
+import { MESH_RELEASE, releaseMissing, unpackRelease, VAULT_RELEASE } from "./program.ts";
 
 const WAIT_MS = 30_000;
-const missing = await releaseMissing(MESH_RELEASE) ?? await networkMissing();
+const missing = await releaseMissing(MESH_RELEASE) ?? await releaseMissing(VAULT_RELEASE) ??
+  await networkMissing();
 
-interopTest(`a node of ${MESH_RELEASE} in today's mesh`, missing, async (test) => {
+interopTest(`nodes of ${MESH_RELEASE} and ${VAULT_RELEASE} in today's mesh`, missing, async (test) => {
   await using lab = await Lab.start(["today"]);
   await lab.network.add("old");
   const today = lab.node("today");
   const old = await lab.add("old", { launcher: await unpackRelease(MESH_RELEASE, lab.network.folder) });
   await today.run("mesh", "init", "lab", "--name", "today");
   await old.run("join", (await today.run("invite")).trim(), "--name", "old");
-  const pairs = [[today, old], [old, today]];
+  await lab.network.add("last");
+  const last = await lab.add("last", { launcher: await unpackRelease(VAULT_RELEASE, lab.network.folder) });
+  await last.run("join", (await today.run("invite")).trim(), "--name", "last");
+  const pairs = [[today, old], [old, last], [last, today]];
 
-  await test.step("each makes a first copy of the other's volume", async () => {
-    for (const [sharer, subscriber] of pairs) {
+  await test.step("each makes a first copy of the others' volumes", async () => {
+    for (const sharer of lab.nodes) {
       await sharer.run("volume", "create", sharer.name);
       await fill(sharer, sharer.name, "before");
       await sharer.run("share", sharer.name);
-      await until("the volume is announced", async () => {
-        return (await subscriber.status()).volumes.some(({ name }) => name === sharer.name);
-      }, WAIT_MS);
-      await subscriber.run("subscribe", sharer.name);
+      for (const subscriber of lab.nodes.filter((node) => node !== sharer)) {
+        await until("the volume is announced", async () => {
+          return (await subscriber.status()).volumes.some(({ name }) => name === sharer.name);
+        }, WAIT_MS);
+        await subscriber.run("subscribe", sharer.name);
+      }
       await sameTree(lab, sharer.name, (tree) => tree.length === 4);
     }
   });
@@ -41,9 +47,9 @@ interopTest(`a node of ${MESH_RELEASE} in today's mesh`, missing, async (test) =
     }
   });
 
-  await test.step("both show the same conflict after a partition", async () => {
+  await test.step("all show the same conflict after a partition", async () => {
     await today.run("mesh", "pause");
-    for (const node of lab.nodes) {
+    for (const node of [today, old]) {
       using files = await Files.of(node, ["vol", "today"]);
       await files.write("before/small", `edited on ${node.name}`);
     }
@@ -64,6 +70,28 @@ interopTest(`a node of ${MESH_RELEASE} in today's mesh`, missing, async (test) =
       assert.equal(await first.run("once", `job-${first.name}`, "--", "echo", "ran"), "ran\n");
       assert.doesNotMatch(await second.run("once", `job-${first.name}`, "--", "echo", "again"), /^again/);
     }
+  });
+
+  await test.step(`a folder and a vault of ${VAULT_RELEASE} go on after an upgrade, and after a rollback`, async () => {
+    const [folder, vault, key] = ["plans", "usb", "key"].map((name) => `${lab.network.folder}/${name}`);
+    await Deno.mkdir(folder);
+    for (const name of ["edited", "gone-0", "gone-1"]) await Deno.writeTextFile(`${folder}/${name}`, name);
+    await last.run("folder", "add", folder, "/vol/last/plans");
+    await Deno.writeTextFile(key, /AGE-SECRET\S+/.exec(await last.run("vault", "add", "last", vault))![0]);
+    for (const [round, launcher] of [LAUNCHER, last.launcher].entries()) {
+      await last.stop();
+      // Without its index, the folder would get the removed file back, and a conflict for the edit.
+      await Deno.remove(`${folder}/gone-${round}`);
+      await Deno.writeTextFile(`${folder}/edited`, `round ${round}`);
+      last.launcher = launcher;
+      await last.start();
+      await last.run("folder", "scan", folder);
+      assert.equal(await last.run("ls", "/vol/last/plans"), round === 0 ? "edited\ngone-1\n" : "edited\n");
+      await last.run("vault", "sync");
+      await sameTree(lab, "last", (tree) => tree.some((line) => line.includes(`round ${round}`)));
+    }
+    await last.run("vault", "restore", vault, "--as", "again", "--key", key);
+    assert.equal(await last.run("cat", "/vol/again/plans/edited"), "round 1");
   });
 
   await test.step("after its upgrade, the old node has all its files and goes on exchanging", async () => {
@@ -100,12 +128,12 @@ async function fill(node: LabNode, volume: string, folder: string): Promise<void
 
 async function sameTree(lab: Lab, volume: string, holds: (tree: string[]) => boolean): Promise<void> {
   let trees: string[][] = [];
-  await until(`both show the same ${volume}`, async () => {
+  await until(`all show the same ${volume}`, async () => {
     trees = await Promise.all(lab.nodes.map(async (node) => {
       using files = await Files.of(node, ["vol", volume]);
       return await files.tree().catch((thrown) => [`${node.name}: ${thrown}`]);
     }));
-    if (holds(trees[0]) && trees[0].join() === trees[1].join()) return true;
+    if (holds(trees[0]) && trees.every((tree) => tree.join() === trees[0].join())) return true;
     await new Promise((done) => setTimeout(done, 200));
     return false;
   }, WAIT_MS).catch((thrown) => assert.fail(`${thrown.message}\n${JSON.stringify(trees, null, 1)}`));

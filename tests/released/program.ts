@@ -5,6 +5,8 @@ import { mustRun, run, which } from "../interop/command.ts";
 
 /** The first release with a mesh. */
 export const MESH_RELEASE = "c273337";
+/** The first release with libp2p, plain folders and vaults. */
+export const VAULT_RELEASE = "16372cea";
 
 const ROOT = fileURLToPath(new URL("../..", import.meta.url));
 
