@@ -1,8 +1,10 @@
+import { basename } from "node:path";
 import { within } from "../lib/pause.ts";
-import { NineError, removeQuietly, Subscribers } from "../os/mod.ts";
+import { NineError, Subscribers } from "../os/mod.ts";
 import { Child, type Instance, type Run, STOP_MS, WorkerThread } from "../supervisor/mod.ts";
 import { type CallMessage, Calls, type Remote } from "./calls.ts";
 import type { FolderSync, SyncOptions } from "./engine/folder_sync.ts";
+import { indexFilesIn, isRetired, removeIndexFile, retireIndexFile } from "./index_files.ts";
 import type { TreeAccess } from "./tree/tree_access.ts";
 import { TreeSide } from "./tree/tree_side.ts";
 import type { FolderProgress, FolderSpec, FolderStatus } from "./types.ts";
@@ -133,7 +135,14 @@ export class Folders {
   }
 
   removeIndex(name: string): void {
-    for (const suffix of ["-wal", ""]) removeQuietly(`${this.#indexFolder}/${name}.sqlite${suffix}`);
+    removeIndexFile(`${this.#indexFolder}/${name}.sqlite`);
+  }
+
+  /** Sets indexes aside. Only a folder that has moved goes on from such an index. */
+  retireIndexes(isOver: (name: string) => boolean): void {
+    for (const file of indexFilesIn(this.#indexFolder)) {
+      if (!isRetired(file) && isOver(basename(file, ".sqlite"))) retireIndexFile(file);
+    }
   }
 
   #workerTrouble(): string {

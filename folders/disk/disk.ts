@@ -26,11 +26,15 @@ import {
 import { pathOfBytes } from "../../9p/name_bytes.ts";
 import { changedMeanwhile, childOf, split } from "../entry.ts";
 import type { Attributes, Entry } from "../types.ts";
-import { closeFd, lastEntry, LocalFile, opened, timesOf } from "./local_file.ts";
+import { closeFd, lastEntry, LocalFile, NETWORK_MAGICS, opened, timesOf } from "./local_file.ts";
+import { serialOf } from "./serial.ts";
 
 const LOCAL_MAGICS = [...DISK_MAGICS, ZFS_SUPER_MAGIC, TMPFS_MAGIC, OVERLAYFS_SUPER_MAGIC];
-/** NFS, SMB, CIFS, SMB2, FUSE, 9P and Ceph: others may change files there without an inotify event. */
-const SHARED_MAGICS = [0x6969, 0x517b, 0xff534d42, 0xfe534d42, 0x65735546, 0x01021997, 0x00c36400];
+/** Also FUSE, 9P and Ceph: others may change files there without an inotify event. */
+const SHARED_MAGICS = [...NETWORK_MAGICS, 0x65735546, 0x01021997, 0x00c36400];
+/** FAT and exFAT. */
+const FAT_MAGICS = [0x4d44, 0x2011bab0];
+const EXT4_MAGIC = 0xef53;
 const RESERVE_BYTES_MAX = 64 << 20;
 /** A sync of the whole file system also waits for the writes of all other programs. */
 const FSYNCS_MAX = 64;
@@ -50,12 +54,17 @@ interface OpenDirectory {
  * Every directory is opened from its parent with O_NOFOLLOW, so no symlink and no mount leads out of it.
  */
 export class Disk implements Disposable {
-  /** Differs for another directory at the same path, such as the mount point of a disk that is not there. */
+  /** The file system's type, and the directory's time of birth or else its inode number. It is one sign among several. */
   readonly identity: string;
+  readonly inode: number;
+  readonly hasBirthTime: boolean;
+  /** FAT, or FUSE on a block device: inode numbers and birth times last only as long as the mount, and repeat on other disks. */
+  readonly isLikeFat: boolean;
   /** Whether the file system is known to store every name as it is given. */
   readonly keepsNames: boolean;
   readonly isShared: boolean;
   readonly #device: number;
+  readonly #fsid: string | undefined;
   /** The root, and the directories that lead to the last one used. */
   readonly #open: OpenDirectory[];
 
@@ -71,8 +80,18 @@ export class Disk implements Disposable {
     this.keepsNames = LOCAL_MAGICS.includes(type);
     this.isShared = SHARED_MAGICS.includes(type);
     this.#device = stat.dev;
-    // Device numbers change between boots, and on FAT inode numbers between mounts.
+    // Only ext4 is sure to derive it from its UUID. Others use the device's number, which changes between boots.
+    this.#fsid = type === EXT4_MAGIC ? statfs[7].toString(16) : undefined;
+    this.inode = stat.inoLow;
+    this.hasBirthTime = stat.btimeSec !== 0;
+    this.isLikeFat = FAT_MAGICS.includes(type) || this.isShared && stat.dev >= 2 ** 32;
     this.identity = `${type} ${stat.btimeSec === 0 ? stat.inoLow : `${stat.btimeSec}.${stat.btimeNsec}`}`;
+  }
+
+  /** The number that the file system got when it was made, where that can be read. */
+  serial(): string | undefined {
+    return this.#fsid ??
+      (this.isLikeFat ? serialOf(Math.floor(this.#device / 2 ** 32), this.#device % 2 ** 32) : undefined);
   }
 
   /** The descriptor is valid until another directory is used. Throws ESTALE if the path is no directory any more. */

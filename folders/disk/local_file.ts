@@ -5,7 +5,10 @@ import { attribute, procfd, stat, statFd } from "../../servers/host/libc/mod.ts"
 import { fileClosed, fileOpened } from "../../supervisor/mod.ts";
 import { BLOCK_BYTES, changedMeanwhile, copiedBits, kindOf, parseTime } from "../entry.ts";
 import type { Attributes, Entry, Xattrs } from "../types.ts";
+import { hasLocalWriter } from "./local_writers.ts";
 
+/** NFS, SMB, CIFS and SMB2. */
+export const NETWORK_MAGICS: readonly number[] = [0x6969, 0x517b, 0xff534d42, 0xfe534d42];
 const F_SETSIG = 10;
 const F_SETLEASE = 1024;
 const F_RDLCK = 0;
@@ -14,6 +17,7 @@ const F_UNLCK = 2;
 const SIGURG = 23;
 
 const scratch = new Uint8Array(new ArrayBuffer(XATTR_LIST_MAX));
+const statfs = new BigUint64Array(new ArrayBuffer(120));
 const times = new BigInt64Array(new ArrayBuffer(32));
 const offsets = [0, 1].map(() => new BigInt64Array(new ArrayBuffer(8)));
 const decoder = new TextDecoder();
@@ -85,10 +89,26 @@ export class LocalFile implements Disposable {
 
   /** Whether any program has the file open or mapped for writing. False where leases are not allowed. */
   isOpenForWriting(): boolean {
+    if (this.#lease()) {
+      c.fcntl(this.fd, F_SETLEASE, F_UNLCK);
+      return false;
+    }
+    const isBusy = errno() === Errno.EAGAIN;
+    // NFS and SMB also refuse a lease if the server has granted no delegation or oplock.
+    const isRemote = c.fstatfs(this.fd, statfs) === 0 &&
+      NETWORK_MAGICS.includes(Number(statfs[0] & 0xffff_ffffn));
+    return isRemote ? hasLocalWriter(this.fd) : isBusy;
+  }
+
+  /** Until the result is disposed of, an open for writing waits. Does nothing where no lease is to be had. */
+  keepWritersOut(): Disposable {
+    const isLeased = this.#lease();
+    return { [Symbol.dispose]: () => void (isLeased && c.fcntl(this.fd, F_SETLEASE, F_UNLCK)) };
+  }
+
+  #lease(): boolean {
     c.fcntl(this.fd, F_SETSIG, SIGURG);
-    if (c.fcntl(this.fd, F_SETLEASE, F_RDLCK) !== 0) return errno() === Errno.EAGAIN;
-    c.fcntl(this.fd, F_SETLEASE, F_UNLCK);
-    return false;
+    return c.fcntl(this.fd, F_SETLEASE, F_RDLCK) === 0;
   }
 
   xattrs(): Xattrs {

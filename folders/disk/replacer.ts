@@ -9,13 +9,15 @@ import { type LocalFile, openForWriting } from "./local_file.ts";
 
 /** The temporary names of all folders, on both sides. They are never copied. */
 const TEMPORARY = /^\.lux9-(part-[0-9a-f]{24}|[0-9a-f]{8}|(new|old)-[\w-]{16}.*)$/s;
+/** Removed files that are still open, on NFS and FUSE. */
+const HIDDEN = /^\.(nfs[0-9a-f]{24}|fuse_hidden[0-9a-f]{16})$/;
 const PRINT_LENGTH = 8;
 /** A removed file is watched for this long, and at most so many of them. */
 const GRACE_MS = 1000;
 const WATCHED_MAX = 256;
 
 export function isTemporary(name: string): boolean {
-  return name.startsWith(".lux9-") && TEMPORARY.test(name);
+  return name.startsWith(".") && (TEMPORARY.test(name) || HIDDEN.test(name));
 }
 
 interface Removed {
@@ -90,12 +92,8 @@ export class Replacer {
     } catch (thrown) {
       if (errnoOf(thrown) !== Errno.ENOSPC) throw thrown;
       // A full disk may have no room for the longer name.
-      using stack = new DisposableStack();
-      const file = old.kind === "file" ? stack.use(disk.open(path)) : undefined;
-      this.#checkIdle(disk, path, old);
-      disk.remove(path);
-      if (file) this.#watch(file, path, printOf(old));
-      return void stack.move();
+      if (!this.#unlink(disk, path, path, [printOf(old)])) throw changedMeanwhile(path);
+      return;
     }
     this.#settle(disk, aside, path);
   }
@@ -138,19 +136,32 @@ export class Replacer {
 
   /** Removes a file that was swapped out, unless a program has changed it. */
   #settle(disk: Disk, aside: string, path: string): void {
-    const entry = disk.stat(aside);
-    if (entry === undefined) return;
-    using stack = new DisposableStack();
-    const file = entry.kind === "file" ? stack.use(attempt(() => disk.open(aside))) : undefined;
-    // In this order: a writer that closes between the two steps has changed the time.
-    const isOpen = file?.isOpenForWriting();
-    const print = printOf(file?.stat() ?? entry);
-    if (isOpen || entry.kind === "directory" || !parseAside(split(aside)[1]).prints.includes(print)) {
-      return void this.setAside(disk, aside, path);
+    if (!this.#unlink(disk, aside, path, parseAside(split(aside)[1]).prints)) {
+      this.setAside(disk, aside, path);
     }
-    disk.remove(aside);
-    if (file) this.#watch(file, path, print);
-    stack.move();
+  }
+
+  /** Removes the file `at`, which had the name `path`. False if it is open for writing, or has none of these prints. */
+  #unlink(disk: Disk, at: string, path: string, prints: readonly string[]): boolean {
+    const entry = disk.stat(at);
+    if (entry === undefined) return true;
+    using stack = new DisposableStack();
+    const file = entry.kind === "file" ? stack.use(attempt(() => disk.open(at))) : undefined;
+    // In this order: a writer that closes between the two steps has changed the time.
+    if (file?.isOpenForWriting() || entry.kind === "directory") return false;
+    // NFS and FUSE keep an open file under a hidden name, and its directory could not be removed.
+    const watched = disk.isShared ? undefined : file;
+    using _lease = watched?.keepWritersOut();
+    const before = file?.stat() ?? entry;
+    if (!prints.includes(printOf(before))) return false;
+    if (!watched) stack.dispose();
+    disk.remove(at);
+    if (watched) {
+      // On FAT and exFAT the removal itself sets the time.
+      this.#watch(watched, path, printOf({ ...before, mtime: watched.stat().mtime }));
+      stack.move();
+    }
+    return true;
   }
 
   #watch(file: LocalFile, path: string, print: string): void {

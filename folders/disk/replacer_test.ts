@@ -128,6 +128,22 @@ Deno.test("a write to a file that was just removed becomes a conflict file", () 
   Deno.removeSync(root, { recursive: true });
 });
 
+Deno.test("a removal that sets the file's time, as on FAT, is no write", () => {
+  const root = Deno.makeTempDirSync();
+  using disk = new class extends Disk {
+    override remove(path: string): void {
+      Deno.utimeSync(`${root}/${path}`, 1000, 1000);
+      super.remove(path);
+    }
+  }(root);
+  Deno.writeTextFileSync(`${root}/f`, "old");
+  const replacer = newReplacer(root);
+  replacer.remove(disk, "f", disk.stat("f")!);
+  replacer.close();
+  assert.deepEqual(filesIn(root), {});
+  Deno.removeSync(root);
+});
+
 Deno.test("no path leads through a symlink", () => {
   const root = Deno.makeTempDirSync();
   Deno.mkdirSync(`${root}/folder`);

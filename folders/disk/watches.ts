@@ -1,6 +1,6 @@
 import { IN, Inotify, type InotifyEvent } from "../../servers/host/libc/mod.ts";
 import { fileClosed, fileOpened } from "../../supervisor/mod.ts";
-import { childOf } from "../entry.ts";
+import { childOf, split } from "../entry.ts";
 
 const MASK = IN.MODIFY | IN.ATTRIB | IN.CLOSE_WRITE | IN.MOVED_FROM | IN.MOVED_TO | IN.CREATE | IN.DELETE |
   IN.MOVE_SELF | IN.ONLYDIR | IN.EXCL_UNLINK;
@@ -12,11 +12,17 @@ export interface Watcher {
   noticed(path: string, how: { isDeep: boolean; isOngoing: boolean }): void;
 }
 
+interface Watched {
+  wd?: number;
+  readonly below: Map<string, Watched>;
+}
+
 /** One inotify instance for all folders, since a user may have only 128. */
 export class Watches {
   readonly #inotify = Inotify.open();
   /** By watch descriptor, the directory's path for each folder that has it. */
   readonly #watched = new Map<number, Map<Watcher, string>>();
+  readonly #roots = new Map<Watcher, Watched>();
   #isClosed = false;
 
   constructor() {
@@ -24,19 +30,43 @@ export class Watches {
     if (this.#inotify) void this.#listen(this.#inotify);
   }
 
-  /** Watches an open directory, or notes its new path. False if the system has no watch left. */
-  add(watcher: Watcher, fd: number, path: string): boolean {
+  /**
+   * Watches an open directory, or notes its new path. The returned number stays the same for as long as this directory
+   * is watched and mounted, and no other one gets it. Undefined if the system has no watch left.
+   */
+  add(watcher: Watcher, fd: number, path: string): number | undefined {
     const wd = this.#inotify?.add(fd, MASK) ?? -1;
-    if (wd >= 0) this.#watched.getOrInsertComputed(wd, () => new Map()).set(watcher, path);
-    return wd >= 0;
+    if (wd < 0) return undefined;
+    this.#watched.getOrInsertComputed(wd, () => new Map()).set(watcher, path);
+    const made = (): Watched => ({ below: new Map() });
+    const dir = namesOf(path).reduce(
+      (above, name) => above.below.getOrInsertComputed(name, made),
+      this.#roots.getOrInsertComputed(watcher, made),
+    );
+    if (dir.wd !== undefined && dir.wd !== wd) this.#end(watcher, dir, path);
+    return dir.wd = wd;
   }
 
-  remove(watcher: Watcher): void {
-    for (const [wd, watchers] of this.#watched) {
-      if (!watchers.delete(watcher) || watchers.size > 0) continue;
-      this.#watched.delete(wd);
-      this.#inotify!.remove(wd);
-    }
+  /** Ends the watches at and below a path. They would follow a directory out of the folder, and use up the user's limit. */
+  remove(watcher: Watcher, path = ""): void {
+    let [above, dir]: (Watched | undefined)[] = [undefined, this.#roots.get(watcher)];
+    for (const name of namesOf(path)) [above, dir] = [dir, dir?.below.get(name)];
+    if (dir === undefined) return;
+    this.#end(watcher, dir, path);
+    if (above) above.below.delete(split(path)[1]);
+    else this.#roots.delete(watcher);
+  }
+
+  #end(watcher: Watcher, { wd = -1, below }: Watched, path: string): void {
+    for (const [name, dir] of below) this.#end(watcher, dir, childOf(path, name));
+    below.clear();
+    const watchers = this.#watched.get(wd);
+    // The directory may have been found under a new path already.
+    if (watchers?.get(watcher) !== path) return;
+    watchers.delete(watcher);
+    if (watchers.size > 0) return;
+    this.#watched.delete(wd);
+    this.#inotify!.remove(wd);
   }
 
   /** Delivers the events that have happened so far. */
@@ -69,4 +99,8 @@ export class Watches {
     this.#inotify?.descriptors.forEach(fileClosed);
     await this.#inotify?.close();
   }
+}
+
+function namesOf(path: string): string[] {
+  return path === "" ? [] : path.split("/");
 }

@@ -1,5 +1,5 @@
 import { DatabaseSync, type StatementSync } from "node:sqlite";
-import { removeQuietly } from "../../os/mod.ts";
+import { killPoint } from "../../supervisor/mod.ts";
 import { childOf, split } from "../entry.ts";
 import type { Kind, Side } from "../types.ts";
 
@@ -50,11 +50,13 @@ const SQLITE_NOTADB = 26;
  * and files that differ are a conflict. But it must never be ahead of either side, so commit after syncing both.
  */
 export class BaseIndex implements Disposable {
+  /** An index is locked while it is open, so other folders of this Worker read it through the same connection. */
+  static readonly #open = new Map<string, BaseIndex>();
   readonly #db: DatabaseSync;
   readonly #statements = new Map<string, StatementSync>();
   #totals: { files: number; bytes: number } | undefined;
 
-  constructor(file: string) {
+  constructor(readonly file: string) {
     this.#db = new DatabaseSync(file);
     try {
       // Errors of `exec` have no `errcode`.
@@ -63,10 +65,28 @@ export class BaseIndex implements Disposable {
       this.#db.close();
       throw thrown;
     }
+    BaseIndex.#open.set(file, this);
   }
 
-  static remove(file: string): void {
-    for (const suffix of ["-wal", "-shm", ""]) removeQuietly(file + suffix);
+  /** Reads another folder's index. */
+  static read<T>(file: string, read: (index: BaseIndex) => T): T {
+    const open = BaseIndex.#open.get(file);
+    if (open) return read(open);
+    using index = new BaseIndex(file);
+    return read(index);
+  }
+
+  copyFrom(other: BaseIndex): void {
+    for (const table of ["meta", "bases"]) {
+      for (
+        const row of other.#prepared(`SELECT * FROM ${table}`).iterate() as Iterable<unknown> as Iterable<
+          string[]
+        >
+      ) {
+        this.#write(`INSERT OR REPLACE INTO ${table} VALUES (${row.map(() => "?").join()})`, ...row);
+        killPoint();
+      }
+    }
   }
 
   static isDamage(thrown: unknown): boolean {
@@ -191,6 +211,7 @@ export class BaseIndex implements Disposable {
 
   /** Discards what is not committed. */
   [Symbol.dispose](): void {
+    BaseIndex.#open.delete(this.file);
     this.#db.close();
   }
 }

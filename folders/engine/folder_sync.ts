@@ -1,9 +1,10 @@
-import { backOffMs, Errno, errnoOf, NineError, reasonOf } from "../../os/mod.ts";
+import { backOffMs, reasonOf } from "../../os/mod.ts";
 import { splitCompanion } from "../../state/store/sqlite_files.ts";
-import { attempt, Disk } from "../disk/disk.ts";
+import type { Disk } from "../disk/disk.ts";
 import { Replacer } from "../disk/replacer.ts";
 import type { Watcher, Watches } from "../disk/watches.ts";
 import { split } from "../entry.ts";
+import { removeIndexFile } from "../index_files.ts";
 import type { TreeCalls } from "../tree/tree_side.ts";
 import type { FolderProgress, FolderSpec, FolderStatus } from "../types.ts";
 import { Backlog, type Deletion } from "./backlog.ts";
@@ -11,6 +12,7 @@ import { BaseIndex } from "./base_index.ts";
 import { DeletionGuard } from "./deletion_guard.ts";
 import { Look, Marks } from "./marks.ts";
 import { Pass } from "./pass.ts";
+import { Missing, Sides } from "./sides.ts";
 import { noteJournalsSeen } from "./stale_journal.ts";
 import { walk } from "./walk.ts";
 
@@ -40,13 +42,6 @@ interface Waiter {
   rounds: number;
 }
 
-/** The folder or the path is not there. */
-class Missing extends NineError {
-  constructor(message: string) {
-    super("ENOENT", message);
-  }
-}
-
 /** Keeps one folder in sync: it gathers the changes of both sides, runs one pass at a time, and judges deletions. */
 export class FolderSync implements Watcher {
   readonly #options: SyncOptions;
@@ -56,6 +51,7 @@ export class FolderSync implements Watcher {
   readonly #root: string;
   readonly #only: string | undefined;
   readonly #replacer: Replacer;
+  readonly #sides: Sides;
   readonly #backlog = new Backlog();
   readonly #guards = { folder: new DeletionGuard(), tree: new DeletionGuard() };
   readonly #held = { folder: 0, tree: 0 };
@@ -73,7 +69,6 @@ export class FolderSync implements Watcher {
   #restedMs = 0;
   #deletionsDueMs = Infinity;
   #failure: { readonly error: unknown; readonly count: number } | undefined;
-  #acceptsOther = false;
   #isUnwatched = false;
   #trouble: string | undefined;
   /** When the oldest change was noticed that waits for the next round, and the oldest of the running round. */
@@ -93,6 +88,11 @@ export class FolderSync implements Watcher {
     this.#onTrouble = onTrouble;
     [this.#root, this.#only] = isSingle ? [split(folder)[0] || "/", split(folder)[1]] : [folder, undefined];
     this.#replacer = new Replacer(name, this.#root);
+    this.#sides = new Sides({
+      ...{ folder, path: options.path, isSingle, root: this.#root, tree, signal: this.#stopping.signal },
+      watch: (disk) => watches.add(this, disk.directory(""), ""),
+      onStep: () => void this.#steps++,
+    });
     this.#mark("", Look.ALL, 0);
   }
 
@@ -130,7 +130,7 @@ export class FolderSync implements Watcher {
   /** Lets the held deletions go, or accepts another directory at the folder's path. */
   confirm(): Promise<void> {
     const held = { ...this.#held };
-    this.#acceptsOther = this.#failure?.error instanceof Missing;
+    this.#sides.acceptsOther = this.#failure?.error instanceof Missing;
     this.#orders.push(async (index) => {
       for (const side of SIDES) if (held[side] > 0) this.#guards[side].allow(held[side], performance.now());
       this.#deletionsDueMs = 0;
@@ -271,7 +271,7 @@ export class FolderSync implements Watcher {
       await this.#round().catch((thrown) => {
         if (!BaseIndex.isDamage(thrown)) throw thrown;
         this.#closeIndex();
-        BaseIndex.remove(this.#options.indexFile);
+        removeIndexFile(this.#options.indexFile);
         return this.#round();
       });
       this.#failure = undefined;
@@ -304,7 +304,13 @@ export class FolderSync implements Watcher {
 
   async #round(): Promise<void> {
     const index = this.#index ??= new BaseIndex(this.#options.indexFile);
-    using disk = await this.#open(index);
+    const opened = await this.#sides.open(index);
+    using disk = opened.disk;
+    this.#replacer.author = opened.author;
+    if (opened.needsScan) {
+      this.#backlog.clear();
+      this.#marks.add("", Look.ALL);
+    }
     for (const order of this.#orders.splice(0)) await order(index);
     if (performance.now() >= this.#scanDueMs) this.#marks.add("", Look.ALL);
     const isScan = (this.#marks.look & Look.FOLDER_BELOW) !== 0;
@@ -320,64 +326,6 @@ export class FolderSync implements Watcher {
     if (deleting.size === 0) return;
     await this.#pass(disk, index, deleting);
     if (this.#backlog.pathsOf("deletion").length > 0) this.#deletionsDueMs = performance.now() + DELETION_MS;
-  }
-
-  /** Opens both sides, and checks that they are those of the index. */
-  async #open(index: BaseIndex): Promise<Disk> {
-    const { path } = this.#options;
-    const isNew = index.meta("folder") === undefined;
-    const tree = await this.#tree.open(isNew).catch((thrown) => {
-      if (![Errno.ENOENT, Errno.ENOTDIR].some((one) => one === errnoOf(thrown))) throw thrown;
-      throw new Missing(
-        `${reasonOf(thrown)}. The folder keeps its files, and syncs again when ${path} is back`,
-      );
-    });
-    this.#replacer.author = tree.author;
-    const position = index.meta("position");
-    if (position && await this.#tree.isBehind(position)) {
-      // Stored at once: the folder may be missing until the volume has passed that position again.
-      index.setMeta("tree", "");
-      index.setMeta("position", "");
-      index.commit();
-    }
-    using stack = new DisposableStack();
-    const disk = stack.use(this.#openDisk(isNew));
-    const isOther = !isNew && index.meta("folder") !== disk.identity;
-    if (isOther && !this.#acceptsOther && !hasKnownFile(disk, index)) {
-      throw new Missing(
-        `${this.#root} is not the folder that was synced: is its disk mounted? Nothing is deleted. ` +
-          `lux9 folder confirm ${this.#options.folder} fills this one from the volume`,
-      );
-    }
-    this.#acceptsOther = false;
-    if (isOther || index.meta("tree") !== tree.identity) {
-      // Without bases, each side gets what the other has.
-      index.forgetAll();
-      this.#backlog.clear();
-      this.#marks.add("", Look.ALL);
-      index.setMeta("confirmed", String(await this.#tree.confirmed()));
-      index.setMeta("folder", disk.identity);
-      index.setMeta("tree", tree.identity);
-      index.commit();
-    }
-    stack.move();
-    return disk;
-  }
-
-  #openDisk(mayCreate: boolean): Disk {
-    try {
-      if (mayCreate || this.#acceptsOther) {
-        Deno.mkdirSync(this.#root, { recursive: this.#only !== undefined });
-      }
-    } catch {
-      // It is there already, or the open says why not.
-    }
-    try {
-      return new Disk(this.#root);
-    } catch (thrown) {
-      if (errnoOf(thrown) !== Errno.ENOENT) throw thrown;
-      throw new Missing(`${this.#root} is not there: is its disk mounted? Nothing is deleted`);
-    }
   }
 
   async #pass(disk: Disk, index: BaseIndex, deleting: ReadonlyMap<string, Deletion>): Promise<void> {
@@ -400,6 +348,7 @@ export class FolderSync implements Watcher {
       mark: (path, look) => this.#mark(path, look, 0),
       onStep: () => void this.#steps++,
       laterMarks: () => (this.#watches.read(), this.#marks),
+      unwatch: (dir) => this.#watches.remove(this, dir),
       watch: (dir) =>
         void (this.#isUnwatched = !this.#watches.add(this, disk.directory(dir), dir) || this.#isUnwatched),
     });
@@ -468,15 +417,6 @@ function dueMsOf(deletions: readonly (readonly [string, Deletion])[]): number {
     [firstMs, lastMs] = [Math.min(firstMs, sinceMs), Math.max(lastMs, sinceMs)];
   }
   return Math.min(lastMs + DELETION_MS, firstMs + DELETION_MS_MAX);
-}
-
-/** Whether a directory with another identity is the folder all the same, as after a restore from a backup. */
-function hasKnownFile(disk: Disk, index: BaseIndex): boolean {
-  const sample = index.sample();
-  return sample.length === 0 || sample.some((path) => {
-    const [found, base] = [attempt(() => disk.find(path)), index.get(path)!];
-    return found?.size === base.size && found.mtime.split(".")[0] === base.folder.mtime.split(".")[0];
-  });
 }
 
 function realPath(path: string): string {

@@ -1,5 +1,6 @@
 import { childOf } from "../entry.ts";
 import { gitPathOf } from "./git.ts";
+import { keepLostRefs } from "./lost_refs.ts";
 import { Look } from "./marks.ts";
 import type { Pass } from "./pass.ts";
 import { reconcile } from "./reconcile.ts";
@@ -61,7 +62,10 @@ export class ObjectsFirst {
           else if (missing.length > 0 || changing.has(objects)) backlog.postpone(path, SOON_MS);
           // A rename has taken the base meanwhile.
           else if (name.base && !index.stamps(path)) mark(path, Look.ALL);
-          else if (await reconcile(pass, name)) mark(path, Look.ALL);
+          else {
+            await keepLostRefs(pass, name);
+            if (await reconcile(pass, name)) mark(path, Look.ALL);
+          }
         } catch (thrown) {
           pass.failed(path, thrown);
         }

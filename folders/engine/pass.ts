@@ -30,6 +30,7 @@ export interface PassOptions {
   /** The paths that have changed since this pass began. */
   laterMarks(): Marks;
   watch(dir: string): void;
+  unwatch(dir: string): void;
   /** Called for each block of work. */
   onStep(): void;
 }

@@ -198,10 +198,12 @@ class Visit {
         const folder = this.#local.has(name) ? disk.stat(path) : undefined;
         const stamps = this.#stamps ? this.#stamps.get(name) : index.stamps(path);
         const isDirectory = (folder ?? this.#listed?.get(name))?.kind === "directory";
+        if (folder?.kind !== "directory" && (!folder || folder.stamp !== stamps?.[1])) pass.is.unwatch(path);
         // A lock that an earlier release has copied is followed until it is deleted.
         if (!stamps && isGitScratch(pass, path)) continue;
         const isJudged = (folder || this.#listed) && (isDirectory || !isCompanion(name));
         if (excluded.includes(path) || isJudged && this.#ignores(path, isDirectory)) {
+          pass.is.unwatch(path);
           // Without a base, the name is not taken for deleted when the rule goes.
           if (stamps) index.forget(path);
           continue;

@@ -97,13 +97,7 @@ export class NodeFolders {
         this.#declared.delete(name);
       }
       // With an old index, a folder that is added again would pass on the deletions of the time between.
-      for (
-        const file
-          of await unless(["ENOENT"], Array.fromAsync(Deno.readDir(`${this.#options.home}/folders`))) ?? []
-      ) {
-        const name = file.name.replace(/\.sqlite$/, "");
-        if (name !== file.name && name.startsWith(PREFIX) && !wanted.has(name)) this.forget(name);
-      }
+      this.#engine.retireIndexes((name) => name.startsWith(PREFIX) && !wanted.has(name));
       const before = this.#declared;
       this.#declared = new Map(
         [...wanted].map(([name, entry]) => [name, before.get(name) ?? this.#begin(name, entry)]),

@@ -1,8 +1,6 @@
 /** The driver sensors on Linux's own lm75 driver, in a guest. i2c-stub plays the chip, whose register the script sets. */
 import assert from "node:assert/strict";
-import { mustRun } from "../interop/command.ts";
-import { cacheFolder, madeOnce } from "../interop/guest/cache.ts";
-import { kernel } from "../interop/guest/kernel.ts";
+import { moduleFiles } from "../interop/guest/module_files.ts";
 import { guest, GUEST_PROJECT, guestMissing, guestProject, projectMissing } from "../interop/guest/mod.ts";
 import { interopTest } from "../interop/interop_test_case.ts";
 
@@ -27,22 +25,6 @@ grep 'temp1 ' /n/dev/sensors/all
 grep -o 'read /sys.*' /n/proc/dev-sensors/fences
 `;
 
-/** The modules are in the package of the guest's kernel, of which the guest keeps only a few. */
-async function sensorModules(): Promise<Record<string, Uint8Array>> {
-  const { name } = await kernel();
-  const folder = await madeOnce(`${cacheFolder("guest")}/lm75-${name}`, async (folder) => {
-    await Deno.mkdir(folder);
-    const script = `apt-get download -q "linux-image-$1"
-      dpkg --fsys-tarfile *.deb | tar x --transform 's|.*/||' --wildcards '*/lm75.ko*' '*/i2c-stub.ko*' '*/i2c-dev.ko*' '*/regmap*'
-      rm *.deb; for file in *.xz; do if [ -e "$file" ]; then xz -d "$file"; fi; done`;
-    await mustRun("sh", ["-ec", script, "sh", name], { cwd: folder, timeoutMs: 300_000 });
-  });
-  const files = [...Deno.readDirSync(folder)].filter(({ isFile }) => isFile);
-  return Object.fromEntries(
-    files.map(({ name }) => [`/guest/${name}`, Deno.readFileSync(`${folder}/${name}`)]),
-  );
-}
-
 interopTest(
   "devices: sensors reads an lm75 that is plugged in",
   await guestMissing() ?? projectMissing(),
@@ -51,7 +33,7 @@ interopTest(
     const { output } = await guest({
       mounts: [],
       script: SCRIPT,
-      extraFiles: { ...files, ...await sensorModules() },
+      extraFiles: { ...files, ...await moduleFiles(["lm75", "i2c-stub", "i2c-dev", "regmap*"]) },
       extraPrograms: programs,
       memoryMiB: 2048,
       timeoutMs: 900_000,

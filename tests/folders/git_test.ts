@@ -89,7 +89,12 @@ interopTest(
     });
 
     await t.step("commits that were made apart all stay on a branch", async () => {
-      for (const [here, there] of [["commit a", "commit b"]]) {
+      for (
+        const [here, there] of [["commit a", "commit b"], [
+          "commit a; git gc -q",
+          "commit b; git checkout -qb new/topic; git gc -q",
+        ]]
+      ) {
         const [f, g] = await pair();
         await g.whilePaused(async () => {
           await sh(f, here);
