@@ -52,7 +52,7 @@ export class SharedFolders {
     const user = this.users[this.nodes.indexOf(node)];
     await using tree = await Tree.dial(node.node.socket);
     await unless(["EIO", "EBADF"], orderFolder(tree, ["wait", user.folder]));
-    const [{ state }] = await foldersOf(tree);
+    const { state } = (await foldersOf(tree)).find(({ folder }) => folder === user.folder)!;
     // The users delete directories that are a large part of so small a folder.
     if (state === "held") await unless(["EIO", "EBADF"], orderFolder(tree, ["confirm", user.folder]));
     if (state === "synced") user.rested();

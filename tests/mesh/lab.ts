@@ -7,7 +7,8 @@ import { TestNode } from "../scenarios/node.ts";
 import { until } from "../slowness.ts";
 import { Network } from "./network.ts";
 
-const COMMAND_MS = 120_000;
+/** A command may wait for several stages that have stalled. */
+const COMMAND_MS = 240_000;
 
 export interface LabOptions {
   /** What `lux9.yaml` of a node says. */

@@ -84,7 +84,17 @@ function comparedPaths(tree: Tree): string[] {
   return [...tree.keys()].filter((path) => !path.includes("-shm"));
 }
 
-function mustBeNone(title: string, problems: readonly string[]): void {
+/** Looks until no problem is left. A look may fail, as files change under it. */
+export async function mustBecomeNone(title: string, look: () => Promise<string[]>): Promise<void> {
+  let problems: string[] = [];
+  await until(title, async () => {
+    if (problems.length > 0) await sleep(10 * POLL_MS);
+    problems = await look().catch((thrown) => [String(thrown)]);
+    return problems.length === 0;
+  }, CONVERGE_MS).catch(() => mustBeNone(title, problems));
+}
+
+export function mustBeNone(title: string, problems: readonly string[]): void {
   if (problems.length > 0) {
     throw new Error([`${title} (${problems.length}):`, ...problems.slice(0, 20)].join("\n  "));
   }

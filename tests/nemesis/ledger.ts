@@ -1,4 +1,5 @@
 /** The writes that users were told are done, and whether a tree still has them. */
+import { existsSync, readdirSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
 import { DatabaseSync } from "node:sqlite";
 import { digestOf } from "./contents.ts";
@@ -98,6 +99,16 @@ export class Ledger {
     }
     return found;
   }
+}
+
+/** The regular files below a folder of the machine. */
+export function treeIn(folder: string): Tree {
+  const paths = existsSync(folder) ? readdirSync(folder, { recursive: true, encoding: "utf8" }) : [];
+  return new Map(
+    paths.filter((path) => Deno.lstatSync(join(folder, path)).isFile).map((
+      path,
+    ) => [path, Deno.readFileSync(join(folder, path))]),
+  );
 }
 
 export function stateOf(bytes: Uint8Array | Error | undefined): string {

@@ -27,6 +27,8 @@ export class Machine implements AsyncDisposable {
   readonly name: string;
   /** An ordinary folder on the node's disk, outside its home. */
   readonly folder: string;
+  /** Another one, for git and SQLite. */
+  readonly projects: string;
   isUp = true;
   /** Things that went wrong with no call to report them, such as a node that ended by itself. */
   readonly troubles: string[] = [];
@@ -38,6 +40,7 @@ export class Machine implements AsyncDisposable {
   private constructor(readonly node: LabNode, mountPoint: string, guarded: AsyncDisposable) {
     this.name = node.name;
     this.folder = `${node.home}-folder`;
+    this.projects = `${node.home}-projects`;
     this.#mountPoint = mountPoint;
     this.#guard = guarded;
     this.#watch();
@@ -46,11 +49,13 @@ export class Machine implements AsyncDisposable {
   static async start(lab: Lab, name: string, yaml: string): Promise<Machine> {
     const [home, mountPoint] = [name, `${name}-mount`].map((last) => `${lab.network.folder}/${last}`);
     await lab.network.add(name);
-    for (const folder of [home, mountPoint, `${home}-folder`]) await Deno.mkdir(folder);
-    const guarded = guard(UNMOUNT, mountPoint, `${home}-folder`, home);
+    for (const folder of [home, mountPoint, `${home}-folder`, `${home}-projects`]) await Deno.mkdir(folder);
+    const guarded = guard(UNMOUNT, mountPoint, `${home}-folder`, `${home}-projects`, home);
     await mustRun("mount", ["-t", "tmpfs", "-o", `size=${DISK_MIB}m,mode=700`, "tmpfs", home]);
-    await Deno.mkdir(`${home}/plain`);
-    await mustRun("mount", ["--bind", `${home}/plain`, `${home}-folder`]);
+    for (const last of ["folder", "projects"]) {
+      await Deno.mkdir(`${home}/${last}`);
+      await mustRun("mount", ["--bind", `${home}/${last}`, `${home}-${last}`]);
+    }
     // Not by the lab's option, which would write the file again at each start, also on a full disk.
     await Deno.writeTextFile(`${home}/lux9.yaml`, yaml);
     return new Machine(await lab.add(name), mountPoint, guarded);
@@ -58,7 +63,7 @@ export class Machine implements AsyncDisposable {
 
   async mount(): Promise<void> {
     const words = ["mount", "--foreground", "--aname", "/data", "--home", this.node.home, this.#mountPoint];
-    this.#daemon = this.#spawn(LAUNCHER, ...words);
+    this.#daemon = this.spawn(LAUNCHER, ...words);
     this.#daemon.stdout!.resume();
     await until(`${this.name} is mounted`, () => mountedAt(this.#mountPoint) !== undefined, 30_000);
   }
@@ -66,7 +71,7 @@ export class Machine implements AsyncDisposable {
   /** One at a time. */
   async call(call: Call): Promise<Answer> {
     if (this.#user === undefined) {
-      const process = this.#spawn(
+      const process = this.spawn(
         Deno.execPath(),
         "run",
         "-A",
@@ -150,7 +155,7 @@ export class Machine implements AsyncDisposable {
     this.#daemon?.kill("SIGKILL");
     this.#user?.process.kill("SIGKILL");
     await this.stop("SIGKILL").catch(() => {});
-    await run("sh", ["-c", UNMOUNT, "sh", this.#mountPoint, this.folder, this.node.home]);
+    await run("sh", ["-c", UNMOUNT, "sh", this.#mountPoint, this.folder, this.projects, this.node.home]);
     await this.#guard[Symbol.asyncDispose]();
   }
 
@@ -159,7 +164,7 @@ export class Machine implements AsyncDisposable {
   }
 
   /** On the node's host, whose processes the network ends when the run is killed. */
-  #spawn(...words: string[]): ReturnType<typeof spawn> {
+  spawn(...words: string[]): ReturnType<typeof spawn> {
     const [program, ...args] = [...this.node.lab.network.on(this.name), ...words];
     const child = spawn(program, args, { stdio: ["pipe", "pipe", "ignore"] });
     child.stdin!.on("error", () => {});

@@ -6,11 +6,12 @@ import { Random } from "../fuzz/random.ts";
 import { run, which } from "../interop/command.ts";
 import { Lab } from "../mesh/lab.ts";
 import { networkMissing } from "../mesh/network.ts";
-import { until } from "../slowness.ts";
+import { until, within } from "../slowness.ts";
 import { checkConverged, probeEqual } from "./checks.ts";
 import { Faults } from "./faults.ts";
 import { Ledger } from "./ledger.ts";
 import { Machine } from "./machine.ts";
+import { Projects } from "./projects.ts";
 import { Server } from "./server.ts";
 import { type Round, User } from "./user.ts";
 import { Vault } from "./vault.ts";
@@ -23,11 +24,12 @@ const BURSTS = 3;
 const STRIKES = 4;
 const STRIKE_GAP_MS_MAX = 2500;
 const WORK_GAP_MS_MAX = 400;
+const ROUND_MS = 15 * 60_000;
 const LOG_LINES_SHOWN = 120;
 
 export interface NemesisOptions {
   readonly seed: number;
-  /** No round begins after so long. */
+  /** No round but the first begins after so long. */
   readonly minutes: number;
   /** A folder that gets the log and the homes after a failure. */
   readonly keep?: string;
@@ -35,6 +37,8 @@ export interface NemesisOptions {
 
 export async function nemesisMissing(): Promise<string | undefined> {
   if (which("fallocate") === undefined) return "needs fallocate of the package util-linux";
+  const lacking = ["git", "sqlite3"].find((program) => which(program) === undefined);
+  if (lacking !== undefined) return `needs the package ${lacking}`;
   return fuseMissing() ?? await networkMissing();
 }
 
@@ -47,10 +51,13 @@ export async function runNemesis(options: NemesisOptions): Promise<Record<string
   for (const name of Object.keys(COPIES)) machines.push(cleanUp.use(await Machine.start(lab, name, YAML)));
   await formMesh(machines);
   const folders = await SharedFolders.start(machines, options.seed);
-  const vault = cleanUp.use(await Vault.add(lab.network.folder, machines.slice(0, 2)));
+  const vault = cleanUp.use(await Vault.add(lab, machines.slice(0, 2)));
   const nemesis = new Nemesis(lab, machines, await Server.add(machines[1]), folders, vault, options.seed);
   try {
-    do await nemesis.playRound(); while (performance.now() < endMs);
+    await cleanUp.use(nemesis.projects).begin();
+    do {
+      if (!await within(ROUND_MS, nemesis.playRound().then(() => true))) throw new Error("A round hangs");
+    } while (performance.now() < endMs);
     for (const { node } of machines) await node.run("volume", "verify", "data");
     return nemesis.counts();
   } catch (thrown) {
@@ -72,6 +79,7 @@ async function formMesh(machines: readonly Machine[]): Promise<void> {
 }
 
 class Nemesis {
+  readonly projects: Projects;
   readonly #log: string[] = [];
   readonly #counts: Record<string, number> = {};
   readonly #rounds: Round[] = [];
@@ -93,13 +101,20 @@ class Nemesis {
     this.#users = machines.map((machine) =>
       new User(machine, new Random(random.below(2 ** 31)), (line) => this.#tell(line))
     );
+    this.projects = new Projects(machines, vault, new Random(random.below(2 ** 31)), {
+      tell: (line) => this.#tell(line),
+      count: (name) => this.#count(name),
+    });
   }
 
   async playRound(): Promise<void> {
     const round = { folder: `round-${this.#count("rounds")}`, ledger: new Ledger() };
     this.#rounds.push(round);
-    for (let burst = 0; burst < BURSTS; burst++) {
+    await this.projects.beginRound();
+    for (let burst = 1; burst <= BURSTS; burst++) {
+      if (burst === BURSTS) this.projects.deletePhotos();
       await this.#burst(round);
+      if (burst < BURSTS) await this.projects.probe();
       const machine = this.#random.pick(this.machines);
       const others = this.machines.filter((other) => other !== machine);
       const isShown = await probeEqual(machine, others, this.lab.network, round.ledger);
@@ -113,6 +128,7 @@ class Nemesis {
     await this.server.check();
     await this.folders.check();
     await this.vault.check(this.#rounds.map(({ ledger }) => ledger));
+    await this.projects.check();
     this.#mustHaveNoTrouble();
     console.log(`${round.folder}: equal ${(ms / 1000).toFixed(1)} s after the faults, nothing lost`);
     for (const machine of this.machines) await machine.call({ do: "close" });
@@ -135,14 +151,18 @@ class Nemesis {
   }
 
   async report(thrown: unknown, { seed, keep }: NemesisOptions): Promise<string> {
+    // The nodes may take long to tell their states.
+    console.error(`Failed in round ${this.#counts.rounds ?? 0}: ${String(thrown).split("\n")[0]}`);
     const states: string[] = [];
     for (const { node, name, isUp, troubles } of this.machines) {
       states.push(`--- ${name}`, ...troubles);
       if (!isUp) continue;
-      const errors = await node.node.errors().catch(() => []);
-      const { out, err } = await node.try("mesh", "status");
+      const errors = await within(10_000, node.node.errors().catch(() => [])) ?? [];
+      for (const words of [["mesh", "status"], ["folder", "ls"], ["vault", "ls"]]) {
+        states.push(await node.try(...words).then(({ out, err }) => out + err, String));
+      }
       const reasons = errors.filter(({ code }) => code !== "ENOENT" && code !== "ENODATA").slice(-8);
-      states.push(out + err + node.node.stderr.slice(-2000), ...reasons.map((line) => JSON.stringify(line)));
+      states.push(node.node.stderr.slice(-2000), ...reasons.map((line) => JSON.stringify(line)));
     }
     const verdict = `Seed ${seed}: ${thrown instanceof Error ? thrown.message : thrown}`;
     if (keep !== undefined) {
@@ -167,6 +187,7 @@ class Nemesis {
         await Promise.all([user.work(round), user.machine === this.server.machine && this.server.work()]);
       }
     }));
+    const developing = Promise.allSettled([this.projects.work()]);
     try {
       for (let strike = 0; strike < STRIKES; strike++) {
         await sleep(this.#random.below(STRIKE_GAP_MS_MAX));
@@ -180,7 +201,9 @@ class Nemesis {
     } finally {
       isOver = true;
     }
-    for (const result of await working) if (result.status === "rejected") throw result.reason;
+    for (const result of [...await working, ...await developing]) {
+      if (result.status === "rejected") throw result.reason;
+    }
   }
 
   #mustHaveNoTrouble(): void {

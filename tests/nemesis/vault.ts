@@ -1,9 +1,11 @@
 /** A vault on a small disk that the machines with whole copies share, as they might a NAS. */
-import { readdirSync, readFileSync, renameSync, statSync, writeFileSync } from "node:fs";
+import { readdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
 import type { Random } from "../fuzz/random.ts";
 import { mustRun, run } from "../interop/command.ts";
 import { guard } from "../interop/guard.ts";
-import type { Ledger, Tree } from "./ledger.ts";
+import type { Lab, LabNode } from "../mesh/lab.ts";
+import { mustBeNone } from "./checks.ts";
+import { type Ledger, treeIn } from "./ledger.ts";
 import type { Machine } from "./machine.ts";
 
 const UNMOUNT = 'umount -l "$1"; rm -rf --one-file-system "$1"';
@@ -14,19 +16,24 @@ export class Vault implements AsyncDisposable {
   private constructor(
     readonly disk: string,
     readonly machines: readonly Machine[],
+    /** A node outside the mesh, which no fault hits. */
+    readonly rescuer: LabNode,
     readonly guarded: AsyncDisposable,
   ) {}
 
-  static async add(folder: string, machines: readonly Machine[]): Promise<Vault> {
-    const disk = `${folder}/vault-disk`;
+  static async add(lab: Lab, machines: readonly Machine[]): Promise<Vault> {
+    const disk = `${lab.network.folder}/vault-disk`;
+    const rescuer = await lab.add("rescuer", { host: machines[0].name });
     await Deno.mkdir(disk);
-    const vault = new Vault(disk, machines, guard(UNMOUNT, disk));
+    const vault = new Vault(disk, machines, rescuer, guard(UNMOUNT, disk));
     await mustRun("mount", ["-t", "tmpfs", "-o", "size=192m,mode=700", "tmpfs", disk]);
-    for (const { node } of machines) {
-      const { paperKey } = JSON.parse(await node.run("vault", "add", "data", vault.#folder, "--json"));
-      if (paperKey !== undefined) await Deno.writeTextFile(vault.#key, paperKey);
-    }
+    for (const machine of machines) await vault.store(machine, "data");
     return vault;
+  }
+
+  async store({ node }: Machine, volume: string): Promise<void> {
+    const { paperKey } = JSON.parse(await node.run("vault", "add", volume, this.#folder, "--json"));
+    if (paperKey !== undefined) await Deno.writeTextFile(this.#key, paperKey);
   }
 
   /** Unplugs or fills the disk, ends both, or flips a bit in an object. Returns a line for the log. */
@@ -64,24 +71,25 @@ export class Vault implements AsyncDisposable {
   /** Ends the faults and repairs the vault. Then it and the paper key must give every acknowledged write. */
   async check(ledgers: readonly Ledger[]): Promise<void> {
     await this.endFaults();
-    const [{ node: first }] = this.machines;
-    for (const { node } of this.machines) await node.run("vault", "sync", "--heal");
-    await first.run("vault", "restore", this.#folder, "--key", this.#key, "--as", "restored");
+    for (const { node } of this.machines) await node.run("vault", "sync", "data", "--heal");
+    await this.restore("data", (files) => {
+      const tree = treeIn(files);
+      mustBeNone(
+        "The restored volume lacks writes",
+        ledgers.flatMap((ledger) => [...ledger.damage(tree), ...ledger.lost(tree).values()]),
+      );
+    });
+  }
+
+  /** Restores a volume from the disk and the paper key alone, and calls `check` with a folder of its files. */
+  async restore(volume: string, check: (files: string) => unknown): Promise<void> {
     const files = `${this.disk}-files`;
-    await first.run("get", "-r", "/vol/restored", files);
-    await first.run("unmount", "/vol/restored");
-    await first.run("volume", "rm", "restored", "--yes");
-    const tree: Tree = new Map(
-      readdirSync(files, { recursive: true, encoding: "utf8" }).filter((path) =>
-        statSync(`${files}/${path}`).isFile()
-      )
-        .map((path) => [path, Deno.readFileSync(`${files}/${path}`)]),
-    );
+    await this.rescuer.run("vault", "restore", volume, this.#folder, "--key", this.#key, "--as", "restored");
+    await this.rescuer.run("get", "-r", "/vol/restored", files);
+    await check(files);
+    await this.rescuer.run("unmount", "/vol/restored");
+    await this.rescuer.run("volume", "rm", "restored", "--yes");
     await Deno.remove(files, { recursive: true });
-    const problems = ledgers.flatMap((ledger) => [...ledger.damage(tree), ...ledger.lost(tree).values()]);
-    if (problems.length > 0) {
-      throw new Error(["The restored volume lacks writes:", ...problems.slice(0, 20)].join("\n  "));
-    }
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
