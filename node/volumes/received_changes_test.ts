@@ -7,6 +7,7 @@ import type { Exchange } from "../../state/volume/mod.ts";
 import { parseConfig } from "../config/mod.ts";
 import { buildTree } from "../tree.ts";
 import { loadUsers } from "../users/mod.ts";
+import { receivedChanges } from "./received_changes.ts";
 
 Deno.test("/log/events tells what another copy changed like a change made here, each with its path", async () => {
   const home = await Deno.makeTempDir({ prefix: "lux9-received-" });
@@ -74,4 +75,29 @@ Deno.test("/log/events tells what another copy changed like a change made here, 
   } finally {
     await Deno.remove(home, { recursive: true });
   }
+});
+
+Deno.test("a received change is reported also if the index shows it before the Worker has told of it", async () => {
+  await using stack = new AsyncDisposableStack();
+  const folder = await Deno.makeTempDir({ prefix: "lux9-received-" });
+  stack.defer(() => Deno.remove(folder, { recursive: true }));
+  await (await Volume.open(`${folder}/own`))[Symbol.asyncDispose]();
+  copyFolder(`${folder}/own`, `${folder}/other`);
+  const spans: Parameters<typeof receivedChanges>[1][] = [];
+  const { store } = stack.use(await Volume.open(`${folder}/own`, { onReceived: (span) => spans.push(span) }));
+  const other = stack.use(await Volume.open(`${folder}/other`));
+  await other.put("new", "new");
+  await other.store.caughtUp();
+  // On a busy machine, the main isolate handles an earlier message of the Worker only after the merge.
+  const say = store.state.say.bind(store.state);
+  store.state.say = (message) => {
+    say(message);
+    const endMs = performance.now() + 10_000;
+    while (message.kind === "held" && !store.index.edge(1, "new") && performance.now() < endMs) {
+      store.index.renew();
+    }
+  };
+  await carry(await other.store.exchange(), await store.exchange());
+  const changes = await Promise.all(spans.map((span) => receivedChanges(store, span)));
+  assert.deepEqual(changes.flat(), [{ kind: "added", path: "/new" }]);
 });

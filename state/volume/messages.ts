@@ -202,9 +202,14 @@ export type FromWorker =
   | { readonly kind: "holds" }
   /**
    * The Worker is done, and local changes may resume. `changed` lists the files and directories that it
-   * changed, all after the record `from`.
+   * changed, all after the record `from`. `mergedFrom` is the last record before the changes of other replicas.
    */
-  | { readonly kind: "received"; readonly changed: readonly number[]; readonly from?: number }
+  | {
+    readonly kind: "received";
+    readonly changed: readonly number[];
+    readonly from?: number;
+    readonly mergedFrom?: number;
+  }
   /** The oldest `receive` is merged. `refused` has the reason for each record that was refused. */
   | { readonly kind: "taken"; readonly refused: readonly string[] }
   | { readonly kind: "untaken"; readonly errno: number; readonly message: string }

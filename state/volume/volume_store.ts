@@ -596,9 +596,9 @@ export class VolumeStore {
     } else if (message.kind === "holds") {
       this.#incoming.hold();
     } else if (message.kind === "received") {
-      // Every local change was applied, and visible here, before changes were blocked.
+      // An earlier message may have renewed the index after the merge, so the Worker says where that began.
       const { missedFrom } = this.#incoming;
-      const from = missedFrom ?? this.index.seq;
+      const from = missedFrom ?? Math.min(message.mergedFrom ?? Infinity, this.index.seq);
       this.#renew();
       const missed = missedFrom === undefined
         ? []

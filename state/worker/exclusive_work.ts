@@ -106,10 +106,11 @@ export class ExclusiveWork {
       batch.failed(new NineError("EBUSY", mergeRefusal));
     }
     try {
+      const mergedFrom = keeper.seq;
       const done = batch?.act(keeper, last, Object.assign(new Set(files), { uses }));
       this.noteChanged(keeper);
       if (done === undefined) keeper.makeDurable();
-      post({ kind: "received", changed: [...this.#changed], from: this.#changedFrom });
+      post({ kind: "received", changed: [...this.#changed], from: this.#changedFrom, mergedFrom });
       [this.#changed, this.#changedFrom] = [new Set(), undefined];
       done?.();
     } catch (thrown) {

@@ -4,7 +4,7 @@ import type { ConnectedPeers } from "../connected_peers.ts";
 import type { Holders } from "./holders.ts";
 import { type Holding, VECTOR_MAX } from "../wire/peer_frames.ts";
 import type { HoldingQuestions } from "../wire/holding_questions.ts";
-import { within } from "../../../lib/pause.ts";
+import { pause, within } from "../../../lib/pause.ts";
 import { realClock } from "../../../lib/time/real_clock.ts";
 import { type FolderFacts, type FolderSummary, type Gap, summarize } from "../../../stages/mod.ts";
 import { catchUp } from "./catch_up.ts";
@@ -16,6 +16,9 @@ import { type PeerState, peerStates } from "./peer_states.ts";
 const SURVEY_MS = 1500;
 /** How long a command that would evict contents waits for a peer's answer. */
 const KEPT_MS = 10_000;
+/** How long the events of a merge are waited for. */
+const EVENTS_MS = 400;
+const LOOK_MS = 10;
 /** The most holders that a survey dials at once. */
 const DIALS_MAX = 16;
 
@@ -112,13 +115,20 @@ export class Survey {
     await Promise.all(Array.from({ length: DIALS_MAX }, async () => {
       for (const peer of peers) gaps.push(...await catchUp(this.#options, peer, realClock(signal)));
     }));
+    await this.#merged();
     return gaps;
+  }
+
+  /** The index can show a merge a moment before the folders hear of it. */
+  async #merged(): Promise<void> {
+    for (let ms = 0; this.#options.store.isAhead && ms < EVENTS_MS; ms += LOOK_MS) await pause(LOOK_MS);
   }
 
   async #lookAtFolders(): Promise<void> {
     if (this.own.isClosed) return;
     const { store, folders } = this.#options;
     const has = store.index.heads();
+    if (this.#folders?.summary.count !== 0) await this.#merged();
     this.#folders = { has, summary: summarize(await folders?.() ?? []) };
   }
 
